@@ -2,6 +2,7 @@
 //! runs in a process of its own, on one thread.
 
 mod actors;
+#[allow(dead_code, reason = "some clients are for tests")]
 #[path = "../../test-support/tests/library/protocols/mod.rs"]
 mod protocols;
 

@@ -12,6 +12,9 @@ mod gossip;
 #[path = "../measure/mod.rs"]
 mod measure;
 mod protocols;
+#[allow(dead_code, reason = "other bugs are for `every_order`")]
+#[path = "../../tests/nodes/raft_bugs.rs"]
+mod raft_bugs;
 mod stores;
 
 use std::time::Duration;
@@ -32,6 +35,7 @@ use nix::sys::{
     resource::{UsageWho, getrusage},
     time::TimeValLike,
 };
+use raft_bugs::{ForgetsVote, ReadsUnasked};
 
 /// A planted bug: the test of a node with it, and of the same node without.
 struct Bug {
@@ -85,24 +89,6 @@ fn bug_of_types<W: Node, R: Node>(
 /// Five nodes, ten operations per second for ten seconds, and faults every two seconds.
 fn test<N: Node<Config = bool>>(simulation: Simulation<N>, wrong: bool) -> Simulation<N> {
     simulation.config(move |_| wrong).rate(10.0).time_limit(Duration::from_secs(10))
-}
-
-/// Leaves out the confirmation of reads.
-struct ReadsUnasked;
-
-impl Rules for ReadsUnasked {
-    fn confirms_reads() -> bool {
-        false
-    }
-}
-
-/// Forgets the vote when it is restarted.
-struct ForgetsVote;
-
-impl Rules for ForgetsVote {
-    fn remembers_vote() -> bool {
-        false
-    }
 }
 
 fn raft<R: Rules>() -> Simulation<KvNode<R>> {

@@ -1,5 +1,4 @@
-//! Speed of simulations, relative to the wall clock; whether a scenario has the same trace when it is repeated; and how long a
-//! search through every order of events takes.
+//! Speed of simulations, relative to the wall clock, and whether a scenario has the same trace when it is repeated.
 //!
 //! `cargo bench -p examples --bench simulation`
 
@@ -8,10 +7,9 @@ use std::{
     time::{Duration, Instant},
 };
 
-use examples::{lin_kv::KvNode, models::KeyValue, protocols::bank::Bank};
+use examples::protocols::bank::Bank;
 use maelstrom::future::join_all;
-use maelstrom_workbench::{Bounds, Report, Simulation, TestCluster, nemesis::Nemesis, workload};
-use serde_json::json;
+use maelstrom_workbench::{Report, Simulation, nemesis::Nemesis, workload};
 
 /// The example. Its `main` is unused here.
 #[allow(dead_code, unused_imports, reason = "its `main` and its tests are not called")]
@@ -97,23 +95,6 @@ fn main() {
         transfers().check_determinism().seeds(0..1_000).run()
     });
     row("registers, 100,000 random operations held to a model, one core", || writes().run());
-    search_raft();
-}
-
-/// Searches every order of one write, with all elections that two timers can start.
-fn search_raft() {
-    let write =
-        async |cluster: TestCluster<KvNode>| Ok(cluster.client("n0").write(json!("key"), json!(1)).await?);
-    let bounds = Bounds::default().timers(2).states(10_000_000).time(Duration::from_secs(600));
-    let start = Instant::now();
-    let result = Simulation::<KvNode>::model::<KeyValue>().nodes(3).scenario(write).every_order(bounds);
-    let time = start.elapsed();
-    println!(
-        "\nRaft, every order with one write and two timers: {} states, {:.0} s",
-        result.states,
-        time.as_secs_f64()
-    );
-    result.assert_valid();
 }
 
 fn row(what: &str, run: impl Fn() -> Report) {

@@ -5,16 +5,19 @@
 use std::time::Duration;
 
 use examples::{
-    lin_kv::{Command, KvNode},
+    lin_kv::KvNode,
     models::KeyValue,
-    raft::{Paper, Rules, Status, Term},
+    raft::{Paper, Rules},
 };
-use maelstrom::testing::json;
 use maelstrom_workbench::{
-    Bounds, Run, Simulation, TestCluster,
+    Bounds, Run, Simulation,
     checker::Verdict,
     nemesis::{Nemesis, Targets},
     workload::LinKv,
+};
+
+use crate::raft_bugs::{
+    CountsOldVotes, CountsReplicas, ForgetsVote, ReadsUnasked, small_cluster, with_properties,
 };
 
 const fn ms(millis: u64) -> Duration {
@@ -36,15 +39,6 @@ fn find_bug(seeds: u64, paper: impl Fn(u64) -> Run, broken: impl Fn(u64) -> Run)
     let explanation = run.explanations().remove(0);
     assert!(explanation.contains("its value could only be "), "{explanation}");
     (run, explanation)
-}
-
-/// Answers reads without confirming its leadership.
-struct ReadsUnasked;
-
-impl Rules for ReadsUnasked {
-    fn confirms_reads() -> bool {
-        false
-    }
 }
 
 #[test]
@@ -74,15 +68,6 @@ fn a_deposed_leader_that_answers_reads_is_found_by_partitions() {
     assert!(!earlier[1] && earlier.is_sorted() && earlier.last() == Some(&true), "{all:#?}");
 }
 
-/// Restores only its log after a restart, but not its term and vote.
-struct ForgetsVote;
-
-impl Rules for ForgetsVote {
-    fn remembers_vote() -> bool {
-        false
-    }
-}
-
 /// With many keys, since a lost write to a busy key is soon overwritten.
 #[test]
 fn a_node_that_forgets_its_term_and_vote_is_found_by_kills() {
@@ -101,53 +86,15 @@ fn a_node_that_forgets_its_term_and_vote_is_found_by_kills() {
     assert!(run.explanations().iter().any(|text| text.contains(" was killed and stayed down from ")));
 }
 
-/// Returns three nodes with a client at each of the first two.
-fn small_cluster<R: Rules>() -> Simulation<KvNode<R>> {
-    let client = |node: &'static str| {
-        async move |cluster: TestCluster<KvNode<R>>| {
-            Ok(cluster.client(node).write(json!("x"), json!(node)).await?)
-        }
-    };
-    with_properties(Simulation::without_model().nodes(3).scenario(client("n0")).scenario(client("n1")))
-}
-
-/// Adds what the paper says of every state.
-fn with_properties<R: Rules>(simulation: Simulation<KvNode<R>>) -> Simulation<KvNode<R>> {
-    simulation
-        .always("there is one leader in a term (§5.2)", |nodes| {
-            let leaders = nodes.iter().map(|node| node.raft.status()).filter(|status| status.leads);
-            let mut terms: Vec<Term> = leaders.map(|leader| leader.term).collect();
-            terms.sort_unstable();
-            terms.windows(2).all(|pair| pair[0] != pair[1])
-        })
-        .always("a leader has all entries that were committed before (§5.4)", |nodes| {
-            let all: Vec<_> = nodes.iter().map(|node| node.raft.status()).collect();
-            let has_all = |leader: &Status<Command>| {
-                let earlier = all.iter().filter(|other| other.term <= leader.term);
-                earlier.into_iter().all(|other| leader.log.starts_with(&other.log[..other.committed]))
-            };
-            all.iter().filter(|status| status.leads).all(has_all)
-        })
-}
-
-/// Commits an entry once a majority has it, whatever its term, and so begins no term with an entry of its own.
-struct CountsReplicas;
-
-impl Rules for CountsReplicas {
-    fn commits(_: Term, _: Term) -> bool {
-        true
-    }
-}
-
 /// Enough for a busy machine.
 const TIME: Duration = Duration::from_secs(600);
 
 /// Figure 8 of the paper. It takes 20 steps in the right order, which random walks find.
 #[test]
 fn a_leader_that_commits_an_old_entry_by_counting_replicas_is_found_by_walks() {
-    // Any seed finds an order. That of seeds 2 and 3 has more steps than the number below.
+    // The benchmark `every_order` tries more seeds, and searches beside the walks.
     let cluster = small_cluster::<CountsReplicas>();
-    let result = cluster.every_order(Bounds::default().timers(25).time(TIME));
+    let result = cluster.every_order(Bounds::default().timers(25).states(1_000).walks(10_000).time(TIME));
     let failure = result.failure.unwrap();
     assert!(failure.reason.contains("a leader has all entries"), "{}", failure.reason);
     assert!(failure.steps.len() <= 25, "{:#?}", failure.steps);
@@ -173,15 +120,6 @@ fn figure_8() {
 fn commit_rule() {
     let order = include_str!("../../tours/commit_rule.txt");
     cluster_of_figure_8::<Paper>().in_order(order).assert_valid();
-}
-
-/// Counts votes of earlier terms.
-struct CountsOldVotes;
-
-impl Rules for CountsOldVotes {
-    fn counts_vote(_: Term, _: Term) -> bool {
-        true
-    }
 }
 
 #[test]

@@ -5,6 +5,7 @@
 mod broken_crdts;
 mod broken_rafts;
 mod broken_stores;
+mod raft_bugs;
 mod recorded_sessions;
 mod solutions;
 mod tours;

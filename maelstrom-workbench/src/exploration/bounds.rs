@@ -15,6 +15,7 @@ pub struct Bounds {
     pub(crate) operations: usize,
     pub(super) clients_are_remote: bool,
     pub(super) states: usize,
+    pub(super) walks: u64,
     pub(super) time: Duration,
 }
 
@@ -28,6 +29,7 @@ impl Default for Bounds {
             operations: 3,
             clients_are_remote: false,
             states: 100_000_000,
+            walks: 0,
             time: Duration::from_secs(60),
         }
     }
@@ -82,6 +84,13 @@ impl Bounds {
     #[must_use]
     pub fn states(self, states: usize) -> Self {
         Self { states, ..self }
+    }
+
+    /// Sets how many random walks are made at least, within the [time](Self::time), if there are more than the
+    /// [states](Self::states) that are searched. By default, walks end with the search.
+    #[must_use]
+    pub fn walks(self, walks: u64) -> Self {
+        Self { walks, ..self }
     }
 
     /// Sets how long to search at most. The default is 60 s.

@@ -11,8 +11,8 @@ use serde_json::{Map, Value};
 use super::{
     client::Script,
     explore::Setup,
+    labels::choice_of_line,
     recording::Recording,
-    replay::choice_of_line,
     result::{Exploration, FailingOrder},
     state_space::{Choice, StateSpace, Violation, World},
 };
@@ -336,7 +336,8 @@ impl ByHand {
             run.problems.extend(text.map(|text| Problem { time: run.duration, text: text.into() }));
         }
         if run.verdict() == Verdict::Invalid {
-            let steps = self.path(at).into_iter().map(|at| self.line(at)).collect();
+            let lines = self.path(at).into_iter().map(|at| self.line(at));
+            let steps = self.setup.scripts[0].title.clone().into_iter().chain(lines).collect();
             result.failure = Some(FailingOrder::new(steps, false, run));
         }
         result

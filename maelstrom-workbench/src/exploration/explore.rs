@@ -21,21 +21,18 @@ use super::{
     node::{RunningNode, StartNode},
     properties::{Properties, Property},
     recording::record,
-    replay::repeat,
     result::{Exploration, FailingOrder},
-    search::{Failure, Search},
+    search::Search,
     services::Services,
+    shorten::repeat,
     specification::Specification,
-    state_space::StateSpace,
-    walks::Walks,
+    state_space::{Failure, StateSpace},
+    walks::{WalkCount, Walks},
 };
 use crate::{Run, panics, service};
 
 /// The number of states that are searched before the first walk.
 const STATES_BEFORE_WALKS: usize = 50_000;
-/// The number of steps in walks for each step that a node has made in the search. That is little where few states of the nodes make
-/// up all states of the cluster, so that the search can get to its end.
-const STEPS_IN_WALKS: usize = 7;
 
 /// Checks a run. The first entries of its history, of this number, are from a timed run.
 type Judge = Box<dyn Fn(&mut Run, usize)>;
@@ -130,6 +127,7 @@ impl Setup {
         deadline: Instant,
         create: Create<'_>,
     ) -> Found {
+        let steps_before = space.steps();
         let mut search = Search::new(space.start());
         let has_failed = AtomicBool::new(false);
         let is_over = || has_failed.load(Ordering::Relaxed) || Instant::now() >= deadline;
@@ -142,7 +140,7 @@ impl Setup {
                 // not count.
                 if let Some(Walker { results, .. }) = &walker {
                     let error;
-                    (result.walks, result.failure, error) =
+                    (result.walked, result.failure, error) =
                         results.recv().expect("it walks when it is asked to");
                     result.error = result.error.take().or(error);
                 }
@@ -160,12 +158,20 @@ impl Setup {
                         confirmed.map(|failure| self.failing_order(space, scripts, &failure, true));
                     break;
                 }
-                if search.is_complete || states >= max_states || Instant::now() >= deadline {
+                let is_last = states >= max_states;
+                let walks = if is_last { self.bounds.walks.div_ceil(self.scripts.len() as u64) } else { 0 };
+                if search.is_complete || is_last && result.walked.walks >= walks || Instant::now() >= deadline
+                {
                     break;
                 }
                 let walker =
                     walker.get_or_insert_with(|| Walker::new(scope, create, scripts, deadline, &has_failed));
-                walker.steps.send(space.steps() * STEPS_IN_WALKS).expect("it waits for the next turn");
+                // Walks make as many steps as nodes have made in the search. That is little where few states of the nodes make up
+                // all states of the cluster, so that the search can get to its end.
+                walker
+                    .goals
+                    .send(WalkCount { walks, steps: space.steps() - steps_before })
+                    .expect("it waits for the next turn");
                 states *= 2;
             }
         });
@@ -192,7 +198,8 @@ impl Setup {
 /// Searches. What is searched is created once in each thread.
 pub(crate) fn explore(create: Create<'_>) -> Exploration {
     let mut setup = create();
-    let deadline = Instant::now() + setup.bounds.time;
+    let start = Instant::now();
+    let deadline = start + setup.bounds.time;
     let mut space = setup.space();
     let mut result = Exploration::new(setup.name);
     result.is_complete = true;
@@ -202,7 +209,8 @@ pub(crate) fn explore(create: Create<'_>) -> Exploration {
         let found = panics::without_messages(|| setup.find(&mut space, scripts, states, deadline, create));
         result.states += found.states;
         result.depth = result.depth.max(found.depth);
-        result.walks += found.walks;
+        result.walks += found.walked.walks;
+        result.steps_of_walks += found.walked.steps;
         result.is_complete &= found.is_complete;
         result.warning = result.warning.or(found.error);
         if found.is_refuted {
@@ -224,6 +232,7 @@ pub(crate) fn explore(create: Create<'_>) -> Exploration {
     if result.failure.is_none() && result.is_complete {
         result.unreached = space.properties.unreached().map(str::to_owned);
     }
+    result.time = start.elapsed();
     result
 }
 
@@ -233,8 +242,7 @@ struct Found {
     states: usize,
     /// The number of choices on the shortest path to the last state.
     depth: usize,
-    /// The number of random walks.
-    walks: u64,
+    walked: WalkCount,
     /// Whether these are all states within the bounds.
     is_complete: bool,
     failure: Option<FailingOrder>,
@@ -246,10 +254,10 @@ struct Found {
 
 /// A thread that walks at random.
 struct Walker {
-    /// To let it walk, up to a number of steps in all turns together.
-    steps: Sender<usize>,
+    /// To let it walk, up to a number of steps and of walks in all turns together.
+    goals: Sender<WalkCount>,
     /// The number of walks up to the end of a turn, what is wrong, and why the model can't judge, if it can't.
-    results: Receiver<(u64, Option<FailingOrder>, Option<String>)>,
+    results: Receiver<(WalkCount, Option<FailingOrder>, Option<String>)>,
 }
 
 impl Walker {
@@ -260,7 +268,7 @@ impl Walker {
         deadline: Instant,
         has_failed: &'s AtomicBool,
     ) -> Self {
-        let (steps, turns) = mpsc::channel();
+        let (goals, turns) = mpsc::channel();
         let (sender, results) = mpsc::channel();
         scope.spawn(move || {
             panics::without_messages(|| {
@@ -268,16 +276,16 @@ impl Walker {
                 let mut space = setup.space();
                 space.clients = setup.clients(&setup.scripts[scripts]);
                 let mut walks = Walks::new(setup.seed);
-                for steps in turns {
-                    let failure = walks.run(&mut space, steps, deadline);
+                for goal in turns {
+                    let failure = walks.run(&mut space, goal, deadline);
                     has_failed.store(failure.is_some(), Ordering::Relaxed);
                     let failure =
                         failure.map(|failure| setup.failing_order(&mut space, scripts, &failure, false));
                     let error = space.clients.error().map(str::to_owned);
-                    sender.send((walks.count, failure, error)).expect("the search waits for it");
+                    sender.send((walks.made, failure, error)).expect("the search waits for it");
                 }
             });
         });
-        Self { steps, results }
+        Self { goals, results }
     }
 }

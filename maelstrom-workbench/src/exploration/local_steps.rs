@@ -91,6 +91,8 @@ pub(super) struct LocalSteps {
     pub(super) irreproducible: Option<StateId>,
     /// Whether a node has no fingerprint, as it does not implement `Debug`.
     pub(super) lacks_debug: bool,
+    /// The number of steps that were executed, also repeated ones.
+    pub(super) executed: usize,
     live: Option<Live>,
     output: Output,
 }
@@ -118,6 +120,7 @@ impl LocalSteps {
             merges: Vec::new(),
             irreproducible: None,
             lacks_debug: false,
+            executed: 0,
             live: None,
             output: Output::default(),
         };
@@ -143,11 +146,6 @@ impl LocalSteps {
     /// Returns an input of each state that has got one.
     pub(super) fn inputs(&self) -> impl Iterator<Item = (StateId, InputId)> {
         self.steps.keys().copied()
-    }
-
-    /// Returns the number of steps that were executed.
-    pub(super) fn len(&self) -> usize {
-        self.steps.len()
     }
 
     pub(super) fn sent(&self, step: Step) -> &[MessageId] {
@@ -227,6 +225,7 @@ impl LocalSteps {
         }
         let name = hash((before, number));
         participant.step(name, given, &mut self.output);
+        self.executed += 1;
         let failure = self.output.failures.first().map(|failure| failure.to_string().into_boxed_str());
         let failure = failure.or_else(|| participant.failure().map(Into::into));
         let fingerprint = if has_fingerprint { participant.fingerprint() } else { None };
@@ -286,6 +285,7 @@ impl LocalSteps {
             let (given, number) = given(input, Input::Timers(timers_fired), messages);
             let name = hash((self.state(parent).fingerprint.state, number));
             participant.step(name, given, &mut self.output);
+            self.executed += 1;
         }
         let mut is_equal =
             || participant.fingerprint().is_none_or(|now| now == self.state(state).fingerprint);

@@ -276,8 +276,7 @@ impl ByHand {
             others: others.map(describe).collect(),
             requests: self.requests(),
             test: if path.len() > MAX_LISTED {
-                let file = path::absolute(file).unwrap_or_default();
-                test_of(&format!("include_str!({:?})", file.display().to_string()))
+                test_of_file(file)
             } else {
                 let lines = order.lines().collect::<Vec<_>>().join("\n            ");
                 test_of(&format!("r#\"\n            {lines}\n        \"#"))
@@ -285,6 +284,12 @@ impl ByHand {
             problem,
         }
     }
+}
+
+/// Returns a test that repeats the order of events in a file.
+pub(super) fn test_of_file(file: &Path) -> String {
+    let file = path::absolute(file).unwrap_or_default();
+    test_of(&format!("include_str!({:?})", file.display().to_string()))
 }
 
 /// Returns a test that repeats an order of events, given as an expression.

@@ -1,8 +1,8 @@
 //! The result of an exploration, and how a test fails with it.
 
-use std::{fmt, io, panic::Location, path::PathBuf};
+use std::{fmt, fs, io, time::Duration};
 
-use super::page::command_by_hand;
+use super::page::{command_by_hand, test_of_file};
 use crate::{Run, checker::format::count, results::Store, run_report::RunInfo};
 
 /// The number of times that operations are drawn from a load, for each number of them.
@@ -18,6 +18,10 @@ pub struct Exploration {
     pub depth: usize,
     /// The number of random walks, which go deeper than the search.
     pub walks: u64,
+    /// The number of steps in all walks.
+    pub steps_of_walks: usize,
+    /// How long the search took, by the wall clock.
+    pub time: Duration,
     /// Whether these are all states within the bounds.
     pub is_complete: bool,
     /// An order of events that fails, if one was found.
@@ -87,22 +91,23 @@ impl Exploration {
             return;
         };
         assert!(!failure.steps.is_empty(), "{self}");
-        let report = match self.store(failure) {
-            Ok(path) => format!("report: {}", path.display()),
-            Err(error) => format!("the run can't be stored ({error})"),
-        };
+        let stored = self.store(failure).unwrap_or_else(|error| format!("the run can't be stored ({error})"));
         let by_hand = command_by_hand().map(|command| format!("{command}\n  ")).unwrap_or_default();
-        panic!(
-            "{self}\n  reproduce: `.in_order(…)` with these lines at {}\n  {by_hand}{report}",
-            Location::caller()
-        );
+        panic!("{self}\n  {by_hand}{stored}");
     }
 
-    fn store(&self, failure: &FailingOrder) -> io::Result<PathBuf> {
+    /// Stores a failing order and its run. Returns the lines that say where they are.
+    fn store(&self, failure: &FailingOrder) -> io::Result<String> {
         let store = Store::of_test(&format!("{}-in-order", self.name))?;
-        let reproduce = Some("`.in_order(…)` with the lines of the failing test".to_owned());
+        let steps = store.path().join("steps.txt");
+        fs::write(&steps, failure.steps.join("\n") + "\n")?;
+        let reproduce = Some("`.in_order(…)` with the lines of `steps.txt`".to_owned());
         store.write(&failure.run, None, RunInfo { reproduce, ..RunInfo::new(&self.name) })?;
-        Ok(store.report())
+        let test = test_of_file(&steps).trim_end().replace('\n', "\n    ");
+        Ok(format!(
+            "reproduce with this test (to keep it, copy the file):\n    {test}\n  report: {}",
+            store.report().display()
+        ))
     }
 }
 
@@ -150,8 +155,12 @@ impl fmt::Display for Exploration {
             return Ok(());
         }
         write!(f, "\n  {states} were searched")?;
+        // A failure reads the same in each run.
+        if self.failure.is_none() {
+            write!(f, " in {:.1} s", self.time.as_secs_f64())?;
+        }
         if self.walks > 0 {
-            write!(f, ", and {} random walks made", self.walks)?;
+            write!(f, ", and {} random walks made, of {} steps in all", self.walks, self.steps_of_walks)?;
         }
         match (self.lacks_debug, audited) {
             (Some(node), _) => write!(

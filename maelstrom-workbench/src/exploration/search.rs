@@ -2,14 +2,11 @@
 
 use super::{
     hashing::{HashSetOfHashes, hash_words},
-    state_space::{Choice, StateSpace, Violation, World},
+    state_space::{Choice, Failure, StateSpace, World},
 };
 
 /// How often the search looks whether it is over.
 const STATES_PER_LOOK: u32 = 1_024;
-
-/// What is wrong, and the choices that lead there.
-pub(super) type Failure = (Violation, Vec<Choice>);
 
 /// How a state was first reached: the number of the state before, and of the choice there.
 type Origin = (u32, u32);

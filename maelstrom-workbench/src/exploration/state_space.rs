@@ -46,6 +46,13 @@ pub(super) enum Choice {
 }
 
 impl Choice {
+    pub(super) fn message(self) -> Option<MessageId> {
+        match self {
+            Self::Deliver(id) | Self::Duplicate(id) | Self::Lose(id) | Self::Request(id) => Some(id),
+            Self::Timer(_) | Self::Kill(_) => None,
+        }
+    }
+
     /// Returns the node, the service or the client that makes a step.
     pub(super) fn node(self, space: &StateSpace) -> Option<usize> {
         match self {
@@ -86,6 +93,9 @@ pub(super) struct Violation {
     /// A node has panicked, for example, or a property does not hold. `None` if a check of the history says what is wrong.
     pub(super) text: Option<Box<str>>,
 }
+
+/// What is wrong, and the choices that lead there.
+pub(super) type Failure = (Violation, Vec<Choice>);
 
 pub(super) struct StateSpace {
     /// The nodes, and then the services.
@@ -133,6 +143,28 @@ impl StateSpace {
         self.start()
     }
 
+    /// Makes a single run, until a state is wrong, nothing is possible, or `choose` returns `None`.
+    pub(super) fn run(
+        &mut self,
+        mut choose: impl FnMut(&Self, &[Choice]) -> Option<Choice>,
+    ) -> Option<Failure> {
+        let (mut world, mut next) = (self.begin_run(), World::new());
+        let (mut choices, mut made) = (Vec::new(), Vec::new());
+        let violation = loop {
+            if let Some(violation) = self.violation(&world) {
+                break Some(violation);
+            }
+            self.choices(&world, &mut choices);
+            let choice = if choices.is_empty() { None } else { choose(self, &choices) };
+            let Some(choice) = choice else { break self.violation_at_end(&world) };
+            self.after(&world, choice, &mut next);
+            std::mem::swap(&mut world, &mut next);
+            made.push(choice);
+        };
+        self.end_run();
+        Some((violation?, made))
+    }
+
     /// Adds to the first state what is in flight after a timed run, and the requests that wait for a reply.
     pub(super) fn go_on(&mut self, world: &mut World, beginning: &Beginning) {
         for (client, OpenRequest { line, is_in_flight, .. }) in beginning.open_requests().iter().enumerate() {
@@ -154,9 +186,9 @@ impl StateSpace {
         self.servers.iter_mut().for_each(LocalSteps::end_run);
     }
 
-    /// Returns the number of different steps that nodes have made.
+    /// Returns the number of steps that nodes have made, also repeated ones.
     pub(super) fn steps(&self) -> usize {
-        self.servers.iter().map(LocalSteps::len).sum()
+        self.servers.iter().map(|server| server.executed).sum()
     }
 
     pub(super) fn nodes(&self) -> usize {

@@ -4,20 +4,13 @@
 use std::time::Instant;
 
 use super::{
-    replay::{rearrange, shorten},
-    search::Failure,
-    state_space::{Choice, StateSpace, Violation, World},
+    shorten::shorten,
+    state_space::{Choice, Failure, StateSpace},
 };
 use crate::random::{Stream, Streams};
 
 /// The maximum number of choices in a walk.
 const MAX_LENGTH: usize = 300;
-
-/// The number of steps after the first failing walk, in which others are found. Each can be shortened only to some length, and
-/// these differ.
-const STEPS_AFTER_FAILURE: usize = 20_000;
-/// The maximum number of failing walks that are compared.
-const MAX_FAILURES: usize = 8;
 
 /// How likely choices are, relative to each other.
 const DELIVERY: u64 = 1_000;
@@ -54,57 +47,49 @@ impl CutOff {
     }
 }
 
+/// A number of walks, and of steps in all of them.
+#[derive(Clone, Copy, Default)]
+pub(super) struct WalkCount {
+    pub(super) walks: u64,
+    pub(super) steps: usize,
+}
+
 pub(super) struct Walks {
     random: Stream,
-    /// The number of walks, and of choices in them.
-    pub(super) count: u64,
-    pub(super) steps: usize,
+    pub(super) made: WalkCount,
 }
 
 impl Walks {
     pub(super) fn new(seed: u64) -> Self {
-        Self { random: Streams::new(seed).stream("walks"), count: 0, steps: 0 }
+        Self { random: Streams::new(seed).stream("walks"), made: WalkCount::default() }
     }
 
-    /// Walks until there are this many steps, or until the deadline. Returns a short path to a wrong state, if there is one.
-    pub(super) fn run(&mut self, space: &mut StateSpace, steps: usize, deadline: Instant) -> Option<Failure> {
-        let (mut steps, mut failures) = (steps, Vec::new());
-        while self.steps < steps && failures.len() < MAX_FAILURES && Instant::now() < deadline {
-            self.count += 1;
-            let start = space.begin_run();
-            let (violation, path) = self.walk(space, start);
-            space.end_run();
-            if let Some(violation) = violation {
-                if failures.is_empty() {
-                    steps = self.steps + STEPS_AFTER_FAILURE;
-                }
-                failures.push(shorten(space, (violation, path)));
+    /// Walks until there are this many steps and walks, or until the deadline. Returns a short path to a wrong state, if there is one.
+    pub(super) fn run(
+        &mut self,
+        space: &mut StateSpace,
+        goal: WalkCount,
+        deadline: Instant,
+    ) -> Option<Failure> {
+        while (self.made.steps < goal.steps || self.made.walks < goal.walks) && Instant::now() < deadline {
+            self.made.walks += 1;
+            if let Some(failure) = self.walk(space) {
+                return Some(shorten(space, failure, &mut self.random));
             }
         }
-        let shortest = failures.into_iter().min_by_key(|(_, path)| path.len())?;
-        Some(rearrange(space, shortest))
+        None
     }
 
-    /// Walks once, up to the first wrong state. Returns what is wrong, and the choices.
-    fn walk(&mut self, space: &mut StateSpace, mut world: World) -> (Option<Violation>, Vec<Choice>) {
-        let mut next = World::new();
-        let (mut choices, mut path) = (Vec::new(), Vec::new());
-        let mut cut_off = CutOff::Nothing;
-        while path.len() < MAX_LENGTH {
+    fn walk(&mut self, space: &mut StateSpace) -> Option<Failure> {
+        let (mut cut_off, end) = (CutOff::Nothing, self.made.steps + MAX_LENGTH);
+        space.run(|space, choices| {
             if self.random.below(12) == 0 {
                 cut_off = CutOff::draw(space.nodes(), &mut self.random);
             }
-            space.choices(&world, &mut choices);
-            let Some(choice) = self.choose(space, cut_off, &choices) else { break };
-            self.steps += 1;
-            space.after(&world, choice, &mut next);
-            std::mem::swap(&mut world, &mut next);
-            path.push(choice);
-            if let Some(violation) = space.violation(&world) {
-                return (Some(violation), path);
-            }
-        }
-        (space.violation_at_end(&world), path)
+            let choice = self.choose(space, cut_off, choices).filter(|_| self.made.steps < end)?;
+            self.made.steps += 1;
+            Some(choice)
+        })
     }
 
     fn choose(&mut self, space: &StateSpace, cut_off: CutOff, choices: &[Choice]) -> Option<Choice> {
@@ -119,9 +104,6 @@ impl Walks {
             Choice::Duplicate(_) | Choice::Lose(_) | Choice::Kill(_) | Choice::Request(_) => FAULT,
         };
         let all: u64 = choices.iter().map(weight).sum();
-        if all == 0 {
-            return None;
-        }
         let mut left = self.random.below(all);
         choices.iter().copied().find(|choice| {
             let weight = weight(choice);

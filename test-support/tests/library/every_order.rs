@@ -7,7 +7,7 @@ use maelstrom::{Context, Result, rand::RngExt};
 use maelstrom_workbench::{Bounds, Simulation, TestCluster, nemesis::Nemesis};
 
 use crate::{
-    protocols::{self, abd::Abd, paxos::Paxos, put_then_get},
+    protocols::{self, abd::Abd, paxos::Paxos, put_and_two_gets, put_then_get},
     support::register::{Hasty, Model},
 };
 
@@ -279,4 +279,38 @@ fn a_register_has_as_many_states_as_in_stateright() {
         assert_eq!(result.states, states);
         result.assert_valid();
     }
+}
+
+#[test]
+fn a_register_without_write_back_fails_in_nine_steps() {
+    let failure = put_and_two_gets::<Abd<true>>().every_order(Bounds::default()).failure.unwrap();
+    assert_eq!((failure.steps.len(), failure.is_shortest), (9, true), "{:#?}", failure.steps);
+}
+
+#[test]
+fn a_failing_walk_is_shortened() {
+    let result = put_and_two_gets::<Abd<true>>().every_order(Bounds::default().states(1).walks(100_000));
+    let failure = result.failure.unwrap();
+    assert_eq!((failure.steps.len(), failure.is_shortest), (9, false), "{:#?}", failure.steps);
+}
+
+#[test]
+fn walks_go_on_after_an_incomplete_search_only() {
+    let bounds = Bounds::default().walks(200);
+    let result = test::<true>().every_order(bounds.states(1));
+    assert_eq!((result.walks, result.is_complete), (200, false));
+    assert!(result.to_string().contains("200 random walks made, of 1200 steps in all"), "{result}");
+    assert_eq!(test::<true>().every_order(bounds).walks, 0);
+}
+
+#[test]
+fn a_failing_test_prints_one_that_repeats_its_order_from_a_file() {
+    let simulation = Simulation::<Hasty>::model::<Model>().nodes(2).load(|register, random| {
+        if random.coin() { register.write(1).into() } else { register.read().into() }
+    });
+    let result = simulation.every_order(Bounds::default());
+    let panic = std::panic::catch_unwind(|| result.assert_valid()).unwrap_err();
+    let (_, rest) = panic.downcast_ref::<String>().unwrap().split_once(".in_order(include_str!(\"").unwrap();
+    let order = std::fs::read_to_string(rest.split_once('"').unwrap().0).unwrap();
+    assert_eq!(simulation.in_order(&order).failure.unwrap().steps, result.failure.unwrap().steps);
 }

@@ -50,6 +50,18 @@ pub(crate) fn put_then_get<N: Node<Config = ()>>(servers: usize, clients: usize)
     (0..clients).map(client).fold(Simulation::model::<Register>().nodes(servers), Simulation::scenario)
 }
 
+/// Returns a test in which one client puts a value, while another gets it from two servers in turn.
+pub(crate) fn put_and_two_gets<N: Node<Config = ()>>() -> Simulation<N> {
+    Simulation::model::<Register>()
+        .nodes(3)
+        .scenario(async |cluster| Ok(cluster.client_as::<Register>("n0").put('A').await?))
+        .scenario(async |cluster| {
+            cluster.client_as::<Register>("n1").get().await?;
+            cluster.client_as::<Register>("n2").get().await?;
+            Ok(())
+        })
+}
+
 /// Stateright counts the messages of clients as steps.
 pub(crate) fn bounds() -> Bounds {
     Bounds::default().remote_clients()

@@ -32,7 +32,9 @@ fn main() {
     }
     for seed in 0..measure::option("--seeds", 10) as u64 {
         let cluster = small_cluster::<CountsReplicas>().seeds(seed..seed + 1);
-        row(&format!("figure 8, seed {seed}"), cluster.every_order(bounds.timers(25)));
+        let found = row(&format!("figure 8, seed {seed}"), cluster.every_order(bounds.timers(25)));
+        let again = cluster.in_order(&found.failure.expect("it is found").steps.join("\n"));
+        assert!(again.failure.is_some(), "{again}");
     }
     let one_write = Simulation::<KvNode>::model::<KeyValue>()
         .nodes(3)

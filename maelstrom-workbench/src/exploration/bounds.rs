@@ -87,7 +87,8 @@ impl Bounds {
     }
 
     /// Sets how many random walks are made at least, within the [time](Self::time), if there are more than the
-    /// [states](Self::states) that are searched. By default, walks end with the search.
+    /// [states](Self::states) that are searched. By default, walks end with the search. With a load, each draw of
+    /// operations has an equal part of both numbers.
     #[must_use]
     pub fn walks(self, walks: u64) -> Self {
         Self { walks, ..self }

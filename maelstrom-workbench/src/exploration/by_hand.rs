@@ -50,6 +50,8 @@ pub(super) struct Point {
     world: World,
     pub(super) before: usize,
     choice: Option<Choice>,
+    /// The line of the choice in an order of events.
+    line: String,
     /// The number of steps up to it.
     pub(super) depth: usize,
     /// The path that it belongs to. At a point that has a next one already, another path begins.
@@ -75,12 +77,22 @@ impl ByHand {
         space.clients = setup.clients(&setup.scripts[0]);
         // States that look equal may differ, which a person would not understand.
         space.servers.iter_mut().for_each(|server| server.merges_states = false);
+        space.sorts_messages = false;
         let mut world = space.start();
         if let Some(beginning) = &setup.beginning {
             space.go_on(&mut world, beginning);
         }
         let violation = space.violation(&world);
-        let start = Point { world, before: 0, choice: None, depth: 0, path: 0, state: None, violation };
+        let start = Point {
+            world,
+            before: 0,
+            choice: None,
+            line: String::new(),
+            depth: 0,
+            path: 0,
+            state: None,
+            violation,
+        };
         let (points, recorded) = (vec![start], (0, Recording::default()));
         Self { setup, space, points, ends: vec![0], recorded, texts: Vec::new() }
     }
@@ -140,6 +152,7 @@ impl ByHand {
         if let Some(known) = self.points.iter().position(is_known) {
             return known;
         }
+        let line = choice.line(&self.choices(at), &self.space.messages);
         let (space, mut world) = (&mut self.space, World::new());
         space.after(&self.points[at].world, choice, &mut world);
         let state = choice.node(space).and_then(|node| space.debug_state(&world, node));
@@ -154,7 +167,16 @@ impl ByHand {
             self.ends.len() - 1
         };
         let depth = depth + 1;
-        self.points.push(Point { world, before: at, choice: Some(choice), depth, path, state, violation });
+        self.points.push(Point {
+            world,
+            before: at,
+            choice: Some(choice),
+            line,
+            depth,
+            path,
+            state,
+            violation,
+        });
         next
     }
 
@@ -290,7 +312,7 @@ impl ByHand {
 
     /// Returns the line of the step that led to a point. It is empty for the start.
     pub(super) fn line(&self, at: usize) -> String {
-        self.points[at].choice.map(|choice| choice.label(&self.space.messages)).unwrap_or_default()
+        self.points[at].line.clone()
     }
 
     /// Returns an example of each type of request.
@@ -325,7 +347,8 @@ impl ByHand {
         let at = wrong.unwrap_or(last);
         result.depth = self.points[at].depth;
         if let (None, Some(line)) = (wrong, impossible) {
-            let possible = self.choices(at).into_iter().map(|choice| choice.label(&self.space.messages));
+            let choices = self.choices(at);
+            let possible = choices.iter().map(|choice| choice.line(&choices, &self.space.messages));
             let possible = possible.collect::<Vec<_>>().join("\n    ");
             result.warning = Some(format!("this is not possible then: {line}\n  these are:\n    {possible}"));
         }

@@ -186,9 +186,12 @@ impl Setup {
         (violation, choices): &Failure,
         is_shortest: bool,
     ) -> FailingOrder {
-        let title = self.scripts[scripts].title.clone();
-        let steps =
-            title.into_iter().chain(choices.iter().map(|choice| choice.label(&space.messages))).collect();
+        let (mut steps, mut left) = (Vec::from_iter(self.scripts[scripts].title.clone()), choices.iter());
+        space.run(|space, possible| {
+            let choice = left.next()?;
+            steps.push(choice.line(possible, &space.messages));
+            Some(*choice)
+        });
         let mut run = record(space, &self.nodes, choices, violation);
         (self.judge)(&mut run, 0);
         FailingOrder::new(steps, is_shortest, run)

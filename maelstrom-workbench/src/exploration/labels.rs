@@ -8,8 +8,18 @@ use super::{
 };
 
 impl Choice {
-    /// Returns the line for it in an order of events.
-    pub(super) fn label(self, messages: &Messages) -> String {
+    /// Returns the line for it in an order of events, given all that is possible. Messages that differ only in their ids are counted
+    /// in the order of their sending.
+    pub(super) fn line(self, choices: &[Self], messages: &Messages) -> String {
+        let label = self.label(messages);
+        let mut alike = choices.iter().filter(|other| other.label(messages) == label);
+        match alike.position(|other| *other == self) {
+            None | Some(0) => label,
+            Some(earlier) => format!("{label} (number {} of those in flight)", earlier + 1),
+        }
+    }
+
+    fn label(self, messages: &Messages) -> String {
         match self {
             Self::Deliver(message) | Self::Request(message) => messages.label(message).to_owned(),
             Self::Duplicate(message) => format!("{} (and it stays in flight)", messages.label(message)),
@@ -25,8 +35,9 @@ impl Choice {
 pub(super) fn choice_of_line(space: &mut StateSpace, world: &World, line: &str) -> Option<Choice> {
     let mut choices = Vec::new();
     space.choices(world, &mut choices);
-    if let Some(known) = choices.into_iter().find(|choice| choice.label(&space.messages) == line) {
-        return Some(known);
+    let mut alike = choices.iter().filter(|choice| line.starts_with(&choice.label(&space.messages)));
+    if let Some(known) = alike.find(|choice| choice.line(&choices, &space.messages) == line) {
+        return Some(*known);
     }
     let (addresses, body) = line.split_once(": ")?;
     let (client, node) = addresses.split_once(" → ")?;

@@ -149,7 +149,7 @@ impl fmt::Display for Exploration {
             )?;
         }
         if let Some(warning) = &self.warning {
-            return write!(f, "\n  {warning}");
+            write!(f, "\n  {warning}")?;
         }
         if self.is_replay {
             return Ok(());
@@ -167,10 +167,10 @@ impl fmt::Display for Exploration {
                 f,
                 "; with `#[derive(Debug)]` for `{node}` there are fewer, as equal ones are recognised"
             ),
-            (None, Some(audited)) => {
+            (None, Some(audited)) if !is_untrusted => {
                 write!(f, "; {audited} that were merged were compared, and behave equally")
             }
-            (None, None) => Ok(()),
+            (None, _) => Ok(()),
         }
     }
 }

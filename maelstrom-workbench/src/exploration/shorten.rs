@@ -5,8 +5,8 @@ use std::mem::discriminant;
 use super::state_space::{Choice, Failure, StateSpace, Violation};
 use crate::random::{Stream, Streams};
 
-/// The number of steps that nodes make in changed orders, after the last one that was shorter.
-const MAX_STEPS_WITHOUT_GAIN: usize = 70_000;
+/// The maximum number of steps that nodes make in changed orders, after the last one that was shorter.
+const MAX_STEPS_WITHOUT_GAIN: usize = 150_000;
 /// How many steps a changed order may have more than the shortest one.
 const MAX_EXTRA_STEPS: usize = 4;
 
@@ -63,7 +63,9 @@ pub(super) fn shorten(space: &mut StateSpace, failure: Failure, random: &mut Str
     }
     // Changes that gain nothing lead to other orders, in which further steps may be needless.
     let (mut current, mut last_gain) = (best.clone(), space.steps());
-    while current.steps.len() > 1 && space.steps() - last_gain < MAX_STEPS_WITHOUT_GAIN {
+    // An order of n steps has about n² changes, and each takes n steps to try.
+    let effort = |steps: usize| (8 * steps.pow(3)).min(MAX_STEPS_WITHOUT_GAIN);
+    while current.steps.len() > 1 && space.steps() - last_gain < effort(best.steps.len()) {
         let other = attempt(space, changed(current.plan(), random), random);
         current = other.filter(|it| it.steps.len() <= best.steps.len() + MAX_EXTRA_STEPS).unwrap_or(current);
         if current.steps.len() < best.steps.len() {

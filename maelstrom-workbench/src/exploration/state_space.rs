@@ -105,6 +105,9 @@ pub(super) struct StateSpace {
     pub(super) properties: Properties,
     /// The messages that were sent, if they are recorded.
     pub(super) sent: Option<Vec<MessageId>>,
+    /// Whether messages in flight are sorted by their numbers, so that equal states are recognised. Otherwise they are in the order
+    /// of their sending, which is the same when a run is repeated.
+    pub(super) sorts_messages: bool,
     bounds: Bounds,
 }
 
@@ -116,7 +119,7 @@ impl StateSpace {
         bounds: Bounds,
     ) -> Self {
         let clients = Clients::new(Vec::new(), None, bounds.clients_are_remote);
-        Self { servers, clients, messages, properties, sent: None, bounds }
+        Self { servers, clients, messages, properties, sent: None, sorts_messages: true, bounds }
     }
 
     /// Returns the first state, in which all nodes and clients have started.
@@ -132,14 +135,16 @@ impl StateSpace {
             in_flight.extend(server.sent(step));
         }
         self.record(&in_flight);
-        in_flight.sort_unstable();
-        world.extend(in_flight);
+        for message in in_flight {
+            self.insert(&mut world, message);
+        }
         world
     }
 
     /// Begins a single run, in which nodes make each step themselves. Returns its first state.
     pub(super) fn begin_run(&mut self) -> World {
         self.servers.iter_mut().for_each(LocalSteps::begin_run);
+        self.sorts_messages = false;
         self.start()
     }
 
@@ -184,6 +189,7 @@ impl StateSpace {
 
     pub(super) fn end_run(&mut self) {
         self.servers.iter_mut().for_each(LocalSteps::end_run);
+        self.sorts_messages = true;
     }
 
     /// Returns the number of steps that nodes have made, also repeated ones.
@@ -357,7 +363,7 @@ impl StateSpace {
 
     fn insert(&self, world: &mut World, message: MessageId) {
         let start = self.in_flight();
-        let position = world[start..].partition_point(|other| *other < message);
+        let position = world[start..].partition_point(|other| !self.sorts_messages || *other < message);
         world.insert(start + position, message);
     }
 
@@ -389,7 +395,18 @@ impl StateSpace {
         if !self.properties.has_eventually() {
             return None;
         }
-        let (mut world, mut now) = (world.to_vec(), Duration::ZERO);
+        // The order of deliveries must not depend on the numbers of messages, which differ when a run is repeated.
+        let mut world = world.to_vec();
+        world[self.in_flight()..].sort_by_key(|message| self.messages.label(*message));
+        let sorts_messages = std::mem::replace(&mut self.sorts_messages, false);
+        let violation = self.recover(world);
+        self.sorts_messages = sorts_messages;
+        violation
+    }
+
+    /// Delivers messages and fires timers until all properties hold that eventually have to. Returns one that does not in time.
+    fn recover(&mut self, mut world: World) -> Option<Violation> {
+        let mut now = Duration::ZERO;
         let timers = |this: &Self, world: &World| -> Vec<Option<Duration>> {
             (0..this.nodes()).map(|node| this.timer(world, node)).collect()
         };
@@ -398,12 +415,8 @@ impl StateSpace {
         let mut due = waits.clone();
         let mut fired = vec![0; self.nodes()];
         loop {
-            for delivery in 0..MAX_DELIVERIES {
-                let in_flight = &world[self.in_flight()..];
-                if in_flight.is_empty() {
-                    break;
-                }
-                let message = in_flight[delivery % in_flight.len()];
+            for _ in 0..MAX_DELIVERIES {
+                let Some(&message) = world.get(self.in_flight()) else { break };
                 self.remove(&mut world, message);
                 self.deliver(&mut world, message);
             }

@@ -314,3 +314,32 @@ fn a_failing_test_prints_one_that_repeats_its_order_from_a_file() {
     let order = std::fs::read_to_string(rest.split_once('"').unwrap().0).unwrap();
     assert_eq!(simulation.in_order(&order).failure.unwrap().steps, result.failure.unwrap().steps);
 }
+
+/// Asks n1 twice at once, and remembers which call was answered last. Requests and replies differ in their ids only.
+#[derive(Debug, Default)]
+struct AsksTwice {
+    last: Cell<u8>,
+}
+
+#[maelstrom::node]
+impl AsksTwice {
+    #[rpc]
+    async fn ask(&self, ctx: &Context<Self>) -> Result<()> {
+        let call = async |number| ctx.peer("n1").ping().await.map(|()| self.last.set(number));
+        maelstrom::future::try_join_all([call(1), call(2)]).await.map(drop)
+    }
+
+    #[rpc]
+    fn ping(&self) {}
+}
+
+#[test]
+fn an_order_says_which_of_two_equal_messages_is_delivered() {
+    let simulation = Simulation::<AsksTwice>::without_model()
+        .nodes(2)
+        .scenario(async |cluster| Ok(cluster.client("n0").ask().await?))
+        .always("the second call is not answered", |nodes| nodes[0].last.get() != 2);
+    let steps = simulation.every_order(Bounds::default()).failure.unwrap().steps;
+    assert_eq!(steps, ["c0 → n0: ask", "n0 → n1: ping (number 2 of those in flight)", "n1 → n0: ping_ok"]);
+    assert_eq!(simulation.in_order(&steps.join("\n")).failure.unwrap().steps, steps);
+}

@@ -98,32 +98,37 @@ pub fn turning_point(
     let runs = usize::try_from(effort.steps / run.steps.max(1)).unwrap_or(usize::MAX);
     let runs = runs.min(effort.runs).min(MAX_RUNS).checked_sub(1)?;
     // For the beginning, each step of the bisection, and both sides of the event, which get twice as many.
-    let max_samples = runs / (times.len().checked_ilog2()? as usize + 4);
+    let max_samples = runs / (times.len().checked_ilog2()? as usize + 5);
     if max_samples < MIN_SAMPLES {
         return None;
     }
-    let chances = BTreeMap::from([(times.len() - 1, Chance { failed: 1, runs: 1 })]);
-    let mut search = Search { failure, options, rerun, times: &times, chances, runs: 1 };
     let (mut low, mut high) = (0, times.len() - 1);
-    search.sample(low, max_samples, None);
-    let at_first = search.chances[&low].value();
+    // After its last event the run has failed, so that needs no runs.
+    let chances = BTreeMap::from([(times[high], Chance { failed: u32::MAX, runs: u32::MAX })]);
+    let mut search = Search { failure, options, rerun, chances, runs: 1 };
+    let at_first = search.sample(times[low], max_samples, None);
     if at_first >= LIKELY {
         return None;
     }
     while high - low > 1 {
         let middle = low.midpoint(high);
-        let threshold = f64::midpoint(search.chances[&low].value(), search.chances[&high].value());
-        search.sample(middle, max_samples, Some(threshold));
-        if search.chances[&middle].value() > threshold { high = middle } else { low = middle }
+        let threshold = search.chances[&times[low]].value().midpoint(search.chances[&times[high]].value());
+        if search.sample(times[middle], max_samples, Some(threshold)) > threshold {
+            high = middle;
+        } else {
+            low = middle;
+        }
     }
-    for at in [low, high].into_iter().filter(|at| *at != times.len() - 1) {
-        search.sample(at, 2 * max_samples, None);
-    }
-    let time = |at: usize| nanos(times[at].saturating_sub(run.history_start));
-    let chances @ [before, after] = [low, high].map(|at| search.chances[&at].value());
+    // The chance can also rise between two events, while a partition does not end, for example. The later one is not to blame then.
+    let sides = [times[high].saturating_sub(Duration::from_nanos(1)), times[high]];
+    let chances @ [before, after] = sides.map(|at| search.sample(at, 2 * max_samples, None));
+    let time = |at: Duration| nanos(at.saturating_sub(run.history_start));
     let is_sudden = after - before > ((1.0 - at_first) / 2.0).max(MIN_RISE);
-    let event =
-        is_sudden.then(|| CriticalEvent { time: time(high), text: describe(&run, times[high]), chances });
+    let event = is_sudden.then(|| CriticalEvent {
+        time: time(times[high]),
+        text: describe(&run, times[high]),
+        chances,
+    });
     let curve = search.chances.iter().map(|(at, chance)| (time(*at), chance.value())).collect();
     Some(TurningPoint { curve, event, runs: search.runs })
 }
@@ -145,15 +150,14 @@ struct Search<'o> {
     failure: Failure,
     options: &'o ClusterOptions,
     rerun: Rerun<'o>,
-    times: &'o [Duration],
-    /// By the index of the time after which everything is drawn anew.
-    chances: BTreeMap<usize, Chance>,
+    /// By the time after which everything is drawn anew.
+    chances: BTreeMap<Duration, Chance>,
     runs: usize,
 }
 
 impl Search<'_> {
-    /// Estimates the chance of failure after an event with `max` runs, or fewer if it is clearly above or below a threshold.
-    fn sample(&mut self, at: usize, max: usize, threshold: Option<f64>) {
+    /// Estimates the chance of failure after a time with `max` runs, or fewer if it is clearly above or below a threshold.
+    fn sample(&mut self, at: Duration, max: usize, threshold: Option<f64>) -> f64 {
         let mut chance = self.chances.get(&at).copied().unwrap_or_default();
         while (chance.runs as usize) < max {
             let error = 1.0 / f64::from(chance.runs).sqrt();
@@ -163,12 +167,13 @@ impl Search<'_> {
                 break;
             }
             self.runs += 1;
-            let redraw = Some((self.times[at], self.runs as u64));
+            let redraw = Some((at, self.runs as u64));
             let run = (self.rerun)(ClusterOptions { redraw, journal: false, ..self.options.clone() });
             chance.runs += 1;
             chance.failed += u32::from(run.is_some_and(|run| self.failure.is_in(&run)));
         }
         self.chances.insert(at, chance);
+        chance.value()
     }
 }
 

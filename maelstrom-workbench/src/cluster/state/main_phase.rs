@@ -41,6 +41,8 @@ struct DrawnOps {
     due: Stream,
     content: Stream,
     next_due: Duration,
+    /// The latest time that could have been drawn for it.
+    latest: Duration,
     /// Whether an operation was due while no worker was free.
     is_late: bool,
 }
@@ -55,6 +57,7 @@ impl MainPhase {
                 due: streams.stream("operations.due"),
                 content: streams.stream("operations.content"),
                 next_due: Duration::ZERO,
+                latest: Duration::ZERO,
                 is_late: false,
             };
             (Ops::Drawn(Box::new(ops)), VecDeque::new())
@@ -79,6 +82,9 @@ impl MainPhase {
         if let Ops::Drawn(ops) = &mut self.ops {
             ops.due.redraw(seed);
             ops.content.redraw(seed);
+            if ops.next_due > elapsed {
+                ops.next_due = elapsed + ops.due.uniform(ops.latest.saturating_sub(elapsed));
+            }
         }
         self.generators.iter_mut().for_each(|generator| generator.redraw(elapsed, seed));
     }
@@ -128,6 +134,7 @@ impl MainPhase {
                 }
                 // At a very low rate, the time does not fit a duration.
                 let twice_the_mean = Duration::try_from_secs_f64(2.0 / self.rate).unwrap_or(Duration::MAX);
+                ops.latest = ops.next_due.saturating_add(twice_the_mean);
                 ops.next_due += ops.due.uniform(twice_the_mean);
                 Some((worker, ops.generator.next(&mut ops.content, &context(worker), elapsed)))
             }

@@ -24,7 +24,7 @@ use maelstrom_workbench::{
 };
 
 use self::{
-    find::Find,
+    find::SearchOptions,
     progress::Progress,
     shrink::{BRIEF, shrink},
     sweep::Sweep,
@@ -48,7 +48,7 @@ pub(crate) struct Arguments {
     shrink: bool,
 
     #[command(flatten)]
-    find: Find,
+    find: SearchOptions,
 
     #[command(flatten)]
     sweep: Sweep,
@@ -86,7 +86,7 @@ fn run_tests(test: &Test, effort: Effort) -> Result<Status, Failure> {
         if plan.test_count > 1 {
             println!("test {count} of {}", plan.test_count);
         }
-        let outcome = execute(&plan)?;
+        let outcome = execute(&plan, effort)?;
         print_smaller_run(&plan, &outcome, effort);
         summary::print(&plan, &outcome);
         if test.simulate && outcome.status == Status::Judged(Verdict::Invalid) {
@@ -154,8 +154,8 @@ pub(crate) fn plan(test: &Test) -> Result<Plan, Vec<String>> {
     Err(errors.into_iter().chain(plan.err().unwrap_or_default()).collect())
 }
 
-/// Runs one test, and saves its results. Fails if it could not be run.
-pub(crate) fn execute(plan: &Plan) -> io::Result<Outcome> {
+/// Runs one test, and saves its results. Fails if it could not be run. The effort is for its turning point.
+pub(crate) fn execute(plan: &Plan, effort: Effort) -> io::Result<Outcome> {
     let test = &plan.test;
     let program = test.program()?;
     let store = Store::create(&test.store, plan.workload.name(), SystemTime::now())
@@ -171,7 +171,7 @@ pub(crate) fn execute(plan: &Plan) -> io::Result<Outcome> {
     };
     let mut rerun = |options| simulate(plan, Stdio::null, options).ok();
     let turning_point =
-        test.simulate.then(|| turning_point(&run, &plan.cluster, BRIEF, &mut rerun)).flatten();
+        test.simulate.then(|| turning_point(&run, &plan.cluster, effort, &mut rerun)).flatten();
     let info = RunInfo { turning_point: turning_point.clone(), ..run_info(plan, &plan.cluster) };
     let written = store.write(&run, interrupted, info);
     // The first error explains a missing report.

@@ -1,6 +1,6 @@
 //! How much faster `find` finds planted bugs than plain seeds, and that it finds none in the same nodes without them.
 //!
-//! `cargo bench --bench find`, with `-- --tries 20` for more exact figures, `-- --only NAME` for some of the bugs
+//! `cargo bench --bench find`, with `-- --tries 50` for more exact figures, `-- --only NAME` for some of the bugs
 
 #![allow(clippy::unwrap_used)]
 
@@ -29,7 +29,9 @@ use maelstrom_workbench::{
     checker::Verdict,
     nemesis::{Nemesis, Targets},
     turning_point::TurningPoint,
-    workload::{Broadcast, GCounter, GSet, Kafka, LinKv, PnCounter, TxnListAppend, TxnRwRegister, UniqueIds},
+    workload::{
+        Broadcast, Echo, GCounter, GSet, Kafka, LinKv, PnCounter, TxnListAppend, TxnRwRegister, UniqueIds,
+    },
 };
 use nix::sys::{
     resource::{UsageWho, getrusage},
@@ -105,6 +107,10 @@ fn bugs() -> Vec<Bug> {
     let lossy = [partitions, loss, Nemesis::duplication(), Nemesis::reordering(), pauses];
     let ms = Duration::from_millis;
     vec![
+        bug("echo: shares a buffer", &[], &[pauses], |wrong| {
+            test(Simulation::<stores::SharesBuffer>::new(Echo), wrong).nodes(2).clients_per_node(2)
+        })
+        .caused_by(&["began: echo"]),
         bug("broadcast: acknowledged unsent", &[partitions], &lossy, |wrong| {
             test(Simulation::<gossip::Acknowledged>::new(Broadcast), wrong).rate(2.0)
         })
@@ -227,67 +233,97 @@ fn cpu<T>(run: impl FnOnce() -> T) -> (Duration, T) {
     (used().saturating_sub(before), result)
 }
 
-/// How long plain seeds are tried each time. If they find nothing, the search is even better than the ratio says.
-const MAX_PLAIN: Duration = Duration::from_secs(20);
+/// How long plain seeds are tried each time, or five times as long as the search took. If they find nothing, the search is
+/// even better than the ratio says.
+const MAX_PLAIN: Duration = Duration::from_secs(5);
+
+/// The number of failing runs of each bug whose turning point is searched.
+const MAX_TURNING_POINTS: usize = 10;
+
+/// The cost of finding a bug, in all tries together.
+#[derive(Default)]
+struct Cost {
+    plain_runs: usize,
+    plain: Duration,
+    search: Duration,
+    failing_seeds: Vec<u64>,
+}
+
+impl Bug {
+    /// Searches from a seed on, with plain seeds and with `find`.
+    fn measure(&self, start: u64, cost: &mut Cost) {
+        let (time, report) = cpu(|| (self.find)(start, u64::MAX));
+        let run = &report.runs()[0];
+        assert!(shows_bug(run), "{}: {:#?}", self.name, run.explanations());
+        cost.search += time;
+        let limit = cost.plain + MAX_PLAIN.max(5 * time);
+        for seed in start.. {
+            let (time, run) = cpu(|| (self.run_seed)(seed));
+            cost.plain_runs += 1;
+            cost.plain += time;
+            if shows_bug(&run) {
+                cost.failing_seeds.push(seed);
+            }
+            if shows_bug(&run) || cost.plain > limit {
+                break;
+            }
+        }
+    }
+}
+
+/// Whether a run is wrong, and not only undecided, or without a success of some kind of operation.
+fn shows_bug(run: &Run) -> bool {
+    !run.problems.is_empty() || run.check_results[0].1.verdict() == Verdict::Invalid
+}
 
 fn main() {
     // A test only checks that the benchmark works.
     let (tries, right_runs) = if measure::is_smoke_run() {
         (0, 3)
     } else {
-        (measure::option("--tries", 10), measure::option("--right-runs", 2_000))
+        (measure::option("--tries", 20), measure::option("--right-runs", 2_000))
     };
-    let tries = u32::try_from(tries).unwrap();
     let only = std::env::args().skip_while(|arg| arg != "--only").nth(1).unwrap_or_default();
-    println!("| bug | runs of plain seeds | CPU time | of `find` | ratio | a run is lost when |");
-    println!("| --- | ---: | ---: | ---: | ---: | --- |");
-    let (mut ratios, mut sudden, mut on_cause) = (Vec::new(), 0, 0);
-    for Bug { name, run_seed, find, find_in_right_node, turning_point, causes } in bugs() {
-        if !name.contains(&only) {
-            continue;
+    println!(
+        "| bug | runs of plain seeds | CPU time | of `find` | ratio | lost suddenly | at the cause | for example, when |"
+    );
+    println!("| --- | ---: | ---: | ---: | ---: | ---: | ---: | --- |");
+    let (mut ratios, mut sudden, mut on_cause, mut max_runs, mut false_alarms) = (Vec::new(), 0, 0, 0, 0);
+    for bug in bugs().iter().filter(|bug| bug.name.contains(&only)) {
+        if let Some(run) = (bug.find_in_right_node)(0, right_runs as u64).first_failure() {
+            println!("{}: the right node fails with seed {}: {:#?}", bug.name, run.seed, run.explanations());
+            false_alarms += 1;
         }
-        let (mut runs, mut plain, mut search) = (0_u32, Duration::ZERO, Duration::ZERO);
-        let mut moment = None;
-        for start in (0..tries).map(|k| u64::from(k) * 1_000_000) {
-            let mut spent = Duration::ZERO;
-            for seed in start.. {
-                let (time, run) = cpu(|| run_seed(seed));
-                (runs, spent) = (runs + 1, spent + time);
-                // A search does not count it as a failure that no operation of some kind succeeded.
-                let is_wrong = !run.problems.is_empty() || run.check_results[0].1.verdict() != Verdict::Valid;
-                if is_wrong && moment.is_none() {
-                    moment = Some(turning_point(seed));
-                }
-                if is_wrong || spent > MAX_PLAIN {
-                    break;
-                }
-            }
-            plain += spent;
-            let (time, report) = cpu(|| find(start, u64::MAX));
-            assert!(report.first_failure().is_some());
-            search += time;
-        }
-        let right = find_in_right_node(0, right_runs as u64);
-        if let Some(run) = right.first_failure() {
-            println!("the right node fails with seed {}: {:#?}", run.seed, run.explanations());
-        }
-        if let Some(runs) = runs.checked_div(tries) {
-            let ratio = search.as_secs_f64() / plain.as_secs_f64();
-            let moment =
-                moment.flatten().map(|point| point.event.map_or("gradual".to_owned(), |event| event.text));
-            let moment = moment.unwrap_or_else(|| "not found".to_owned());
-            if !["gradual", "not found"].contains(&&*moment) {
-                sudden += 1;
-                on_cause += u32::from(causes.iter().any(|cause| moment.contains(cause)));
-            }
-            let (plain, search) = (plain / tries, search / tries);
-            println!("| {name} | {runs} | {plain:.1?} | {search:.1?} | {ratio:.2} | {moment} |");
-            ratios.push(ratio);
-        }
+        let mut cost = Cost::default();
+        (0..tries as u64).for_each(|number| bug.measure(number * 1_000_000, &mut cost));
+        let Some(runs) = cost.plain_runs.checked_div(tries) else { continue };
+        let seeds = &cost.failing_seeds[..cost.failing_seeds.len().min(MAX_TURNING_POINTS)];
+        let points: Vec<_> = seeds.iter().filter_map(|seed| (bug.turning_point)(*seed)).collect();
+        let events: Vec<&str> =
+            points.iter().filter_map(|point| Some(&*point.event.as_ref()?.text)).collect();
+        let at_cause =
+            events.iter().filter(|text| bug.causes.iter().any(|cause| text.contains(cause))).count();
+        let ratio = cost.search.div_duration_f64(cost.plain);
+        let [plain, search] = [cost.plain, cost.search].map(|time| time / u32::try_from(tries).unwrap());
+        let more = if cost.failing_seeds.len() < tries { "> " } else { "" };
+        println!(
+            "| {} | {more}{runs} | {more}{plain:.1?} | {search:.1?} | {ratio:.3} | {} of {} | {at_cause} | {} |",
+            bug.name,
+            events.len(),
+            seeds.len(),
+            events.first().unwrap_or(&""),
+        );
+        ratios.push(ratio);
+        (sudden, on_cause) = (sudden + events.len(), on_cause + at_cause);
+        max_runs = points.iter().map(|point| point.runs).fold(max_runs, usize::max);
     }
     let count = f64::from(u32::try_from(ratios.len()).unwrap());
     let mean = ratios.iter().map(|ratio| ratio.ln()).sum::<f64>() / count;
     let greatest = ratios.iter().copied().fold(0.0, f64::max);
     println!("\ngeometric mean of the ratios: {:.2}; the greatest: {greatest:.2}", mean.exp());
-    println!("{sudden} runs were lost suddenly, {on_cause} of them at the bug's cause");
+    println!(
+        "{sudden} runs were lost suddenly, {on_cause} of them at the bug's cause; found within {max_runs} runs"
+    );
+    println!("{false_alarms} right nodes failed in {right_runs} runs each");
+    assert_eq!(false_alarms, 0);
 }

@@ -268,3 +268,24 @@ impl SendsEachWrite {
         }
     }
 }
+
+/// Echoes after a short time. Wrong: all requests share the place where the text waits.
+pub(crate) struct SharesBuffer {
+    wrong: bool,
+    buffer: RefCell<String>,
+}
+
+#[maelstrom::node]
+impl SharesBuffer {
+    #[init]
+    fn new(wrong: bool) -> Self {
+        Self { wrong, buffer: RefCell::default() }
+    }
+
+    #[rpc(reply(echo))]
+    async fn echo(&self, ctx: &Context<Self>, echo: String) -> String {
+        self.buffer.replace(echo.clone());
+        ctx.sleep(Duration::from_millis(2)).await;
+        if self.wrong { self.buffer.borrow().clone() } else { echo }
+    }
+}

@@ -81,7 +81,7 @@ fn attempt(challenge: &Challenge, plans: &[Plan]) -> io::Result<(Vec<Assessment>
     let (mut assessments, mut stopped, mut criteria) = (Vec::new(), None, challenge.criteria);
     let mut tests = challenge.tests().zip(plans);
     for ((_, label), plan) in tests.by_ref() {
-        let outcome = test::execute(plan)?;
+        let outcome = test::execute(plan, BRIEF)?;
         test::print_smaller_run(plan, &outcome, BRIEF);
         println!("{}", summary::figures(plan, &outcome));
         let figures = Figures::of(&outcome.run);

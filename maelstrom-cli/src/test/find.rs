@@ -1,29 +1,33 @@
 //! `test --find`: a search for a rare failure, in simulated runs with varied faults.
 
-use std::process::Stdio;
+use std::{process::Stdio, time::Duration};
 
 use clap::Args;
-use maelstrom_workbench::{checker::Verdict, search::Search};
+use maelstrom_workbench::{checker::Verdict, search::Search, shrink::Effort};
 
-use super::{BRIEF, plan, run_tests, simulate};
+use super::{plan, run_tests, simulate};
 use crate::{Failure, Status, arguments::Test};
 
 /// The options of `test` for a search.
 #[derive(Debug, Args)]
-pub(super) struct Find {
-    /// Simulate up to N runs, with more faults in some of them, up to the first that shows a bug
+pub(super) struct SearchOptions {
+    /// Simulate up to N runs, with other faults and loads in some of them, up to the first that shows a bug
     #[arg(long, value_name = "N", help_heading = SEARCH, conflicts_with_all = ["seeds", "table", "schedule"])]
     pub(super) find: Option<u64>,
 
     /// Further faults that the nodes tolerate, for a search
     #[arg(long, value_name = "F1,F2", help_heading = SEARCH, requires = "find")]
     survives: Option<String>,
+
+    /// Begin no further run of a search after this many seconds
+    #[arg(long, value_name = "SECONDS", help_heading = SEARCH, requires = "find")]
+    search_time: Option<u64>,
 }
 
 const SEARCH: &str = "Search for a rare failure";
 
 /// Searches, and tests once more with the options of the run that it has found.
-pub(super) fn run(test: &Test, find: &Find) -> Result<Status, Failure> {
+pub(super) fn run(test: &Test, find: &SearchOptions) -> Result<Status, Failure> {
     let test = Test { simulate: true, ..test.clone() };
     let searched = plan(&test).map_err(Failure::BadArguments)?;
     let mut survivable = test.clone();
@@ -32,9 +36,11 @@ pub(super) fn run(test: &Test, find: &Find) -> Result<Status, Failure> {
         Failure::BadArguments(errors.iter().map(|error| error.replace("--nemesis", "--survives")).collect())
     })?;
     let survives = survives.cluster.nemeses;
-    let search = Search { runs: find.find.unwrap_or_default(), survives, ..Search::default() };
+    let time_limit = find.search_time.map(Duration::from_secs);
+    let search = Search { runs: find.find.unwrap_or_default(), time_limit, survives };
     let found = search.run(&searched.cluster, &|options| simulate(&searched, Stdio::null, options))?;
     if found.run.verdict() == Verdict::Valid {
+        found.run.warnings.iter().for_each(|warning| eprintln!("warning: {warning}"));
         println!("no failure in {} runs", found.runs);
         return Ok(Status::Judged(Verdict::Valid));
     }
@@ -43,7 +49,9 @@ pub(super) fn run(test: &Test, find: &Find) -> Result<Status, Failure> {
     failing.options.seed = Some(found.run.seed.to_string());
     failing.options.rate = found.options.rate.to_string();
     failing.options.time_limit = found.options.time_limit.as_secs().to_string();
+    failing.options.latency = found.options.latency.mean.as_millis().to_string();
     let faults: Vec<String> = found.options.nemeses.iter().map(ToString::to_string).collect();
     failing.options.nemesis = Some(faults.join(",")).filter(|faults| !faults.is_empty());
-    run_tests(&failing, BRIEF)
+    // A search may take many runs anyway.
+    run_tests(&failing, Effort { runs: 250, steps: 1_000_000 })
 }

@@ -43,6 +43,7 @@ pub type Checker = fn(&History, &Options) -> CheckResult;
 /// The options of all checkers.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 #[non_exhaustive]
+#[expect(clippy::struct_excessive_bools, reason = "each is an option of its own")]
 pub struct Options {
     /// Whether to answer exactly as Maelstrom does, with its verdicts and fields. There are warnings all the same.
     pub compat: bool,
@@ -55,6 +56,8 @@ pub struct Options {
     pub interrupted: bool,
     /// Whether it is valid that no operation of a kind succeeds: a scenario checks by itself which ones have to.
     pub may_fail: bool,
+    /// Whether a history is unknown if it takes much longer to check for linearizability than to simulate.
+    pub quick: bool,
 }
 
 impl Options {

@@ -53,6 +53,8 @@ pub struct ClusterOptions {
     pub scenario: bool,
     /// Whether faults end, and the cluster has time to recover, even if the workload has no final operations.
     pub recovers: bool,
+    /// Whether checks are [quick](crate::checker::Options::quick).
+    pub quick_checks: bool,
     /// The limits at which a run ends as invalid.
     pub limits: RunLimits,
     /// Whether to do exactly what Maelstrom does, including its quirks.
@@ -102,6 +104,7 @@ impl ClusterOptions {
             states: None,
             scenario: false,
             recovers: false,
+            quick_checks: false,
             limits: RunLimits::default(),
             compat: false,
             observer: None,

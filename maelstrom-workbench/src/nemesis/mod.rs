@@ -235,6 +235,11 @@ impl Nemesis {
         self
     }
 
+    /// Sets the interval, unless a shorter one was set.
+    pub(crate) fn interval_at_most(self, mean: Duration) -> Self {
+        self.interval(self.interval.map_or(mean, |set| set.min(mean)))
+    }
+
     /// Sets the number of nodes that are killed or paused, or whose clocks are changed. The default is one.
     #[must_use]
     pub fn targets(mut self, targets: Targets) -> Self {

@@ -22,7 +22,11 @@ impl Run {
         if !options.compat {
             cluster.report_silent_nodes();
         }
-        let options = options.interrupted(cluster.is_interrupted());
+        let options = Options {
+            interrupted: cluster.is_interrupted(),
+            quick: cluster.options.quick_checks,
+            ..*options
+        };
         let check_results = judge(cluster.workload, &cluster.run.history, &options);
         let possible_causes = possible_causes(&cluster, &check_results);
         let warnings = cluster.warnings();

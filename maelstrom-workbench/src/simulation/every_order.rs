@@ -108,7 +108,7 @@ Simulation::<Register>::model::<Model>()
     /// Opens a failing run at its last good step, for a person to go on: right before the event at which it was lost, if that is
     /// known.
     pub(super) fn open_by_hand(&self, run: &Run, turning_point: Option<&TurningPoint>) {
-        let title = title_of_run(run.seed, last_good_time(run, turning_point));
+        let title = title_of_run(self.is_varied, run.seed, last_good_time(run, turning_point));
         self.cluster_by_hand(&[&title], Bounds::default().without_limits()).open(&[], None);
     }
 
@@ -126,9 +126,10 @@ Simulation::<Register>::model::<Model>()
         };
         scripts.clients.extend(idle_clients());
         let mut setup = self.setup(vec![scripts], bounds);
-        if let Some((seed, time)) = timed {
+        if let Some((is_varied, seed, time)) = timed {
             let mut properties = PropertyChecks::new(&[]);
-            let host = self.host(self.options_of(seed, true), &Stopwatch::new(), &mut properties);
+            let options = Self { is_varied, ..self.clone() }.options_of(seed, true);
+            let host = self.host(options, &Stopwatch::new(), &mut properties);
             let (config, names) = (Arc::clone(&self.config), Rc::clone(&setup.nodes));
             setup.beginning = Some(Rc::new(host.run_until(time)));
             setup.create =
@@ -225,12 +226,14 @@ fn numbers_of_load(line: &str) -> Option<(usize, u64)> {
     Some((size.parse().ok()?, draw.parse().ok()?))
 }
 
-/// Returns the first line of an order of events after a timed run.
-fn title_of_run(seed: u64, time: Duration) -> String {
-    format!("the run of seed {seed} is left after {} ns", time.as_nanos())
+/// Returns the first line of an order of events after a timed run, which [`Simulation::find`] may have varied.
+fn title_of_run(is_varied: bool, seed: u64, time: Duration) -> String {
+    let run = if is_varied { "the varied run" } else { "the run" };
+    format!("{run} of seed {seed} is left after {} ns", time.as_nanos())
 }
 
-fn time_of_run(line: &str) -> Option<(u64, Duration)> {
-    let (seed, time) = line.strip_prefix("the run of seed ")?.split_once(" is left after ")?;
-    Some((seed.parse().ok()?, Duration::from_nanos(time.strip_suffix(" ns")?.parse().ok()?)))
+fn time_of_run(line: &str) -> Option<(bool, u64, Duration)> {
+    let (run, rest) = line.strip_prefix("the ")?.split_once(" of seed ")?;
+    let (seed, time) = rest.strip_suffix(" ns")?.split_once(" is left after ")?;
+    Some((run == "varied run", seed.parse().ok()?, Duration::from_nanos(time.parse().ok()?)))
 }

@@ -92,6 +92,8 @@ pub struct Simulation<N: Node> {
     clients_per_node: Option<usize>,
     seeds: Range<u64>,
     search: Search,
+    /// Whether its runs are the varied ones of the search.
+    is_varied: bool,
     check_determinism: bool,
     availability: Option<RequiredAvailability>,
     consistency_models: ConsistencyModels,
@@ -128,6 +130,7 @@ impl<N: Node> Simulation<N> {
             clients_per_node: Some(1),
             seeds: 0..1,
             search: Search::default(),
+            is_varied: false,
             check_determinism: false,
             availability: None,
             consistency_models: ConsistencyModels::default(),

@@ -15,7 +15,7 @@ use crate::{
     exploration::{command_by_hand, is_by_hand, write_to_terminal},
     results::Store,
     run_report::RunInfo,
-    shrink::Shrunk,
+    shrink::{Effort, Shrunk},
     turning_point::TurningPoint,
 };
 
@@ -44,8 +44,11 @@ pub(super) trait Reproduce: fmt::Debug {
     /// Opens a failing run at its last good step, for a person to go on.
     fn open_by_hand(&self, run: &Run, turning_point: Option<&TurningPoint>);
 
-    /// Searches for the event at which a run was lost, and for a smaller run that fails in the same way.
-    fn analyse(&self, run: &Run) -> (Option<TurningPoint>, Option<Shrunk>);
+    /// Describes the options of a run, if a search has varied them.
+    fn variation(&self, run: &Run) -> Option<String>;
+
+    /// Searches for the event at which a run was lost, with this effort, and for a smaller run that fails in the same way.
+    fn analyse(&self, run: &Run, effort: Effort) -> (Option<TurningPoint>, Option<Shrunk>);
 }
 
 impl Report {
@@ -118,21 +121,32 @@ impl Report {
     /// Returns the message of a failing assertion.
     fn failure(&self, run: &Run, caller: &Location<'_>) -> String {
         let seeds = format!(".seeds({}..{})", run.seed, run.seed + 1);
+        let variation = self.simulation.0.variation(run);
         let (seeds, count) = if let Some(runs) = self.searched {
-            (format!("{seeds}.find({RUNS_PER_ROUND})"), format!("run {runs} of the search"))
+            let needed = if variation.is_some() { RUNS_PER_ROUND } else { 1 };
+            (format!("{seeds}.find({needed})"), format!("run {runs} of the search"))
         } else {
             let failed = self.runs.iter().filter(|run| run.verdict() != Verdict::Valid).count();
             (seeds, format!("{failed} of {} seeds failed", self.runs.len()))
         };
         let verdict = match run.verdict() {
-            _ if self.searched.is_some() && !has_success(run) => "inconclusive, as no operation succeeded,",
+            _ if self.searched.is_some() && run.problems.is_empty() && !has_success(run) => {
+                "inconclusive, as no operation succeeded,"
+            }
             Verdict::Invalid => "invalid",
             _ => "undecided",
         };
         let mut lines =
             vec![format!("the {} test is {verdict} with seed {} ({count})", self.workload, run.seed)];
-        let (turning_point, shrunk) = self.simulation.0.analyse(run);
+        // A search may take many runs anyway.
+        let effort = if self.searched.is_some() {
+            Effort { steps: 5_000_000, ..Effort::BRIEF }
+        } else {
+            Effort::BRIEF
+        };
+        let (turning_point, shrunk) = self.simulation.0.analyse(run, effort);
         lines.extend(turning_point.as_ref().map(ToString::to_string));
+        lines.extend(variation);
         if let Some(shrunk) = &shrunk {
             lines.extend(shrunk.to_string().lines().map(str::to_owned));
             lines.push("in the whole run".to_owned());

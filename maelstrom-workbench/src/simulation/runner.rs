@@ -56,9 +56,10 @@ impl<N: Node> Simulation<N> {
     }
 
     /// Searches for a rare bug: makes up to `runs` runs, and stops at the first that fails. From the first of the
-    /// [seeds](Self::seeds) on, two of three runs have the options as given. The third has as many
-    /// operations in less time, and [holds](crate::nemesis::Nemesis::holds) messages, mostly together with all faults that the nodes
-    /// [survive](Self::survives).
+    /// [seeds](Self::seeds) on, two of three runs have the options as given. The third is varied: it draws its rate, its
+    /// length, up to 25 ms more latency, and its faults, from those of the test, those that the nodes [survive](Self::survives), and
+    /// [holds](crate::nemesis::Nemesis::holds) of messages. A fault with an interval gets no longer one. With a scenario only faults
+    /// are drawn, and no holds.
     ///
     /// The result has the run that fails, or else a valid one. It depends on the options only, and not on the number of cores.
     ///
@@ -78,12 +79,9 @@ assert!(report.first_failure().is_some());
         self.check_setup();
         let search = Search { runs, ..self.search.clone() };
         let found =
-            search.run(&self.options_of(self.seeds.start, false), &|options| Ok(self.run_with(options)));
-        let Found { run, options, runs } = found.expect("no run returns an error");
-        let mut simulation = self.clone();
-        // Clients of scenarios are added again.
-        simulation.options = ClusterOptions { concurrency: self.options.concurrency, ..options };
-        simulation.report(vec![run], Some(runs))
+            search.run(&self.options_of(self.seeds.start, false), &|options| Ok(self.run_checked(options)));
+        let Found { run, is_varied, runs, .. } = found.expect("no run returns an error");
+        Self { is_varied, ..self.clone() }.report(vec![run], Some(runs))
     }
 
     fn report(&self, runs: Vec<Run>, searched: Option<u64>) -> Report {
@@ -104,12 +102,18 @@ assert!(report.first_failure().is_some());
     /// Like [`run`](Self::run).
     pub fn run_seed(&self, seed: u64) -> Run {
         self.check_setup();
+        self.run_checked(self.options_of(seed, self.options.journal))
+    }
+
+    /// Makes a run, twice if determinism is checked.
+    fn run_checked(&self, options: ClusterOptions) -> Run {
         if !self.check_determinism {
-            return self.run_with(self.options_of(seed, self.options.journal));
+            return self.run_with(options);
         }
-        let mut run = self.run_with(self.options_of(seed, true));
+        let options = ClusterOptions { journal: true, ..options };
+        let mut run = self.run_with(options.clone());
         let mut properties = PropertyChecks::new(&self.properties);
-        let host = self.host(self.options_of(seed, true), &Stopwatch::new(), &mut properties);
+        let host = self.host(options, &Stopwatch::new(), &mut properties);
         let again = host.run_to_end().cluster.run.journal;
         if let Some(problem) = first_difference(&run.journal, &again) {
             run.problems.push(problem);
@@ -221,14 +225,15 @@ assert!(failing.run.schedule.steps.len() <= 4);
             availability: self.availability,
             consistency_models: self.consistency_models,
             may_fail: !self.scripts.is_empty(),
-            interrupted: false,
+            ..Options::default()
         }
     }
 
     pub(super) fn options_of(&self, seed: u64, journal: bool) -> ClusterOptions {
         let rate = if self.has_no_load() { 0.0 } else { self.options.rate };
         let (concurrency, scenario) = (self.client_count(), !self.scripts.is_empty());
-        ClusterOptions { concurrency, rate, seed, journal, scenario, ..self.options.clone() }
+        let options = ClusterOptions { concurrency, rate, seed, journal, scenario, ..self.options.clone() };
+        if self.is_varied { self.search.vary(options) } else { options }
     }
 
     pub(super) fn host<'h>(
@@ -300,8 +305,19 @@ impl<N: Node> Reproduce for Simulation<N> {
         without_messages(|| recording.run_seed(run.seed))
     }
 
-    fn analyse(&self, run: &Run) -> (Option<TurningPoint>, Option<Shrunk>) {
-        without_messages(|| (self.turning_point_of(run, Effort::BRIEF), self.shrink_run(run, Effort::BRIEF)))
+    fn variation(&self, run: &Run) -> Option<String> {
+        let ClusterOptions { rate, time_limit, latency, nemeses, .. } = self.options_of(run.seed, false);
+        let faults: Vec<String> = nemeses.iter().map(ToString::to_string).collect();
+        let faults = if faults.is_empty() { "none".to_owned() } else { faults.join(", ") };
+        let load =
+            format!("rate {rate} for {} s, latency {} ms", time_limit.as_secs(), latency.mean.as_millis());
+        self.is_varied.then(|| {
+            format!("the search has varied this run: {load}; faults with their intervals in s: {faults}")
+        })
+    }
+
+    fn analyse(&self, run: &Run, effort: Effort) -> (Option<TurningPoint>, Option<Shrunk>) {
+        without_messages(|| (self.turning_point_of(run, effort), self.shrink_run(run, Effort::BRIEF)))
     }
 }
 

@@ -9,17 +9,24 @@ use std::{
 
 use super::parallel::for_each;
 use crate::{
-    Run, checker::Verdict, cluster::ClusterOptions, history::Kind, nemesis::Nemesis, panics::without_messages,
+    Run,
+    checker::{CheckResult, Verdict, format::count},
+    cluster::ClusterOptions,
+    history::Kind,
+    nemesis::Nemesis,
+    panics::without_messages,
+    random::Streams,
 };
 
 /// The number of runs in a round. All but the last have the options as given, each with a seed of its own. The last has the first of
-/// these seeds, a denser load, and more faults.
+/// these seeds, and is varied. So a bug that only the options as given show takes about 1.5 times as long as with plain seeds.
 pub const RUNS_PER_ROUND: u64 = 3;
-/// The maximum rate of a denser load. The program accepts no higher one.
+/// The maximum rate of a varied run. The program accepts no higher one.
 const MAX_RATE: f64 = 1_000_000.0;
 
 /// A search for the first run that fails. Its runs differ in their faults and their load: some bugs need several faults at once, others
-/// many operations at once, and others a cluster that makes progress.
+/// many operations at once, and others a cluster that makes progress. No single mix finds all, so each varied run draws its own, as
+/// in A. Groce et al., "Swarm Testing", 2012.
 #[derive(Clone, Debug, Default)]
 pub struct Search {
     /// The maximum number of runs.
@@ -37,6 +44,8 @@ pub struct Found {
     pub run: Run,
     /// The options of this run.
     pub options: ClusterOptions,
+    /// Whether they were varied, and are not as given.
+    pub is_varied: bool,
     /// The number of runs up to it, or of all.
     pub runs: u64,
 }
@@ -46,17 +55,47 @@ pub struct Found {
 struct Progress {
     runs: u64,
     reached: BTreeSet<String>,
-    /// The first run that fails, and the first that is valid, with their numbers.
-    failure: Option<(u64, io::Result<Run>)>,
-    valid: Option<(u64, io::Result<Run>)>,
+    /// The seeds of undecided runs with the options as given.
+    undecided: BTreeSet<u64>,
+    /// The run to return, with its number.
+    best: Option<(Rank, u64, io::Result<Run>)>,
+}
+
+/// A search returns the first run of the first rank that it has.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Rank {
+    Failure,
+    ValidAsGiven,
+    Other,
+}
+
+impl Progress {
+    fn add(&mut self, number: u64, run: io::Result<Run>) {
+        self.runs += 1;
+        let rank = match &run {
+            Ok(run) if !is_wrong(run, number) => {
+                self.reached.extend(run.reached.iter().cloned());
+                let verdict = is_as_given(number).then(|| run.verdict());
+                self.undecided.extend(verdict.is_some_and(|it| it != Verdict::Valid).then_some(run.seed));
+                if verdict == Some(Verdict::Valid) { Rank::ValidAsGiven } else { Rank::Other }
+            }
+            _ => Rank::Failure,
+        };
+        if self.best.as_ref().is_none_or(|best| (rank, number) < (best.0, best.1)) {
+            self.best = Some((rank, number, run));
+        }
+    }
 }
 
 impl Search {
-    /// Makes runs on all cores, up to the first that fails. All options but the seed, the faults and the load are as given. How many
+    /// Makes runs on all cores, up to the first that fails. All options but the seed, the faults, the load and the latency are as given. How many
     /// cores there are makes no difference to the result, and neither does the time limit, unless it ends the search.
     ///
     /// # Errors
     /// If `run` returns one.
+    ///
+    /// # Panics
+    /// If `run` does.
     pub fn run(
         &self,
         options: &ClusterOptions,
@@ -66,44 +105,36 @@ impl Search {
         let make = |number| without_messages(|| run(self.options_of(number, options)));
         // Many bugs show at once. Then runs on other cores would be wasted.
         let first = make(0)?;
-        let reached = first.reached.iter().cloned().collect();
-        let progress = Mutex::new(Progress { reached, ..Progress::default() });
-        let lock = || progress.lock().unwrap_or_else(PoisonError::into_inner);
         // One round repeats a run that was found.
         let is_over = is_wrong(&first, 0) || self.runs > RUNS_PER_ROUND && !has_success(&first);
+        let progress = Mutex::new(Progress::default());
+        let lock = || progress.lock().unwrap_or_else(PoisonError::into_inner);
+        lock().add(0, Ok(first));
         for_each(1..if is_over { 1 } else { self.runs }, |number| {
             let is_late = self.time_limit.is_some_and(|limit| start.elapsed() >= limit);
-            if is_late || lock().failure.as_ref().is_some_and(|(failure, _)| *failure < number) {
+            if is_late || matches!(lock().best, Some((Rank::Failure, failure, _)) if failure < number) {
                 return false;
             }
             let run = make(number);
-            let mut progress = lock();
-            progress.runs += 1;
-            let slot = match &run {
-                Ok(run) if !is_wrong(run, number) => {
-                    progress.reached.extend(run.reached.iter().cloned());
-                    if run.verdict() != Verdict::Valid {
-                        return true;
-                    }
-                    &mut progress.valid
-                }
-                _ => &mut progress.failure,
-            };
-            if slot.as_ref().is_none_or(|(other, _)| number < *other) {
-                *slot = Some((number, run));
-            }
+            lock().add(number, run);
             true
         });
-        let Progress { runs, mut reached, failure, valid } =
-            progress.into_inner().unwrap_or_else(PoisonError::into_inner);
-        let runs = failure.as_ref().map_or(runs, |(number, _)| *number) + 1;
-        let valid = valid.filter(|_| first.verdict() != Verdict::Valid);
-        let (number, run) = failure.or(valid).unwrap_or((0, Ok(first)));
-        let options = self.options_of(number, options);
-        let mut run = run?;
-        reached.extend(run.reached);
-        run.reached = reached.into_iter().collect();
-        Ok(Found { run, options, runs })
+        let Progress { mut runs, reached, undecided, best } = std::mem::take(&mut *lock());
+        let (rank, number, run) = best.expect("the first run was added");
+        let (mut run, options) = (run?, self.options_of(number, options));
+        if rank == Rank::ValidAsGiven {
+            run.reached = reached.into_iter().collect();
+            let warn = |seed| {
+                format!(
+                    "the search skipped {}, the first with seed {seed}",
+                    count(undecided.len(), "undecided run")
+                )
+            };
+            run.warnings.extend(undecided.first().map(warn));
+        } else {
+            runs = number + 1;
+        }
+        Ok(Found { run, options, is_varied: !is_as_given(number), runs })
     }
 
     fn options_of(&self, number: u64, given: &ClusterOptions) -> ClusterOptions {
@@ -112,50 +143,60 @@ impl Search {
         if is_as_given(number) {
             return ClusterOptions { seed: first.wrapping_add(place), ..given.clone() };
         }
-        // All else follows from the seed, so that a search from this seed on repeats the run.
-        let variant = first / (RUNS_PER_ROUND - 1);
-        let (rate, time_limit) = denser(given, if variant.is_multiple_of(2) { 10 } else { 4 });
-        // Some bugs need long faults, and others many.
-        let interval = time_limit / (4 << (variant % 4));
-        let mut nemeses = given.nemeses.clone();
-        let mut add = |nemesis: Nemesis| {
-            nemeses.retain(|other| other.kind() != nemesis.kind());
-            nemeses.push(nemesis.interval(interval));
-        };
-        // Some bugs show only while the cluster makes progress.
-        if given.scenario || !variant.is_multiple_of(3) {
-            given.nemeses.iter().chain(&self.survives).copied().for_each(&mut add);
-        }
-        // A scenario need not expect that calls time out.
-        if !given.scenario {
-            add(Nemesis::holds());
-        }
-        ClusterOptions { seed: first, rate, time_limit, nemeses, ..given.clone() }
+        self.vary(ClusterOptions { seed: first, ..given.clone() })
     }
-}
 
-/// Returns the rate and the time limit of a run with as many operations in a part of the time. More of them are concurrent then.
-fn denser(ClusterOptions { rate, time_limit, .. }: &ClusterOptions, part: u64) -> (f64, Duration) {
-    // Faults need some time.
-    let shorter = Duration::from_secs(time_limit.as_secs().div_ceil(part).max(1));
-    if *rate == 0.0 || shorter >= *time_limit {
-        return (*rate, *time_limit);
+    /// Draws the faults, the load and the latency of a varied run from its seed. Times are whole seconds and milliseconds, so that
+    /// the command line can repeat the run.
+    pub(super) fn vary(&self, mut options: ClusterOptions) -> ClusterOptions {
+        let mut random = Streams::new(options.seed).stream("search");
+        let given = std::mem::take(&mut options.nemeses);
+        // A scenario need not expect that calls time out.
+        let holds = (!options.scenario).then(Nemesis::holds);
+        let all = holds.iter().chain(&given).chain(&self.survives).copied();
+        // Some bugs need several faults at once, but one fault can also hide what another causes.
+        let faults: Vec<Nemesis> = match random.below(4) {
+            0 => given,
+            1 => all.filter(|_| random.coin()).collect(),
+            _ => all.collect(),
+        };
+        let interval = Duration::from_millis([30, 150, 600, 2_500][random.index(4)]);
+        for fault in faults {
+            options.nemeses.retain(|other| other.kind() != fault.kind());
+            options.nemeses.push(fault.interval_at_most(interval));
+        }
+        // Scenarios and schedules have their own times.
+        if !options.scenario && options.schedule.is_none() && options.rate > 0.0 {
+            // Operations overlap more if they follow each other sooner, and if they take longer.
+            let seconds = options.time_limit.as_secs().div_ceil([1, 3, 5, 10][random.index(4)]).max(1);
+            let time_limit = Duration::from_secs(seconds);
+            let operations =
+                options.rate * options.time_limit.as_secs_f64() * [0.25, 1.0, 2.0][random.index(3)];
+            options.rate = (operations / time_limit.as_secs_f64()).ceil().clamp(1.0, MAX_RATE);
+            options.time_limit = time_limit;
+            options.latency.mean += Duration::from_millis([0, 5, 25][random.index(3)]);
+        }
+        // One history with many indeterminate operations could take as long as a thousand runs.
+        ClusterOptions { quick_checks: true, ..options }
     }
-    ((rate * time_limit.div_duration_f64(shorter)).min(MAX_RATE.max(*rate)), shorter)
 }
 
 fn is_as_given(number: u64) -> bool {
     number % RUNS_PER_ROUND < RUNS_PER_ROUND - 1
 }
 
-/// Whether a run shows a bug, and not only that operations failed, as they may with more faults than the test asked for.
+/// Whether a run shows a bug. It is none that operations failed, as they may with more faults than the test asked for. Nor is it one
+/// that a history is too hard to decide, or has nothing to decide by: among thousands, some of a correct node are like that.
 fn is_wrong(run: &Run, number: u64) -> bool {
     let may_fail = |name: &str| name == "stats" || name == "availability" && !is_as_given(number);
     let mut results = run.check_results.iter().filter(|(name, _)| !may_fail(name));
-    // With more faults, a history can be too hard to decide, or have nothing to decide by.
-    let is_failure =
-        |verdict| verdict == Verdict::Invalid || verdict == Verdict::Unknown && is_as_given(number);
-    !run.problems.is_empty() || results.any(|(_, result)| is_failure(result.verdict()))
+    let finals = |kind| run.history.operations().iter().filter(|it| it.is_final && it.kind == kind).count();
+    let is_failure = |result: &CheckResult| match result.verdict() {
+        // The checker has failed, or the cluster has not recovered.
+        Verdict::Unknown => result.result().contains_key("error") || finals(Kind::Ok) < finals(Kind::Invoke),
+        verdict => verdict == Verdict::Invalid,
+    };
+    !run.problems.is_empty() || results.any(|(_, result)| is_failure(result))
 }
 
 /// Whether any operation succeeded. If there are none, none had to.

@@ -11,7 +11,7 @@ use crate::{
 };
 
 /// A function that checks a history, given the field by which operations are independent.
-pub(crate) type CheckModel = fn(&History, Option<&str>) -> CheckResult;
+pub(crate) type CheckModel = fn(&History, Option<&str>, &Options) -> CheckResult;
 
 /// The workload of a protocol that is tested in the types of its node. An operation is a request: `f` is its type, and the
 /// values are the fields of the request and of the reply.
@@ -47,9 +47,9 @@ impl Workload for Typed {
         Ok(declared_fields(reply.clone()))
     }
 
-    fn check(&self, history: &History, _: &Options) -> CheckResult {
+    fn check(&self, history: &History, options: &Options) -> CheckResult {
         match self.model {
-            Some(check) => check(history, self.independent_by.as_deref()),
+            Some(check) => check(history, self.independent_by.as_deref(), options),
             None => CheckResult::new(Verdict::Valid, [("model", Value::Null)]),
         }
     }

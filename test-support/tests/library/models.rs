@@ -18,7 +18,7 @@ fn assert_agreement(history: &History, name: &str) -> Verdict {
         failure.map(|failure| (failure.index, failure.previous, failure.suspects))
     };
     let expected = check("lin-kv", history, &Options::default()).unwrap();
-    let found = check_model::<Store>(&typed(history), Some("key"));
+    let found = check_model::<Store>(&typed(history), Some("key"), &Options::default());
     assert_eq!(found.verdict(), expected.verdict(), "{name}: {:?}", found.explanation());
     assert_eq!(failure(&found), failure(&expected), "{name}");
     found.verdict()
@@ -70,7 +70,7 @@ fn a_wrong_reply_is_explained_with_those_of_the_model() {
         ("write", r#"{"key":"x","value":2}"#, Kind::Ok, "null"),
         ("read", r#"{"key":"x"}"#, Kind::Ok, r#"{"value":1}"#),
     ]);
-    let result = check_model::<Store>(&history, None);
+    let result = check_model::<Store>(&history, None, &Options::default());
     expect![[r#"process 0 got {"value":1} from `read {"key":"x"}` between 4 ms and 5 ms, but with all that was acknowledged before, the reply could only be {"value":2}; the history would be linearizable without the `write {"key":"x","value":2}` by process 0 that ended at 3 ms"#]]
     .assert_eq(result.explanation().unwrap());
     let failure = result.evidence().linearization_failure.clone().unwrap();
@@ -81,8 +81,10 @@ fn a_wrong_reply_is_explained_with_those_of_the_model() {
 #[test]
 fn an_error_about_the_state_has_to_be_that_of_the_model_and_others_say_nothing() {
     let cas = r#"{"key":"x","from":null,"to":1}"#;
-    let verdict =
-        |error| check_model::<Store>(&sequential(&[("cas", cas, Kind::Fail, error)]), None).verdict();
+    let verdict = |error| {
+        check_model::<Store>(&sequential(&[("cas", cas, Kind::Fail, error)]), None, &Options::default())
+            .verdict()
+    };
     assert_eq!(verdict(r#"["temporarily-unavailable", "no leader"]"#), Verdict::Valid);
     assert_eq!(verdict(r#"["precondition-failed", "it is 7"]"#), Verdict::Invalid);
 }
@@ -90,7 +92,7 @@ fn an_error_about_the_state_has_to_be_that_of_the_model_and_others_say_nothing()
 #[test]
 fn what_a_model_cannot_judge_is_undecided_and_says_why() {
     let error = |operation, field: Option<&str>| {
-        let result = check_model::<Store>(&sequential(&[operation]), field);
+        let result = check_model::<Store>(&sequential(&[operation]), field, &Options::default());
         assert_eq!(result.verdict(), Verdict::Unknown);
         result.explanation().unwrap().to_owned()
     };

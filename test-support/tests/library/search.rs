@@ -2,11 +2,12 @@
 
 use std::time::Duration;
 
-use maelstrom::{Error, Result};
+use maelstrom::{Context, Error, Result};
 use maelstrom_workbench::{
     Run, Simulation,
+    checker::Verdict,
     nemesis::Nemesis,
-    workload::{Broadcast, GSet},
+    workload::{Broadcast, GCounter, GSet},
 };
 use test_support::fixtures::SendsOnce;
 
@@ -54,4 +55,68 @@ impl DoesNothing {
 #[should_panic = "the g-set test is inconclusive, as no operation succeeded, with seed 0 (run 1 of the search)"]
 fn a_search_in_which_nothing_succeeds_ends_at_once() {
     Simulation::<DoesNothing>::new(GSet).find(u64::MAX).assert_valid();
+}
+
+#[test]
+fn an_order_of_events_continues_a_varied_run() {
+    let simulation = simulation().survives([Nemesis::loss()]);
+    let run = simulation.find(30).first_failure().unwrap().clone();
+    let order = format!("run of seed {} is left after {} ns", run.seed, run.duration.as_nanos());
+    assert!(simulation.in_order(&format!("the varied {order}")).failure.is_some());
+    assert!(simulation.in_order(&format!("the {order}")).failure.is_none());
+}
+
+#[test]
+fn runs_with_nothing_to_check_are_skipped_with_a_warning() {
+    // Many runs have only reads.
+    let report = simulation().rate(0.2).find(60);
+    assert_eq!(report.verdict(), Verdict::Valid);
+    let warnings = &report.runs()[0].warnings;
+    assert!(
+        warnings.iter().any(|text| text.contains(" undecided runs, the first with seed ")),
+        "{warnings:?}"
+    );
+}
+
+/// A counter that refuses reads for ever after a restart.
+struct NeverRecovers {
+    value: u64,
+    has_restarted: bool,
+}
+
+#[maelstrom::node]
+impl NeverRecovers {
+    #[init]
+    fn new(ctx: &Context<Self>) -> Result<Self> {
+        let has_restarted = ctx.storage().get("started")?.unwrap_or_default();
+        ctx.storage().put("started", &true)?;
+        Ok(Self { value: 0, has_restarted })
+    }
+
+    #[rpc]
+    fn add(&mut self, delta: u64) {
+        self.value += delta;
+    }
+
+    #[rpc(reply(value))]
+    fn read(&self) -> Result<u64> {
+        if self.has_restarted { Err(Error::temporarily_unavailable("recovering")) } else { Ok(self.value) }
+    }
+}
+
+#[test]
+fn a_node_that_does_not_recover_fails_a_search() {
+    let simulation = Simulation::<NeverRecovers>::new(GCounter).nodes(1).time_limit(Duration::from_secs(5));
+    assert_eq!(simulation.find(30).verdict(), Verdict::Valid);
+    assert!(simulation.survives([Nemesis::kills()]).find(30).first_failure().is_some());
+}
+
+#[test]
+fn a_scenario_keeps_its_time_in_a_search() {
+    let simulation = Simulation::<NeverRecovers>::without_model().load(|counter, _| counter.add(1).into());
+    let simulation = simulation.time_limit(Duration::from_secs(10)).scenario(async |cluster| {
+        cluster.sleep(Duration::from_secs(9)).await;
+        Ok(())
+    });
+    simulation.find(15).assert_valid();
 }

@@ -45,7 +45,7 @@ fn check(history: &History, options: &Options, budget: Budget) -> Result<CheckRe
         }
     }
     let budget = budget.split(keys.len());
-    let (result, results) = check_objects(history, &keys, |register| register, budget)?;
+    let (result, results) = check_objects(history, &keys, |register| register, budget, options.quick)?;
     let divergence = if options.compat { None } else { compat::divergence(&keys, &results, budget) };
     Ok(result.diverge(divergence))
 }

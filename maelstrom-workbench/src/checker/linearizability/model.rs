@@ -12,7 +12,7 @@ use super::{
 };
 use crate::{
     Value,
-    checker::{CheckError, CheckResult, format},
+    checker::{CheckError, CheckResult, Options, format},
     history::{History, Kind},
 };
 
@@ -39,12 +39,16 @@ impl<M: Node<State = M, Config = ()> + Clone + Eq + Hash> Model for M {}
 ///
 /// The search has a budget, counted in steps, so that verdicts do not depend on the machine. A history that exhausts it is
 /// unknown.
-pub fn check_model<M: Model>(history: &History, independent_by: Option<&str>) -> CheckResult {
+pub fn check_model<M: Model>(
+    history: &History,
+    independent_by: Option<&str>,
+    options: &Options,
+) -> CheckResult {
     let check = || {
         let objects = objects(history, independent_by)?;
         // Few objects are hard to check, and each needs some thousand replies of the model.
         let budget = Budget::default().split(objects.len().min(40));
-        check_objects(history, &objects, ModelRun::<M>::new, budget).map(|(result, _)| result)
+        check_objects(history, &objects, ModelRun::<M>::new, budget, options.quick).map(|(result, _)| result)
     };
     check().unwrap_or_else(CheckResult::failed)
 }

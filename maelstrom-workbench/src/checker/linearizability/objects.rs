@@ -56,12 +56,14 @@ pub(super) fn check_objects<'o, 'h: 'o, D: Sync, S: Specification>(
     objects: &'o [Object<'h, D>],
     specify: impl Fn(&'o D) -> S + Sync,
     budget: Budget,
+    is_quick: bool,
 ) -> Result<(CheckResult, Vec<ObjectResult<'h>>), CheckError> {
     let counterexample = |object: &'o Object<'h, D>| {
         let Object { name, calls, failed, data, .. } = object;
         Counterexample { history, name, calls, failed, specification: specify(data) }
     };
     let checked = in_parallel(objects, history.len(), |object| {
+        let budget = if is_quick { budget.quick(&object.calls) } else { budget };
         check_object(object.key, &counterexample(object), budget)
     });
     let mut results = checked.into_iter().collect::<Result<Vec<_>, CheckError>>()?;

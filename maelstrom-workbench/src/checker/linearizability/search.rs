@@ -56,6 +56,12 @@ impl Default for Budget {
 }
 
 impl Budget {
+    /// Returns the budget for [quick](crate::checker::Options::quick) checks: about ten replies of a model for each call.
+    pub(super) fn quick(self, calls: &Calls) -> Self {
+        let calls = (calls.ok.len() + calls.indeterminate.len()).max(50) as u64;
+        Self { steps: self.steps.min(10_000 * calls), ..self }
+    }
+
     /// Returns the budget of each of several searches, which run one after another.
     pub(super) fn split(self, searches: usize) -> Self {
         let searches = u64::try_from(searches.max(1)).unwrap_or(u64::MAX);

@@ -26,7 +26,7 @@ pub use self::{
 };
 pub(crate) use self::{
     part::InjectedEvents,
-    timers::{Timers, micros_until},
+    timers::{Timers, micros_until, nanos_until},
 };
 use crate::{engine::Runtime, node::Node, part::NodeState, storage::Storage, wire::NodeId};
 

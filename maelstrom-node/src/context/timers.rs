@@ -159,8 +159,8 @@ impl<E> Timers<E> {
     {
         let now = self.runtime.now();
         self.pending.borrow().iter().try_for_each(|((due, _), pending)| match pending {
-            Pending::Once(event) => write!(writer, "{} {event:?};", micros_until(*due, now)),
-            Pending::Recurring { index, .. } => write!(writer, "{} {index};", micros_until(*due, now)),
+            Pending::Once(event) => write!(writer, "{} {event:?};", nanos_until(*due, now)),
+            Pending::Recurring { index, .. } => write!(writer, "{} {index};", nanos_until(*due, now)),
         })
     }
 
@@ -200,6 +200,15 @@ impl<E: 'static> Timers<E> {
 /// Returns a time in microseconds, so that a search can order steps by nanoseconds.
 pub(crate) fn micros_until(due: Duration, now: Duration) -> u128 {
     (due.saturating_sub(now).as_nanos() + 500) / 1_000
+}
+
+/// Returns the time until a deadline, for fingerprints. It is rounded like [`micros_until`], unless it is so near that the next inputs
+/// move the clock past it.
+pub(crate) fn nanos_until(due: Duration, now: Duration) -> u128 {
+    match micros_until(due, now) {
+        0 => due.saturating_sub(now).as_nanos(),
+        micros => 1_000 * micros,
+    }
 }
 
 impl<E> TimerQueue for Timers<E> {

@@ -30,7 +30,7 @@ pub(crate) struct Fingerprints {
     /// The seed of the engine, so that no two nodes draw the same.
     seed: u64,
     /// The name of the current step.
-    step: Cell<u64>,
+    pub(crate) step: Cell<u64>,
     /// The number of tasks that were created in it.
     created: Cell<u64>,
     /// The names of pending tasks.

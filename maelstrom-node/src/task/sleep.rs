@@ -10,12 +10,13 @@ use std::{
     time::Duration,
 };
 
-use crate::{context::micros_until, engine::Runtime};
+use crate::{context::nanos_until, engine::Runtime};
 
 /// The wakers of sleeping tasks, by deadline.
 #[derive(Default)]
 pub(crate) struct Sleepers {
-    wakers: RefCell<BTreeMap<(Duration, u64), Waker>>,
+    /// Each with the name of the step in which it began to sleep, for fingerprints.
+    wakers: RefCell<BTreeMap<(Duration, u64), (Waker, u64)>>,
     next_id: Cell<u64>,
 }
 
@@ -29,7 +30,7 @@ impl Sleepers {
         loop {
             let mut wakers = self.wakers.borrow_mut();
             let Some(first) = wakers.first_entry().filter(|first| first.key().0 <= now) else { break };
-            let waker = first.remove();
+            let (waker, _) = first.remove();
             drop(wakers);
             waker.wake();
         }
@@ -39,9 +40,12 @@ impl Sleepers {
         self.wakers.borrow().len()
     }
 
-    /// Writes the time until each sleeping task is woken.
+    /// Writes which sleeping task is woken when.
     pub(crate) fn describe(&self, now: Duration, writer: &mut impl fmt::Write) -> fmt::Result {
-        self.wakers.borrow().keys().try_for_each(|(due, _)| write!(writer, "{},", micros_until(*due, now)))
+        self.wakers
+            .borrow()
+            .iter()
+            .try_for_each(|((due, _), (_, step))| write!(writer, "{} {step},", nanos_until(*due, now)))
     }
 
     pub(crate) fn clear(&self) {
@@ -76,11 +80,12 @@ impl Future for Sleep {
         // would block all others.
         let mut wakers = sleepers.wakers.borrow_mut();
         if let Some(id) = self.id {
-            let Some(waker) = wakers.get_mut(&(self.deadline, id)) else { return Poll::Ready(()) };
+            let Some((waker, _)) = wakers.get_mut(&(self.deadline, id)) else { return Poll::Ready(()) };
             waker.clone_from(cx.waker());
         } else {
             let id = sleepers.next_id.replace(sleepers.next_id.get() + 1);
-            wakers.insert((self.deadline, id), cx.waker().clone());
+            let step = self.runtime.fingerprints().map_or(0, |fingerprints| fingerprints.step.get());
+            wakers.insert((self.deadline, id), (cx.waker().clone(), step));
             drop(wakers);
             self.id = Some(id);
         }

@@ -343,3 +343,11 @@ fn an_order_says_which_of_two_equal_messages_is_delivered() {
     assert_eq!(steps, ["c0 → n0: ask", "n0 → n1: ping (number 2 of those in flight)", "n1 → n0: ping_ok"]);
     assert_eq!(simulation.in_order(&steps.join("\n")).failure.unwrap().steps, steps);
 }
+
+#[test]
+fn states_differ_by_which_call_times_out_next() {
+    let read =
+        async |cluster: TestCluster<Register<false>>| Ok(cluster.client("n1").read().await.map(drop)?);
+    let simulation = Simulation::without_model().nodes(2).scenario(read).scenario(read).scenario(read);
+    simulation.every_order(Bounds::default().timers(2)).assert_valid();
+}

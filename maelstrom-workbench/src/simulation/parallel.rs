@@ -10,7 +10,7 @@ use std::{
 pub(super) fn for_each(numbers: Range<u64>, work: impl Fn(u64) -> bool + Sync) {
     let next = AtomicU64::new(numbers.start);
     let count = usize::try_from(numbers.end.saturating_sub(numbers.start)).unwrap_or(usize::MAX);
-    let threads = thread::available_parallelism().map_or(1, usize::from).min(count);
+    let threads = cores().min(count);
     thread::scope(|scope| {
         for _ in 0..threads {
             scope.spawn(|| {
@@ -23,4 +23,8 @@ pub(super) fn for_each(numbers: Range<u64>, work: impl Fn(u64) -> bool + Sync) {
             });
         }
     });
+}
+
+pub(super) fn cores() -> usize {
+    thread::available_parallelism().map_or(1, usize::from)
 }

@@ -7,7 +7,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use super::parallel::for_each;
+use super::parallel::{cores, for_each};
 use crate::{
     Run,
     checker::{CheckResult, Verdict, format::count},
@@ -110,7 +110,7 @@ impl Search {
         let progress = Mutex::new(Progress::default());
         let lock = || progress.lock().unwrap_or_else(PoisonError::into_inner);
         lock().add(0, Ok(first));
-        for_each(1..if is_over { 1 } else { self.runs }, |number| {
+        let work = |number| {
             let is_late = self.time_limit.is_some_and(|limit| start.elapsed() >= limit);
             if is_late || matches!(lock().best, Some((Rank::Failure, failure, _)) if failure < number) {
                 return false;
@@ -118,7 +118,14 @@ impl Search {
             let run = make(number);
             lock().add(number, run);
             true
-        });
+        };
+        // The runs have batches of growing size. Otherwise, while one thread waits for a core, others get far beyond its failing run.
+        let mut next = 1;
+        while !is_over && next < self.runs && lock().runs == next {
+            let end = (next + (next / 2).max(cores() as u64)).min(self.runs);
+            for_each(next..end, work);
+            next = end;
+        }
         let Progress { mut runs, reached, undecided, best } = std::mem::take(&mut *lock());
         let (rank, number, run) = best.expect("the first run was added");
         let (mut run, options) = (run?, self.options_of(number, options));

@@ -11,7 +11,7 @@ use crate::{
     Run, Value,
     checker::format,
     cluster::ClusterOptions,
-    journal::{Cause, EventKind},
+    journal::{Cause, Event, EventKind},
     nanos::nanos,
     nemesis::FaultWindows,
     shrink::{Effort, Failure, Rerun},
@@ -188,10 +188,14 @@ fn describe(run: &Run, time: Duration) -> String {
             return format!("a fault ended ({effect})");
         }
     }
-    let events = || run.journal.iter().filter(|event| event.time == time);
-    // What did not arrive matters more than what did.
-    let stopped = events().find(|event| !matches!(event.kind, EventKind::Send | EventKind::Receive));
-    let Some(event) = stopped.or_else(|| events().next()) else { return "an operation ended".to_owned() };
+    let events = run.journal.iter().filter(|event| event.time == time);
+    // What did not arrive matters most. An arrival decides nothing: its time was drawn when the message was sent.
+    let rank = |event: &&Event| match event.kind {
+        EventKind::Lost | EventKind::Partitioned | EventKind::ReceiverDown => 0,
+        EventKind::Send => 1,
+        EventKind::Receive => 2,
+    };
+    let Some(event) = events.min_by_key(rank) else { return "an operation ended".to_owned() };
     if let Some(Cause::Operation(index)) = event.cause
         && let Some(operation) = run.history.position(index).map(|at| &run.history.operations()[at])
     {

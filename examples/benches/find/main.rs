@@ -237,9 +237,6 @@ fn cpu<T>(run: impl FnOnce() -> T) -> (Duration, T) {
 /// even better than the ratio says.
 const MAX_PLAIN: Duration = Duration::from_secs(5);
 
-/// The number of failing runs of each bug whose turning point is searched.
-const MAX_TURNING_POINTS: usize = 10;
-
 /// The cost of finding a bug, in all tries together.
 #[derive(Default)]
 struct Cost {
@@ -297,7 +294,7 @@ fn main() {
         let mut cost = Cost::default();
         (0..tries as u64).for_each(|number| bug.measure(number * 1_000_000, &mut cost));
         let Some(runs) = cost.plain_runs.checked_div(tries) else { continue };
-        let seeds = &cost.failing_seeds[..cost.failing_seeds.len().min(MAX_TURNING_POINTS)];
+        let seeds = &cost.failing_seeds;
         let points: Vec<_> = seeds.iter().filter_map(|seed| (bug.turning_point)(*seed)).collect();
         let events: Vec<&str> =
             points.iter().filter_map(|point| Some(&*point.event.as_ref()?.text)).collect();

@@ -13,7 +13,7 @@ use crate::{
     checker::{CheckResult, Verdict, format::count},
     cluster::ClusterOptions,
     history::Kind,
-    nemesis::Nemesis,
+    nemesis::{FaultKind, Nemesis},
     panics::without_messages,
     random::Streams,
 };
@@ -158,8 +158,9 @@ impl Search {
     pub(super) fn vary(&self, mut options: ClusterOptions) -> ClusterOptions {
         let mut random = Streams::new(options.seed).stream("search");
         let given = std::mem::take(&mut options.nemeses);
+        let has_holds = given.iter().chain(&self.survives).any(|fault| fault.kind() == FaultKind::Hold);
         // A scenario need not expect that calls time out.
-        let holds = (!options.scenario).then(Nemesis::holds);
+        let holds = (!options.scenario && !has_holds).then(Nemesis::holds);
         let all = holds.iter().chain(&given).chain(&self.survives).copied();
         // Some bugs need several faults at once, but one fault can also hide what another causes.
         let faults: Vec<Nemesis> = match random.below(4) {
@@ -211,4 +212,19 @@ pub(super) fn has_success(run: &Run) -> bool {
     let completions = run.history.client_operations().map(|(_, operation)| operation.kind);
     let mut completions = completions.filter(|kind| *kind != Kind::Invoke).peekable();
     completions.peek().is_none() || completions.any(|kind| kind == Kind::Ok)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn holds_are_no_longer_than_those_that_nodes_survive() {
+        let short = Nemesis::holds().interval(Duration::from_millis(10));
+        let search = Search { survives: vec![short], ..Search::default() };
+        let vary = |seed| search.vary(ClusterOptions { seed, ..ClusterOptions::new(["n0"]) }).nemeses;
+        let mut faults: Vec<_> = (0..200).flat_map(vary).collect();
+        faults.dedup();
+        assert_eq!(faults, [short]);
+    }
 }

@@ -32,13 +32,12 @@ impl FaultGenerator {
         }
     }
 
-    /// Draws everything after the time `now` from another seed. The next step is due at any of the times that are left.
+    /// Draws everything after the time `now` from another seed. The next step is due at any of the times that are left, also a
+    /// kill that only waits for nodes to recover: if its time were certain, the event before it would get the blame.
     pub(crate) fn redraw(&mut self, now: Duration, seed: u64) {
         self.times.redraw(seed);
         self.kinds.redraw(seed);
-        if self.next > now {
-            self.next = now + self.times.uniform(self.latest.saturating_sub(now));
-        }
+        self.next = now + self.times.uniform(self.latest.saturating_sub(now));
     }
 
     /// The time at which the next step is due, from the beginning of the main phase. A kill waits until all nodes have
@@ -130,6 +129,19 @@ mod tests {
         assert_eq!(kills.due(None), None);
         let late = Duration::from_secs(100);
         assert_eq!(kills.due(Some(late)), Some(late + Duration::from_secs(3)));
+    }
+
+    #[test]
+    fn the_time_of_a_kill_that_waits_for_recovery_is_drawn_anew() {
+        let due = |seed| {
+            let mut kills = generator(Nemesis::kills().recovery(Duration::from_millis(1)));
+            kills.next(Duration::ZERO, 5);
+            kills.next(Duration::ZERO, 5);
+            let now = kills.next;
+            kills.redraw(now, seed);
+            kills.due(Some(now))
+        };
+        assert_ne!(due(1), due(2));
     }
 
     #[test]

@@ -168,9 +168,12 @@ impl Search<'_> {
             }
             self.runs += 1;
             let redraw = Some((at, self.runs as u64));
-            let run = (self.rerun)(ClusterOptions { redraw, journal: false, ..self.options.clone() });
+            // One history with many indeterminate operations could take longer to check than all runs together.
+            let options =
+                ClusterOptions { redraw, journal: false, quick_checks: true, ..self.options.clone() };
             chance.runs += 1;
-            chance.failed += u32::from(run.is_some_and(|run| self.failure.is_in(&run)));
+            chance.failed +=
+                u32::from((self.rerun)(options).is_some_and(|run| self.failure.is_likely_in(&run)));
         }
         self.chances.insert(at, chance);
         chance.value()

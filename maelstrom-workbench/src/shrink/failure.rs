@@ -36,6 +36,17 @@ impl Failure {
             other.found_by == self.found_by && is_like
         })
     }
+
+    /// Whether another run fails in the same way, or the same checker gave up its search for a linearization. Most such histories
+    /// are invalid, since the search ends at the first order that is legal.
+    pub(crate) fn is_likely_in(&self, run: &Run) -> bool {
+        let gave_up = |(name, result): &(String, CheckResult)| {
+            *name == self.found_by
+                && result.verdict() == Verdict::Unknown
+                && result.result().contains_key("keys")
+        };
+        self.is_in(run) || run.check_results.iter().any(gave_up)
+    }
 }
 
 /// Returns the kinds of errors that a checker has found: anomalies, functions without a success, and so on.

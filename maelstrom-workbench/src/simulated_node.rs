@@ -54,6 +54,7 @@ impl<N: Node> SimulatedNode for Engine<N> {
             NodeInput::Message(line) => self.receive(now, line.as_bytes()),
             NodeInput::Time => self.advance(now),
             NodeInput::Epoch(epoch) => self.set_unix_epoch(*epoch),
+            NodeInput::Seed(seed) => self.reseed(*seed),
         }
         Ok(())
     }
@@ -97,6 +98,8 @@ pub(crate) enum NodeInput {
     Time,
     /// Another wall clock: the Unix time at time zero.
     Epoch(Duration),
+    /// Another seed for its random generator.
+    Seed(u64),
 }
 
 /// The arguments for the start of a node.

@@ -10,7 +10,7 @@ use maelstrom_workbench::{
     Simulation,
     checker::Verdict,
     nemesis::{Nemesis, Targets},
-    workload::{GCounter, GSet, PnCounter},
+    workload::{GCounter, GSet, PnCounter, UniqueIds},
 };
 
 const fn secs(secs: u64) -> Duration {
@@ -120,6 +120,24 @@ fn rare_failures_begin_at_the_event_that_caused_them() {
     assert_lost_when(&increments(Nemesis::duplication()), " sent `more` to ");
     let counter = counter(Persistence::Late).clients_per_node(1).rate(2.0).time_limit(secs(20));
     assert_lost_when(&counter.nemesis(Nemesis::kills()), " was killed");
+}
+
+/// Draws ids from too few numbers.
+#[derive(Default)]
+struct ShortIds;
+
+#[maelstrom::node]
+impl ShortIds {
+    #[rpc(reply(id))]
+    fn generate(&self, ctx: &Context<Self>) -> u128 {
+        ctx.ulid().random() % 10_000
+    }
+}
+
+#[test]
+fn a_run_can_be_lost_by_what_a_node_draws() {
+    let simulation = Simulation::<ShortIds>::new(UniqueIds).nodes(1).time_limit(secs(10));
+    assert_lost_when(&simulation, "n0 sent `generate_ok`");
 }
 
 /// A grow-only counter that persists its value according to [`Persistence`].

@@ -9,6 +9,7 @@
 //! receive NOW LINE          a message; the time in ns
 //! advance NOW               run timers that are due
 //! clock EPOCH               set the wall clock: the Unix time at time zero in ns, as in `start`
+//! seed SEED                 draw all further random numbers from another seed
 //! state                     ask for the node's state
 //!
 //! write BATCH               what the node has stored; at most once, before the messages
@@ -89,6 +90,7 @@ pub(super) fn drive<N: Node>(config: N::Config, stdout: OwnedFd) -> Result<()> {
             }
             ("advance", Some(engine)) => engine.advance(parse_time(rest)?),
             ("clock", Some(engine)) => engine.set_unix_epoch(parse_time(rest)?),
+            ("seed", Some(engine)) => engine.reseed(parse_number(rest)?),
             ("state", Some(engine)) => {
                 writeln!(responses, "state {}", serde_json::to_string(&engine.debug_state())?)?;
             }

@@ -194,6 +194,11 @@ impl<N: Node> Engine<N> {
         self.runtime().unix_epoch.set(unix_epoch);
     }
 
+    /// Replaces the seed of the node's random generator, so that a simulation can continue a run in another way.
+    pub fn reseed(&mut self, seed: u64) {
+        self.runtime().rng().replace(rand::SeedableRng::seed_from_u64(seed));
+    }
+
     /// Moves the output since the last call into `output`, whose previous content is dropped.
     pub fn take_output(&mut self, output: &mut Output) {
         output.clear();

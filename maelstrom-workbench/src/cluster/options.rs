@@ -42,8 +42,7 @@ pub struct ClusterOptions {
     pub seed: u64,
     /// The operations and faults of the main phase, if they are not to be drawn from the seed.
     pub schedule: Option<Arc<Schedule>>,
-    /// The time after which a simulation draws from another seed, and that seed. Nodes keep theirs, and messages in flight their
-    /// latencies.
+    /// The time after which a simulation draws from another seed, and that seed. Messages in flight keep their latencies.
     pub redraw: Option<(Duration, u64)>,
     /// Whether to record a journal of all messages.
     pub journal: bool,

@@ -221,6 +221,7 @@ impl SimulatedNode for LockstepProcess {
             NodeInput::Message(line) => format!("receive {} {line}", now.as_nanos()),
             NodeInput::Time => format!("advance {}", now.as_nanos()),
             NodeInput::Epoch(epoch) => format!("clock {}", epoch.as_nanos()),
+            NodeInput::Seed(seed) => format!("seed {seed}"),
         };
         self.step(&command)
     }

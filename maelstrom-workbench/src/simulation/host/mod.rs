@@ -23,7 +23,7 @@ use crate::{
     exploration::Beginning,
     journal::{Cause, Trigger},
     random::Streams,
-    simulated_node::{NodeInput, NodePast, NodeStart, SimulatedNode},
+    simulated_node::{NodeInput, NodePast, NodeStart, SimulatedNode, node_seed},
     workload::Workload,
 };
 
@@ -56,6 +56,8 @@ pub(crate) struct Host<'h> {
     actions: Vec<Action>,
     logs: VecDeque<LogLine>,
     redraw: Option<(Duration, u64)>,
+    /// The other seed, once the run draws from it.
+    other_seed: Option<u64>,
     /// The time after which it is left.
     until: Duration,
     states: VecDeque<NodeState>,
@@ -73,6 +75,7 @@ impl<'h> Host<'h> {
         let mut host = Self {
             nodes: names.iter().map(|name| HostedNode::new(name, streams)).collect(),
             redraw: options.redraw,
+            other_seed: None,
             until: Duration::MAX,
             states: VecDeque::new(),
             cluster: Cluster::new(options, workload),
@@ -138,6 +141,8 @@ impl<'h> Host<'h> {
             if let Some((after, seed)) = self.redraw.take_if(|(after, _)| *after < next) {
                 self.cluster.redraw(after, seed);
                 self.nodes.iter_mut().for_each(|node| node.disk.random.redraw(seed));
+                self.other_seed = Some(seed);
+                (0..self.nodes.len()).for_each(|node| self.reseed(node));
                 continue;
             }
             steps_at_once = if next > self.now { 0 } else { steps_at_once + 1 };
@@ -239,6 +244,15 @@ impl<'h> Host<'h> {
             Ok(started) => hosted.node = Some(started),
             Err(error) => self.give_up(node, &error),
         }
+        self.reseed(node);
+    }
+
+    /// Lets a node draw from the other seed, if the run does.
+    fn reseed(&mut self, node: usize) {
+        let Some(seed) = self.other_seed else { return };
+        // The other seed may equal that of the run.
+        let seed = !node_seed(seed, &self.names[node], self.nodes[node].restarts);
+        self.step(node, Cause::Timer, NodeInput::Seed(seed));
     }
 
     fn deliver(&mut self, delivery: Delivery) {

@@ -11,7 +11,7 @@ use std::{
 use serde::Deserialize;
 use serde_json::value::RawValue;
 
-use crate::nanos::nanos;
+use crate::{Value, nanos::nanos};
 
 /// Something that happened to a message.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -73,6 +73,14 @@ impl From<Cause> for Trigger {
     fn from(cause: Cause) -> Self {
         Self { cause, handled: None }
     }
+}
+
+/// Returns the type, the sender and the receiver of a message, with `?` for what it lacks.
+pub(crate) fn summary(line: &str) -> [String; 3] {
+    let message: Value = line.parse().unwrap_or_default();
+    let parts =
+        [message.get("body").and_then(|body| body.get("type")), message.get("src"), message.get("dest")];
+    parts.map(|part| part.and_then(Value::as_str).unwrap_or("?").to_owned())
 }
 
 impl EventKind {

@@ -8,10 +8,10 @@ use std::{collections::BTreeMap, fmt, time::Duration};
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    Run, Value,
+    Run,
     checker::format,
     cluster::ClusterOptions,
-    journal::{Cause, Event, EventKind},
+    journal::{Cause, Event, EventKind, summary},
     nanos::nanos,
     nemesis::FaultWindows,
     shrink::{Effort, Failure, Rerun},
@@ -53,11 +53,12 @@ pub struct CriticalEvent {
 impl fmt::Display for TurningPoint {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let percent = |chance: f64| format!("{:.0} %", 100.0 * chance);
+        let seconds = |time| Duration::from_nanos(time).as_secs_f64();
         match (&self.event, &*self.curve) {
             (Some(CriticalEvent { time, text, chances: [before, after] }), _) => write!(
                 f,
                 "at {:.3} s the run was lost: the chance of failure rose from {} to {} when {text}",
-                Duration::from_nanos(*time).as_secs_f64(),
+                seconds(*time),
                 percent(*before),
                 percent(*after),
             ),
@@ -67,7 +68,7 @@ impl fmt::Display for TurningPoint {
                 let end = curve[begin..].iter().find(|(_, chance)| *chance >= ALMOST_CERTAIN);
                 let points = curve.get(begin).into_iter().chain(end);
                 let points: Vec<_> = points
-                    .map(|(time, chance)| format!("{} at {}", percent(*chance), format::seconds(*time)))
+                    .map(|(time, chance)| format!("{} at {:.3} s", percent(*chance), seconds(*time)))
                     .collect();
                 write!(
                     f,
@@ -182,14 +183,8 @@ impl Search<'_> {
 
 /// Describes what happened at a time of a run with a journal.
 fn describe(run: &Run, time: Duration) -> String {
-    let at = nanos(time.saturating_sub(run.history_start));
-    for FaultWindows { effect, windows } in FaultWindows::of(&run.history, &run.schedule.nodes) {
-        if windows.iter().any(|(start, _)| *start == at) {
-            return effect.beginning();
-        }
-        if windows.iter().any(|(_, end)| *end == Some(at)) {
-            return format!("a fault ended ({effect})");
-        }
+    if let Some(fault) = describe_fault(run, time) {
+        return fault;
     }
     let events = run.journal.iter().filter(|event| event.time == time);
     // What did not arrive matters most. An arrival decides nothing: its time was drawn when the message was sent.
@@ -205,10 +200,7 @@ fn describe(run: &Run, time: Duration) -> String {
         let process = run.history.describe_process(operation.process);
         return format!("{process} began: {} {}", operation.f, format::value(&operation.value));
     }
-    let message: Value = event.line.parse().unwrap_or_default();
-    let text = |value: Option<&Value>| value.and_then(Value::as_str).unwrap_or("?").to_owned();
-    let kind = text(message.get("body").and_then(|body| body.get("type")));
-    let [src, dest] = ["src", "dest"].map(|name| text(message.get(name)));
+    let [kind, src, dest] = summary(&event.line);
     match event.kind {
         EventKind::Send => format!("{src} sent `{kind}` to {dest}"),
         EventKind::Receive => format!("{dest} received `{kind}` from {src}"),
@@ -216,4 +208,25 @@ fn describe(run: &Run, time: Duration) -> String {
         EventKind::Partitioned => format!("a partition stopped `{kind}` from {src} to {dest}"),
         EventKind::ReceiverDown => format!("`{kind}` from {src} arrived at {dest}, which was down"),
     }
+}
+
+/// Describes the fault that began or ended at a time, if one did, with the first message in flight on its links.
+fn describe_fault(run: &Run, time: Duration) -> Option<String> {
+    let at = nanos(time.saturating_sub(run.history_start));
+    let (before, after) = run.journal.split_at(run.journal.partition_point(|event| event.time < time));
+    let last_sent = before.iter().map(|event| event.id).max();
+    let in_flight: Vec<_> =
+        after.iter().filter(|it| Some(it.id) <= last_sent).map(|it| summary(&it.line)).collect();
+    let faults = FaultWindows::of(&run.history, &run.schedule.nodes);
+    let changes = faults.iter().filter_map(|FaultWindows { effect, windows }| {
+        let (start, _) = windows.iter().find(|(start, end)| *start == at || *end == Some(at))?;
+        let text = if *start == at { effect.beginning() } else { effect.end() };
+        Some((text, in_flight.iter().find(|[_, src, dest]| effect.blocks(src, dest))))
+    });
+    Some(match changes.min_by_key(|(_, message)| message.is_none())? {
+        (text, Some([kind, src, dest])) => {
+            format!("{text}, while `{kind}` from {src} to {dest} was in flight")
+        }
+        (text, None) => text,
+    })
 }

@@ -298,8 +298,9 @@ fn main() {
         let points: Vec<_> = seeds.iter().filter_map(|seed| (bug.turning_point)(*seed)).collect();
         let events: Vec<&str> =
             points.iter().filter_map(|point| Some(&*point.event.as_ref()?.text)).collect();
-        let at_cause =
-            events.iter().filter(|text| bug.causes.iter().any(|cause| text.contains(cause))).count();
+        // Only the event counts, and not a message that was in flight then.
+        let named = events.iter().filter_map(|text| text.split(", while ").next());
+        let at_cause = named.filter(|text| bug.causes.iter().any(|cause| text.contains(cause))).count();
         let ratio = cost.search.div_duration_f64(cost.plain);
         let [plain, search] = [cost.plain, cost.search].map(|time| time / u32::try_from(tries).unwrap());
         let more = if cost.failing_seeds.len() < tries { "> " } else { "" };

@@ -156,6 +156,25 @@ impl Effect {
         }
     }
 
+    /// Describes its end.
+    pub(crate) fn end(&self) -> String {
+        match self {
+            Self::Killed(node) => format!("{node} restarted after it was killed"),
+            effect => format!("a fault ended ({effect})"),
+        }
+    }
+
+    /// Whether it drops or holds all messages from one node to another.
+    pub(crate) fn blocks(&self, src: &String, dest: &String) -> bool {
+        match self {
+            Self::Partition(groups) => groups.iter().all(|group| group.contains(src) != group.contains(dest)),
+            Self::Blocked { receiver, senders } | Self::Held { receiver, senders } => {
+                receiver == dest && senders.contains(src)
+            }
+            _ => false,
+        }
+    }
+
     /// Returns the node that it concerns, if it is only one.
     pub(crate) fn node(&self) -> Option<&str> {
         match self {

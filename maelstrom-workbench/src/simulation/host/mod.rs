@@ -17,11 +17,11 @@ use maelstrom::engine::{LogLine, Output, OutputLine};
 use self::node::HostedNode;
 use super::scenario::ScenarioRun;
 use crate::{
-    NodeState, Run, Value,
+    NodeState, Run,
     checker::Options,
     cluster::{Action, Cluster, ClusterOptions, Delivery},
     exploration::Beginning,
-    journal::{Cause, Trigger},
+    journal::{Cause, Trigger, summary},
     random::Streams,
     simulated_node::{NodeInput, NodePast, NodeStart, SimulatedNode, node_seed},
     workload::Workload,
@@ -379,8 +379,6 @@ impl<'h> Host<'h> {
 /// Describes a step: "n1 handled `vote` from n2", "n1 handled the event `Tick`".
 fn describe_step(node: &str, input: &NodeInput, handler: &str) -> String {
     let NodeInput::Message(message) = input else { return format!("{node} handled {handler}") };
-    let message: Value = serde_json::from_str(message).unwrap_or_default();
-    let text = |value: Option<&Value>| value.and_then(Value::as_str).unwrap_or("?").to_owned();
-    let kind = text(message.get("body").and_then(|body| body.get("type")));
-    format!("{node} handled `{kind}` from {}", text(message.get("src")))
+    let [kind, src, _] = summary(message);
+    format!("{node} handled `{kind}` from {src}")
 }

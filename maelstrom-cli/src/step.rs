@@ -1,11 +1,12 @@
 //! `step`: a page on which a person drives a cluster, step by step.
 
-use std::path::PathBuf;
+use std::{fs, path::PathBuf};
 
 use clap::Args;
 use maelstrom_workbench::{
+    Program,
     checker::{Options, Verdict},
-    lockstep,
+    cluster::ClusterOptions,
     workload::{self, TxnOptions},
 };
 
@@ -47,10 +48,18 @@ pub(super) fn run(step: &Step) -> Result<Status, Failure> {
     let workload = errors.check("--workload", workload::find(&step.workload));
     let nodes = errors.number("--node-count", &step.node_count, 1..=100_u32, "a whole number");
     errors.into_result().map_err(Failure::BadArguments)?;
-    let nodes = (0..nodes).map(|node| format!("n{node}")).collect();
+    let nodes = (0..nodes).map(|node| format!("n{node}"));
     let program = program::find(&step.bin)?;
     let workload = workload.expect("there was no error").create(TxnOptions::default());
-    let cluster = lockstep::by_hand(&program, &step.node_args, nodes, workload, Options::default())?;
+    let program = Program::new(
+        program,
+        step.node_args.clone(),
+        ClusterOptions::new(nodes),
+        workload.into(),
+        Options::default(),
+    )?;
+    // `serve` reports a file that can't be read.
+    let cluster = program.by_hand(&fs::read_to_string(&step.steps).unwrap_or_default());
     cluster.serve(&step.steps, step.port, |address| println!("{address}"))?;
     Ok(Status::Judged(Verdict::Valid))
 }

@@ -1,5 +1,6 @@
 //! `test`: tests a node program, once or with many seeds.
 
+mod every_order;
 pub(crate) mod figures;
 mod find;
 mod progress;
@@ -7,7 +8,13 @@ pub(crate) mod shrink;
 mod sweep;
 mod watcher;
 
-use std::{io, path::Path, process::Stdio, sync::Arc, time::SystemTime};
+use std::{
+    io,
+    path::Path,
+    process::Stdio,
+    sync::Arc,
+    time::{Duration, SystemTime},
+};
 
 use clap::Args;
 use maelstrom_workbench::{
@@ -24,6 +31,7 @@ use maelstrom_workbench::{
 };
 
 use self::{
+    every_order::OrderOptions,
     find::SearchOptions,
     progress::Progress,
     shrink::{BRIEF, shrink},
@@ -51,15 +59,20 @@ pub(crate) struct Arguments {
     find: SearchOptions,
 
     #[command(flatten)]
+    orders: OrderOptions,
+
+    #[command(flatten)]
     sweep: Sweep,
 }
 
 pub(crate) fn run(arguments: &Arguments) -> Result<Status, Failure> {
-    let Arguments { test, shrink, find, sweep } = arguments;
+    let Arguments { test, shrink, find, orders, sweep } = arguments;
     if sweep.seeds.is_some() || sweep.table.is_some() {
         sweep::run(test, sweep)
     } else if find.find.is_some() {
         find::run(test, find)
+    } else if orders.every_order.is_some() || orders.in_order.is_some() {
+        every_order::run(test, orders, find.search_time.map(Duration::from_secs))
     } else if *shrink {
         run_tests(&Test { simulate: true, ..test.clone() }, Effort::THOROUGH)
     } else {
@@ -90,7 +103,7 @@ fn run_tests(test: &Test, effort: Effort) -> Result<Status, Failure> {
         print_smaller_run(&plan, &outcome, effort);
         summary::print(&plan, &outcome);
         if test.simulate && outcome.status == Status::Judged(Verdict::Invalid) {
-            open_by_hand(plan, &outcome);
+            open_by_hand(&plan, &outcome);
             return Ok(outcome.status);
         }
         if outcome.status != Status::Judged(Verdict::Valid) {
@@ -102,11 +115,9 @@ fn run_tests(test: &Test, effort: Effort) -> Result<Status, Failure> {
 }
 
 /// Opens a failing simulation on a page, if the environment asks for it.
-fn open_by_hand(Plan { test, workload, cluster, checks, .. }: Plan, outcome: &Outcome) {
-    let opened = test.program().and_then(|program| {
-        let failure = (&outcome.run, outcome.turning_point.as_ref(), outcome.store.path());
-        lockstep::open_by_hand(&program, &test.node_args, cluster, workload, checks, failure)
-    });
+fn open_by_hand(plan: &Plan, Outcome { run, turning_point, store, .. }: &Outcome) {
+    let opened =
+        plan.program().and_then(|program| program.open_by_hand(run, turning_point.as_ref(), store.path()));
     if let Err(error) = opened {
         eprintln!("the run can't be opened: {error}");
     }

@@ -75,7 +75,7 @@ pub use quantile::quantile;
 pub use quirk::{Difference, Quirk};
 pub use run::{MinorityActivity, Reason, judge};
 pub use schedule::{ParseScheduleError, Schedule, Scheduled, Step};
-pub use simulation::{AnyCall, Report, ScenarioError, Simulation, TestCluster, lockstep, search};
+pub use simulation::{AnyCall, Program, Report, ScenarioError, Simulation, TestCluster, lockstep, search};
 pub use unknown_name::UnknownName;
 pub use value::{Integer, Value};
 pub use workload::{COMMON_CHECKERS, CheckFn, check, checker_of};

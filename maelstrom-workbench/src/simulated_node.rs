@@ -40,12 +40,10 @@ pub(crate) trait SimulatedNode {
     fn debug_state(&mut self) -> io::Result<Option<String>>;
 
     /// See [`Engine::begin_step`].
-    fn begin_step(&mut self, _name: u64) {}
+    fn begin_step(&mut self, name: u64) -> io::Result<()>;
 
     /// Returns the [hash of its state](Engine::state_hash), and its [fingerprint](Engine::fingerprint).
-    fn fingerprint(&self) -> Option<(u64, u64)> {
-        None
-    }
+    fn fingerprint(&mut self) -> Option<(u64, u64)>;
 }
 
 impl<N: Node> SimulatedNode for Engine<N> {
@@ -80,11 +78,12 @@ impl<N: Node> SimulatedNode for Engine<N> {
         Ok(Engine::debug_state(self))
     }
 
-    fn begin_step(&mut self, name: u64) {
+    fn begin_step(&mut self, name: u64) -> io::Result<()> {
         Engine::begin_step(self, name);
+        Ok(())
     }
 
-    fn fingerprint(&self) -> Option<(u64, u64)> {
+    fn fingerprint(&mut self) -> Option<(u64, u64)> {
         let state = self.state_hash()?;
         Some((state, Engine::fingerprint(self, state)?))
     }
@@ -115,6 +114,11 @@ pub(crate) struct NodeStart {
 }
 
 impl NodeStart {
+    /// Returns the node's seed in an untimed cluster. It differs after a restart, and so do the ids of requests.
+    pub(crate) fn untimed_seed(&self) -> u64 {
+        u64::from(self.restarts + 1) << 32 | self.node as u64
+    }
+
     pub(crate) fn first(node: usize) -> Self {
         Self { node, restarts: 0, epoch: SIMULATED_EPOCH, stored: Snapshot::default() }
     }

@@ -9,3 +9,4 @@ mod raft_bugs;
 mod recorded_sessions;
 mod solutions;
 mod tours;
+mod workload_orders;

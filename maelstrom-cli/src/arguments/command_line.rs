@@ -22,6 +22,15 @@ pub(crate) fn for_maelstrom(test: &Test, clients: Option<usize>) -> String {
 
 /// Returns the command that repeats the test with this seed.
 pub(crate) fn for_workbench(test: &Test, seed: u64) -> String {
+    with_option(test, "--seed", &seed.to_string())
+}
+
+/// Returns the command that repeats the order of events in a file.
+pub(crate) fn for_order(test: &Test, file: &Path) -> String {
+    with_option(&Test { simulate: false, ..test.clone() }, "--in-order", &file.display().to_string())
+}
+
+fn with_option(test: &Test, name: &str, value: &str) -> String {
     // In a clone, and in crates made by `new`, cargo runs this program.
     let is_run_by_cargo = env::var_os("CARGO").is_some();
     let program: &[&str] =
@@ -38,7 +47,7 @@ pub(crate) fn for_workbench(test: &Test, seed: u64) -> String {
     line.flag("--fault-services", options.fault_services);
     line.path("--schedule", options.schedule.as_deref());
     line.option("--store", &test.store.display().to_string(), "store");
-    line.option("--seed", &seed.to_string(), "");
+    line.option(name, value, "");
     line.finish(&test.node_args)
 }
 

@@ -1,11 +1,11 @@
 //! The options of a test, parsed and checked.
 
 use std::{
-    collections::BTreeSet, fs, ops::RangeInclusive, path::Path, str::FromStr, sync::Arc, time::Duration,
+    collections::BTreeSet, fs, io, ops::RangeInclusive, path::Path, str::FromStr, sync::Arc, time::Duration,
 };
 
 use maelstrom_workbench::{
-    Schedule,
+    Program, Schedule,
     checker::{self, RequiredAvailability},
     cluster::{self, ClusterOptions, RunLimits},
     nemesis::{FaultKind, Nemesis},
@@ -28,13 +28,19 @@ const MAX_COUNT: u64 = 1_000_000_000;
 /// A test with valid options, and what they say.
 pub(crate) struct Plan {
     pub(crate) test: Test,
-    pub(crate) workload: Box<dyn Workload + Send + Sync>,
+    pub(crate) workload: Arc<dyn Workload + Send + Sync>,
     pub(crate) cluster: ClusterOptions,
     pub(crate) checks: checker::Options,
     pub(crate) test_count: u64,
 }
 
 impl Plan {
+    /// Returns the test for an untimed cluster.
+    pub(crate) fn program(&self) -> io::Result<Program> {
+        let Self { test, workload, cluster, checks, .. } = self;
+        Program::new(test.program()?, test.node_args.clone(), cluster.clone(), Arc::clone(workload), *checks)
+    }
+
     /// Parses the options. The error has a line for each invalid one.
     pub(crate) fn new(test: &Test) -> Result<Self, Vec<String>> {
         let (options, simulate, mut errors) = (&test.options, test.simulate, ArgErrors::default());
@@ -42,7 +48,8 @@ impl Plan {
         let topology = errors.check("--topology", options.topology.parse()).unwrap_or_default();
         let transactions = transactions(options, &mut errors);
         let workload = errors.check("--workload", workload::find(&options.checks.workload));
-        let workload = workload.map(|entry| entry.create(transactions));
+        let workload =
+            workload.map(|entry| Arc::<dyn Workload + Send + Sync>::from(entry.create(transactions)));
         let nodes = nodes(options, &mut errors);
         let concurrency = errors.check("--concurrency", concurrency(&options.concurrency, nodes.len()));
         let time_limit = whole(&mut errors, "--time-limit", &options.time_limit, 1..=MAX_SECONDS);

@@ -12,19 +12,19 @@ use crate::{Failure, Status, arguments::Test};
 #[derive(Debug, Args)]
 pub(super) struct SearchOptions {
     /// Simulate up to N runs, with other faults and loads in some of them, up to the first that shows a bug
-    #[arg(long, value_name = "N", help_heading = SEARCH, conflicts_with_all = ["seeds", "table", "schedule"])]
+    #[arg(long, value_name = "N", help_heading = SEARCH, group = "search", conflicts_with_all = ["seeds", "table", "schedule"])]
     pub(super) find: Option<u64>,
 
     /// Further faults that the nodes tolerate, for a search
     #[arg(long, value_name = "F1,F2", help_heading = SEARCH, requires = "find")]
     survives: Option<String>,
 
-    /// Begin no further run of a search after this many seconds
-    #[arg(long, value_name = "SECONDS", help_heading = SEARCH, requires = "find")]
-    search_time: Option<u64>,
+    /// End a search after this many seconds [default for every order: 60]
+    #[arg(long, value_name = "SECONDS", help_heading = SEARCH, requires = "search")]
+    pub(super) search_time: Option<u64>,
 }
 
-const SEARCH: &str = "Search for a rare failure";
+pub(super) const SEARCH: &str = "Search for a rare failure";
 
 /// Searches, and tests once more with the options of the run that it has found.
 pub(super) fn run(test: &Test, find: &SearchOptions) -> Result<Status, Failure> {

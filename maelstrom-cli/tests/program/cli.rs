@@ -335,6 +335,31 @@ fn a_search_stops_at_the_first_failure_and_stores_it() {
 }
 
 #[test]
+fn a_failing_order_of_events_is_stored_and_repeated() {
+    let sandbox = sandbox!();
+    // The id is not the last field of these requests.
+    let node = NODE.replace(r"${id%%\}*}", "${id%%[!0-9]*}");
+    sandbox.script(&node.replace("ECHO", "always this"));
+    let args = "test -w echo --bin node --node-count 1 --every-order";
+    let outcome = sandbox.run(args);
+    assert!(
+        outcome.stdout.starts_with("the echo test fails in this order of 1 step"),
+        "{}{}",
+        outcome.stdout,
+        outcome.stderr
+    );
+    assert!(sandbox.run("explain").stdout.contains(r#"got "always this" back"#));
+    let mut lines = outcome.stdout.lines();
+    let reproduce = lines.find_map(|line| line.strip_prefix("  reproduce: maelstrom-workbench ")).unwrap();
+    assert_eq!((outcome.status, sandbox.run(reproduce).status), (1, 1));
+    sandbox.script(&node.replace("ECHO", "$text"));
+    assert_eq!(sandbox.run(reproduce).status, 0);
+    assert_eq!(sandbox.run(&format!("{args} operations=1")).status, 0);
+    assert_eq!(sandbox.run(&format!("{args} --search-time 0")).status, 2);
+    assert!(sandbox.run(&format!("{args} loss=1")).stderr.contains("unknown bound `loss`"));
+}
+
+#[test]
 fn logs_of_simulated_nodes_are_printed_with_virtual_time() {
     let sandbox = sandbox!();
     let logs = r#"case $line in receive*) echo 'log "got a message"' ;; esac; echo 'ready -'"#;

@@ -5,12 +5,15 @@
 //!
 //! ```text
 //! stored BATCH              data that the node stored before a restart; any number of times, before `start`
+//! fingerprints DUPLICATES   for a search of every order, with this bound on duplicates; before `start`
 //! start SEED EPOCH          the seed, and the Unix time at time zero in ns
 //! receive NOW LINE          a message; the time in ns
 //! advance NOW               run timers that are due
 //! clock EPOCH               set the wall clock: the Unix time at time zero in ns, as in `start`
 //! seed SEED                 draw all further random numbers from another seed
 //! state                     ask for the node's state
+//! step NAME                 begin a step of a search, as by `Engine::begin_step`
+//! fingerprint               ask for the hash of the node's state, and its fingerprint
 //!
 //! write BATCH               what the node has stored; at most once, before the messages
 //! send LENGTH DEST LINE     a message, after its receiver's name and the length of the name in bytes
@@ -21,10 +24,11 @@
 //! failure TEXT              a bug that the engine caught, as a JSON string
 //! ended TEXT                the node has ended with an error, as a JSON string
 //! state TEXT                the node's state, as a JSON string, or `null` if it does not implement `Debug`
+//! fingerprint HASHES        both, as a JSON array, or `null`
 //! ready DEADLINE            the end of a response; when to call `advance` next, in ns, or `-`
 //! ```
 //!
-//! Times count from the start of the process. The response to `stored` is `ready -`.
+//! Times count from the start of the process. The response before `start` is `ready -`.
 //!
 //! A BATCH is the text form of a [`Batch`]: a JSON array, on one line, of `["put",key,value]`, `["remove",key]`,
 //! `["append",entry]` and `["truncate",length]`. The simulation acts as the disk, by the rules for hosts in
@@ -55,6 +59,7 @@ pub(super) fn drive<N: Node>(config: N::Config, stdout: OwnedFd) -> Result<()> {
     let mut responses = BufWriter::new(File::from(stdout));
     let mut config = Some(config);
     let mut stored = Snapshot::default();
+    let mut are_replies_duplicated = None;
     let mut engine: Option<Engine<N>> = None;
     let mut output = Output::default();
     let mut line = String::new();
@@ -69,18 +74,17 @@ pub(super) fn drive<N: Node>(config: N::Config, stdout: OwnedFd) -> Result<()> {
         let (name, rest) = split_word(command);
         let mut handled = None;
         match (name, &mut engine) {
-            ("stored", None) => {
-                stored.apply(&rest.parse::<Batch>()?);
-                writeln!(responses, "ready -")?;
-                responses.flush()?;
-            }
+            ("stored", None) => stored.apply(&rest.parse::<Batch>()?),
+            ("fingerprints", None) => are_replies_duplicated = Some(parse_number(rest)? > 0),
             ("start", None) => {
                 let (seed, epoch) = split_word(rest);
                 let options = EngineOptions::new(parse_number(seed)?)
                     .unix_epoch(parse_time(epoch)?)
-                    .stored(std::mem::take(&mut stored))
-                    .starts_with_cluster()
-                    .after_handler(stopwatch.observer());
+                    .stored(std::mem::take(&mut stored));
+                let options = match are_replies_duplicated {
+                    Some(are_duplicated) => options.fingerprints(are_duplicated),
+                    None => options.starts_with_cluster().after_handler(stopwatch.observer()),
+                };
                 engine = config.take().map(|config| Engine::new(config, options));
             }
             ("receive", Some(engine)) => {
@@ -94,6 +98,11 @@ pub(super) fn drive<N: Node>(config: N::Config, stdout: OwnedFd) -> Result<()> {
             ("state", Some(engine)) => {
                 writeln!(responses, "state {}", serde_json::to_string(&engine.debug_state())?)?;
             }
+            ("step", Some(engine)) => engine.begin_step(parse_number(rest)?),
+            ("fingerprint", Some(engine)) => {
+                let hashes = engine.state_hash().map(|state| (state, engine.fingerprint(state)));
+                writeln!(responses, "fingerprint {}", serde_json::to_string(&hashes)?)?;
+            }
             _ => return Err(invalid_command(command)),
         }
         if let Some(engine) = &mut engine {
@@ -103,6 +112,9 @@ pub(super) fn drive<N: Node>(config: N::Config, stdout: OwnedFd) -> Result<()> {
             }
             engine.take_output(&mut output);
             respond(&mut responses, engine, &output, handled)?;
+        } else {
+            writeln!(responses, "ready -")?;
+            responses.flush()?;
         }
     }
 }

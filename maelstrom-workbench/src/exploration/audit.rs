@@ -35,7 +35,7 @@ pub(super) fn audit(space: &mut StateSpace, node_type: &str) -> (usize, Option<S
             if sent != node.sent(expected) {
                 let text = "has states that look equal and behave differently, so the search may have missed errors: does `Debug` \
                             show all of";
-                return (compared, Some(format!("{name} {text} `{node_type}`?")));
+                return (compared, Some(format!("{name} {text} {node_type}?")));
             }
         }
     }

@@ -13,7 +13,7 @@ pub struct Bounds {
     pub(super) losses: u8,
     pub(crate) duplicates: u8,
     pub(crate) operations: usize,
-    pub(super) clients_are_remote: bool,
+    pub(crate) clients_are_remote: bool,
     pub(super) states: usize,
     pub(super) walks: u64,
     pub(super) time: Duration,
@@ -65,7 +65,7 @@ impl Bounds {
         Self { duplicates, ..self }
     }
 
-    /// Sets how many operations of the [load](crate::Simulation::load) clients perform at most. The default is 3. Fewer are
+    /// Sets how many operations of the [load](crate::Simulation::load) or workload clients perform at most. The default is 3. Fewer are
     /// tried before.
     #[must_use]
     pub fn operations(self, operations: usize) -> Self {
@@ -74,7 +74,7 @@ impl Bounds {
 
     /// Makes the messages of clients steps of their own. By default an operation begins when its request arrives, and ends
     /// when the reply is sent. That finds the same errors with fewer states: other runs differ only in that operations take
-    /// longer, which makes more orders of them legal.
+    /// longer, which makes more orders of them legal. It has no effect with one of Maelstrom's workloads.
     #[must_use]
     pub fn remote_clients(self) -> Self {
         Self { clients_are_remote: true, ..self }

@@ -3,13 +3,12 @@
 use std::{
     collections::{BTreeMap, BTreeSet},
     fmt,
-    rc::Rc,
 };
 
 use serde_json::{Map, Value};
 
 use super::{
-    client::Script,
+    client::idle,
     explore::Setup,
     labels::choice_of_line,
     recording::Recording,
@@ -19,18 +18,12 @@ use super::{
 use crate::{
     Run,
     checker::Verdict,
-    cluster::Problem,
     nemesis::{Effect, FaultWindows},
     random::Streams,
 };
 
 /// The number of clients whose operations a person begins, and so of operations that can wait for a reply at the same time.
 const CLIENTS: usize = 20;
-
-pub(crate) fn idle_clients() -> Vec<Script> {
-    let idle: Script = Rc::new(|_| Box::pin(async { Ok(()) }));
-    vec![idle; CLIENTS]
-}
 
 /// A cluster that is driven by hand. All that was tried is a tree of points, each with a number. Point 0 is the start.
 pub struct ByHand {
@@ -73,6 +66,7 @@ impl fmt::Debug for ByHand {
 
 impl ByHand {
     pub(crate) fn new(mut setup: Setup) -> Self {
+        setup.scripts[0].clients.extend(vec![idle(); CLIENTS]);
         let mut space = setup.space();
         space.clients = setup.clients(&setup.scripts[0]);
         // States that look equal may differ, which a person would not understand.
@@ -329,6 +323,10 @@ impl ByHand {
     /// Returns the steps up to a point as a run, with a step in each millisecond.
     pub(crate) fn run(&mut self, at: usize) -> Run {
         self.record_up_to(at);
+        self.recorded_run()
+    }
+
+    fn recorded_run(&self) -> Run {
         let mut run = self.recorded.1.run();
         let timed = self.setup.beginning.as_ref().map_or(0, |beginning| beginning.run.history.len());
         (self.setup.judge)(&mut run, timed);
@@ -337,7 +335,7 @@ impl ByHand {
         run
     }
 
-    /// Makes the steps of an order of events, up to the first wrong state, and returns what came of it.
+    /// Makes the steps of an order of events, up to the first wrong state, and returns the outcome.
     pub(crate) fn replay(mut self, lines: &[&str]) -> Exploration {
         let mut result = Exploration::new(self.setup.name);
         result.is_replay = true;
@@ -352,16 +350,17 @@ impl ByHand {
             let possible = possible.collect::<Vec<_>>().join("\n    ");
             result.warning = Some(format!("this is not possible then: {line}\n  these are:\n    {possible}"));
         }
-        let mut run = self.run(at);
-        if wrong.is_none() && impossible.is_none() {
-            let violation = self.space.violation_at_end(&self.points[at].world);
-            let text = violation.and_then(|violation| violation.text);
-            run.problems.extend(text.map(|text| Problem { time: run.duration, text: text.into() }));
+        self.record_up_to(at);
+        if wrong.is_none()
+            && impossible.is_none()
+            && let Some(violation) = self.space.violation_at_end(&self.points[at].world)
+        {
+            self.recorded.1.add_violation(&self.space, &violation);
         }
+        let run = self.recorded_run();
         if run.verdict() == Verdict::Invalid {
-            let lines = self.path(at).into_iter().map(|at| self.line(at));
-            let steps = self.setup.scripts[0].title.clone().into_iter().chain(lines).collect();
-            result.failure = Some(FailingOrder::new(steps, false, run));
+            let steps = self.path(at).into_iter().map(|at| self.line(at)).collect();
+            result.failure = Some(FailingOrder::new(self.setup.scripts[0].title.clone(), steps, false, run));
         }
         result
     }

@@ -14,6 +14,11 @@ use crate::panics;
 /// What a client does.
 pub(crate) type Script = Rc<dyn Fn(Context<Caller>) -> ClientFuture>;
 
+/// Returns a client without operations of its own.
+pub(crate) fn idle() -> Script {
+    Rc::new(|_| Box::pin(async { Ok(()) }))
+}
+
 /// It ends with the reason of a failure.
 type ClientFuture = Pin<Box<dyn Future<Output = Result<(), String>>>>;
 

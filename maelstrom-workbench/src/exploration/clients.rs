@@ -48,6 +48,8 @@ struct Linearization {
 struct History {
     clients: Rc<Vec<Client>>,
     linearizations: Vec<Linearization>,
+    /// Requests and replies in their order, if they are kept.
+    events: Vec<MessageId>,
 }
 
 pub(super) struct Clients {
@@ -55,8 +57,10 @@ pub(super) struct Clients {
     specification: Option<Specification>,
     /// Whether an operation is invoked when its request is sent, and not when the request arrives.
     invokes_early: bool,
+    /// Whether histories differ by the order of all their events, which a workload's checker reads.
+    pub(super) keeps_events: bool,
     histories: Vec<History>,
-    numbers: HashMap<Rc<Vec<Client>>, HistoryId>,
+    numbers: HashMap<(Rc<Vec<Client>>, Vec<MessageId>), HistoryId>,
     /// The history after a message to or from a client, and the requests that the client then sends.
     steps: NumberMap<(HistoryId, MessageId), ClientStep>,
 }
@@ -68,9 +72,18 @@ impl Clients {
         invokes_early: bool,
     ) -> Self {
         let clients = Rc::new(vec![Client::default(); scripts.len()]);
-        let numbers = HashMap::from([(Rc::clone(&clients), 0)]);
-        let histories = vec![History { clients, linearizations: vec![Linearization::default()] }];
-        Self { scripts, specification, invokes_early, histories, numbers, steps: NumberMap::default() }
+        let numbers = HashMap::from([((Rc::clone(&clients), Vec::new()), 0)]);
+        let histories =
+            vec![History { clients, linearizations: vec![Linearization::default()], events: Vec::new() }];
+        Self {
+            scripts,
+            specification,
+            invokes_early,
+            keeps_events: false,
+            histories,
+            numbers,
+            steps: NumberMap::default(),
+        }
     }
 
     /// Starts all clients. Returns the history, and their first requests.
@@ -85,6 +98,15 @@ impl Clients {
 
     pub(super) fn is_linearizable(&self, history: HistoryId) -> bool {
         !self.histories[history as usize].linearizations.is_empty()
+    }
+
+    pub(super) fn events(&self, history: HistoryId) -> &[MessageId] {
+        &self.histories[history as usize].events
+    }
+
+    pub(super) fn has_reply(&self, history: HistoryId, request: MessageId) -> bool {
+        let mut operations = self.histories[history as usize].clients.iter().flat_map(|it| &it.operations);
+        operations.any(|operation| operation.request == request && operation.reply.is_some())
     }
 
     pub(super) fn failure(&self, history: HistoryId) -> Option<Box<str>> {
@@ -126,6 +148,7 @@ impl Clients {
         if let Some(operation) = operations.iter_mut().find(|it| it.request == request && it.after.is_none())
         {
             operation.after = Some(after);
+            next.events.extend(self.keeps_events.then_some(request));
         }
         let next = self.number(next);
         self.steps.insert((history, request), (next, Rc::default()));
@@ -156,6 +179,7 @@ impl Clients {
         let request = operation.request;
         let from_asked = messages.with_sender(reply, messages.get(request).dest);
         operation.reply = Some(from_asked);
+        next.events.extend(self.keeps_events.then_some(reply));
         next.linearizations = self.linearize(history, request, from_asked, messages);
         let requests = self.continue_script(clients, client, from_asked, messages);
         let step = (self.number(next), Rc::from(requests));
@@ -190,7 +214,7 @@ impl Clients {
         reply: MessageId,
         messages: &Messages,
     ) -> Vec<Linearization> {
-        let History { clients, linearizations } = &self.histories[history as usize];
+        let History { clients, linearizations, .. } = &self.histories[history as usize];
         let linearizations = linearizations.clone();
         let Some(specification) = &mut self.specification else { return linearizations };
         let outcome = specification.outcome(reply, messages);
@@ -236,7 +260,7 @@ impl Clients {
 
     fn number(&mut self, history: History) -> HistoryId {
         let next = HistoryId::try_from(self.histories.len()).expect("there are fewer than 2³² histories");
-        *self.numbers.entry(Rc::clone(&history.clients)).or_insert_with(|| {
+        *self.numbers.entry((Rc::clone(&history.clients), history.events.clone())).or_insert_with(|| {
             self.histories.push(history);
             next
         })

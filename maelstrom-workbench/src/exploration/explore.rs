@@ -16,26 +16,28 @@ use super::{
     beginning::Beginning,
     client::{RunningClient, Script},
     clients::Clients,
-    local_steps::{LocalSteps, Start},
+    local_steps::{LocalSteps, MAX_RUNNING, Start},
     messages::Messages,
     node::{RunningNode, StartNode},
     properties::{Properties, Property},
-    recording::record,
+    recording::{record, record_operations},
     result::{Exploration, FailingOrder},
     search::Search,
     services::Services,
     shorten::repeat,
     specification::Specification,
-    state_space::{Failure, StateSpace},
+    state_space::{Checker, Failure, StateSpace},
     walks::{WalkCount, Walks},
 };
-use crate::{Run, panics, service};
+use crate::{
+    Run, checker::Verdict, cluster::ClusterOptions, history::Kind, panics, service, workload::RequestBody,
+};
 
 /// The number of states that are searched before the first walk.
 const STATES_BEFORE_WALKS: usize = 50_000;
 
 /// Checks a run. The first entries of its history, of this number, are from a timed run.
-type Judge = Box<dyn Fn(&mut Run, usize)>;
+type Judge = Rc<dyn Fn(&mut Run, usize)>;
 
 /// Creates what is searched, in each thread.
 type Create<'s> = &'s (dyn Fn() -> Setup + Sync);
@@ -46,9 +48,15 @@ pub(crate) struct Setup {
     pub(crate) name: &'static str,
     /// The names of the nodes.
     pub(crate) nodes: Rc<[String]>,
-    /// The name of the node's type.
-    pub(crate) node_type: &'static str,
+    /// The node's type, as messages name it.
+    pub(crate) node_type: String,
     pub(crate) create: StartNode,
+    /// See [`LocalSteps::max_running`].
+    pub(crate) max_running: usize,
+    /// The request that each node gets after its first start. As in Maelstrom, it is not repeated after a kill.
+    pub(crate) set_up: Option<RequestBody>,
+    /// The request that each node gets at the end of an order, when the cluster has recovered.
+    pub(crate) final_request: Option<RequestBody>,
     /// What happened before, if a person goes on after a timed run.
     pub(crate) beginning: Option<Rc<Beginning>>,
     /// What clients do. If there are several of these, each is searched.
@@ -59,12 +67,14 @@ pub(crate) struct Setup {
     /// For random walks.
     pub(crate) seed: u64,
     pub(crate) judge: Judge,
+    /// Whether `judge` checks each history of a search, in place of a model.
+    pub(crate) judges_all: bool,
     /// Examples of what a person can request.
     pub(crate) requests: Vec<String>,
 }
 
 /// What the clients of one search do.
-#[derive(Clone)]
+#[derive(Clone, Default)]
 pub(crate) struct Scripts {
     /// For each client.
     pub(crate) clients: Vec<Script>,
@@ -73,6 +83,33 @@ pub(crate) struct Scripts {
 }
 
 impl Setup {
+    /// Returns a cluster without clients and checks.
+    pub(crate) fn new(
+        name: &'static str,
+        options: &ClusterOptions,
+        create: StartNode,
+        bounds: Bounds,
+    ) -> Self {
+        Self {
+            name,
+            nodes: options.nodes.clone().into(),
+            node_type: "the node".to_owned(),
+            create,
+            max_running: MAX_RUNNING,
+            set_up: None,
+            final_request: None,
+            beginning: None,
+            scripts: vec![Scripts::default()],
+            specification: None,
+            properties: Vec::new(),
+            bounds,
+            seed: options.seed,
+            judge: Rc::new(|_, _| {}),
+            judges_all: false,
+            requests: Vec::new(),
+        }
+    }
+
     /// Returns the state space, without clients.
     pub(super) fn space(&mut self) -> StateSpace {
         let clients = self.scripts.iter().map(|scripts| scripts.clients.len()).max().unwrap_or_default();
@@ -83,8 +120,11 @@ impl Setup {
         let names = names.chain(self.names_of_clients(clients).into_iter().zip(servers..));
         let node = |index: usize| -> Start {
             let past = self.beginning.as_ref().map(|beginning| Rc::clone(&beginning.nodes[index]));
-            let (names, create) = (Rc::clone(&self.nodes), Rc::clone(&self.create));
-            let node = move || RunningNode::new(index, Rc::clone(&names), Rc::clone(&create), past.clone());
+            let (names, set_up, create) =
+                (Rc::clone(&self.nodes), self.set_up.clone(), Rc::clone(&self.create));
+            let node = move || {
+                RunningNode::new(index, Rc::clone(&names), set_up.clone(), Rc::clone(&create), past.clone())
+            };
             Box::new(move || Box::new(node()))
         };
         let steps = (0..nodes).map(|index| LocalSteps::new(node(index)));
@@ -94,7 +134,22 @@ impl Setup {
         }));
         let properties = Properties::new(std::mem::take(&mut self.properties));
         let messages = Messages::new(names.collect());
-        StateSpace::new(steps.chain([services]).collect(), messages, properties, self.bounds)
+        let mut space = StateSpace::new(steps.chain([services]).collect(), messages, properties, self.bounds);
+        space.servers.iter_mut().for_each(|server| server.max_running = self.max_running);
+        space.checker = self.judges_all.then(|| self.checker());
+        space.final_request = self.final_request.as_ref().map(RequestBody::to_map);
+        space
+    }
+
+    /// Returns the checker of histories. One without a success is not valid yet.
+    fn checker(&self) -> Checker {
+        let (nodes, judge) = (Rc::clone(&self.nodes), Rc::clone(&self.judge));
+        Box::new(move |space, operations| {
+            let mut run = record_operations(space, &nodes, operations);
+            judge(&mut run, 0);
+            let has_success = run.history.operations().iter().any(|it| it.kind == Kind::Ok);
+            run.verdict().max(if has_success { Verdict::Valid } else { Verdict::Unknown })
+        })
     }
 
     /// Returns the names of clients. After a timed run, those that wait for a reply keep theirs, and others are new.
@@ -114,7 +169,10 @@ impl Setup {
             LocalSteps::new(Box::new(move || Box::new(RunningClient::new(&name, &nodes, &script))))
         };
         let steps = names.into_iter().zip(&scripts.clients).map(start).collect();
-        Clients::new(steps, self.specification.map(|create| create()), self.bounds.clients_are_remote)
+        let mut clients =
+            Clients::new(steps, self.specification.map(|create| create()), self.bounds.clients_are_remote);
+        clients.keeps_events = self.judges_all;
+        clients
     }
 
     /// Searches the orders of one of the scripts, up to this number of states. If there are many, another thread walks at random,
@@ -186,15 +244,9 @@ impl Setup {
         (violation, choices): &Failure,
         is_shortest: bool,
     ) -> FailingOrder {
-        let (mut steps, mut left) = (Vec::from_iter(self.scripts[scripts].title.clone()), choices.iter());
-        space.run(|space, possible| {
-            let choice = left.next()?;
-            steps.push(choice.line(possible, &space.messages));
-            Some(*choice)
-        });
-        let mut run = record(space, &self.nodes, choices, violation);
+        let (steps, mut run) = record(space, &self.nodes, choices, violation);
         (self.judge)(&mut run, 0);
-        FailingOrder::new(steps, is_shortest, run)
+        FailingOrder::new(self.scripts[scripts].title.clone(), steps, is_shortest, run)
     }
 }
 
@@ -205,9 +257,14 @@ pub(crate) fn explore(create: Create<'_>) -> Exploration {
     let deadline = start + setup.bounds.time;
     let mut space = setup.space();
     let mut result = Exploration::new(setup.name);
-    result.is_complete = true;
+    (result.is_complete, result.bounds) = (true, setup.bounds);
+    result.draws = setup.scripts[0].title.is_some().then_some([0, setup.scripts.len()]);
     let states = setup.bounds.states / setup.scripts.len();
     for scripts in 0..setup.scripts.len() {
+        if scripts > 0 && Instant::now() >= deadline {
+            result.is_complete = false;
+            break;
+        }
         space.clients = setup.clients(&setup.scripts[scripts]);
         let found = panics::without_messages(|| setup.find(&mut space, scripts, states, deadline, create));
         result.states += found.states;
@@ -215,25 +272,36 @@ pub(crate) fn explore(create: Create<'_>) -> Exploration {
         result.walks += found.walked.walks;
         result.steps_of_walks += found.walked.steps;
         result.is_complete &= found.is_complete;
+        if let Some([complete, _]) = &mut result.draws {
+            *complete += usize::from(found.is_complete);
+        }
         result.warning = result.warning.or(found.error);
         if found.is_refuted {
             let text = "an order failed only because states were taken for equal: does `Debug` show all of";
-            result.warning = Some(format!("{text} `{}`?", setup.node_type));
+            result.warning = Some(format!("{text} {}?", setup.node_type));
         }
         result.failure = found.failure;
         if result.failure.is_some() {
             break;
         }
     }
-    result.lacks_debug = space.servers[0].lacks_debug.then_some(setup.node_type);
+    result.lacks_debug = (!space.servers[0].has_debug && result.states > 1).then(|| setup.node_type.clone());
     // Walks merge no states.
     if result.failure.as_ref().is_none_or(|failure| failure.is_shortest) {
-        let (audited, warning) = audit(&mut space, setup.node_type);
+        let (audited, warning) = audit(&mut space, &setup.node_type);
         result.audited = Some(audited);
         result.warning = result.warning.or(warning);
     }
     if result.failure.is_none() && result.is_complete {
         result.unreached = space.properties.unreached().map(str::to_owned);
+    }
+    if result.failure.is_none()
+        && setup.judges_all
+        && !space.verdicts.values().any(|it| *it == Verdict::Valid)
+    {
+        let text = "too few operations succeeded for a verdict, in all orders: is this the node's workload? Does it need \
+                    `timers`, to elect a leader, for example?";
+        result.warning = result.warning.or_else(|| Some(text.to_owned()));
     }
     result.time = start.elapsed();
     result

@@ -32,8 +32,8 @@ pub(super) fn timer_after(fired: InputId) -> InputId {
     }
 }
 
-/// The maximum number of participants that a table keeps running, each in another state.
-const MAX_RUNNING: usize = 2_000;
+/// The default of [`LocalSteps::max_running`].
+pub(super) const MAX_RUNNING: usize = 2_000;
 
 /// Whether a state is compared with that of a participant that repeats its inputs: the first ones, and then some.
 fn is_compared(state: StateId) -> bool {
@@ -82,6 +82,8 @@ pub(super) struct LocalSteps {
     steps: NumberMap<(StateId, InputId), Step>,
     sent: Vec<MessageId>,
     running: HashMap<StateId, Box<dyn Participant>>,
+    /// The maximum number of participants that it keeps running, each in another state.
+    pub(super) max_running: usize,
     /// The states of `running`, in the order in which they were reached.
     reached: VecDeque<StateId>,
     /// Whether states that look equal are taken for one.
@@ -89,8 +91,8 @@ pub(super) struct LocalSteps {
     pub(super) merges: Vec<Merge>,
     /// A state that differed when its inputs were repeated.
     pub(super) irreproducible: Option<StateId>,
-    /// Whether a node has no fingerprint, as it does not implement `Debug`.
-    pub(super) lacks_debug: bool,
+    /// Whether any state had a fingerprint, which needs `Debug`.
+    pub(super) has_debug: bool,
     /// The number of steps that were executed, also repeated ones.
     pub(super) executed: usize,
     live: Option<Live>,
@@ -115,11 +117,12 @@ impl LocalSteps {
             steps: NumberMap::default(),
             sent: Vec::new(),
             running: HashMap::new(),
+            max_running: MAX_RUNNING,
             reached: VecDeque::new(),
             merges_states: true,
             merges: Vec::new(),
             irreproducible: None,
-            lacks_debug: false,
+            has_debug: false,
             executed: 0,
             live: None,
             output: Output::default(),
@@ -229,7 +232,7 @@ impl LocalSteps {
         let failure = self.output.failures.first().map(|failure| failure.to_string().into_boxed_str());
         let failure = failure.or_else(|| participant.failure().map(Into::into));
         let fingerprint = if has_fingerprint { participant.fingerprint() } else { None };
-        self.lacks_debug |= has_fingerprint && fingerprint.is_none() && participant.state().is_some();
+        self.has_debug |= fingerprint.is_some();
         let mut fingerprint = fingerprint.unwrap_or(Fingerprint { all: name, state: name });
         if let Some(failure) = &failure {
             // States with and without a failure differ.
@@ -268,7 +271,7 @@ impl LocalSteps {
     }
 
     fn keep(&mut self, state: StateId, participant: Box<dyn Participant>) {
-        while self.running.len() >= MAX_RUNNING
+        while self.running.len() >= self.max_running
             && let Some(first) = self.reached.pop_front()
         {
             self.running.remove(&first);

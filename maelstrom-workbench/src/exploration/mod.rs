@@ -13,6 +13,7 @@ mod bounds;
 mod by_hand;
 mod client;
 mod clients;
+mod draw;
 mod explore;
 mod hashing;
 mod labels;
@@ -33,13 +34,12 @@ mod walks;
 
 pub(crate) use self::{
     beginning::Beginning,
-    by_hand::idle_clients,
-    client::Script,
+    client::{Script, idle},
+    draw::Draw,
     explore::{Scripts, Setup, explore},
     node::StartNode,
     page::{command_by_hand, is_by_hand, lines_of, write_to_terminal},
     properties::{Property, When},
-    result::DRAWS,
     specification::Specification,
 };
 pub use self::{

@@ -8,7 +8,10 @@ use super::{
     hashing::hash,
     participant::{Fingerprint, Input, Participant},
 };
-use crate::simulated_node::{NodeInput, NodePast, NodeStart, SimulatedNode};
+use crate::{
+    simulated_node::{NodeInput, NodePast, NodeStart, SimulatedNode},
+    workload::RequestBody,
+};
 
 /// The maximum number of timers, or of tasks that continue at once, in one step.
 const MAX_CONTINUATIONS: u8 = 100;
@@ -17,6 +20,8 @@ pub(crate) type StartNode = Rc<dyn Fn(NodeStart) -> io::Result<Box<dyn Simulated
 
 pub(crate) struct RunningNode {
     names: Rc<[String]>,
+    /// See [`Setup::set_up`](super::Setup::set_up).
+    set_up: Option<RequestBody>,
     create: StartNode,
     /// Its next start, with what it has stored until now.
     next: NodeStart,
@@ -30,28 +35,33 @@ pub(crate) struct RunningNode {
     failure: Option<String>,
 }
 
-fn init(names: &[String], node: usize) -> String {
-    let name = &names[node];
-    let names = serde_json::to_string(names).expect("names are text");
-    let body = format!(r#"{{"type":"init","msg_id":1,"node_id":"{name}","node_ids":{names}}}"#);
-    format!(r#"{{"src":"init","dest":"{name}","body":{body}}}"#)
-}
-
 impl RunningNode {
     /// Returns a node that has to be started.
     pub(crate) fn new(
         index: usize,
         names: Rc<[String]>,
+        set_up: Option<RequestBody>,
         create: StartNode,
         past: Option<Rc<NodePast>>,
     ) -> Self {
         let next = NodeStart::first(index);
-        Self { names, create, next, past, node: None, now: Duration::ZERO, timers_fired: 0, failure: None }
+        Self {
+            names,
+            set_up,
+            create,
+            next,
+            past,
+            node: None,
+            now: Duration::ZERO,
+            timers_fired: 0,
+            failure: None,
+        }
     }
 
     /// Starts the node. One that runs already is killed.
     fn start(&mut self) -> io::Result<()> {
         self.node = None;
+        let set_up = self.set_up.take();
         if let Some(past) = self.past.take() {
             return self.repeat(&past);
         }
@@ -59,7 +69,16 @@ impl RunningNode {
         let start = self.next.clone();
         self.next.restarts += 1;
         let mut node = (self.create)(start)?;
-        node.give(self.now, &NodeInput::Message(init(&self.names, self.next.node).into()))?;
+        let name = &self.names[self.next.node];
+        let init = RequestBody::new()
+            .with("type", "init")
+            .with("msg_id", 1)
+            .with("node_id", name)
+            .with("node_ids", &*self.names);
+        for body in [init].into_iter().chain(set_up.map(|body| body.with("msg_id", 2))) {
+            let line = format!(r#"{{"src":"init","dest":"{name}","body":{body}}}"#);
+            node.give(self.now, &NodeInput::Message(line.into()))?;
+        }
         self.node = Some(node);
         Ok(())
     }
@@ -85,7 +104,7 @@ impl RunningNode {
         }
         let Some(node) = &mut self.node else { return Ok(()) };
         if !matches!(input, Input::Start) {
-            node.begin_step(name);
+            node.begin_step(name)?;
         }
         let (max_timers, until_effect) = match input {
             Input::Start | Input::Message(_) => (0, false),
@@ -135,7 +154,7 @@ impl Participant for RunningNode {
     }
 
     fn fingerprint(&mut self) -> Option<Fingerprint> {
-        let (state, fingerprint) = self.node.as_ref()?.fingerprint()?;
+        let (state, fingerprint) = self.node.as_mut()?.fingerprint()?;
         let all = hash((fingerprint, self.next.restarts, self.next.node));
         Some(Fingerprint { all, state })
     }

@@ -5,7 +5,7 @@ use std::time::Duration;
 use super::{
     beginning::{Beginning, OpenRequest, without_id},
     messages::MessageId,
-    state_space::{Choice, StateSpace, Violation},
+    state_space::{Choice, Operations, RECOVERY, StateSpace, Violation},
 };
 use crate::{
     NodeState, Run, Schedule, Value,
@@ -33,19 +33,24 @@ pub(super) struct Recording {
     open: Vec<(MessageId, u64)>,
     /// Whether it goes on after a timed run, whose number of clients is fixed.
     is_timed: bool,
+    /// Whether the workload's final operations have begun.
+    is_final: bool,
 }
 
-/// Makes these choices, and returns them as a run that was not checked yet. `violation` is what is wrong at its end.
+/// Makes these choices, and returns them as lines, and as a run that was not checked yet. `violation` is what is wrong at its end.
 pub(super) fn record(
     space: &mut StateSpace,
     nodes: &[String],
     choices: &[Choice],
     violation: &Violation,
-) -> Run {
+) -> (Vec<String>, Run) {
     space.sent = Some(Vec::new());
     let (mut world, mut next) = (space.begin_run(), Vec::new());
     let mut recording = Recording::new(space, nodes);
+    let (mut lines, mut possible) = (Vec::new(), Vec::new());
     for choice in choices {
+        space.choices(&world, &mut possible);
+        lines.push(choice.line(&possible, &space.messages));
         space.after(&world, *choice, &mut next);
         std::mem::swap(&mut world, &mut next);
         let state = choice.node(space).and_then(|node| space.debug_state(&world, node));
@@ -53,16 +58,26 @@ pub(super) fn record(
     }
     space.end_run();
     space.sent = None;
-    recording.add_problem(violation);
+    recording.add_violation(space, violation);
+    (lines, recording.run())
+}
+
+/// Returns operations as a run that was not checked yet, without the messages between nodes.
+pub(super) fn record_operations(space: &StateSpace, nodes: &[String], operations: &Operations) -> Run {
+    let mut recording = Recording::empty(nodes);
+    recording.add_operations(space, operations);
     recording.run()
 }
 
 impl Recording {
+    fn empty(nodes: &[String]) -> Self {
+        let schedule = Schedule { nodes: nodes.to_vec(), concurrency: nodes.len(), ..Schedule::default() };
+        Self { run: Run::unjudged(History::default(), schedule, Duration::ZERO), ..Self::default() }
+    }
+
     /// Begins with what was sent at the start.
     pub(super) fn new(space: &mut StateSpace, nodes: &[String]) -> Self {
-        let schedule = Schedule { nodes: nodes.to_vec(), concurrency: nodes.len(), ..Schedule::default() };
-        let run = Run::unjudged(History::default(), schedule, Duration::ZERO);
-        let mut recording = Self { run, ..Self::default() };
+        let mut recording = Self::empty(nodes);
         recording.send_all(space, None);
         recording
     }
@@ -125,7 +140,7 @@ impl Recording {
         };
         self.send_all(space, cause);
         if let Some(violation) = violation {
-            self.add_problem(violation);
+            self.add_violation(space, violation);
         }
         let Some((node, text)) = choice.node(space).zip(state) else { return };
         let cause = cause.unwrap_or(Cause::Timer);
@@ -138,10 +153,24 @@ impl Recording {
         keep_last(&mut self.run.states, MAX_STATES);
     }
 
-    /// Records what is wrong, unless a check of the history says it. Only the first problem matters.
-    fn add_problem(&mut self, violation: &Violation) {
+    /// Records what is wrong, or the operations by which a check of the history says it. Only the first problem matters.
+    pub(super) fn add_violation(&mut self, space: &StateSpace, violation: &Violation) {
+        self.add_operations(space, &violation.later);
         let text = violation.text.as_deref().filter(|_| self.run.problems.is_empty());
         self.run.problems.extend(text.map(|text| Problem { time: self.run.duration, text: text.to_owned() }));
+    }
+
+    fn add_operations(&mut self, space: &StateSpace, Operations { events, first_final }: &Operations) {
+        for (index, &message) in events.iter().enumerate() {
+            self.run.duration += if index == *first_final { RECOVERY } else { STEP };
+            self.is_final = index >= *first_final;
+            if space.is_request_of_client(message) {
+                self.invoke(space, message);
+            } else {
+                self.send(space, message, None);
+            }
+            self.end_message(space, message, EventKind::Receive, false);
+        }
     }
 
     /// Records the messages that were sent in a step.
@@ -192,7 +221,9 @@ impl Recording {
         let f = body.get("type").and_then(Value::as_str).unwrap_or_default().to_owned();
         let process = Process::Client(process);
         let operation = Operation::new(self.run.history.len(), self.time(), process, kind, f, value);
-        let pushed = self.run.history.push(Operation { error, ..operation });
+        let invocation = self.run.history.operations().iter().rfind(|it| it.process == process);
+        let is_final = invocation.filter(|_| kind != Kind::Invoke).map_or(self.is_final, |it| it.is_final);
+        let pushed = self.run.history.push(Operation { is_final, error, ..operation });
         pushed.expect("a process performs one operation at a time");
     }
 

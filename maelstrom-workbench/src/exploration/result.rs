@@ -1,14 +1,19 @@
 //! The result of an exploration, and how a test fails with it.
 
-use std::{fmt, fs, io, time::Duration};
+use std::{fmt, fs, io, path::PathBuf, time::Duration};
 
-use super::page::{command_by_hand, test_of_file};
-use crate::{Run, checker::format::count, results::Store, run_report::RunInfo};
+use super::{
+    Bounds,
+    page::{command_by_hand, test_of_file},
+};
+use crate::{
+    Run,
+    checker::{Verdict, format::count},
+    results::Store,
+    run_report::RunInfo,
+};
 
-/// The number of times that operations are drawn from a load, for each number of them.
-pub(crate) const DRAWS: u64 = 100;
-
-/// The result of a search: whether the cluster is right in every order of events within the [`Bounds`](super::Bounds).
+/// The result of a search: whether the cluster is right in every order of events within the [`Bounds`].
 #[derive(Clone, Debug, Default)]
 pub struct Exploration {
     name: String,
@@ -28,14 +33,15 @@ pub struct Exploration {
     pub failure: Option<FailingOrder>,
     /// A property that held in no state, although it has to hold [sometimes](crate::Simulation::sometimes).
     pub unreached: Option<String>,
-    /// The most operations that were drawn from the load, if there is one.
-    pub(crate) operations: Option<usize>,
+    pub(super) bounds: Bounds,
+    /// The number of draws of operations that were searched completely, and of all, if operations were drawn.
+    pub(super) draws: Option<[usize; 2]>,
     /// Whether only one order was made.
     pub(super) is_replay: bool,
     /// The number of merged states that were checked, if a search ended.
     pub(super) audited: Option<usize>,
     /// The type of the nodes, if it does not implement `Debug`.
-    pub(super) lacks_debug: Option<&'static str>,
+    pub(super) lacks_debug: Option<String>,
     /// Why the result can't be trusted, if it can't.
     pub(super) warning: Option<String>,
 }
@@ -43,7 +49,7 @@ pub struct Exploration {
 /// An order of events that fails.
 #[derive(Clone, Debug)]
 pub struct FailingOrder {
-    /// The events, one line each. [`Simulation::in_order`](crate::Simulation::in_order) repeats them.
+    /// The events, one line each, after a title if operations were drawn. [`Simulation::in_order`](crate::Simulation::in_order) repeats them.
     pub steps: Vec<String>,
     /// What is wrong at the end.
     pub reason: String,
@@ -51,21 +57,48 @@ pub struct FailingOrder {
     pub is_shortest: bool,
     /// The same as a run, with a step in each millisecond.
     pub run: Run,
+    has_title: bool,
 }
 
 impl FailingOrder {
-    pub(super) fn new(steps: Vec<String>, is_shortest: bool, run: Run) -> Self {
+    pub(super) fn new(title: Option<String>, steps: Vec<String>, is_shortest: bool, run: Run) -> Self {
         let reason = match run.problems.first() {
             Some(problem) => problem.text.clone(),
             None => run.explanations().into_iter().next().unwrap_or_default(),
         };
-        Self { steps, reason, is_shortest, run }
+        Self {
+            has_title: title.is_some(),
+            steps: title.into_iter().chain(steps).collect(),
+            reason,
+            is_shortest,
+            run,
+        }
+    }
+
+    /// Writes its lines to `steps.txt` in the directory of a run, and returns the path.
+    ///
+    /// # Errors
+    /// If the file can't be written.
+    pub fn write_steps(&self, store: &Store) -> io::Result<PathBuf> {
+        let path = store.path().join("steps.txt");
+        fs::write(&path, self.steps.join("\n") + "\n").map(|()| path)
     }
 }
 
 impl Exploration {
     pub(super) fn new(name: &str) -> Self {
         Self { name: name.to_owned(), ..Self::default() }
+    }
+
+    /// Returns the verdict. It is unknown if the search is incomplete or can't be trusted, or if an order can't be repeated.
+    pub fn verdict(&self) -> Verdict {
+        if self.failure.is_some() || self.unreached.is_some() {
+            Verdict::Invalid
+        } else if self.warning.is_none() && (self.is_complete || self.is_replay) {
+            Verdict::Valid
+        } else {
+            Verdict::Unknown
+        }
     }
 
     /// Panics unless every order of events within the bounds is valid.
@@ -77,7 +110,8 @@ impl Exploration {
     #[track_caller]
     pub fn assert_valid(&self) {
         self.assert_not_found();
-        assert!((self.is_complete || self.is_replay) && self.unreached.is_none(), "{self}");
+        let hint = if self.is_complete { "" } else { "\n  `assert_not_found` accepts an incomplete search" };
+        assert!(self.verdict() == Verdict::Valid, "{self}{hint}");
     }
 
     /// Panics if an order of events has failed, or if the result can't be trusted. The search may be incomplete.
@@ -99,8 +133,7 @@ impl Exploration {
     /// Stores a failing order and its run. Returns the lines that say where they are.
     fn store(&self, failure: &FailingOrder) -> io::Result<String> {
         let store = Store::of_test(&format!("{}-in-order", self.name))?;
-        let steps = store.path().join("steps.txt");
-        fs::write(&steps, failure.steps.join("\n") + "\n")?;
+        let steps = failure.write_steps(&store)?;
         let reproduce = Some("`.in_order(…)` with the lines of `steps.txt`".to_owned());
         store.write(&failure.run, None, RunInfo { reproduce, ..RunInfo::new(&self.name) })?;
         let test = test_of_file(&steps).trim_end().replace('\n', "\n    ");
@@ -115,14 +148,14 @@ impl fmt::Display for Exploration {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { name, depth, audited, .. } = self;
         let (steps, states) = (count(*depth, "step"), count(self.states, "state"));
-        let loads = match self.operations {
-            Some(most) => format!(", for {DRAWS} draws of each number of operations up to {most}"),
-            None => String::new(),
-        };
+        let Bounds { timers, kills, losses, duplicates, operations, .. } = self.bounds;
+        let draws = |all| format!("{all} draws of up to {}", count(operations, "operation"));
         let is_untrusted = self.warning.is_some();
-        if let Some(FailingOrder { steps, reason, is_shortest, .. }) = &self.failure {
+        if let Some(FailingOrder { steps, reason, is_shortest, has_title, .. }) = &self.failure {
+            let (title, steps) = steps.split_at(usize::from(*has_title));
             let shortest = if *is_shortest { ", and in no shorter one" } else { "" };
             writeln!(f, "the {name} test fails in this order of {}{shortest}:", count(steps.len(), "step"))?;
+            title.iter().try_for_each(|title| writeln!(f, "      {title}"))?;
             for (number, step) in steps.iter().enumerate() {
                 writeln!(f, "{:>4}. {step}", number + 1)?;
             }
@@ -136,16 +169,21 @@ impl fmt::Display for Exploration {
         } else if let Some(property) = &self.unreached {
             write!(f, "\"{property}\" sometimes has to hold, but did not in any of {states}")?;
         } else if self.is_complete {
+            let draws = self.draws.map(|[_, all]| format!(", for {}", draws(all))).unwrap_or_default();
             write!(
                 f,
-                "the {name} test is valid in every order within these bounds{loads} ({states}, up to {steps})"
+                "the {name} test is valid in every order within these bounds: timers={timers}, kills={kills}, losses={losses}, \
+                 duplicates={duplicates}{draws} (up to {steps})"
             )?;
         } else {
+            let tried = match self.draws {
+                Some([complete, all]) => format!("{complete} of {} are complete", draws(all)),
+                None => format!("all of up to {} were", count(depth.saturating_sub(1), "step")),
+            };
             write!(
                 f,
-                "undecided: the {name} test did not fail, but there are more orders than could be tried: all of up to {}. Allow \
-                 less, or accept this with `assert_not_found`",
-                count(depth.saturating_sub(1), "step")
+                "undecided: the {name} test did not fail, but there are more orders than could be tried: {tried}. Use smaller \
+                 bounds, or more time"
             )?;
         }
         if let Some(warning) = &self.warning {
@@ -162,10 +200,10 @@ impl fmt::Display for Exploration {
         if self.walks > 0 {
             write!(f, ", and {} random walks made, of {} steps in all", self.walks, self.steps_of_walks)?;
         }
-        match (self.lacks_debug, audited) {
+        match (&self.lacks_debug, audited) {
             (Some(node), _) => write!(
                 f,
-                "; with `#[derive(Debug)]` for `{node}` there are fewer, as equal ones are recognised"
+                "; with `#[derive(Debug)]` for {node} there are fewer, as equal ones are recognised"
             ),
             (None, Some(audited)) if !is_untrusted => {
                 write!(f, "; {audited} that were merged were compared, and behave equally")

@@ -6,7 +6,7 @@ use super::{
 };
 
 /// How often the search looks whether it is over.
-const STATES_PER_LOOK: u32 = 1_024;
+const STATES_PER_LOOK: u32 = 16;
 
 /// How a state was first reached: the number of the state before, and of the choice there.
 type Origin = (u32, u32);

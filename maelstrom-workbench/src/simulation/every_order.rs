@@ -9,27 +9,22 @@ use maelstrom::{
 
 use super::{
     Operations, Simulation,
-    by_hand::{judge_order, last_good_time, requests},
     load::AnyCall,
     properties::PropertyChecks,
     runner::engine,
     scenario::TestCluster,
+    workload_orders::{Orders, requests},
 };
 use crate::{
     Run,
     exploration::{
-        Bounds, ByHand, DRAWS, Exploration, Script, Scripts, Setup, StartNode, explore, idle_clients,
-        is_by_hand, lines_of,
+        Bounds, ByHand, Draw, Exploration, Script, Scripts, Setup, StartNode, explore, is_by_hand, lines_of,
     },
     panics,
-    random::Streams,
     run::judge,
-    simulated_node::NodeStart,
     turning_point::TurningPoint,
+    workload::Workload,
 };
-
-/// The number of clients that perform the operations of a load.
-const CLIENTS_OF_LOAD: usize = 2;
 
 impl<N: Node> Simulation<N> {
     /// Tries *every* order in which messages can be delivered, and in which timers fire, messages are lost or duplicated, and
@@ -38,10 +33,11 @@ impl<N: Node> Simulation<N> {
     /// determines.
     ///
     /// Each scenario is a client, which only calls nodes: time and faults are up to the search. It ends without a failure if `?`
-    /// passes on that a node did not serve a request. From a [`load`](Self::load), two
+    /// passes on that a node did not serve a request. From a [`load`](Self::load) or a workload, two
     /// clients perform one operation, then two, and so on. The cluster and the scripts have to be small, since the number of orders
     /// grows quickly with both. Properties that [always](Self::always) have to hold are checked in each state, and those that
-    /// [eventually](Self::eventually) have to hold at the end of each order, when the cluster has had time to recover.
+    /// [eventually](Self::eventually) have to hold at the end of each order, when the cluster has had time to recover. A
+    /// workload's checker judges each history, and its final reads come after that recovery.
     ///
     #[doc = concat!("```\n", include_str!("register.txt"), "
 use maelstrom_workbench::Bounds;
@@ -59,23 +55,21 @@ Simulation::<Register>::model::<Model>()
 ```")]
     ///
     /// # Panics
-    /// If there is neither a scenario nor a load with operations.
+    /// If there is neither a scenario nor a load with operations, or if the workload is `kafka`, which needs a [model](Self::model) instead.
     #[track_caller]
     pub fn every_order(&self, bounds: Bounds) -> Exploration {
-        let scripts = || match &self.draw {
-            Some(_) if bounds.operations > 0 => {
-                let sizes = (1..=bounds.operations).flat_map(|size| (0..DRAWS).map(move |draw| (size, draw)));
-                sizes.map(|(size, draw)| self.scripts_of_load(size, draw)).collect()
-            }
-            _ => vec![Scripts { clients: self.scripts_of_scenarios(), title: None }],
-        };
+        let draws: Vec<Draw> = Draw::all(if self.has_no_load() { 0 } else { bounds.operations }).collect();
         assert!(
-            !scripts()[0].clients.is_empty(),
+            !draws.is_empty() || !self.scripts.is_empty(),
             "a search of every order needs scenarios, or a load with operations"
         );
+        if let Operations::Workload(workload) = &self.operations
+            && let Err(error) = self.orders(workload).check(bounds)
+        {
+            panic!("{error}");
+        }
         self.check_setup();
-        let mut result = explore(&|| self.setup(scripts(), bounds));
-        result.operations = self.draw.as_ref().map(|_| bounds.operations);
+        let result = explore(&|| self.setup(&draws, bounds));
         if let Some(failure) = result.failure.as_ref().filter(|_| is_by_hand()) {
             let order: Vec<&str> = failure.steps.iter().map(String::as_str).collect();
             self.cluster_by_hand(&order, bounds.without_limits()).open(&order, None);
@@ -98,11 +92,7 @@ Simulation::<Register>::model::<Model>()
     #[track_caller]
     pub fn in_order(&self, order: &str) -> Exploration {
         let lines: Vec<&str> = lines_of(order).collect();
-        let cluster = self.cluster_by_hand(&lines, Bounds::default().without_limits());
-        if is_by_hand() {
-            cluster.open(&lines, None);
-        }
-        panics::without_messages(|| cluster.replay(&lines))
+        replay_or_open(self.cluster_by_hand(&lines, Bounds::default().without_limits()), &lines)
     }
 
     /// Opens a failing run at its last good step, for a person to go on: right before the event at which it was lost, if that is
@@ -116,17 +106,10 @@ Simulation::<Register>::model::<Model>()
     #[track_caller]
     fn cluster_by_hand(&self, order: &[&str], bounds: Bounds) -> ByHand {
         let title = order.iter().find(|line| !line.starts_with('#'));
-        let timed = title.and_then(|title| time_of_run(title));
-        let mut scripts = match title.and_then(|title| numbers_of_load(title)) {
-            Some((size, draw)) => self.scripts_of_load(size, draw),
-            None if timed.is_some() => {
-                Scripts { clients: Vec::new(), title: title.map(|title| (*title).to_owned()) }
-            }
-            None => Scripts { clients: self.scripts_of_scenarios(), title: None },
-        };
-        scripts.clients.extend(idle_clients());
-        let mut setup = self.setup(vec![scripts], bounds);
-        if let Some((is_varied, seed, time)) = timed {
+        let mut setup = self.setup(Draw::of_order(order).as_slice(), bounds);
+        if let Some((is_varied, seed, time)) = title.and_then(|title| time_of_run(title)) {
+            setup.scripts =
+                vec![Scripts { clients: Vec::new(), title: title.map(|title| (*title).to_owned()) }];
             let mut properties = PropertyChecks::new(&[]);
             let options = Self { is_varied, ..self.clone() }.options_of(seed, true);
             let host = self.host(options, &Stopwatch::new(), &mut properties);
@@ -138,37 +121,38 @@ Simulation::<Register>::model::<Model>()
         ByHand::new(setup)
     }
 
-    fn setup(&self, scripts: Vec<Scripts>, bounds: Bounds) -> Setup {
-        let (config, are_replies_duplicated) = (Arc::clone(&self.config), bounds.duplicates > 0);
-        let create: StartNode = Rc::new(move |NodeStart { node, restarts, stored, .. }| {
-            // Ids of requests differ after a restart.
-            let seed = u64::from(restarts + 1) << 32 | node as u64;
-            let options = EngineOptions::new(seed).stored(stored).fingerprints(are_replies_duplicated);
-            Ok(Box::new(Engine::<N>::new(config(node), options)))
+    fn orders(&self, workload: &Arc<dyn Workload + Send + Sync>) -> Orders {
+        Orders { workload: Arc::clone(workload), options: self.options.clone(), checks: self.checks() }
+    }
+
+    fn setup(&self, draws: &[Draw], bounds: Bounds) -> Setup {
+        let config = Arc::clone(&self.config);
+        let create: StartNode = Rc::new(move |start| {
+            let options = EngineOptions::new(start.untimed_seed()).stored(start.stored);
+            Ok(Box::new(Engine::<N>::new(config(start.node), options.fingerprints(bounds.duplicates > 0))))
         });
-        let simulation = self.clone();
+        let setup = match self.operations.clone() {
+            Operations::Workload(workload) => self.orders(&workload).setup(create, bounds, draws),
+            Operations::Typed(typed) => {
+                let checks = self.checks();
+                let mut setup = Setup::new(typed.name, &self.options, create, bounds);
+                setup.scripts[0].clients = self.scripts_of_scenarios();
+                if !draws.is_empty() {
+                    setup.scripts = draws.iter().map(|draw| self.scripts_of_load(*draw)).collect();
+                }
+                if is_by_hand() && !self.has_no_load() {
+                    setup.requests = requests(&typed);
+                }
+                setup.judge = Rc::new(move |run, _| run.check_results = judge(&typed, &run.history, &checks));
+                setup
+            }
+        };
         Setup {
-            name: self.workload().name(),
-            nodes: self.options.nodes.clone().into(),
-            node_type: type_name::<N>(),
-            create,
-            beginning: None,
-            scripts,
+            node_type: format!("`{}`", type_name::<N>()),
             specification: self.specification,
             properties: self.properties.clone(),
-            bounds,
             seed: self.seeds.start,
-            requests: if is_by_hand() && !self.has_no_load() {
-                requests(self.workload())
-            } else {
-                Vec::new()
-            },
-            judge: Box::new(move |run, timed| match &simulation.operations {
-                Operations::Typed(typed) => {
-                    run.check_results = judge(typed, &run.history, &simulation.checks());
-                }
-                Operations::Workload(workload) => judge_order(&**workload, &simulation.checks(), run, timed),
-            }),
+            ..setup
         }
     }
 
@@ -186,21 +170,14 @@ Simulation::<Register>::model::<Model>()
         self.scripts.iter().map(script).collect()
     }
 
-    /// Returns clients that perform `size` operations of the load together, besides the scenarios. `draw` decides which of them asks
-    /// which node for what.
-    fn scripts_of_load(&self, size: usize, draw: u64) -> Scripts {
-        let streams = Streams::new(draw);
-        let (mut random, mut nodes_of_clients) = (streams.stream("load"), vec![Vec::new(); CLIENTS_OF_LOAD]);
-        for _ in 0..size {
-            let client: &mut Vec<usize> = &mut nodes_of_clients[random.index(CLIENTS_OF_LOAD)];
-            client.push(random.index(self.options.nodes.len()));
-        }
+    /// Returns clients that perform operations of the load, besides the scenarios.
+    fn scripts_of_load(&self, draw: Draw) -> Scripts {
         let client = |(client, nodes): (usize, Vec<usize>)| -> Option<Script> {
             let draw_call = Arc::clone(self.draw.as_ref()?);
             Some(Rc::new(move |ctx| {
                 let (draw_call, nodes) = (Arc::clone(&draw_call), nodes.clone());
                 Box::pin(async move {
-                    let mut random = streams.stream(&format!("client.{client}"));
+                    let mut random = draw.stream(client);
                     for node in nodes {
                         let peer = ctx.peer_as::<N>(ctx.node_ids()[node].clone());
                         let AnyCall(call) = draw_call(peer, &mut random);
@@ -210,20 +187,26 @@ Simulation::<Register>::model::<Model>()
                 })
             }))
         };
-        let clients = nodes_of_clients.into_iter().enumerate().filter_map(client);
+        let clients =
+            draw.nodes_of_clients(self.options.nodes.len()).into_iter().enumerate().filter_map(client);
         let clients = clients.chain(self.scripts_of_scenarios()).collect();
-        Scripts { clients, title: Some(title_of_load(size, draw)) }
+        Scripts { clients, title: Some(draw.title()) }
     }
 }
 
-/// Returns the first line of an order of events whose clients have operations of the load.
-fn title_of_load(size: usize, draw: u64) -> String {
-    format!("the load has {size} operations, of draw {draw}")
+/// Repeats an order of events, or opens its page if the environment asks for that.
+pub(super) fn replay_or_open(cluster: ByHand, lines: &[&str]) -> Exploration {
+    if is_by_hand() {
+        cluster.open(lines, None);
+    }
+    panics::without_messages(|| cluster.replay(lines))
 }
 
-fn numbers_of_load(line: &str) -> Option<(usize, u64)> {
-    let (size, draw) = line.strip_prefix("the load has ")?.split_once(" operations, of draw ")?;
-    Some((size.parse().ok()?, draw.parse().ok()?))
+/// Returns the time right before the event at which a run was lost, or else before it failed.
+pub(super) fn last_good_time(run: &Run, turning_point: Option<&TurningPoint>) -> Duration {
+    let lost = turning_point.and_then(|turning_point| Some(turning_point.event.as_ref()?.time));
+    let lost = lost.map(|lost| run.history_start + Duration::from_nanos(lost));
+    lost.unwrap_or_else(|| run.failure_time()).saturating_sub(Duration::from_nanos(1))
 }
 
 /// Returns the first line of an order of events after a timed run, which [`Simulation::find`] may have varied.

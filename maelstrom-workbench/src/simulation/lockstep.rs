@@ -19,13 +19,12 @@ use maelstrom::{
 };
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 
-pub use super::by_hand::{by_hand, open_by_hand};
 use super::host::Host;
 use crate::{
     Run,
     checker::Options,
     cluster::ClusterOptions,
-    exploration::StartNode,
+    exploration::{Bounds, StartNode},
     simulated_node::{NodeInput, NodeStart, SimulatedNode, node_seed},
     workload::Workload,
 };
@@ -49,10 +48,17 @@ pub fn simulate(
     checks: &Options,
 ) -> io::Result<Run> {
     let blocking = BlockingHandlers::default();
-    let start = start_node(program, args, stderr, &options, &blocking);
+    let start = start_node(program, args, stderr, &options, Mode::Timed(Rc::clone(&blocking)));
     let mut run = Host::new(options, workload, Box::new(move |node| start(node)))?.run(checks);
     run.warnings.extend(blocking.borrow().values().map(ToString::to_string));
     Ok(run)
+}
+
+/// The kind of cluster that a node is part of.
+pub(super) enum Mode {
+    Timed(BlockingHandlers),
+    /// Its states have fingerprints.
+    Untimed(Bounds),
 }
 
 /// Returns how a program is started as a node of a run with these options.
@@ -61,16 +67,15 @@ pub(super) fn start_node(
     args: &[String],
     stderr: fn() -> Stdio,
     options: &ClusterOptions,
-    blocking: &BlockingHandlers,
+    mode: Mode,
 ) -> StartNode {
-    let (program, args, blocking) = (program.to_owned(), args.to_vec(), Rc::clone(blocking));
+    let (program, args) = (program.to_owned(), args.to_vec());
     let (names, seed) = (options.nodes.clone(), options.seed);
     Rc::new(move |start| {
         let name = &names[start.node];
         let mut command = Command::new(&program);
         command.args(&args).stderr(stderr());
-        let seed = node_seed(seed, name, start.restarts);
-        Ok(Box::new(LockstepProcess::start(&mut command, name, seed, &start, Rc::clone(&blocking))?))
+        Ok(Box::new(LockstepProcess::start(&mut command, name, seed, &start, &mode)?))
     })
 }
 
@@ -90,8 +95,9 @@ pub(super) struct LockstepProcess {
     received: u64,
     handled: Option<u64>,
     blocking: BlockingHandlers,
-    /// The answer to the last question for its state.
+    /// The answers to the last questions for its state.
     state: Option<String>,
+    fingerprint: Option<(u64, u64)>,
 }
 
 impl LockstepProcess {
@@ -100,8 +106,14 @@ impl LockstepProcess {
         name: &str,
         seed: u64,
         start: &NodeStart,
-        blocking: BlockingHandlers,
+        mode: &Mode,
     ) -> io::Result<Self> {
+        let (seed, blocking, fingerprints) = match mode {
+            Mode::Timed(blocking) => (node_seed(seed, name, start.restarts), Rc::clone(blocking), None),
+            Mode::Untimed(bounds) => {
+                (start.untimed_seed(), Rc::default(), Some(format!("fingerprints {}", bounds.duplicates)))
+            }
+        };
         let mut child = program
             .env("MAELSTROM_LOCKSTEP", "1")
             .stdin(Stdio::piped())
@@ -125,9 +137,13 @@ impl LockstepProcess {
             handled: None,
             blocking,
             state: None,
+            fingerprint: None,
         };
         let stored = (!start.stored.is_empty()).then(|| format!("stored {}", start.stored.to_batch()));
-        let mut commands = stored.into_iter().chain([format!("start {seed} {}", start.epoch.as_nanos())]);
+        let mut commands = stored
+            .into_iter()
+            .chain(fingerprints)
+            .chain([format!("start {seed} {}", start.epoch.as_nanos())]);
         commands.try_for_each(|command| node.step(&command)).map_err(|error| {
             wrap(
                 &error,
@@ -199,6 +215,7 @@ impl LockstepProcess {
                 self.blocking.borrow_mut().entry(handler).or_insert(found);
             }
             "state" => self.state = serde_json::from_str(rest)?,
+            "fingerprint" => self.fingerprint = serde_json::from_str(rest)?,
             "failure" | "ended" => {
                 let text: String = serde_json::from_str(rest)?;
                 self.output.failures.push(Failure { doing: "being simulated".to_owned(), text, panic: None });
@@ -242,6 +259,16 @@ impl SimulatedNode for LockstepProcess {
     fn debug_state(&mut self) -> io::Result<Option<String>> {
         self.step("state")?;
         Ok(self.state.take())
+    }
+
+    fn begin_step(&mut self, name: u64) -> io::Result<()> {
+        self.step(&format!("step {name}"))
+    }
+
+    fn fingerprint(&mut self) -> Option<(u64, u64)> {
+        // A program that has ended fails in its next step.
+        self.step("fingerprint").ok()?;
+        self.fingerprint.take()
     }
 }
 

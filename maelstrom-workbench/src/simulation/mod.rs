@@ -1,17 +1,18 @@
 //! Tests of nodes in simulated clusters, in one process and in virtual time.
 
-mod by_hand;
 mod every_order;
 mod host;
 mod load;
 pub mod lockstep;
 mod parallel;
+mod program;
 mod properties;
 mod report;
 mod runner;
 mod scenario;
 pub mod search;
 mod typed;
+mod workload_orders;
 
 use std::{any::Any, collections::BTreeSet, fmt, marker::PhantomData, ops::Range, sync::Arc, time::Duration};
 
@@ -19,6 +20,7 @@ use maelstrom::Node;
 
 pub use self::{
     load::AnyCall,
+    program::Program,
     report::Report,
     scenario::{ScenarioError, TestCluster},
 };

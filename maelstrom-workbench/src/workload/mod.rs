@@ -206,6 +206,12 @@ impl fmt::Debug for dyn Workload + '_ {
     }
 }
 
+impl fmt::Debug for dyn Workload + Send + Sync + '_ {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.name())
+    }
+}
+
 /// Returns the named fields of a reply's body.
 ///
 /// # Errors

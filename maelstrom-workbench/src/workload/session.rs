@@ -15,7 +15,7 @@ use crate::{Value, history::Kind};
 /// let body = RequestBody::new().with("type", "write").with("key", "x").with("value", [1, 2]);
 /// assert_eq!(body.to_string(), r#"{"type":"write","key":"x","value":[1,2]}"#);
 /// ```
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct RequestBody {
     fields: String,
 }
@@ -36,6 +36,10 @@ impl RequestBody {
         let comma = if self.fields.is_empty() { "" } else { "," };
         self.fields.extend([comma, "\"", name, "\":", value.as_str()]);
         self
+    }
+
+    pub(crate) fn to_map(&self) -> serde_json::Map<String, serde_json::Value> {
+        serde_json::from_str(&self.to_string()).expect("it was written as JSON")
     }
 
     /// The fields as JSON text, without braces.

@@ -1,19 +1,23 @@
 //! The states of a cluster, and the choices that lead from one to the next.
 
-use std::{any::Any, time::Duration};
+mod recovery;
+
+use std::{any::Any, collections::HashMap, time::Duration};
 
 use serde_json::{Map, json};
 
+pub(super) use self::recovery::RECOVERY;
 use super::{
     beginning::{Beginning, OpenRequest, without_id},
     bounds::Bounds,
-    clients::Clients,
+    clients::{Clients, HistoryId},
     hashing::hash,
-    local_steps::{InputId, LocalSteps, START, TIMER, timer_after},
+    local_steps::{InputId, LocalSteps, START, TIMER},
     messages::{MessageId, Messages},
     participant::Participant,
     properties::Properties,
 };
+use crate::checker::Verdict;
 
 /// A state of the whole cluster, as numbers: what clients have done, what is left of the bounds, the state of each node and of the
 /// services, and the messages in flight, in order.
@@ -23,13 +27,6 @@ const HISTORY: usize = 0;
 const LEFT: usize = 1;
 /// The states of nodes begin here, followed by that of the services.
 const SERVERS: usize = 2;
-
-/// How long a cluster has to recover, by the clocks of its nodes, until properties have to hold eventually.
-const RECOVERY: Duration = Duration::from_secs(10);
-/// More than the time that passes while messages are delivered.
-const SHORT: Duration = Duration::from_micros(1);
-/// The maximum number of messages that are delivered at once while it recovers.
-const MAX_DELIVERIES: usize = 1_000;
 
 /// What can happen next.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -92,7 +89,27 @@ impl Bound {
 pub(super) struct Violation {
     /// A node has panicked, for example, or a property does not hold. `None` if a check of the history says what is wrong.
     pub(super) text: Option<Box<str>>,
+    /// What clients did after the last step, if that is what shows it.
+    pub(super) later: Operations,
 }
+
+impl Violation {
+    fn new(text: Option<Box<str>>) -> Self {
+        Self { text, later: Operations::default() }
+    }
+}
+
+/// Operations of clients.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(super) struct Operations {
+    /// Their requests and replies, in order.
+    pub(super) events: Vec<MessageId>,
+    /// The index at which those of the workload's final operations begin.
+    pub(super) first_final: usize,
+}
+
+/// The checker of a workload.
+pub(super) type Checker = Box<dyn Fn(&StateSpace, &Operations) -> Verdict>;
 
 /// What is wrong, and the choices that lead there.
 pub(super) type Failure = (Violation, Vec<Choice>);
@@ -103,6 +120,11 @@ pub(super) struct StateSpace {
     pub(super) clients: Clients,
     pub(super) messages: Messages,
     pub(super) properties: Properties,
+    /// What checks histories in place of a model, and its verdicts by their [events](Operations::events).
+    pub(super) checker: Option<Checker>,
+    pub(super) verdicts: HashMap<Vec<MessageId>, Verdict>,
+    /// The body of the request that each node gets at the end of an order.
+    pub(super) final_request: Option<Map<String, serde_json::Value>>,
     /// The messages that were sent, if they are recorded.
     pub(super) sent: Option<Vec<MessageId>>,
     /// Whether messages in flight are sorted by their numbers, so that equal states are recognised. Otherwise they are in the order
@@ -119,7 +141,18 @@ impl StateSpace {
         bounds: Bounds,
     ) -> Self {
         let clients = Clients::new(Vec::new(), None, bounds.clients_are_remote);
-        Self { servers, clients, messages, properties, sent: None, sorts_messages: true, bounds }
+        Self {
+            servers,
+            clients,
+            messages,
+            properties,
+            checker: None,
+            verdicts: HashMap::new(),
+            final_request: None,
+            sent: None,
+            sorts_messages: true,
+            bounds,
+        }
     }
 
     /// Returns the first state, in which all nodes and clients have started.
@@ -368,8 +401,8 @@ impl StateSpace {
     }
 
     pub(super) fn violation(&mut self, world: &[u32]) -> Option<Violation> {
-        if !self.clients.is_linearizable(world[HISTORY]) {
-            return Some(Violation { text: None });
+        if !self.clients.is_linearizable(world[HISTORY]) || self.is_rejected(world[HISTORY], usize::MAX) {
+            return Some(Violation::new(None));
         }
         let states = &world[SERVERS..self.in_flight() - 1];
         let of_node = |(node, state): (&LocalSteps, &u32)| node.state(*state).failure.clone();
@@ -386,64 +419,18 @@ impl StateSpace {
             let name = hash(servers.iter().zip(states).map(fingerprint).collect::<Vec<_>>());
             self.properties.check_once(name, || states_of_nodes(servers, states, messages))
         });
-        failure.map(|text| Violation { text: Some(text) })
+        failure.map(|text| Violation::new(Some(text)))
     }
 
-    /// Returns what is wrong in a state at the end of a run: a property that eventually has to hold, and does not once the cluster
-    /// has had time to recover.
-    pub(super) fn violation_at_end(&mut self, world: &[u32]) -> Option<Violation> {
-        if !self.properties.has_eventually() {
-            return None;
+    /// Whether the workload's checker finds a history invalid. It checks each once.
+    fn is_rejected(&mut self, history: HistoryId, first_final: usize) -> bool {
+        let Some(checker) = &self.checker else { return false };
+        let events = self.clients.events(history);
+        if !self.verdicts.contains_key(events) {
+            let verdict = checker(self, &Operations { events: events.to_vec(), first_final });
+            self.verdicts.insert(events.to_vec(), verdict);
         }
-        // The order of deliveries must not depend on the numbers of messages, which differ when a run is repeated.
-        let mut world = world.to_vec();
-        world[self.in_flight()..].sort_by_key(|message| self.messages.label(*message));
-        let sorts_messages = std::mem::replace(&mut self.sorts_messages, false);
-        let violation = self.recover(world);
-        self.sorts_messages = sorts_messages;
-        violation
-    }
-
-    /// Delivers messages and fires timers until all properties hold that eventually have to. Returns one that does not in time.
-    fn recover(&mut self, mut world: World) -> Option<Violation> {
-        let mut now = Duration::ZERO;
-        let timers = |this: &Self, world: &World| -> Vec<Option<Duration>> {
-            (0..this.nodes()).map(|node| this.timer(world, node)).collect()
-        };
-        // How long each node waits by its own clock, and until when by that of the cluster.
-        let mut waits = timers(self, &world);
-        let mut due = waits.clone();
-        let mut fired = vec![0; self.nodes()];
-        loop {
-            for _ in 0..MAX_DELIVERIES {
-                let Some(&message) = world.get(self.in_flight()) else { break };
-                self.remove(&mut world, message);
-                self.deliver(&mut world, message);
-            }
-            let states = world[SERVERS..self.in_flight() - 1].to_vec();
-            let running = states_of_nodes(&mut self.servers, &states, &self.messages);
-            let missing = self.properties.missing(&running)?;
-            for ((new, wait), due) in timers(self, &world).into_iter().zip(&mut waits).zip(&mut due) {
-                // The clock of a node moves by some nanoseconds with its inputs.
-                let is_same =
-                    matches!((new, *wait), (Some(new), Some(old)) if new <= old && old < new + SHORT);
-                if !is_same {
-                    *due = new.map(|new| now + new);
-                }
-                *wait = new;
-            }
-            let next = (0..self.nodes()).filter_map(|node| Some((due[node]?, node))).min();
-            let Some((time, node)) = next.filter(|(time, _)| *time < RECOVERY) else {
-                let text = format!(
-                    "\"{missing}\" eventually has to hold, but does not, although there were no more faults"
-                );
-                return Some(Violation { text: Some(text.into()) });
-            };
-            now = time;
-            self.step(&mut world, node, timer_after(fired[node]));
-            fired[node] += 1;
-            waits[node] = None;
-        }
+        self.verdicts[events] == Verdict::Invalid
     }
 
     pub(super) fn debug_state(&mut self, world: &[u32], node: usize) -> Option<String> {

@@ -1,0 +1,143 @@
+//! Maelstrom's workloads in every order of events, with nodes in this process and with programs.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
+
+use examples::{lin_kv::KvNode, raft::Paper};
+use maelstrom::{Context, NodeId};
+use maelstrom_workbench::{
+    Bounds, Program, Simulation,
+    checker::{Options, Verdict},
+    cluster::ClusterOptions,
+    topology::Topology,
+    workload::{Broadcast, GSet, Kafka, LinKv, UniqueIds, Workload},
+};
+
+/// Sends its values to its neighbours, but only after six seconds. After a restart it has neither.
+#[derive(Debug, Default)]
+struct LateGossip {
+    neighbours: Vec<NodeId>,
+    seen: BTreeSet<u64>,
+    rounds: u8,
+}
+
+#[maelstrom::node]
+impl LateGossip {
+    #[rpc]
+    fn topology(&mut self, ctx: &Context<Self>, topology: &BTreeMap<NodeId, Vec<NodeId>>) {
+        self.neighbours.clone_from(&topology[ctx.id()]);
+    }
+
+    #[rpc]
+    fn broadcast(&mut self, message: u64) {
+        self.seen.insert(message);
+    }
+
+    #[rpc(reply(messages))]
+    fn read(&self) -> &BTreeSet<u64> {
+        &self.seen
+    }
+
+    #[message]
+    fn gossip(&mut self, seen: &BTreeSet<u64>) {
+        self.seen.extend(seen);
+    }
+
+    #[every(500ms)]
+    fn spread(&mut self, ctx: &Context<Self>) {
+        if self.rounds < 12 {
+            self.rounds += 1;
+        } else {
+            ctx.peers(&self.neighbours).gossip(&self.seen);
+        }
+    }
+}
+
+fn late_gossip() -> Simulation<LateGossip> {
+    Simulation::new(Broadcast).nodes(3).topology(Topology::Line)
+}
+
+#[test]
+fn nodes_get_the_topology_and_have_time_before_final_reads() {
+    late_gossip().every_order(Bounds::default().operations(2)).assert_valid();
+}
+
+#[test]
+fn a_value_that_final_reads_lack_fails_the_search_and_its_replay() {
+    let failure = late_gossip().every_order(Bounds::default().kills(1)).failure.unwrap();
+    assert!(failure.reason.contains("was missing from the final read"), "{}", failure.reason);
+    assert_eq!(failure.steps.last().unwrap(), "n0 is killed, and restarts");
+    let again = late_gossip().in_order(&failure.steps.join("\n")).failure.unwrap();
+    assert_eq!((again.steps, again.reason), (failure.steps, failure.reason));
+}
+
+#[test]
+fn a_malformed_reply_fails() {
+    let result = Simulation::<LateGossip>::new(GSet).nodes(1).every_order(Bounds::default());
+    let reason = "a reply to `read` is malformed: it has the field `messages` instead of `value`";
+    assert_eq!(result.failure.unwrap().reason, reason);
+}
+
+#[derive(Debug, Default)]
+struct CountsIds(u64);
+
+#[maelstrom::node]
+impl CountsIds {
+    #[rpc(reply(id))]
+    fn generate(&mut self) -> u64 {
+        self.0 += 1;
+        self.0
+    }
+}
+
+#[test]
+fn the_checker_judges_each_history() {
+    let simulation = Simulation::<CountsIds>::new(UniqueIds).nodes(1);
+    simulation.every_order(Bounds::default()).assert_valid();
+    let failure = simulation.every_order(Bounds::default().kills(1)).failure.unwrap();
+    assert_eq!((failure.steps.len(), &*failure.steps[2]), (4, "n0 is killed, and restarts"));
+}
+
+#[test]
+fn a_final_read_has_to_succeed() {
+    let failure = Simulation::<CountsIds>::new(GSet).nodes(1).every_order(Bounds::default()).failure.unwrap();
+    assert!(failure.reason.starts_with("the final `read` of process 0 (at n0) failed"), "{}", failure.reason);
+}
+
+#[test]
+fn a_search_in_which_nothing_succeeds_is_undecided() {
+    let result = Simulation::<KvNode<Paper>>::new(LinKv).nodes(3).every_order(Bounds::default());
+    assert_eq!(result.verdict(), Verdict::Unknown);
+    assert!(result.to_string().contains("Does it need `timers`"), "{result}");
+}
+
+#[test]
+#[should_panic(expected = "the kafka workload can't be searched in every order")]
+fn operations_of_several_requests_are_refused() {
+    Simulation::<CountsIds>::new(Kafka::default()).every_order(Bounds::default());
+}
+
+fn program(path: &str, nodes: &[&str], workload: impl Workload + Send + Sync + 'static) -> Program {
+    let options = ClusterOptions::new(nodes.iter().copied());
+    Program::new(path.into(), Vec::new(), options, Arc::new(workload), Options::default()).unwrap()
+}
+
+#[test]
+fn a_program_has_the_same_states_as_its_node() {
+    let bounds = Bounds::default().operations(1).timers(1).kills(1);
+    let of_program = program(env!("CARGO_BIN_EXE_lin-kv"), &["n0"], LinKv).every_order(bounds).unwrap();
+    let of_node = Simulation::<KvNode<Paper>>::new(LinKv).nodes(1).every_order(bounds);
+    of_program.assert_valid();
+    assert!(of_program.to_string().contains("that were merged"), "{of_program}");
+    assert_eq!(of_program.states, of_node.states);
+}
+
+#[test]
+fn a_program_that_does_not_retry_fails_by_one_loss() {
+    let program = program(env!("CARGO_BIN_EXE_3b-multi-node-broadcast"), &["n0", "n1"], Broadcast);
+    let failure = program.every_order(Bounds::default().losses(1)).unwrap().failure.unwrap();
+    assert!(failure.steps[2].ends_with("is lost"), "{:?}", failure.steps);
+    assert_eq!(program.in_order(&failure.steps.join("\n")).failure.unwrap().reason, failure.reason);
+}

@@ -1,0 +1,102 @@
+//! `test --every-order` and `--in-order`: all orders of events in a small cluster, or one of them.
+
+use std::{
+    fs,
+    path::PathBuf,
+    time::{Duration, SystemTime},
+};
+
+use clap::Args;
+use maelstrom_workbench::{Bounds, cluster::ClusterOptions, results::Store, run_report::RunInfo};
+
+use super::{context, find::SEARCH, plan, run_info};
+use crate::{
+    Failure, Status,
+    arguments::{Test, command_line},
+};
+
+/// Options that are about time, faults or many runs. An order of events has none of these.
+const TIMED: [&str; 12] = [
+    "find",
+    "shrink",
+    "seeds",
+    "table",
+    "schedule",
+    "nemesis",
+    "latency",
+    "rate",
+    "time_limit",
+    "concurrency",
+    "test_count",
+    "availability",
+];
+
+/// The options of `test` for orders of events.
+#[derive(Debug, Args)]
+pub(super) struct OrderOptions {
+    /// Try every order of messages, within bounds such as `timers=2,kills=1`: operations [default: 3], timers, kills, losses,
+    /// duplicates [default: 0]
+    #[arg(long, value_name = "BOUNDS", help_heading = SEARCH, group = "search", conflicts_with_all = TIMED)]
+    #[arg(num_args = 0..=1, default_missing_value = "", value_parser = bounds)]
+    pub(super) every_order: Option<Bounds>,
+
+    /// Repeat the order of events in this file
+    #[arg(long, value_name = "FILE", help_heading = SEARCH, conflicts_with_all = TIMED, conflicts_with = "every_order")]
+    pub(super) in_order: Option<PathBuf>,
+}
+
+/// Searches, or repeats an order. One that fails is stored like a run.
+pub(super) fn run(test: &Test, options: &OrderOptions, time: Option<Duration>) -> Result<Status, Failure> {
+    let mut test = Test { simulate: true, ..test.clone() };
+    let given = &mut test.options;
+    if given.node.is_empty() && given.nodes.is_none() && given.nodes_file.is_none() {
+        // Maelstrom's five nodes have too many orders.
+        given.node_count.get_or_insert_with(|| "3".to_owned());
+    }
+    given.seed.get_or_insert_with(|| "0".to_owned());
+    let plan = plan(&test).map_err(Failure::BadArguments)?;
+    let result = if let Some(file) = &options.in_order {
+        let order = fs::read_to_string(file)
+            .map_err(|error| context(&error, &format!("{} can't be read", file.display())))?;
+        plan.program()?.in_order(&order)
+    } else {
+        let bounds = options.every_order.unwrap_or_default();
+        plan.program()?.every_order(time.map_or(bounds, |time| bounds.time(time)))?
+    };
+    println!("{result}");
+    if let Some(failure) = &result.failure {
+        let store = Store::create(&test.store, plan.workload.name(), SystemTime::now())?;
+        let reproduce = command_line::for_order(&test, &failure.write_steps(&store)?);
+        let cluster =
+            ClusterOptions { concurrency: failure.run.schedule.concurrency, ..plan.cluster.clone() };
+        store.write(
+            &failure.run,
+            None,
+            RunInfo { reproduce: Some(reproduce.clone()), ..run_info(&plan, &cluster) },
+        )?;
+        println!("  reproduce: {reproduce}\n  report: {}", store.report().display());
+    }
+    Ok(Status::Judged(result.verdict()))
+}
+
+/// Parses `timers=2,kills=1`.
+fn bounds(text: &str) -> Result<Bounds, String> {
+    text.split_terminator(',').try_fold(Bounds::default(), |bounds, bound| {
+        let (name, number) = bound.trim().split_once('=').unwrap_or((bound, ""));
+        let number = number
+            .parse::<u8>()
+            .map_err(|_| format!("`{name}` needs a number from 0 to 255, such as `{name}=1`"));
+        Ok(match name {
+            "operations" => bounds.operations(number?.into()),
+            "timers" => bounds.timers(number?),
+            "kills" => bounds.kills(number?),
+            "losses" => bounds.losses(number?),
+            "duplicates" => bounds.duplicates(number?),
+            _ => {
+                return Err(format!(
+                    "unknown bound `{name}`; there are operations, timers, kills, losses and duplicates"
+                ));
+            }
+        })
+    })
+}

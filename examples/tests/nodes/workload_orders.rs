@@ -6,13 +6,13 @@ use std::{
 };
 
 use examples::{lin_kv::KvNode, raft::Paper};
-use maelstrom::{Context, NodeId};
+use maelstrom::{Context, NodeId, Result, rand::RngExt};
 use maelstrom_workbench::{
     Bounds, Program, Simulation,
     checker::{Options, Verdict},
     cluster::ClusterOptions,
     topology::Topology,
-    workload::{Broadcast, GSet, Kafka, LinKv, UniqueIds, Workload},
+    workload::{Broadcast, Echo, GCounter, GSet, Kafka, LinKv, UniqueIds, Workload},
 };
 
 /// Sends its values to its neighbours, but only after six seconds. After a restart it has neither.
@@ -117,6 +117,115 @@ fn a_search_in_which_nothing_succeeds_is_undecided() {
 #[should_panic(expected = "the kafka workload can't be searched in every order")]
 fn operations_of_several_requests_are_refused() {
     Simulation::<CountsIds>::new(Kafka::default()).every_order(Bounds::default());
+}
+
+#[test]
+fn a_node_has_to_accept_the_topology() {
+    let failure = Simulation::<CountsIds>::new(Broadcast).every_order(Bounds::default()).failure.unwrap();
+    assert!(failure.reason.contains("no handler for `topology`"), "{}", failure.reason);
+}
+
+/// A counter for one node, with a bug that only time shows.
+#[derive(Debug)]
+struct Counter {
+    bug: Bug,
+    value: u64,
+    ticks: u8,
+}
+
+#[derive(Clone, Copy, Debug)]
+enum Bug {
+    Panics,
+    Floods,
+    Forgets,
+}
+
+#[maelstrom::node]
+impl Counter {
+    #[init]
+    fn new(bug: Bug) -> Self {
+        Self { bug, value: 0, ticks: 0 }
+    }
+
+    #[rpc]
+    fn add(&mut self, delta: u64) {
+        self.value += delta;
+    }
+
+    #[rpc(reply(value))]
+    fn read(&self) -> u64 {
+        self.value
+    }
+
+    #[message]
+    fn flood(&self, ctx: &Context<Self>) {
+        ctx.peers([ctx.id(), ctx.id()]).flood();
+    }
+
+    #[every(1s)]
+    fn tick(&mut self, ctx: &Context<Self>) {
+        self.ticks += 1;
+        match self.bug {
+            _ if self.ticks != 5 => {}
+            Bug::Panics => panic!("the fifth tick"),
+            Bug::Floods => self.flood(ctx),
+            Bug::Forgets => self.value = 0,
+        }
+    }
+}
+
+#[test]
+fn what_goes_wrong_during_the_recovery_fails() {
+    for (bug, reason) in [
+        (Bug::Panics, "the fifth tick"),
+        (Bug::Floods, "message limit exceeded"),
+        (Bug::Forgets, "final read"),
+    ] {
+        let result =
+            Simulation::<Counter>::new(GCounter).nodes(1).config(move |_| bug).every_order(Bounds::default());
+        assert!(result.failure.as_ref().is_some_and(|failure| failure.reason.contains(reason)), "{result}");
+    }
+}
+
+/// Only reads. Its echo is wrong, after it has asked twice for a random number.
+#[derive(Debug, Default)]
+struct Unfinished;
+
+#[maelstrom::node]
+impl Unfinished {
+    #[rpc(reply(value))]
+    fn read(&self) -> u64 {
+        0
+    }
+
+    #[rpc(reply(echo))]
+    async fn echo(&self, ctx: &Context<Self>) -> Result<u32> {
+        ctx.peer(ctx.id()).draw().await?;
+        ctx.peer(ctx.id()).draw().await
+    }
+
+    #[rpc(reply(number))]
+    fn draw(&self, ctx: &Context<Self>) -> u32 {
+        ctx.rng().random()
+    }
+}
+
+#[test]
+fn each_type_of_operation_has_to_succeed_in_some_order() {
+    let result = Simulation::<Unfinished>::new(GCounter).nodes(1).every_order(Bounds::default());
+    assert!(
+        result.verdict() == Verdict::Unknown && result.to_string().contains("no `add` succeeded"),
+        "{result}"
+    );
+}
+
+#[test]
+fn a_replay_has_the_random_numbers_of_its_search() {
+    let simulation = Simulation::<Unfinished>::new(Echo).nodes(1);
+    for duplicates in [0, 1] {
+        let failure = simulation.every_order(Bounds::default().duplicates(duplicates)).failure.unwrap();
+        assert_eq!(simulation.in_order(&failure.steps.join("\n")).failure.unwrap().steps, failure.steps);
+    }
 }
 
 fn program(path: &str, nodes: &[&str], workload: impl Workload + Send + Sync + 'static) -> Program {

@@ -21,7 +21,7 @@ pub(super) fn check(stored: &Stored) -> Result<Verdict, String> {
     if stored.unfinished == Some(Unfinished::Running) {
         return Err(format!("{folder}: the run is still running, and will be checked at its end"));
     }
-    if stored.unfinished.is_none() && stored.results.get("stats").is_none() {
+    if stored.unfinished.is_none() && stored.results.get("workload").is_none() {
         return Err(format!("{folder}: the run could not be started, so there is nothing to check"));
     }
     let workload = workload::find(&stored.workload()).map_err(|unknown| unknown.to_string())?;

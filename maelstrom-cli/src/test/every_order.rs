@@ -16,13 +16,15 @@ use crate::{
 };
 
 /// Options that are about time, faults or many runs. An order of events has none of these.
-const TIMED: [&str; 12] = [
+const TIMED: [&str; 14] = [
     "find",
     "shrink",
     "seeds",
     "table",
     "schedule",
     "nemesis",
+    "fault_services",
+    "fault_probability",
     "latency",
     "rate",
     "time_limit",
@@ -47,6 +49,11 @@ pub(super) struct OrderOptions {
 
 /// Searches, or repeats an order. One that fails is stored like a run.
 pub(super) fn run(test: &Test, options: &OrderOptions, time: Option<Duration>) -> Result<Status, Failure> {
+    if let Some(word) = test.node_args.first().filter(|word| word.contains('=') && bounds(word).is_ok()) {
+        let error =
+            format!("--every-order: `{word}` is an argument of the node here; separate bounds with commas");
+        return Err(Failure::BadArguments(vec![error]));
+    }
     let mut test = Test { simulate: true, ..test.clone() };
     let given = &mut test.options;
     if given.node.is_empty() && given.nodes.is_none() && given.nodes_file.is_none() {

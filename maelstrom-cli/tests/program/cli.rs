@@ -348,6 +348,7 @@ fn a_failing_order_of_events_is_stored_and_repeated() {
         outcome.stdout,
         outcome.stderr
     );
+    assert_eq!(sandbox.run("check echo/latest").status, 1);
     assert!(sandbox.run("explain").stdout.contains(r#"got "always this" back"#));
     let mut lines = outcome.stdout.lines();
     let reproduce = lines.find_map(|line| line.strip_prefix("  reproduce: maelstrom-workbench ")).unwrap();
@@ -357,6 +358,7 @@ fn a_failing_order_of_events_is_stored_and_repeated() {
     assert_eq!(sandbox.run(&format!("{args} operations=1")).status, 0);
     assert_eq!(sandbox.run(&format!("{args} --search-time 0")).status, 2);
     assert!(sandbox.run(&format!("{args} loss=1")).stderr.contains("unknown bound `loss`"));
+    assert!(sandbox.run(&format!("{args} kills=1 losses=1")).stderr.contains("separate bounds with commas"));
 }
 
 #[test]

@@ -29,9 +29,7 @@ use super::{
     state_space::{Checker, Failure, StateSpace},
     walks::{WalkCount, Walks},
 };
-use crate::{
-    Run, checker::Verdict, cluster::ClusterOptions, history::Kind, panics, service, workload::RequestBody,
-};
+use crate::{Run, cluster::ClusterOptions, panics, service, workload::RequestBody};
 
 /// The number of states that are searched before the first walk.
 const STATES_BEFORE_WALKS: usize = 50_000;
@@ -141,14 +139,12 @@ impl Setup {
         space
     }
 
-    /// Returns the checker of histories. One without a success is not valid yet.
     fn checker(&self) -> Checker {
         let (nodes, judge) = (Rc::clone(&self.nodes), Rc::clone(&self.judge));
         Box::new(move |space, operations| {
             let mut run = record_operations(space, &nodes, operations);
             judge(&mut run, 0);
-            let has_success = run.history.operations().iter().any(|it| it.kind == Kind::Ok);
-            run.verdict().max(if has_success { Verdict::Valid } else { Verdict::Unknown })
+            run
         })
     }
 
@@ -294,14 +290,7 @@ pub(crate) fn explore(create: Create<'_>) -> Exploration {
     }
     if result.failure.is_none() && result.is_complete {
         result.unreached = space.properties.unreached().map(str::to_owned);
-    }
-    if result.failure.is_none()
-        && setup.judges_all
-        && !space.verdicts.values().any(|it| *it == Verdict::Valid)
-    {
-        let text = "too few operations succeeded for a verdict, in all orders: is this the node's workload? Does it need \
-                    `timers`, to elect a leader, for example?";
-        result.warning = result.warning.or_else(|| Some(text.to_owned()));
+        result.warning = result.warning.or_else(|| space.verdicts.warning());
     }
     result.time = start.elapsed();
     result

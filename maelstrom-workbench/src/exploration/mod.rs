@@ -30,6 +30,7 @@ mod services;
 mod shorten;
 mod specification;
 mod state_space;
+mod verdicts;
 mod walks;
 
 pub(crate) use self::{

@@ -147,6 +147,12 @@ impl Participant for RunningNode {
             node.take_output(output);
         }
         self.next.stored.apply(&output.writes);
+        if let Some((_, error)) =
+            output.messages().find(|(dest, line)| *dest == "init" && line.contains(r#""type":"error""#))
+        {
+            self.failure =
+                Some(format!("{} refused to be set up: {}", self.names[self.next.node], error.trim_end()));
+        }
     }
 
     fn draws_by_name(&self, input: Input<'_>) -> bool {

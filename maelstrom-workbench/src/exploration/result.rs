@@ -155,7 +155,7 @@ impl fmt::Display for Exploration {
             let (title, steps) = steps.split_at(usize::from(*has_title));
             let shortest = if *is_shortest { ", and in no shorter one" } else { "" };
             writeln!(f, "the {name} test fails in this order of {}{shortest}:", count(steps.len(), "step"))?;
-            title.iter().try_for_each(|title| writeln!(f, "      {title}"))?;
+            title.iter().try_for_each(|title| writeln!(f, "   0. {title}"))?;
             for (number, step) in steps.iter().enumerate() {
                 writeln!(f, "{:>4}. {step}", number + 1)?;
             }

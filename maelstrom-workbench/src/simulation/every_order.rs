@@ -72,7 +72,7 @@ Simulation::<Register>::model::<Model>()
         let result = explore(&|| self.setup(&draws, bounds));
         if let Some(failure) = result.failure.as_ref().filter(|_| is_by_hand()) {
             let order: Vec<&str> = failure.steps.iter().map(String::as_str).collect();
-            self.cluster_by_hand(&order, bounds.without_limits()).open(&order, None);
+            replay_or_open(&|bounds| self.cluster_by_hand(&order, bounds), bounds, &order);
         }
         result
     }
@@ -92,7 +92,7 @@ Simulation::<Register>::model::<Model>()
     #[track_caller]
     pub fn in_order(&self, order: &str) -> Exploration {
         let lines: Vec<&str> = lines_of(order).collect();
-        replay_or_open(self.cluster_by_hand(&lines, Bounds::default().without_limits()), &lines)
+        replay_or_open(&|bounds| self.cluster_by_hand(&lines, bounds), Bounds::default(), &lines)
     }
 
     /// Opens a failing run at its last good step, for a person to go on: right before the event at which it was lost, if that is
@@ -195,11 +195,24 @@ Simulation::<Register>::model::<Model>()
 }
 
 /// Repeats an order of events, or opens its page if the environment asks for that.
-pub(super) fn replay_or_open(cluster: ByHand, lines: &[&str]) -> Exploration {
-    if is_by_hand() {
-        cluster.open(lines, None);
+pub(super) fn replay_or_open(
+    cluster: &dyn Fn(Bounds) -> ByHand,
+    bounds: Bounds,
+    lines: &[&str],
+) -> Exploration {
+    let replay = |bounds| (bounds, panics::without_messages(|| cluster(bounds).replay(lines)));
+    let (mut bounds, mut result) = replay(bounds.without_limits());
+    // Without duplicates, ids of requests are used again, and they decide what receivers draw. An order does not say which it was.
+    if result.failure.is_none() {
+        let other = replay(bounds.duplicates(0));
+        if other.1.failure.is_some() || other.1.depth > result.depth {
+            (bounds, result) = other;
+        }
     }
-    panics::without_messages(|| cluster.replay(lines))
+    if is_by_hand() {
+        cluster(bounds).open(lines, None);
+    }
+    result
 }
 
 /// Returns the time right before the event at which a run was lost, or else before it failed.

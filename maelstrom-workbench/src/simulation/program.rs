@@ -68,17 +68,21 @@ impl Program {
 
     /// Like [`Simulation::in_order`](crate::Simulation::in_order).
     pub fn in_order(&self, order: &str) -> Exploration {
-        replay_or_open(self.by_hand(order), &lines_of(order).collect::<Vec<_>>())
+        replay_or_open(
+            &|bounds| self.cluster(order, bounds),
+            Bounds::default(),
+            &lines_of(order).collect::<Vec<_>>(),
+        )
     }
 
     /// Returns a cluster that is driven by hand, with the clients that an order of events needs.
     pub fn by_hand(&self, order: &str) -> ByHand {
+        self.cluster(order, Bounds::default().without_limits())
+    }
+
+    fn cluster(&self, order: &str, bounds: Bounds) -> ByHand {
         let draw = Draw::of_order(&lines_of(order).collect::<Vec<_>>());
-        ByHand::new(self.setup(
-            Mode::Untimed(Bounds::default().without_limits()),
-            Stdio::inherit,
-            draw.as_slice(),
-        ))
+        ByHand::new(self.setup(Mode::Untimed(bounds), Stdio::inherit, draw.as_slice()))
     }
 
     /// Opens the page of a failing run that was [simulated](super::lockstep::simulate), at its last good step, if `MAELSTROM_STEP`

@@ -2,7 +2,7 @@
 
 mod recovery;
 
-use std::{any::Any, collections::HashMap, time::Duration};
+use std::{any::Any, time::Duration};
 
 use serde_json::{Map, json};
 
@@ -16,8 +16,9 @@ use super::{
     messages::{MessageId, Messages},
     participant::Participant,
     properties::Properties,
+    verdicts::Verdicts,
 };
-use crate::checker::Verdict;
+use crate::{Run, checker::Verdict};
 
 /// A state of the whole cluster, as numbers: what clients have done, what is left of the bounds, the state of each node and of the
 /// services, and the messages in flight, in order.
@@ -108,8 +109,8 @@ pub(super) struct Operations {
     pub(super) first_final: usize,
 }
 
-/// The checker of a workload.
-pub(super) type Checker = Box<dyn Fn(&StateSpace, &Operations) -> Verdict>;
+/// Returns operations as a run that the workload has checked.
+pub(super) type Checker = Box<dyn Fn(&StateSpace, &Operations) -> Run>;
 
 /// What is wrong, and the choices that lead there.
 pub(super) type Failure = (Violation, Vec<Choice>);
@@ -120,9 +121,11 @@ pub(super) struct StateSpace {
     pub(super) clients: Clients,
     pub(super) messages: Messages,
     pub(super) properties: Properties,
-    /// What checks histories in place of a model, and its verdicts by their [events](Operations::events).
+    /// What checks histories in place of a model, and its verdicts.
     pub(super) checker: Option<Checker>,
-    pub(super) verdicts: HashMap<Vec<MessageId>, Verdict>,
+    pub(super) verdicts: Verdicts,
+    /// The number of ends of orders that the search has checked.
+    ends: u64,
     /// The body of the request that each node gets at the end of an order.
     pub(super) final_request: Option<Map<String, serde_json::Value>>,
     /// The messages that were sent, if they are recorded.
@@ -147,7 +150,8 @@ impl StateSpace {
             messages,
             properties,
             checker: None,
-            verdicts: HashMap::new(),
+            verdicts: Verdicts::default(),
+            ends: 0,
             final_request: None,
             sent: None,
             sorts_messages: true,
@@ -405,32 +409,35 @@ impl StateSpace {
             return Some(Violation::new(None));
         }
         let states = &world[SERVERS..self.in_flight() - 1];
-        let of_node = |(node, state): (&LocalSteps, &u32)| node.state(*state).failure.clone();
-        let failure = self.servers.iter().zip(states).find_map(of_node);
-        let failure = failure.or_else(|| self.clients.failure(world[HISTORY])).or_else(|| {
-            if self.properties.is_empty() {
-                return None;
-            }
-            let (servers, messages) = (&mut self.servers, &self.messages);
-            if servers[0].is_live() {
-                return self.properties.check(&states_of_nodes(servers, states, messages));
-            }
-            let fingerprint = |(node, state): (&LocalSteps, &u32)| node.state(*state).fingerprint.all;
-            let name = hash(servers.iter().zip(states).map(fingerprint).collect::<Vec<_>>());
-            self.properties.check_once(name, || states_of_nodes(servers, states, messages))
-        });
+        let failure =
+            self.failure_of_node(world).or_else(|| self.clients.failure(world[HISTORY])).or_else(|| {
+                if self.properties.is_empty() {
+                    return None;
+                }
+                let (servers, messages) = (&mut self.servers, &self.messages);
+                if servers[0].is_live() {
+                    return self.properties.check(&states_of_nodes(servers, states, messages));
+                }
+                let fingerprint = |(node, state): (&LocalSteps, &u32)| node.state(*state).fingerprint.all;
+                let name = hash(servers.iter().zip(states).map(fingerprint).collect::<Vec<_>>());
+                self.properties.check_once(name, || states_of_nodes(servers, states, messages))
+            });
         failure.map(|text| Violation::new(Some(text)))
+    }
+
+    fn failure_of_node(&self, world: &[u32]) -> Option<Box<str>> {
+        (0..self.nodes()).find_map(|node| self.servers[node].state(world[SERVERS + node]).failure.clone())
     }
 
     /// Whether the workload's checker finds a history invalid. It checks each once.
     fn is_rejected(&mut self, history: HistoryId, first_final: usize) -> bool {
         let Some(checker) = &self.checker else { return false };
         let events = self.clients.events(history);
-        if !self.verdicts.contains_key(events) {
-            let verdict = checker(self, &Operations { events: events.to_vec(), first_final });
-            self.verdicts.insert(events.to_vec(), verdict);
+        if self.verdicts.get(events).is_none() {
+            let run = checker(self, &Operations { events: events.to_vec(), first_final });
+            self.verdicts.add(events, &run);
         }
-        self.verdicts[events] == Verdict::Invalid
+        self.verdicts.get(events) == Some(Verdict::Invalid)
     }
 
     pub(super) fn debug_state(&mut self, world: &[u32], node: usize) -> Option<String> {

@@ -6,6 +6,8 @@ mod order;
 
 use std::{collections::BTreeMap, fmt};
 
+use serde::Serialize;
+
 pub use integer::Integer;
 pub(crate) use json::SimpleValue;
 
@@ -30,7 +32,8 @@ pub(crate) use json::SimpleValue;
 /// assert_ne!("1".parse::<Value>()?, "1.0".parse::<Value>()?);
 /// # Ok::<(), serde_json::Error>(())
 /// ```
-#[derive(Clone, Default)]
+#[derive(Clone, Default, Serialize)]
+#[serde(untagged)]
 pub enum Value {
     /// `null`
     #[default]

@@ -2,13 +2,16 @@
 
 use std::{
     collections::{BTreeMap, BTreeSet},
+    process::Stdio,
     time::Duration,
 };
 
 use maelstrom::{Context, NodeId, Result};
 use maelstrom_workbench::{
     Simulation,
-    checker::Verdict,
+    checker::{Options, Verdict},
+    cluster::ClusterOptions,
+    lockstep,
     nemesis::{Nemesis, Targets},
     workload::{GCounter, GSet, PnCounter, UniqueIds},
 };
@@ -152,6 +155,19 @@ impl ShortIds {
 fn a_run_can_be_lost_by_what_a_node_draws() {
     let simulation = Simulation::<ShortIds>::new(UniqueIds).nodes(1).time_limit(secs(10));
     assert_lost_when(&simulation, "n0 sent `generate_ok`");
+}
+
+#[test]
+fn a_program_draws_from_the_other_seed_too() {
+    let random_parts = |redraw| -> Vec<String> {
+        let options = ClusterOptions { redraw, time_limit: secs(5), ..ClusterOptions::new(["n0"]) };
+        let program = env!("CARGO_BIN_EXE_2-unique-ids").as_ref();
+        let run = lockstep::simulate(program, &[], Stdio::inherit, options, &UniqueIds, &Options::default())
+            .unwrap();
+        run.history.operations().iter().filter_map(|it| Some(it.value.as_str()?[10..].to_owned())).collect()
+    };
+    let (original, other) = (random_parts(None), random_parts(Some((secs(1), 1))));
+    assert_eq!((original[0] == other[0], original[15] == other[15]), (true, false));
 }
 
 /// A grow-only counter that persists its value according to [`Persistence`].

@@ -121,8 +121,9 @@ fn operations_of_several_requests_are_refused() {
 
 #[test]
 fn a_node_has_to_accept_the_topology() {
-    let failure = Simulation::<CountsIds>::new(Broadcast).every_order(Bounds::default()).failure.unwrap();
-    assert!(failure.reason.contains("no handler for `topology`"), "{}", failure.reason);
+    let search = || Simulation::<CountsIds>::new(Broadcast).every_order(Bounds::default()).assert_valid();
+    let text = std::panic::catch_unwind(search).unwrap_err().downcast::<String>().unwrap();
+    assert!(text.contains("no handler for `topology`") && text.contains("report: "), "{text}");
 }
 
 /// A counter for one node, with a bug that only time shows.

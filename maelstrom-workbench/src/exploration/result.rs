@@ -192,7 +192,7 @@ impl fmt::Display for Exploration {
         if self.is_replay {
             return Ok(());
         }
-        write!(f, "\n  {states} were searched")?;
+        write!(f, "\n  {states} {} searched", if self.states == 1 { "was" } else { "were" })?;
         // A failure reads the same in each run.
         if self.failure.is_none() {
             write!(f, " in {:.1} s", self.time.as_secs_f64())?;

@@ -161,7 +161,8 @@ impl Store {
     pub fn write(&self, run: &Run, interrupted: Option<i32>, info: RunInfo) -> io::Result<()> {
         self.replace(HISTORY, |file| run.history.write(file))?;
         self.replace("schedule.json", |file| write!(file, "{}", run.schedule))?;
-        if !run.journal.is_empty() {
+        // An order of events can fail before its first message.
+        if !run.journal.is_empty() || run.history.is_empty() && !self.folder.join(JOURNAL).exists() {
             self.replace(JOURNAL, |file| journal::write(&run.journal, file))?;
         }
         self.write_logs(run)?;

@@ -38,14 +38,6 @@ pub(super) struct Received {
     pub(super) body: Value,
 }
 
-impl Received {
-    /// Returns the `type` of a message for reports.
-    pub(super) fn type_of(line: &str) -> String {
-        let message: Self = serde_json::from_str(line).unwrap_or_default();
-        type_of(&message.body).unwrap_or("?").to_owned()
-    }
-}
-
 impl Cluster<'_> {
     /// Sends a request. `fields` are those of its body, without braces and `msg_id`.
     pub(super) fn send_request(

@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use maelstrom::ErrorCode;
 
-use super::{Cluster, clients::Received, error_of, phases::Phase, state::Requester, type_of};
-use crate::{Value, network::Address};
+use super::{Cluster, error_of, phases::Phase, state::Requester, type_of};
+use crate::{Value, journal::summary, network::Address};
 
 const INIT_TIMEOUT: Duration = Duration::from_secs(10);
 const SET_UP_TIMEOUT: Duration = Duration::from_secs(5);
@@ -95,7 +95,7 @@ impl Cluster<'_> {
 
     /// Reports a message to a node or service that does not exist yet. It is not delivered.
     pub(super) fn handle_early_message(&mut self, node: usize, dest: Address, line: &str) {
-        let (from, to, kind) = (&self.options.nodes[node], self.network.name(dest), Received::type_of(line));
+        let (from, to, [kind, ..]) = (&self.options.nodes[node], self.network.name(dest), summary(line));
         let text = format!(
             "{from} sent `{kind}` to {to}, which does not exist yet. Maelstrom starts nodes and services in parallel; \
              it would stop reading the output of {from} and end the test. Send to others only after the first request \

@@ -10,7 +10,7 @@ use std::{
 
 use super::{Action, Cluster, Delivery, InvalidLine, clients::Received, phases::Phase};
 use crate::{
-    journal::{Cause, Event, EventKind, Trigger},
+    journal::{Cause, Event, EventKind, Trigger, summary},
     nanos::nanos,
     network::{Address, InFlight},
     quirk::{Difference, Quirk},
@@ -194,7 +194,8 @@ impl Cluster<'_> {
         }
         let mut types: BTreeMap<String, usize> = BTreeMap::new();
         for line in self.network.lines_in_flight().take(MAX_COUNTED_MESSAGES) {
-            *types.entry(Received::type_of(line)).or_default() += 1;
+            let [kind, ..] = summary(line);
+            *types.entry(kind).or_default() += 1;
         }
         let most = types.into_iter().max_by_key(|(_, count)| *count);
         let most = most.map(|(kind, _)| format!(" (mostly `{kind}`)")).unwrap_or_default();

@@ -25,6 +25,7 @@ use std::{
 
 use maelstrom::ErrorCode;
 
+pub(crate) use self::phases::RECOVERY_TIME;
 use self::{
     clients::Worker,
     phases::Phase,

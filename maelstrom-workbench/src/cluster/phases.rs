@@ -13,7 +13,7 @@ use crate::{
 };
 
 /// The time for the cluster to recover before the final operations.
-const RECOVERY_TIME: Duration = Duration::from_secs(10);
+pub(crate) const RECOVERY_TIME: Duration = Duration::from_secs(10);
 
 pub(super) enum Phase {
     /// Nodes are started, and answer their `init`.

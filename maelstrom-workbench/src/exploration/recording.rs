@@ -5,11 +5,11 @@ use std::time::Duration;
 use super::{
     beginning::{Beginning, OpenRequest, without_id},
     messages::MessageId,
-    state_space::{Choice, Operations, RECOVERY, StateSpace, Violation},
+    state_space::{Choice, Operations, StateSpace, Violation},
 };
 use crate::{
     NodeState, Run, Schedule, Value,
-    cluster::{Problem, completion},
+    cluster::{Problem, RECOVERY_TIME, completion},
     history::{History, Kind, Operation, Process, declared_fields},
     journal::{Cause, Event, EventKind},
     nemesis::{Fault, FaultKind},
@@ -162,7 +162,7 @@ impl Recording {
 
     fn add_operations(&mut self, space: &StateSpace, Operations { events, first_final }: &Operations) {
         for (index, &message) in events.iter().enumerate() {
-            self.run.duration += if index == *first_final { RECOVERY } else { STEP };
+            self.run.duration += if index == *first_final { RECOVERY_TIME } else { STEP };
             self.is_final = index >= *first_final;
             if space.is_request_of_client(message) {
                 self.invoke(space, message);

@@ -17,7 +17,6 @@ use crate::{
     exploration::{Bounds, Draw, Script, Scripts, Setup, StartNode, idle},
     history::{History, Kind, Operation, Process},
     random::Streams,
-    run::judge,
     workload::{GeneratorContext, Op, RequestBody, Workload},
 };
 
@@ -115,14 +114,13 @@ pub(super) fn requests(workload: &dyn Workload) -> Vec<String> {
 fn judge_order(workload: &dyn Workload, checks: &Options, run: &mut Run, timed: usize) -> Option<String> {
     let (history, malformed) = with_values_of(workload, &run.history, timed);
     run.history = history.with_nodes_of_clients(run.schedule.nodes_of_workers());
-    run.check_results = judge(workload, &run.history, checks);
+    run.check_results = vec![("workload".to_owned(), workload.check(&run.history, checks))];
     malformed
 }
 
 /// Checks an order of drawn operations. It can end at any step, so only final operations have to succeed, and to see all values.
 fn judge_drawn(workload: &dyn Workload, checks: Options, run: &mut Run) {
     let malformed = judge_order(workload, &checks.interrupted(true), run, 0);
-    run.check_results.truncate(1);
     let mut finals = run.history.invocations().filter(|(invocation, _)| invocation.is_final);
     let failed = finals.find(|(_, completion)| completion.is_none_or(|it| it.kind != Kind::Ok));
     let failed = failed.map(|(Operation { f, process, .. }, completion)| {

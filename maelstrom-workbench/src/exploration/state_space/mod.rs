@@ -6,7 +6,6 @@ use std::{any::Any, time::Duration};
 
 use serde_json::{Map, json};
 
-pub(super) use self::recovery::RECOVERY;
 use super::{
     beginning::{Beginning, OpenRequest, without_id},
     bounds::Bounds,

@@ -3,10 +3,8 @@
 use std::time::Duration;
 
 use super::{Choice, HISTORY, Operations, SERVERS, StateSpace, Violation, World, states_of_nodes};
-use crate::exploration::local_steps::timer_after;
+use crate::{cluster::RECOVERY_TIME, exploration::local_steps::timer_after};
 
-/// How long a cluster has to recover, by the clocks of its nodes.
-pub(crate) const RECOVERY: Duration = Duration::from_secs(10);
 /// More than the time that passes while messages are delivered.
 const SHORT: Duration = Duration::from_micros(1);
 /// The maximum number of messages that are delivered between two timers, and that are in flight.
@@ -112,7 +110,7 @@ impl StateSpace {
                 *wait = new;
             }
             let next = (0..self.nodes()).filter_map(|node| Some((due[node]?, node))).min();
-            let Some((time, node)) = next.filter(|(time, _)| *time < RECOVERY) else { break };
+            let Some((time, node)) = next.filter(|(time, _)| *time < RECOVERY_TIME) else { break };
             now = time;
             self.step(world, node, timer_after(fired[node]));
             fired[node] += 1;

@@ -55,7 +55,8 @@ Simulation::<Register>::model::<Model>()
 ```")]
     ///
     /// # Panics
-    /// If there is neither a scenario nor a load with operations, or if the workload is `kafka`, which needs a [model](Self::model) instead.
+    /// If there is neither a scenario nor a load with operations, or if the workload [can't be searched](crate::guide::every_order), such
+    /// as `kafka`.
     #[track_caller]
     pub fn every_order(&self, bounds: Bounds) -> Exploration {
         let draws: Vec<Draw> = Draw::all(if self.has_no_load() { 0 } else { bounds.operations }).collect();

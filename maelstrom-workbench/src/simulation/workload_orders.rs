@@ -15,7 +15,7 @@ use crate::{
     checker::Options,
     cluster::{ClusterOptions, Problem},
     exploration::{Bounds, Draw, Script, Scripts, Setup, StartNode, idle},
-    history::{History, Kind, Operation, Process},
+    history::{History, Kind, Operation, Process, declared_fields},
     random::Streams,
     workload::{GeneratorContext, Op, RequestBody, Workload},
 };
@@ -42,6 +42,8 @@ impl Orders {
     pub(super) fn check(&self, bounds: Bounds) -> Result<(), String> {
         let reason = if self.workload.session().is_some() {
             "its operations have several requests. Use a test with `Simulation::model`"
+        } else if !examples(&*self.workload).all(|op| is_recognised(&*self.workload, &op)) {
+            "its operations can't be told from their requests. Use a test with `Simulation::model`"
         } else if bounds.operations == 0 {
             "the bounds allow no operations"
         } else {
@@ -103,11 +105,20 @@ fn script(requests: Requests) -> Script {
 
 /// Returns an example of each request that clients of a workload send.
 pub(super) fn requests(workload: &dyn Workload) -> Vec<String> {
-    let (mut generator, mut random) = (workload.generator(), Streams::new(0).stream("requests"));
-    let ops = (0..EXAMPLES).map(|_| generator.next(&mut random, &CONTEXT, Duration::ZERO));
     let requests: BTreeMap<_, _> =
-        ops.map(|op| (op.f.to_string(), workload.request(&op).to_string())).collect();
+        examples(workload).map(|op| (op.f.to_string(), workload.request(&op).to_string())).collect();
     requests.into_values().collect()
+}
+
+fn examples(workload: &dyn Workload) -> impl Iterator<Item = Op> {
+    let (mut generator, mut random) = (workload.generator(), Streams::new(0).stream("requests"));
+    (0..EXAMPLES).map(move |_| generator.next(&mut random, &CONTEXT, Duration::ZERO))
+}
+
+/// Whether the checker gets this operation for its request.
+fn is_recognised(workload: &dyn Workload, op: &Op) -> bool {
+    let fields = declared_fields(workload.request(op).to_string().parse().unwrap_or_default());
+    operation_of(workload, &op.f, &fields).as_ref() == Some(op)
 }
 
 /// Checks an order of events. The first `timed` entries of its history are from a timed run. Returns the first malformed reply.
@@ -145,7 +156,7 @@ fn with_values_of(workload: &dyn Workload, history: &History, timed: usize) -> (
                 let op = if index < timed {
                     Some(Op { f: Cow::Owned(f.to_string()), value: value.clone(), is_final: *is_final })
                 } else {
-                    operation_of(workload, operation)
+                    operation_of(workload, f, value)
                 };
                 open.extend(op.clone().map(|op| (operation.process, op)));
                 op.map(|op| op.value)
@@ -167,7 +178,7 @@ fn with_values_of(workload: &dyn Workload, history: &History, timed: usize) -> (
 }
 
 /// Returns the operation whose request has these fields: its value is one of a few shapes.
-fn operation_of(workload: &dyn Workload, Operation { f, value, .. }: &Operation) -> Option<Op> {
+fn operation_of(workload: &dyn Workload, f: &str, value: &Value) -> Option<Op> {
     let fields: Vec<&Value> = match value {
         Value::Object(fields) => fields.values().collect(),
         _ => Vec::new(),
@@ -196,4 +207,19 @@ fn body(kind: &str, fields: &Value) -> Value {
     };
     fields.insert("type".to_owned(), kind.into());
     Value::Object(fields)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::workload::{TxnOptions, WORKLOADS};
+
+    #[test]
+    fn operations_of_all_workloads_but_kafka_are_told_from_their_requests() {
+        for entry in &WORKLOADS {
+            let workload = entry.create(TxnOptions::default());
+            let are_recognised = examples(&*workload).all(|op| is_recognised(&*workload, &op));
+            assert_eq!(are_recognised, entry.name != "kafka", "{}", entry.name);
+        }
+    }
 }

@@ -1,0 +1,6 @@
+//! Programs written against earlier releases. If one fails, a release is broken: fix the library.
+
+// They are frozen, so they can't follow deprecations or new lints.
+#![allow(warnings, clippy::all)]
+
+mod r34b5fda;

@@ -69,12 +69,12 @@ fn build(
     mut test: impl FnMut(&Path, &Case) -> Result<(), Box<dyn Error>>,
 ) -> Result<(), Box<dyn Error>> {
     let mut cargo = Command::new(env::var_os("CARGO").unwrap_or_else(|| "cargo".into()))
-        // With the workbench, so that common dependencies have the same features, and are compiled once.
-        .args(["build", "-p", "examples", "-p", "maelstrom-cli", "--bin", "maelstrom-workbench"])
-        .args(["--profile", if cfg!(debug_assertions) { "dev" } else { "release" }])
+        // `maelstrom-cli` is selected but not built: so common dependencies have the features that they have
+        // for `cargo workbench`, and are compiled once.
+        .args(["build", "-p", "examples", "-p", "maelstrom-cli", "--profile", &profile()?])
         .args(["--message-format", "json-render-diagnostics"])
         .args(cases.iter().flat_map(|(example, _)| ["--bin", example]))
-        .current_dir(env!("CARGO_MANIFEST_DIR"))
+        .args(["--manifest-path", env!("CARGO_MANIFEST_PATH")])
         // Its progress bar would overwrite the results.
         .env("CARGO_TERM_PROGRESS_WHEN", "never")
         .stdin(Stdio::null())
@@ -97,6 +97,16 @@ fn build(
         Ok(())
     } else {
         Err("the examples could not be built".into())
+    }
+}
+
+/// Returns the profile of this program, after which cargo has named its directory.
+fn profile() -> Result<String, Box<dyn Error>> {
+    let program = env::current_exe()?;
+    match program.parent().and_then(Path::file_name).and_then(OsStr::to_str) {
+        Some("debug") => Ok("dev".to_owned()),
+        Some(profile) => Ok(profile.to_owned()),
+        None => Err(format!("{} is not in cargo's target directory", program.display()).into()),
     }
 }
 

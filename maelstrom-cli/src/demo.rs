@@ -1,18 +1,23 @@
 //! `demo`: tests the example nodes of this repository.
 
 use std::{
-    env, io,
-    path::PathBuf,
-    process::{Command, ExitStatus},
+    env,
+    path::{Path, PathBuf},
+    process::{Command, Stdio},
 };
 
 use clap::Args;
 use maelstrom_workbench::checker::Verdict;
+use serde_json::Value;
 
-use crate::{Failure, Status, arguments::program};
+use crate::{
+    Failure, Status,
+    arguments::command_line::quoted,
+    origin::{self, Origin},
+};
 
-/// The profile of this program. The examples are built with the same one, which shares their dependencies.
-const PROFILE: &str = if cfg!(debug_assertions) { "dev" } else { "release" };
+/// The profile with which an installed program builds the examples.
+const DEFAULT_PROFILE: &str = if cfg!(debug_assertions) { "dev" } else { "quick" };
 
 /// Arguments of `demo`.
 #[derive(Debug, Args)]
@@ -35,27 +40,57 @@ pub(super) struct Demo {
 }
 
 pub(super) fn run(demo: &Demo) -> Result<Status, Failure> {
-    if !program::is_in_clone() {
-        return Err("`demo` works only in a clone of the repository; `test` tests your own program".into());
-    }
-    let start = || -> io::Result<ExitStatus> {
-        // With the workbench, so that common dependencies have the same features, and are compiled once.
-        let arguments = "build -p examples -p maelstrom-cli --bin maelstrom-workbench --bin demo --profile";
-        let cargo = env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
-        let status = Command::new(cargo).args(arguments.split(' ')).arg(PROFILE).status()?;
-        if !status.success() {
-            return Ok(status);
-        }
-        let examples = match (demo.all, demo.processes) {
-            (true, _) => "all",
-            (_, true) => "processes",
-            _ => "solutions",
-        };
-        let workbench = env::current_exe()?;
-        let mut demo_program = Command::new(workbench.with_file_name("demo"));
-        demo_program.arg(workbench).args([examples, "--seed", &demo.seed.to_string(), "--store"]);
-        demo_program.arg(&demo.store).status()
+    let workbench = env::current_exe()?.canonicalize()?;
+    let clone = origin::current_clone().ok_or_else(|| outside_of_clone(&workbench))?;
+
+    // With this program's own profile, the dependencies of the examples are already compiled.
+    let profile = origin::build_profile(&workbench).unwrap_or(DEFAULT_PROFILE);
+    let runner = build_runner(&clone, profile)?;
+
+    let examples = match (demo.all, demo.processes) {
+        (true, _) => "all",
+        (_, true) => "processes",
+        _ => "solutions",
     };
-    let status = start().map_err(|error| format!("the demo can't be started: {error}"))?;
+    let status = Command::new(&runner)
+        .arg(&workbench)
+        .args([examples, "--seed", &demo.seed.to_string(), "--store"])
+        .arg(&demo.store)
+        .status()
+        .map_err(|error| format!("{} can't be started: {error}", runner.display()))?;
     Ok(Status::Judged(if status.success() { Verdict::Valid } else { Verdict::Invalid }))
+}
+
+/// Builds `examples/demo`, and returns its path. Only cargo knows it, since the target directory can be set.
+fn build_runner(clone: &Path, profile: &str) -> Result<PathBuf, String> {
+    let output = Command::new(env::var_os("CARGO").unwrap_or_else(|| "cargo".into()))
+        // `maelstrom-cli` is selected but not built: so common dependencies have the features that they have
+        // for `cargo workbench`, and are compiled once.
+        .args(["build", "-p", "examples", "-p", "maelstrom-cli", "--bin", "demo", "--profile", profile])
+        .args(["--message-format", "json-render-diagnostics", "--manifest-path"])
+        .arg(clone.join("Cargo.toml"))
+        .stderr(Stdio::inherit())
+        .output()
+        .map_err(|error| {
+            format!(
+                "`demo` needs cargo, which can't be started ({error}); install Rust from https://rustup.rs"
+            )
+        })?;
+
+    String::from_utf8_lossy(&output.stdout)
+        .lines()
+        .filter_map(|line| serde_json::from_str::<Value>(line).ok())
+        .find_map(|message| message["executable"].as_str().map(PathBuf::from))
+        .filter(|_| output.status.success())
+        .ok_or_else(|| "the examples could not be built; see cargo's errors above".to_owned())
+}
+
+/// Returns the error for a directory outside of a clone, with the way to one if it is known.
+fn outside_of_clone(workbench: &Path) -> String {
+    let hint = match Origin::of(workbench) {
+        Ok(Origin::Clone(clone)) => format!(" (`cd {}`)", quoted(&clone.to_string_lossy())),
+        Ok(Origin::Git { url, .. }) => format!(" (`git clone {}`)", quoted(&url)),
+        Ok(Origin::Registry) | Err(_) => String::new(),
+    };
+    format!("`demo` works only in a clone of the repository{hint}; `test` tests your own program")
 }

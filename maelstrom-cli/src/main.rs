@@ -15,6 +15,7 @@ mod edn;
 mod explain;
 mod list;
 mod new;
+mod origin;
 mod serve;
 mod step;
 mod stored;

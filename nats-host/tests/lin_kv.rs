@@ -116,13 +116,13 @@ async fn lin_kv_is_linearizable_as_a_service_while_nodes_are_killed() {
     let _ = fs::remove_dir_all(&directory);
     fs::create_dir_all(&directory).unwrap();
     let build = Command::new("cargo")
-        .args(["build", "--release", "--locked", "-p", "examples", "-p", "maelstrom-cli"])
+        .args(["build", "--profile", "quick", "--locked", "-p", "examples", "-p", "maelstrom-cli"])
         .args(["--bin", "lin-kv", "--bin", "maelstrom-workbench"])
         .current_dir(repository)
         .env("CARGO_TARGET_DIR", "target")
         .status();
     assert!(build.unwrap().success());
-    let programs = repository.join("target/release");
+    let programs = repository.join("target/quick");
 
     let port = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port();
     let url = format!("nats://127.0.0.1:{port}");

@@ -27,12 +27,6 @@ pub(crate) fn find(program: &Path) -> io::Result<PathBuf> {
     .map_err(|error| io::Error::other(format!("--bin {}: {error}", program.display())))
 }
 
-/// Whether the current directory is in a clone of this project's repository.
-pub(crate) fn is_in_clone() -> bool {
-    let is_demo = |target: &Target| target.src_path.ends_with("examples/demo/main.rs");
-    Package::current().is_some_and(|package| package.programs().any(is_demo))
-}
-
 /// Returns why a file can't be started, as far as can be seen.
 fn defect(program: &Path, path: &Path) -> io::Result<Option<String>> {
     let metadata = path.metadata()?;

@@ -1,67 +1,37 @@
 //! The files of a new crate.
 
-use std::{
-    fs, io,
-    path::{Path, PathBuf},
-};
+use std::{fs, io, path::Path};
 
 use maelstrom_workbench::workload::WorkloadEntry;
 
-use super::template;
-
-/// Where the new crate gets the library from.
-pub(super) enum Source {
-    /// The clone that this program was built in.
-    Clone(PathBuf),
-    Registry,
-}
-
-impl Source {
-    pub(super) fn find() -> Self {
-        match Path::new(env!("CARGO_MANIFEST_DIR")).parent() {
-            Some(clone) if clone.join("maelstrom-node").is_dir() => Self::Clone(clone.to_path_buf()),
-            _ => Self::Registry,
-        }
-    }
-
-    /// The command that runs the workbench in the new crate.
-    pub(super) fn program(&self) -> &'static str {
-        match self {
-            Self::Clone(_) => "cargo workbench",
-            Self::Registry => "maelstrom-workbench",
-        }
-    }
-
-    /// Returns the dependency on the package in this directory of the clone.
-    fn dependency(&self, directory: &str) -> String {
-        match self {
-            Self::Clone(clone) => format!("{{ path = {} }}", toml_string(&clone.join(directory))),
-            Self::Registry => format!("{:?}", env!("CARGO_PKG_VERSION")),
-        }
-    }
-}
+use super::{launcher::Launcher, template};
+use crate::origin::Origin;
 
 pub(super) fn write(
     directory: &Path,
     name: &str,
     workload: &WorkloadEntry,
-    source: &Source,
+    origin: &Origin,
+    launcher: &Launcher,
 ) -> io::Result<()> {
     fs::create_dir_all(directory.join("src"))?;
-    fs::write(directory.join("Cargo.toml"), manifest(name, source))?;
+    fs::write(directory.join("Cargo.toml"), manifest(name, origin))?;
     fs::write(directory.join(".gitignore"), "/target\n/store\n")?;
     fs::write(directory.join("messages.jsonl"), template::messages(workload.node_template))?;
     fs::write(directory.join("src/main.rs"), workload.node_template)?;
-    if let Source::Clone(clone) = source {
+
+    if let Launcher::Alias { clone, profile } = launcher {
         fs::create_dir_all(directory.join(".cargo"))?;
-        fs::write(directory.join(".cargo/config.toml"), config(clone))?;
+        fs::write(directory.join(".cargo/config.toml"), config(clone, profile))?;
+    }
+    if let Origin::Clone(clone) = origin {
         // The same versions of dependencies are already downloaded.
         fs::copy(clone.join("Cargo.lock"), directory.join("Cargo.lock"))?;
     }
     Ok(())
 }
 
-fn manifest(name: &str, source: &Source) -> String {
+fn manifest(name: &str, origin: &Origin) -> String {
     format!(
         r#"[package]
 name = "{name}"
@@ -90,15 +60,33 @@ memchr.opt-level = 1
 miniz_oxide.opt-level = 1
 rand.opt-level = 1
 chacha20.opt-level = 1
+
+# The settings with which the library's benchmarks are measured.
+[profile.release]
+codegen-units = 1
+lto = "thin"
 "#,
-        node = source.dependency("maelstrom-node"),
-        workbench = source.dependency("maelstrom-workbench"),
+        node = dependency(origin, "maelstrom-node"),
+        workbench = dependency(origin, "maelstrom-workbench"),
     )
 }
 
-fn config(clone: &Path) -> String {
+/// Returns the dependency on the package in this directory of the repository.
+fn dependency(origin: &Origin, directory: &str) -> String {
+    match origin {
+        Origin::Clone(clone) => {
+            format!("{{ path = {} }}", toml_string(&clone.join(directory).to_string_lossy()))
+        }
+        Origin::Git { url, revision } => {
+            format!("{{ git = {}, rev = {} }}", toml_string(url), toml_string(revision))
+        }
+        Origin::Registry => toml_string(env!("CARGO_PKG_VERSION")),
+    }
+}
+
+fn config(clone: &Path, profile: &str) -> String {
     let manifest = clone.join("Cargo.toml").to_string_lossy().into_owned();
-    let words = ["run", "--release", "--manifest-path", &manifest, "-p", "maelstrom-cli", "--"];
+    let words = ["run", "--profile", profile, "--manifest-path", &manifest, "-p", "maelstrom-cli", "--"];
     // A string replaces an alias in a directory above, such as the clone's own; an array would be appended to it. But
     // cargo splits a string at blanks.
     let alias = if manifest.contains(char::is_whitespace) {
@@ -109,9 +97,9 @@ fn config(clone: &Path) -> String {
     format!("# Tests nodes: see `cargo workbench --help`.\n[alias]\nworkbench = {alias}\n")
 }
 
-/// Returns the path as a TOML string, which has the same escapes as JSON.
-fn toml_string(path: &Path) -> String {
-    serde_json::Value::from(path.to_string_lossy()).to_string()
+/// Returns the text as a TOML string, which has the same escapes as JSON.
+fn toml_string(text: &str) -> String {
+    serde_json::Value::from(text).to_string()
 }
 
 #[cfg(test)]
@@ -119,17 +107,28 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_installed_workbench_depends_on_its_own_version() {
-        let manifest = manifest("node", &Source::Registry);
+    fn a_program_from_the_registry_depends_on_its_own_version() {
+        let manifest = manifest("node", &Origin::Registry);
         let version = env!("CARGO_PKG_VERSION");
         assert!(manifest.contains(&format!("\nmaelstrom = \"{version}\"\n")), "{manifest}");
         assert!(manifest.contains(&format!("\nmaelstrom-workbench = \"{version}\"\n")), "{manifest}");
     }
 
     #[test]
+    fn a_program_from_git_depends_on_its_own_commit() {
+        let origin = Origin::Git { url: "https://example.org/m".to_owned(), revision: "abc123".to_owned() };
+        let manifest = manifest("node", &origin);
+
+        let source = r#"{ git = "https://example.org/m", rev = "abc123" }"#;
+        assert!(manifest.contains(&format!("\nmaelstrom = {source}\n")), "{manifest}");
+        assert!(manifest.contains(&format!("\nmaelstrom-workbench = {source}\n")), "{manifest}");
+    }
+
+    #[test]
     fn the_alias_is_a_string_unless_the_path_has_blanks() {
-        let alias = |clone: &str| config(Path::new(clone)).lines().last().unwrap_or_default().to_owned();
-        let string = r#"workbench = "run --release --manifest-path /a/Cargo.toml -p maelstrom-cli --""#;
+        let alias =
+            |clone: &str| config(Path::new(clone), "quick").lines().last().unwrap_or_default().to_owned();
+        let string = r#"workbench = "run --profile quick --manifest-path /a/Cargo.toml -p maelstrom-cli --""#;
         assert_eq!(alias("/a"), string);
         assert!(alias("/a b").contains(r#""--manifest-path","/a b/Cargo.toml","-p""#));
     }

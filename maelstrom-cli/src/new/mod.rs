@@ -1,11 +1,12 @@
 //! `new`: creates a crate with a node to start from.
 
 mod files;
+mod launcher;
 mod name;
 pub(super) mod template;
 
 use std::{
-    fs, io,
+    env, fs, io,
     path::{Path, PathBuf},
 };
 
@@ -15,8 +16,8 @@ use maelstrom_workbench::{
     workload::{self, WorkloadEntry},
 };
 
-use self::files::Source;
-use crate::{Failure, Status, arguments::command_line::quoted, challenge};
+use self::launcher::Launcher;
+use crate::{Failure, Status, arguments::command_line::quoted, challenge, origin::Origin};
 
 /// Arguments of `new`.
 #[derive(Debug, Args)]
@@ -32,10 +33,15 @@ pub(super) struct New {
 
 pub(super) fn run(new: &New) -> Result<Status, Failure> {
     let (name, workload) = check(new).map_err(Failure::BadArguments)?;
-    let source = Source::find();
-    files::write(&new.path, &name, workload, &source)
+    let program = env::current_exe()?.canonicalize()?;
+    let origin = Origin::of(&program)?;
+    let launcher = Launcher::new(&program, &origin);
+
+    files::write(&new.path, &name, workload, &origin, &launcher)
         .map_err(|error| format!("{}: the crate could not be written ({error})", new.path.display()))?;
-    print!("{}", next_steps(&new.path, &name, workload, source.program()));
+
+    println!("{}", next_steps(&new.path, &name, workload, &launcher.command()));
+    println!("{}", describe_dependency(&origin));
     Ok(Status::Judged(Verdict::Valid))
 }
 
@@ -58,6 +64,20 @@ fn is_free(path: &Path) -> bool {
     match fs::read_dir(path) {
         Ok(mut entries) => entries.all(|entry| entry.is_ok_and(|entry| entry.file_name() == ".git")),
         Err(error) => error.kind() == io::ErrorKind::NotFound,
+    }
+}
+
+fn describe_dependency(origin: &Origin) -> String {
+    match origin {
+        Origin::Clone(clone) => format!(
+            "The crate depends by path on the clone at {}, so it builds only on this machine.\n\
+             To share it, replace each `path` in its Cargo.toml with the repository's `git` URL and a `rev`.",
+            clone.display()
+        ),
+        Origin::Git { url, revision } => format!("The crate depends on commit {revision} of {url}."),
+        Origin::Registry => {
+            format!("The crate depends on `maelstrom` {} from the registry.", env!("CARGO_PKG_VERSION"))
+        }
     }
 }
 

@@ -4,6 +4,7 @@
 
 mod cli;
 mod example_run;
+mod installed;
 mod new;
 mod serve;
 mod stored_runs;

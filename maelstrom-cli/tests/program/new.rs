@@ -45,7 +45,11 @@ fn workloads() -> impl Iterator<Item = &'static str> {
 
 #[test]
 fn the_next_commands_are_printed() {
-    let check = |args: &str, expected: Expect| expected.assert_eq(&sandbox!().run(args).stdout);
+    let clone = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap();
+    let check = |args: &str, expected: Expect| {
+        let output = sandbox!().run(args).stdout;
+        expected.assert_eq(&output.replace(&format!("at {}", clone.display()), "at CLONE"));
+    };
     check(
         "new nodes/log --workload kafka",
         expect![[r#"
@@ -64,6 +68,9 @@ fn the_next_commands_are_printed() {
             Run its tests, which simulate a cluster:
 
               cargo test
+
+            The crate depends by path on the clone at CLONE, so it builds only on this machine.
+            To share it, replace each `path` in its Cargo.toml with the repository's `git` URL and a `rev`.
         "#]],
     );
     check(
@@ -84,6 +91,9 @@ fn the_next_commands_are_printed() {
             Run its tests, which simulate a cluster:
 
               cargo test
+
+            The crate depends by path on the clone at CLONE, so it builds only on this machine.
+            To share it, replace each `path` in its Cargo.toml with the repository's `git` URL and a `rev`.
         "#]],
     );
 }
@@ -160,11 +170,16 @@ fn a_new_crate_is_optimised_as_this_repository_is() {
     let sandbox = sandbox!();
     assert_eq!(sandbox.run("new node").status, 0);
     let repository = Path::new(env!("CARGO_MANIFEST_DIR")).join("../Cargo.toml");
-    let profile = |manifest: &str| {
-        let (_, rest) = manifest.split_once("\n[profile.dev.package]\n").unwrap();
-        rest.split("\n\n").next().unwrap().trim_end().to_owned()
-    };
-    assert_eq!(profile(&sandbox.read("node/Cargo.toml")), profile(&fs::read_to_string(repository).unwrap()));
+    let repository = fs::read_to_string(repository).unwrap();
+
+    for table in ["profile.dev.package", "profile.release"] {
+        let settings = |manifest: &str| {
+            let (_, rest) = manifest.split_once(&format!("\n[{table}]\n")).unwrap();
+            rest.split("\n\n").next().unwrap().trim_end().to_owned()
+        };
+        assert_eq!(settings(&sandbox.read("node/Cargo.toml")), settings(&repository));
+    }
+    assert!(!repository.contains("[profile.bench"), "benchmarks have to measure what users get");
 }
 
 /// The programs that `new` makes for each workload, and those of the README, built as one new crate.

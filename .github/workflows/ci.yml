@@ -17,7 +17,7 @@ jobs:
     runs-on: ${{ matrix.os }}
     timeout-minutes: 90
     env:
-      # Tests compare the compiler's messages, which change with its releases: the one that `tests/ui` was written with.
+      # The release that `maelstrom-node/tests/ui.rs` names. With any other, the tests of compiler errors are ignored.
       RUSTUP_TOOLCHAIN: "1.95.0"
     steps:
       - uses: actions/checkout@v5
@@ -31,6 +31,16 @@ jobs:
     steps:
       - uses: actions/checkout@v5
       - run: cargo workbench demo --all
+
+  # The program as users install it. That is two optimised builds, so it is not in `.ci/run`.
+  install:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v5
+        # Cargo can't fetch from a shallow repository.
+        with: { fetch-depth: 0 }
+      - run: .ci/install
 
   # A node as a service. Its dependencies take minutes to build, so it is not in `.ci/run`.
   nats:

@@ -49,6 +49,39 @@ pub type RawMessage<'m> = Message<RawPayload<'m>>;
 
 const INCOMPLETE: &str = "a message needs `src`, `dest` and `body`";
 
+impl<P> Message<P> {
+    /// Returns the reply to this message: sender and receiver are swapped, and `in_reply_to` is this message's id.
+    /// `msg_id` is the reply's own id.
+    ///
+    /// ```
+    /// use maelstrom::{RawMessage, testing::json};
+    ///
+    /// let request = RawMessage::from_line(r#"{"src":"c1","dest":"n1","body":{"type":"ping","msg_id":7}}"#)?;
+    /// let reply = request.into_reply(Some(0), json!({"type": "ping_ok"}));
+    /// assert_eq!((reply.src.as_str(), reply.dest.as_str()), ("n1", "c1"));
+    /// assert_eq!(reply.body.in_reply_to, Some(7));
+    /// # Ok::<(), maelstrom::Error>(())
+    /// ```
+    pub fn into_reply<R>(self, msg_id: Option<u64>, payload: R) -> Message<R> {
+        let body = Body { msg_id, in_reply_to: self.body.msg_id, payload };
+        Message { src: self.dest, dest: self.src, body }
+    }
+
+    /// Like [`into_reply`](Self::into_reply), but takes the reply's id from a counter, and increments the counter.
+    ///
+    /// The [guide](crate::guide::wire#without-the-runtime) uses it with a generated payload enum.
+    pub fn into_next_reply<R>(self, next_msg_id: &mut u64, payload: R) -> Message<R> {
+        let msg_id = *next_msg_id;
+        *next_msg_id += 1;
+        self.into_reply(Some(msg_id), payload)
+    }
+
+    /// Returns whether the sender waits for a reply: the message has a `msg_id`, and is not itself a reply.
+    pub fn expects_reply(&self) -> bool {
+        self.body.msg_id.is_some() && self.body.in_reply_to.is_none()
+    }
+}
+
 impl<'m> RawMessage<'m> {
     /// Parses a message from one line of JSON.
     ///

@@ -28,7 +28,7 @@ fn open(mut bytes: Vec<u8>) {
 
 /// Prepends the correct checksum to each line, because a fuzzer is unlikely to find one.
 fn with_checksums(input: &[u8]) -> Vec<u8> {
-    let mut bytes = wal_format::HEADER.to_vec();
+    let mut bytes = wal_format::header("n1").into_bytes();
     for line in input.split_inclusive(|byte| *byte == b'\n').skip(1) {
         match line.get(9..) {
             Some(rest) => {

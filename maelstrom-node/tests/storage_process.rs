@@ -38,6 +38,9 @@ fn main() {
         without_a_directory_storage_is_volatile_and_a_warning_is_logged,
         an_incomplete_write_is_removed_and_logged,
         a_damaged_file_exits_with_1_and_a_line_that_names_file_and_offset,
+        the_data_of_another_node_is_refused,
+        a_newer_file_is_refused_as_newer_and_nothing_is_changed,
+        files_of_earlier_releases_open_whole_and_belong_to_the_first_node_that_writes,
         two_processes_do_not_share_a_directory,
         a_directory_that_cannot_be_created_exits_with_1,
         concurrent_requests_are_stored_together,
@@ -91,6 +94,11 @@ impl Ledger {
     #[rpc(reply(last, base, log))]
     fn look(&self, ctx: &Context<Self>) -> Result<(u64, Option<u64>, Vec<u64>)> {
         Ok((self.last, ctx.storage().get("base")?, ctx.storage().entries(..)?))
+    }
+
+    #[rpc(reply(value))]
+    fn get(&self, ctx: &Context<Self>, key: &str) -> Result<Option<Value>> {
+        ctx.storage().get(key)
     }
 
     #[rpc(reply(unix_s))]
@@ -260,6 +268,77 @@ fn a_damaged_file_exits_with_1_and_a_line_that_names_file_and_offset() {
         )
     );
     assert_eq!(fs::read(&file).unwrap(), bytes, "a damaged file must not be changed");
+}
+
+/// Asserts that n2 refuses the data of n1, answers no request, and leaves the file as it is.
+fn assert_refused_by_n2(data: &Path) {
+    let file = data.join("storage.wal");
+    let before = fs::read(&file).unwrap();
+
+    let mut node = Running::start(&mut ledger(data));
+    node.write(&add(9));
+    node.write(&INIT.replace(r#":"n1""#, r#":"n2""#));
+    let (lines, status, stderr) = node.finish();
+
+    let text = format!(
+        "{} belongs to n1, but this node is n2: give each node its own directory in MAELSTROM_DATA",
+        file.display()
+    );
+    assert_eq!(status.code(), Some(1));
+    assert_eq!(lines.len(), 1, "{lines:?}");
+    assert_eq!(body(&lines[0])["text"], text);
+    assert!(stderr.contains(&text), "{stderr}");
+    assert_eq!(fs::read(&file).unwrap(), before);
+}
+
+fn the_data_of_another_node_is_refused() {
+    let data = data("other");
+    let mut node = start(&data);
+    added(&mut node, 1);
+    kill(node);
+
+    assert_refused_by_n2(&data);
+    assert_eq!(look(&mut start(&data))["log"], json!([1]));
+}
+
+fn a_newer_file_is_refused_as_newer_and_nothing_is_changed() {
+    let data = data("newer");
+    fs::create_dir_all(&data).unwrap();
+    let files = ["storage.wal", "storage.wal.new"].map(|name| data.join(name));
+
+    for (version, bytes) in [(3, &b"maelstrom storage 3\n"[..]), (10, b"maelstrom storage 10 \xff\x00")] {
+        for file in &files {
+            fs::write(file, bytes).unwrap();
+        }
+
+        let (stdout, stderr) = failure(&mut ledger(&data));
+        let text =
+            format!("storage.wal is in a newer format (version {version}; this program reads up to 2)");
+        assert_eq!(stdout, "");
+        assert!(stderr.contains(&text), "{stderr}");
+        for file in &files {
+            assert_eq!(fs::read(file).unwrap(), bytes);
+        }
+    }
+}
+
+/// The files are those of `durable-counter` with the value 42.
+fn files_of_earlier_releases_open_whole_and_belong_to_the_first_node_that_writes() {
+    for release in ["bb78a97", "34b5fda"] {
+        let released = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/released").join(release);
+        let data = data(release);
+        fs::create_dir_all(&data).unwrap();
+        fs::copy(released.join("storage.wal"), data.join("storage.wal")).unwrap();
+
+        for number in 1..=2 {
+            let mut node = start(&data);
+            node.write(r#"{"src":"c1","dest":"n1","body":{"type":"get","key":"own","msg_id":0}}"#);
+            assert_eq!(body(&node.line())["value"], json!([42, 0]), "{release}");
+            added(&mut node, number);
+            kill(node);
+        }
+        assert_refused_by_n2(&data);
+    }
 }
 
 fn two_processes_do_not_share_a_directory() {

@@ -19,7 +19,7 @@ use crate::{
     engine::{Engine, EngineOptions, LogLine, Stopwatch},
     error::{Error, Result},
     node::Node,
-    storage::{Snapshot, SystemDirectory, WriteAheadLog},
+    storage::{Recovered, SystemDirectory, WriteAheadLog},
 };
 
 /// The environment variable with the directory of the node's storage.
@@ -42,8 +42,8 @@ const DATA_VARIABLE: &str = "MAELSTROM_DATA";
 /// ```
 ///
 /// # Errors
-/// If `#[init]` or `#[shutdown]` fails, the input cannot be read, or the storage cannot be read or written. Return the
-/// error from `main`, which prints it and exits with status 1.
+/// If `#[init]` or `#[shutdown]` fails, the input cannot be read, or the storage cannot be read or written, or is
+/// that of another node. Return the error from `main`, which prints it and exits with status 1.
 pub fn run<N: Node>() -> Result<()>
 where
     N::Config: NoConfig,
@@ -86,12 +86,13 @@ pub fn run_with<N: Node>(config: N::Config) -> Result<()> {
     let seed = SysRng
         .try_next_u64()
         .map_err(|error| Error::crash(format_args!("reading the system's random source: {error}")))?;
-    let (storage, stored) = open_storage()?;
+    let (storage, recovered) = open_storage()?;
     let stopwatch = Stopwatch::new();
     let options = EngineOptions::new(seed)
         .unix_epoch(unix_time())
         .waker(wake.waker())
-        .stored(stored)
+        .stored(recovered.snapshot)
+        .storage_owner(recovered.owner)
         .log(write_log)
         .starts_with_cluster()
         .after_handler(stopwatch.observer());
@@ -99,19 +100,19 @@ pub fn run_with<N: Node>(config: N::Config) -> Result<()> {
 }
 
 /// Opens the storage that the environment names, if it does, and returns its content.
-fn open_storage() -> Result<(Option<WriteAheadLog<SystemDirectory>>, Snapshot)> {
+fn open_storage() -> Result<(Option<WriteAheadLog<SystemDirectory>>, Recovered)> {
     let Some(path) = std::env::var_os(DATA_VARIABLE).filter(|path| !path.is_empty()) else {
-        return Ok((None, Snapshot::default()));
+        return Ok((None, Recovered::default()));
     };
     let path = Path::new(&path);
     let directory = SystemDirectory::lock(path).map_err(|error| {
         Error::from(error).context(format_args!("opening {DATA_VARIABLE} directory {}", path.display()))
     })?;
-    let (log, recovered) = WriteAheadLog::open(directory)?;
-    if let Some(text) = recovered.notice {
+    let (log, mut recovered) = WriteAheadLog::open(directory)?;
+    if let Some(text) = recovered.notice.take() {
         write_log(&LogLine { time: unix_time(), node: None, text });
     }
-    Ok((Some(log), recovered.snapshot))
+    Ok((Some(log), recovered))
 }
 
 fn write_log(line: &LogLine) {

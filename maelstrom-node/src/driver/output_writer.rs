@@ -48,7 +48,10 @@ impl<D: Directory, S: AsFd> OutputWriter<D, S> {
         engine.take_output(&mut self.output);
         if !self.output.writes.is_empty() {
             match &mut self.storage {
-                Some(storage) => storage.store(&self.output.writes, &engine.storage().snapshot())?,
+                Some(storage) => {
+                    let node = &engine.runtime().identity().id;
+                    storage.store(node, &self.output.writes, &engine.storage().snapshot())?;
+                }
                 None if !self.has_warned => {
                     self.has_warned = true;
                     engine.runtime().log(

@@ -37,6 +37,14 @@ impl<N: Node> Engine<N> {
         let Phase::AwaitingInit(config) = std::mem::replace(&mut self.phase, Phase::Stopped) else { return };
         self.runtime().identify(id, node_ids);
         let ctx = self.context(message.src.clone(), message.body.msg_id);
+        if let Some(owner) = &self.storage_owner
+            && let Err(error) = owner.check(ctx.id())
+        {
+            ctx.reply(&error);
+            self.stop(Err(error));
+            return;
+        }
+
         let timers = Rc::clone(&self.timers);
         let state = self.run_hook("init", "handling `init`", || {
             let state = part::init(&ctx, config);

@@ -34,7 +34,7 @@ use crate::{
     error::Result,
     node::Node,
     part,
-    storage::Storage,
+    storage::{Owner, Storage},
     task::Executor,
     wire::{NodeId, RawMessage},
 };
@@ -78,6 +78,7 @@ pub struct Engine<N: Node> {
     shared: Rc<Shared<N>>,
     timers: Rc<Timers<N::Event>>,
     phase: Phase<N>,
+    storage_owner: Option<Owner>,
     /// The input lines that arrived before `init` was handled, with their numbers.
     queue: Vec<(u64, Box<str>)>,
     queued_bytes: usize,
@@ -109,7 +110,8 @@ type TaskResult<T> = Rc<RefCell<Option<Result<T>>>>;
 
 impl<N: Node> Engine<N> {
     /// Returns an engine that waits for `init`.
-    pub fn new(config: N::Config, options: EngineOptions) -> Self {
+    pub fn new(config: N::Config, mut options: EngineOptions) -> Self {
+        let storage_owner = options.storage_owner.take();
         let timers = Rc::new(Timers::new(Rc::new(Runtime::new(options))));
         let shared = Shared::new(&timers);
         Self {
@@ -118,6 +120,7 @@ impl<N: Node> Engine<N> {
             timers,
             lines_received: 0,
             phase: Phase::AwaitingInit(config),
+            storage_owner,
             queue: Vec::new(),
             queued_bytes: 0,
             outcome: None,

@@ -3,7 +3,7 @@
 use std::{fmt, sync::Arc, time::Duration};
 
 use super::LogLine;
-use crate::storage::Snapshot;
+use crate::storage::{Owner, Snapshot};
 
 /// Wakes the host of an engine, from any thread.
 pub(crate) type Waker = Arc<dyn Fn() + Send + Sync>;
@@ -20,6 +20,7 @@ pub struct EngineOptions {
     pub(super) unix_epoch: Duration,
     pub(super) waker: Waker,
     pub(super) stored: Snapshot,
+    pub(super) storage_owner: Option<Owner>,
     pub(super) log: Option<LogSink>,
     pub(super) starts_with_cluster: bool,
     pub(super) call_timeout: Duration,
@@ -37,6 +38,7 @@ impl EngineOptions {
             unix_epoch: Duration::from_secs(1_704_067_200),
             waker: Arc::new(|| {}),
             stored: Snapshot::default(),
+            storage_owner: None,
             log: None,
             starts_with_cluster: false,
             call_timeout: Duration::from_secs(1),
@@ -56,6 +58,12 @@ impl EngineOptions {
     #[must_use]
     pub fn stored(mut self, stored: Snapshot) -> Self {
         self.stored = stored;
+        self
+    }
+
+    /// Makes `init` fail for any node but the one that wrote the stored data.
+    pub(crate) fn storage_owner(mut self, owner: Option<Owner>) -> Self {
+        self.storage_owner = owner;
         self
     }
 

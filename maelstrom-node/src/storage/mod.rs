@@ -66,6 +66,7 @@
 //! ```
 
 mod directory;
+mod owner;
 mod record;
 mod snapshot;
 #[cfg(test)]
@@ -81,16 +82,19 @@ use std::{
 
 use serde::{Serialize, de::DeserializeOwned};
 
-use self::snapshot::log_index;
 pub(crate) use self::{
     directory::{Directory, SystemDirectory},
-    write_ahead_log::WriteAheadLog,
+    owner::Owner,
+    write_ahead_log::{Recovered, WriteAheadLog},
 };
 pub use self::{
     record::{Batch, Json, Record},
     snapshot::Snapshot,
 };
-use crate::{engine::Output, error::Result};
+use crate::{
+    engine::Output,
+    error::{Error, Result},
+};
 
 /// The durable storage of a node: a map and a log. Made by [`Context::storage`](crate::Context::storage).
 ///
@@ -160,24 +164,33 @@ impl<'c> Storage<'c> {
     /// Appends an entry to the log, and returns its index. The first entry has index 0.
     ///
     /// # Errors
-    /// If the entry cannot be serialized as JSON. Then nothing is written.
+    /// If the entry cannot be serialized as JSON, or the log has no index left. Then nothing is written.
     pub fn append<V: Serialize + ?Sized>(&self, entry: &V) -> Result<u64> {
         let entry = Json::of(entry).map_err(|error| error.context("storing a log entry"))?;
         let index = self.log_len();
+        if index == u64::MAX {
+            return Err(Error::crash("storing a log entry: `drop_prefix` has left the log no further index"));
+        }
+
         self.write(Record::Append { entry });
         Ok(index)
     }
 
-    /// Returns the entry of the log with this index, or `None` if it does not exist.
+    /// Returns the entry of the log with this index, or `None` if it does not exist or was dropped.
     ///
     /// # Errors
     /// If the entry cannot be deserialized as a `V`.
     pub fn entry<V: DeserializeOwned>(&self, index: u64) -> Result<Option<V>> {
-        let entry = self.snapshot().log().get(log_index(index)).cloned();
+        if index < self.first_index() {
+            return Ok(None);
+        }
+
+        let entry = self.snapshot().entries_from(index).next().map(|(_, entry)| entry.clone());
         entry.map(|entry| read_entry(index, &entry)).transpose()
     }
 
-    /// Returns the existing entries of the log in a range of indices: `entries(..)` are all.
+    /// Returns the existing entries of the log in a range of indices: `entries(..)` are all, from
+    /// [`first_index`](Self::first_index) on.
     ///
     /// # Errors
     /// If an entry cannot be deserialized as a `V`.
@@ -188,19 +201,38 @@ impl<'c> Storage<'c> {
             Bound::Unbounded => 0,
         };
         let snapshot = self.snapshot();
-        let entries = snapshot.log().iter().skip(log_index(start)).cloned().zip(start..);
-        let entries: Vec<(Json, u64)> = entries.take_while(|(_, index)| range.contains(index)).collect();
+        let entries = snapshot.entries_from(start).take_while(|(index, _)| range.contains(index));
+        let entries: Vec<(Json, u64)> = entries.map(|(index, entry)| (entry.clone(), index)).collect();
         drop(snapshot);
         entries.iter().map(|(entry, index)| read_entry(*index, entry)).collect()
     }
 
-    /// Returns the number of entries in the log, which is the index of the next one.
+    /// Returns the length of the log, including a dropped prefix. It is the index of the next entry.
     pub fn log_len(&self) -> u64 {
-        self.snapshot().log().len() as u64
+        self.snapshot().log_len()
     }
 
-    /// Removes entries from the end of the log until `len` are left. Does nothing if there are not more.
+    /// Returns the index at which the log begins: 0, unless a prefix was [dropped](Self::drop_prefix).
+    pub fn first_index(&self) -> u64 {
+        self.snapshot().first_index()
+    }
+
+    /// Removes the entries before `first_index` from the log, usually because a
+    /// [snapshot](crate::guide::storage#snapshots) replaces them. The other entries keep their indices.
+    ///
+    /// If `first_index` is beyond the end, all entries are removed, and the next one gets that index. Does nothing
+    /// if the log already begins there or later.
+    #[doc(alias = "compact", alias = "trim", alias = "truncate_front")]
+    pub fn drop_prefix(&self, first_index: u64) {
+        if first_index > self.first_index() {
+            self.write(Record::DropPrefix { first_index });
+        }
+    }
+
+    /// Removes the entries from index `len` on, if there are any. The indices of a dropped prefix are not used
+    /// again: the length stays at least [`first_index`](Self::first_index).
     pub fn truncate(&self, len: u64) {
+        let len = len.max(self.first_index());
         if len < self.log_len() {
             self.write(Record::Truncate { len });
         }

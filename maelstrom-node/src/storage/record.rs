@@ -63,6 +63,7 @@ impl fmt::Debug for Json {
 ///     r#"["remove","term"]"#,
 ///     r#"["append",{"op":"x"}]"#,
 ///     r#"["truncate",7]"#,
+///     r#"["drop_prefix",5]"#,
 ///     r#"["part","raft",["put","term",3]]"#,
 /// ] {
 ///     assert_eq!(text.parse::<Record>()?.to_string(), text);
@@ -91,7 +92,7 @@ pub enum Record {
     },
     /// `["truncate",length]`: removes entries from the end of the log.
     Truncate {
-        /// The number of entries that are left.
+        /// The index of the first entry that is removed.
         len: u64,
     },
     /// `["part",name,record]`: writes to the data of a [part](crate::Part) of the node.
@@ -100,6 +101,11 @@ pub enum Record {
         name: Arc<str>,
         /// The write, which is not a `Part` itself.
         record: Box<Record>,
+    },
+    /// `["drop_prefix",index]`: removes entries from the start of the log. The others keep their indices.
+    DropPrefix {
+        /// The index at which the log then begins, which may be beyond its end.
+        first_index: u64,
     },
 }
 
@@ -111,6 +117,7 @@ impl fmt::Display for Record {
             Self::Remove { key } => write!(f, r#"["remove",{}]"#, quoted(key)),
             Self::Append { entry } => write!(f, r#"["append",{entry}]"#),
             Self::Truncate { len } => write!(f, r#"["truncate",{len}]"#),
+            Self::DropPrefix { first_index } => write!(f, r#"["drop_prefix",{first_index}]"#),
             Self::Part { name, record } => write!(f, r#"["part",{},{record}]"#, quoted(name)),
         }
     }
@@ -125,6 +132,14 @@ impl FromStr for Record {
 }
 
 impl Record {
+    /// Returns whether it drops a prefix of the log of the node or of a part.
+    pub(super) fn is_drop_prefix(&self) -> bool {
+        match self {
+            Self::Part { record, .. } => record.is_drop_prefix(),
+            record => matches!(record, Self::DropPrefix { .. }),
+        }
+    }
+
     fn parse(text: &str, may_be_of_part: bool) -> Result<Self> {
         let unknown = || Error::malformed_request(format_args!("invalid storage record: {text}"));
         let words: Vec<&RawValue> = serde_json::from_str(text).map_err(|_| unknown())?;
@@ -135,6 +150,9 @@ impl Record {
             [r#""remove""#, name] => Self::Remove { key: key(name)? },
             [r#""append""#, entry] => Self::Append { entry: Json::from_text(entry) },
             [r#""truncate""#, len] => Self::Truncate { len: len.parse().map_err(|_| unknown())? },
+            [r#""drop_prefix""#, index] => {
+                Self::DropPrefix { first_index: index.parse().map_err(|_| unknown())? }
+            }
             [r#""part""#, name, record] if may_be_of_part => {
                 Self::Part { name: key(name)?, record: Box::new(Self::parse(record, false)?) }
             }

@@ -20,12 +20,18 @@ use super::record::{Batch, Json, Record};
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Snapshot {
     map: BTreeMap<Arc<str>, Json>,
+    /// The index of `log[0]`.
+    first_index: u64,
     log: Vec<Json>,
     /// The data of the node's parts. None of these snapshots is empty, or has parts itself.
     parts: BTreeMap<Arc<str>, Snapshot>,
 }
 
-static EMPTY: Snapshot = Snapshot { map: BTreeMap::new(), log: Vec::new(), parts: BTreeMap::new() };
+/// The length of a record without its key and value: `["append",]` or `["put","",]`.
+const RECORD_SYNTAX_BYTES: usize = 11;
+
+static EMPTY: Snapshot =
+    Snapshot { map: BTreeMap::new(), first_index: 0, log: Vec::new(), parts: BTreeMap::new() };
 
 impl Snapshot {
     /// Applies the records of a batch.
@@ -44,7 +50,8 @@ impl Snapshot {
                 self.map.remove(key);
             }
             Record::Append { entry } => self.log.push(entry.clone()),
-            Record::Truncate { len } => self.log.truncate(log_index(*len)),
+            Record::Truncate { len } => self.log.truncate(self.entries_before(*len)),
+            Record::DropPrefix { first_index } => self.drop_prefix(*first_index),
             Record::Part { name, record } => {
                 let part = self.parts.entry(Arc::clone(name)).or_default();
                 part.apply_record(record);
@@ -57,7 +64,7 @@ impl Snapshot {
 
     /// Returns whether nothing is stored.
     pub fn is_empty(&self) -> bool {
-        self.map.is_empty() && self.log.is_empty() && self.parts.is_empty()
+        self.map.is_empty() && self.log_len() == 0 && self.parts.is_empty()
     }
 
     /// Returns the data of a part; `outer/inner` is a part of a part, and an empty name is the node itself.
@@ -75,12 +82,28 @@ impl Snapshot {
         self.map.keys().map(|key| &**key)
     }
 
-    /// Returns the entries of the log, from index 0.
+    /// Returns the entries of the log, from [`first_index`](Self::first_index) on.
     pub fn log(&self) -> &[Json] {
         &self.log
     }
 
-    /// Returns the records that make this snapshot of an empty one: a `Put` for each key, an `Append` for each entry.
+    /// Returns the index at which the log begins: 0, unless a prefix was dropped.
+    pub fn first_index(&self) -> u64 {
+        self.first_index
+    }
+
+    /// Returns the index of the next entry of the log.
+    pub(super) fn log_len(&self) -> u64 {
+        self.first_index.saturating_add(self.log.len() as u64)
+    }
+
+    /// Returns the existing entries whose index is at least `start`, with their indices.
+    pub(super) fn entries_from(&self, start: u64) -> impl Iterator<Item = (u64, &Json)> {
+        let indices = start.max(self.first_index)..self.log_len();
+        indices.zip(&self.log[self.entries_before(start)..])
+    }
+
+    /// Returns the records that make this snapshot of an empty one.
     pub(super) fn records(&self) -> impl Iterator<Item = Record> {
         let of_parts = self.parts.iter().flat_map(|(name, part)| {
             part.own_records().map(|record| Record::Part { name: Arc::clone(name), record: Box::new(record) })
@@ -91,7 +114,9 @@ impl Snapshot {
     fn own_records(&self) -> impl Iterator<Item = Record> {
         let puts =
             self.map.iter().map(|(key, value)| Record::Put { key: Arc::clone(key), value: value.clone() });
-        puts.chain(self.log.iter().map(|entry| Record::Append { entry: entry.clone() }))
+        let dropped = (self.first_index > 0).then_some(Record::DropPrefix { first_index: self.first_index });
+        let appends = self.log.iter().map(|entry| Record::Append { entry: entry.clone() });
+        puts.chain(dropped).chain(appends)
     }
 
     /// Returns a batch that makes this snapshot of an empty one.
@@ -99,13 +124,29 @@ impl Snapshot {
         Batch(self.records().collect())
     }
 
-    /// Returns the size of the records as text, in bytes.
+    /// Returns the approximate size of the records as text, in bytes. It formats none of them, because a node may
+    /// drop a prefix with every write, and each time the size decides whether its file is rewritten.
     pub(super) fn size(&self) -> usize {
-        self.records().map(|record| record.to_string().len()).sum()
+        let of_parts =
+            self.parts.iter().map(|(name, part)| part.own_size(2 * RECORD_SYNTAX_BYTES + name.len()));
+        self.own_size(RECORD_SYNTAX_BYTES) + of_parts.sum::<usize>()
     }
-}
 
-/// Converts an index of the log. One that is too large for memory is beyond the end of every log.
-pub(super) fn log_index(index: u64) -> usize {
-    usize::try_from(index).unwrap_or(usize::MAX)
+    fn own_size(&self, bytes_per_record: usize) -> usize {
+        let puts = self.map.iter().map(|(key, value)| key.len() + value.as_str().len());
+        let appends = self.log.iter().map(|entry| entry.as_str().len());
+        puts.chain(appends).map(|bytes| bytes + bytes_per_record).sum()
+    }
+
+    fn drop_prefix(&mut self, first_index: u64) {
+        self.log.drain(..self.entries_before(first_index));
+        self.log.shrink_to(2 * self.log.len());
+        self.first_index = self.first_index.max(first_index);
+    }
+
+    /// Returns the number of existing entries whose index is less than `index`.
+    fn entries_before(&self, index: u64) -> usize {
+        let distance = index.saturating_sub(self.first_index);
+        usize::try_from(distance).unwrap_or(usize::MAX).min(self.log.len())
+    }
 }

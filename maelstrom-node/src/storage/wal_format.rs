@@ -1,12 +1,15 @@
 //! The format of a write-ahead log: a header, then a line for each batch.
 //!
 //! ```text
-//! maelstrom storage 1
+//! maelstrom storage VERSION NODE CHECKSUM
 //! CHECKSUM NUMBER LENGTH BATCH
 //! ```
 //!
-//! The checksum is the CRC-32 of the rest of the line, in eight hex digits. The number counts the lines from 0. The
-//! length is that of the batch, in bytes.
+//! A checksum is the CRC-32 of the rest of its line, in eight hex digits. The node is a JSON string. The number counts
+//! the lines from 0. The length is that of the batch, in bytes.
+//!
+//! Every version begins with `maelstrom storage VERSION`. In version 1 the header ends there, and no record is a
+//! `drop_prefix`.
 //!
 //! A file starts with a snapshot: batches that restore what was stored when the file was created, followed by an empty
 //! batch, the seal. It gets its name only after that is synced. Later lines are synced one by one, so that only the
@@ -14,22 +17,54 @@
 //!
 //! JSON on one line contains no newline, so the next valid line can be found after any invalid one.
 
-use std::io::Write as _;
+use std::{fmt, io::Write as _};
 
 use super::{Batch, Snapshot};
 
-pub(super) const HEADER: &[u8] = b"maelstrom storage 1\n";
+const MAGIC: &str = "maelstrom storage ";
+
+/// The version that is written. A new kind of record needs a new version.
+const VERSION: u64 = 2;
 
 /// The length of a checksum and the space after it.
 const CHECKSUM_LEN: usize = 9;
 
 #[derive(Debug)]
 pub(super) struct Contents {
+    /// The node that wrote the file. `None` in version 1.
+    pub(super) node: Option<String>,
     pub(super) snapshot: Snapshot,
     /// The number of lines after the header.
     pub(super) lines: u64,
     /// The position after the last valid line.
     pub(super) end: usize,
+}
+
+/// Why a file cannot be read. Its text continues "the file is".
+#[derive(Debug)]
+pub(super) enum Unreadable {
+    Damaged { offset: usize, reason: String },
+    Newer { version: u64 },
+}
+
+impl fmt::Display for Unreadable {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Damaged { offset, reason } => write!(f, "damaged at byte {offset}: {reason}"),
+            Self::Newer { version } => write!(
+                f,
+                "in a newer format (version {version}; this program reads up to {VERSION}): build the node with a \
+                 newer release of the crate `maelstrom`"
+            ),
+        }
+    }
+}
+
+/// Returns the first line of a node's file.
+pub(super) fn header(node: &str) -> String {
+    let node = serde_json::to_string(node).expect("a string can be serialized");
+    let checked = format!("{MAGIC}{VERSION} {node}");
+    format!("{checked} {:08x}\n", crc32fast::hash(checked.as_bytes()))
 }
 
 /// Writes the line of a batch, given as text.
@@ -39,13 +74,12 @@ pub(super) fn write_line(out: &mut Vec<u8>, number: u64, batch: &str) {
     writeln!(out, "{checksum:08x} {checked}").expect("writing to a vector succeeds");
 }
 
-/// Reads a file. Whatever follows [`Contents::end`] is an incomplete line. An error begins with "damaged at byte".
-pub(super) fn read(bytes: &[u8]) -> Result<Contents, String> {
-    let damage = |offset: usize, reason: &str| Err(format!("damaged at byte {offset}: {reason}"));
-    if !bytes.starts_with(HEADER) {
-        return damage(0, "the header `maelstrom storage 1` is missing");
-    }
-    let mut contents = Contents { snapshot: Snapshot::default(), lines: 0, end: HEADER.len() };
+/// Reads a file. Whatever follows [`Contents::end`] is an incomplete line.
+pub(super) fn read(bytes: &[u8]) -> Result<Contents, Unreadable> {
+    let header = bytes.split_inclusive(|byte| *byte == b'\n').next().unwrap_or_default();
+    let node = read_header(&String::from_utf8_lossy(header))?;
+
+    let mut contents = Contents { node, snapshot: Snapshot::default(), lines: 0, end: header.len() };
     let mut sealed = false;
     while contents.end < bytes.len() {
         let rest = &bytes[contents.end..];
@@ -69,6 +103,34 @@ pub(super) fn read(bytes: &[u8]) -> Result<Contents, String> {
         }
     }
     if sealed { Ok(contents) } else { damage(contents.end, "the file is incomplete") }
+}
+
+/// Returns the node that a header names, if its version has one.
+fn read_header(line: &str) -> Result<Option<String>, Unreadable> {
+    let Some(rest) = line.strip_prefix(MAGIC) else {
+        return damage(0, "the header `maelstrom storage` is missing");
+    };
+    if rest == "1\n" {
+        return Ok(None);
+    }
+
+    // Nothing is assumed about what follows a newer version.
+    let (version, rest) = rest.split_once([' ', '\n']).unwrap_or((rest, ""));
+    if let Ok(version) = version.parse::<u64>()
+        && version > VERSION
+    {
+        return Err(Unreadable::Newer { version });
+    }
+
+    let node = rest.rsplit_once(' ').and_then(|(node, _checksum)| serde_json::from_str::<String>(node).ok());
+    match node {
+        Some(node) if header(&node) == line => Ok(Some(node)),
+        _ => damage(0, "invalid header"),
+    }
+}
+
+fn damage<T>(offset: usize, reason: &str) -> Result<T, Unreadable> {
+    Err(Unreadable::Damaged { offset, reason: reason.to_owned() })
 }
 
 /// Returns the number of a line, its batch, and its length. Returns `None` if the line is invalid.

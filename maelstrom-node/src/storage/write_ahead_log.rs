@@ -3,9 +3,9 @@
 use std::io;
 
 use super::{
-    Batch, Snapshot,
+    Batch, Owner, Record, Snapshot,
     directory::{DataFile, Directory},
-    wal_format::{self, HEADER},
+    wal_format,
 };
 use crate::error::{Error, Result};
 
@@ -23,7 +23,7 @@ const CHUNK_BYTES: usize = 1 << 20;
 /// Appends batches to a file, and rewrites it when most of it is outdated.
 pub(crate) struct WriteAheadLog<D: Directory> {
     directory: D,
-    /// There is none before the first batch.
+    /// The file to append to. If there is none, the next batch writes a new one.
     file: Option<D::File>,
     /// The length of the file, in bytes.
     length: u64,
@@ -34,25 +34,32 @@ pub(crate) struct WriteAheadLog<D: Directory> {
 }
 
 /// What was found in a directory.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(crate) struct Recovered {
+    /// `None` without a file, or with one of version 1.
+    pub(crate) owner: Option<Owner>,
     pub(crate) snapshot: Snapshot,
     /// A message for the log.
     pub(crate) notice: Option<String>,
 }
 
 impl<D: Directory> WriteAheadLog<D> {
-    /// Opens the log of a directory, and removes an incomplete last line. Damage is an error. Needs no disk space, so
-    /// that a node can be restarted on a full disk.
+    /// Opens the log of a directory, and removes an incomplete last line. Needs no disk space, so that a node can
+    /// be restarted on a full disk. A damaged or newer file is an error, and leaves the directory as it is.
     pub(crate) fn open(directory: D) -> Result<(Self, Recovered)> {
         let mut log = Self { directory, file: None, length: 0, lines: 0, max_length: MIN_REWRITE_BYTES };
-        log.directory.remove(NEW_FILE).map_err(|error| log.error("removing", NEW_FILE, error))?;
         let bytes = log.directory.read(FILE).map_err(|error| log.error("reading", FILE, error))?;
-        let Some(bytes) = bytes else {
-            return Ok((log, Recovered { snapshot: Snapshot::default(), notice: None }));
+        let contents = bytes
+            .as_deref()
+            .map(wal_format::read)
+            .transpose()
+            .map_err(|unreadable| Error::crash(format_args!("{} is {unreadable}", log.path(FILE))))?;
+
+        log.directory.remove(NEW_FILE).map_err(|error| log.error("removing", NEW_FILE, error))?;
+        let Some((bytes, contents)) = bytes.zip(contents) else {
+            return Ok((log, Recovered::default()));
         };
-        let contents = wal_format::read(&bytes)
-            .map_err(|damage| Error::crash(format_args!("{} is {damage}", log.path(FILE))))?;
+
         log.length = contents.end as u64;
         log.lines = contents.lines;
         let incomplete = bytes.len() - contents.end;
@@ -61,25 +68,32 @@ impl<D: Directory> WriteAheadLog<D> {
             let (file, end) = (log.path(FILE), contents.end);
             format!("{file} ended with an incomplete write: removed {incomplete} bytes at byte {end}")
         });
-        Ok((log, Recovered { snapshot: contents.snapshot, notice }))
+
+        let owner = contents.node.map(|node| Owner { node: node.into(), file: log.path(FILE) });
+        if owner.is_none() {
+            // The first write replaces a file of version 1, which can hold neither the node nor every record.
+            log.file = None;
+        }
+        Ok((log, Recovered { owner, snapshot: contents.snapshot, notice }))
     }
 
-    /// Makes a batch durable. `snapshot` is all stored data, including the batch.
-    pub(crate) fn store(&mut self, batch: &Batch, snapshot: &Snapshot) -> Result<()> {
+    /// Makes a batch of `node` durable. `snapshot` is all stored data, including the batch.
+    pub(crate) fn store(&mut self, node: &str, batch: &Batch, snapshot: &Snapshot) -> Result<()> {
         // An empty batch would be read as a seal.
         if batch.is_empty() {
             return Ok(());
         }
+
         let mut is_outdated = false;
-        if self.length > self.max_length {
+        if self.length > self.max_length || batch.records().iter().any(Record::is_drop_prefix) {
             let limit = MIN_REWRITE_BYTES.max(REWRITE_RATIO * snapshot.size() as u64);
             is_outdated = self.length > limit;
-            // Some room, since the size takes as long as a rewrite.
+            // Some room, since finding the size visits all data.
             self.max_length = if is_outdated { limit } else { limit.max(self.length + self.length / 8) };
         }
         // Put back only if nothing fails: after an error, the system may have dropped data that it could not write.
         let Some(mut file) = self.file.take().filter(|_| !is_outdated) else {
-            return self.rewrite(snapshot);
+            return self.rewrite(node, snapshot);
         };
         self.write_line(&mut file, batch).map_err(|error| self.error("writing", FILE, error))?;
         file.sync().map_err(|error| self.error("syncing", FILE, error))?;
@@ -101,10 +115,9 @@ impl<D: Directory> WriteAheadLog<D> {
     }
 
     /// Replaces the file, atomically, by one that contains only a snapshot.
-    fn rewrite(&mut self, snapshot: &Snapshot) -> Result<()> {
-        (self.length, self.lines) = (0, 0);
+    fn rewrite(&mut self, node: &str, snapshot: &Snapshot) -> Result<()> {
         let mut file =
-            self.write_snapshot(snapshot).map_err(|error| self.error("writing", NEW_FILE, error))?;
+            self.write_snapshot(node, snapshot).map_err(|error| self.error("writing", NEW_FILE, error))?;
         file.sync().map_err(|error| self.error("syncing", NEW_FILE, error))?;
         self.directory
             .rename(NEW_FILE, FILE)
@@ -114,8 +127,13 @@ impl<D: Directory> WriteAheadLog<D> {
         Ok(())
     }
 
-    fn write_snapshot(&mut self, snapshot: &Snapshot) -> io::Result<D::File> {
+    fn write_snapshot(&mut self, node: &str, snapshot: &Snapshot) -> io::Result<D::File> {
         let mut file = self.directory.create(NEW_FILE)?;
+        let header = wal_format::header(node);
+        file.write(header.as_bytes())?;
+        self.length = header.len() as u64;
+        self.lines = 0;
+
         let chunks = snapshot.size() / CHUNK_BYTES + 1;
         let records_per_chunk = snapshot.records().count().div_ceil(chunks);
         let mut records = snapshot.records();
@@ -130,7 +148,7 @@ impl<D: Directory> WriteAheadLog<D> {
     }
 
     fn write_line(&mut self, file: &mut D::File, batch: &Batch) -> io::Result<()> {
-        let mut bytes = if self.lines == 0 { HEADER.to_vec() } else { Vec::new() };
+        let mut bytes = Vec::new();
         wal_format::write_line(&mut bytes, self.lines, &batch.to_string());
         file.write(&bytes)?;
         self.length += bytes.len() as u64;

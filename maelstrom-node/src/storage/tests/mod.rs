@@ -1,6 +1,7 @@
 //! Tests of the write-ahead log on a directory that fails and loses data.
 
 pub(crate) mod fake_directory;
+mod rewrites;
 
 use proptest::prelude::*;
 
@@ -29,7 +30,7 @@ impl Stored {
 
     fn store_batch(&mut self, batch: &Batch) -> Result<()> {
         self.snapshot.apply(batch);
-        self.log.store(batch, &self.snapshot)
+        self.log.store("n1", batch, &self.snapshot)
     }
 }
 
@@ -79,7 +80,7 @@ fn the_file_is_as_documented() {
     let (bytes, starts) = sample();
     let text = String::from_utf8(bytes).unwrap();
     let lines: Vec<&str> = text.lines().collect();
-    assert_eq!(lines[0], "maelstrom storage 1");
+    assert_eq!(lines[0], r#"maelstrom storage 2 "n1" 227dc7cf"#);
     assert_eq!(&lines[1][8..], r#" 0 37 [["put","term",1],["append","first"]]"#);
     assert_eq!(&lines[2][8..], " 1 2 []");
     assert_eq!(&lines[5][8..], r#" 4 18 [["put","term",2]]"#);
@@ -90,7 +91,7 @@ fn the_file_is_as_documented() {
 #[test]
 fn the_file_in_the_guide_can_be_read() {
     let guide = include_str!("../../../docs/guide/storage.md");
-    let begin = guide.find("maelstrom storage 1").unwrap();
+    let begin = guide.find("maelstrom storage 2").unwrap();
     let end = begin + guide[begin..].find("```").unwrap();
     let stored = open(guide[begin..end].into()).unwrap();
     let batch = r#"[["put","vote",[2,"n3"]],["append",{"term":1,"command":"a"}]]"#;
@@ -111,7 +112,10 @@ fn a_batch_is_one_write_and_one_sync() {
     let directory = FakeDirectory::default();
     let mut stored = Stored::open(&directory).unwrap();
     stored.store(BATCHES[0]).unwrap();
-    assert_eq!(directory.take_operations(), ["create", "write", "write", "sync", "rename", "sync names"]);
+    assert_eq!(
+        directory.take_operations(),
+        ["create", "write", "write", "write", "sync", "rename", "sync names"]
+    );
     for batch in &BATCHES[1..] {
         stored.store(batch).unwrap();
         assert_eq!(directory.take_operations(), ["write", "sync"]);
@@ -198,6 +202,10 @@ fn a_wrong_byte_before_the_last_line_is_an_error_that_names_file_and_offset() {
             bytes[at] = byte;
             let error = open(bytes).err().unwrap_or_else(|| panic!("byte {at} as {byte} was accepted"));
             let text = error.text();
+            if at == "maelstrom storage ".len() && (b'3'..=b'9').contains(&byte) {
+                assert!(text.contains("newer format"), "{text}");
+                continue;
+            }
             assert!(
                 text.starts_with(&format!("/data/n1/storage.wal is damaged at byte {line}: ")),
                 "byte {at} as {byte}: {text}"
@@ -441,6 +449,7 @@ fn record() -> impl Strategy<Value = Record> {
         key().prop_map(|key| Record::Remove { key: key.into() }),
         json().prop_map(|entry| Record::Append { entry }),
         (0..6_u64).prop_map(|len| Record::Truncate { len }),
+        (0..6_u64).prop_map(|first_index| Record::DropPrefix { first_index }),
     ];
     (of_node, prop::option::of("[a-b]")).prop_map(|(record, part)| match part {
         None => record,

@@ -22,5 +22,8 @@ pub mod parts {}
 #[doc = include_str!("../docs/guide/wire.md")]
 pub mod wire {}
 
+#[doc = include_str!("../docs/guide/logging.md")]
+pub mod logging {}
+
 #[doc = include_str!("../docs/guide/service.md")]
 pub mod service {}

@@ -14,6 +14,7 @@ mod driver;
 pub mod engine;
 mod error;
 pub mod guide;
+pub mod logging;
 mod node;
 mod part;
 pub mod storage;

@@ -1,4 +1,4 @@
-//! Panics without their messages.
+//! Panics and reruns without their messages.
 
 use std::{
     any::Any,
@@ -12,9 +12,13 @@ thread_local! {
     static LAST_LOCATION: RefCell<String> = const { RefCell::new(String::new()) };
 }
 
-/// Suppresses the messages of panics in this thread. A handler that panics was reported in the first run, and shrinking
-/// repeats that run many times.
+/// Suppresses the messages of panics, and `tracing` events, in this thread. They were printed in the first run, and
+/// shrinking repeats that run many times.
 pub(crate) fn without_messages<T>(work: impl FnOnce() -> T) -> T {
+    maelstrom::logging::silenced(|| without_panic_messages(work))
+}
+
+fn without_panic_messages<T>(work: impl FnOnce() -> T) -> T {
     static HOOK: Once = Once::new();
     HOOK.call_once(|| {
         let print = panic::take_hook();
@@ -34,7 +38,7 @@ pub(crate) fn without_messages<T>(work: impl FnOnce() -> T) -> T {
 
 /// Returns a panic of `work` as its location and its message, in one line.
 pub(crate) fn catch<T>(work: impl FnOnce() -> T) -> Result<T, (String, String)> {
-    without_messages(|| panic::catch_unwind(AssertUnwindSafe(work)))
+    without_panic_messages(|| panic::catch_unwind(AssertUnwindSafe(work)))
         .map_err(|panic| (LAST_LOCATION.take(), message(&*panic)))
 }
 

@@ -53,7 +53,10 @@ struct Gossip {
 impl Gossip {
     #[init]
     fn new(ctx: &Context<Self>) -> maelstrom::Result<Self> {
-        let seen = ctx.storage().entries(..)?.into_iter().collect();
+        let mut seen: BTreeSet<u64> = ctx.storage().get("snapshot")?.unwrap_or_default();
+        seen.extend(ctx.storage().entries::<u64>(..)?);
+        assert_eq!(ctx.storage().first_index(), ctx.storage().get::<u64>("covered")?.unwrap_or_default());
+
         let neighbours = ctx.storage().get("neighbours")?.unwrap_or_default();
         Ok(Gossip { seen, neighbours })
     }
@@ -78,7 +81,12 @@ impl Gossip {
         }
         maelstrom::log!(ctx, "saw {message}, by its clock at {} ms", ctx.unix_time().as_millis());
         self.seen.insert(message);
-        ctx.storage().append(&message)?;
+        let index = ctx.storage().append(&message)?;
+        if index % 2 == 1 {
+            ctx.storage().put("snapshot", &self.seen)?;
+            ctx.storage().put("covered", &index)?;
+            ctx.storage().drop_prefix(index);
+        }
         Ok(())
     }
 

@@ -18,6 +18,7 @@ use crate::{
     __private::NoConfig,
     engine::{Engine, EngineOptions, LogLine, Stopwatch},
     error::{Error, Result},
+    logging,
     node::Node,
     storage::{Recovered, SystemDirectory, WriteAheadLog},
 };
@@ -79,6 +80,7 @@ where
 /// See [`run`].
 pub fn run_with<N: Node>(config: N::Config) -> Result<()> {
     let stdout = take_stdout()?;
+    logging::install_for_program(write_log_without_node);
     if std::env::var_os(lockstep::VARIABLE).is_some() {
         return lockstep::drive::<N>(config, stdout);
     }
@@ -110,7 +112,7 @@ fn open_storage() -> Result<(Option<WriteAheadLog<SystemDirectory>>, Recovered)>
     })?;
     let (log, mut recovered) = WriteAheadLog::open(directory)?;
     if let Some(text) = recovered.notice.take() {
-        write_log(&LogLine { time: unix_time(), node: None, text });
+        write_log_without_node(text);
     }
     Ok((Some(log), recovered))
 }
@@ -118,6 +120,10 @@ fn open_storage() -> Result<(Option<WriteAheadLog<SystemDirectory>>, Recovered)>
 fn write_log(line: &LogLine) {
     // An error means that stderr is closed.
     let _ = writeln!(std::io::stderr(), "{line}");
+}
+
+fn write_log_without_node(text: String) {
+    write_log(&LogLine { time: unix_time(), node: None, text });
 }
 
 fn unix_time() -> Duration {

@@ -13,6 +13,7 @@ use serde_json::json;
 use super::{Engine, Phase, TaskResult};
 use crate::{
     error::{Error, Result},
+    logging::Scope,
     node::Node,
     part,
     task::{BoxFuture, HandlerTask},
@@ -92,6 +93,7 @@ impl<N: Node> Engine<N> {
     /// second of the engine's time. Then the [`outcome`](Self::outcome) is set: immediately if no task is pending,
     /// otherwise in a later [`advance`](Self::advance).
     pub fn shutdown(&mut self, now: Duration) {
+        let _logging = Scope::enter(&self.shared.runtime);
         self.runtime().set_now(now);
         if self.outcome.is_some() {
             return;

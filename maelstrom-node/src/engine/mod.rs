@@ -32,6 +32,7 @@ pub(crate) use self::{options::Waker, runtime::Runtime};
 use crate::{
     context::{Context, InjectedEvents, Injector, Shared, Timers},
     error::Result,
+    logging::Scope,
     node::Node,
     part,
     storage::{Owner, Storage},
@@ -129,6 +130,7 @@ impl<N: Node> Engine<N> {
 
     /// Handles one line of input, with or without its newline.
     pub fn receive(&mut self, now: Duration, line: &[u8]) {
+        let _logging = Scope::enter(&self.shared.runtime);
         self.runtime().set_now(now);
         let number = self.lines_received;
         self.lines_received += 1;
@@ -166,6 +168,7 @@ impl<N: Node> Engine<N> {
     /// Advances the clock, and handles timers that are due and injected events. New ones for the same time are left for
     /// the next call, so that input is not blocked.
     pub fn advance(&mut self, now: Duration) {
+        let _logging = Scope::enter(&self.shared.runtime);
         self.runtime().set_now(now);
         if let Phase::Running(_) = self.phase {
             while let Some(event) = self.shared.inbox.pop() {
@@ -185,6 +188,7 @@ impl<N: Node> Engine<N> {
 
     /// Handles an event immediately.
     pub fn inject(&mut self, now: Duration, event: N::Event) {
+        let _logging = Scope::enter(&self.shared.runtime);
         self.runtime().set_now(now);
         self.handle_event(event);
         self.run_tasks();
@@ -346,6 +350,7 @@ impl<N: Node> Engine<N> {
 
 impl<N: Node> Drop for Engine<N> {
     fn drop(&mut self) {
+        let _logging = Scope::enter(&self.shared.runtime);
         // Contexts, timers and injectors that outlive the engine must not keep anything of the node alive.
         self.stop(Ok(()));
         self.phase = Phase::Stopped;

@@ -3,7 +3,10 @@
 use std::{fmt, sync::Arc, time::Duration};
 
 use super::LogLine;
-use crate::storage::{Owner, Snapshot};
+use crate::{
+    logging::Scope,
+    storage::{Owner, Snapshot},
+};
 
 /// Wakes the host of an engine, from any thread.
 pub(crate) type Waker = Arc<dyn Fn() + Send + Sync>;
@@ -78,8 +81,12 @@ impl EngineOptions {
     /// Sets a function that receives each log line immediately, even if the handler then hangs. By default they are
     /// part of the [`Output`](super::Output).
     #[must_use]
-    pub fn log(mut self, sink: impl FnMut(&LogLine) + 'static) -> Self {
-        self.log = Some(Box::new(sink));
+    pub fn log(mut self, mut sink: impl FnMut(&LogLine) + 'static) -> Self {
+        self.log = Some(Box::new(move |line| {
+            // If the sink passes the line to `log` or `tracing`, it must not come back.
+            let _logging = Scope::leave();
+            sink(line);
+        }));
         self
     }
 

@@ -284,7 +284,7 @@ pub(crate) fn explore(create: Create<'_>) -> Exploration {
     result.lacks_debug = (!space.servers[0].has_debug && result.states > 1).then(|| setup.node_type.clone());
     // Walks merge no states.
     if result.failure.as_ref().is_none_or(|failure| failure.is_shortest) {
-        let (audited, warning) = audit(&mut space, &setup.node_type);
+        let (audited, warning) = panics::without_messages(|| audit(&mut space, &setup.node_type));
         result.audited = Some(audited);
         result.warning = result.warning.or(warning);
     }

@@ -70,7 +70,7 @@ Simulation::<Register>::model::<Model>()
             panic!("{error}");
         }
         self.check_setup();
-        let result = explore(&|| self.setup(&draws, bounds));
+        let result = maelstrom::logging::silenced(|| explore(&|| self.setup(&draws, bounds)));
         if let Some(failure) = result.failure.as_ref().filter(|_| is_by_hand()) {
             let order: Vec<&str> = failure.steps.iter().map(String::as_str).collect();
             replay_or_open(&|bounds| self.cluster_by_hand(&order, bounds), bounds, &order);

@@ -114,7 +114,7 @@ assert!(report.first_failure().is_some());
         let mut run = self.run_with(options.clone());
         let mut properties = PropertyChecks::new(&self.properties);
         let host = self.host(options, &Stopwatch::new(), &mut properties);
-        let again = host.run_to_end().cluster.run.journal;
+        let again = without_messages(|| host.run_to_end().cluster.run.journal);
         if let Some(problem) = first_difference(&run.journal, &again) {
             run.problems.push(problem);
         }
@@ -148,16 +148,16 @@ assert!(failing.run.schedule.steps.len() <= 4);
 
     fn turning_point_of(&self, run: &Run, effort: Effort) -> Option<TurningPoint> {
         let options = self.options_of(run.seed, false);
-        turning_point(run, &options, effort, &mut |options| Some(self.run_with(options)))
+        turning_point(run, &options, effort, &mut |options| Some(self.rerun(options)))
     }
 
     fn shrink_run(&self, original: &Run, effort: Effort) -> Option<Shrunk> {
-        let mut without_journal = |options| Some(self.run_with(ClusterOptions { journal: false, ..options }));
+        let mut without_journal = |options| Some(self.rerun(ClusterOptions { journal: false, ..options }));
         let options = self.options_of(original.seed, false);
         let mut shrunk = shrink::shrink(original, &options, self.workload(), effort, &mut without_journal)?;
         if self.options.journal {
             let states = Some(shrunk.run.failure_window());
-            shrunk.run = self.run_with(ClusterOptions { journal: true, states, ..shrunk.options.clone() });
+            shrunk.run = self.rerun(ClusterOptions { journal: true, states, ..shrunk.options.clone() });
         }
         Some(shrunk)
     }
@@ -207,6 +207,11 @@ assert!(failing.run.schedule.steps.len() <= 4);
             schedule.concurrency,
             schedule.nodes,
         );
+    }
+
+    /// Runs a variant of a run whose panics and events were printed already.
+    fn rerun(&self, options: ClusterOptions) -> Run {
+        without_messages(|| self.run_with(options))
     }
 
     fn run_with(&self, options: ClusterOptions) -> Run {
@@ -317,7 +322,7 @@ impl<N: Node> Reproduce for Simulation<N> {
     }
 
     fn analyse(&self, run: &Run, effort: Effort) -> (Option<TurningPoint>, Option<Shrunk>) {
-        without_messages(|| (self.turning_point_of(run, effort), self.shrink_run(run, Effort::BRIEF)))
+        (self.turning_point_of(run, effort), self.shrink_run(run, Effort::BRIEF))
     }
 }
 

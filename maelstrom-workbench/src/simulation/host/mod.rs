@@ -23,6 +23,7 @@ use crate::{
     exploration::Beginning,
     journal::{Cause, Trigger, summary},
     random::Streams,
+    run::SIMULATED_EPOCH,
     simulated_node::{NodeInput, NodePast, NodeStart, SimulatedNode, node_seed},
     workload::Workload,
 };
@@ -331,7 +332,9 @@ impl<'h> Host<'h> {
                 hosted.unsent.push((dest.into(), line.to_owned(), trigger));
             }
         }
-        self.logs.extend(self.output.logs.drain(..));
+        // A node that was restarted with a wrong clock knows no other time.
+        let time = SIMULATED_EPOCH + self.now;
+        self.logs.extend(self.output.logs.drain(..).map(|line| LogLine { time, ..line }));
         self.logs.drain(..self.logs.len().saturating_sub(MAX_LOG_LINES));
         for failure in self.output.failures.drain(..) {
             self.cluster.problem(format!("{} {failure}", self.names[node]));

@@ -1,0 +1,30 @@
+//! Routes events of the crates `log` and `tracing` to the log of the node that emits them.
+//!
+//! The features of these names turn it on, and need no set-up: see the [guide](crate::guide::logging).
+
+#[cfg(any(feature = "log", feature = "tracing"))]
+mod filter;
+#[cfg(feature = "log")]
+mod logger;
+#[cfg(any(feature = "log", feature = "tracing"))]
+mod scope;
+#[cfg(feature = "tracing")]
+mod subscriber;
+#[cfg(any(feature = "log", feature = "tracing"))]
+mod writer;
+
+#[cfg(not(any(feature = "log", feature = "tracing")))]
+#[path = "no_scope.rs"]
+mod scope;
+
+pub(crate) use self::scope::{Scope, install_for_program};
+#[cfg(any(feature = "log", feature = "tracing"))]
+pub use self::writer::{Writer, writer};
+
+/// For hosts: hides the `tracing` events of `work` from the user's subscriber, on this thread only. Those of nodes
+/// still reach the nodes' logs. A simulation repeats a failing run in it.
+pub fn silenced<T>(work: impl FnOnce() -> T) -> T {
+    #[cfg(feature = "tracing")]
+    let _subscriber = subscriber::set_for_thread();
+    work()
+}

@@ -1,0 +1,21 @@
+//! The replacement of `scope.rs` without the features `log` and `tracing`, which costs a step nothing.
+
+use std::rc::Rc;
+
+use crate::engine::Runtime;
+
+pub(crate) struct Scope;
+
+impl Scope {
+    #[inline]
+    pub(crate) fn enter(_node: &Rc<Runtime>) -> Self {
+        Self
+    }
+
+    #[inline]
+    pub(crate) fn leave() -> Self {
+        Self
+    }
+}
+
+pub(crate) fn install_for_program(_print: fn(String)) {}

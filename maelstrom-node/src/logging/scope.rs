@@ -1,0 +1,78 @@
+//! The node that is running on this thread.
+//!
+//! All code of a node, including its tasks, runs within a call of its engine. So the thread identifies the node, even
+//! if many nodes take turns on it, and other simulations run on other threads.
+
+use std::{cell::RefCell, fmt, rc::Rc, sync::OnceLock};
+
+use crate::engine::Runtime;
+
+thread_local! {
+    static CURRENT: RefCell<Option<Rc<Runtime>>> = const { RefCell::new(None) };
+}
+
+/// Prints the events that belong to no node. Only a program has it.
+static PRINT: OnceLock<fn(String)> = OnceLock::new();
+
+/// Decides where this thread's events go, until it is dropped.
+pub(crate) struct Scope {
+    outer: Option<Rc<Runtime>>,
+    #[cfg(feature = "tracing")]
+    _subscriber: Option<tracing_core::dispatcher::DefaultGuard>,
+}
+
+impl Scope {
+    /// Sends events to the log of this node.
+    pub(crate) fn enter(node: &Rc<Runtime>) -> Self {
+        #[cfg(feature = "log")]
+        super::logger::install();
+
+        Self {
+            outer: replace_current(Some(Rc::clone(node))),
+            #[cfg(feature = "tracing")]
+            _subscriber: super::subscriber::is_missing().then(super::subscriber::set_for_thread),
+        }
+    }
+
+    /// Sends events to no node.
+    pub(crate) fn leave() -> Self {
+        Self {
+            outer: replace_current(None),
+            #[cfg(feature = "tracing")]
+            _subscriber: None,
+        }
+    }
+}
+
+impl Drop for Scope {
+    fn drop(&mut self) {
+        replace_current(self.outer.take());
+    }
+}
+
+/// Takes the events of all threads, unless the user has a logger or a subscriber. Those of no node go to `print`.
+pub(crate) fn install_for_program(print: fn(String)) {
+    PRINT.get_or_init(|| print);
+    #[cfg(feature = "log")]
+    super::logger::install();
+    #[cfg(feature = "tracing")]
+    super::subscriber::install();
+}
+
+/// Writes an event to the log of the current node.
+pub(super) fn emit(text: fmt::Arguments<'_>) {
+    if let Some(node) = current() {
+        node.log(text);
+    } else if let Some(print) = PRINT.get() {
+        print(text.to_string());
+    }
+}
+
+pub(super) fn current() -> Option<Rc<Runtime>> {
+    // Destructors of other thread-local values may log after this one is gone.
+    CURRENT.try_with(|current| current.borrow().clone()).ok()?
+}
+
+fn replace_current(node: Option<Rc<Runtime>>) -> Option<Rc<Runtime>> {
+    CURRENT.try_with(|current| current.replace(node)).ok()?
+}

@@ -93,6 +93,19 @@ mod tests {
         assert_eq!(node.generate(&kit.context("c1")), "n7-18");
     }
 
+    #[test]
+    fn a_restart_repeats_counted_ids_but_no_ulids() {
+        fn repeats<N: Node<Config = ()>>() -> bool {
+            let mut node = TestNode::<N>::new("n1", ["n1"]);
+            let before = node.request(json!({"type": "generate"})).unwrap();
+            node.restart();
+            node.request(json!({"type": "generate"})).unwrap() == before
+        }
+
+        assert!(repeats::<CountedIds>());
+        assert!(!repeats::<UniqueIds>());
+    }
+
     /// The challenge's own test, but shorter: every request is answered, partitions or not.
     fn simulate<N: Node<Config = ()>>() {
         Simulation::<N>::new(workload::UniqueIds)

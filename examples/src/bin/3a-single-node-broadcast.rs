@@ -51,6 +51,16 @@ mod tests {
     }
 
     #[test]
+    fn a_topology_is_acknowledged_and_ignored() {
+        let mut node = TestNode::<Broadcast>::new("n1", ["n1", "n2"]);
+        let reply = node.request(json!({"type": "topology", "topology": {"n1": ["n2"]}})).unwrap();
+        assert_eq!(reply, json!({"type": "topology_ok"}));
+
+        node.request(json!({"type": "broadcast", "message": 1})).unwrap();
+        assert_eq!(node.sent(), []);
+    }
+
+    #[test]
     fn a_simulated_node_is_valid() {
         let simulation = Simulation::<Broadcast>::new(workload::Broadcast);
         simulation.nodes(1).rate(10.0).seeds(0..10).run().assert_valid();

@@ -10,7 +10,13 @@
 //! But a node that receives a value has no reason to send it back, so the sender would never know, and would send it
 //! forever. So a node that receives a value for the second time adds some values to its next message, at random, that
 //! the other node already has. Step by step each node learns what the other has, and stops sending. It can never be
-//! certain (that is the two generals' problem), but an additional message is cheap.
+//! certain (that is the two generals' problem), but an additional message is cheap. The added values are a tenth of
+//! those known to be there, rounded up.
+//!
+//! Values travel only along the topology, so it has to be connected, as all of Maelstrom's are. If each node chose a few
+//! neighbours at random, once, the cluster could split into groups that never exchange a value. Neighbourhoods that
+//! overlap prevent that: more than half of all nodes each, or a ring besides the random ones. So does a new choice in
+//! every round, as in `3d-efficient-broadcast`.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -127,6 +133,18 @@ mod tests {
         assert_eq!(sent[0].body.payload["news"], json!([2]));
     }
 
+    #[test]
+    fn a_tenth_of_the_known_values_is_added_to_the_news() {
+        let mut node = node("n1", &["n2"]);
+        node.send("n2", json!({"type": "gossip", "news": (0..100).collect::<Vec<u64>>(), "overlap": []}));
+        node.request(json!({"type": "broadcast", "message": 100})).unwrap();
+        node.advance(ROUND);
+
+        let gossip = node.sent().remove(0).body.payload;
+        assert_eq!(gossip["news"], json!([100]));
+        assert_eq!(gossip["overlap"].as_array().unwrap().len(), 10);
+    }
+
     /// Runs rounds of gossip between two nodes. Drops the messages for which `lost` returns true.
     fn gossip(nodes: &mut [TestNode<Broadcast>; 2], rounds: u32, lost: impl Fn(u32) -> bool) -> usize {
         let mut count = 0;
@@ -157,6 +175,47 @@ mod tests {
         assert_eq!(nodes[1].state().seen.len(), 100);
         gossip(&mut nodes, 200, |round| round % 3 == 0);
         assert_eq!(gossip(&mut nodes, 10, |_| false), 0);
+    }
+
+    #[test]
+    fn neighbourhoods_split_the_cluster_unless_they_overlap() {
+        let two_pairs = ["n1", "n0", "n3", "n2"];
+        let ring = ["n1", "n2", "n3", "n0"];
+
+        for (neighbours, arrives) in [(two_pairs, false), (ring, true)] {
+            let scenario = async move |cluster: TestCluster<Broadcast>| {
+                for (node, neighbour) in cluster.nodes().iter().zip(neighbours) {
+                    cluster.client(node).topology([(node.clone(), vec![neighbour.into()])].into()).await?;
+                }
+                cluster.client("n0").broadcast(7).await?;
+                cluster.sleep(20 * ROUND).await;
+                assert_eq!(cluster.client("n3").read().await?.contains(&7), arrives);
+                Ok(())
+            };
+            Simulation::<Broadcast>::without_model().nodes(4).scenario(scenario).run().assert_valid();
+        }
+    }
+
+    /// Both topologies serve the same rate of operations: only these two figures show the difference.
+    #[test]
+    fn more_neighbours_make_values_visible_sooner_for_more_messages_per_operation() {
+        let measure = |topology| {
+            let simulation = Simulation::<Broadcast>::new(workload::Broadcast);
+            let run = simulation
+                .nodes(9)
+                .topology(topology)
+                .rate(30.0)
+                .time_limit(Duration::from_secs(5))
+                .run_seed(0);
+            let (_, checked) = run.check_results.iter().find(|(name, _)| name == "workload").unwrap();
+            let median = checked.result().get("stable-latencies").unwrap().get("0.5").unwrap();
+            (median.to_string().parse::<f64>().unwrap(), run.messages_per_operation().unwrap())
+        };
+
+        let (line_ms, line_messages) = measure(Topology::Line);
+        let (total_ms, total_messages) = measure(Topology::Total);
+        assert!(line_ms > 2.0 * total_ms, "{line_ms} ms and {total_ms} ms");
+        assert!(total_messages > 2.0 * line_messages, "{total_messages} and {line_messages}");
     }
 
     /// Any connected topology works, because lost values are sent again.

@@ -170,6 +170,10 @@ impl<N: Node> Engine<N> {
     pub fn advance(&mut self, now: Duration) {
         let _logging = Scope::enter(&self.shared.runtime);
         self.runtime().set_now(now);
+        if self.outcome.is_some() {
+            return;
+        }
+
         if let Phase::Running(_) = self.phase {
             while let Some(event) = self.shared.inbox.pop() {
                 self.handle_event(event);
@@ -219,6 +223,9 @@ impl<N: Node> Engine<N> {
 
     /// Returns when to call [`advance`](Self::advance) next, if nothing is received before.
     pub fn deadline(&self) -> Option<Duration> {
+        if self.outcome.is_some() {
+            return None;
+        }
         if self.executor.is_ready() {
             return Some(self.runtime().now());
         }

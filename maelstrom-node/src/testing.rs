@@ -71,6 +71,14 @@ pub struct TestNode<N: Node> {
     logs: Vec<LogLine>,
     /// `None` if a failure makes the test panic.
     failures: Option<Vec<Failure>>,
+    caller: Option<Caller>,
+}
+
+/// The client of [`TestNode::run`], while it runs.
+struct Caller {
+    id: NodeId,
+    /// The messages to it, as text: a [`Value`] would round large integers.
+    inbox: Vec<String>,
 }
 
 /// A request sent with [`TestNode::start_request`].
@@ -174,6 +182,7 @@ impl<N: Node> TestNode<N> {
             replies: Vec::new(),
             logs: Vec::new(),
             failures: None,
+            caller: None,
         }
     }
 
@@ -219,22 +228,28 @@ impl<N: Node> TestNode<N> {
         engine.advance(self.now());
         let mut client = pin!(client(ctx.peer_as::<N>(node)));
         let mut output = Output::default();
+        self.caller = Some(Caller { id, inbox: Vec::new() });
+
         loop {
             let result = Participant::poll(client.as_mut());
             engine.take_output(&mut output);
+            if result.is_ready() {
+                // What the client's last messages cause is left for `sent`.
+                self.caller = None;
+            }
             output.messages().for_each(|(_, line)| self.receive_line(line));
             if let Poll::Ready(result) = result {
                 return result;
             }
-            let replies: Vec<_> = self.sent.extract_if(.., |message| message.dest == id).collect();
+            let replies =
+                self.caller.as_mut().map(|caller| std::mem::take(&mut caller.inbox)).unwrap_or_default();
             if replies.is_empty() {
                 let deadlines = self.engine.deadline().into_iter().chain(engine.deadline());
                 let next = deadlines.min().expect("a client waits for a reply or for a time");
                 self.advance(next.saturating_sub(self.now()));
                 engine.advance(self.now());
             }
-            for reply in replies {
-                let line = serde_json::to_string(&reply).expect("a message can be serialized");
+            for line in replies {
                 engine.receive(self.now(), line.as_bytes());
             }
         }
@@ -448,7 +463,12 @@ impl<N: Node> TestNode<N> {
 
     fn collect_output(&mut self) {
         self.engine.take_output(&mut self.output);
-        for (_, line) in self.output.messages() {
+        for (dest, line) in self.output.messages() {
+            if let Some(caller) = self.caller.as_mut().filter(|caller| caller.id == *dest) {
+                caller.inbox.push(line.to_owned());
+                continue;
+            }
+
             let message: Message<Value> = serde_json::from_str(line).expect("the engine writes messages");
             let is_reply = message.body.in_reply_to.is_some_and(|id| id < self.next_msg_id);
             if is_reply { self.replies.push(message) } else { self.sent.push(message) }

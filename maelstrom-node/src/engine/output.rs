@@ -6,7 +6,7 @@ use serde::Serialize;
 
 use crate::{
     storage::Batch,
-    wire::{Body, NodeId},
+    wire::{Body, Lossless, NodeId, check_ids},
 };
 
 /// The size of buffers that are kept.
@@ -145,10 +145,11 @@ pub(super) fn serialize_body<P: Serialize>(
 ) -> serde_json::Result<()> {
     const TYPE: &[u8] = br#"{"type":""#;
     text.clear();
-    serde_json::to_writer(&mut *text, &body.payload)?;
+    serde_json::to_writer(&mut *text, &Lossless::new(&body.payload))?;
     if !text.starts_with(b"{") {
         return Err(serde::ser::Error::custom("a payload must be a JSON object with a `type`"));
     }
+    check_ids(text, body)?;
     if !prefix.is_empty() {
         if !text.starts_with(TYPE) {
             return Err(serde::ser::Error::custom("the payload of a part must begin with its `type`"));

@@ -17,7 +17,7 @@ impl Json {
     /// # Errors
     /// If the value cannot be serialized as JSON.
     pub fn of<V: Serialize + ?Sized>(value: &V) -> Result<Self> {
-        Ok(Self::from_text(&serde_json::to_string(value)?))
+        Ok(Self::from_text(&serde_json::to_string(&crate::wire::Lossless::new(value))?))
     }
 
     fn from_text(text: &str) -> Self {

@@ -9,7 +9,13 @@ use serde::{
 };
 use serde_json::value::RawValue;
 
-use super::decode::CowStr;
+use super::{Body, decode::CowStr, lossless::LosslessSerializer, to_json};
+
+/// The fields of a body that Maelstrom's protocol uses.
+pub(super) const RESERVED: [&str; 3] = ["type", "msg_id", "in_reply_to"];
+
+/// What the `serialize_with` function of a parameter writes to.
+type FieldSerializer<'s> = LosslessSerializer<&'s mut serde_json::Serializer<Vec<u8>>>;
 
 /// A type that can be serialized into a message: every [`serde::Serialize`].
 #[diagnostic::on_unimplemented(
@@ -57,7 +63,31 @@ impl<S: Serializer> PayloadSerializer<S> {
     /// Adds the fields of a struct or the entries of a map. Any other value is an error, as is a field named `type`,
     /// `msg_id` or `in_reply_to`.
     pub fn fields<T: Encode + ?Sized>(self, value: &T) -> Self {
-        self.and(|map| serialize_fields(map, value, &["type", "msg_id", "in_reply_to"]))
+        self.and(|map| serialize_fields(map, value, &RESERVED))
+    }
+
+    /// Adds a field with its own encoding.
+    #[doc(hidden)]
+    pub fn field_with(
+        self,
+        name: &'static str,
+        serialize: impl FnOnce(FieldSerializer<'_>) -> serde_json::Result<()>,
+    ) -> Self {
+        // A closure cannot be generic over serializers, so the value takes a detour through JSON text.
+        self.and(|map| {
+            let mut json = serde_json::Serializer::new(Vec::new());
+            serialize(LosslessSerializer::custom(&mut json)).map_err(Error::custom)?;
+
+            let text = json.into_inner();
+            let value: &RawValue = serde_json::from_slice(&text).map_err(Error::custom)?;
+            map.serialize_entry(name, value)
+        })
+    }
+
+    /// Calls `add`, unless what it adds is skipped.
+    #[doc(hidden)]
+    pub fn unless(self, is_skipped: bool, add: impl FnOnce(Self) -> Self) -> Self {
+        if is_skipped { self } else { add(self) }
     }
 
     /// Ends the object.
@@ -70,7 +100,7 @@ impl<S: Serializer> PayloadSerializer<S> {
     }
 
     #[inline]
-    fn and(self, write: impl FnOnce(&mut S::SerializeMap) -> Result<(), S::Error>) -> Self {
+    pub(super) fn and(self, write: impl FnOnce(&mut S::SerializeMap) -> Result<(), S::Error>) -> Self {
         Self(self.0.and_then(|mut map| write(&mut map).map(|()| map)))
     }
 }
@@ -87,17 +117,48 @@ pub(super) fn serialize_fields<M: SerializeMap>(
     value: &(impl Serialize + ?Sized),
     reserved: &[&str],
 ) -> Result<(), M::Error> {
-    let text = serde_json::to_string(value).map_err(Error::custom)?;
-    let fields = serde_json::Deserializer::from_str(&text).deserialize_any(FieldsVisitor).map_err(|_| {
-        Error::custom("the value has no named fields: name it with `#[rpc(reply(name))]`, or return a struct")
-    })?;
+    let json = to_json(value).map_err(Error::custom)?;
+    let fields = split_fields(&json)
+        .ok_or_else(|| Error::custom("the value has no named fields: use a struct or a map"))?;
+
     for (CowStr(name), value) in fields {
-        if reserved.contains(&&*name) {
-            return Err(Error::custom(format_args!(
-                "the field `{name}` is reserved by Maelstrom's protocol: rename it"
-            )));
-        }
+        check_unreserved(&name, reserved)?;
         map.serialize_entry(&name, value)?;
+    }
+    Ok(())
+}
+
+/// Returns the fields of an object or of `null`, and `None` for other values.
+pub(super) fn split_fields(json: &RawValue) -> Option<Vec<(CowStr<'_>, &RawValue)>> {
+    json.deserialize_any(FieldsVisitor).ok()
+}
+
+pub(super) fn check_unreserved<E: Error>(name: &str, reserved: &[&str]) -> Result<(), E> {
+    if reserved.contains(&name) {
+        return Err(E::custom(format_args!(
+            "the field `{name}` is reserved by Maelstrom's protocol: rename it"
+        )));
+    }
+    Ok(())
+}
+
+/// Checks that the ids of a body overwrite no field of its payload, of which `json` is the text.
+pub(crate) fn check_ids<P>(json: &[u8], body: &Body<P>) -> serde_json::Result<()> {
+    // Hardly any payload has these words anywhere, and only those that do are parsed.
+    let is_in_id = |at: usize| json[..at].ends_with(b"\"msg") || json[..at].ends_with(b"\"in_reply");
+    if !memchr::memchr_iter(b'_', json).any(is_in_id) {
+        return Ok(());
+    }
+
+    for (CowStr(name), value) in split_fields(serde_json::from_slice(json)?).unwrap_or_default() {
+        let id = match &*name {
+            "msg_id" => body.msg_id,
+            "in_reply_to" => body.in_reply_to,
+            _ => None,
+        };
+        if id.is_some() && value.get() != "null" && id != value.get().parse().ok() {
+            return check_unreserved(&name, &RESERVED);
+        }
     }
     Ok(())
 }

@@ -2,6 +2,8 @@
 
 mod decode;
 mod encode;
+mod flat;
+mod lossless;
 mod maybe_borrowed;
 mod message;
 mod node_id;
@@ -10,8 +12,14 @@ mod raw_payload;
 pub use self::{
     decode::Decode,
     encode::{Encode, PayloadSerializer},
+    flat::{Place, Written, declared_names},
     maybe_borrowed::MaybeBorrowed,
     message::{Body, Message, RawMessage},
     node_id::NodeId,
     raw_payload::RawPayload,
+};
+pub(crate) use self::{
+    encode::check_ids,
+    flat::empty_is_null,
+    lossless::{Lossless, to_json},
 };

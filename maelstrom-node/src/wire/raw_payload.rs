@@ -83,7 +83,35 @@ impl<'m> RawPayload<'m> {
     /// Code 12, with the reason.
     pub fn parse<T: Deserialize<'m>>(&self) -> Result<T, Error> {
         T::deserialize(MapDeserializer::new(self.fields.iter().map(|(name, raw)| (name.as_ref(), *raw))))
-            .map_err(|error| Error::malformed_request(format_args!("`{}`: {}", self.kind(), reason(&error))))
+            .map_err(|error| self.malformed(&error))
+    }
+
+    /// Deserializes a field with its own encoding. `default` returns its value if it may be absent.
+    #[doc(hidden)]
+    pub fn field_with<T>(
+        &self,
+        name: &str,
+        deserialize: impl FnOnce(&'m RawValue) -> serde_json::Result<T>,
+        default: impl FnOnce() -> Option<T>,
+    ) -> Result<T, Error> {
+        self.decode(name, deserialize, default)
+    }
+
+    /// Returns the name or alias under which the message has a field, or the name if it is absent.
+    #[doc(hidden)]
+    pub fn name_or_alias<'n>(&self, name: &'n str, aliases: &[&'n str]) -> Result<&'n str, Error> {
+        let mut present = std::iter::once(&name).chain(aliases).filter(|name| self.get(name).is_some());
+        let first = present.next().unwrap_or(&name);
+
+        match present.next() {
+            Some(second) => Err(self.field_error(first, format_args!(" is also given as `{second}`"))),
+            None => Ok(first),
+        }
+    }
+
+    #[cold]
+    pub(super) fn malformed(&self, error: &serde_json::Error) -> Error {
+        Error::malformed_request(format_args!("`{}`: {}", self.kind(), reason(error)))
     }
 
     /// Returns the payload with another type, which `raw_kind` is as JSON.

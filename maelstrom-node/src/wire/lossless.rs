@@ -1,0 +1,223 @@
+//! Serialization that refuses the values which `serde_json` would silently turn into `null`.
+
+use std::{any::type_name, fmt};
+
+use serde::{
+    Serialize, Serializer,
+    ser::{self, Error as _},
+};
+use serde_json::value::RawValue;
+
+/// Serializes like its value, unless that would be read back as another: infinity, NaN, or `Some(None)`.
+pub(crate) struct Lossless<'v, T: ?Sized> {
+    value: &'v T,
+    null: Null,
+}
+
+/// The serializer of [`Lossless`], and also that of the elements of a sequence, map or struct.
+#[derive(Debug)]
+pub struct LosslessSerializer<S> {
+    inner: S,
+    null: Null,
+}
+
+/// What a reader makes of a `null` at some position.
+#[derive(Clone, Copy, Debug)]
+enum Null {
+    /// What was written.
+    Itself,
+    /// `None`, although this is within a `Some` of the named type.
+    OuterNone(&'static str),
+    /// The user's own function decides, here and further within.
+    Custom,
+}
+
+/// Serializes a value as JSON text, without loss.
+pub(crate) fn to_json<T: Serialize + ?Sized>(value: &T) -> serde_json::Result<Box<RawValue>> {
+    serde_json::value::to_raw_value(&Lossless::new(value))
+}
+
+impl<'v, T: ?Sized> Lossless<'v, T> {
+    pub(crate) fn new(value: &'v T) -> Self {
+        Self { value, null: Null::Itself }
+    }
+}
+
+impl<T: Serialize + ?Sized> Serialize for Lossless<'_, T> {
+    #[inline]
+    fn serialize<S: Serializer>(&self, inner: S) -> Result<S::Ok, S::Error> {
+        self.value.serialize(LosslessSerializer { inner, null: self.null })
+    }
+}
+
+impl<S> LosslessSerializer<S> {
+    /// Returns a serializer for a field with its own encoding, which may well tell `Some(None)` from `None`.
+    pub(super) fn custom(inner: S) -> Self {
+        Self { inner, null: Null::Custom }
+    }
+}
+
+impl Null {
+    /// Returns the meaning of `null` within brackets or braces at this position.
+    #[inline]
+    fn nested(self) -> Self {
+        match self {
+            Self::Custom => Self::Custom,
+            Self::Itself | Self::OuterNone(_) => Self::Itself,
+        }
+    }
+
+    fn check<E: ser::Error>(self) -> Result<(), E> {
+        match self {
+            Self::Itself | Self::Custom => Ok(()),
+            Self::OuterNone(content) => Err(E::custom(format_args!(
+                "JSON cannot tell this `Some` of a `{content}` from `None`, since both are `null`: use an enum"
+            ))),
+        }
+    }
+}
+
+macro_rules! forward_scalars {
+    ($($method:ident($ty:ty))+) => {$(
+        #[inline]
+        fn $method(self, value: $ty) -> Result<S::Ok, S::Error> {
+            self.inner.$method(value)
+        }
+    )+};
+}
+
+macro_rules! check_floats {
+    ($($method:ident($ty:ty))+) => {$(
+        fn $method(self, value: $ty) -> Result<S::Ok, S::Error> {
+            if !value.is_finite() {
+                return Err(S::Error::custom(format_args!("JSON cannot carry the number {value}")));
+            }
+
+            self.inner.$method(value)
+        }
+    )+};
+}
+
+macro_rules! open_compounds {
+    ($($method:ident($($name:ident: $ty:ty),+) -> $compound:ident;)+) => {$(
+        type $compound = LosslessSerializer<S::$compound>;
+
+        #[inline]
+        fn $method(self, $($name: $ty),+) -> Result<Self::$compound, S::Error> {
+            Ok(LosslessSerializer { inner: self.inner.$method($($name),+)?, null: self.null.nested() })
+        }
+    )+};
+}
+
+/// The name of a type, variant or field.
+type Name = &'static str;
+
+impl<S: Serializer> Serializer for LosslessSerializer<S> {
+    type Ok = S::Ok;
+    type Error = S::Error;
+
+    forward_scalars! {
+        serialize_bool(bool) serialize_char(char) serialize_str(&str) serialize_bytes(&[u8])
+        serialize_i8(i8) serialize_i16(i16) serialize_i32(i32) serialize_i64(i64) serialize_i128(i128)
+        serialize_u8(u8) serialize_u16(u16) serialize_u32(u32) serialize_u64(u64) serialize_u128(u128)
+    }
+
+    check_floats! { serialize_f32(f32) serialize_f64(f64) }
+
+    open_compounds! {
+        serialize_seq(len: Option<usize>) -> SerializeSeq;
+        serialize_tuple(len: usize) -> SerializeTuple;
+        serialize_tuple_struct(name: Name, len: usize) -> SerializeTupleStruct;
+        serialize_tuple_variant(name: Name, index: u32, variant: Name, len: usize) -> SerializeTupleVariant;
+        serialize_map(len: Option<usize>) -> SerializeMap;
+        serialize_struct(name: Name, len: usize) -> SerializeStruct;
+        serialize_struct_variant(name: Name, index: u32, variant: Name, len: usize) -> SerializeStructVariant;
+    }
+
+    fn serialize_none(self) -> Result<S::Ok, S::Error> {
+        self.null.check()?;
+        self.inner.serialize_none()
+    }
+
+    fn serialize_some<T: Serialize + ?Sized>(self, value: &T) -> Result<S::Ok, S::Error> {
+        let null = match self.null {
+            Null::Custom => Null::Custom,
+            Null::Itself | Null::OuterNone(_) => Null::OuterNone(type_name::<T>()),
+        };
+
+        self.inner.serialize_some(&Lossless { value, null })
+    }
+
+    fn serialize_unit(self) -> Result<S::Ok, S::Error> {
+        // `Some(Value::Null)` asks for JSON's `null` by name, as in the read of a key that a client set to it.
+        let is_json = matches!(self.null, Null::OuterNone(content) if content.contains("serde_json::"));
+        if !is_json {
+            self.null.check()?;
+        }
+
+        self.inner.serialize_unit()
+    }
+
+    fn serialize_unit_struct(self, name: Name) -> Result<S::Ok, S::Error> {
+        self.null.check()?;
+        self.inner.serialize_unit_struct(name)
+    }
+
+    fn serialize_unit_variant(self, name: Name, index: u32, variant: Name) -> Result<S::Ok, S::Error> {
+        self.inner.serialize_unit_variant(name, index, variant)
+    }
+
+    fn serialize_newtype_struct<T: Serialize + ?Sized>(
+        self,
+        name: Name,
+        value: &T,
+    ) -> Result<S::Ok, S::Error> {
+        self.inner.serialize_newtype_struct(name, &Lossless { value, null: self.null })
+    }
+
+    fn serialize_newtype_variant<T: Serialize + ?Sized>(
+        self,
+        name: Name,
+        index: u32,
+        variant: Name,
+        value: &T,
+    ) -> Result<S::Ok, S::Error> {
+        let value = Lossless { value, null: self.null.nested() };
+        self.inner.serialize_newtype_variant(name, index, variant, &value)
+    }
+
+    fn collect_str<T: fmt::Display + ?Sized>(self, value: &T) -> Result<S::Ok, S::Error> {
+        self.inner.collect_str(value)
+    }
+}
+
+macro_rules! compounds {
+    ($($compound:ident: $($method:ident($($key:ident)?)),+;)+) => {$(
+        impl<S: ser::$compound> ser::$compound for LosslessSerializer<S> {
+            type Ok = S::Ok;
+            type Error = S::Error;
+
+            $(
+                #[inline]
+                fn $method<T: Serialize + ?Sized>(&mut self, $($key: Name,)? value: &T) -> Result<(), S::Error> {
+                    self.inner.$method($($key,)? &Lossless { value, null: self.null })
+                }
+            )+
+
+            #[inline]
+            fn end(self) -> Result<S::Ok, S::Error> {
+                self.inner.end()
+            }
+        }
+    )+};
+}
+
+compounds! {
+    SerializeSeq: serialize_element();
+    SerializeTuple: serialize_element();
+    SerializeTupleStruct: serialize_field();
+    SerializeTupleVariant: serialize_field();
+    SerializeMap: serialize_key(), serialize_value();
+    SerializeStruct: serialize_field(key);
+    SerializeStructVariant: serialize_field(key);
+}

@@ -4,11 +4,17 @@ use std::fmt;
 
 pub use serde::{Serialize, Serializer};
 
-pub use crate::part::{BoundPart, Handlers, Messages, PartMessages, SameState};
 use crate::{
+    client::with_detail,
     error::Error,
     node::Node,
     part::{NodeState, Part},
+    wire::Encode,
+};
+pub use crate::{
+    part::{BoundPart, Handlers, Messages, PartMessages, SameState},
+    returned::{Fallible, Otherwise, Outcome, Probe, require_plain_value},
+    wire::{Place, Written, declared_names},
 };
 
 /// A node without an `#[init]` handler.
@@ -65,12 +71,20 @@ pub fn fallible<T, E: IntoError>(result: Result<T, E>) -> Result<T, Error> {
     result.map_err(IntoError::into_error)
 }
 
+/// Like [`fallible`], for a handler with `typed_error`.
+pub fn typed_fallible<T, E: IntoError + Encode>(result: Result<T, E>) -> Result<T, Error> {
+    result.map_err(|error| with_detail(error, IntoError::into_error))
+}
+
 /// `Part<N>`, if `N` is a node. If not, rustc reports only that.
 pub type PartOf<N> = Part<<<N as Node>::State as NodeState<N>>::Node>;
 
 /// Formats a payload as its JSON.
 pub fn debug_payload(payload: &impl Serialize, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-    f.write_str(&serde_json::to_string(payload).map_err(|_| fmt::Error)?)
+    match serde_json::to_string(payload) {
+        Ok(json) => f.write_str(&json),
+        Err(error) => write!(f, "<{error}>"),
+    }
 }
 
 /// Returns a value as `dyn Debug` if its type implements [`fmt::Debug`]. The method `get` of this type is found before that of

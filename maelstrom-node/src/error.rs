@@ -5,6 +5,8 @@ use std::{error::Error as StdError, fmt, sync::Arc};
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de, ser::SerializeMap};
 use serde_json::{Map, Value};
 
+use crate::wire::Lossless;
+
 /// The result of handlers and of [`run`](crate::run), with an [`Error`] by default.
 pub type Result<T, E = Error> = std::result::Result<T, E>;
 
@@ -143,7 +145,8 @@ impl Error {
             !["type", "code", "text", "msg_id", "in_reply_to"].contains(&name),
             "the field `{name}` of error replies is reserved: use another name"
         );
-        let value = serde_json::to_value(value).expect("the value of an error's field can be serialized");
+        let value = serde_json::to_value(Lossless::new(&value))
+            .expect("the value of an error's field can be serialized");
         self.0.fields.insert(name.to_owned(), value);
         self
     }
@@ -173,6 +176,35 @@ impl Error {
     /// Returns whether the operation certainly did not and will not happen; see [`ErrorCode::is_definite`].
     pub fn is_definite(&self) -> bool {
         self.0.code.is_definite()
+    }
+
+    /// Returns the error of a retry whose earlier attempt may have taken effect: a definite error becomes error 0.
+    /// [`Call::retries`](crate::Call::retries) does this, and so should a retry loop of your own.
+    #[must_use]
+    pub fn after_unknown_outcome(self) -> Self {
+        if !self.is_definite() {
+            return self;
+        }
+
+        Self::timeout(format_args!("an earlier attempt may have taken effect; the last failed with {self}"))
+    }
+
+    /// Returns error 13 with the texts of an error and of all its causes.
+    fn from_chain(error: &(dyn StdError + 'static)) -> Self {
+        // A box around one of our own errors does not change its code.
+        if let Some(own) = error.downcast_ref::<Self>() {
+            return own.clone();
+        }
+
+        let mut text = error.to_string();
+        for cause in std::iter::successors(error.source(), |&cause| cause.source()) {
+            // Some errors print their cause themselves.
+            let suffix = format!(": {cause}");
+            if !text.ends_with(&suffix) {
+                text.push_str(&suffix);
+            }
+        }
+        Self::crash(text)
     }
 
     fn with_source(what: &str, source: impl StdError + Send + Sync + 'static) -> Self {
@@ -220,6 +252,32 @@ impl From<std::io::Error> for Error {
 impl From<serde_json::Error> for Error {
     fn from(source: serde_json::Error) -> Self {
         Self::with_source("JSON error", source)
+    }
+}
+
+impl From<Box<dyn StdError>> for Error {
+    fn from(error: Box<dyn StdError>) -> Self {
+        Self::from_chain(&*error)
+    }
+}
+
+impl From<Box<dyn StdError + Send>> for Error {
+    fn from(error: Box<dyn StdError + Send>) -> Self {
+        Self::from_chain(&*error)
+    }
+}
+
+impl From<Box<dyn StdError + Send + Sync>> for Error {
+    fn from(error: Box<dyn StdError + Send + Sync>) -> Self {
+        Self::from_chain(&*error)
+    }
+}
+
+/// With the feature `anyhow`.
+#[cfg(feature = "anyhow")]
+impl From<anyhow::Error> for Error {
+    fn from(error: anyhow::Error) -> Self {
+        Self::from_chain(&*error)
     }
 }
 

@@ -17,12 +17,16 @@ pub mod guide;
 pub mod logging;
 mod node;
 mod part;
+#[allow(missing_docs, clippy::missing_errors_doc)]
+mod returned;
 pub mod storage;
 mod task;
 pub mod testing;
 mod wire;
 
-pub use client::{Call, KeyValue, PeerHandle, Recipients, Timestamps, reply};
+pub use client::{
+    Backoff, Call, CallError, CallTarget, Calls, KeyValue, PeerHandle, Recipients, Replies, Timestamps, reply,
+};
 pub use context::{Context, Every, InjectError, Injector, Later, Reply, Rng, Timer};
 pub use driver::{run, run_with};
 pub use error::{Error, ErrorCode, Result};

@@ -59,6 +59,8 @@ impl Logs {
                         return Ok(offset);
                     }
                     Err(error) if error.code() == ErrorCode::PreconditionFailed => {}
+                    // The entry may have been written. Then the next attempt fails, and finds the mark.
+                    Err(error) if error.code() == ErrorCode::Timeout => continue,
                     Err(error) => return Err(error),
                 }
                 let there: Entry = store(ctx).read(("log", &key, offset)).await?;

@@ -1,17 +1,25 @@
 //! Requests to other nodes and to Maelstrom's services.
 
+mod backoff;
 mod call;
+mod call_error;
+mod calls;
 mod peer_handle;
 mod pending_calls;
 pub mod reply;
+mod request;
 mod services;
 
 pub use self::{
+    backoff::Backoff,
     call::Call,
-    peer_handle::{PeerHandle, Recipients},
+    call_error::CallError,
+    calls::{Calls, Replies},
+    peer_handle::{CallTarget, PeerHandle, Recipients},
     services::{KeyValue, Timestamps},
 };
 pub(crate) use self::{
-    call::{Request, timeout},
+    call_error::with_detail,
     pending_calls::PendingCalls,
+    request::{Request, timeout},
 };

@@ -4,7 +4,7 @@ use std::{borrow::Cow, fmt, marker::PhantomData, rc::Rc};
 
 use serde::Serialize;
 
-use super::{Call, Request};
+use super::{Call, Calls, Request, reply::Expected};
 use crate::{engine::Runtime, wire::NodeId};
 
 /// The receivers of a client's messages: one node ([`NodeId`]) or several (`Vec<NodeId>`).
@@ -22,6 +22,47 @@ impl Recipients for NodeId {
 impl Recipients for Vec<NodeId> {
     fn ids(&self) -> &[NodeId] {
         self
+    }
+}
+
+/// The receivers of a request, which decide what a typed client returns for it.
+pub trait CallTarget: Recipients {
+    /// [`Call`] for one node, and [`Calls`] for several.
+    type Call<T: ?Sized, S, E>;
+
+    /// Returns a request to a handler, whose reply has the type `kind`.
+    #[doc(hidden)]
+    fn call<P: Serialize, T: ?Sized, S, E>(
+        handle: &PeerHandle<'_, impl Sized, Self>,
+        payload: &P,
+        kind: &'static str,
+        shape: S,
+    ) -> Self::Call<T, S, E>;
+}
+
+impl CallTarget for NodeId {
+    type Call<T: ?Sized, S, E> = Call<T, S, E>;
+
+    fn call<P: Serialize, T: ?Sized, S, E>(
+        handle: &PeerHandle<'_, impl Sized, Self>,
+        payload: &P,
+        kind: &'static str,
+        shape: S,
+    ) -> Call<T, S, E> {
+        Call::new(handle.request(payload), handle.to.clone(), Expected::Returned(kind, shape))
+    }
+}
+
+impl CallTarget for Vec<NodeId> {
+    type Call<T: ?Sized, S, E> = Calls<T, S, E>;
+
+    fn call<P: Serialize, T: ?Sized, S, E>(
+        handle: &PeerHandle<'_, impl Sized, Self>,
+        payload: &P,
+        kind: &'static str,
+        shape: S,
+    ) -> Calls<T, S, E> {
+        Calls::new(handle.request(payload), &handle.to, Expected::Returned(kind, shape))
     }
 }
 
@@ -52,6 +93,10 @@ impl<'c, N, To: Recipients> PeerHandle<'c, N, To> {
         let prefix = Cow::Owned(format!("{}{prefix}", self.prefix));
         PeerHandle { runtime: self.runtime, prefix, to: self.to.clone(), node: PhantomData }
     }
+
+    fn request<P: Serialize + ?Sized>(&self, payload: &P) -> Request {
+        Request::new(self.runtime, payload).prefix(&self.prefix)
+    }
 }
 
 impl<N> PeerHandle<'_, N, NodeId> {
@@ -62,7 +107,7 @@ impl<N> PeerHandle<'_, N, NodeId> {
         T: ?Sized,
         P: Serialize + ?Sized,
     {
-        Request::new(self.runtime, self.to.clone(), payload).prefix(&self.prefix).call(Some(kind), shape)
+        Call::new(self.request(payload), self.to.clone(), Expected::Payload(kind, shape))
     }
 }
 

@@ -38,7 +38,7 @@ impl PendingCalls {
         }
         let Some(call) = self.calls.borrow_mut().remove(&in_reply_to) else { return };
         let reply = if message.kind() == "error" {
-            Err(message.body.payload.parse().unwrap_or_else(|error| error))
+            Err(message.body.payload.parse().unwrap_or_else(unreadable_error))
         } else {
             Ok(line.into())
         };
@@ -63,6 +63,11 @@ impl PendingCalls {
         // Not dropped while borrowed: that may wake a task that makes a call.
         drop(self.calls.take());
     }
+}
+
+/// An error reply that cannot be read does not tell whether the request was served.
+fn unreadable_error(reason: Error) -> Error {
+    Error::crash(format_args!("invalid error reply: {}", reason.text()))
 }
 
 fn input_ended() -> Error {

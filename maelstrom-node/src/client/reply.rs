@@ -3,8 +3,8 @@
 use serde::de::DeserializeOwned;
 
 use crate::{
-    error::Result,
-    wire::{Decode, RawPayload},
+    error::{Error, Result},
+    wire::{Decode, RawMessage, RawPayload},
 };
 
 /// Reads a `T` from a reply of this shape.
@@ -19,6 +19,12 @@ pub trait Shape<T> {
     /// # Errors
     /// Code 12 if a field is missing or has the wrong type.
     fn read(&self, reply: &RawPayload<'_>) -> Result<T>;
+
+    /// Reads the value that a handler returned, of which `type` is no part.
+    #[doc(hidden)]
+    fn read_returned(&self, reply: &RawPayload<'_>) -> Result<T> {
+        self.read(reply)
+    }
 }
 
 /// A reply without fields.
@@ -37,6 +43,37 @@ pub struct Field(pub &'static str);
 #[derive(Clone, Copy, Debug)]
 pub struct Fields<const K: usize>(pub [&'static str; K]);
 
+/// The reply that a call expects.
+pub(crate) enum Expected<S> {
+    /// A payload of any type.
+    Any(S),
+    /// A payload of this type.
+    Payload(&'static str, S),
+    /// The return value of a handler, in a payload of this type.
+    Returned(&'static str, S),
+}
+
+impl<S> Expected<S> {
+    pub(super) fn read<T>(&self, line: &str) -> Result<T>
+    where
+        S: Shape<T>,
+    {
+        let message = RawMessage::from_line(line)?;
+        let value = match self {
+            Self::Payload(kind, _) | Self::Returned(kind, _) if message.kind() != *kind => {
+                Err(Error::crash(format_args!("expected `{kind}`, found `{}`", message.kind())))
+            }
+            Self::Any(shape) | Self::Payload(_, shape) => shape.read(&message.body.payload),
+            Self::Returned(_, shape) => shape.read_returned(&message.body.payload),
+        };
+
+        // Not a definite error: the request was served.
+        value.map_err(|error| {
+            Error::crash(format_args!("invalid reply from {}: {}", message.src, error.text()))
+        })
+    }
+}
+
 impl Shape<()> for Empty {
     fn read(&self, _: &RawPayload<'_>) -> Result<()> {
         Ok(())
@@ -47,6 +84,10 @@ impl Shape<()> for Empty {
 impl<T: DeserializeOwned> Shape<T> for Flat {
     fn read(&self, reply: &RawPayload<'_>) -> Result<T> {
         reply.parse()
+    }
+
+    fn read_returned(&self, reply: &RawPayload<'_>) -> Result<T> {
+        reply.returned()
     }
 }
 

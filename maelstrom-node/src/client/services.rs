@@ -2,27 +2,26 @@
 
 use std::{fmt, rc::Rc, time::Duration};
 
-use rand::RngExt;
 use serde::{Serialize, Serializer, de::DeserializeOwned, ser::Error as _};
-use serde_json::value::{RawValue, to_raw_value};
+use serde_json::value::RawValue;
 
 use super::{
-    Call, Request,
-    call::timeout,
-    reply::{Empty, Field},
+    Backoff, Call, Request,
+    reply::{Empty, Expected, Field},
+    timeout,
 };
 use crate::{
     engine::Runtime,
     error::{Error, ErrorCode, Result},
     task::Sleep,
-    wire::{NodeId, PayloadSerializer},
+    wire::{NodeId, PayloadSerializer, to_json},
 };
 
 /// The default time-out of an update, with all its attempts.
 const UPDATE_TIMEOUT: Duration = Duration::from_secs(3);
-/// The longest pause after the first conflict. It doubles with each further one.
-const MIN_CONFLICT_PAUSE: Duration = Duration::from_millis(10);
-const MAX_CONFLICT_PAUSE: Duration = Duration::from_millis(500);
+/// The average pause after the first conflict. It doubles with each further one.
+const MIN_CONFLICT_PAUSE: Duration = Duration::from_millis(5);
+const MAX_CONFLICT_PAUSE: Duration = Duration::from_millis(250);
 
 /// A client of a key-value store, made by [`lin_kv`](crate::Context::lin_kv), [`seq_kv`](crate::Context::seq_kv) or
 /// [`lww_kv`](crate::Context::lww_kv), which describe their consistency. Keys and values are any serializable types.
@@ -34,11 +33,12 @@ pub struct KeyValue {
     name: NodeId,
     timeout: Option<Duration>,
     retries: u32,
+    backoff: Option<Backoff>,
 }
 
 impl KeyValue {
     pub(crate) fn new(runtime: &Rc<Runtime>, name: &str) -> Self {
-        Self { runtime: Rc::clone(runtime), name: name.into(), timeout: None, retries: 0 }
+        Self { runtime: Rc::clone(runtime), name: name.into(), timeout: None, retries: 0, backoff: None }
     }
 
     /// Sets the time-out of each attempt of an operation, by default 1 s, and of an [`update`](Self::update) as a
@@ -56,9 +56,16 @@ impl KeyValue {
         self
     }
 
+    /// Sets the pauses between retries, and those of an [`update`](Self::update) after a conflict.
+    #[must_use]
+    pub fn backoff(mut self, backoff: Backoff) -> Self {
+        self.backoff = Some(backoff);
+        self
+    }
+
     /// Returns the value of a key, or error 20 if the key does not exist.
     pub fn read<V>(&self, key: impl Serialize) -> Call<V, Field> {
-        self.call("read", &[("key", to_raw_value(&key))], "read_ok", Field("value"))
+        self.call("read", &[("key", to_json(&key))], "read_ok", Field("value")).read_only()
     }
 
     /// Returns the value of a key, or `default` if the key does not exist.
@@ -81,7 +88,7 @@ impl KeyValue {
 
     /// Sets the value of a key, whether it exists or not.
     pub fn write(&self, key: impl Serialize, value: impl Serialize) -> Call<(), Empty> {
-        self.call("write", &[("key", to_raw_value(&key)), ("value", to_raw_value(&value))], "write_ok", Empty)
+        self.call("write", &[("key", to_json(&key)), ("value", to_json(&value))], "write_ok", Empty)
     }
 
     /// Changes the value of a key from `from` to `to`. Returns error 22 if it has another value, and error 20 if the
@@ -89,7 +96,7 @@ impl KeyValue {
     pub fn cas(&self, key: impl Serialize, from: impl Serialize, to: impl Serialize) -> Call<(), Empty> {
         self.call(
             "cas",
-            &[("key", to_raw_value(&key)), ("from", to_raw_value(&from)), ("to", to_raw_value(&to))],
+            &[("key", to_json(&key)), ("from", to_json(&from)), ("to", to_json(&to))],
             "cas_ok",
             Empty,
         )
@@ -102,9 +109,8 @@ impl KeyValue {
         from: impl Serialize,
         to: impl Serialize,
     ) -> Call<(), Empty> {
-        let create = ("create_if_not_exists", to_raw_value(&true));
-        let fields =
-            [("key", to_raw_value(&key)), ("from", to_raw_value(&from)), ("to", to_raw_value(&to)), create];
+        let create = ("create_if_not_exists", to_json(&true));
+        let fields = [("key", to_json(&key)), ("from", to_json(&from)), ("to", to_json(&to)), create];
         self.call("cas", &fields, "cas_ok", Empty)
     }
 
@@ -137,7 +143,10 @@ impl KeyValue {
         async move {
             let limit = store.timeout.unwrap_or(UPDATE_TIMEOUT);
             let attempts = async {
-                let mut pause = MIN_CONFLICT_PAUSE;
+                let default_backoff =
+                    Backoff::exponential(MIN_CONFLICT_PAUSE, MAX_CONFLICT_PAUSE).jitter(1.0);
+                let mut backoff = store.backoff.unwrap_or(default_backoff);
+
                 loop {
                     let old = idempotent.read_or(key.clone(), default.clone()).await?;
                     let new = change(old.clone());
@@ -145,9 +154,9 @@ impl KeyValue {
                         Err(error) if is_conflict(&error) => {}
                         result => return result.map(|()| new),
                     }
-                    let jittered = store.runtime.rng().borrow_mut().random_range(Duration::ZERO..pause);
-                    Sleep::new(&store.runtime, jittered).await;
-                    pause = (pause * 2).min(MAX_CONFLICT_PAUSE);
+
+                    let pause = backoff.next_pause(&mut *store.runtime.rng().borrow_mut());
+                    Sleep::new(&store.runtime, pause).await;
                 }
             };
             timeout(
@@ -167,8 +176,10 @@ impl KeyValue {
         reply: &'static str,
         shape: S,
     ) -> Call<T, S> {
-        Request::new(&self.runtime, self.name.clone(), &Operation { kind, fields })
-            .call(Some(reply), shape)
+        let request = Request::new(&self.runtime, &Operation { kind, fields });
+
+        Call::new(request, self.name.clone(), Expected::Payload(reply, shape))
+            .backoff(self.backoff.unwrap_or_default())
             .timeout(self.timeout.unwrap_or(self.runtime.call_timeout))
             .retries(self.retries)
     }

@@ -44,7 +44,8 @@ impl<N: Node> Context<N> {
         PeerHandle::new(self.runtime(), "", id.into()).into()
     }
 
-    /// Returns the typed client of several nodes. A message is serialized once, and sent to each.
+    /// Returns the typed client of several nodes. A message is serialized once, and sent to each. A request
+    /// returns [`Calls`](crate::Calls): `ctx.peers(ctx.others()).vote(term).quorum(2).await`.
     pub fn peers<I>(&self, ids: I) -> N::Client<'_, Vec<NodeId>>
     where
         I: IntoIterator,
@@ -73,7 +74,7 @@ impl<N: Node> Context<N> {
     where
         P: Serialize + ?Sized,
     {
-        Request::new(self.runtime(), to.into(), payload).call(None, reply::Flat)
+        Call::new(Request::new(self.runtime(), payload), to.into(), reply::Expected::Any(reply::Flat))
     }
 
     /// Returns a client of `lin-kv`, a linearizable store: a read returns the last written value.
@@ -163,15 +164,28 @@ impl<N: Node> Context<N> {
     }
 
     /// Replies to the message being handled when `later` is completed. `payload` makes the reply's payload from the
-    /// value. Generated code calls this when a handler returns a [`Later`].
+    /// value.
     pub fn reply_later<T, P>(&self, later: Later<T>, payload: impl FnOnce(T) -> P + 'static)
     where
         T: 'static,
         P: Serialize,
     {
+        self.try_reply_later(later, |value| Ok(payload(value)));
+    }
+
+    /// Like [`reply_later`](Self::reply_later), for a value that may be an error.
+    #[doc(hidden)]
+    pub fn try_reply_later<T, P>(
+        &self,
+        later: Later<T>,
+        payload: impl FnOnce(T) -> Result<P, Error> + 'static,
+    ) where
+        T: 'static,
+        P: Serialize,
+    {
         let ctx = Self::new(&self.shared, self.sender.clone(), self.request.take());
-        later.attach(Box::new(move |result| match result {
-            Ok(value) => ctx.reply(&payload(value)),
+        later.attach(Box::new(move |result| match result.and_then(payload) {
+            Ok(payload) => ctx.reply(&payload),
             Err(error) => ctx.reply(&error),
         }));
     }

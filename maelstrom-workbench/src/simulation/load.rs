@@ -3,7 +3,7 @@
 use std::{fmt, pin::Pin, sync::Arc};
 
 use maelstrom::{
-    Call, Node, NodeId,
+    Call, Error, Node, NodeId,
     engine::{EngineOptions, Output},
     reply::Shape,
     testing::Participant,
@@ -19,8 +19,8 @@ use crate::{
 /// A call of a typed client, whatever it returns: `client.balance("a").into()`.
 pub struct AnyCall(pub(super) Pin<Box<dyn Future<Output = ()>>>);
 
-impl<T: 'static, S: Shape<T> + Unpin + 'static> From<Call<T, S>> for AnyCall {
-    fn from(call: Call<T, S>) -> Self {
+impl<T: 'static, S: Shape<T> + Unpin + 'static, E: From<Error> + 'static> From<Call<T, S, E>> for AnyCall {
+    fn from(call: Call<T, S, E>) -> Self {
         Self(Box::pin(async { drop(call.await) }))
     }
 }

@@ -144,7 +144,10 @@ impl<E: Error + 'static> From<E> for ScenarioError {
 impl ScenarioError {
     /// Whether a node did not serve a request, or may not have: a search of every order causes that by losing messages.
     pub(super) fn is_expected(&self) -> bool {
-        let error: Option<&maelstrom::Error> = self.error.downcast_ref();
+        // That of a typed call is within a `CallError`.
+        let mut chain = std::iter::successors(Some(&*self.error), |&error| error.source());
+        let error = chain.find_map(|error| error.downcast_ref::<maelstrom::Error>());
+
         error.is_some_and(|error| {
             !error.code().is_definite() || error.code() == ErrorCode::TemporarilyUnavailable
         })

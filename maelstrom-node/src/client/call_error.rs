@@ -1,0 +1,96 @@
+//! [`CallError`], through which a handler's own error type reaches a typed caller.
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize, de::DeserializeOwned};
+
+use crate::{error::Error, wire::Lossless};
+
+/// The field of an error reply that has the handler's own error.
+const DETAIL: &str = "detail";
+
+/// The error of a call to a handler with `#[rpc(typed_error)]`. `?` converts it into an [`Error`].
+///
+/// ```
+/// use maelstrom::{CallError, Error, testing::TestNode};
+/// use serde::{Deserialize, Serialize};
+///
+/// #[derive(Debug, Serialize, Deserialize)]
+/// struct Overdrawn { balance: u64 }
+///
+/// // This chooses the code of the reply, which is what checkers see.
+/// impl From<Overdrawn> for Error {
+///     fn from(_: Overdrawn) -> Self { Error::precondition_failed("overdrawn") }
+/// }
+///
+/// #[derive(Default)]
+/// struct Account { balance: u64 }
+///
+/// #[maelstrom::node]
+/// impl Account {
+///     #[rpc(typed_error)]
+///     fn withdraw(&mut self, amount: u64) -> Result<(), Overdrawn> {
+///         self.balance = self.balance.checked_sub(amount).ok_or(Overdrawn { balance: self.balance })?;
+///         Ok(())
+///     }
+/// }
+///
+/// let result = TestNode::<Account>::new("n1", ["n1"]).run(async |account| account.withdraw(5).await);
+/// assert!(matches!(result, Err(CallError::Handler(Overdrawn { balance: 0 }))));
+/// ```
+#[derive(Clone, Debug)]
+pub enum CallError<E> {
+    /// The error that the handler returned.
+    Handler(E),
+    /// Any other: a time-out, a panic, or an error reply that has no `E`.
+    Other(Error),
+}
+
+impl<E: DeserializeOwned> From<Error> for CallError<E> {
+    fn from(error: Error) -> Self {
+        match error.fields().get(DETAIL).map(Deserialize::deserialize) {
+            Some(Ok(own)) => Self::Handler(own),
+            Some(Err(reason)) => Self::Other(error.context(format_args!("invalid `{DETAIL}` ({reason})"))),
+            None => Self::Other(error),
+        }
+    }
+}
+
+impl<E: Serialize + Into<Error>> From<CallError<E>> for Error {
+    fn from(error: CallError<E>) -> Self {
+        match error {
+            CallError::Handler(own) => with_detail(own, Into::into),
+            CallError::Other(error) => error,
+        }
+    }
+}
+
+/// Needs only `Debug` of the handler's error, so that `?` works in tests with a plain enum.
+impl<E: fmt::Debug> fmt::Display for CallError<E> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Handler(own) => write!(f, "the handler failed: {own:?}"),
+            Self::Other(error) => write!(f, "the call failed: {error}"),
+        }
+    }
+}
+
+impl<E: fmt::Debug> std::error::Error for CallError<E> {
+    fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
+        match self {
+            Self::Handler(_) => None,
+            Self::Other(error) => Some(error),
+        }
+    }
+}
+
+/// Converts a handler's own error into a reply that also carries it.
+pub(crate) fn with_detail<E: Serialize>(own: E, convert: fn(E) -> Error) -> Error {
+    let detail = serde_json::to_value(Lossless::new(&own));
+    let error = convert(own);
+
+    match detail {
+        Ok(detail) => error.with(DETAIL, detail),
+        Err(reason) => Error::crash(format_args!("cannot serialize the error \"{error}\": {reason}")),
+    }
+}

@@ -1,0 +1,114 @@
+//! Sending a request, with time-outs and retries.
+
+use std::{fmt, rc::Rc, time::Duration};
+
+use futures_util::future::{Either, select};
+use serde::Serialize;
+use serde_json::value::RawValue;
+
+use super::{Backoff, pending_calls::ReplyReceiver};
+use crate::{
+    engine::Runtime,
+    error::{Error, ErrorCode, Result},
+    task::Sleep,
+    wire::{NodeId, to_json},
+};
+
+/// A request that has not been sent yet.
+#[derive(Clone)]
+pub(crate) struct Request {
+    runtime: Rc<Runtime>,
+    /// What the type of the payload begins with, if the receiver is a part.
+    prefix: Box<str>,
+    /// Serialized at once, not when the call is awaited, so that it borrows nothing.
+    payload: Result<Box<RawValue>>,
+    pub(super) timeout: Duration,
+    pub(super) retries: u32,
+    pub(super) backoff: Backoff,
+    pub(super) deadline: Option<Duration>,
+    pub(super) is_read_only: bool,
+}
+
+impl Request {
+    pub(crate) fn new<P: Serialize + ?Sized>(runtime: &Rc<Runtime>, payload: &P) -> Self {
+        Self {
+            runtime: Rc::clone(runtime),
+            prefix: Box::default(),
+            payload: to_json(payload).map_err(Error::crash),
+            timeout: runtime.call_timeout,
+            retries: 0,
+            backoff: Backoff::default(),
+            deadline: None,
+            is_read_only: false,
+        }
+    }
+
+    pub(super) fn prefix(self, prefix: &str) -> Self {
+        Self { prefix: prefix.into(), ..self }
+    }
+
+    /// Sends the request, and returns the line of the reply.
+    pub(super) async fn send(self, to: NodeId) -> Result<Box<str>> {
+        match self.deadline {
+            Some(limit) => {
+                timeout(&self.runtime, limit, format_args!("no reply from {to}"), self.attempts(&to)).await
+            }
+            None => self.attempts(&to).await,
+        }
+    }
+
+    async fn attempts(&self, to: &NodeId) -> Result<Box<str>> {
+        let mut retries = self.retries;
+        let mut backoff = self.backoff;
+        let mut may_have_happened = false;
+
+        loop {
+            let error = match self.attempt(to).await {
+                Ok(reply) => return Ok(reply),
+                Err(error) => error,
+            };
+
+            if retries == 0 || !is_transient(&error) || self.runtime.calls.closed.get() {
+                return Err(if may_have_happened { error.after_unknown_outcome() } else { error });
+            }
+            retries -= 1;
+            may_have_happened |= !error.is_definite() && !self.is_read_only;
+
+            let pause = backoff.next_pause(&mut *self.runtime.rng().borrow_mut());
+            Sleep::new(&self.runtime, pause).await;
+        }
+    }
+
+    async fn attempt(&self, to: &NodeId) -> Result<Box<str>> {
+        let runtime = &self.runtime;
+        let payload = match &self.payload {
+            Ok(payload) => payload,
+            Err(error) => return Err(error.clone().context(format_args!("serializing a request to {to}"))),
+        };
+
+        let msg_id = runtime.next_call_id(to, payload);
+        let reply = ReplyReceiver::new(runtime, to, msg_id).receive();
+        runtime.send(std::slice::from_ref(to), Some(msg_id), &self.prefix, payload);
+
+        timeout(runtime, self.timeout, format_args!("no reply from {to}"), reply).await
+    }
+}
+
+fn is_transient(error: &Error) -> bool {
+    matches!(error.code(), ErrorCode::Timeout | ErrorCode::TemporarilyUnavailable)
+}
+
+/// Awaits a future for at most `limit`, then drops it and returns the error "`problem` within `limit`". While the
+/// cluster is starting, the time counts from when requests can leave.
+pub(crate) async fn timeout<T>(
+    runtime: &Rc<Runtime>,
+    limit: Duration,
+    problem: impl fmt::Display,
+    future: impl Future<Output = Result<T>>,
+) -> Result<T> {
+    let future = std::pin::pin!(future);
+    match select(future, Sleep::new(runtime, limit.saturating_add(runtime.send_delay()))).await {
+        Either::Left((result, _)) => result,
+        Either::Right(((), _)) => Err(Error::timeout(format_args!("{problem} within {limit:?}"))),
+    }
+}

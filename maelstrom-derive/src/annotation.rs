@@ -3,18 +3,14 @@
 use proc_macro2::{Ident, TokenStream, TokenTree};
 use quote::{ToTokens, quote};
 use syn::{
-    Attribute, Expr, Lit, LitStr, Meta, Path, Token,
+    Attribute, Expr, Lit, LitStr, Meta, Token,
     ext::IdentExt,
     parse::{ParseStream, Parser, Result},
     punctuated::Punctuated,
     token::Paren,
 };
 
-use crate::{
-    errors::Errors,
-    model::{Every, FieldDefault},
-    names,
-};
+use crate::{errors::Errors, model::Every, names};
 
 pub(crate) const ANNOTATIONS: [&str; 7] =
     ["rpc", "message", "every", "event", "init", "shutdown", "fallback"];
@@ -36,6 +32,8 @@ pub(crate) struct ReplyOptions {
     pub(crate) name: Option<LitStr>,
     /// `reply(a, b)`
     pub(crate) fields: Option<ReplyFields>,
+    /// The word `typed_error`.
+    pub(crate) typed_error: Option<Ident>,
     /// Whether an error in a `reply` option was reported.
     pub(crate) is_invalid: bool,
 }
@@ -44,12 +42,6 @@ pub(crate) struct ReplyFields {
     /// The word `reply`.
     pub(crate) word: Ident,
     pub(crate) names: Vec<Ident>,
-}
-
-#[derive(Default)]
-pub(crate) struct FieldOptions {
-    pub(crate) rename: Option<LitStr>,
-    pub(crate) default: Option<FieldDefault>,
 }
 
 /// Returns the name of an annotation, written as `#[rpc]` or `#[maelstrom::rpc]`.
@@ -72,7 +64,7 @@ pub(crate) fn name(attr: &Attribute) -> Option<&'static str> {
 }
 
 /// Reports a misspelt annotation. It is then treated as the intended one, to avoid further errors.
-fn check_spelling(attr: &Attribute, name: &str, errors: &mut Errors) {
+pub(crate) fn check_spelling(attr: &Attribute, name: &str, errors: &mut Errors) {
     if exact_name(attr).is_none() {
         let written = attr.path().to_token_stream();
         errors.add(attr.path(), format_args!("unknown annotation `#[{written}]`: did you mean `#[{name}]`?"));
@@ -99,8 +91,9 @@ pub(crate) fn parse_method(attr: &Attribute, name: &str, errors: &mut Errors) ->
 
 fn message(attr: &Attribute, is_rpc: bool, errors: &mut Errors) -> Annotation {
     const RPC: Options = Options {
-        names: &["name", "reply"],
-        syntax: "`name = \"…\"`, `reply = \"…\"` for the type of the reply, and `reply(a, b)` for the names of its fields",
+        names: &["name", "reply", "typed_error"],
+        syntax: "`name = \"…\"`, `reply = \"…\"` for the type of the reply, `reply(a, b)` for the names of \
+                 its fields, and `typed_error`",
     };
     const MESSAGE: Options = Options { names: &["name"], syntax: "`name = \"…\"`" };
     let options = if is_rpc { RPC } else { MESSAGE };
@@ -108,7 +101,7 @@ fn message(attr: &Attribute, is_rpc: bool, errors: &mut Errors) -> Annotation {
     options.parse_attr(attr, errors, |word, input, errors| {
         match (&*word.to_string(), &mut reply) {
             ("name", _) => set(&mut name, word, wire_name(word, input)?, errors),
-            ("reply", None) => {
+            ("reply" | "typed_error", None) => {
                 return Err(syn::Error::new(word.span(), "a `#[message]` has no reply: use `#[rpc]`"));
             }
             ("reply", Some(reply)) => {
@@ -120,6 +113,7 @@ fn message(attr: &Attribute, is_rpc: bool, errors: &mut Errors) -> Annotation {
                 }
                 reply.is_invalid = false;
             }
+            ("typed_error", Some(reply)) => set(&mut reply.typed_error, word, word.clone(), errors),
             _ => return Err(options.unknown(word)),
         }
         Ok(())
@@ -148,40 +142,6 @@ fn reply_fields(word: &Ident, input: ParseStream<'_>) -> Result<ReplyFields> {
             ))
         }
     }
-}
-
-/// Parses `#[field]`. Invalid options are reported and ignored.
-pub(crate) fn parse_field(attr: &Attribute, errors: &mut Errors) -> FieldOptions {
-    const OPTIONS: Options = Options {
-        names: &["rename", "default"],
-        syntax: "`rename = \"…\"`, `default` and `default = path`",
-    };
-    let mut options = FieldOptions::default();
-    check_spelling(attr, FIELD, errors);
-    OPTIONS.parse_attr(attr, errors, |word, input, errors| {
-        match &*word.to_string() {
-            "rename" => set(&mut options.rename, word, wire_name(word, input)?, errors),
-            "default" => set(&mut options.default, word, field_default(word, input)?, errors),
-            _ => return Err(OPTIONS.unknown(word)),
-        }
-        Ok(())
-    });
-    options
-}
-
-fn field_default(word: &Ident, input: ParseStream<'_>) -> Result<FieldDefault> {
-    if input.parse::<Option<Token![=]>>()?.is_none() {
-        return Ok(FieldDefault::Trait(word.span()));
-    }
-    let path: Result<Path> = match input.parse::<Option<LitStr>>()? {
-        Some(literal) => literal.parse_with(Path::parse_mod_style),
-        None => input.parse(),
-    };
-    path.map(|path| FieldDefault::Path(path.into_token_stream())).map_err(|error| {
-        let message = "expected a function that returns the default: `default = path::of::function`, or `default` alone \
-                       for that of the type";
-        syn::Error::new(error.span(), message)
-    })
 }
 
 fn every(attr: &Attribute) -> Result<Every> {
@@ -251,7 +211,7 @@ pub(crate) struct Options {
 
 impl Options {
     /// Parses the options of an attribute, in parentheses. See [`parse`](Self::parse).
-    fn parse_attr(
+    pub(crate) fn parse_attr(
         &self,
         attr: &Attribute,
         errors: &mut Errors,
@@ -303,13 +263,13 @@ impl Options {
     }
 }
 
-fn set<T>(slot: &mut Option<T>, word: &Ident, value: T, errors: &mut Errors) {
+pub(crate) fn set<T>(slot: &mut Option<T>, word: &Ident, value: T, errors: &mut Errors) {
     if slot.replace(value).is_some() {
         errors.add(word, format_args!("duplicate option `{word}`"));
     }
 }
 
-fn wire_name(word: &Ident, input: ParseStream<'_>) -> Result<LitStr> {
+pub(crate) fn wire_name(word: &Ident, input: ParseStream<'_>) -> Result<LitStr> {
     let span = if input.parse::<Option<Token![=]>>()?.is_some() { input.span() } else { word.span() };
     match input.parse::<LitStr>() {
         Ok(literal) if !literal.value().is_empty() => Ok(literal),

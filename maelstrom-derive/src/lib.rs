@@ -9,6 +9,7 @@ mod check;
 mod earlier_block;
 mod errors;
 mod expand;
+mod field_options;
 mod model;
 mod names;
 mod owned_type;

@@ -4,6 +4,8 @@ use proc_macro2::{Ident, Span, TokenStream};
 use quote::{ToTokens, quote};
 use syn::{Attribute, Generics, LitStr, Path, Type};
 
+use crate::field_options::FieldOptions;
+
 pub(crate) struct Model {
     pub(crate) block: Block,
     /// The path of the `maelstrom` crate.
@@ -53,6 +55,10 @@ pub(crate) struct Callee {
     pub(crate) args: Vec<Arg>,
     /// The position of the error type, if the method returns a `Result`.
     pub(crate) error: Option<Span>,
+    /// The error type, if it is sent to callers.
+    pub(crate) typed_error: Option<TokenStream>,
+    /// Whether the method returns `()`, or a `Result` of it.
+    pub(crate) returns_nothing: bool,
     pub(crate) is_async: bool,
     pub(crate) cfg: Option<Cfg>,
     /// Its doc comment.
@@ -89,6 +95,21 @@ pub(crate) struct Handler {
     pub(crate) reply: Option<Message>,
     /// Whether the handler returns a `Later`.
     pub(crate) is_later: bool,
+    pub(crate) outcome: Outcome,
+}
+
+/// Whether what a handler replies with, at once or in a `Later`, may still be an error.
+pub(crate) enum Outcome {
+    Value,
+    /// A `Result` in a `Later`, with the position of its error type.
+    Result(Span),
+    /// rustc decides: `trait_` is the one that gives the type of the value.
+    ByType {
+        trait_: TokenStream,
+        span: Span,
+    },
+    /// A value of this type, which rustc rejects if it is a `Result`.
+    Checked(TokenStream),
 }
 
 /// A message that a handler takes, or its reply.
@@ -104,14 +125,17 @@ pub(crate) struct Message {
 
 pub(crate) struct Field {
     pub(crate) ident: Ident,
-    /// Its name on the wire.
+    /// Its name on the wire. A flattened value uses it only if it has no fields of its own.
     pub(crate) wire: LitStr,
     pub(crate) ty: FieldType,
     pub(crate) passing: Passing,
-    pub(crate) default: Option<FieldDefault>,
+    pub(crate) options: FieldOptions,
+    pub(crate) docs: Vec<Attribute>,
 }
 
 pub(crate) struct FieldType {
+    /// The type as text, by which messages are compared.
+    pub(crate) spelling: String,
     /// The type in the payload enum, with the lifetime of the message.
     pub(crate) payload_ty: TokenStream,
     /// The type behind all references and guards, which is serialized.
@@ -133,23 +157,20 @@ pub(crate) enum Passing {
     Reference { owned: TokenStream },
 }
 
-#[derive(Clone)]
-pub(crate) enum FieldDefault {
-    /// `#[field(default)]`, at this position.
-    Trait(Span),
-    /// `#[field(default = path)]`
-    Path(TokenStream),
-}
-
 /// A handler of events: `#[every]` or `#[event]`.
 pub(crate) struct EventHandler {
     pub(crate) callee: Callee,
     /// Whether generated code can call it. Even if not, the event exists, for those who use it.
     pub(crate) is_valid: bool,
     pub(crate) variant: Ident,
-    /// The name and the type of each parameter.
-    pub(crate) fields: Vec<(Ident, TokenStream)>,
+    pub(crate) fields: Vec<EventField>,
     pub(crate) every: Option<Every>,
+}
+
+pub(crate) struct EventField {
+    pub(crate) ident: Ident,
+    pub(crate) ty: TokenStream,
+    pub(crate) docs: Vec<Attribute>,
 }
 
 pub(crate) struct Every {
@@ -182,11 +203,28 @@ impl Message {
 
     /// Returns a description of the type and the fields. Messages of the same type must have equal ones.
     pub(crate) fn shape(&self) -> String {
-        let fields = self.fields.iter();
-        let fields =
-            fields.map(|field| format!("{} = {}: {}", field.ident, field.wire.value(), field.ty.payload_ty));
-        let flat = self.flat.iter().map(|ty| format!("..{}", ty.payload_ty));
+        let fields = self.fields.iter().map(|Field { ident, wire, ty, options, .. }| {
+            format!("{ident} = {}: {} {}", wire.value(), ty.spelling, options.encoding())
+        });
+        let flat = self.flat.iter().map(|ty| format!("..{}", ty.spelling));
         [self.wire.value()].into_iter().chain(fields).chain(flat).collect::<Vec<String>>().join(", ")
+    }
+}
+
+impl Field {
+    /// Returns its name on the wire, and its aliases.
+    pub(crate) fn wire_names(&self) -> impl Iterator<Item = &LitStr> {
+        std::iter::once(&self.wire).chain(&self.options.aliases)
+    }
+}
+
+impl Passing {
+    pub(crate) fn is_str(&self) -> bool {
+        matches!(self, Self::Str | Self::CowStr)
+    }
+
+    pub(crate) fn is_by_reference(&self) -> bool {
+        matches!(self, Self::Str | Self::Reference { .. })
     }
 }
 

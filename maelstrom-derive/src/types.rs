@@ -168,8 +168,11 @@ pub(crate) fn arguments(ty: &Type) -> Vec<&GenericArgument> {
 
 /// Returns the first type argument if the type is a path that ends in `name`.
 pub(crate) fn first_argument<'t>(ty: &'t Type, name: &str) -> Option<&'t Type> {
-    let arguments = if is_named(ty, name) { arguments(ty) } else { Vec::new() };
-    arguments.into_iter().find_map(|argument| match argument {
+    first_type_argument(ty).filter(|_| is_named(ty, name))
+}
+
+pub(crate) fn first_type_argument(ty: &Type) -> Option<&Type> {
+    arguments(ty).into_iter().find_map(|argument| match argument {
         GenericArgument::Type(ty) => Some(ty),
         _ => None,
     })
@@ -193,6 +196,24 @@ pub(crate) fn has_no_named_fields(ty: &Type) -> bool {
                     .any(|name| first_argument(ty, name).is_some_and(has_no_named_fields))
         }
     }
+}
+
+/// Returns whether a type may be a `Result` or an alias of one, as opposed to a well-known other type.
+pub(crate) fn may_be_result(ty: &Type) -> bool {
+    const OTHERS: [&str; 10] =
+        ["Option", "Box", "Rc", "Arc", "Ref", "RefMut", "Cow", "BTreeMap", "HashMap", "Later"];
+
+    matches!(peel(ty), Type::Path(_) | Type::Macro(_))
+        && !has_no_named_fields(ty)
+        && !OTHERS.iter().any(|name| is_named(ty, name))
+}
+
+/// Returns the type behind references, guards and smart pointers, which serialize as their content.
+pub(crate) fn behind_pointers(ty: &Type) -> &Type {
+    let ty = behind_references(ty);
+    let content = ["Box", "Rc", "Arc", "Cow"].iter().find_map(|name| first_argument(ty, name));
+
+    content.map_or(ty, behind_pointers)
 }
 
 pub(crate) fn is_unit(ty: &Type) -> bool {

@@ -1,4 +1,4 @@
-//! The typed client: a method for each message handler. Those of `#[rpc]` return a `Call`.
+//! The typed client: a method for each message handler. Those of `#[rpc]` return a `Call` or `Calls`.
 
 use proc_macro2::{Literal, TokenStream};
 use quote::quote;
@@ -19,18 +19,19 @@ pub(super) fn expand(model: &Model, names: &Names) -> TokenStream {
     generics.params.push(parse_quote!(#recipients: #krate::Recipients));
     let (impl_generics, ty_generics, where_clause) = generics.split_for_impl();
     let about = doc(&format!(
-        "Sends messages to other `{name}` nodes, and requests to one of them. Made by `ctx.peers` and `ctx.peer`."
+        "Sends messages and requests to other `{name}` nodes. Made by `ctx.peers` and `ctx.peer`."
     ));
     let (messages, requests) = (methods(model, names, false), methods(model, names, true));
     let parts = parts::clients(model, names);
-    // Only a client of a single node can send requests.
     let requests = (!requests.is_empty()).then(|| {
-        let (impl_generics, _, _) = model.generics.split_for_impl();
+        let mut generics = model.generics.clone();
+        generics.params.push(parse_quote!(#recipients: #krate::CallTarget));
+        let (impl_generics, _, _) = generics.split_for_impl();
         let arguments = types::parameters(&model.generics);
         quote! {
             #[automatically_derived]
             #allow_lints
-            impl #impl_generics #client<'_, #(#arguments,)* #krate::NodeId> #where_clause {
+            impl #impl_generics #client<'_, #(#arguments,)* #recipients> #where_clause {
                 #(#requests)*
             }
         }
@@ -73,13 +74,13 @@ fn methods(model: &Model, names: &Names, have_reply: bool) -> Vec<TokenStream> {
     let handlers = model.handlers.iter().filter(|handler| handler.reply.is_some() == have_reply);
     let stubs = model.stubs.iter().filter(|stub| stub.reply.is_some() == have_reply);
     let methods = handlers.map(|handler| method(handler, model, names));
-    methods.chain(stubs.map(|stub| stub_method(stub, model))).collect()
+    methods.chain(stubs.map(|stub| stub_method(stub, model, names))).collect()
 }
 
 fn method(handler: &Handler, model: &Model, names: &Names) -> TokenStream {
     let (krate, Handler { callee: Callee { method, cfg, .. }, message, reply, .. }) = (&model.krate, handler);
     let verb = if reply.is_some() { "Requests" } else { "Sends" };
-    let docs = docs_or(&handler.callee, &format!("{verb} `{}`.", message.wire.value()));
+    let docs = docs_or(&handler.callee.docs, &format!("{verb} `{}`.", message.wire.value()));
     let params = message.fields.iter().map(|Field { ident, ty, .. }| {
         let ty = &ty.client_ty;
         quote!(#ident: #ty)
@@ -90,7 +91,7 @@ fn method(handler: &Handler, model: &Model, names: &Names) -> TokenStream {
         let argument = ty.map(|ty| quote!(::<#ty>));
         return quote!(#signature { self.0.send #argument (&#message); });
     };
-    let argument = ty.map(|ty| quote!(::<_, _, #ty>));
+    let argument = ty.map(|ty| quote!(::<#ty, _, _, _>));
     let reply_wire = reply.wire.value();
     let types = reply.fields.iter().map(|field| &field.ty.client_ty);
     let wires = reply.fields.iter().map(|field| field.wire.value());
@@ -103,9 +104,13 @@ fn method(handler: &Handler, model: &Model, names: &Names) -> TokenStream {
             (quote!((#(#types),*)), quote!(Fields<#count>), quote!(Fields([#(#wires),*])))
         }
     };
+
+    let recipients = &names.recipients;
+    let error =
+        handler.callee.typed_error.as_ref().map_or_else(|| quote!(Error), |own| quote!(CallError<#own>));
     quote! {
-        #signature -> #krate::Call<#result, #krate::reply::#shape_ty> {
-            self.0.call #argument (&#message, #reply_wire, #krate::reply::#shape)
+        #signature -> #recipients::Call<#result, #krate::reply::#shape_ty, #krate::#error> {
+            #recipients::call #argument (&self.0, &#message, #reply_wire, #krate::reply::#shape)
         }
     }
 }
@@ -125,13 +130,15 @@ fn payload_of(message: &Message, model: &Model, names: &Names) -> TokenStream {
     quote!(#payload::#variant #fields)
 }
 
-fn stub_method(stub: &Stub, model: &Model) -> TokenStream {
+fn stub_method(stub: &Stub, model: &Model, names: &Names) -> TokenStream {
+    let recipients = &names.recipients;
     let krate = &model.krate;
     let Stub { method, cfg, params, reply } = stub;
     let params = params.iter().map(|ty| {
         let ty = ty.clone().unwrap_or_else(|| quote!(impl ::core::marker::Sized));
         quote!(_: #ty)
     });
-    let result = reply.as_ref().map(|ty| quote!(-> #krate::Call<#ty, #krate::reply::Flat>));
+    let result =
+        reply.as_ref().map(|ty| quote!(-> #recipients::Call<#ty, #krate::reply::Flat, #krate::Error>));
     quote!(#cfg pub fn #method(&self, #(#params),*) #result { ::core::unimplemented!() })
 }

@@ -4,7 +4,7 @@ use proc_macro2::TokenStream;
 use quote::quote;
 
 use super::{Names, allow_lints, doc, docs_or, parts};
-use crate::model::{EventHandler, Model};
+use crate::model::{EventField, EventHandler, Model};
 
 pub(super) fn expand(model: &Model, names: &Names) -> TokenStream {
     let event = &names.event;
@@ -59,9 +59,9 @@ pub(super) fn needs_marker(model: &Model) -> bool {
 fn declaration(event: &EventHandler) -> TokenStream {
     let (cfg, variant) = (&event.callee.cfg, &event.variant);
     let what = if event.every.is_some() { "timer" } else { "event" };
-    let docs = docs_or(&event.callee, &format!("The {what} `{}`.", event.callee.method));
-    let fields = event.fields.iter().map(|(ident, ty)| {
-        let doc = doc(&format!("The parameter `{ident}`."));
+    let docs = docs_or(&event.callee.docs, &format!("The {what} `{}`.", event.callee.method));
+    let fields = event.fields.iter().map(|EventField { ident, ty, docs }| {
+        let doc = docs_or(docs, &format!("The parameter `{ident}`."));
         quote!(#doc #ident: #ty,)
     });
     let body = (!event.fields.is_empty()).then(|| quote!({ #(#fields)* }));

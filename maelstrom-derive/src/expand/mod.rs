@@ -2,14 +2,16 @@
 
 mod client;
 mod events;
+mod fields;
 mod hooks;
 mod node;
 mod parts;
 mod payload;
+mod reply;
 
 use proc_macro2::{Ident, Span, TokenStream};
 use quote::{format_ident, quote, quote_spanned};
-use syn::Type;
+use syn::{Attribute, Type};
 
 use crate::{
     errors::Errors,
@@ -82,6 +84,7 @@ struct Names {
     incoming: Ident,
     reply: Ident,
     serializer: Ident,
+    written: Ident,
     /// Type parameters of the client, and of the function that serializes a payload.
     recipients: Ident,
     format: Ident,
@@ -103,6 +106,7 @@ impl Names {
             incoming: local("incoming"),
             reply: local("reply"),
             serializer: local("serializer"),
+            written: local("written"),
             recipients: unused_name("To", block),
             format: unused_name("S", block),
         }
@@ -131,9 +135,8 @@ fn doc(text: &str) -> TokenStream {
     quote!(#[doc = #line])
 }
 
-/// Returns the doc comment of a method, or `text` if it has none.
-fn docs_or(callee: &Callee, text: &str) -> TokenStream {
-    let docs = &callee.docs;
+/// Returns a doc comment, or `text` if it is empty.
+fn docs_or(docs: &[Attribute], text: &str) -> TokenStream {
     if docs.is_empty() { doc(text) } else { quote!(#(#docs)*) }
 }
 
@@ -157,7 +160,7 @@ fn call(
     owns_context: bool,
     input: impl Fn(usize, Span) -> TokenStream,
 ) -> TokenStream {
-    let (krate, Names { state, node, ctx, .. }) = (&model.krate, names);
+    let Names { state, node, ctx, .. } = names;
     let arguments = callee.args.iter().map(|arg| match arg {
         Arg::Receiver if callee.is_async => quote!(&#node),
         Arg::Receiver => quote!(#state),
@@ -167,12 +170,26 @@ fn call(
         }
         Arg::Input(index, span) => input(*index, *span),
     });
-    let (method, await_) = (&callee.method, callee.is_async.then(|| quote!(.await)));
-    let call = quote!(Self::#method(#(#arguments),*) #await_);
+
+    // rustc shows at the return type if it is not the expected `Result`.
+    let span = callee.error.map_or_else(Span::call_site, |error| Span::call_site().located_at(error));
+    let await_ = callee.is_async.then(|| quote_spanned!(span=> .await));
+    let method = &callee.method;
+    let call = quote_spanned!(span=> Self::#method(#(#arguments),*) #await_);
+
     let Some(error) = callee.error else { return call };
-    // rustc infers the type of the error, and shows a mismatch there.
-    let error = quote_spanned!(error=> _);
-    quote!(#krate::__private::fallible::<_, #error>(#call))
+    fallible(&call, error, callee, model)
+}
+
+/// Generates the conversion of the error of a method's `Result`. rustc shows a mismatch at `span`.
+fn fallible(result: &TokenStream, span: Span, callee: &Callee, model: &Model) -> TokenStream {
+    let krate = &model.krate;
+    let function = if callee.typed_error.is_some() { quote!(typed_fallible) } else { quote!(fallible) };
+    let error = quote_spanned!(span=> _);
+
+    // Otherwise a value that an alias hides would be dropped in silence.
+    let value = if callee.returns_nothing { quote!(()) } else { quote!(_) };
+    quote!(#krate::__private::#function::<#value, #error>(#result))
 }
 
 /// Like [`call`], for a function that returns the error.

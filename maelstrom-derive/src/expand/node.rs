@@ -1,12 +1,14 @@
 //! The `Node` impl, which passes messages and events to the handlers.
 
-use proc_macro2::{Ident, TokenStream};
+use proc_macro2::TokenStream;
 use quote::{ToTokens, quote};
 use syn::ext::IdentExt;
 
-use super::{Names, allow_lints, clone_state, doc, events, hooks, located, parts, payload, state_ty, tried};
+use super::{
+    Names, allow_lints, clone_state, doc, events, hooks, located, parts, payload, reply, state_ty, tried,
+};
 use crate::{
-    model::{Block, Callee, Cfg, EventHandler, Field, Handler, Message, Model, Passing},
+    model::{Block, Callee, Cfg, EventHandler, Field, Handler, Model},
     types,
 };
 
@@ -127,34 +129,22 @@ fn fallback(model: &Model, names: &Names) -> TokenStream {
 }
 
 fn message_arm(handler: &Handler, model: &Model, names: &Names) -> TokenStream {
-    let Names { payload, ctx, reply: local, .. } = names;
-    let Handler { callee, message, reply, is_later } = handler;
-    let (cfg, variant, pattern) = (&callee.cfg, &message.variant, payload::contents(message, local));
-    let ty = payload::type_argument(model, names);
-    let argument = ty.as_ref().map(|ty| quote!(::<#ty>));
-    let later_argument = ty.as_ref().map(|ty| quote!(::<_, #ty>));
+    let Handler { callee, message, reply, .. } = handler;
     let call = tried(callee, model, names, false, |index, _| {
         let Field { ident, passing, .. } = &message.fields[index];
-        let is_borrowed = matches!(passing, Passing::Str | Passing::Reference { .. });
-        if is_borrowed { quote!(&#ident) } else { quote!(#ident) }
+        if passing.is_by_reference() { quote!(&#ident) } else { quote!(#ident) }
     });
+
     let body = match reply {
         None => quote!(#call;),
-        Some(reply) => {
-            let (variant, fields) = (&reply.variant, payload::contents(reply, local));
-            let value = returned(reply, local);
-            if *is_later {
-                quote!(#ctx.reply_later #later_argument (#call, |#value| #payload::#variant #fields);)
-            } else {
-                let binding = reply.types().next().is_some().then(|| quote!(let #value =));
-                quote! {
-                    #binding #call;
-                    #ctx.reply #argument (&#payload::#variant #fields);
-                }
-            }
-        }
+        Some(reply) => reply::send(&call, reply, handler, model, names),
     };
     let body = run(callee, &message.wire.value(), model, names, body);
+
+    let cfg = &callee.cfg;
+    let payload = &names.payload;
+    let variant = &message.variant;
+    let pattern = payload::contents(message, &names.reply);
     quote! {
         #cfg
         #payload::#variant #pattern => { #body }
@@ -173,16 +163,6 @@ fn run(callee: &Callee, name: &str, model: &Model, names: &Names, body: TokenStr
             #body
             ::core::result::Result::Ok(())
         });
-    }
-}
-
-/// Returns the pattern for the value from which a reply is made.
-fn returned(reply: &Message, local: &Ident) -> TokenStream {
-    let idents = reply.fields.iter().map(|field| &field.ident);
-    match (&reply.flat, reply.fields.len()) {
-        (Some(_), _) => quote!(#local),
-        (None, 1) => quote!(#(#idents)*),
-        (None, _) => quote!((#(#idents),*)),
     }
 }
 
@@ -216,7 +196,7 @@ fn event_arm(handler: &EventHandler, model: &Model, names: &Names) -> TokenStrea
     if !handler.is_valid {
         return quote!(#cfg #event::#variant { .. } => ::core::result::Result::Ok(()),);
     }
-    let idents: Vec<_> = handler.fields.iter().map(|(ident, _)| ident).collect();
+    let idents: Vec<_> = handler.fields.iter().map(|field| &field.ident).collect();
     let pattern = (!idents.is_empty()).then(|| quote!({ #(#idents),* }));
     let call = tried(&handler.callee, model, names, false, |index, _| idents[index].to_token_stream());
     let name = handler.callee.method.unraw().to_string();

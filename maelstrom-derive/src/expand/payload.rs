@@ -1,12 +1,12 @@
 //! The payload enum, with a variant for each message type that the node receives or sends.
 
 use proc_macro2::{Ident, TokenStream};
-use quote::{quote, quote_spanned};
-use syn::{Path, parse_quote, spanned::Spanned};
+use quote::quote;
+use syn::{Path, parse_quote};
 
-use super::{Names, allow_lints, doc, docs_or};
+use super::{Names, allow_lints, doc, docs_or, fields};
 use crate::{
-    model::{Callee, Cfg, Field, FieldDefault, FieldType, Handler, Message, Model, Passing},
+    model::{Callee, Cfg, Field, FieldType, Handler, Message, Model},
     types,
 };
 
@@ -24,7 +24,7 @@ fn variants(model: &Model) -> Vec<Variant<'_>> {
     for handler in &model.handlers {
         let callee = &handler.callee;
         let docs = [
-            docs_or(callee, &format!("The message `{}`.", handler.message.wire.value())),
+            docs_or(&callee.docs, &format!("The message `{}`.", handler.message.wire.value())),
             doc(&format!("The reply to `{}`.", callee.method)),
         ];
         for (message, docs) in handler.messages().zip(docs) {
@@ -51,8 +51,9 @@ impl Variant<'_> {
 
     fn declaration(&self) -> TokenStream {
         let (cfg, docs, Message { variant, fields, flat, .. }) = (self.cfg(), &self.docs, self.message);
-        let named = fields.iter().map(|Field { ident, wire, ty, .. }| {
-            let (doc, ty) = (doc(&format!("The field `{}`.", wire.value())), &ty.payload_ty);
+        let named = fields.iter().map(|Field { ident, wire, ty, docs, .. }| {
+            let doc = docs_or(docs, &format!("The field `{}`.", wire.value()));
+            let ty = &ty.payload_ty;
             quote!(#doc #ident: #ty,)
         });
         let fields = match flat {
@@ -65,16 +66,28 @@ impl Variant<'_> {
 
     fn serialize_arm(&self, names: &Names, krate: &Path) -> TokenStream {
         let (cfg, Message { variant, wire, fields, flat, .. }) = (self.cfg(), self.message);
-        let Names { incoming, serializer, .. } = names;
-        let fields = fields.iter().map(|Field { ident, wire, ty, passing, .. }| {
-            let ty = &ty.value_ty;
-            // There rustc shows a missing trait.
-            let argument = (!is_str(passing)).then(|| quote!(::<#ty>));
-            quote!(.field #argument (#wire, #ident))
+        let Names { incoming, serializer, written, .. } = names;
+        let pattern = contents(self.message, incoming);
+        let wire = wire.value();
+
+        let added = fields.iter().map(|field| fields::serialize(field, self.message, names, krate));
+        let returned = flat.as_ref().map(|FieldType { value_ty, client_ty, .. }| {
+            quote! {
+                .returned::<#value_ty>(#incoming, {
+                    use #krate::__private::Otherwise as _;
+                    #krate::__private::Probe::<#client_ty>::empty_is_null
+                })
+            }
         });
-        let flat = flat.iter().map(|FieldType { value_ty, .. }| quote!(.fields::<#value_ty>(#incoming)));
-        let (pattern, wire) = (contents(self.message, incoming), wire.value());
-        let payload = quote!(#krate::PayloadSerializer::new(#serializer, #wire) #(#fields)* #(#flat)* .end());
+
+        let mut payload =
+            quote!(#krate::PayloadSerializer::new(#serializer, #wire) #(#added)* #returned .end());
+        if fields.iter().any(|field| field.options.flatten.is_some()) {
+            payload = quote!({
+                let mut #written: #krate::__private::Written = ::core::default::Default::default();
+                #payload
+            });
+        }
         quote!(#cfg Self::#variant #pattern => #payload,)
     }
 }
@@ -89,45 +102,12 @@ pub(super) fn contents(message: &Message, flat: &Ident) -> TokenStream {
     }
 }
 
-fn is_str(passing: &Passing) -> bool {
-    matches!(passing, Passing::Str | Passing::CowStr)
-}
-
 fn deserialize_arm(handler: &Handler, names: &Names, krate: &Path) -> TokenStream {
     let Message { variant, wire, fields, .. } = &handler.message;
     let (cfg, wire) = (&handler.callee.cfg, wire.value());
-    let values = fields.iter().map(|field| deserialize_field(field, names, krate));
+    let values = fields.iter().map(|field| fields::deserialize(field, &handler.message, names, krate));
     let fields = (!fields.is_empty()).then(|| quote!({ #(#values)* }));
     quote!(#cfg #wire => ::core::option::Option::Some(Self::#variant #fields),)
-}
-
-fn deserialize_field(field: &Field, names: &Names, krate: &Path) -> TokenStream {
-    let (Field { ident, wire, .. }, incoming) = (field, &names.incoming);
-    let is_str = is_str(&field.passing);
-    let default = field.default.as_ref().map(|default| match default {
-        FieldDefault::Trait(span) => quote_spanned!(*span=> || ::core::default::Default::default()),
-        FieldDefault::Path(path) if is_str => {
-            let value = quote_spanned!(path.span()=> ::core::convert::Into::into(#path()));
-            quote!(|| #value)
-        }
-        FieldDefault::Path(path) => path.clone(),
-    });
-    let read = |ty: &TokenStream| match &default {
-        None => quote!(#incoming.field::<#ty>(#wire)?),
-        Some(default) => quote!(#incoming.field_or_else::<#ty>(#wire, #default)?),
-    };
-    let value = match (&field.passing, &default) {
-        (Passing::Str | Passing::CowStr, None) => quote!(#incoming.str_field(#wire)?),
-        (Passing::Str | Passing::CowStr, Some(default)) => {
-            quote!(#incoming.str_field_or_else(#wire, #default)?)
-        }
-        (Passing::Value, _) => read(&field.ty.payload_ty),
-        (Passing::Reference { owned }, _) => {
-            let owned = read(owned);
-            quote!(#krate::MaybeBorrowed::Owned(#owned))
-        }
-    };
-    quote!(#ident: #value,)
 }
 
 /// Returns whether the enum has the lifetime of the message.

@@ -1,5 +1,7 @@
 //! The fields of a message, made from the parameters of its handler.
 
+use std::collections::BTreeSet;
+
 use proc_macro2::{Ident, Span};
 use quote::{quote, quote_spanned};
 use syn::{LitStr, Type, ext::IdentExt, spanned::Spanned};
@@ -10,7 +12,8 @@ use super::{
 };
 use crate::{
     errors::Errors,
-    model::{Field, FieldDefault, FieldType, Passing},
+    field_options::FieldDefault,
+    model::{Field, FieldType, Passing},
     names,
     owned_type::{find_borrowed, format_type, owned},
     types::{self, ELIDED, MESSAGE, Translated, translate},
@@ -23,12 +26,16 @@ impl MethodParser<'_> {
     /// Returns the fields of a message, or `None` if one is invalid.
     pub(super) fn fields(&self, parameters: &[Parameter<'_>], errors: &mut Errors) -> Option<Vec<Field>> {
         let mut fields: Vec<Field> = Vec::new();
+        let mut wire_names = BTreeSet::new();
         for parameter in parameters {
             let Some(field) = self.field(parameter, errors) else { continue };
-            let is_duplicate =
-                |other: &Field| other.wire.value() == field.wire.value() || other.ident == field.ident;
-            if fields.iter().any(is_duplicate) {
-                errors.add_at(field.wire.span(), format_args!("duplicate field `{}`", field.wire.value()));
+
+            let has_same_ident = fields.iter().any(|other| other.ident == field.ident);
+            for name in field.wire_names() {
+                check_reserved(&name.value(), name.span(), errors);
+                if !wire_names.insert(name.value()) || has_same_ident {
+                    errors.add_at(name.span(), format_args!("duplicate field `{}`", name.value()));
+                }
             }
             fields.push(field);
         }
@@ -38,25 +45,35 @@ impl MethodParser<'_> {
     fn field(&self, parameter: &Parameter<'_>, errors: &mut Errors) -> Option<Field> {
         let name = parameter.name(errors)?;
         let ident = names::ident(&field_name(name), name.span());
-        let wire = parameter.options.rename.clone();
-        let wire = wire.unwrap_or_else(|| LitStr::new(&field_name(name), name.span()));
-        check_reserved(&wire.value(), wire.span(), errors);
         let ty = types::peel(parameter.ty);
         let (passing, payload) = self.passing(ty, errors)?;
+
+        let mut options = parameter.options.clone();
+        let prefix = if options.flatten.is_some() { "$" } else { "" };
+        let wire = options.rename.clone();
+        let wire = wire.unwrap_or_else(|| LitStr::new(&format!("{prefix}{}", field_name(name)), name.span()));
+
+        // Any `Option` may be absent, but the user's function is called only for a field that is present.
+        if options.deserialize_with.is_some() && types::is_named(types::behind_references(ty), "Option") {
+            options.default.get_or_insert(FieldDefault::Trait(ty.span()));
+        }
+        if options.flatten.is_some() && types::has_no_named_fields(ty) {
+            errors.add(ty, "only a struct, a map or an enum can be flattened");
+        }
+
         Some(Field {
             ident,
             wire,
             ty: FieldType {
+                spelling: payload.tokens.to_string(),
                 payload_ty: payload.tokens,
                 value_ty: translate(types::behind_references(ty), self.self_ty, MESSAGE).tokens,
                 client_ty: translate(ty, self.self_ty, ELIDED).tokens,
                 borrows: payload.borrows,
             },
             passing,
-            default: parameter.options.default.clone().map(|default| match default {
-                FieldDefault::Path(path) => FieldDefault::Path(translate(&path, self.self_ty, ELIDED).tokens),
-                default @ FieldDefault::Trait(_) => default,
-            }),
+            options,
+            docs: parameter.docs.clone(),
         })
     }
 

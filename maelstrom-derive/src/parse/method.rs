@@ -2,16 +2,17 @@
 
 use proc_macro2::Ident;
 use quote::quote;
-use syn::{LitStr, Path, Type, ext::IdentExt};
+use syn::{Generics, LitStr, Path, Type, ext::IdentExt};
 
 use super::{
     fields::field_name,
-    signature::{Parameter, is_unsized},
+    returned::{Expected, Returned},
+    signature::{Parameter, docs, is_unsized},
 };
 use crate::{
     annotation::ReplyOptions,
     errors::Errors,
-    model::{Callee, EventHandler, Every, Handler, Init, Message, Stub},
+    model::{Callee, EventField, EventHandler, Every, Handler, Init, Message, Outcome, Stub},
     names,
     owned_type::{format_type, owned},
     syntax::Method,
@@ -21,6 +22,7 @@ use crate::{
 pub(super) struct MethodParser<'m> {
     pub(super) method: &'m Method,
     pub(super) self_ty: &'m Type,
+    pub(super) generics: &'m Generics,
     /// The path of the `maelstrom` crate.
     pub(super) krate: &'m Path,
     /// The first `async` handler of the node.
@@ -35,30 +37,40 @@ impl<'m> MethodParser<'m> {
         reply: Option<ReplyOptions>,
         errors: &mut Errors,
     ) -> Option<Handler> {
-        let (callee, returned, parameters) = self.callee(errors);
+        let expected = reply.as_ref().map_or(Expected::Nothing, Expected::reply);
+        let (mut callee, _, parameters) = self.callee(expected, errors);
         let fields = self.fields(&parameters, errors);
         let wire = self.wire_name(name, errors);
-        let later = returned.and_then(|ty| types::first_argument(ty, "Later"));
-        let reply = if let Some(options) = reply {
-            self.reply(&wire, returned, later, options, errors).map(Some)
+        let returned = self.returned(expected);
+
+        let (reply, outcome) = if let Some(options) = reply {
+            if let Some(word) = &options.typed_error {
+                let result = returned.result.or(returned.later()).or(returned.value);
+                callee.typed_error = self.typed_error(word, result, errors);
+            }
+
+            let (reply, outcome) = self.reply(&wire, returned, options, errors)?;
+            (Some(reply), outcome)
         } else {
             let message = "a `#[message]` has no reply: return nothing, or use `#[rpc]`";
-            self.reject_return_value(returned, message, errors);
-            Some(None)
+            self.reject_return_value(returned.value, message, errors);
+            (None, Outcome::Value)
         };
+
         let variant = names::variant(&wire.value(), wire.span());
         let message = Message { wire, variant, fields: fields?, flat: None };
-        Some(Handler { callee, message, reply: reply?, is_later: later.is_some() })
+        Some(Handler { callee, message, reply, is_later: returned.later().is_some(), outcome })
     }
 
     fn reply(
         &self,
         message: &LitStr,
-        returned: Option<&Type>,
-        later: Option<&Type>,
+        returned: Returned<'m>,
         options: ReplyOptions,
         errors: &mut Errors,
-    ) -> Option<Message> {
+    ) -> Option<(Message, Outcome)> {
+        let expected = Expected::reply(&options);
+        let later = returned.later();
         let wire =
             options.name.unwrap_or_else(|| LitStr::new(&format!("{}_ok", message.value()), message.span()));
         if wire.value() == "error" {
@@ -70,20 +82,31 @@ impl<'m> MethodParser<'m> {
         if let (Some(inner), true) = (later, self.is_async()) {
             let instead = format_type(inner);
             let message = format!("an `async` handler cannot return a `Later`: return `{instead}`");
-            errors.add(returned, message);
+            errors.add(returned.value, message);
         }
         if options.is_invalid {
             return None;
         }
-        let (fields, flat) = self.reply_fields(later.or(returned), options.fields, errors)?;
+
+        let content = later.map_or(returned, |ty| self.take_apart(ty, expected));
+        let outcome = match (content.error(), content.value) {
+            (Some(error), _) if later.is_some() => Outcome::Result(error),
+            (None, Some(ty)) => self.outcome(ty, options.fields.is_none()),
+            _ => Outcome::Value,
+        };
+
+        // The `()` of a `Later<()>` can have a name.
+        let value = content.value.or(later.filter(|ty| types::is_unit(ty) && options.fields.is_some()));
+        let (fields, flat) = self.reply_fields(value, options.fields, &outcome, errors)?;
         let variant = names::variant(&wire.value(), wire.span());
-        Some(Message { wire, variant, fields, flat })
+        Some((Message { wire, variant, fields, flat }, outcome))
     }
 
     /// Returns the stub of a message handler, or `None` if the type of its reply is unknown.
     pub(super) fn stub(&self, has_reply: bool) -> Option<Stub> {
         // Its errors are reported already.
-        let (callee, returned, parameters) = self.callee(&mut Errors::default());
+        let (callee, returned, parameters) =
+            self.callee(Expected::Reply { names: 0 }, &mut Errors::default());
         let returned = returned.map(|ty| types::first_argument(ty, "Later").unwrap_or(ty));
         if has_reply && !returned.is_none_or(|ty| self.is_known(ty)) {
             return None;
@@ -100,7 +123,7 @@ impl<'m> MethodParser<'m> {
     }
 
     pub(super) fn event(&self, every: Option<Every>, errors: &mut Errors) -> EventHandler {
-        let (callee, returned, parameters) = self.callee(errors);
+        let (callee, returned, parameters) = self.callee(Expected::Nothing, errors);
         self.reject_return_value(returned, "an event has no reply: return nothing, or `Result<()>`", errors);
         let (mut fields, mut is_valid) = (Vec::new(), true);
         for parameter in parameters {
@@ -127,7 +150,8 @@ impl<'m> MethodParser<'m> {
                 is_valid = false;
                 continue;
             };
-            fields.push((names::ident(&field_name(name), name.span()), translated.tokens));
+            let ident = names::ident(&field_name(name), name.span());
+            fields.push(EventField { ident, ty: translated.tokens, docs: parameter.docs });
         }
         let ident = &self.method.sig.ident;
         let variant = names::variant(&ident.unraw().to_string(), ident.span());
@@ -135,7 +159,7 @@ impl<'m> MethodParser<'m> {
     }
 
     pub(super) fn init(&self, errors: &mut Errors) -> Init {
-        let (callee, returned, parameters) = self.callee(errors);
+        let (callee, returned, parameters) = self.callee(Expected::Node, errors);
         reject_further(&parameters, "a configuration", errors);
         // rustc reports an unsized parameter.
         let is_valid = parameters.first().is_none_or(|parameter| !is_unsized(parameter.ty));
@@ -156,7 +180,7 @@ impl<'m> MethodParser<'m> {
     }
 
     pub(super) fn shutdown(&self, errors: &mut Errors) -> Callee {
-        let (callee, returned, parameters) = self.callee(errors);
+        let (callee, returned, parameters) = self.callee(Expected::Nothing, errors);
         for parameter in &parameters {
             errors.add(parameter.pat, "`#[shutdown]` has no parameters except the context");
         }
@@ -178,7 +202,7 @@ impl<'m> MethodParser<'m> {
                 ),
             );
         }
-        let (callee, returned, parameters) = self.callee(errors);
+        let (callee, returned, parameters) = self.callee(Expected::Nothing, errors);
         let message = "`#[fallback]` needs a parameter `message: &RawMessage<'_>`";
         match parameters.first() {
             None => errors.add(&self.method.sig.ident, message),
@@ -195,13 +219,25 @@ impl<'m> MethodParser<'m> {
     }
 
     /// Returns the method as generated code calls it, its return value, and its parameters except the context.
-    fn callee(&self, errors: &mut Errors) -> (Callee, Option<&'m Type>, Vec<Parameter<'m>>) {
+    fn callee(
+        &self,
+        expected: Expected,
+        errors: &mut Errors,
+    ) -> (Callee, Option<&'m Type>, Vec<Parameter<'m>>) {
         let (args, parameters) = self.parameters(errors);
-        let (returned, error) = self.returned();
-        let Method { attrs, sig, .. } = self.method;
-        let docs = attrs.iter().filter(|attr| attr.path().is_ident("doc")).cloned().collect();
-        let (method, is_async) = (sig.ident.clone(), self.is_async());
-        (Callee { method, args, error, is_async, cfg: self.cfg(), docs }, returned, parameters)
+        let returned = self.returned(expected);
+
+        let callee = Callee {
+            method: self.method.sig.ident.clone(),
+            args,
+            error: returned.error(),
+            typed_error: None,
+            returns_nothing: returned.value.is_none(),
+            is_async: self.is_async(),
+            cfg: self.cfg(),
+            docs: docs(&self.method.attrs),
+        };
+        (callee, returned.value, parameters)
     }
 
     fn wire_name(&self, given: Option<LitStr>, errors: &mut Errors) -> LitStr {

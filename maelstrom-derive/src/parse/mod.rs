@@ -2,12 +2,13 @@
 //!
 //! This file handles the impl block as a whole, and `arguments` those of the attribute. `method` converts an annotated
 //! method to a handler, with `signature` for its receiver and parameters, `fields` for the fields of its message, and
-//! `reply` for its return value.
+//! `returned` and `reply` for its return value.
 
 mod arguments;
 mod fields;
 mod method;
 mod reply;
+mod returned;
 mod signature;
 
 use proc_macro2::Ident;
@@ -39,6 +40,10 @@ pub(crate) fn clean(block: &mut Impl) {
                     let FnArg::Typed(parameter) = argument else { continue };
                     strip(&mut parameter.attrs);
                     if is_handler {
+                        // rustc allows neither on a parameter.
+                        parameter
+                            .attrs
+                            .retain(|attr| !attr.path().is_ident("serde") && !attr.path().is_ident("doc"));
                         complete_context(&mut parameter.ty);
                     }
                 }
@@ -100,7 +105,9 @@ pub(crate) fn model(block: &Impl, arguments: Arguments, errors: &mut Errors) -> 
         match item {
             Item::Method(method) => match find_annotation(method, errors) {
                 Some(annotation) => {
-                    let parser = MethodParser { method, self_ty: &self_ty, krate: &krate, first_async };
+                    let generics = &block.header.generics;
+                    let parser =
+                        MethodParser { method, generics, self_ty: &self_ty, krate: &krate, first_async };
                     add_method(&mut model, &parser, annotation, is_valid, errors);
                 }
                 None => {

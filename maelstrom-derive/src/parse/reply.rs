@@ -1,7 +1,8 @@
 //! The return value of a method, which becomes the reply.
 
-use proc_macro2::{Ident, Span};
-use syn::{GenericArgument, LitStr, ReturnType, Type, ext::IdentExt, spanned::Spanned};
+use proc_macro2::{Ident, TokenStream};
+use quote::quote_spanned;
+use syn::{LitStr, Type, ext::IdentExt};
 
 use super::{
     fields::{check_reserved, missing_lifetime},
@@ -10,28 +11,14 @@ use super::{
 use crate::{
     annotation::ReplyFields,
     errors::Errors,
-    model::{Field, FieldType, Passing},
+    field_options::FieldOptions,
+    model::{Field, FieldType, Outcome, Passing},
     names,
     owned_type::owned,
     types::{self, MESSAGE, translate},
 };
 
-impl<'m> MethodParser<'m> {
-    /// Returns the returned type, which is `None` for `()`. Of a `Result`, returns the type of the value and the
-    /// position of that of the error.
-    pub(super) fn returned(&self) -> (Option<&'m Type>, Option<Span>) {
-        let ReturnType::Type(_, ty) = &self.method.sig.output else { return (None, None) };
-        if !types::is_named(ty, "Result") {
-            return (Some(&**ty).filter(|ty| !types::is_unit(ty)), None);
-        }
-        let value = types::first_argument(ty, "Result").filter(|ty| !types::is_unit(ty));
-        let error = match types::arguments(ty).get(1) {
-            Some(GenericArgument::Type(error)) => error.span(),
-            _ => ty.span(),
-        };
-        (value, Some(error))
-    }
-
+impl MethodParser<'_> {
     /// Reports a return value of a method that has no reply.
     pub(super) fn reject_return_value(&self, returned: Option<&Type>, message: &str, errors: &mut Errors) {
         if let Some(ty) = returned.filter(|ty| !self.is_future(ty, errors)) {
@@ -44,6 +31,7 @@ impl<'m> MethodParser<'m> {
         &self,
         returned: Option<&Type>,
         named: Option<ReplyFields>,
+        outcome: &Outcome,
         errors: &mut Errors,
     ) -> Option<(Vec<Field>, Option<FieldType>)> {
         if returned.is_some_and(|ty| self.is_future(ty, errors) || types::refuse_impl_trait(ty, errors)) {
@@ -56,10 +44,8 @@ impl<'m> MethodParser<'m> {
             }
         }
         if let Some(named) = named {
-            return Some((self.named_reply(returned.map(types::peel), &named, errors)?, None));
+            return Some((self.named_reply(returned.map(types::peel), &named, outcome, errors)?, None));
         }
-        // A `Later<()>` has no fields either.
-        let returned = returned.filter(|ty| !types::is_unit(ty));
         if let Some(ty) = returned.filter(|ty| types::has_no_named_fields(ty)) {
             errors.add(
                 ty,
@@ -67,7 +53,7 @@ impl<'m> MethodParser<'m> {
             );
             return None;
         }
-        Some((Vec::new(), returned.map(|ty| self.reply_type(ty))))
+        Some((Vec::new(), returned.map(|ty| self.reply_type(ty, outcome))))
     }
 
     /// Matches the names in `reply(…)` with the returned values.
@@ -75,6 +61,7 @@ impl<'m> MethodParser<'m> {
         &self,
         returned: Option<&Type>,
         ReplyFields { word, names }: &ReplyFields,
+        outcome: &Outcome,
         errors: &mut Errors,
     ) -> Option<Vec<Field>> {
         let errors_before = errors.len();
@@ -104,9 +91,10 @@ impl<'m> MethodParser<'m> {
             Field {
                 ident: names::ident(&text, span),
                 wire: LitStr::new(&text, span),
-                ty: self.reply_type(ty),
+                ty: self.reply_type(ty, outcome),
                 passing: Passing::Value,
-                default: None,
+                options: FieldOptions::default(),
+                docs: Vec::new(),
             }
         };
         (errors.len() == errors_before).then(|| names.iter().zip(types).map(field).collect())
@@ -122,12 +110,18 @@ impl<'m> MethodParser<'m> {
         is_future
     }
 
-    fn reply_type(&self, ty: &Type) -> FieldType {
+    fn reply_type(&self, ty: &Type, outcome: &Outcome) -> FieldType {
+        let value_of = |ty: TokenStream| match outcome {
+            Outcome::ByType { trait_, span } => quote_spanned!(*span=> <#ty as #trait_>::Value),
+            _ => ty,
+        };
+
         let translated = translate(ty, self.self_ty, MESSAGE);
         FieldType {
-            payload_ty: translated.tokens,
-            value_ty: translate(types::behind_references(ty), self.self_ty, MESSAGE).tokens,
-            client_ty: translate(&owned(ty), self.self_ty, "static").tokens,
+            spelling: translated.tokens.to_string(),
+            payload_ty: value_of(translated.tokens),
+            value_ty: value_of(translate(types::behind_references(ty), self.self_ty, MESSAGE).tokens),
+            client_ty: value_of(translate(&owned(ty), self.self_ty, "static").tokens),
             borrows: translated.borrows,
         }
     }

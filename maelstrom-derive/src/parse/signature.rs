@@ -6,8 +6,9 @@ use syn::{Attribute, FnArg, Pat, PatType, ReceiverKind, Safety, Type, spanned::S
 
 use super::method::MethodParser;
 use crate::{
-    annotation::{self, FIELD, FieldOptions},
+    annotation::{self, FIELD},
     errors::Errors,
+    field_options::FieldOptions,
     model::{Arg, Cfg},
     types,
 };
@@ -17,7 +18,9 @@ pub(super) struct Parameter<'m> {
     pub(super) pat: &'m Pat,
     pub(super) ty: &'m Type,
     pub(super) options: FieldOptions,
+    /// The first attribute with options.
     pub(super) field_attr: Option<&'m Attribute>,
+    pub(super) docs: Vec<Attribute>,
 }
 
 impl Parameter<'_> {
@@ -108,16 +111,16 @@ impl<'m> MethodParser<'m> {
                 args.push(Arg::Receiver);
                 continue;
             };
-            let field_attr = field_attr(attrs, errors);
+            let field_attrs = field_attrs(attrs, errors);
+            let field_attr = field_attrs.first().copied();
             let (behind, is_shared) = match types::peel(ty) {
                 Type::Reference(reference) => (&*reference.elem, reference.mutability.is_none()),
                 ty => (ty, false),
             };
             if !types::is_named(behind, "Context") {
                 args.push(Arg::Input(parameters.len(), ty.span()));
-                let options =
-                    field_attr.map(|attr| annotation::parse_field(attr, errors)).unwrap_or_default();
-                parameters.push(Parameter { pat, ty, options, field_attr });
+                let options = FieldOptions::parse(&field_attrs, self.self_ty, errors);
+                parameters.push(Parameter { pat, ty, options, field_attr, docs: docs(attrs) });
                 continue;
             }
             if !is_shared {
@@ -157,13 +160,18 @@ impl<'m> MethodParser<'m> {
     }
 }
 
-/// Returns the `#[field]` of a parameter, and reports attributes that it cannot have.
-fn field_attr<'a>(attrs: &'a [Attribute], errors: &mut Errors) -> Option<&'a Attribute> {
-    let mut field = None;
+/// Returns the lines of a doc comment.
+pub(super) fn docs(attrs: &[Attribute]) -> Vec<Attribute> {
+    attrs.iter().filter(|attr| attr.path().is_ident("doc")).cloned().collect()
+}
+
+/// Returns each `#[field]` and `#[serde]` of a parameter, and reports attributes that it cannot have.
+fn field_attrs<'a>(attrs: &'a [Attribute], errors: &mut Errors) -> Vec<&'a Attribute> {
+    let mut found = Vec::new();
     for attr in attrs {
         match annotation::name(attr) {
-            Some(FIELD) if field.is_some() => errors.add(attr, "duplicate `#[field]`"),
-            Some(FIELD) => field = Some(attr),
+            _ if attr.path().is_ident("serde") => found.push(attr),
+            Some(FIELD) => found.push(attr),
             Some(name) => errors.add(attr, format_args!("`#[{name}]` is for methods")),
             None if attr.path().is_ident("cfg") => {
                 errors.add(attr, "a parameter cannot have a `cfg`: write two handlers with different `cfg`s");
@@ -171,7 +179,7 @@ fn field_attr<'a>(attrs: &'a [Attribute], errors: &mut Errors) -> Option<&'a Att
             None => {}
         }
     }
-    field
+    found
 }
 
 /// Returns whether a type is unsized, and thus cannot be that of a parameter.

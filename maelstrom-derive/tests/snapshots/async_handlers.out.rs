@@ -123,7 +123,7 @@ impl ::core::fmt::Debug for CounterEvent {
         }
     }
 }
-/// Sends messages to other `Counter` nodes, and requests to one of them. Made by `ctx.peers` and `ctx.peer`.
+/// Sends messages and requests to other `Counter` nodes. Made by `ctx.peers` and `ctx.peer`.
 #[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
 #[allow(clippy::all, clippy::pedantic)]
 pub struct CounterClient<'c, To: ::maelstrom::Recipients>(
@@ -158,25 +158,38 @@ impl<'c, To: ::maelstrom::Recipients> ::core::fmt::Debug for CounterClient<'c, T
 #[automatically_derived]
 #[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
 #[allow(clippy::all, clippy::pedantic)]
-impl CounterClient<'_, ::maelstrom::NodeId> {
+impl<To: ::maelstrom::CallTarget> CounterClient<'_, To> {
     /// Adds to the total, which a service keeps.
-    pub fn add(&self, delta: u64) -> ::maelstrom::Call<(), ::maelstrom::reply::Empty> {
-        self.0.call(&CounterPayload::Add { delta }, "add_ok", ::maelstrom::reply::Empty)
+    pub fn add(
+        &self,
+        delta: u64,
+    ) -> To::Call<(), ::maelstrom::reply::Empty, ::maelstrom::Error> {
+        To::call(
+            &self.0,
+            &CounterPayload::Add { delta },
+            "add_ok",
+            ::maelstrom::reply::Empty,
+        )
     }
     /// Requests `read`.
-    pub fn read(&self) -> ::maelstrom::Call<u64, ::maelstrom::reply::Field> {
-        self.0.call(&CounterPayload::Read, "read_ok", ::maelstrom::reply::Field("value"))
+    pub fn read(&self) -> To::Call<u64, ::maelstrom::reply::Field, ::maelstrom::Error> {
+        To::call(
+            &self.0,
+            &CounterPayload::Read,
+            "read_ok",
+            ::maelstrom::reply::Field("value"),
+        )
     }
     /// Not `async`: no clone, no task.
     pub fn cached(
         &self,
-    ) -> ::maelstrom::Call<BTreeMap<NodeId, u64>, ::maelstrom::reply::Field> {
-        self.0
-            .call(
-                &CounterPayload::Cached,
-                "cached_ok",
-                ::maelstrom::reply::Field("values"),
-            )
+    ) -> To::Call<BTreeMap<NodeId, u64>, ::maelstrom::reply::Field, ::maelstrom::Error> {
+        To::call(
+            &self.0,
+            &CounterPayload::Cached,
+            "cached_ok",
+            ::maelstrom::reply::Field("values"),
+        )
     }
 }
 #[automatically_derived]
@@ -245,7 +258,7 @@ impl ::maelstrom::Node for Counter {
                     "add",
                     async move |ctx: &::maelstrom::Context<Self>| {
                         ::maelstrom::__private::fallible::<
-                            _,
+                            (),
                             _,
                         >(Self::add(&node, ctx, delta).await)?;
                         ctx.reply(&CounterPayload::AddOk);
@@ -309,7 +322,7 @@ impl ::maelstrom::Node for Counter {
                     "arrived",
                     async move |ctx: &::maelstrom::Context<Self>| {
                         ::maelstrom::__private::fallible::<
-                            _,
+                            (),
                             _,
                         >(Self::arrived(&node, total).await)?;
                         ::core::result::Result::Ok(())

@@ -121,7 +121,7 @@ impl ::core::fmt::Debug for BroadcastEvent {
         }
     }
 }
-/// Sends messages to other `Broadcast` nodes, and requests to one of them. Made by `ctx.peers` and `ctx.peer`.
+/// Sends messages and requests to other `Broadcast` nodes. Made by `ctx.peers` and `ctx.peer`.
 #[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
 #[allow(clippy::all, clippy::pedantic)]
 pub struct BroadcastClient<'c, To: ::maelstrom::Recipients>(
@@ -160,43 +160,45 @@ impl<'c, To: ::maelstrom::Recipients> ::core::fmt::Debug for BroadcastClient<'c,
 #[automatically_derived]
 #[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
 #[allow(clippy::all, clippy::pedantic)]
-impl BroadcastClient<'_, ::maelstrom::NodeId> {
+impl<To: ::maelstrom::CallTarget> BroadcastClient<'_, To> {
     /// `{"type": "broadcast", "message": 7}` → `{"type": "broadcast_ok"}`
     pub fn broadcast(
         &self,
         message: u64,
-    ) -> ::maelstrom::Call<(), ::maelstrom::reply::Empty> {
-        self.0
-            .call(
-                &BroadcastPayload::Broadcast {
-                    message,
-                },
-                "broadcast_ok",
-                ::maelstrom::reply::Empty,
-            )
+    ) -> To::Call<(), ::maelstrom::reply::Empty, ::maelstrom::Error> {
+        To::call(
+            &self.0,
+            &BroadcastPayload::Broadcast {
+                message,
+            },
+            "broadcast_ok",
+            ::maelstrom::reply::Empty,
+        )
     }
     /// The value goes under `messages`; a reference is serialised where it lies, nothing is cloned.
-    pub fn read(&self) -> ::maelstrom::Call<BTreeSet<u64>, ::maelstrom::reply::Field> {
-        self.0
-            .call(
-                &BroadcastPayload::Read,
-                "read_ok",
-                ::maelstrom::reply::Field("messages"),
-            )
+    pub fn read(
+        &self,
+    ) -> To::Call<BTreeSet<u64>, ::maelstrom::reply::Field, ::maelstrom::Error> {
+        To::call(
+            &self.0,
+            &BroadcastPayload::Read,
+            "read_ok",
+            ::maelstrom::reply::Field("messages"),
+        )
     }
     /// Requests `topology`.
     pub fn topology(
         &self,
         topology: HashMap<NodeId, Vec<NodeId>>,
-    ) -> ::maelstrom::Call<(), ::maelstrom::reply::Empty> {
-        self.0
-            .call(
-                &BroadcastPayload::Topology {
-                    topology,
-                },
-                "topology_ok",
-                ::maelstrom::reply::Empty,
-            )
+    ) -> To::Call<(), ::maelstrom::reply::Empty, ::maelstrom::Error> {
+        To::call(
+            &self.0,
+            &BroadcastPayload::Topology {
+                topology,
+            },
+            "topology_ok",
+            ::maelstrom::reply::Empty,
+        )
     }
 }
 #[automatically_derived]

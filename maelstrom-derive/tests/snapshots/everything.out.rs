@@ -134,7 +134,17 @@ where
             }
             Self::StatusOk(incoming) => {
                 ::maelstrom::PayloadSerializer::new(serializer, "status_ok")
-                    .fields::<Status<'m>>(incoming)
+                    .returned::<
+                        Status<'m>,
+                    >(
+                        incoming,
+                        {
+                            use ::maelstrom::__private::Otherwise as _;
+                            ::maelstrom::__private::Probe::<
+                                Status<'static>,
+                            >::empty_is_null
+                        },
+                    )
                     .end()
             }
             Self::Get { key } => {
@@ -210,7 +220,7 @@ where
         }
     }
 }
-/// Sends messages to other `Everything` nodes, and requests to one of them. Made by `ctx.peers` and `ctx.peer`.
+/// Sends messages and requests to other `Everything` nodes. Made by `ctx.peers` and `ctx.peer`.
 #[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
 #[allow(clippy::all, clippy::pedantic)]
 pub struct EverythingClient<
@@ -281,56 +291,71 @@ where
 #[automatically_derived]
 #[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
 #[allow(clippy::all, clippy::pedantic)]
-impl<K: Key + 'static, const N: usize> EverythingClient<'_, K, N, ::maelstrom::NodeId>
+impl<
+    K: Key + 'static,
+    const N: usize,
+    To: ::maelstrom::CallTarget,
+> EverythingClient<'_, K, N, To>
 where
     K: 'static,
 {
     /// Two fields from a tuple; the second is a guard.
     pub fn get_all(
         &self,
-    ) -> ::maelstrom::Call<(u64, BTreeMap<K, u64>), ::maelstrom::reply::Fields<2>> {
-        self.0
-            .call::<
-                _,
-                _,
-                EverythingPayload<'_, K, N>,
-            >(
-                &EverythingPayload::GetAll,
-                "all",
-                ::maelstrom::reply::Fields(["version", "entries"]),
-            )
+    ) -> To::Call<
+        (u64, BTreeMap<K, u64>),
+        ::maelstrom::reply::Fields<2>,
+        ::maelstrom::Error,
+    > {
+        To::call::<
+            EverythingPayload<'_, K, N>,
+            _,
+            _,
+            _,
+        >(
+            &self.0,
+            &EverythingPayload::GetAll,
+            "all",
+            ::maelstrom::reply::Fields(["version", "entries"]),
+        )
     }
     /// Requests `status`.
     pub fn status(
         &self,
         depth: u8,
-    ) -> ::maelstrom::Call<Status<'static>, ::maelstrom::reply::Flat> {
-        self.0
-            .call::<
-                _,
-                _,
-                EverythingPayload<'_, K, N>,
-            >(
-                &EverythingPayload::Status { depth },
-                "status_ok",
-                ::maelstrom::reply::Flat,
-            )
+    ) -> To::Call<Status<'static>, ::maelstrom::reply::Flat, ::maelstrom::Error> {
+        To::call::<
+            EverythingPayload<'_, K, N>,
+            _,
+            _,
+            _,
+        >(
+            &self.0,
+            &EverythingPayload::Status { depth },
+            "status_ok",
+            ::maelstrom::reply::Flat,
+        )
     }
     /// Requests `get`.
     pub fn get(
         &self,
         key: K,
-    ) -> ::maelstrom::Call<<Everything<K, N>>::Value, ::maelstrom::reply::Field> {
-        self.0
-            .call::<
-                _,
-                _,
-                EverythingPayload<'_, K, N>,
-            >(
-                &EverythingPayload::Get { key },
-                "get_ok",
-                ::maelstrom::reply::Field("value"),
-            )
+    ) -> To::Call<
+        <Everything<K, N>>::Value,
+        ::maelstrom::reply::Field,
+        ::maelstrom::Error,
+    > {
+        To::call::<
+            EverythingPayload<'_, K, N>,
+            _,
+            _,
+            _,
+        >(
+            &self.0,
+            &EverythingPayload::Get { key },
+            "get_ok",
+            ::maelstrom::reply::Field("value"),
+        )
     }
     /// Requests `echo`.
     pub fn echo(
@@ -338,21 +363,26 @@ where
         echo: &'_ RawValue,
         prefix: Cow<'_, str>,
         r#in: &str,
-    ) -> ::maelstrom::Call<::std::boxed::Box<RawValue>, ::maelstrom::reply::Field> {
-        self.0
-            .call::<
-                _,
-                _,
-                EverythingPayload<'_, K, N>,
-            >(
-                &EverythingPayload::Echo {
-                    echo,
-                    prefix,
-                    r#in: ::std::borrow::Cow::Borrowed(r#in),
-                },
-                "echo_ok",
-                ::maelstrom::reply::Field("echo"),
-            )
+    ) -> To::Call<
+        ::std::boxed::Box<RawValue>,
+        ::maelstrom::reply::Field,
+        ::maelstrom::Error,
+    > {
+        To::call::<
+            EverythingPayload<'_, K, N>,
+            _,
+            _,
+            _,
+        >(
+            &self.0,
+            &EverythingPayload::Echo {
+                echo,
+                prefix,
+                r#in: ::std::borrow::Cow::Borrowed(r#in),
+            },
+            "echo_ok",
+            ::maelstrom::reply::Field("echo"),
+        )
     }
 }
 #[automatically_derived]
@@ -420,18 +450,33 @@ where
                 );
             }
             EverythingPayload::Status { depth } => {
+                {
+                    use ::maelstrom::__private::Otherwise as _;
+                    ::maelstrom::__private::require_plain_value::<
+                        _,
+                    >(::maelstrom::__private::Probe::<Status<'_>>::KIND);
+                }
                 let reply = Self::status(state, depth);
                 ctx.reply::<
                         EverythingPayload<'_, K, N>,
                     >(&EverythingPayload::StatusOk(reply));
             }
             EverythingPayload::Get { key } => {
-                ctx.reply_later::<
+                {
+                    use ::maelstrom::__private::Otherwise as _;
+                    ::maelstrom::__private::require_plain_value::<
+                        _,
+                    >(::maelstrom::__private::Probe::<<Everything<K, N>>::Value>::KIND);
+                }
+                ctx.try_reply_later::<
                         _,
                         EverythingPayload<'_, K, N>,
                     >(
                     Self::get(state, ctx, key),
-                    |value| EverythingPayload::GetOk { value },
+                    |reply| {
+                        let value = reply;
+                        ::core::result::Result::Ok(EverythingPayload::GetOk { value })
+                    },
                 );
             }
             EverythingPayload::Echo { echo, prefix, r#in } => {
@@ -443,7 +488,7 @@ where
             #[cfg(feature = "merge")]
             EverythingPayload::Merge { entries, state } => {
                 ::maelstrom::__private::fallible::<
-                    _,
+                    (),
                     _,
                 >(Self::merge(state, &entries, &state))?;
             }
@@ -463,7 +508,7 @@ where
             }
             EverythingEvent::Timeout { term } => {
                 ::maelstrom::__private::fallible::<
-                    _,
+                    (),
                     _,
                 >(Self::timeout(state, ctx, term))?;
                 ::core::result::Result::Ok(())

@@ -82,7 +82,7 @@ impl ::core::fmt::Debug for BankEvent {
         }
     }
 }
-/// Sends messages to other `Bank` nodes, and requests to one of them. Made by `ctx.peers` and `ctx.peer`.
+/// Sends messages and requests to other `Bank` nodes. Made by `ctx.peers` and `ctx.peer`.
 #[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
 #[allow(clippy::all, clippy::pedantic)]
 pub struct BankClient<'c, To: ::maelstrom::Recipients>(
@@ -119,24 +119,24 @@ impl<'c, To: ::maelstrom::Recipients> ::core::fmt::Debug for BankClient<'c, To> 
 #[automatically_derived]
 #[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
 #[allow(clippy::all, clippy::pedantic)]
-impl BankClient<'_, ::maelstrom::NodeId> {
+impl<To: ::maelstrom::CallTarget> BankClient<'_, To> {
     /// Requests `transfer`.
     pub fn transfer(
         &self,
         from: String,
         to: String,
         amount: u64,
-    ) -> ::maelstrom::Call<(), ::maelstrom::reply::Empty> {
-        self.0
-            .call(
-                &BankPayload::Transfer {
-                    from,
-                    to,
-                    amount,
-                },
-                "transfer_ok",
-                ::maelstrom::reply::Empty,
-            )
+    ) -> To::Call<(), ::maelstrom::reply::Empty, ::maelstrom::Error> {
+        To::call(
+            &self.0,
+            &BankPayload::Transfer {
+                from,
+                to,
+                amount,
+            },
+            "transfer_ok",
+            ::maelstrom::reply::Empty,
+        )
     }
 }
 #[doc(hidden)]
@@ -232,7 +232,7 @@ impl ::maelstrom::Node for Bank {
                     "transfer",
                     async move |ctx: &::maelstrom::Context<Self>| {
                         ::maelstrom::__private::fallible::<
-                            _,
+                            (),
                             _,
                         >(Self::transfer(&node, from, to, amount).await)?;
                         ctx.reply(&BankPayload::TransferOk);

@@ -1,4 +1,4 @@
-//! A request to several nodes at once.
+//! A request to several nodes that does not say how many replies it awaits.
 
 use maelstrom::{Context, Result};
 

@@ -291,11 +291,7 @@ fn an_error_reply_has_code_text_and_further_fields() {
 
 #[test]
 fn a_reply_that_cannot_be_serialized_is_error_13() {
-    for (kind, reason) in [
-        ("half_way", "no second half"),
-        ("reserved", "the field `type` is reserved"),
-        ("nameless", "the value has no named fields: name it with `#[rpc(reply(name))]`"),
-    ] {
+    for (kind, reason) in [("half_way", "no second half"), ("reserved", "the field `type` is reserved")] {
         let mut host = Host::<Node>::ready();
         let lines = host.body(&format!(r#"{{"type":"{kind}","msg_id":3}}"#));
         assert_eq!(lines.len(), 1);
@@ -463,4 +459,10 @@ fn a_generated_payload_can_be_serialized_and_deserialized() {
     assert!(matches!(NodePayload::decode(&raw), Ok(Some(NodePayload::Text { text })) if text == "a\nb"));
     let raw: RawPayload<'_> = serde_json::from_str(r#"{"type":"text_ok","text":"hi"}"#).unwrap();
     assert!(matches!(NodePayload::decode(&raw), Ok(None)));
+}
+
+#[test]
+fn a_reply_without_fields_of_its_own_is_in_the_spare_field() {
+    let lines = Host::<Node>::ready().body(r#"{"type":"nameless","msg_id":3}"#);
+    assert!(lines[0].contains(r#"{"type":"nameless_ok","$value":7,"#), "{lines:?}");
 }

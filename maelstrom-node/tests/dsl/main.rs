@@ -1,0 +1,19 @@
+//! What handlers and generated clients promise each other.
+
+mod calls_to_many;
+mod errors;
+mod field_options;
+mod retries;
+mod round_trip;
+
+use std::time::Duration;
+
+use maelstrom::{Node, testing::TestNode};
+
+fn start<N: Node<Config = ()>>() -> TestNode<N> {
+    TestNode::new("n1", ["n1", "n2", "n3", "n4"])
+}
+
+fn ms(millis: u64) -> Duration {
+    Duration::from_millis(millis)
+}

@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeSet, time::Duration};
 
-use maelstrom::{Context, NodeId, Result, future, rand::RngExt};
+use maelstrom::{Context, NodeId, Result, rand::RngExt};
 
 use super::{
     ELECTION_TIMEOUT, Entry, Raft, RaftEvent, Rules, StateMachine, Term,
@@ -20,14 +20,17 @@ impl<S: StateMachine, R: Rules> Raft<S, R> {
         };
         self.reset_election_timer(ctx);
         self.count_vote(ctx, ctx.id(), term)?;
-        let ask = async |voter: &NodeId| {
-            let vote = ctx.peer(voter).request_vote(term, last_log_index, last_log_term).await;
+
+        let mut votes = ctx.peers(ctx.others()).request_vote(term, last_log_index, last_log_term).replies();
+        while let Some((voter, vote)) = votes.next().await {
             // A node that does not reply is asked again in the next term.
-            let Ok((current_term, vote_granted)) = vote else { return Ok(()) };
+            let Ok((current_term, vote_granted)) = vote else { continue };
+
             self.observe(ctx, current_term)?;
-            if vote_granted { self.count_vote(ctx, voter, term) } else { Ok(()) }
-        };
-        future::try_join_all(ctx.others().map(ask)).await?;
+            if vote_granted {
+                self.count_vote(ctx, &voter, term)?;
+            }
+        }
         Ok(())
     }
 

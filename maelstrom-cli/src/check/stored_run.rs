@@ -28,6 +28,13 @@ pub(super) fn check(stored: &Stored) -> Result<Verdict, String> {
     let workload = workload.create(TxnOptions::default());
     let mut run = stored.run.clone();
     run.check_results = judge(&*workload, &run.history, &checks(stored)?);
+
+    // Results without `during-run` have the warnings of the last check among those of the run.
+    for warning in run.check_results.iter().flat_map(|(_, check_result)| check_result.warnings()) {
+        let warning = warning.to_string();
+        run.warnings.retain(|stored| *stored != warning);
+    }
+
     stored.cut_off().iter().for_each(|warning| eprintln!("warning: {warning}"));
     for (_, check_result) in run.check_results.iter().take(1) {
         println!("{}", PrettyJson(&Value::Object(check_result.result().clone())));

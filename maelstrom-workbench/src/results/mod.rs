@@ -36,7 +36,7 @@ use serde::{Serialize, de::DeserializeOwned};
 use signal_hook::low_level;
 
 use crate::{
-    Difference, OperationErrors, Run, Schedule, Value,
+    Difference, OperationErrors, Quirk, Run, Schedule, Value,
     cluster::Traffic,
     history::History,
     nanos::nanos,
@@ -115,14 +115,33 @@ pub fn verdict_members(run: &Run) -> impl Iterator<Item = (String, Value)> {
 /// Returns a stored run as it was before it was checked.
 pub fn stored_run(results: &Value, history: History, schedule: Schedule) -> Run {
     let start = member(results, "history-start").map_or(Duration::ZERO, Duration::from_nanos);
-    let during_run = results.get("during-run").unwrap_or(&Value::Null);
+    let during_run = results.get("during-run");
+    let maelstrom_would = match during_run {
+        Some(during_run) => member(during_run, "maelstrom-would").unwrap_or_default(),
+        None => differences_from_texts(results),
+    };
+
     Run {
         problems: member(results, "problems").unwrap_or_default(),
         possible_causes: member(results, "possible-causes").unwrap_or_default(),
-        maelstrom_would: member::<Vec<Difference>>(during_run, "maelstrom-would").unwrap_or_default(),
-        warnings: member(during_run, "warnings").unwrap_or_default(),
+        maelstrom_would,
+        warnings: member(during_run.unwrap_or(results), "warnings").unwrap_or_default(),
         ..Run::unjudged(history, schedule, start)
     }
+}
+
+/// Returns the differences that were noted during a run of release bb78a97, which stored them only as texts,
+/// together with those of the checkers.
+fn differences_from_texts(results: &Value) -> Vec<Difference> {
+    let parse = |line: &String| {
+        let (text, name) = line.strip_suffix(')')?.rsplit_once(" (")?;
+        let quirk = Quirk::ALL.iter().find(|quirk| quirk.name() == name.trim_start_matches("quirk "))?;
+        Some(Difference { quirk: *quirk, text: text.to_owned() })
+    };
+
+    // A checker's difference is another verdict: "say valid: …".
+    let lines: Vec<String> = member(results, "maelstrom-would").unwrap_or_default();
+    lines.iter().filter(|line| !line.starts_with("say ")).filter_map(parse).collect()
 }
 
 /// Returns a member of the results as typed data. `None` if there is none, or one of another version.

@@ -34,6 +34,7 @@ pub struct RunHeader {
     #[serde(rename = "simulate")]
     pub is_simulated: bool,
     /// The command that reproduces it.
+    #[serde(alias = "again")]
     pub reproduce: Option<String>,
     /// Its options.
     pub options: Value,

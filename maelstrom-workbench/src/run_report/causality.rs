@@ -29,13 +29,13 @@ pub(super) struct Origin {
 
 impl Causality {
     /// Returns the origin of the next message that was sent.
-    pub(super) fn origin(&mut self, event: &Event, line: &Line<'_>) -> Origin {
+    pub(super) fn origin(&mut self, event: &Event, cause: Option<Cause>, line: &Line<'_>) -> Origin {
         let [src, dest] = [&line.src, &line.dest].map(|name| self.names.number(name));
         let request = line.id("in_reply_to").and_then(|id| self.requests.remove(&(dest, src, id)));
         if let Some(msg_id) = line.id("msg_id") {
             self.requests.insert((src, dest, msg_id), event.id);
         }
-        let operation = match event.cause {
+        let operation = match cause {
             Some(Cause::Operation(index)) => Some(index),
             cause => {
                 let handled = event.handled.or(match cause {

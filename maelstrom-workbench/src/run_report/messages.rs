@@ -17,6 +17,7 @@ use super::{
     history_time,
     propagation::{Propagation, Tracker},
     sample::{MessageSample, SampledMessage},
+    untagged_requests::UntaggedRequests,
 };
 use crate::{
     Run,
@@ -99,6 +100,7 @@ pub(super) struct Collector {
     /// When the history's clock begins.
     start: Duration,
     causality: Causality,
+    untagged_requests: UntaggedRequests,
     sample: MessageSample,
     /// The operations that show the failure.
     evidence: Vec<usize>,
@@ -119,6 +121,7 @@ impl Collector {
         Self {
             start: run.history_start,
             causality: Causality::default(),
+            untagged_requests: UntaggedRequests::new(run),
             sample: MessageSample::new(time),
             evidence,
             out: Messages::default(),
@@ -155,8 +158,9 @@ impl Collector {
         let of_type = counted(&mut self.types, line.type_name(), OTHERS.to_owned());
         of_type.sent += 1;
         of_type.by_timers += u64::from(event.cause == Some(Cause::Timer));
-        let Event { id, cause, handled, .. } = *event;
-        let origin = self.causality.origin(event, &line);
+        let Event { id, handled, .. } = *event;
+        let cause = self.untagged_requests.cause(event, &line);
+        let origin = self.causality.origin(event, cause, &line);
         let (ends, line) = (Vec::new(), Arc::clone(&event.line));
         let message = SampledMessage { id, sent, ends, line, cause, handled, origin };
         self.sample.add(message, is_pinned(&self.evidence, self.propagation.as_ref()));

@@ -18,6 +18,7 @@ mod sample;
 mod steps;
 mod story;
 mod text;
+mod untagged_requests;
 
 pub(crate) use charts::latency_quantiles;
 pub use charts::{Charts, Quantile, Rate, latencies};

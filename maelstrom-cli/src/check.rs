@@ -18,7 +18,7 @@ use crate::{
         options::{CheckOptions, DEFAULT_MODELS, DEFAULT_WORKLOAD},
     },
     edn,
-    stored::{Stored, folder},
+    stored::{Stored, check_version, folder},
 };
 
 /// Arguments of `check`.
@@ -64,6 +64,12 @@ fn check_history(check: &Check) -> Result<Status, Failure> {
     let options = arguments::checks(&check.options, &mut errors);
     let checker = errors.check("--workload", checker_of(&check.options.workload));
     errors.into_result().map_err(Failure::BadArguments)?;
+
+    // The history of a stored run has the version of its folder.
+    if let Some(folder) = check.what.parent().filter(|_| check.what.ends_with("history.jsonl")) {
+        check_version(folder)?;
+    }
+
     let history = read(&check.what).map_err(|error| format!("{}: {error}", check.what.display()))?;
     let check_result = checker.expect("there was no error")(&history, &options);
     println!("{}", PrettyJson(&Value::Object(check_result.result().clone())));

@@ -10,6 +10,7 @@ use std::{
 use maelstrom_workbench::{
     Reason, Run, Schedule, Value,
     checker::Verdict,
+    format_version::Format,
     history::History,
     results::{self, is_running, member},
     run_report::{ReportData, RunInfo},
@@ -27,6 +28,17 @@ pub(super) fn folder(run: &Path, store: &Path) -> Result<PathBuf, String> {
         .into_iter()
         .find(is_run)
         .ok_or_else(|| format!("{}: no such run, neither here nor in {}", run.display(), store.display()))
+}
+
+/// Refuses the folder of a run that a newer release has written.
+pub(super) fn check_version(folder: &Path) -> Result<(), String> {
+    for name in ["results.json", "run.json"] {
+        let file = folder.join(name);
+        // Either may be missing. Whoever needs its content reports why it can't be read.
+        let Ok(text) = fs::read_to_string(&file) else { continue };
+        Format::Run.check_json(&text).map_err(|error| format!("{}: {error}", file.display()))?;
+    }
+    Ok(())
 }
 
 /// The state of a run without results.
@@ -50,6 +62,8 @@ impl Stored {
     pub(super) fn read(folder: &Path) -> Result<Self, String> {
         // Links are resolved, as `latest` may be another run tomorrow.
         let folder = folder.canonicalize().map_err(|error| format!("{}: {error}", folder.display()))?;
+        check_version(&folder)?;
+
         let named = |name: &str, error: &dyn ToString| {
             format!("{}: {}", folder.join(name).display(), error.to_string())
         };

@@ -11,7 +11,7 @@ use std::{
 use serde::Deserialize;
 use serde_json::value::RawValue;
 
-use crate::{Value, nanos::nanos};
+use crate::{Value, format_version::Format, nanos::nanos};
 
 /// Something that happened to a message.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -178,7 +178,8 @@ pub const CUT_OFF: &str = "the last line of the journal was cut off, and is igno
 /// still writing, it is ignored, and `true` is returned.
 ///
 /// # Errors
-/// If the input can't be read, or another line is malformed; then the error has the line's number.
+/// If the input can't be read, or its first line has a newer [version](crate::format_version). Or if another
+/// line is malformed; then the error has the line's number.
 pub fn read(mut input: impl BufRead, mut take: impl FnMut(Event)) -> io::Result<bool> {
     let mut line = Vec::new();
     for number in 1_u64.. {
@@ -197,6 +198,9 @@ pub fn read(mut input: impl BufRead, mut take: impl FnMut(Event)) -> io::Result<
             Err(_) if !is_ended => return Ok(true),
             Err(error) => return Err(wrong(&error)),
         };
+        if number == 1 {
+            Format::Run.check_json(text)?;
+        }
         match text.parse() {
             Ok(event) => take(event),
             Err(error) if !is_ended && !error.is_data() => return Ok(true),

@@ -29,7 +29,7 @@
 //!
 //! Each module uses only those before it in this list, which a test checks:
 //!
-//! 1. data: `value`, `history`, `random`, `quirk`, `quantile`, `nanos`, `panics`, `unknown_name`, `http`
+//! 1. data: `format_version`, `value`, `history`, `random`, `quirk`, `quantile`, `nanos`, `panics`, `unknown_name`, `http`
 //! 2. verdicts on histories: `checker`
 //! 3. a cluster without its nodes: `journal`, `nemesis`, `network`, `topology`, `workload`, `schedule`, `service`, `cluster`
 //! 4. a run that has ended: `run`, `shrink`, `turning_point`, `run_report`, `results`
@@ -41,6 +41,7 @@
 pub mod checker;
 pub mod cluster;
 mod exploration;
+pub mod format_version;
 pub mod guide;
 pub mod history;
 pub mod http;

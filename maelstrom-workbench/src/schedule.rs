@@ -1,10 +1,15 @@
 //! Schedules: the operations and faults of a run as data, which can be saved, edited and replayed.
 
-use std::{fmt, str::FromStr, time::Duration};
+use std::{fmt, io, str::FromStr, time::Duration};
 
 use serde::Deserialize;
 
-use crate::{Value, nemesis::Fault, workload::Op};
+use crate::{
+    Value,
+    format_version::{self, Format},
+    nemesis::Fault,
+    workload::Op,
+};
 
 /// The operations and faults of a run's main phase, with their times. The set-up and the final operations follow from
 /// the workload, and the latencies of messages from the seed.
@@ -103,6 +108,15 @@ impl Schedule {
     pub fn nodes_of_workers(&self) -> impl Iterator<Item = String> {
         self.nodes.iter().cycle().take(self.concurrency).cloned()
     }
+
+    /// Writes it as a file: its [`Display`](fmt::Display) form, with the version of the format.
+    ///
+    /// # Errors
+    /// If writing to `output` fails.
+    pub fn write(&self, mut output: impl io::Write) -> io::Result<()> {
+        let opening = format!("{{\n  \"{}\": {},", format_version::KEY, Format::Schedule.version());
+        output.write_all(self.to_string().replacen('{', &opening, 1).as_bytes())
+    }
 }
 
 impl fmt::Display for Schedule {
@@ -170,8 +184,10 @@ struct Entry {
 }
 
 fn parse(text: &str) -> Result<Schedule, String> {
+    Format::Schedule.check_json(text).map_err(|error| error.to_string())?;
+
     let File { seed, nodes, concurrency, steps } =
-        serde_json::from_str(text).map_err(|error| error.to_string())?;
+        serde_json::from_str(format_version::without_bom(text)).map_err(|error| error.to_string())?;
     let action = |Entry { fault, worker, f, value, .. }| match (fault, worker, f) {
         (Some(fault), ..) => Fault::from_details(&fault, &value, &nodes).map(Scheduled::Fault),
         (None, Some(worker), Some(f)) if worker < concurrency => {

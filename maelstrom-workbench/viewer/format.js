@@ -6,6 +6,7 @@ const VERDICTS = {
   unknown: "? unknown",
   running: "… running",
   aborted: "? aborted",
+  newer: "? newer format",
 };
 
 /**

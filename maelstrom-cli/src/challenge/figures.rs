@@ -5,7 +5,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use maelstrom_workbench::Run;
+use maelstrom_workbench::{Run, format_version::Format};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
@@ -59,7 +59,14 @@ impl Figures {
         directories.retain(|directory| !directory.is_symlink());
         directories.sort();
         directories.into_iter().rev().find_map(|directory| {
-            let record: Record = serde_json::from_slice(&fs::read(directory.join(FILE)).ok()?).ok()?;
+            let file = directory.join(FILE);
+            let text = fs::read_to_string(&file).ok()?;
+            if let Err(error) = Format::Run.check_json(&text) {
+                eprintln!("warning: {} is left out of the comparison: {error}", file.display());
+                return None;
+            }
+
+            let record: Record = serde_json::from_str(&text).ok()?;
             let is_comparable =
                 record.challenge == challenge && record.simulate == test.simulate && record.is_valid;
             is_comparable.then_some((record.figures, directory))
@@ -69,7 +76,7 @@ impl Figures {
 
 impl Record {
     pub(super) fn write(&self, directory: &Path) -> io::Result<()> {
-        fs::write(directory.join(FILE), serde_json::to_string_pretty(self)? + "\n")
+        fs::write(directory.join(FILE), serde_json::to_string_pretty(&Format::Run.versioned(self))? + "\n")
     }
 }
 
@@ -115,5 +122,10 @@ mod tests {
         assert!(directory.ends_with("kafka/20260102T000000.000Z"), "{}", directory.display());
         assert_eq!(latest("5b", true).unwrap().0, figures(4.0));
         assert_eq!(latest("5a", false), None);
+
+        let file = directory.join(FILE);
+        let newer = fs::read_to_string(&file).unwrap().replace(r#"version": 1"#, r#"version": 2"#);
+        fs::write(file, newer).unwrap();
+        assert_eq!(latest("5b", false).unwrap().0, figures(1.0));
     }
 }

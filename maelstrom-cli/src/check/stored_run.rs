@@ -46,6 +46,8 @@ pub(super) fn check(stored: &Stored) -> Result<Verdict, String> {
     run.explanations().iter().for_each(|explanation| eprintln!("{explanation}"));
     let mut results = stored.results.clone();
     if let Value::Object(members) = &mut results {
+        // The history and the journal stay as they are, and so does their version.
+        members.entry("format-version".to_owned()).or_insert_with(|| 1_u64.into());
         members.extend(verdict_members(&run));
         if stored.unfinished.is_some() {
             // The next check has to know it as well.

@@ -7,6 +7,7 @@ use std::{
 };
 
 use maelstrom_workbench::{
+    format_version::Format,
     history::History,
     http::{HTML, Response},
     results::{RunHeader, is_running},
@@ -27,6 +28,12 @@ pub(super) fn report(store: &Path, path: &str) -> io::Result<Response> {
     if !is_running && open("results.json").is_ok() {
         return Err(io::ErrorKind::NotFound.into());
     }
+    let version = Format::Run.check_json(&io::read_to_string(open("run.json")?)?);
+    if version.is_err_and(|error| error.is_newer()) {
+        let text = "this run has a newer format than this release supports; upgrade maelstrom-workbench";
+        return Ok(Response::error("501 Not Implemented", text));
+    }
+
     // The journal up to its current length has messages of operations that are in the history already.
     let journal = open("journal.jsonl")?;
     let length = journal.metadata()?.len();

@@ -10,6 +10,7 @@ use std::{
 
 use maelstrom_workbench::{
     Value,
+    format_version::Format,
     history::{History, Kind, Operation},
     results::is_running,
 };
@@ -84,8 +85,15 @@ impl ListedRun {
         let results = open("results.json");
         let is_over = results.is_some();
         let summary = io::read_to_string(results.or_else(|| open("run.json"))?).ok()?;
-        let summary: Summary = serde_json::from_str(&summary).unwrap_or_default();
-        let (verdict, (duration, latency)) = if is_over {
+        let version = Format::Run.check_json(&summary);
+        let summary: Summary = match version {
+            Ok(()) => serde_json::from_str(&summary).unwrap_or_default(),
+            Err(_) => Summary::default(),
+        };
+
+        let (verdict, (duration, latency)) = if version.is_err_and(|error| error.is_newer()) {
+            ("newer".to_owned(), (0.0, Latency::new()))
+        } else if is_over {
             (verdict(Some(&summary.is_valid)).to_string(), summary.charts.latency())
         } else {
             let verdict = if is_running(run) { "running" } else { "aborted" };

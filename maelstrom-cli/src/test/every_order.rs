@@ -7,7 +7,9 @@ use std::{
 };
 
 use clap::Args;
-use maelstrom_workbench::{Bounds, cluster::ClusterOptions, results::Store, run_report::RunInfo};
+use maelstrom_workbench::{
+    Bounds, cluster::ClusterOptions, format_version::Format, results::Store, run_report::RunInfo,
+};
 
 use super::{context, find::SEARCH, plan, run_info};
 use crate::{
@@ -65,6 +67,7 @@ pub(super) fn run(test: &Test, options: &OrderOptions, time: Option<Duration>) -
     let result = if let Some(file) = &options.in_order {
         let order = fs::read_to_string(file)
             .map_err(|error| context(&error, &format!("{} can't be read", file.display())))?;
+        Format::Steps.check_text(&order).map_err(|error| format!("{}: {error}", file.display()))?;
         plan.program()?.in_order(&order)
     } else {
         let bounds = options.every_order.unwrap_or_default();

@@ -93,7 +93,9 @@ pub(crate) fn a_cluster_is_driven_by_hand_back_and_on_another_path(driver: &Driv
         let saved = fs::read_to_string(sandbox.path().join(name)).unwrap();
         assert_eq!(
             saved,
-            format!("c0 → n0: write {{\"key\":0,\"value\":2}}\nc0 → {node}: read {{\"key\":0}}\n")
+            format!(
+                "# format-version: 1\nc0 → n0: write {{\"key\":0,\"value\":2}}\nc0 → {node}: read {{\"key\":0}}\n"
+            )
         );
     }
     assert!(complaints(&browser).is_empty(), "{:?}", complaints(&browser));

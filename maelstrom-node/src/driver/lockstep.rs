@@ -1,7 +1,8 @@
 //! The lock-step driver: a simulation in another process drives the engine, in virtual time.
 //!
-//! A simulation sets the environment variable `MAELSTROM_LOCKSTEP`, and then uses this protocol over stdin and stdout.
-//! Each command is a line. Its response is any number of lines, of which the last is `ready`:
+//! A simulation sets the environment variable `MAELSTROM_LOCKSTEP` to the version of this protocol, and then
+//! uses it over stdin and stdout. Each command is a line. Its response is any number of lines, of which the
+//! last is `ready`:
 //!
 //! ```text
 //! stored BATCH              data that the node stored before a restart; any number of times, before `start`
@@ -30,6 +31,9 @@
 //!
 //! Times count from the start of the process. The response before `start` is `ready -`.
 //!
+//! A program that does not support the simulation's version answers the first command with `version NUMBER`,
+//! its own, and exits. Otherwise it does not mention it, since released simulations reject unknown lines.
+//!
 //! A BATCH is the text form of a [`Batch`]: a JSON array, on one line, of `["put",key,value]`, `["remove",key]`,
 //! `["append",entry]` and `["truncate",length]`. The simulation acts as the disk, by the rules for hosts in
 //! [`storage`](crate::storage): it delivers the messages of a response only when the batch of that response is durable.
@@ -37,6 +41,7 @@
 //! one or joined by [`Snapshot::to_batch`]. `MAELSTROM_DATA` is ignored.
 
 use std::{
+    env,
     fs::File,
     io::{self, BufRead, BufWriter, Write},
     os::fd::OwnedFd,
@@ -53,10 +58,15 @@ use crate::{
 /// The environment variable that selects this driver.
 pub(super) const VARIABLE: &str = "MAELSTROM_LOCKSTEP";
 
+/// The newest version of the protocol that this driver supports.
+const VERSION: u64 = 1;
+
 /// Runs a node until the simulation closes stdin.
 pub(super) fn drive<N: Node>(config: N::Config, stdout: OwnedFd) -> Result<()> {
     let mut input = io::stdin().lock();
     let mut responses = BufWriter::new(File::from(stdout));
+    check_version(&mut input, &mut responses)?;
+
     let mut config = Some(config);
     let mut stored = Snapshot::default();
     let mut are_replies_duplicated = None;
@@ -117,6 +127,24 @@ pub(super) fn drive<N: Node>(config: N::Config, stdout: OwnedFd) -> Result<()> {
             responses.flush()?;
         }
     }
+}
+
+/// Refuses a simulation with a newer protocol. A value of the variable that is no number means version 1.
+fn check_version(input: &mut impl BufRead, responses: &mut impl Write) -> Result<()> {
+    let requested = env::var(VARIABLE).ok().and_then(|value| value.parse().ok()).unwrap_or(1);
+    if requested <= VERSION {
+        return Ok(());
+    }
+
+    // An earlier exit would give the simulation a broken pipe instead of the answer.
+    input.skip_until(b'\n')?;
+    writeln!(responses, "version {VERSION}")?;
+    responses.flush()?;
+
+    Err(Error::not_supported(format_args!(
+        "version {requested} of the lock-step protocol is newer than this program supports (up to {VERSION}); \
+         rebuild it with a newer release of the crate `maelstrom`"
+    )))
 }
 
 /// Writes a response. `handled` is the number of the current `receive`.

@@ -16,6 +16,7 @@ use rand::{TryRng, rngs::SysRng};
 use super::by_hand::ByHand;
 use crate::{
     checker::Verdict,
+    format_version::{Format, version_in_comment, without_bom},
     http::{HTML, Request, Response, Server, percent_decoded},
     results::Store,
     run_report::{Controls, ReportData, RunInfo},
@@ -82,6 +83,8 @@ impl ByHand {
     fn follow_file(&mut self, file: &Path) -> io::Result<usize> {
         let named = |error: &dyn fmt::Display| format!("{}: {error}", file.display());
         let text = fs::read_to_string(file).map_err(|error| io::Error::new(error.kind(), named(&error)))?;
+        Format::Steps.check_text(&text).map_err(|error| io::Error::other(named(&error)))?;
+
         match self.follow(lines_of(&text)) {
             (at, None) => Ok(at),
             (_, Some(line)) => {
@@ -144,13 +147,14 @@ pub(crate) fn write_to_terminal(text: &str) {
     let _ = writeln!(io::stderr(), "{text}");
 }
 
-/// Returns the lines of an order of events, without their numbers.
+/// Returns the lines of an order of events, without their numbers and without the version.
 pub(crate) fn lines_of(text: &str) -> impl Iterator<Item = &str> {
     let without_number = |line| match str::split_once(line, ". ") {
         Some((number, rest)) if number.bytes().all(|byte| byte.is_ascii_digit()) => rest,
         _ => line,
     };
-    text.lines().map(str::trim).map(without_number).filter(|line| !line.is_empty())
+    let lines = without_bom(text).lines().map(str::trim).map(without_number);
+    lines.filter(|line| !line.is_empty() && version_in_comment(line).is_none())
 }
 
 /// Returns the file with the steps of a path, given that of the first.
@@ -217,7 +221,7 @@ impl ByHand {
         let path = self.points[at].path;
         let file = file_of(steps, path);
         let is_new = at > 0 && self.ends[path] == at;
-        let problem = match if is_new { fs::write(&file, &order) } else { Ok(()) } {
+        let problem = match if is_new { fs::write(&file, Format::Steps.comment() + &order) } else { Ok(()) } {
             Err(error) => format!("{}: {error}", file.display()),
             Ok(()) => problem.to_owned(),
         };

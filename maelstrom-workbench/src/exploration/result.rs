@@ -9,6 +9,7 @@ use super::{
 use crate::{
     Run,
     checker::{Verdict, format::count},
+    format_version::{Format, VersionError},
     results::Store,
     run_report::RunInfo,
 };
@@ -81,13 +82,18 @@ impl FailingOrder {
     /// If the file can't be written.
     pub fn write_steps(&self, store: &Store) -> io::Result<PathBuf> {
         let path = store.path().join("steps.txt");
-        fs::write(&path, self.steps.join("\n") + "\n").map(|()| path)
+        fs::write(&path, Format::Steps.comment() + &self.steps.join("\n") + "\n").map(|()| path)
     }
 }
 
 impl Exploration {
     pub(super) fn new(name: &str) -> Self {
         Self { name: name.to_owned(), ..Self::default() }
+    }
+
+    /// Returns the result of replaying a trace whose version is not supported.
+    pub(crate) fn unsupported(name: &str, error: &VersionError) -> Self {
+        Self { is_replay: true, warning: Some(error.to_string()), ..Self::new(name) }
     }
 
     /// Returns the verdict. It is unknown if the search is incomplete or can't be trusted, or if an order can't be repeated.

@@ -12,7 +12,7 @@ use std::{
 use serde::{Serialize, Serializer, ser::SerializeMap};
 
 use super::{History, Kind, Operation, Process, simple_lines};
-use crate::Value;
+use crate::{Value, format_version::Format};
 
 impl History {
     /// Reads a history with one entry on each line. Skips blank lines.
@@ -46,6 +46,10 @@ impl History {
             let count = input.read_until(b'\n', &mut bytes);
             if count.map_err(|error| at_line(format!("could not be read: {error}")))? == 0 {
                 break;
+            }
+            if line == 1 {
+                let text = String::from_utf8_lossy(&bytes);
+                Format::Run.check_json(&text).map_err(|error| at_line(error.to_string()))?;
             }
             let operation = match str::from_utf8(&bytes).ok().and_then(simple_lines::parse) {
                 Some(operation) => operation,

@@ -7,6 +7,7 @@
 //! The names in `results.json` are those of Maelstrom 0.2.5. Beside the checkers' results and `valid?`, it has members that
 //! only this workbench knows:
 //!
+//! - [`format-version`](crate::format_version), which holds for the history and the journal, too
 //! - `explanation`, and the same [`reasons`](crate::Reason) as data
 //! - `problems`, [`possible-causes`](crate::PossibleCause) of a wrong result, `warnings` and `maelstrom-would`; `during-run`
 //!   has those warnings and differences that were noted during the run, without the checkers'
@@ -38,6 +39,7 @@ use signal_hook::low_level;
 use crate::{
     Difference, OperationErrors, Quirk, Run, Schedule, Value,
     cluster::Traffic,
+    format_version::{self, Format},
     history::History,
     nanos::nanos,
     run_report::{self, RunInfo},
@@ -50,6 +52,7 @@ pub fn results(run: &Run, interrupted: Option<i32>, info: &RunInfo) -> Value {
         ("warnings", run.warnings.clone().into()),
     ]);
     let own = [
+        version_member(),
         ("history-start", nanos(run.history_start).into()),
         ("net", net(run)),
         ("latencies", run_report::latency_quantiles(&run.history)),
@@ -112,7 +115,7 @@ pub fn verdict_members(run: &Run) -> impl Iterator<Item = (String, Value)> {
     results.chain(own.map(|(name, value)| (name.to_owned(), value)))
 }
 
-/// Returns a stored run as it was before it was checked.
+/// Returns a stored run as it was before it was checked. Check its version first: [`Format::check_json`].
 pub fn stored_run(results: &Value, history: History, schedule: Schedule) -> Run {
     let start = member(results, "history-start").map_or(Duration::ZERO, Duration::from_nanos);
     let during_run = results.get("during-run");
@@ -147,6 +150,10 @@ fn differences_from_texts(results: &Value) -> Vec<Difference> {
 /// Returns a member of the results as typed data. `None` if there is none, or one of another version.
 pub fn member<T: DeserializeOwned>(results: &Value, name: &str) -> Option<T> {
     serde_json::from_str(&results.get(name)?.to_string()).ok()
+}
+
+fn version_member() -> (&'static str, Value) {
+    (format_version::KEY, Format::Run.version().into())
 }
 
 fn to_value(value: &impl Serialize) -> Value {

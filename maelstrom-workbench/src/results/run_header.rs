@@ -11,6 +11,7 @@ use serde::{Deserialize, Serialize};
 use crate::{
     Run, Schedule, Value,
     cluster::ClusterOptions,
+    format_version::Format,
     history::History,
     run_report::{ReportData, RunInfo},
     workload::Workload,
@@ -63,9 +64,9 @@ impl RunHeader {
         }
     }
 
-    /// Returns it as JSON.
+    /// Returns it as JSON, with the version of the format.
     pub fn to_value(&self) -> Value {
-        super::to_value(self)
+        super::to_value(&Format::Run.versioned(self))
     }
 
     /// Returns the report data of a run without results: its verdict is `running`, or `unknown` if it was aborted.
@@ -103,6 +104,7 @@ impl FromStr for RunHeader {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
+        Format::Run.check_json(text).map_err(|error| error.to_string())?;
         serde_json::from_str(text).map_err(|error| error.to_string())
     }
 }

@@ -13,7 +13,7 @@ use std::{
     time::{Duration, SystemTime, UNIX_EPOCH},
 };
 
-use super::{PrettyJson, Recorder, RunHeader, recorder::Files, results, to_value};
+use super::{PrettyJson, Recorder, RunHeader, recorder::Files, results, to_value, version_member};
 use crate::{
     Run, Value,
     checker::Verdict,
@@ -160,7 +160,7 @@ impl Store {
     /// `results.json`, but no report.
     pub fn write(&self, run: &Run, interrupted: Option<i32>, info: RunInfo) -> io::Result<()> {
         self.replace(HISTORY, |file| run.history.write(file))?;
-        self.replace("schedule.json", |file| write!(file, "{}", run.schedule))?;
+        self.replace("schedule.json", |file| run.schedule.write(file))?;
         // An order of events can fail before its first message.
         if !run.journal.is_empty() || run.history.is_empty() && !self.folder.join(JOURNAL).exists() {
             self.replace(JOURNAL, |file| journal::write(&run.journal, file))?;
@@ -196,6 +196,7 @@ impl Store {
     pub fn write_failure(&self, error: &io::Error, seed: u64, options: Value) -> io::Result<()> {
         let problem = Problem { time: Duration::ZERO, text: error.to_string() };
         let results = Value::object([
+            version_member(),
             ("valid?", Verdict::Unknown.into()),
             ("explanation", vec![problem.text.clone()].into()),
             ("problems", to_value(&[problem])),

@@ -20,6 +20,7 @@ use crate::{
     exploration::{
         Bounds, ByHand, Draw, Exploration, Script, Scripts, Setup, StartNode, explore, is_by_hand, lines_of,
     },
+    format_version::Format,
     panics,
     run::judge,
     turning_point::TurningPoint,
@@ -92,6 +93,10 @@ Simulation::<Register>::model::<Model>()
 ```")]
     #[track_caller]
     pub fn in_order(&self, order: &str) -> Exploration {
+        if let Err(error) = Format::Steps.check_text(order) {
+            return Exploration::unsupported(self.workload().name(), &error);
+        }
+
         let lines: Vec<&str> = lines_of(order).collect();
         replay_or_open(&|bounds| self.cluster_by_hand(&lines, bounds), Bounds::default(), &lines)
     }

@@ -25,6 +25,7 @@ use crate::{
     checker::Options,
     cluster::ClusterOptions,
     exploration::{Bounds, StartNode},
+    format_version::Format,
     simulated_node::{NodeInput, NodeStart, SimulatedNode, node_seed},
     workload::Workload,
 };
@@ -115,7 +116,7 @@ impl LockstepProcess {
             }
         };
         let mut child = program
-            .env("MAELSTROM_LOCKSTEP", "1")
+            .env("MAELSTROM_LOCKSTEP", Format::Lockstep.version().to_string())
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
             .spawn()
@@ -145,6 +146,10 @@ impl LockstepProcess {
             .chain(fingerprints)
             .chain([format!("start {seed} {}", start.epoch.as_nanos())]);
         commands.try_for_each(|command| node.step(&command)).map_err(|error| {
+            if error.kind() == io::ErrorKind::Unsupported {
+                return wrap(&error, format_args!("{} can't be simulated", program.get_program().display()));
+            }
+
             wrap(
                 &error,
                 format_args!(
@@ -200,6 +205,7 @@ impl LockstepProcess {
                 let range = start..self.output.bytes.len();
                 self.output.lines.push(OutputLine { dest: dest.into(), range, handled: self.handled });
             }
+            "version" => Format::Lockstep.check(rest.trim())?,
             "handled" => self.handled = number_or_dash(rest).ok().ok_or_else(unknown)?,
             "write" => self.output.writes = rest.trim_end().parse().ok().ok_or_else(unknown)?,
             "log" => {

@@ -19,6 +19,7 @@ use crate::{
     checker::Options,
     cluster::ClusterOptions,
     exploration::{Bounds, ByHand, Draw, Exploration, Setup, explore, is_by_hand, lines_of},
+    format_version::Format,
     simulated_node::NodeStart,
     turning_point::TurningPoint,
     workload::Workload,
@@ -68,6 +69,10 @@ impl Program {
 
     /// Like [`Simulation::in_order`](crate::Simulation::in_order).
     pub fn in_order(&self, order: &str) -> Exploration {
+        if let Err(error) = Format::Steps.check_text(order) {
+            return Exploration::unsupported(self.orders.workload.name(), &error);
+        }
+
         replay_or_open(
             &|bounds| self.cluster(order, bounds),
             Bounds::default(),

@@ -19,7 +19,7 @@ use std::{
 };
 
 use clap::Args;
-use maelstrom_workbench::{checker::Verdict, cluster::ClusterOptions};
+use maelstrom_workbench::{checker::Verdict, cluster::ClusterOptions, format_version::Format};
 
 use self::record::Record;
 use crate::{
@@ -150,7 +150,7 @@ fn make(sweep: &Sweep, jobs: &[Job]) -> io::Result<Vec<Record>> {
         made.into_iter().try_for_each(|record| {
             let record = record?;
             if let Some(output) = &mut output {
-                writeln!(output, "{}", serde_json::to_string(&record)?)?;
+                writeln!(output, "{}", serde_json::to_string(&Format::Sweep.versioned(&record))?)?;
             }
             records.push(record);
             if on_terminal {

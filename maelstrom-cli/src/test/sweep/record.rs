@@ -1,6 +1,6 @@
 //! The result of a run of a sweep, as a line of JSON.
 
-use maelstrom_workbench::{Run, checker::Verdict};
+use maelstrom_workbench::{Run, checker::Verdict, format_version::Format};
 use serde::{Deserialize, Serialize};
 
 use crate::{
@@ -62,7 +62,17 @@ impl Record {
 /// Parses the lines of one file, or of several joined.
 pub(super) fn read(text: &str) -> Result<Vec<Record>, String> {
     let lines = text.lines().enumerate().filter(|(_, line)| !line.trim().is_empty());
-    lines
-        .map(|(k, line)| serde_json::from_str(line).map_err(|error| format!("line {}: {error}", k + 1)))
-        .collect()
+    lines.map(|(k, line)| parse(line).map_err(|error| format!("line {}: {error}", k + 1))).collect()
+}
+
+fn parse(line: &str) -> Result<Record, Box<dyn std::error::Error>> {
+    // Each of the joined files may begin with a byte order mark.
+    let line = line.trim_start_matches('\u{feff}');
+    Format::Sweep.check_json(line)?;
+
+    let record: Record = serde_json::from_str(line)?;
+    if record.verdict().to_string() != record.verdict {
+        return Err(format!("`verdict` is {:?}; expected valid, invalid or unknown", record.verdict).into());
+    }
+    Ok(record)
 }

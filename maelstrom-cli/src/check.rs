@@ -17,13 +17,13 @@ use crate::{
         self, ArgErrors,
         options::{CheckOptions, DEFAULT_MODELS, DEFAULT_WORKLOAD},
     },
-    edn,
+    deprecated, edn,
     stored::{Stored, check_version, folder},
 };
 
 /// Arguments of `check`.
 #[derive(Debug, Args)]
-#[command(allow_negative_numbers = true, args_override_self = true)]
+#[command(allow_negative_numbers = true, args_override_self = true, args = deprecated::ignored_by_check())]
 pub(super) struct Check {
     #[command(flatten)]
     options: CheckOptions,
@@ -48,7 +48,12 @@ pub(super) fn run(check: &Check) -> Result<Status, Failure> {
         let text = "a stored run is checked with the options that it was made with; for others, name its history.jsonl";
         return Err(Failure::bad_argument(text));
     }
-    let stored = Stored::read(&folder(&check.what, &check.store)?)?;
+    check_stored(&check.what, &check.store)
+}
+
+/// Checks a stored run again, given by its folder or by its name below the store.
+pub(super) fn check_stored(run: &Path, store: &Path) -> Result<Status, Failure> {
+    let stored = Stored::read(&folder(run, store)?)?;
     Ok(Status::Judged(stored_run::check(&stored)?))
 }
 

@@ -27,7 +27,7 @@ pub(super) struct Arguments {
     workload: String,
 
     /// Time limit for a reply, in seconds [default: 5, and 10 for `init`]
-    #[arg(long, value_name = "S")]
+    #[arg(long, alias = "patience", value_name = "S")]
     timeout: Option<String>,
 
     /// Arguments for the node program

@@ -21,16 +21,16 @@ pub(super) struct Explain {
     /// The run's folder, or its name below the store, such as `latest`, `broadcast/latest` or
     /// `broadcast/20240229T120000.000Z`
     #[arg(value_name = "RUN", default_value = "latest")]
-    run: PathBuf,
+    pub(super) run: PathBuf,
 
     /// The folder of stored runs
     #[arg(long, value_name = "DIR", default_value = "store")]
-    store: PathBuf,
+    pub(super) store: PathBuf,
 
     /// The operation: an index of the history, such as 17, or a time, such as 2.31s or 410ms, for the
     /// last one that began until then; without RUN, it is in the latest run
     #[arg(value_name = "OP")]
-    op: Option<String>,
+    pub(super) op: Option<String>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq)]

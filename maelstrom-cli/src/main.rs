@@ -11,6 +11,7 @@ mod challenge;
 mod check;
 mod conformance;
 mod demo;
+mod deprecated;
 mod edn;
 mod explain;
 mod list;
@@ -29,10 +30,6 @@ use clap::{
     error::{ContextKind, ContextValue, ErrorKind},
 };
 use maelstrom_workbench::{checker::Verdict, nemesis::FaultKind, workload};
-
-/// Commands of earlier versions, and what replaced them.
-const RENAMED_COMMANDS: [(&str, &str); 4] =
-    [("analyze", "check"), ("show", "explain"), ("shrink", "test --shrink"), ("sweep", "test --seeds A..B")];
 
 /// How a command ends.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -95,6 +92,8 @@ enum Command {
     Check(Box<check::Check>),
     /// List workloads, faults, topologies and checkers, or print the messages of a workload
     List(list::List),
+    #[command(flatten)]
+    Deprecated(deprecated::Command),
 }
 
 fn main() -> ExitCode {
@@ -110,6 +109,7 @@ fn main() -> ExitCode {
             Command::Serve(serve) => serve::run(&serve),
             Command::Check(check) => check::run(&check),
             Command::List(list) => list::run(&list),
+            Command::Deprecated(command) => deprecated::run(command),
         },
         Err(error) => match error.kind() {
             ErrorKind::DisplayHelp | ErrorKind::DisplayVersion => {
@@ -143,9 +143,7 @@ fn intended(error: &clap::Error) -> Option<String> {
         _ => None,
     };
     if let Some(command) = context(ContextKind::InvalidSubcommand) {
-        let renamed = RENAMED_COMMANDS.iter().find(|(old, _)| *old == command);
-        let replacement = renamed.map(|(_, new)| (*new).to_owned());
-        return replacement.or_else(|| workload::find(command).ok().map(|_| format!("test -w {command}")));
+        return workload::find(command).ok().map(|_| format!("test -w {command}"));
     }
     let option = context(ContextKind::InvalidArg).filter(|_| error.kind() == ErrorKind::UnknownArgument)?;
     let usage = error.get(ContextKind::Usage)?.to_string();
@@ -189,7 +187,6 @@ mod tests {
             "test --zzz",
             "-w echo",
             "echo --bin node",
-            "sweep --bin node",
             "test --partitions",
             "tset",
             "demo this",
@@ -204,8 +201,6 @@ mod tests {
               unexpected argument '-w' found; did you mean `test -w …`?
             echo --bin node
               unrecognized subcommand 'echo'; did you mean `test -w echo`?
-            sweep --bin node
-              unrecognized subcommand 'sweep'; did you mean `test --seeds A..B`?
             test --partitions
               unexpected argument '--partitions' found; did you mean `--nemesis partition`?
             tset

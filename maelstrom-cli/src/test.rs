@@ -5,7 +5,7 @@ pub(crate) mod figures;
 mod find;
 mod progress;
 pub(crate) mod shrink;
-mod sweep;
+pub(crate) mod sweep;
 mod watcher;
 
 use std::{
@@ -74,10 +74,15 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Status, Failure> {
     } else if orders.every_order.is_some() || orders.in_order.is_some() {
         every_order::run(test, orders, find.search_time.map(Duration::from_secs))
     } else if *shrink {
-        run_tests(&Test { simulate: true, ..test.clone() }, Effort::THOROUGH)
+        run_and_shrink(test)
     } else {
         run_tests(test, BRIEF)
     }
+}
+
+/// Simulates a test, and shrinks a failing run thoroughly.
+pub(crate) fn run_and_shrink(test: &Test) -> Result<Status, Failure> {
+    run_tests(&Test { simulate: true, ..test.clone() }, Effort::THOROUGH)
 }
 
 pub(crate) struct Outcome {

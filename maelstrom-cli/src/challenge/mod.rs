@@ -36,6 +36,10 @@ pub(super) struct Arguments {
     #[arg(long)]
     simulate: bool,
 
+    /// Deprecated: processes are the default
+    #[arg(long = "processes", hide = true, conflicts_with = "simulate")]
+    _processes: bool,
+
     /// Directory for results
     #[arg(long, value_name = "DIR", default_value = "store")]
     store: PathBuf,

@@ -30,22 +30,22 @@ use crate::{
 
 /// The options of `test` for many runs.
 #[derive(Debug, Args)]
-pub(super) struct Sweep {
+pub(crate) struct Sweep {
     /// Simulate a run with each seed from A up to B, excluded; --latency, --rate and --node-count may be lists
     #[arg(long, value_name = "A..B", help_heading = MANY, conflicts_with_all = ["seed", "table"])]
-    pub(super) seeds: Option<String>,
+    pub(crate) seeds: Option<String>,
 
     /// Run only the K-th of N parts
     #[arg(long, value_name = "K/N", help_heading = MANY, requires = "seeds")]
-    shard: Option<String>,
+    pub(crate) shard: Option<String>,
 
     /// Write the result of each run to this file, one line of JSON per run
     #[arg(long, value_name = "FILE", help_heading = MANY, requires = "seeds")]
-    output: Option<PathBuf>,
+    pub(crate) output: Option<PathBuf>,
 
     /// Print the table for a file written by --output, or for several joined
     #[arg(long, value_name = "FILE", help_heading = MANY)]
-    pub(super) table: Option<PathBuf>,
+    pub(crate) table: Option<PathBuf>,
 }
 
 const MANY: &str = "Many runs";
@@ -58,7 +58,7 @@ struct Job {
     seed: u64,
 }
 
-pub(super) fn run(test: &Test, sweep: &Sweep) -> Result<Status, Failure> {
+pub(crate) fn run(test: &Test, sweep: &Sweep) -> Result<Status, Failure> {
     let records = match &sweep.table {
         Some(file) => fs::read_to_string(file)
             .map_err(|error| error.to_string())

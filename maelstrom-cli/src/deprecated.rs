@@ -1,0 +1,102 @@
+//! Commands and options of release bb78a97 that were replaced. They work, and `--help` does not list them.
+
+use std::path::PathBuf;
+
+use clap::{Arg, ArgAction, Args, Subcommand};
+
+use crate::{
+    Failure, Status,
+    arguments::Test,
+    check, explain,
+    test::{self, sweep},
+};
+
+#[derive(Debug, Subcommand)]
+pub(super) enum Command {
+    /// Deprecated: use `test --seeds A..B`
+    #[command(hide = true)]
+    Sweep(Box<Sweep>),
+    /// Deprecated: use `test --shrink`
+    #[command(hide = true)]
+    Shrink(Box<Test>),
+    /// Deprecated: use `explain`
+    #[command(hide = true)]
+    Show(StoredRun),
+    /// Deprecated: use `check`
+    #[command(hide = true)]
+    Analyze(StoredRun),
+}
+
+/// Arguments of `sweep`. Unlike in `test`, the seeds have a default, and no options exclude each other.
+#[derive(Debug, Args)]
+pub(super) struct Sweep {
+    #[command(flatten)]
+    test: Test,
+
+    /// Simulate a run with each seed from A up to B, excluded
+    #[arg(long, value_name = "A..B", default_value = "0..100")]
+    seeds: String,
+
+    /// Run only the K-th of N parts
+    #[arg(long, value_name = "K/N")]
+    shard: Option<String>,
+
+    /// Write the result of each run to this file
+    #[arg(long, value_name = "FILE")]
+    output: Option<PathBuf>,
+
+    /// Print the table for a file written by --output
+    #[arg(long, value_name = "FILE")]
+    table: Option<PathBuf>,
+}
+
+/// Arguments of `show` and `analyze`.
+#[derive(Debug, Args)]
+pub(super) struct StoredRun {
+    /// The run's folder, or its name below the store
+    #[arg(value_name = "RUN", default_value = "latest")]
+    run: PathBuf,
+
+    /// The folder of stored runs
+    #[arg(long, value_name = "DIR", default_value = "store")]
+    store: PathBuf,
+}
+
+pub(super) fn run(command: Command) -> Result<Status, Failure> {
+    match command {
+        Command::Sweep(arguments) => {
+            warn("sweep", "test --seeds A..B");
+            let Sweep { test, seeds, shard, output, table } = *arguments;
+            sweep::run(&test, &sweep::Sweep { seeds: Some(seeds), shard, output, table })
+        }
+        Command::Shrink(arguments) => {
+            warn("shrink", "test --shrink");
+            test::run_and_shrink(&arguments)
+        }
+        Command::Show(StoredRun { run, store }) => {
+            warn("show", "explain");
+            explain::run(&explain::Explain { run, store, op: None })
+        }
+        Command::Analyze(StoredRun { run, store }) => {
+            warn("analyze", "check");
+            check::check_stored(&run, &store)
+        }
+    }
+}
+
+/// Returns the options of `test` that `check` accepts and ignores, so that a script can pass the same to both.
+pub(super) fn ignored_by_check() -> impl Iterator<Item = Arg> {
+    const WITH_VALUE: &str = "bin node-count nodes nodes-file concurrency time-limit rate latency latency-dist \
+        nemesis nemesis-interval topology key-count max-txn-length max-writes-per-key test-count seed schedule \
+        kill-targets pause-targets fault-probability username password ssh-private-key";
+    const SWITCHES: &str = "log-stderr log-net-send log-net-recv fault-services leave-db-running logging-json \
+        no-ssh strict-host-key-checking";
+
+    let hidden = |name: &'static str| Arg::new(name).long(name).hide(true);
+    let switches = SWITCHES.split(' ').map(move |name| hidden(name).action(ArgAction::SetTrue));
+    WITH_VALUE.split(' ').map(hidden).chain(switches).chain([hidden("node").short('n')])
+}
+
+fn warn(old: &str, new: &str) {
+    eprintln!("warning: `{old}` is deprecated; use `{new}`");
+}

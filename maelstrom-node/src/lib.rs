@@ -10,6 +10,7 @@ extern crate self as maelstrom;
 pub mod __private;
 mod client;
 mod context;
+mod deprecated;
 mod driver;
 pub mod engine;
 mod error;
@@ -28,6 +29,8 @@ pub use client::{
     Backoff, Call, CallError, CallTarget, Calls, KeyValue, PeerHandle, Recipients, Replies, Timestamps, reply,
 };
 pub use context::{Context, Every, InjectError, Injector, Later, Reply, Rng, Timer};
+#[doc(hidden)]
+pub use deprecated::*;
 pub use driver::{run, run_with};
 pub use error::{Error, ErrorCode, Result};
 #[doc = include_str!("../docs/handlers.md")]

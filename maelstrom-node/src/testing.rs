@@ -490,3 +490,10 @@ impl<N: Node> fmt::Debug for TestNode<N> {
         f.debug_struct("TestNode").field("engine", &self.engine).finish_non_exhaustive()
     }
 }
+
+#[doc(hidden)]
+#[deprecated(note = "use `Message { src, dest, body }`")]
+pub fn message(src: impl Into<NodeId>, dest: impl Into<NodeId>, payload: Value) -> Message<Value> {
+    let body = crate::Body { msg_id: None, in_reply_to: None, payload };
+    Message { src: src.into(), dest: dest.into(), body }
+}

@@ -40,6 +40,7 @@
 
 pub mod checker;
 pub mod cluster;
+mod deprecated;
 mod exploration;
 pub mod format_version;
 pub mod guide;
@@ -69,6 +70,8 @@ mod value;
 pub mod workload;
 
 pub use cluster::{NodeState, PossibleCause, Run, RunObserver, StaleAnswer};
+#[doc(hidden)]
+pub use deprecated::*;
 pub use exploration::{Bounds, ByHand, Exploration, FailingOrder};
 pub use history::{ErrorCount, OperationError, OperationErrors};
 pub use process::conformance;

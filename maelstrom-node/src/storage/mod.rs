@@ -261,3 +261,7 @@ impl fmt::Debug for Storage<'_> {
 fn read_entry<V: DeserializeOwned>(index: u64, entry: &Json) -> Result<V> {
     entry.read().map_err(|error| error.context(format_args!("reading entry {index} of the stored log")))
 }
+
+#[doc(hidden)]
+#[deprecated(note = "use `Snapshot`")]
+pub type Image = Snapshot;

@@ -89,3 +89,11 @@ impl Options {
         self
     }
 }
+
+#[doc(hidden)]
+#[deprecated(note = "use `CheckResult`")]
+pub type Judgement = CheckResult;
+
+#[doc(hidden)]
+#[deprecated(note = "use `LinearizationFailure`")]
+pub type Stuck = LinearizationFailure;

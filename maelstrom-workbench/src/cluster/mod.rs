@@ -301,3 +301,15 @@ fn error_of(body: &Value) -> (ErrorCode, Value) {
     let text = body.get("text").cloned().unwrap_or_default();
     (code, Value::List(vec![code.name().into(), text]))
 }
+
+#[doc(hidden)]
+#[deprecated(note = "use `RunLimits`")]
+pub type Budget = RunLimits;
+
+#[doc(hidden)]
+#[deprecated(note = "use `FINAL_PHASE_LIMIT`")]
+pub const FINALE: Duration = FINAL_PHASE_LIMIT;
+
+#[doc(hidden)]
+#[deprecated(note = "the time to recover is internal to the cluster")]
+pub const RECOVERY: Duration = phases::RECOVERY_TIME;

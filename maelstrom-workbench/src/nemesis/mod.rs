@@ -282,3 +282,13 @@ impl fmt::Display for Nemesis {
         self.interval.map_or(Ok(()), |interval| write!(f, "={}", interval.as_secs_f64()))
     }
 }
+
+#[doc(hidden)]
+#[deprecated(note = "use `BlockedLinks`")]
+pub type Cuts = BlockedLinks;
+
+#[doc(hidden)]
+#[deprecated(note = "use `blocked_links`")]
+pub fn cuts(kind: PartitionKind, nodes: usize, random: &mut crate::random::Stream) -> BlockedLinks {
+    blocked_links(kind, nodes, random)
+}

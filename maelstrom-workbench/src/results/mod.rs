@@ -74,7 +74,8 @@ pub fn results(run: &Run, interrupted: Option<i32>, info: &RunInfo) -> Value {
 }
 
 /// Returns the result of Maelstrom's `net` checker. `init`, `topology` and everything else is counted.
-fn net(run: &Run) -> Value {
+#[doc(hidden)]
+pub fn net(run: &Run) -> Value {
     let all = Traffic {
         sent: run.clients.sent + run.servers.sent,
         received: run.clients.received + run.servers.received,
@@ -162,4 +163,30 @@ fn to_value(value: &impl Serialize) -> Value {
 
 fn signal_name(signal: i32) -> String {
     low_level::signal_name(signal).map_or_else(|| signal.to_string(), str::to_owned)
+}
+
+// A name of release bb78a97. A deprecated alias could not be used as a constructor.
+#[doc(hidden)]
+pub use PrettyJson as Layout;
+
+#[doc(hidden)]
+#[deprecated(note = "use `RunHeader`")]
+pub type Beginning = RunHeader;
+
+#[doc(hidden)]
+#[deprecated(note = "use `is_running`")]
+pub fn is_going_on(folder: &std::path::Path) -> bool {
+    is_running(folder)
+}
+
+#[doc(hidden)]
+#[deprecated(note = "use `Run::all_warnings`")]
+pub fn warnings(run: &Run) -> Vec<String> {
+    run.all_warnings()
+}
+
+#[doc(hidden)]
+#[deprecated(note = "use `Run::differences`")]
+pub fn maelstrom_would(run: &Run) -> Vec<String> {
+    run.differences().iter().map(ToString::to_string).collect()
 }

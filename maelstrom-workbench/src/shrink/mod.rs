@@ -225,3 +225,7 @@ impl Search<'_> {
         }
     }
 }
+
+#[doc(hidden)]
+#[deprecated(note = "use `Effort::THOROUGH`")]
+pub const TRIES: usize = Effort::THOROUGH.runs;

@@ -241,3 +241,11 @@ pub fn fields<'r, const N: usize>(
     }
     Ok(found)
 }
+
+// Names of release bb78a97. A trait has no alias that could be deprecated.
+#[doc(hidden)]
+pub use self::{FinalGenerator as Finale, Generator as Operations};
+
+#[doc(hidden)]
+#[deprecated(note = "use `GeneratorContext`")]
+pub type Turn = GeneratorContext;

@@ -17,6 +17,8 @@ mod explain;
 mod list;
 mod new;
 mod origin;
+#[cfg(test)]
+mod released_arguments;
 mod serve;
 mod step;
 mod stored;

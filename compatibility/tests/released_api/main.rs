@@ -4,3 +4,4 @@
 #![allow(warnings, clippy::all)]
 
 mod r34b5fda;
+mod rbb78a97;

@@ -7,6 +7,7 @@ mod broken_rafts;
 mod broken_stores;
 mod raft_bugs;
 mod recorded_sessions;
+mod released;
 mod solutions;
 mod tours;
 mod workload_orders;

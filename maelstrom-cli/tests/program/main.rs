@@ -4,7 +4,9 @@
 
 mod cli;
 mod example_run;
+mod format_versions;
 mod installed;
 mod new;
+mod released;
 mod serve;
 mod stored_runs;

@@ -32,6 +32,12 @@ impl Node for Doubler {
     }
 }
 
+/// Hidden from rustdoc's output, but part of the expansion that the documentation shows.
+fn start_task(ctx: &Context<Doubler>) -> Context<Doubler> {
+    ctx.run_async("double", async move |_: &Context<Doubler>| Ok(()));
+    ctx.detached()
+}
+
 struct Doubling;
 
 impl Workload for Doubling {

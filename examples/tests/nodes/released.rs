@@ -1,0 +1,187 @@
+//! Tours, traces, journals and environment variables of earlier releases, with today's nodes.
+
+use std::{
+    env, fs,
+    io::{BufRead, BufReader, Read, Write},
+    net::TcpStream,
+    path::{Path, PathBuf},
+    process::{Child, Command, Stdio},
+    sync::Arc,
+    time::Duration,
+};
+
+use examples::{
+    lin_kv::KvNode,
+    models::KeyValue,
+    raft::{Paper, Rules},
+};
+use maelstrom_workbench::{
+    Exploration, Program, Simulation,
+    checker::{Options, Verdict},
+    cluster::ClusterOptions,
+    journal::Cause,
+    lockstep,
+    nemesis::Nemesis,
+    network::SIMULATED_HOP,
+    run_report::{ReportData, RunInfo},
+    workload::{self, Broadcast, TxnOptions},
+};
+use test_support::sandbox::{self, Sandbox};
+
+use crate::raft_bugs::{CountsReplicas, with_properties};
+
+const BROADCAST: &str = env!("CARGO_BIN_EXE_3b-multi-node-broadcast");
+const COUNTER: &str = env!("CARGO_BIN_EXE_durable-counter");
+
+const INIT: &str = r#"{"src":"c0","dest":"n0","body":{"type":"init","msg_id":1,"node_id":"n0","node_ids":["n0"]}}"#;
+const READ: &str = r#"{"src":"c0","dest":"n0","body":{"type":"read","msg_id":2}}"#;
+
+/// A process that is killed when dropped.
+struct Running(Child);
+
+impl Drop for Running {
+    fn drop(&mut self) {
+        let _ = self.0.kill();
+        let _ = self.0.wait();
+    }
+}
+
+fn data(path: &str) -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("../compatibility/data").join(path)
+}
+
+fn read(path: &str) -> String {
+    fs::read_to_string(data(path)).unwrap()
+}
+
+fn replay_raft<R: Rules>(trace: &str) -> Exploration {
+    with_properties(Simulation::<KvNode<R>>::model::<KeyValue>().nodes(5)).in_order(trace)
+}
+
+fn replay_broadcast(trace: &str) -> Exploration {
+    let options = ClusterOptions::new(["n0", "n1", "n2"]);
+    let program = Program::new(BROADCAST.into(), Vec::new(), options, Arc::new(Broadcast), Options::default());
+    program.unwrap().in_order(trace)
+}
+
+#[test]
+fn tours_and_traces_are_replayed_to_their_end() {
+    let assert_replayed = |replay: fn(&str) -> Exploration, file: &str, verdict: Verdict| {
+        let trace = read(&format!("34b5fda/{file}"));
+        let steps = trace.lines().filter(|line| !line.starts_with('#') && !line.starts_with("the load"));
+
+        let result = replay(&trace);
+        assert_eq!(result.verdict(), verdict, "{result}");
+        assert_eq!(result.depth, steps.count(), "{result}");
+    };
+
+    assert_replayed(replay_raft::<Paper>, "tours/commit_rule.txt", Verdict::Valid);
+    assert_replayed(replay_broadcast, "tours/lost_broadcast.txt", Verdict::Invalid);
+    assert_replayed(replay_broadcast, "store/broadcast/20261225T093840.336Z/steps.txt", Verdict::Invalid);
+
+    // A replay stops at the step that violates an invariant, though this tour goes on.
+    let failure = replay_raft::<CountsReplicas>(&read("34b5fda/tours/figure_8.txt")).failure.unwrap();
+    assert_eq!(failure.steps.len(), 45);
+    assert!(failure.reason.contains("a leader has all entries"), "{}", failure.reason);
+}
+
+#[test]
+fn a_newer_trace_is_not_replayed() {
+    for replay in [replay_raft::<Paper>, replay_broadcast] {
+        let result = replay("# format-version: 2\n");
+
+        assert_eq!(result.verdict(), Verdict::Unknown);
+        assert!(result.to_string().contains("version 2 of the steps format is newer"), "{result}");
+    }
+}
+
+/// Release bb78a97 did not record the operation of a request. Kafka's operations have none, one or several.
+#[test]
+fn operations_are_inferred_as_they_would_have_been_recorded() {
+    for (name, program) in [("broadcast", BROADCAST), ("kafka", env!("CARGO_BIN_EXE_5b-multi-node-log"))] {
+        let workload = workload::find(name).unwrap().create(TxnOptions::default());
+        let mut options = ClusterOptions {
+            concurrency: 6,
+            rate: 30.0,
+            time_limit: Duration::from_secs(8),
+            nemeses: vec![Nemesis::kills().interval(Duration::from_secs(1))],
+            journal: true,
+            ..ClusterOptions::new(["n0", "n1"])
+        };
+        options.latency.hop = SIMULATED_HOP;
+        let mut run = lockstep::simulate(program.as_ref(), &[], Stdio::null, options, &*workload, &Options::default()).unwrap();
+        let recorded = ReportData::new(&run, RunInfo::new(name)).messages;
+        assert!(recorded.operation.iter().any(|index| *index > 50));
+
+        for event in &mut run.journal {
+            event.cause.take_if(|cause| matches!(cause, Cause::Operation(_)));
+        }
+
+        let inferred = ReportData::new(&run, RunInfo::new(name)).messages;
+        assert_eq!(inferred.operation, recorded.operation, "{name}");
+    }
+}
+
+#[test]
+fn maelstrom_data_names_the_storage_of_any_release() {
+    for release in ["bb78a97", "34b5fda"] {
+        let folder = Sandbox::new(COUNTER);
+        fs::copy(data(release).join("storage/storage.wal"), folder.path().join("storage.wal")).unwrap();
+
+        let input = format!("{INIT}\n{READ}\n");
+        let outcome = sandbox::run(folder.command([]).env("MAELSTROM_DATA", folder.path()), &input);
+        assert!(outcome.stdout.contains(r#""value":42"#), "{}{}", outcome.stdout, outcome.stderr);
+    }
+}
+
+#[test]
+fn maelstrom_lockstep_gives_a_released_simulation_the_answers_it_knows() {
+    let commands = format!(
+        "stored [[\"put\",\"k\",1]]\nfingerprints 0\nstart 1 0\nstep 1\nreceive 0 {INIT}\n\
+         advance 1\nclock 5\nseed 2\nstate\nfingerprint\n"
+    );
+    let outcome = sandbox::run(Command::new(BROADCAST).env("MAELSTROM_LOCKSTEP", "1"), &commands);
+
+    let answers: Vec<_> = outcome.stdout.lines().map(|line| line.split(' ').next().unwrap()).collect();
+    let expected = "ready ready ready ready send ready ready ready ready state ready fingerprint ready";
+    assert_eq!(answers.join(" "), expected, "{}", outcome.stderr);
+}
+
+#[test]
+fn a_node_refuses_a_newer_simulation() {
+    let outcome = sandbox::run(Command::new(BROADCAST).env("MAELSTROM_LOCKSTEP", "2"), "start 1 0\n");
+
+    assert_ne!(outcome.status, 0);
+    assert_eq!(outcome.stdout, "version 1\n");
+    assert!(outcome.stderr.contains("version 2 of the lock-step protocol is newer"), "{}", outcome.stderr);
+}
+
+#[test]
+fn maelstrom_step_opens_the_step_debugger_with_its_routes() {
+    for (value, is_at_start) in [("1".into(), true), (data("34b5fda/tours/commit_rule.txt"), false)] {
+        let mut command = Command::new(env::current_exe().unwrap());
+        command.args(["broken_rafts::commit_rule", "--exact"]).env("MAELSTROM_STEP", value);
+        let mut test = Running(command.stdout(Stdio::null()).stderr(Stdio::piped()).spawn().unwrap());
+
+        let mut lines = BufReader::new(test.0.stderr.take().unwrap()).lines().map(Result::unwrap);
+        let address = lines.find_map(|line| Some(line.split_once("http://")?.1.to_owned())).unwrap();
+        assert_eq!(address.contains("?at=0&"), is_at_start, "{address}");
+
+        // An action redirects to the point that it leads to.
+        let request = "&node=n0&request=%7B%22type%22:%22read%22,%22key%22:0%7D";
+        assert_eq!(status_of(&address), "200");
+        for action in ["&step=0", "&connect=1", "&seed=1&steps=2", request] {
+            assert_eq!(status_of(&format!("{address}{action}")), "303", "{action}");
+        }
+    }
+}
+
+fn status_of(address: &str) -> String {
+    let (host, path) = address.split_once('/').unwrap();
+    let mut stream = TcpStream::connect(host).unwrap();
+    write!(stream, "GET /{path} HTTP/1.0\r\nHost: {host}\r\nConnection: close\r\n\r\n").unwrap();
+
+    let mut response = String::new();
+    stream.read_to_string(&mut response).unwrap();
+    response.split(' ').nth(1).unwrap().to_owned()
+}

@@ -1,0 +1,205 @@
+//! Data, commands, routes and programs of earlier releases.
+
+use std::{fs, path::Path, process::Command};
+
+use maelstrom_workbench::{Schedule, results::RunHeader};
+use serde_json::{Value, json};
+use test_support::{
+    sandbox,
+    sandbox::{NODE, Sandbox},
+    server::Server,
+};
+
+const FIRST_RUN: &str = "store/lin-kv/20261225T093836.820Z";
+const SHRUNK_RUN: &str = "store/lin-kv/20261225T093837.033Z";
+const TRACE_RUN: &str = "store/broadcast/20261225T093840.336Z";
+
+/// Each stored run, with its release and its verdict.
+const RUNS: [(&str, &str, &str); 3] =
+    [("bb78a97", FIRST_RUN, "valid"), ("34b5fda", SHRUNK_RUN, "invalid"), ("34b5fda", TRACE_RUN, "invalid")];
+
+/// Returns a sandbox with a copy of what a release has stored.
+fn sandbox_of(release: &str) -> Sandbox {
+    let sandbox = sandbox!();
+    let data = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("../compatibility/data/{release}/."));
+    assert!(Command::new("cp").arg("-R").arg(data).arg(sandbox.path()).status().unwrap().success());
+    sandbox
+}
+
+fn results(sandbox: &Sandbox, run: &str) -> Value {
+    sandbox.read(&format!("{run}/results.json")).parse().unwrap()
+}
+
+#[track_caller]
+fn assert_contains(text: &str, parts: &[&str]) {
+    for part in parts {
+        assert!(text.contains(part), "`{part}` is missing from:\n{text}");
+    }
+}
+
+#[test]
+fn runs_are_explained_from_all_their_files() {
+    let explain = |release, run| sandbox_of(release).run(&format!("explain {run}")).stdout;
+
+    assert_contains(
+        &explain("bb78a97", FIRST_RUN),
+        &[
+            " valid (3 nodes, simulated, seed 1)",
+            "32 operations: ok 22, failed 9, indeterminate 1",
+            "sent 475, received 447, lost 0, partitioned 28",
+            "separated n1 from n0 and n2 from 2.44 s",
+        ],
+    );
+    assert_contains(
+        &explain("34b5fda", SHRUNK_RUN),
+        &[
+            "invalid (3 nodes, simulated, seed 1)",
+            "from 25 % at 2.357 s to 100 %",
+            "1 of 32 operations, 0 of 2 faults, 1 of 3 nodes",
+            "no `cas` succeeded: 1 failed",
+            "sent 478, received 449, lost 0, partitioned 28",
+        ],
+    );
+    assert_contains(&explain("34b5fda", TRACE_RUN), &["2 of 3 final reads", "sent 10, received 9, lost 1"]);
+}
+
+#[test]
+fn every_operation_has_its_request() {
+    for (release, run, _) in RUNS {
+        let sandbox = sandbox_of(release);
+        let history = sandbox.read(&format!("{run}/history.jsonl"));
+        let operations = history.lines().map(|line| line.parse::<Value>().unwrap());
+
+        for invocation in operations.filter(|operation| operation["type"] == "invoke") {
+            let explained = sandbox.run(&format!("explain {run} {}", invocation["index"])).stdout;
+            let first = explained.lines().find(|line| line.starts_with("messages")).unwrap();
+            let sent = format!(" {:.1} ms  c", (invocation["time"].as_f64().unwrap() / 1e3).floor() / 1e3);
+            assert_contains(first, &[&sent, invocation["f"].as_str().unwrap()]);
+        }
+    }
+}
+
+#[test]
+fn a_check_keeps_the_results() {
+    for (release, run, verdict) in RUNS {
+        let sandbox = sandbox_of(release);
+        let before = results(&sandbox, run);
+
+        assert_contains(&sandbox.run(&format!("check {run}")).stdout, &[&format!("still {verdict}")]);
+
+        let after = results(&sandbox, run);
+        for (name, member) in before.as_object().unwrap() {
+            assert_eq!(after[name], *member, "{name} of {run}");
+        }
+    }
+}
+
+#[test]
+fn a_check_keeps_what_the_first_release_noted_during_the_run() {
+    let sandbox = sandbox_of("bb78a97");
+    let mut stored = results(&sandbox, FIRST_RUN);
+    stored["warnings"] = json!(["n1 wrote to nobody"]);
+    stored["maelstrom-would"] = json!(["stop listening to n1 (Q-05)", "say invalid: outdated (Q-23)"]);
+    fs::write(sandbox.path().join(FIRST_RUN).join("results.json"), stored.to_string()).unwrap();
+
+    for _ in 0..2 {
+        assert_eq!(sandbox.run(&format!("check {FIRST_RUN}")).status, 0);
+
+        let checked = results(&sandbox, FIRST_RUN);
+        assert_eq!(checked["warnings"], stored["warnings"]);
+        assert_eq!(checked["maelstrom-would"], json!(["stop listening to n1 (quirk Q-05)"]));
+    }
+}
+
+#[test]
+fn schedules_are_read_without_loss() {
+    for (release, run, _) in RUNS {
+        let text = sandbox_of(release).read(&format!("{run}/schedule.json"));
+        assert_eq!(text.parse::<Schedule>().unwrap().to_string(), text);
+    }
+}
+
+#[test]
+fn aborted_runs_have_a_report_and_their_command() {
+    for (release, run) in [("bb78a97", FIRST_RUN), ("34b5fda", SHRUNK_RUN)] {
+        let sandbox = sandbox_of(release);
+        fs::remove_file(sandbox.path().join(run).join("results.json")).unwrap();
+
+        let header: RunHeader = sandbox.read(&format!("{run}/run.json")).parse().unwrap();
+        assert_contains(&header.reproduce.unwrap(), &["test -w lin-kv", "--seed 1"]);
+
+        let report = format!("{}/report.html", run.trim_start_matches("store"));
+        assert_eq!(Server::start(&sandbox).get(&report).0, 200);
+    }
+}
+
+#[test]
+fn runs_are_served_on_the_same_routes() {
+    for (release, run, verdict) in RUNS {
+        let sandbox = sandbox_of(release);
+        let server = Server::start(&sandbox);
+        let (_, name) = run.rsplit_once('/').unwrap();
+
+        assert_eq!(server.get("/").0, 200);
+        assert_contains(&server.get("/runs.json").1, &[&format!(r#""name":"{name}","verdict":"{verdict}""#)]);
+        for file in ["results.json", "history.jsonl", "journal.jsonl", "schedule.json"] {
+            let path = format!("{run}/{file}");
+            assert!(server.get(path.trim_start_matches("store")).1.ends_with(&sandbox.read(&path)), "{path}");
+        }
+    }
+}
+
+#[test]
+fn sweeps_give_their_table() {
+    for (release, messages) in [("bb78a97", 4.87), ("34b5fda", 5.07)] {
+        let table = sandbox_of(release).run("test --table sweep.jsonl").stdout;
+        let row: Vec<_> = table.lines().nth(1).unwrap().split_whitespace().collect();
+        assert_eq!(row.join(" "), format!("g-set 5 5 0 ms 3 of 3 100.0 % {messages} 0.0 / 76.0 0.8 / 3.7"));
+    }
+}
+
+#[test]
+fn old_commands_print_the_same_as_their_replacements() {
+    let sandbox = sandbox_of("bb78a97");
+    sandbox.node("$text");
+    let options = "-w echo --bin ./node --node-count 1 --time-limit 1 --shard 1/25";
+
+    for (old, new, arguments) in [
+        ("show", "explain", FIRST_RUN),
+        ("analyze", "check", FIRST_RUN),
+        ("sweep", "test", "--table sweep.jsonl"),
+        ("sweep", "test --seeds 0..100", options),
+    ] {
+        let outcome = sandbox.run(&format!("{old} {arguments}"));
+        assert_eq!(outcome.status, 0, "{}", outcome.stderr);
+        assert_eq!(outcome.stdout, sandbox.run(&format!("{new} {arguments}")).stdout);
+        assert_contains(&outcome.stderr, &[&format!("`{old}` is deprecated")]);
+        assert!(!sandbox.run("--help").stdout.contains(old));
+    }
+}
+
+#[test]
+fn the_old_shrink_command_stores_a_smaller_run() {
+    let sandbox = sandbox!();
+    sandbox.node("wrong");
+
+    assert_eq!(sandbox.run("shrink -w echo --bin ./node --node-count 1 --time-limit 2 --seed 1").status, 1);
+    assert_eq!(results(&sandbox, "store/latest/shrunk")["shrunk"]["left"]["operations"], 1);
+}
+
+#[test]
+fn a_program_gets_only_the_lock_step_commands_that_its_release_knows() {
+    let sandbox = sandbox!();
+    let logging = NODE.replace("line; do", "line; do echo \"$MAELSTROM_LOCKSTEP ${line%% *}\" >> commands");
+    sandbox.script(&logging.replace("ECHO", "wrong"));
+
+    for mode in ["--simulate --time-limit 2 --nemesis kill=0.5,clock=0.5", "--every-order"] {
+        let outcome = sandbox.run(&format!("test -w echo --bin ./node --node-count 1 --seed 1 {mode}"));
+        assert_eq!(outcome.status, 1, "{}{}", outcome.stdout, outcome.stderr);
+    }
+
+    let known = "stored fingerprints start receive advance clock seed state step fingerprint";
+    for line in sandbox.read("commands").lines() {
+        assert!(known.split(' ').any(|command| line == format!("1 {command}")), "{line}");
+    }
+}

@@ -78,7 +78,7 @@ impl Format {
     /// # Errors
     /// As for [`check_json`](Self::check_json).
     pub fn check_text(self, text: &str) -> Result<(), VersionError> {
-        without_bom(text).lines().filter_map(version_in_comment).try_for_each(|version| self.check(version))
+        lines(text).filter_map(version_in_comment).try_for_each(|version| self.check(version))
     }
 
     /// Checks a version as it is written.
@@ -148,6 +148,11 @@ impl From<VersionError> for io::Error {
 pub(crate) fn version_in_comment(line: &str) -> Option<&str> {
     let (name, version) = line.trim().strip_prefix('#')?.split_once(':')?;
     name.trim().eq_ignore_ascii_case(KEY).then(|| version.trim())
+}
+
+/// Splits a text file at any kind of line break. Otherwise a comment could swallow the lines after it.
+pub(crate) fn lines(text: &str) -> impl Iterator<Item = &str> {
+    without_bom(text).split(['\n', '\r'])
 }
 
 /// Removes the byte order mark that some editors put at the start of a file, in front of its version.

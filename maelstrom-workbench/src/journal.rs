@@ -192,8 +192,10 @@ pub fn read(mut input: impl BufRead, mut take: impl FnMut(Event)) -> io::Result<
             let error = error.split(" at line 1 column").next().unwrap_or_default();
             io::Error::new(io::ErrorKind::InvalidData, format!("line {number}: {error}"))
         };
-        let is_ended = line.ends_with(b"\n");
+        // A file with carriage returns for line breaks is malformed, not cut off.
+        let is_ended = line.ends_with(b"\n") || line.contains(&b'\r');
         let text = match str::from_utf8(line.trim_ascii_end()) {
+            Ok("") => continue,
             Ok(text) => text,
             Err(_) if !is_ended => return Ok(true),
             Err(error) => return Err(wrong(&error)),

@@ -86,6 +86,14 @@ fn tours_and_traces_are_replayed_to_their_end() {
 }
 
 #[test]
+fn a_tour_is_read_with_any_line_breaks() {
+    for line_break in ["\r", "\r\n"] {
+        let tour = read("34b5fda/tours/lost_broadcast.txt").replace('\n', line_break);
+        assert_eq!(replay_broadcast(&format!("\u{feff}{tour}")).depth, 5);
+    }
+}
+
+#[test]
 fn a_newer_trace_is_not_replayed() {
     for replay in [replay_raft::<Paper>, replay_broadcast] {
         let result = replay("# format-version: 2\n");

@@ -367,3 +367,22 @@ fn a_failing_test_in_a_nodes_own_types_is_a_stored_run() {
     let checked = sandbox.run(&format!("check {folder}"));
     assert!(checked.status == 255 && checked.stderr.contains("Forgetful"), "{}", checked.stderr);
 }
+
+#[test]
+fn a_file_with_carriage_returns_only_is_not_taken_for_empty() {
+    for (name, text) in [("history.jsonl", HISTORY), ("journal.jsonl", JOURNAL)] {
+        let sandbox = sandbox_with_run();
+        fs::write(run_file(&sandbox, name), text.replace('\n', "\r")).unwrap();
+
+        let outcome = sandbox.run("explain");
+        assert!(outcome.stderr.contains(&format!("{name}: line 1: ")), "{}", outcome.stdout);
+    }
+}
+
+#[test]
+fn blank_lines_in_a_journal_are_skipped() {
+    let sandbox = sandbox_with_run();
+    fs::write(run_file(&sandbox, "journal.jsonl"), JOURNAL.replace('\n', "\r\n \r\n")).unwrap();
+
+    assert!(sandbox.run("explain").stdout.contains("sent 6, received 2"));
+}

@@ -16,7 +16,7 @@ use rand::{TryRng, rngs::SysRng};
 use super::by_hand::ByHand;
 use crate::{
     checker::Verdict,
-    format_version::{Format, version_in_comment, without_bom},
+    format_version::{self, Format, version_in_comment},
     http::{HTML, Request, Response, Server, percent_decoded},
     results::Store,
     run_report::{Controls, ReportData, RunInfo},
@@ -153,7 +153,7 @@ pub(crate) fn lines_of(text: &str) -> impl Iterator<Item = &str> {
         Some((number, rest)) if number.bytes().all(|byte| byte.is_ascii_digit()) => rest,
         _ => line,
     };
-    let lines = without_bom(text).lines().map(str::trim).map(without_number);
+    let lines = format_version::lines(text).map(str::trim).map(without_number);
     lines.filter(|line| !line.is_empty() && version_in_comment(line).is_none())
 }
 

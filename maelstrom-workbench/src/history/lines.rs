@@ -56,7 +56,10 @@ impl History {
                 None => match json(&bytes) {
                     Ok(Some(value)) => Operation::from_json(value).map_err(at_line)?,
                     Ok(None) => continue,
-                    Err(error) if !bytes.ends_with(b"\n") => return Ok((history, Some(at_line(error)))),
+                    // A file with carriage returns for line breaks is malformed, not cut off.
+                    Err(error) if !bytes.ends_with(b"\n") && !bytes.contains(&b'\r') => {
+                        return Ok((history, Some(at_line(error))));
+                    }
                     Err(error) => return Err(at_line(error)),
                 },
             };

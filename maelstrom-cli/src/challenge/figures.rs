@@ -60,13 +60,13 @@ impl Figures {
         directories.sort();
         directories.into_iter().rev().find_map(|directory| {
             let file = directory.join(FILE);
-            let text = fs::read_to_string(&file).ok()?;
-            if let Err(error) = Format::Run.check_json(&text) {
+            let json = fs::read_to_string(&file).ok()?;
+            if let Err(error) = Format::Run.check_json(&json) {
                 eprintln!("warning: {} is left out of the comparison: {error}", file.display());
                 return None;
             }
 
-            let record: Record = serde_json::from_str(&text).ok()?;
+            let record: Record = serde_json::from_str(&json).ok()?;
             let is_comparable =
                 record.challenge == challenge && record.simulate == test.simulate && record.is_valid;
             is_comparable.then_some((record.figures, directory))

@@ -34,8 +34,8 @@
 //! A program that does not support the simulation's version answers the first command with `version NUMBER`,
 //! its own, and exits. Otherwise it does not mention it, since released simulations reject unknown lines.
 //!
-//! A BATCH is the text form of a [`Batch`]: a JSON array, on one line, of `["put",key,value]`, `["remove",key]`,
-//! `["append",entry]` and `["truncate",length]`. The simulation acts as the disk, by the rules for hosts in
+//! A BATCH is the text form of a [`Batch`]: a JSON array, on one line, of [records](crate::storage::Record)
+//! such as `["put",key,value]`. The simulation acts as the disk, by the rules for hosts in
 //! [`storage`](crate::storage): it delivers the messages of a response only when the batch of that response is durable.
 //! To crash a node, it kills the process. Then it starts another, and passes the durable batches with `stored`, one by
 //! one or joined by [`Snapshot::to_batch`]. `MAELSTROM_DATA` is ignored.

@@ -33,7 +33,8 @@ use crate::raft_bugs::{CountsReplicas, with_properties};
 const BROADCAST: &str = env!("CARGO_BIN_EXE_3b-multi-node-broadcast");
 const COUNTER: &str = env!("CARGO_BIN_EXE_durable-counter");
 
-const INIT: &str = r#"{"src":"c0","dest":"n0","body":{"type":"init","msg_id":1,"node_id":"n0","node_ids":["n0"]}}"#;
+const INIT: &str =
+    r#"{"src":"c0","dest":"n0","body":{"type":"init","msg_id":1,"node_id":"n0","node_ids":["n0"]}}"#;
 const READ: &str = r#"{"src":"c0","dest":"n0","body":{"type":"read","msg_id":2}}"#;
 
 /// A process that is killed when dropped.
@@ -60,7 +61,8 @@ fn replay_raft<R: Rules>(trace: &str) -> Exploration {
 
 fn replay_broadcast(trace: &str) -> Exploration {
     let options = ClusterOptions::new(["n0", "n1", "n2"]);
-    let program = Program::new(BROADCAST.into(), Vec::new(), options, Arc::new(Broadcast), Options::default());
+    let program =
+        Program::new(BROADCAST.into(), Vec::new(), options, Arc::new(Broadcast), Options::default());
     program.unwrap().in_order(trace)
 }
 
@@ -117,7 +119,9 @@ fn operations_are_inferred_as_they_would_have_been_recorded() {
             ..ClusterOptions::new(["n0", "n1"])
         };
         options.latency.hop = SIMULATED_HOP;
-        let mut run = lockstep::simulate(program.as_ref(), &[], Stdio::null, options, &*workload, &Options::default()).unwrap();
+        let mut run =
+            lockstep::simulate(program.as_ref(), &[], Stdio::null, options, &*workload, &Options::default())
+                .unwrap();
         let recorded = ReportData::new(&run, RunInfo::new(name)).messages;
         assert!(recorded.operation.iter().any(|index| *index > 50));
 

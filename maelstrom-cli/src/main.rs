@@ -76,7 +76,7 @@ struct Cli {
 enum Command {
     /// Create a crate with a node to start from
     New(new::New),
-    /// Test a node program, once or with many seeds
+    /// Test a node program: one run, many seeds, randomized search or bounded model checking
     Test(Box<test::Arguments>),
     /// Test a solution of one of fly.io's challenges; without arguments, list them
     Challenge(challenge::Arguments),
@@ -86,7 +86,7 @@ enum Command {
     Demo(demo::Demo),
     /// Explain the verdict of a stored run, or one of its operations
     Explain(explain::Explain),
-    /// Drive a cluster by hand, step by step, on a page in the browser
+    /// Open a cluster in the step debugger, in the browser
     Step(step::Step),
     /// Serve a page with all stored runs, on this machine only
     Serve(serve::Serve),

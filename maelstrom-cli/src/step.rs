@@ -1,4 +1,4 @@
-//! `step`: a page on which a person drives a cluster, step by step.
+//! `step`: the step debugger.
 
 use std::{fs, path::PathBuf};
 
@@ -30,7 +30,7 @@ pub(super) struct Step {
     #[arg(long, value_name = "N", default_value = "3")]
     node_count: String,
 
-    /// File with the steps, a line each: read at first, and written after each step
+    /// Trace file, one step per line: replayed at the start, and written after each step
     #[arg(long, value_name = "FILE", default_value = "steps.txt")]
     steps: PathBuf,
 

@@ -51,7 +51,7 @@ pub(crate) struct Arguments {
     #[command(flatten)]
     test: Test,
 
-    /// Simulate the run, and search longer for a smaller one that fails in the same way
+    /// Simulate the run, and spend more effort on shrinking it if it fails
     #[arg(long, conflicts_with_all = ["seeds", "table"])]
     shrink: bool,
 

@@ -1,4 +1,4 @@
-//! `test --every-order` and `--in-order`: all orders of events in a small cluster, or one of them.
+//! `test --every-order` and `--in-order`: bounded model checking, and the replay of a trace.
 
 use std::{
     fs,
@@ -17,7 +17,7 @@ use crate::{
     arguments::{Test, command_line},
 };
 
-/// Options that are about time, faults or many runs. An order of events has none of these.
+/// Options that are about time, faults or many runs. A trace has none of these.
 const TIMED: [&str; 14] = [
     "find",
     "shrink",
@@ -35,16 +35,16 @@ const TIMED: [&str; 14] = [
     "availability",
 ];
 
-/// The options of `test` for orders of events.
+/// The options of `test` for model checking.
 #[derive(Debug, Args)]
 pub(super) struct OrderOptions {
-    /// Try every order of messages, within bounds such as `timers=2,kills=1`: operations [default: 3], timers, kills, losses,
-    /// duplicates [default: 0]
+    /// Bounded model checking: search all interleavings for a counterexample, within bounds such as
+    /// `timers=2,kills=1`: operations [default: 3], timers, kills, losses, duplicates [default: 0]
     #[arg(long, value_name = "BOUNDS", help_heading = SEARCH, group = "search", conflicts_with_all = TIMED)]
     #[arg(num_args = 0..=1, default_missing_value = "", value_parser = bounds)]
     pub(super) every_order: Option<Bounds>,
 
-    /// Repeat the order of events in this file
+    /// Replay the trace in this file, such as a counterexample
     #[arg(long, value_name = "FILE", help_heading = SEARCH, conflicts_with_all = TIMED, conflicts_with = "every_order")]
     pub(super) in_order: Option<PathBuf>,
 }
@@ -59,7 +59,7 @@ pub(super) fn run(test: &Test, options: &OrderOptions, time: Option<Duration>) -
     let mut test = Test { simulate: true, ..test.clone() };
     let given = &mut test.options;
     if given.node.is_empty() && given.nodes.is_none() && given.nodes_file.is_none() {
-        // Maelstrom's five nodes have too many orders.
+        // Maelstrom's five nodes have too many interleavings.
         given.node_count.get_or_insert_with(|| "3".to_owned());
     }
     given.seed.get_or_insert_with(|| "0".to_owned());

@@ -1,4 +1,4 @@
-//! `test --find`: a search for a rare failure, in simulated runs with varied faults.
+//! `test --find`: randomized search (swarm testing) for a rare failure.
 
 use std::{process::Stdio, time::Duration};
 
@@ -11,20 +11,20 @@ use crate::{Failure, Status, arguments::Test};
 /// The options of `test` for a search.
 #[derive(Debug, Args)]
 pub(super) struct SearchOptions {
-    /// Simulate up to N runs, with other faults and loads in some of them, up to the first that shows a bug
+    /// Randomized search: simulate up to N runs, some with random faults and load, until one fails
     #[arg(long, value_name = "N", help_heading = SEARCH, group = "search", conflicts_with_all = ["seeds", "table", "schedule"])]
     pub(super) find: Option<u64>,
 
-    /// Further faults that the nodes tolerate, for a search
+    /// Further faults that the nodes tolerate, for the randomized search
     #[arg(long, value_name = "F1,F2", help_heading = SEARCH, requires = "find")]
     survives: Option<String>,
 
-    /// End a search after this many seconds [default for every order: 60]
+    /// Time limit of randomized search or model checking [default for model checking: 60]
     #[arg(long, value_name = "SECONDS", help_heading = SEARCH, requires = "search")]
     pub(super) search_time: Option<u64>,
 }
 
-pub(super) const SEARCH: &str = "Search for a rare failure";
+pub(super) const SEARCH: &str = "Randomized search and bounded model checking";
 
 /// Searches, and tests once more with the options of the run that it has found.
 pub(super) fn run(test: &Test, find: &SearchOptions) -> Result<Status, Failure> {

@@ -35,7 +35,7 @@ pub(crate) struct Sweep {
     #[arg(long, value_name = "A..B", help_heading = MANY, conflicts_with_all = ["seed", "table"])]
     pub(crate) seeds: Option<String>,
 
-    /// Run only the K-th of N parts
+    /// Run only the K-th of N shards
     #[arg(long, value_name = "K/N", help_heading = MANY, requires = "seeds")]
     pub(crate) shard: Option<String>,
 

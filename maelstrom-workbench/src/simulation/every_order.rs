@@ -17,10 +17,10 @@ use super::{
 };
 use crate::{
     Run,
-    exploration::{
+    format_version::Format,
+    model_check::{
         Bounds, ByHand, Draw, Exploration, Script, Scripts, Setup, StartNode, explore, is_by_hand, lines_of,
     },
-    format_version::Format,
     panics,
     run::judge,
     turning_point::TurningPoint,

@@ -24,9 +24,9 @@ use crate::{
     Run,
     checker::Options,
     cluster::ClusterOptions,
-    exploration::{Bounds, StartNode},
     format_version::Format,
-    simulated_node::{NodeInput, NodeStart, SimulatedNode, node_seed},
+    harness::node::{NodeInput, NodeStart, SimulatedNode, node_seed},
+    model_check::{Bounds, StartNode},
     workload::Workload,
 };
 

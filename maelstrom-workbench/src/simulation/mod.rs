@@ -29,7 +29,7 @@ use crate::{
     Quirk,
     checker::{ConsistencyModels, RequiredAvailability},
     cluster::ClusterOptions,
-    exploration::{Property, Specification},
+    model_check::{Property, Specification},
     nemesis::Nemesis,
     network::{Distribution, SIMULATED_HOP},
     schedule::Schedule,

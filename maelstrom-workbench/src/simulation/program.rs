@@ -18,9 +18,9 @@ use crate::{
     Run,
     checker::Options,
     cluster::ClusterOptions,
-    exploration::{Bounds, ByHand, Draw, Exploration, Setup, explore, is_by_hand, lines_of},
     format_version::Format,
-    simulated_node::NodeStart,
+    harness::node::NodeStart,
+    model_check::{Bounds, ByHand, Draw, Exploration, Setup, explore, is_by_hand, lines_of},
     turning_point::TurningPoint,
     workload::Workload,
 };

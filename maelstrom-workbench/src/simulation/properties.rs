@@ -5,7 +5,7 @@ use std::{any::Any, time::Duration};
 use crate::{
     Run,
     cluster::Problem,
-    exploration::{Property, When},
+    model_check::{Property, When},
     panics,
 };
 

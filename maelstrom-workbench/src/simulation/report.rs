@@ -12,7 +12,7 @@ use super::search::{RUNS_PER_ROUND, has_success};
 use crate::{
     Difference, OperationErrors, Quirk, Run, Value,
     checker::Verdict,
-    exploration::{command_by_hand, is_by_hand, write_to_terminal},
+    model_check::{command_by_hand, is_by_hand, write_to_terminal},
     results::Store,
     run_report::RunInfo,
     shrink::{Effort, Shrunk},

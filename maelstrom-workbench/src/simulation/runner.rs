@@ -26,11 +26,11 @@ use crate::{
     Run, Value,
     checker::Options,
     cluster::{self, ClusterOptions, Problem},
-    exploration::When,
+    harness::node::{NodeStart, SimulatedNode, node_seed},
     journal::Event,
+    model_check::When,
     panics::without_messages,
     shrink::{self, Effort, Shrunk},
-    simulated_node::{NodeStart, SimulatedNode, node_seed},
     turning_point::{TurningPoint, turning_point},
     workload::Workload,
 };

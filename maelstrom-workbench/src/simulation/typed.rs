@@ -14,7 +14,7 @@ use super::{
 };
 use crate::{
     checker::{Model, check_model},
-    exploration::{Property, Specification, When},
+    model_check::{Property, Specification, When},
     random::Stream,
     workload::{CheckModel, Typed},
 };

@@ -14,8 +14,8 @@ use crate::{
     Run, Value,
     checker::Options,
     cluster::{ClusterOptions, Problem},
-    exploration::{Bounds, Draw, Script, Scripts, Setup, StartNode, idle},
     history::{History, Kind, Operation, Process, declared_fields},
+    model_check::{Bounds, Draw, Script, Scripts, Setup, StartNode, idle},
     random::Streams,
     workload::{GeneratorContext, Op, RequestBody, Workload},
 };

@@ -20,11 +20,11 @@ use crate::{
     NodeState, Run,
     checker::Options,
     cluster::{Action, Cluster, ClusterOptions, Delivery},
-    exploration::Beginning,
+    harness::node::{NodeInput, NodePast, NodeStart, SimulatedNode, node_seed},
     journal::{Cause, Trigger, summary},
+    model_check::Beginning,
     random::Streams,
     run::SIMULATED_EPOCH,
-    simulated_node::{NodeInput, NodePast, NodeStart, SimulatedNode, node_seed},
     workload::Workload,
 };
 

@@ -7,10 +7,10 @@ use maelstrom::NodeId;
 use super::disk::Disk;
 use crate::{
     cluster::Delivery,
+    harness::node::{NodePast, NodeStart, SimulatedNode},
     journal::Trigger,
     random::Streams,
     run::SIMULATED_EPOCH,
-    simulated_node::{NodePast, NodeStart, SimulatedNode},
 };
 
 /// A node with its clock and its disk.

@@ -10,7 +10,7 @@ use maelstrom::{
 };
 
 use super::{ScenarioError, TestCluster};
-use crate::{nemesis::Fault, panics, simulated_node::node_seed};
+use crate::{harness::node::node_seed, nemesis::Fault, panics};
 
 /// The default time-out of a scenario's calls. Clusters take longer to recover than their nodes wait for each other.
 const CALL_TIMEOUT: Duration = Duration::from_secs(5);

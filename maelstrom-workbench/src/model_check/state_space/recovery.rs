@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use super::{Choice, HISTORY, Operations, SERVERS, StateSpace, Violation, World, states_of_nodes};
-use crate::{cluster::RECOVERY_TIME, exploration::local_steps::timer_after};
+use crate::{cluster::RECOVERY_TIME, model_check::local_steps::timer_after};
 
 /// More than the time that passes while messages are delivered.
 const SHORT: Duration = Duration::from_micros(1);

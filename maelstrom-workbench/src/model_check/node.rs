@@ -9,7 +9,7 @@ use super::{
     participant::{Fingerprint, Input, Participant},
 };
 use crate::{
-    simulated_node::{NodeInput, NodePast, NodeStart, SimulatedNode},
+    harness::node::{NodeInput, NodePast, NodeStart, SimulatedNode},
     workload::RequestBody,
 };
 

@@ -4,9 +4,9 @@ use std::rc::Rc;
 
 use crate::{
     Run,
+    harness::node::NodePast,
     history::Process,
     journal::{Cause, Event, EventKind},
-    simulated_node::NodePast,
 };
 
 /// A timed run up to some step.

@@ -1,4 +1,4 @@
-//! The protocols of `test-support/tests/library/protocols`, as actors of Stateright.
+//! The protocols of `test_support::protocols`, as actors of Stateright.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::{borrow::Cow, fmt::Debug, hash::Hash};

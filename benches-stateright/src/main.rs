@@ -2,9 +2,6 @@
 //! runs in a process of its own, on one thread.
 
 mod actors;
-#[allow(dead_code, reason = "some clients are for tests")]
-#[path = "../../test-support/tests/library/protocols/mod.rs"]
-mod protocols;
 
 use std::{env, process::Command, time::Duration};
 
@@ -12,7 +9,7 @@ use nix::sys::{
     resource::{UsageWho, getrusage},
     time::TimeVal,
 };
-use protocols::{abd::Abd, bounds, paxos::Paxos, put_then_get};
+use test_support::protocols::{abd::Abd, bounds, paxos::Paxos, put_then_get};
 
 /// How often each search is repeated. The fastest counts.
 const REPETITIONS: usize = 3;

@@ -3,13 +3,10 @@
 #![no_main]
 
 use libfuzzer_sys::fuzz_target;
-use maelstrom_workbench::history::History;
-
-#[path = "../../maelstrom-cli/src/edn.rs"]
-mod edn;
+use maelstrom_check::history::History;
 
 fuzz_target!(|input: &[u8]| {
-    let Ok(history) = edn::read_history(input) else { return };
+    let Ok(history) = History::read_json_or_edn(input) else { return };
     let mut written = Vec::new();
     history.write(&mut written).expect("a vector takes all that is written");
     let again = History::read(&*written).expect("a written history can be read");

@@ -17,7 +17,7 @@ use crate::{
         self, ArgErrors,
         options::{CheckOptions, DEFAULT_MODELS, DEFAULT_WORKLOAD},
     },
-    deprecated, edn,
+    deprecated,
     stored::{Stored, check_version, folder},
 };
 
@@ -86,8 +86,8 @@ fn check_history(check: &Check) -> Result<Status, Failure> {
 
 fn read(file: &Path) -> Result<History, Box<dyn std::error::Error>> {
     Ok(if file == Path::new("-") {
-        edn::read_history(io::stdin().lock())?
+        History::read_json_or_edn(io::stdin().lock())?
     } else {
-        edn::read_history(BufReader::new(File::open(file)?))?
+        History::read_json_or_edn(BufReader::new(File::open(file)?))?
     })
 }

@@ -12,7 +12,6 @@ mod check;
 mod conformance;
 mod demo;
 mod deprecated;
-mod edn;
 mod explain;
 mod list;
 mod new;

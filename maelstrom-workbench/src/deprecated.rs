@@ -8,7 +8,6 @@ use maelstrom::Node;
 
 use crate::{
     Run, Simulation, UnknownName,
-    checker::Verdict,
     cluster::Cluster,
     conformance::{self, Conformance, Finding},
     journal::EventKind,
@@ -95,15 +94,6 @@ impl Cluster<'_> {
     #[deprecated(note = "use `spoofed_source`")]
     pub fn forged(&mut self, node: usize, src: &str) -> bool {
         self.spoofed_source(node, src)
-    }
-}
-
-impl Verdict {
-    #[doc(hidden)]
-    #[deprecated(note = "use `max`")]
-    #[must_use]
-    pub fn merge(self, other: Self) -> Self {
-        self.max(other)
     }
 }
 

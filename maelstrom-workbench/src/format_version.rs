@@ -10,13 +10,10 @@
 //! assert!(Format::Run.check_json(r#"{"format-version": 99}"#).unwrap_err().is_newer());
 //! ```
 
-use std::{borrow::Cow, collections::BTreeMap, error::Error, fmt, io};
-
+use maelstrom_check::history::version::Version;
+pub use maelstrom_check::history::version::VersionError;
+pub(crate) use maelstrom_check::history::version::{KEY, without_bom};
 use serde::Serialize;
-use serde_json::value::RawValue;
-
-/// The name of the version in every format.
-pub(crate) const KEY: &str = "format-version";
 
 /// A format that has a version of its own.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -34,20 +31,10 @@ pub enum Format {
     Lockstep,
 }
 
-/// A version that is newer than this library, or that is no version number.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct VersionError {
-    format: Format,
-    found: String,
-    is_newer: bool,
-}
-
 impl Format {
     /// Returns the version that is written, which is the newest that can be read.
     pub fn version(self) -> u64 {
-        match self {
-            Self::Run | Self::Schedule | Self::Sweep | Self::Steps | Self::Lockstep => 1,
-        }
+        self.current().number
     }
 
     /// Adds the version to a struct or a map, as its first member.
@@ -68,9 +55,7 @@ impl Format {
     /// # Errors
     /// If the version is newer than [`version`](Self::version), or not a positive integer.
     pub fn check_json(self, text: &str) -> Result<(), VersionError> {
-        let members: BTreeMap<Cow<'_, str>, &RawValue> =
-            serde_json::from_str(without_bom(text)).unwrap_or_default();
-        members.get(KEY).map_or(Ok(()), |version| self.check(version.get()))
+        self.current().check_json(text)
     }
 
     /// Checks the comment `# format-version: N` of a text file.
@@ -83,12 +68,7 @@ impl Format {
 
     /// Checks a version as it is written.
     pub(crate) fn check(self, found: &str) -> Result<(), VersionError> {
-        let is_newer = match found.parse::<u128>() {
-            Ok(0) | Err(_) => false,
-            Ok(version) if version > self.version().into() => true,
-            Ok(_) => return Ok(()),
-        };
-        Err(VersionError { format: self, found: found.to_owned(), is_newer })
+        self.current().check(found)
     }
 
     /// Returns the first line of a text file.
@@ -96,51 +76,14 @@ impl Format {
         format!("# {KEY}: {}\n", self.version())
     }
 
-    fn name(self) -> &'static str {
+    fn current(self) -> Version {
         match self {
-            Self::Run => "run format",
-            Self::Schedule => "schedule format",
-            Self::Sweep => "sweep format",
-            Self::Steps => "steps format",
-            Self::Lockstep => "lock-step protocol",
+            Self::Run => Version::RUN,
+            Self::Schedule => Version { format: "schedule format", number: 1 },
+            Self::Sweep => Version { format: "sweep format", number: 1 },
+            Self::Steps => Version { format: "steps format", number: 1 },
+            Self::Lockstep => Version { format: "lock-step protocol", number: 1 },
         }
-    }
-}
-
-impl VersionError {
-    /// Whether the version is a valid one, of a later release.
-    pub fn is_newer(&self) -> bool {
-        self.is_newer
-    }
-}
-
-impl fmt::Display for VersionError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let found = &self.found;
-        let name = self.format.name();
-        let supported = self.format.version();
-
-        if self.is_newer {
-            write!(
-                f,
-                "version {found} of the {name} is newer than this release supports (up to {supported}); \
-                 upgrade maelstrom-workbench"
-            )
-        } else {
-            write!(
-                f,
-                "`{found}` is not a version of the {name}; expected a positive integer, such as {supported}"
-            )
-        }
-    }
-}
-
-impl Error for VersionError {}
-
-/// An error of the kind [`Unsupported`](io::ErrorKind::Unsupported).
-impl From<VersionError> for io::Error {
-    fn from(error: VersionError) -> Self {
-        Self::new(io::ErrorKind::Unsupported, error)
     }
 }
 
@@ -153,9 +96,4 @@ pub(crate) fn version_in_comment(line: &str) -> Option<&str> {
 /// Splits a text file at any kind of line break. Otherwise a comment could swallow the lines after it.
 pub(crate) fn lines(text: &str) -> impl Iterator<Item = &str> {
     without_bom(text).split(['\n', '\r'])
-}
-
-/// Removes the byte order mark that some editors put at the start of a file, in front of its version.
-pub(crate) fn without_bom(text: &str) -> &str {
-    text.trim_start_matches('\u{feff}')
 }

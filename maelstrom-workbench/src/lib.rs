@@ -53,8 +53,6 @@ pub mod nemesis;
 pub mod network;
 mod panics;
 pub mod process;
-mod quantile;
-mod quirk;
 pub mod random;
 pub mod results;
 mod run;
@@ -65,21 +63,19 @@ pub mod shrink;
 mod simulation;
 pub mod topology;
 pub mod turning_point;
-mod unknown_name;
-mod value;
 pub mod workload;
 
 pub use cluster::{NodeState, PossibleCause, Run, RunObserver, StaleAnswer};
 #[doc(hidden)]
 pub use deprecated::*;
 pub use history::{ErrorCount, OperationError, OperationErrors};
+#[doc(hidden)]
+pub use maelstrom_check::checker::quantile::quantile;
+pub use maelstrom_check::{
+    COMMON_CHECKERS, CheckFn, Difference, Integer, Quirk, UnknownName, Value, check, checker_of,
+};
 pub use model_check::{Bounds, ByHand, Exploration, FailingOrder};
 pub use process::conformance;
-pub use quantile::quantile;
-pub use quirk::{Difference, Quirk};
 pub use run::{MinorityActivity, Reason, judge};
 pub use schedule::{ParseScheduleError, Schedule, Scheduled, Step};
 pub use simulation::{AnyCall, Program, Report, ScenarioError, Simulation, TestCluster, lockstep, search};
-pub use unknown_name::UnknownName;
-pub use value::{Integer, Value};
-pub use workload::{COMMON_CHECKERS, CheckFn, check, checker_of};

@@ -1,17 +1,24 @@
 //! Helpers that the tests and benchmarks of several packages share.
 
 #![forbid(unsafe_code)]
-#![allow(missing_debug_implementations, clippy::unwrap_used)]
+#![allow(missing_debug_implementations, missing_docs, clippy::unwrap_used)]
 
 #[cfg(feature = "workbench")]
 pub mod fixtures;
 mod harness;
+#[cfg(feature = "check")]
+pub mod histories;
 #[cfg(feature = "workbench")]
 pub mod lin_kv;
+pub mod logging;
 #[cfg(feature = "workbench")]
 pub mod node_output;
 #[cfg(feature = "workbench")]
 pub mod processes;
+#[cfg(feature = "workbench")]
+pub mod protocols;
+#[cfg(feature = "check")]
+pub mod random;
 #[cfg(feature = "workbench")]
 pub mod sandbox;
 #[cfg(feature = "workbench")]

@@ -5,9 +5,6 @@
 #[allow(dead_code, reason = "it shares only the command line with the other benchmarks")]
 #[path = "../measure/mod.rs"]
 mod measure;
-#[allow(dead_code, reason = "Paxos is for the comparison with Stateright")]
-#[path = "../../../test-support/tests/library/protocols/mod.rs"]
-mod protocols;
 #[allow(dead_code, reason = "other bugs are for `find`")]
 #[path = "../../tests/nodes/raft_bugs.rs"]
 mod raft_bugs;
@@ -16,9 +13,9 @@ use std::time::Duration;
 
 use examples::{lin_kv::KvNode, models::KeyValue, raft::Paper};
 use maelstrom_workbench::{Bounds, Exploration, Simulation};
-use protocols::{abd::Abd, put_and_two_gets};
 use raft_bugs::{CountsOldVotes, CountsReplicas, ForgetsVote, small_cluster};
 use serde_json::json;
+use test_support::protocols::{abd::Abd, put_and_two_gets};
 
 fn main() {
     let bounds = Bounds::default().time(Duration::from_secs(3_600));

@@ -54,6 +54,7 @@ debug = "line-tables-only"
 # Otherwise simulations take ten times as long.
 [profile.dev.package]
 maelstrom.opt-level = 1
+maelstrom-check.opt-level = 1
 maelstrom-workbench.opt-level = 1
 serde_json.opt-level = 1
 memchr.opt-level = 1

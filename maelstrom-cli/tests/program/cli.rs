@@ -191,7 +191,7 @@ fn list_fits_on_a_screen() {
 fn check_prints_maelstroms_results_for_recorded_histories() {
     let sandbox = sandbox!();
     for file in ["set-full", "unique-ids", "echo", "counters", "stats-availability"] {
-        let path = format!("{}/../maelstrom-workbench/tests/golden/{file}.jsonl", env!("CARGO_MANIFEST_DIR"));
+        let path = format!("{}/../maelstrom-check/tests/golden/{file}.jsonl", env!("CARGO_MANIFEST_DIR"));
         for case in fs::read_to_string(path).unwrap().lines().step_by(20) {
             let case: Value = case.parse().unwrap();
             let field = |name: &str| case.get(name).unwrap();

@@ -4,91 +4,11 @@
 //! [consistency models]: ConsistencyModels
 //! [`Simulation::allow`]: crate::Simulation::allow
 
-// Checkers judge histories, whoever recorded them. From the rest of the crate they use `history`, `value`, `quantile` and
-// `quirk` only, and `random` in tests.
+mod model_node;
 
-mod availability;
-mod clojure;
-mod counter;
-mod echo;
-mod evidence;
-pub(crate) mod format;
-mod kafka;
-mod linearizability;
-mod numbering;
-mod result;
-mod set_full;
-mod stats;
-mod txn;
-mod unique_ids;
-
-pub use availability::{RequiredAvailability, check_availability};
-pub use counter::check_counter;
-pub use echo::check_echo;
-pub use evidence::{Cycle, Edge, Evidence, LinearizationFailure, Next, State, Suspect, Transaction};
-pub use kafka::check_kafka;
-pub(crate) use linearizability::ModelNode;
-pub use linearizability::{Model, check_lin_kv, check_model};
-pub use result::{CheckError, CheckResult, Divergence, Verdict, Warning};
-pub use set_full::check_set_full;
-pub use stats::{check_exceptions, check_stats};
-pub use txn::{ConsistencyModels, UnknownModel, check_txn_list_append, check_txn_rw_register};
-pub use unique_ids::check_unique_ids;
-
-use crate::history::History;
-
-/// A function that judges a history.
-pub type Checker = fn(&History, &Options) -> CheckResult;
-
-/// The options of all checkers.
-#[derive(Clone, Copy, Debug, Default, PartialEq)]
-#[non_exhaustive]
-#[expect(clippy::struct_excessive_bools, reason = "each is an option of its own")]
-pub struct Options {
-    /// Whether to answer exactly as Maelstrom does, with its verdicts and fields. There are warnings all the same.
-    pub compat: bool,
-    /// The part of operations that has to succeed, for [`check_availability`].
-    pub availability: Option<RequiredAvailability>,
-    /// The models that transactions have to satisfy.
-    pub consistency_models: ConsistencyModels,
-    /// Whether the run was interrupted. Then a value that no client has read may merely not have been read yet, and what
-    /// only the final operations could show is unknown.
-    pub interrupted: bool,
-    /// Whether it is valid that no operation of a kind succeeds: a scenario checks by itself which ones have to.
-    pub may_fail: bool,
-    /// Whether a history is unknown if it takes much longer to check for linearizability than to simulate.
-    pub quick: bool,
-}
-
-impl Options {
-    /// Sets whether to answer exactly as Maelstrom does.
-    #[must_use]
-    pub fn compat(mut self, compat: bool) -> Self {
-        self.compat = compat;
-        self
-    }
-
-    /// Sets the part of operations that has to succeed.
-    #[must_use]
-    pub fn availability(mut self, availability: Option<RequiredAvailability>) -> Self {
-        self.availability = availability;
-        self
-    }
-
-    /// Sets the models that transactions have to satisfy.
-    #[must_use]
-    pub fn consistency_models(mut self, models: ConsistencyModels) -> Self {
-        self.consistency_models = models;
-        self
-    }
-
-    /// Sets whether the run was interrupted.
-    #[must_use]
-    pub fn interrupted(mut self, interrupted: bool) -> Self {
-        self.interrupted = interrupted;
-        self
-    }
-}
+pub use maelstrom_check::checker::*;
+pub(crate) use model_node::ModelNode;
+pub use model_node::{Model, check_model};
 
 #[doc(hidden)]
 #[deprecated(note = "use `CheckResult`")]

@@ -10,10 +10,10 @@ use std::{
 
 use super::{Action, Cluster, Delivery, InvalidLine, clients::Received, phases::Phase};
 use crate::{
+    Difference, Quirk,
     journal::{Cause, Event, EventKind, Trigger, summary},
     nanos::nanos,
     network::{Address, InFlight},
-    quirk::{Difference, Quirk},
 };
 
 /// The maximum length of a line in a message to the user, in characters.

@@ -42,12 +42,11 @@ pub use self::{
     state::FINAL_PHASE_LIMIT,
 };
 use crate::{
-    Value,
+    Difference, Value,
     history::{History, Process},
     nanos::nanos,
     nemesis::FaultKind,
     network::Network,
-    quirk::Difference,
     random::{Stream, Streams},
     schedule::Schedule,
     service::{self, Service},

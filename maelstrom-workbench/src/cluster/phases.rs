@@ -4,9 +4,9 @@ use std::time::Duration;
 
 use super::{Action, Cluster, state::FinalPhase};
 use crate::{
+    Difference, Quirk,
     nemesis::{Fault, FaultKind, Nemesis},
     network::{Distribution, Latency},
-    quirk::{Difference, Quirk},
     random::Streams,
     schedule::{Scheduled, Step},
     workload::GeneratorContext,

@@ -22,11 +22,8 @@ impl Run {
         if !options.compat {
             cluster.report_silent_nodes();
         }
-        let options = Options {
-            interrupted: cluster.is_interrupted(),
-            quick: cluster.options.quick_checks,
-            ..*options
-        };
+        let mut options = options.interrupted(cluster.is_interrupted());
+        options.quick = cluster.options.quick_checks;
         let check_results = judge(cluster.workload, &cluster.run.history, &options);
         let possible_causes = possible_causes(&cluster, &check_results);
         let warnings = cluster.warnings();

@@ -7,8 +7,8 @@ use serde::{Deserialize, Serialize};
 use super::{micros, operations::outcome, text};
 use crate::{
     Run, Value,
+    checker::quantile::{self, quantile},
     history::{History, Kind},
-    quantile::{self, quantile},
 };
 
 const PERCENTS: [usize; 4] = [50, 95, 99, 100];

@@ -44,7 +44,8 @@ impl Focus {
         let invocation = invocation(&run.history, index);
         let value =
             invocation.filter(|invocation| invocation.f != "read").map(|invocation| &invocation.value);
-        let evidence = Evidence { value: value.cloned(), ..Evidence::of([index]) };
+        let mut evidence = Evidence::of([index]);
+        evidence.value = value.cloned();
         Self { time: invocation.map(|invocation| invocation.time), evidence }
     }
 }

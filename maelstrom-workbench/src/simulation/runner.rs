@@ -225,13 +225,12 @@ assert!(failing.run.schedule.steps.len() <= 4);
     }
 
     pub(super) fn checks(&self) -> Options {
-        Options {
-            compat: self.options.compat,
-            availability: self.availability,
-            consistency_models: self.consistency_models,
-            may_fail: !self.scripts.is_empty(),
-            ..Options::default()
-        }
+        let mut options = Options::default()
+            .compat(self.options.compat)
+            .availability(self.availability)
+            .consistency_models(self.consistency_models);
+        options.may_fail = !self.scripts.is_empty();
+        options
     }
 
     pub(super) fn options_of(&self, seed: u64, journal: bool) -> ClusterOptions {

@@ -54,7 +54,6 @@
 //! ```
 
 mod broadcast;
-mod check;
 mod counters;
 mod echo;
 mod g_set;
@@ -70,9 +69,10 @@ mod unique_ids;
 use std::{borrow::Cow, fmt, time::Duration};
 
 pub(crate) use self::typed::{CheckModel, Typed};
+pub use maelstrom_check::{COMMON_CHECKERS, CheckFn, check, checker_of};
+
 pub use self::{
     broadcast::Broadcast,
-    check::{COMMON_CHECKERS, CheckFn, check, checker_of},
     counters::{GCounter, PnCounter},
     echo::Echo,
     g_set::GSet,

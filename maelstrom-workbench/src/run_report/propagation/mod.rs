@@ -18,9 +18,9 @@ use self::scan::{MAX_PATHS, Paths, ROOT, integers};
 use super::{body::Line, evidence::read_values, micros, window};
 use crate::{
     Run, Value,
+    checker::quantile::{self, quantile},
     history::Process,
     journal::EventKind,
-    quantile::{self, quantile},
 };
 
 /// The number of tracked values times participants.

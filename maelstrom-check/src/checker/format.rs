@@ -1,0 +1,73 @@
+//! Formats values and times for explanations.
+
+use std::{fmt, time::Duration};
+
+use crate::Value;
+
+/// Formats a time in ns: `2.31 s`, `20 ms`, `0.4 ms`.
+pub fn time(ns: u64) -> String {
+    const MS: u64 = 1_000_000;
+    match (ns / MS, ns / 100_000 % 10) {
+        (1000.., _) => {
+            let hundredths = (ns + 5 * MS) / (10 * MS);
+            format!("{}.{:02} s", hundredths / 100, hundredths % 100)
+        }
+        (ms, tenths) if ms >= 10 || tenths == 0 => format!("{ms} ms"),
+        (ms, tenths) => format!("{ms}.{tenths} ms"),
+    }
+}
+
+/// Formats a time in ns in seconds: `0.02 s`.
+pub fn seconds(ns: u64) -> String {
+    format!("{:.2} s", Duration::from_nanos(ns).as_secs_f64())
+}
+
+/// Formats a value as JSON, truncated if it is long.
+pub fn value(value: &Value) -> String {
+    const MAX_CHARS: usize = 60;
+    let text = value.to_string();
+    match text.char_indices().nth(MAX_CHARS) {
+        Some((end, _)) => format!("{}…", &text[..end]),
+        None => text,
+    }
+}
+
+/// Formats a count: `1 read`, `2 reads`.
+pub fn count(count: usize, noun: &str) -> String {
+    if count == 1 { format!("1 {noun}") } else { format!("{count} {noun}s") }
+}
+
+/// Formats the number of further cases: `; 2 other reads went wrong`, or nothing.
+pub(super) fn others(others: usize, noun: &str, verb: &str) -> String {
+    if others == 0 { String::new() } else { format!("; {} {verb}", count(others, &format!("other {noun}"))) }
+}
+
+/// Formats a list: `a`, `a and b`, `a, b and c`.
+pub fn list<T: fmt::Display>(items: &[T], and: &str) -> String {
+    match items {
+        [] => String::new(),
+        [only] => only.to_string(),
+        [first @ .., last] => {
+            let first: Vec<_> = first.iter().map(T::to_string).collect();
+            format!("{} {and} {last}", first.join(", "))
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn times_have_at_most_three_digits_or_hundredths() {
+        let texts = [0, 400_000, 1_000_000, 1_550_000, 20_000_000, 999_999_999, 2_309_999_999].map(time);
+        assert_eq!(texts, ["0 ms", "0.4 ms", "1 ms", "1.5 ms", "20 ms", "999 ms", "2.31 s"]);
+    }
+
+    #[test]
+    fn lists_end_with_a_conjunction() {
+        assert_eq!(list(&[1], "or"), "1");
+        assert_eq!(list(&[1, 2, 3], "or"), "1, 2 or 3");
+        assert_eq!(value(&"ü".repeat(100).into()).chars().count(), 61);
+    }
+}

@@ -1,0 +1,133 @@
+//! Linearizability to the sequential specification of any protocol. The workbench implements it for nodes.
+
+use std::{collections::BTreeMap, fmt};
+
+pub use super::specification::{Numbers, State};
+use super::{
+    model_run::ModelRun,
+    objects::{Object, check_objects},
+    search::{Budget, Calls},
+};
+use crate::{
+    Value,
+    checker::{CheckError, CheckResult, Options, format},
+    history::{History, Kind},
+};
+
+/// A running sequential specification, which can be put into any state that it has been in. It starts in state 0.
+pub trait StateMachine {
+    /// Returns the reply to a request in a state.
+    ///
+    /// # Errors
+    /// If the specification does not cover the request.
+    fn reply(&mut self, state: State, request: Request<'_>) -> Result<Reply, CheckError>;
+
+    /// Returns the state after the last request. Most replies are not the recorded one, so this is a step of its own.
+    fn next_state(&mut self) -> State;
+
+    /// Returns a state as counterexamples show it.
+    fn describe(&self, state: State) -> Value;
+}
+
+/// What a client asked for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub struct Request<'h> {
+    /// The function, such as `read`.
+    pub f: &'h str,
+    /// Its arguments by name, or null.
+    pub fields: &'h Value,
+}
+
+/// `` `balance {"account":"a"}` ``.
+impl fmt::Display for Request<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.fields {
+            Value::Null => write!(f, "`{}`", self.f),
+            fields => write!(f, "`{} {}`", self.f, format::value(fields)),
+        }
+    }
+}
+
+/// The fields of a reply, or the name of an error.
+pub type Reply = Result<Value, &'static str>;
+
+/// Checks whether a history is linearizable to a state machine. `start` is called for each value of the field
+/// `independent_by`.
+///
+/// The machine is a trait object so that the search is compiled once, with this crate's optimisations.
+pub fn check_state_machine(
+    history: &History,
+    start: fn() -> Box<dyn StateMachine>,
+    independent_by: Option<&str>,
+    options: &Options,
+) -> CheckResult {
+    let check = || {
+        let objects = objects(history, independent_by)?;
+        // Few objects are hard to check, and each needs some thousand replies of the model.
+        let budget = Budget::default().split(objects.len().min(40));
+        let run = |exchanges| ModelRun::new(exchanges, start());
+        check_objects(history, &objects, run, budget, options.quick).map(|(result, _)| result)
+    };
+    check().unwrap_or_else(CheckResult::failed)
+}
+
+/// A request and its reply.
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+pub(super) struct Exchange<'h> {
+    pub(super) request: Request<'h>,
+    /// The fields of the reply, or the name of an error about the state. `None` if it is unknown.
+    pub(super) returned: Option<Result<&'h Value, &'h str>>,
+}
+
+pub(super) type Exchanges<'h> = Numbers<Exchange<'h>>;
+
+fn objects<'h>(
+    history: &'h History,
+    independent_by: Option<&str>,
+) -> Result<Vec<Object<'h, Exchanges<'h>>>, CheckError> {
+    static ALL: Value = Value::Null;
+    let mut objects: BTreeMap<&Value, Object<'h, Exchanges<'h>>> = BTreeMap::new();
+    for (invoked, invocation) in history.client_operations().filter(|(_, it)| it.kind == Kind::Invoke) {
+        let key = match independent_by {
+            None => &ALL,
+            Some(field) => invocation.value.get(field).ok_or_else(|| {
+                let text =
+                    format!("`{}` has no field `{field}`, by which operations are independent", invocation.f);
+                CheckError::malformed(invocation.index, text)
+            })?,
+        };
+        let object = objects.entry(key).or_insert_with(|| Object {
+            key,
+            name: independent_by
+                .map_or_else(|| "the history".to_owned(), |field| format!("{field} {}", format::value(key))),
+            calls: Calls::default(),
+            failed: Vec::new(),
+            data: Numbers::default(),
+        });
+        let completed = history.other_half(invoked);
+        let completion = completed.map(|completed| &history.operations()[completed]);
+        let (returned, outcome) = match completion.map(|completion| (completion.kind, completion)) {
+            Some((Kind::Ok, completion)) => (Some(Ok(&completion.value)), Kind::Ok),
+            Some((Kind::Fail, completion)) => match error_about_state(completion.error.as_ref()) {
+                Some(name) => (Some(Err(name)), Kind::Ok),
+                None => (None, Kind::Fail),
+            },
+            _ => (None, Kind::Info),
+        };
+        let request = Request { f: &invocation.f, fields: &invocation.value };
+        let effect = object.data.number(Exchange { request, returned });
+        object.add(effect, outcome, invoked, completed);
+    }
+    Ok(objects.into_values().collect())
+}
+
+/// Returns the name of an error that says something about the state.
+fn error_about_state(error: Option<&Value>) -> Option<&str> {
+    let name = error?.as_list()?.first()?.as_str()?;
+    is_error_about_state(name).then_some(name)
+}
+
+/// Whether the error of this name is a result, which a specification has to give too, rather than a refusal to serve.
+pub fn is_error_about_state(name: &str) -> bool {
+    matches!(name, "key-does-not-exist" | "key-already-exists" | "precondition-failed")
+}

@@ -1,0 +1,111 @@
+//! A state machine as the specification of a search, with its replies memoized.
+
+use std::{
+    cell::RefCell,
+    collections::{BTreeSet, HashMap},
+};
+
+use super::{
+    model::{Exchanges, Reply, StateMachine},
+    specification::{Effect, Specification, State, one_of},
+};
+use crate::{
+    Value,
+    checker::{CheckError, format},
+};
+
+/// How many steps of a search take as long as a reply of the model.
+const REPLY_COST: u64 = 1_000;
+
+/// A model that runs for one search.
+pub(super) struct ModelRun<'o, 'h> {
+    exchanges: &'o Exchanges<'h>,
+    machine: RefCell<Box<dyn StateMachine>>,
+    /// The states after calls, which are computed once.
+    known: RefCell<HashMap<(Effect, State), Option<State>>>,
+    error: RefCell<Option<CheckError>>,
+}
+
+fn borrowed(reply: &Reply) -> Result<&Value, &str> {
+    reply.as_ref().map_err(|name| *name)
+}
+
+impl<'o, 'h> ModelRun<'o, 'h> {
+    pub(super) fn new(exchanges: &'o Exchanges<'h>, machine: Box<dyn StateMachine>) -> Self {
+        let machine = RefCell::new(machine);
+        Self { exchanges, machine, known: RefCell::default(), error: RefCell::default() }
+    }
+
+    /// Returns what the model replies in a state, and leaves it in the next one.
+    fn try_reply(&self, effect: Effect, state: State) -> Result<Reply, CheckError> {
+        self.machine.borrow_mut().reply(state, self.exchanges.get(effect).request)
+    }
+
+    fn reply(&self, effect: Effect, state: State) -> Reply {
+        self.try_reply(effect, state).expect("the search has tried this, and would have ended with an error")
+    }
+}
+
+impl Specification for ModelRun<'_, '_> {
+    fn apply(&self, effect: Effect, state: State, steps: &mut u64) -> Option<State> {
+        if let Some(known) = self.known.borrow().get(&(effect, state)) {
+            return *known;
+        }
+        *steps += REPLY_COST;
+        let next = match (self.try_reply(effect, state), self.exchanges.get(effect).returned) {
+            (Ok(reply), Some(returned)) if returned != borrowed(&reply) => None,
+            (Ok(_), _) => Some(self.machine.borrow_mut().next_state()),
+            (Err(error), _) => {
+                *self.error.borrow_mut() = Some(error);
+                None
+            }
+        };
+        self.known.borrow_mut().insert((effect, state), next);
+        next
+    }
+
+    /// It is not known of a handler.
+    fn is_read_only(&self, _: Effect) -> bool {
+        false
+    }
+
+    fn value(&self, state: State) -> Value {
+        self.machine.borrow().describe(state)
+    }
+
+    fn action(&self, effect: Effect) -> String {
+        let exchange = self.exchanges.get(effect);
+        let request = exchange.request;
+        match exchange.returned {
+            None => format!("sent {request}"),
+            Some(returned) => format!("got {} from {request}", describe(returned)),
+        }
+    }
+
+    fn noun(&self, effect: Effect) -> String {
+        format!("the {}", self.exchanges.get(effect).request)
+    }
+
+    fn alternatives(&self, effect: Effect, states: &BTreeSet<State>) -> String {
+        let replies: BTreeSet<Reply> = states.iter().map(|state| self.reply(effect, *state)).collect();
+        format!("the reply could only be {}", one_of(replies.iter().map(|reply| describe(borrowed(reply)))))
+    }
+
+    fn conflict(&self, effect: Effect, state: State) -> String {
+        let returned = self.exchanges.get(effect).returned.map_or_else(|| "no reply".to_owned(), describe);
+        let reply = self.reply(effect, state);
+        format!("it got {returned}, and the reply would be {}", describe(borrowed(&reply)))
+    }
+
+    fn error(&self) -> Option<CheckError> {
+        self.error.borrow().clone()
+    }
+}
+
+fn describe(reply: Result<&Value, &str>) -> String {
+    match reply {
+        Ok(Value::Null) => "an empty reply".to_owned(),
+        Ok(fields) => format::value(fields),
+        Err(name) => format!("the error `{name}`"),
+    }
+}

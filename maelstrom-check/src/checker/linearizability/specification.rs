@@ -1,0 +1,86 @@
+//! The sequential specification of an object.
+
+use std::{
+    collections::{BTreeSet, HashMap},
+    fmt,
+    hash::Hash,
+};
+
+use crate::{
+    Value,
+    checker::{CheckError, format},
+};
+
+/// A state of an object, by number. It is 0 at first.
+pub type State = u32;
+
+/// What a call does and has returned, by number. Calls with the same effect can replace each other.
+pub(super) type Effect = u32;
+
+/// Different items, numbered 0, 1, 2, … in the order in which they were added.
+#[derive(Debug)]
+pub struct Numbers<T> {
+    numbers: HashMap<T, u32>,
+    items: Vec<T>,
+}
+
+impl<T> Default for Numbers<T> {
+    fn default() -> Self {
+        Self { numbers: HashMap::new(), items: Vec::new() }
+    }
+}
+
+impl<T: Clone + Eq + Hash> Numbers<T> {
+    /// Returns the number of an item, which is added if it is new.
+    pub fn number(&mut self, item: T) -> u32 {
+        let next = u32::try_from(self.items.len()).expect("a history has fewer than 2³² of them");
+        *self.numbers.entry(item).or_insert_with_key(|item| {
+            self.items.push(item.clone());
+            next
+        })
+    }
+
+    /// Returns the item with this number.
+    pub fn get(&self, number: u32) -> T {
+        self.items[usize::try_from(number).expect("a number is an index")].clone()
+    }
+}
+
+/// The sequential specification of an object, and the words in which explanations describe it.
+pub(super) trait Specification {
+    /// Returns the state after a call, if it is legal. Adds to `steps` if that takes longer than a step of the search.
+    fn apply(&self, effect: Effect, state: State, steps: &mut u64) -> Option<State>;
+
+    /// Whether a call is known to change no state in which it is legal.
+    fn is_read_only(&self, effect: Effect) -> bool;
+
+    fn value(&self, state: State) -> Value;
+
+    /// What a client did: `read 2 from key 0`.
+    fn action(&self, effect: Effect) -> String;
+
+    /// The same as a noun: `the read of 2`.
+    fn noun(&self, effect: Effect) -> String;
+
+    /// What would have been legal in one of these states: `its value could only be 1`.
+    fn alternatives(&self, effect: Effect, states: &BTreeSet<State>) -> String;
+
+    /// Why a call is not legal in a state: `it has read 2, and the value is 1`.
+    fn conflict(&self, effect: Effect, state: State) -> String;
+
+    /// Returns why the specification can't judge the calls that it was asked about, if it can't.
+    fn error(&self) -> Option<CheckError> {
+        None
+    }
+}
+
+/// Formats alternatives: `1, 2 or 3`.
+pub(super) fn one_of<T: fmt::Display>(alternatives: impl ExactSizeIterator<Item = T>) -> String {
+    const MAX_LISTED: usize = 5;
+    let further = alternatives.len().saturating_sub(MAX_LISTED);
+    let mut listed: Vec<_> = alternatives.take(MAX_LISTED).map(|it| it.to_string()).collect();
+    if further > 0 {
+        listed.push(format!("one of {further} others"));
+    }
+    format::list(&listed, "or")
+}

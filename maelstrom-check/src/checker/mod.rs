@@ -1,0 +1,88 @@
+//! A checker for each kind of history, with their options and results.
+
+mod availability;
+mod clojure;
+mod counter;
+mod echo;
+mod evidence;
+#[doc(hidden)]
+pub mod format;
+mod kafka;
+mod linearizability;
+mod numbering;
+#[doc(hidden)]
+pub mod quantile;
+mod result;
+mod set_full;
+mod stats;
+mod txn;
+mod unique_ids;
+
+pub use availability::{RequiredAvailability, check_availability};
+pub use counter::check_counter;
+pub use echo::check_echo;
+pub use evidence::{Cycle, Edge, Evidence, LinearizationFailure, Next, State, Suspect, Transaction};
+pub use kafka::check_kafka;
+pub use linearizability::check_lin_kv;
+#[doc(hidden)]
+pub use linearizability::model;
+pub use result::{CheckError, CheckResult, Divergence, Verdict, Warning};
+pub use set_full::check_set_full;
+pub use stats::{check_exceptions, check_stats};
+pub use txn::{ConsistencyModels, UnknownModel, check_txn_list_append, check_txn_rw_register};
+pub use unique_ids::check_unique_ids;
+
+use crate::history::History;
+
+/// A function that judges a history.
+pub type Checker = fn(&History, &Options) -> CheckResult;
+
+/// The options of all checkers.
+#[derive(Clone, Copy, Debug, Default, PartialEq)]
+#[non_exhaustive]
+#[expect(clippy::struct_excessive_bools, reason = "each is an option of its own")]
+pub struct Options {
+    /// Whether to answer exactly as Maelstrom does, with its verdicts and fields. There are warnings all the same.
+    pub compat: bool,
+    /// The part of operations that has to succeed, for [`check_availability`].
+    pub availability: Option<RequiredAvailability>,
+    /// The models that transactions have to satisfy.
+    pub consistency_models: ConsistencyModels,
+    /// Whether the run was interrupted. Then a value that no client has read may merely not have been read yet, and what
+    /// only the final operations could show is unknown.
+    pub interrupted: bool,
+    /// Whether it is valid that no operation of a kind succeeds: a scenario checks by itself which ones have to.
+    pub may_fail: bool,
+    /// Whether a history is unknown if it takes much longer to check for linearizability than to simulate.
+    pub quick: bool,
+}
+
+impl Options {
+    /// Sets whether to answer exactly as Maelstrom does.
+    #[must_use]
+    pub fn compat(mut self, compat: bool) -> Self {
+        self.compat = compat;
+        self
+    }
+
+    /// Sets the part of operations that has to succeed.
+    #[must_use]
+    pub fn availability(mut self, availability: Option<RequiredAvailability>) -> Self {
+        self.availability = availability;
+        self
+    }
+
+    /// Sets the models that transactions have to satisfy.
+    #[must_use]
+    pub fn consistency_models(mut self, models: ConsistencyModels) -> Self {
+        self.consistency_models = models;
+        self
+    }
+
+    /// Sets whether the run was interrupted.
+    #[must_use]
+    pub fn interrupted(mut self, interrupted: bool) -> Self {
+        self.interrupted = interrupted;
+        self
+    }
+}

@@ -1,0 +1,259 @@
+//! Histories: the operations of clients, in the order in which they were invoked and completed.
+//!
+//! Source: Maelstrom 0.2.5, as read and run, and Jepsen's histories. A client runs one operation at a time. It has a process
+//! number, and takes a new one after an operation of unknown outcome.
+
+#[cfg(feature = "edn")]
+mod edn;
+mod lines;
+mod operation;
+mod simple_lines;
+#[doc(hidden)]
+pub mod version;
+
+use std::{
+    collections::{HashMap, hash_map::Entry},
+    fmt,
+};
+
+pub use lines::ReadError;
+pub use operation::{Kind, Operation, Process};
+
+/// A list of invocations and completions, which are paired.
+///
+/// Operations are identified by their position, 0, 1, 2, …. Their [`index`](Operation::index) is the same, unless lines were
+/// removed from the history.
+#[derive(Clone, Debug, Default)]
+pub struct History {
+    operations: Vec<Operation>,
+    /// The position of the other half of each operation, if it has one.
+    others: Vec<Option<usize>>,
+    /// The operation of each process that is not completed.
+    open: HashMap<Process, usize>,
+    /// The name of the node that each client talks to, if known.
+    nodes: Vec<String>,
+}
+
+/// Histories are equal if their operations are.
+impl PartialEq for History {
+    fn eq(&self, other: &Self) -> bool {
+        self.operations == other.operations
+    }
+}
+
+impl History {
+    /// Creates an empty history.
+    pub fn new() -> Self {
+        Self::default()
+    }
+
+    /// Sets the names of the nodes that the clients talk to, one for each client, so that explanations can name them.
+    /// Client k acts as process k, and after an operation of unknown outcome as k + the number of clients, and so on.
+    #[must_use]
+    pub fn with_nodes_of_clients(mut self, nodes: impl IntoIterator<Item = String>) -> Self {
+        self.nodes = nodes.into_iter().collect();
+        self
+    }
+
+    /// Returns the name of the node that a process talks to, if it is known.
+    pub fn node_of(&self, process: Process) -> Option<&str> {
+        let Process::Client(process) = process else { return None };
+        let client = process.checked_rem(self.nodes.len() as u64)?;
+        self.nodes.get(usize::try_from(client).ok()?).map(String::as_str)
+    }
+
+    /// Returns a process as explanations name it: `process 7 (at n1)`, or `process 7` if its node is unknown.
+    pub fn describe_process(&self, process: Process) -> String {
+        self.node_of(process).map_or_else(|| process.to_string(), |node| format!("{process} (at {node})"))
+    }
+
+    /// Appends an operation.
+    ///
+    /// # Errors
+    /// If its index is not greater than the last one, if its process has another operation that is not completed, or if it
+    /// completes what its process has not invoked.
+    pub fn push(&mut self, operation: Operation) -> Result<(), OrderError> {
+        let position = self.operations.len();
+        let mut other = None;
+        if let Some(last) = self.operations.last()
+            && last.index >= operation.index
+        {
+            let (index, last) = (operation.index, last.index);
+            return Err(OrderError(format!(
+                "operation {index} comes after operation {last}, but indices have to increase"
+            )));
+        }
+        if let Process::Client(_) = operation.process {
+            let Operation { index, process, kind, ref f, .. } = operation;
+            match (kind, self.open.entry(process)) {
+                (Kind::Invoke, Entry::Vacant(free)) => {
+                    free.insert(position);
+                }
+                (Kind::Invoke, Entry::Occupied(open)) => {
+                    let open = self.operations[*open.get()].index;
+                    return Err(OrderError(format!(
+                        "operation {index} is invoked by {process}, whose operation {open} is not completed yet"
+                    )));
+                }
+                (_, Entry::Occupied(open)) if self.operations[*open.get()].f == *f => {
+                    let invocation = open.remove();
+                    self.others[invocation] = Some(position);
+                    other = Some(invocation);
+                }
+                (_, open) => {
+                    let open = match open {
+                        Entry::Occupied(open) => format!("`{}`", self.operations[*open.get()].f),
+                        Entry::Vacant(_) => "nothing".to_owned(),
+                    };
+                    return Err(OrderError(format!(
+                        "operation {index} completes `{f}` of {process}, which has invoked {open}"
+                    )));
+                }
+            }
+        }
+        self.operations.push(operation);
+        self.others.push(other);
+        Ok(())
+    }
+
+    /// All operations, in order.
+    #[inline]
+    pub fn operations(&self) -> &[Operation] {
+        &self.operations
+    }
+
+    /// The number of entries: an invocation and its completion are two.
+    #[inline]
+    pub fn len(&self) -> usize {
+        self.operations.len()
+    }
+
+    /// Whether there are no entries.
+    #[inline]
+    pub fn is_empty(&self) -> bool {
+        self.operations.is_empty()
+    }
+
+    /// Returns the position of the completion of an invocation, or of the invocation of a completion. There is none if the
+    /// operation was never completed, or is of the nemesis.
+    #[inline]
+    pub fn other_half(&self, position: usize) -> Option<usize> {
+        self.others.get(position).copied().flatten()
+    }
+
+    /// Returns the position of the entry with an index.
+    pub fn position(&self, index: usize) -> Option<usize> {
+        self.operations.binary_search_by_key(&index, |operation| operation.index).ok()
+    }
+
+    /// Returns the entries of clients with their positions.
+    pub fn client_operations(&self) -> impl DoubleEndedIterator<Item = (usize, &Operation)> {
+        self.operations.iter().enumerate().filter(|(_, operation)| operation.process != Process::Nemesis)
+    }
+
+    /// Returns the invocations of clients with their completions.
+    pub fn invocations(&self) -> impl DoubleEndedIterator<Item = (&Operation, Option<&Operation>)> {
+        self.client_operations().filter(|(_, operation)| operation.kind == Kind::Invoke).map(
+            |(position, invocation)| {
+                (invocation, self.other_half(position).map(|completion| &self.operations[completion]))
+            },
+        )
+    }
+}
+
+/// The error for an operation that can't come next in a history.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct OrderError(String);
+
+impl fmt::Display for OrderError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.0)
+    }
+}
+
+impl std::error::Error for OrderError {}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::Value;
+
+    fn history(
+        operations: impl IntoIterator<Item = (u64, Kind, &'static str)>,
+    ) -> Result<History, OrderError> {
+        let mut history = History::new();
+        for (index, (process, kind, f)) in operations.into_iter().enumerate() {
+            history.push(Operation::new(index, 0, Process::Client(process), kind, f, Value::Null))?;
+        }
+        Ok(history)
+    }
+
+    #[test]
+    fn completions_are_paired_with_their_invocations() {
+        use Kind::*;
+        let history = history([
+            (0, Invoke, "add"),
+            (1, Invoke, "read"),
+            (1, Info, "read"),
+            // Process 1's thread goes on as process 3.
+            (3, Invoke, "read"),
+            (0, Ok, "add"),
+        ])
+        .unwrap();
+
+        let pairs: Vec<_> = (0..5).map(|position| history.other_half(position)).collect();
+        assert_eq!(pairs, [Some(4), Some(2), Some(1), None, Some(0)]);
+        let kinds: Vec<_> =
+            history.invocations().map(|(_, completion)| completion.map(|it| it.kind)).collect();
+        assert_eq!(kinds, [Some(Ok), Some(Info), None]);
+    }
+
+    #[test]
+    fn processes_are_described_with_their_nodes() {
+        let describe = |history: &History| [0, 17].map(|k| history.describe_process(Process::Client(k)));
+        let history = History::new();
+        assert_eq!(describe(&history), ["process 0", "process 17"]);
+        let nodes = ["n0", "n1", "n2", "n0", "n1", "n2"].map(str::to_owned);
+        let history = history.with_nodes_of_clients(nodes);
+        assert_eq!(describe(&history), ["process 0 (at n0)", "process 17 (at n2)"]);
+        assert_eq!(history.describe_process(Process::Nemesis), "the nemesis");
+    }
+
+    #[test]
+    fn the_nemesis_is_not_paired() {
+        let mut history = History::new();
+        for index in 0..2 {
+            let start =
+                Operation::new(index, 0, Process::Nemesis, Kind::Info, "start-partition", Value::Null);
+            history.push(start).unwrap();
+        }
+        assert_eq!(history.other_half(1), None);
+        assert_eq!(history.client_operations().count(), 0);
+    }
+
+    #[test]
+    fn operations_that_do_not_fit_are_refused() {
+        use Kind::*;
+        let error = |operations: &[(u64, Kind, &'static str)]| {
+            history(operations.iter().copied()).unwrap_err().to_string()
+        };
+        assert_eq!(
+            error(&[(0, Invoke, "add"), (0, Invoke, "read")]),
+            "operation 1 is invoked by process 0, whose operation 0 is not completed yet"
+        );
+        assert_eq!(
+            error(&[(0, Invoke, "add"), (1, Ok, "add")]),
+            "operation 1 completes `add` of process 1, which has invoked nothing"
+        );
+        assert_eq!(
+            error(&[(0, Invoke, "add"), (0, Fail, "read")]),
+            "operation 1 completes `read` of process 0, which has invoked `add`"
+        );
+        let mut history = history([(0, Invoke, "add")]).unwrap();
+        let again = Operation::new(0, 0, Process::Client(0), Ok, "add", Value::Null);
+        assert_eq!(
+            history.push(again).unwrap_err().to_string(),
+            "operation 0 comes after operation 0, but indices have to increase"
+        );
+    }
+}

@@ -1,0 +1,95 @@
+//! The check of a stored format's version: for histories, and for the other formats of the workbench.
+
+use std::{borrow::Cow, collections::BTreeMap, error::Error, fmt, io};
+
+use serde_json::value::RawValue;
+
+/// The name of the version in every format.
+pub const KEY: &str = "format-version";
+
+/// The newest version of a format that can be read.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Version {
+    /// The name of the format in messages.
+    pub format: &'static str,
+    /// The version: 1, 2, ….
+    pub number: u64,
+}
+
+/// A version that is newer than this library, or that is no version number.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct VersionError {
+    supported: Version,
+    found: String,
+    is_newer: bool,
+}
+
+impl Version {
+    /// That of a history, which it shares with the other files of its run.
+    pub const RUN: Self = Self { format: "run format", number: 1 };
+
+    /// Checks the member `format-version` of a JSON object. Any other text is left to the format's parser.
+    ///
+    /// # Errors
+    /// As for [`check`](Self::check).
+    pub fn check_json(self, text: &str) -> Result<(), VersionError> {
+        let members: BTreeMap<Cow<'_, str>, &RawValue> =
+            serde_json::from_str(without_bom(text)).unwrap_or_default();
+        members.get(KEY).map_or(Ok(()), |version| self.check(version.get()))
+    }
+
+    /// Checks a version as it is written.
+    ///
+    /// # Errors
+    /// If it is newer than this one, or not a positive integer.
+    pub fn check(self, found: &str) -> Result<(), VersionError> {
+        let is_newer = match found.parse::<u128>() {
+            Ok(0) | Err(_) => false,
+            Ok(version) if version > self.number.into() => true,
+            Ok(_) => return Ok(()),
+        };
+        Err(VersionError { supported: self, found: found.to_owned(), is_newer })
+    }
+}
+
+impl VersionError {
+    /// Whether the version is a valid one, of a later release.
+    pub fn is_newer(&self) -> bool {
+        self.is_newer
+    }
+}
+
+impl fmt::Display for VersionError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let found = &self.found;
+        let name = self.supported.format;
+        let supported = self.supported.number;
+
+        if self.is_newer {
+            write!(
+                f,
+                "version {found} of the {name} is newer than this release supports (up to {supported}); \
+                 upgrade maelstrom-workbench"
+            )
+        } else {
+            write!(
+                f,
+                "`{found}` is not a version of the {name}; expected a positive integer, such as {supported}"
+            )
+        }
+    }
+}
+
+impl Error for VersionError {}
+
+/// An error of the kind [`Unsupported`](io::ErrorKind::Unsupported).
+impl From<VersionError> for io::Error {
+    fn from(error: VersionError) -> Self {
+        Self::new(io::ErrorKind::Unsupported, error)
+    }
+}
+
+/// Removes the byte order mark that some editors put at the start of a file, in front of its version.
+pub fn without_bom(text: &str) -> &str {
+    text.trim_start_matches('\u{feff}')
+}

@@ -1,0 +1,16 @@
+#![doc = include_str!("../README.md")]
+#![forbid(unsafe_code)]
+#![warn(clippy::missing_errors_doc, clippy::missing_panics_doc)]
+
+pub mod checker;
+mod deprecated;
+pub mod history;
+mod quirk;
+mod registry;
+mod unknown_name;
+mod value;
+
+pub use quirk::{Difference, Quirk};
+pub use registry::{COMMON_CHECKERS, CheckFn, WORKLOAD_CHECKERS, check, checker_of};
+pub use unknown_name::UnknownName;
+pub use value::{Integer, Value};

@@ -1,0 +1,109 @@
+//! Where Maelstrom differs from what one would expect.
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+macro_rules! quirks {
+    ($($(#[$doc:meta])+ $quirk:ident = $name:literal,)+) => {
+        /// A quirk of Maelstrom: behaviour that differs from what one would expect, and is imitated only on request.
+        ///
+        /// The manual's page on quirks describes each.
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
+        #[serde(rename_all = "kebab-case")]
+        #[non_exhaustive]
+        pub enum Quirk {
+            $($(#[$doc])+ $quirk,)+
+        }
+
+        impl Quirk {
+            /// All quirks.
+            pub const ALL: &[Self] = &[$(Self::$quirk,)+];
+
+            /// The name in messages: a number, or a few words.
+            pub fn name(self) -> &'static str {
+                match self {
+                    $(Self::$quirk => $name,)+
+                }
+            }
+        }
+    };
+}
+
+quirks! {
+    /// a late reply mutes its node.
+    LateReply = "Q-05",
+    /// messages wait for the message before them.
+    OneMessageAtATime = "Q-07",
+    /// latencies are whole milliseconds.
+    WholeMilliseconds = "Q-08",
+    /// services do not answer unknown requests.
+    SilentServices = "Q-10",
+    /// `seq-kv` can show a caller an older state than before.
+    SeqKvGoesBack = "Q-11",
+    /// the replicas of `lww-kv` never converge.
+    LwwKvNeverConverges = "Q-12",
+    /// `lww-kv` ignores `create_if_not_exists`.
+    LwwKvNeverCreates = "Q-13",
+    /// `lin-kv` needs a certain number of clients.
+    GroupsOfClients = "Q-14",
+    /// `lin-kv` hangs with more than ten nodes.
+    KeysOfManyNodes = "Q-16",
+    /// a list of consistency models needs blanks around its commas.
+    ListsOfModels = "Q-02",
+    /// replies to transactions are not compared with their requests.
+    UnmatchedReplies = "Q-17",
+    /// reads of elements that were never added are valid.
+    BlindSetChecker = "Q-19",
+    /// One final read is enough, of a set or a log.
+    OneFinalRead = "one-final-read",
+    /// IDs that can't be compared make the verdict unknown.
+    IncomparableIds = "Q-20",
+    /// only the final reads of counters are checked.
+    UncheckedCounterReads = "Q-21",
+    /// Adds to a counter without a completion are ignored.
+    OpenAdds = "open-adds",
+    /// a read of null is always legal.
+    NullReads = "Q-23",
+    /// the checker of `kafka` fails on some histories.
+    FailingKafkaChecker = "Q-25",
+    /// an element that was never appended makes the checker fail.
+    PhantomElements = "Q-26",
+    /// writes to registers of unknown outcome are ignored.
+    OpenWrites = "Q-27",
+    /// registers are invalid if no order of transactions is known.
+    EmptyTransactionGraph = "Q-28",
+    /// Contradictions within a transaction are not always seen.
+    BlindWithinTransactions = "blind-within-transactions",
+    /// The keys of registers have to be of one type.
+    KeysOfSeveralKinds = "keys-of-several-kinds",
+    /// There is no search for the order of writes to registers.
+    OrdersOfVersions = "orders-of-versions",
+    /// Availability is rounded to 32 bits.
+    SinglePrecisionAvailability = "availability-f32",
+    /// The last poll of a log can count as unseen.
+    SeenLast = "kafka-seen-last",
+    /// Committed offsets are not checked.
+    UncheckedCommits = "kafka-commits",
+}
+
+impl fmt::Display for Quirk {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "quirk {}", self.name())
+    }
+}
+
+/// Something that Maelstrom would have done differently during a run.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct Difference {
+    /// The quirk that causes it.
+    pub quirk: Quirk,
+    /// What Maelstrom would do, as the end of a sentence: `stop listening to n1 when …`.
+    pub text: String,
+}
+
+impl fmt::Display for Difference {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} ({})", self.text, self.quirk)
+    }
+}

@@ -1,0 +1,158 @@
+//! Compares the checker of `lin-kv` with a search through all orders and with another library, and tests properties of all
+//! histories.
+
+use expect_test::expect;
+use maelstrom_check::{
+    Value, check,
+    checker::{Options, Verdict},
+    history::{History, Kind},
+};
+use test_support::histories::registers::{Op, draw, history, ops, plain};
+use test_support::random::Stream;
+use todc_utils::{Action, WGLChecker, specifications::Specification};
+
+fn verdict(history: &History, compat: bool) -> Verdict {
+    check("lin-kv", history, &Options::default().compat(compat)).unwrap().verdict()
+}
+
+/// Whether any order is legal, by trying all.
+fn has_order(left: &[Op], value: &Value, compat: bool) -> bool {
+    if left.iter().all(|op| op.kind != Kind::Ok) {
+        return true;
+    }
+    (0..left.len()).any(|at| {
+        let op = &left[at];
+        let may_come = left.iter().all(|other| other.kind != Kind::Ok || other.completed >= op.invoked);
+        let next = match op.f {
+            _ if op.kind == Kind::Fail => None,
+            "read" if op.kind == Kind::Info || compat && op.a.is_null() || op.a == *value => Some(value),
+            "write" => Some(&op.a),
+            "cas" if op.a == *value => Some(&op.b),
+            _ => None,
+        };
+        let mut rest = left.to_vec();
+        rest.remove(at);
+        may_come && next.is_some_and(|next| has_order(&rest, next, compat))
+    })
+}
+
+#[test]
+fn verdicts_are_those_of_a_search_through_all_orders() {
+    let count = std::env::var("HISTORIES").map_or(10_000, |count| count.parse().unwrap());
+    let mut random = Stream::new(13, "histories");
+    let mut found = [0; 2];
+    for _ in 0..count {
+        let ops = ops(&mut random, 6);
+        for compat in [false, true] {
+            let expected = has_order(&ops, &Value::Null, compat);
+            found[usize::from(expected)] += 1;
+            let expected = if expected { Verdict::Valid } else { Verdict::Invalid };
+            assert_eq!(verdict(&plain(&ops), compat), expected, "compat {compat}: {ops:#?}");
+        }
+    }
+    assert!(found.iter().all(|found| *found > count / 10), "{found:?}");
+}
+
+/// The specification of a register for todc-utils.
+struct Register;
+
+impl Specification for Register {
+    type State = Value;
+    type Operation = Op;
+
+    fn init() -> Value {
+        Value::Null
+    }
+
+    fn apply(op: &Op, value: &Value) -> (bool, Value) {
+        match op.f {
+            "read" => (op.a == *value, value.clone()),
+            "write" => (true, op.a.clone()),
+            _ if op.a == *value => (true, op.b.clone()),
+            // An indeterminate operation may have done nothing.
+            _ => (op.kind == Kind::Info, value.clone()),
+        }
+    }
+}
+
+/// Indeterminate operations complete after all others, and failed ones are removed.
+fn is_linearizable(ops: &[Op]) -> bool {
+    let counts = |op: &&Op| op.kind == Kind::Ok || op.kind == Kind::Info && op.f != "read";
+    let mut actions = Vec::new();
+    for (process, op) in ops.iter().filter(counts).enumerate() {
+        let ended = if op.kind == Kind::Ok { op.completed } else { usize::MAX };
+        actions.push((op.invoked, process, Action::Call(op.clone())));
+        actions.push((ended, process, Action::Response(op.clone())));
+    }
+    actions.sort_by_key(|(position, process, _)| (*position, *process));
+    if actions.is_empty() {
+        return true;
+    }
+    let actions = actions.into_iter().map(|(_, process, action)| (process, action)).collect();
+    WGLChecker::<Register>::is_linearizable(todc_utils::History::from_actions(actions))
+}
+
+#[test]
+fn verdicts_are_those_of_another_library() {
+    let mut random = Stream::new(16, "histories");
+    let mut found = [0; 2];
+    for _ in 0..5_000 {
+        let ops = ops(&mut random, 24);
+        let expected = is_linearizable(&ops);
+        found[usize::from(expected)] += 1;
+        let expected = if expected { Verdict::Valid } else { Verdict::Invalid };
+        assert_eq!(verdict(&plain(&ops), false), expected, "{ops:#?}");
+    }
+    assert!(found.iter().all(|found| *found > 1_000), "{found:?}");
+}
+
+#[test]
+fn names_and_times_change_no_verdict_and_another_indeterminate_operation_makes_none_invalid() {
+    let mut random = Stream::new(14, "histories");
+    for _ in 0..1_000 {
+        let mut ops = ops(&mut random, 6);
+        let before = verdict(&plain(&ops), false);
+        let rename =
+            |value: &Value| if value.is_null() { Value::Null } else { Value::from(format!("<{value}>")) };
+        assert_eq!(verdict(&history(&ops, |process| 100 - process, rename, 77), false), before, "{ops:#?}");
+        let f = if random.coin() { "write" } else { "cas" };
+        let (a, b) = (draw(&mut random), draw(&mut random));
+        ops.push(Op { invoked: 0, completed: 1_000, f, a, b, kind: Kind::Info });
+        assert!(verdict(&plain(&ops), false) <= before, "{ops:#?}");
+    }
+}
+
+#[test]
+fn operations_of_one_client_on_a_register_are_valid() {
+    let mut random = Stream::new(15, "histories");
+    for _ in 0..200 {
+        let mut register = Value::Null;
+        let mut ops = Vec::new();
+        for number in 0..random.below(60) {
+            let invoked = usize::try_from(2 * number).unwrap();
+            let (a, b) = (draw(&mut random), draw(&mut random));
+            let mut op = Op { invoked, completed: invoked + 1, f: "read", a, b, kind: Kind::Ok };
+            match random.below(3) {
+                0 => op.a = register.clone(),
+                1 => (op.f, register) = ("write", op.a.clone()),
+                _ if op.a == register => (op.f, register) = ("cas", op.b.clone()),
+                _ => (op.f, op.kind) = ("cas", Kind::Fail),
+            }
+            ops.push(op);
+        }
+        assert_eq!(verdict(&plain(&ops), false), Verdict::Valid, "{ops:#?}");
+    }
+}
+
+#[test]
+fn an_invalid_key_is_explained_by_the_possible_values() {
+    let write = Op { invoked: 1, completed: 2, f: "write", a: 1.into(), b: Value::Null, kind: Kind::Ok };
+    let read = Op { invoked: 3, completed: 4, f: "read", a: 2.into(), ..write.clone() };
+    let history = history(&[write, read], |process| process, Clone::clone, 1_000_000);
+    let check_result = check("lin-kv", &history, &Options::default()).unwrap();
+    expect!["process 1 read 2 from key 0 between 3 ms and 4 ms, but with all that was acknowledged before, its value could only be 1"].assert_eq(check_result.explanation().unwrap());
+    assert_eq!(
+        check_result.result()["counterexamples"].to_string(),
+        r#"{"0":{"configs":[{"next":[{"op":2,"why":"it has read 2, and the value is 1"}],"value":1}],"op":3,"previous-ok":1}}"#
+    );
+}

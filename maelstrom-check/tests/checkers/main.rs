@@ -1,0 +1,15 @@
+//! Checkers against recorded verdicts, brute force and another library. One program, to link once.
+
+#![allow(clippy::unwrap_used)]
+
+mod evidence;
+mod golden;
+mod kafka;
+mod kafka_results;
+mod linearizability;
+mod outcomes;
+mod properties;
+mod txn;
+mod txn_golden;
+mod txn_registers;
+mod values;

@@ -1,0 +1,24 @@
+//! Simulation, model checking, services and reports. One program, to link once.
+
+#![allow(clippy::unwrap_used)]
+
+mod every_order;
+mod explanations;
+mod faults;
+mod kafka;
+mod kafka_nodes;
+mod models;
+mod modules;
+mod propagation;
+mod quirks;
+mod report;
+mod report_steps;
+mod scenarios;
+mod search;
+mod service_models;
+mod services;
+mod simulation;
+mod support;
+mod topologies;
+mod txn;
+mod txn_orders;

@@ -1,0 +1,3 @@
+//! Nodes that several tests share.
+
+pub(crate) mod register;

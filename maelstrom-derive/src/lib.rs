@@ -6,7 +6,6 @@
 
 mod annotation;
 mod check;
-mod earlier_block;
 mod errors;
 mod expand;
 mod field_options;
@@ -37,7 +36,7 @@ pub fn handlers(arguments: TokenStream, item: TokenStream) -> TokenStream {
 }
 
 fn expand(block: Block, arguments: TokenStream, item: TokenStream) -> TokenStream {
-    let (mut tokens, errors) = expand::block(block, arguments.into(), item.into(), earlier_block::find);
+    let (mut tokens, errors) = expand::block(block, arguments.into(), item.into());
     tokens.extend(errors.iter().map(syn::Error::to_compile_error));
     tokens.into()
 }

@@ -13,7 +13,7 @@ fn expand(source: &str) -> String {
 /// Like [`expand`], with arguments of the attribute.
 fn expand_with(arguments: &str, source: &str) -> String {
     let parse = |text: &str| text.parse::<TokenStream>().expect("the source is Rust");
-    let (tokens, errors) = crate::expand::block(Block::Node, parse(arguments), parse(source), |_| None);
+    let (tokens, errors) = crate::expand::block(Block::Node, parse(arguments), parse(source));
     assert!(errors.is_empty(), "{}", errors.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n"));
     let file: syn::File = syn::parse2(tokens).expect("the expansion is Rust");
     let generated = syn::File { items: file.items.into_iter().skip(1).collect(), ..file };
@@ -65,8 +65,7 @@ fn an_unfinished_handler_does_not_affect_the_others() {
                 #[message] fn gossip(&mut self, value: u64) {{ self.value = value; }}
             }}"
         );
-        let (tokens, errors) =
-            crate::expand::block(Block::Node, TokenStream::new(), source.parse().unwrap(), |_| None);
+        let (tokens, errors) = crate::expand::block(Block::Node, TokenStream::new(), source.parse().unwrap());
         assert!(!errors.is_empty(), "{unfinished}");
         let text = tokens.to_string();
         for item in ["pub fn read (& self", "pub fn gossip (& self", "Node for Register"] {
@@ -79,8 +78,7 @@ fn an_unfinished_handler_does_not_affect_the_others() {
 #[test]
 fn an_unfinished_body_is_no_error_of_the_macro() {
     let source = "impl Register { #[rpc] fn write(&mut self, value: u64) { self. } }";
-    let (tokens, errors) =
-        crate::expand::block(Block::Node, TokenStream::new(), source.parse().unwrap(), |_| None);
+    let (tokens, errors) = crate::expand::block(Block::Node, TokenStream::new(), source.parse().unwrap());
     assert!(errors.is_empty());
     assert!(tokens.to_string().contains("{ self . }"));
 }

@@ -11,7 +11,7 @@ mod reply;
 
 use proc_macro2::{Ident, Span, TokenStream};
 use quote::{format_ident, quote, quote_spanned};
-use syn::{Attribute, Type};
+use syn::Attribute;
 
 use crate::{
     errors::Errors,
@@ -22,12 +22,10 @@ use crate::{
 };
 
 /// Expands the macro. Returns the impl without annotations, followed by the generated items, and the errors.
-/// `earlier_block` returns where another block with `#[maelstrom::node]` for a type is.
 pub(crate) fn block(
     kind: Block,
     arguments: TokenStream,
     item: TokenStream,
-    earlier_block: fn(&Type) -> Option<String>,
 ) -> (TokenStream, Vec<syn::Error>) {
     let mut errors = Errors::default();
     let arguments = parse::arguments(kind, arguments, &mut errors);
@@ -42,17 +40,6 @@ pub(crate) fn block(
     parse::clean(&mut block);
     let mut tokens = block.into_tokens();
     if let Some(model) = model {
-        if kind == Block::Node
-            && let Some(place) = earlier_block(&model.self_ty)
-        {
-            let message = format_args!(
-                "`{}` has another `#[maelstrom::node]` block, in {place}. Put the handlers there, or add them from a module: \
-                 `#[maelstrom::handlers]` on this block, and `#[maelstrom::node(handlers(module))]` on that one",
-                model.name
-            );
-            errors.add_at(Span::call_site(), message);
-            return (tokens, errors.into_vec());
-        }
         let names = Names::new(&model, &item);
         tokens.extend(payload::expand(&model, &names));
         tokens.extend(events::expand(&model, &names));

@@ -1,4 +1,4 @@
-//! Two blocks of a node with the same attribute, in one module and in two.
+//! Two blocks of a node with the same attribute, which rustc reports as conflicting impls.
 
 #[derive(Default)]
 pub struct Register {
@@ -10,14 +10,6 @@ impl Register {
     #[rpc(reply(value))]
     fn read(&self) -> u64 {
         self.value
-    }
-}
-
-#[maelstrom::node]
-impl Register {
-    #[rpc]
-    fn write(&mut self, value: u64) {
-        self.value = value;
     }
 }
 

@@ -1,8 +1,0 @@
-#[derive(Default)]
-pub struct Register;
-
-#[maelstrom::node]
-impl Register {
-    #[rpc]
-    fn read(&self) {}
-}

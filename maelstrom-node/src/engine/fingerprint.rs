@@ -13,7 +13,7 @@ use std::{
     collections::{BTreeMap, BTreeSet},
     fmt::{self, Write},
     future::poll_fn,
-    hash::{DefaultHasher, Hash, Hasher},
+    hash::{Hash, Hasher},
     rc::Rc,
     time::Duration,
 };
@@ -21,7 +21,7 @@ use std::{
 use rand::{SeedableRng, rngs::ChaCha8Rng};
 use serde_json::value::RawValue;
 
-use super::Engine;
+use super::{Engine, stable_hasher::StableHasher};
 use crate::{context::micros_until, node::Node, task::BoxFuture, wire::NodeId};
 
 /// What the future of a node depends on, besides its state, its storage and its timers.
@@ -64,7 +64,9 @@ impl Fingerprints {
 
     /// Returns a hash of a node's state. Of times that the node has read, only their order counts, and how long ago they were.
     fn hash_state(&self, state: &str, now: Duration) -> u64 {
-        let (times, mut read, mut hasher) = (self.times.borrow(), Vec::new(), DefaultHasher::new());
+        let times = self.times.borrow();
+        let mut read = Vec::new();
+        let mut hasher = StableHasher::default();
         let mut rest = 0;
         for (end, _) in state.match_indices('s') {
             let word =
@@ -169,7 +171,7 @@ impl<N: Node> Engine<N> {
 
 /// Hashes text as it is formatted.
 #[derive(Default)]
-struct HashWriter(DefaultHasher);
+struct HashWriter(StableHasher);
 
 impl Write for HashWriter {
     fn write_str(&mut self, text: &str) -> fmt::Result {
@@ -188,7 +190,7 @@ fn parse_time(word: &str) -> Option<Duration> {
 }
 
 fn hash(value: &impl Hash) -> u64 {
-    let mut hasher = DefaultHasher::new();
+    let mut hasher = StableHasher::default();
     value.hash(&mut hasher);
     hasher.finish()
 }

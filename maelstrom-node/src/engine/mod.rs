@@ -9,6 +9,7 @@ mod lifecycle;
 mod options;
 mod output;
 mod runtime;
+mod stable_hasher;
 mod stopwatch;
 mod tasks;
 

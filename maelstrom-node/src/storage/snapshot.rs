@@ -1,6 +1,6 @@
 //! [`Snapshot`], all data that a node has stored.
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::{collections::BTreeMap, fmt, sync::Arc};
 
 use super::record::{Batch, Json, Record};
 
@@ -17,7 +17,7 @@ use super::record::{Batch, Json, Record};
 /// assert_eq!(snapshot.to_batch().to_string(), r#"[["put","term",2],["append","a"]]"#);
 /// # Ok::<(), maelstrom::Error>(())
 /// ```
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Default, PartialEq, Eq)]
 pub struct Snapshot {
     map: BTreeMap<Arc<str>, Json>,
     /// The index of `log[0]`.
@@ -32,6 +32,21 @@ const RECORD_SYNTAX_BYTES: usize = 11;
 
 static EMPTY: Snapshot =
     Snapshot { map: BTreeMap::new(), first_index: 0, log: Vec::new(), parts: BTreeMap::new() };
+
+/// This text is part of a node's fingerprint, on which saved traces depend. So a new field appears only when it is
+/// in use.
+impl fmt::Debug for Snapshot {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { map, first_index, log, parts } = self;
+        let mut fields = f.debug_struct("Snapshot");
+
+        fields.field("map", map);
+        if *first_index > 0 {
+            fields.field("first_index", first_index);
+        }
+        fields.field("log", log).field("parts", parts).finish()
+    }
+}
 
 impl Snapshot {
     /// Applies the records of a batch.

@@ -2,11 +2,11 @@
 
 use std::{collections::BTreeMap, fmt};
 
-use maelstrom::{Error, Part, Result};
+use maelstrom::{Context, Error, Part, Result};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use crate::raft::{Paper, Raft, Rules, StateMachine};
+use crate::raft::{Paper, Raft, Rules, StateMachine, migrate_to_part};
 
 /// A node of the store. `R` is for tests, which break the rules of Raft.
 pub struct KvNode<R: Rules = Paper> {
@@ -17,8 +17,9 @@ pub struct KvNode<R: Rules = Paper> {
 #[maelstrom::node(parts(raft: Raft<Store, R>))]
 impl<R: Rules> KvNode<R> {
     #[init]
-    fn new() -> Self {
-        Self { raft: Part::default() }
+    fn new(ctx: &Context<Self>) -> Result<Self> {
+        migrate_to_part(ctx.storage(), "raft", command_of)?;
+        Ok(Self { raft: Part::default() })
     }
 
     /// Returns the value of a key. Error 20 if the key does not exist.
@@ -97,5 +98,13 @@ impl Store {
     fn value(&mut self, key: &Value) -> Result<&mut Value> {
         let unknown = || Error::key_does_not_exist(format_args!("nothing was written to key {key}"));
         self.0.get_mut(&key.to_string()).ok_or_else(unknown)
+    }
+}
+
+/// Converts `{"type": "write", …}` into `{"write": {…}}`.
+fn command_of(mut payload: Value) -> Value {
+    match payload.as_object_mut().and_then(|fields| fields.remove("type")) {
+        Some(Value::String(kind)) => Value::from_iter([(kind, payload)]),
+        _ => payload,
     }
 }

@@ -24,6 +24,7 @@ mod clients;
 mod election;
 mod log;
 mod machine;
+mod migration;
 mod replication;
 mod rules;
 mod state;
@@ -47,6 +48,7 @@ use self::{
 pub use self::{
     log::{Entry, Request},
     machine::StateMachine,
+    migration::migrate_to_part,
     rules::{Paper, Rules},
 };
 

@@ -10,7 +10,7 @@ use maelstrom::{Error, NodeId, Result, Timer, Ulid, oneshot, storage::Storage};
 use super::{Index, Request, Rules, StateMachine, Term, log::Log};
 
 /// The key of term and vote in the storage. They share one, because they change together.
-const VOTE: &str = "vote";
+pub(super) const VOTE: &str = "vote";
 
 type AnswerSender<S> = oneshot::Sender<Result<<S as StateMachine>::Answer>>;
 

@@ -12,8 +12,8 @@
 
 use std::collections::BTreeMap;
 
-use examples::raft::{Raft, StateMachine};
-use maelstrom::{Part, Result};
+use examples::raft::{Raft, StateMachine, migrate_to_part};
+use maelstrom::{Context, Part, Result};
 use serde::{Deserialize, Serialize};
 
 #[derive(Debug, Default)]
@@ -23,6 +23,12 @@ struct Database {
 
 #[maelstrom::node(parts(raft: Raft<Lists>))]
 impl Database {
+    #[init]
+    fn new(ctx: &Context<Self>) -> Result<Self> {
+        migrate_to_part(ctx.storage(), "raft", |payload| payload["txn"].clone())?;
+        Ok(Self::default())
+    }
+
     /// `{"type": "txn", "txn": [["append", 9, 1], ["r", 9, null]]}`. The reply has the transaction with the values of its
     /// reads.
     #[rpc(reply(txn))]

@@ -147,6 +147,28 @@ fn maelstrom_data_names_the_storage_of_any_release() {
 }
 
 #[test]
+fn raft_keeps_what_it_stored_as_a_whole_node() {
+    for (name, program, read, expected) in [
+        ("lin-kv", env!("CARGO_BIN_EXE_lin-kv"), r#""read","key":1"#, r#""value":3"#),
+        ("txn-list-append", env!("CARGO_BIN_EXE_txn-list-append"), r#""txn","txn":[["r",1,null]]"#, "[2,3]"),
+    ] {
+        let folder = Sandbox::new(program);
+        fs::copy(data(&format!("bb78a97/{name}.wal")), folder.path().join("storage.wal")).unwrap();
+
+        // The second start finds the migrated data.
+        for _ in 0..2 {
+            let mut command = folder.command([]);
+            command.env("MAELSTROM_DATA", folder.path()).stdin(Stdio::piped()).stdout(Stdio::piped());
+            let mut node = Running(command.spawn().unwrap());
+            writeln!(node.0.stdin.as_ref().unwrap(), "{INIT}\n{}", READ.replace(r#""read""#, read)).unwrap();
+
+            let reply = BufReader::new(node.0.stdout.take().unwrap()).lines().nth(1).unwrap().unwrap();
+            assert!(reply.contains(expected), "{name}: {reply}");
+        }
+    }
+}
+
+#[test]
 fn maelstrom_lockstep_gives_a_released_simulation_the_answers_it_knows() {
     let commands = format!(
         "stored [[\"put\",\"k\",1]]\nfingerprints 0\nstart 1 0\nstep 1\nreceive 0 {INIT}\n\

@@ -41,7 +41,7 @@ pub(super) fn send(
     quote! {
         #check
         #binding #value;
-        #ctx.reply #argument (&#payload);
+        #ctx.send_reply #argument (&#payload);
     }
 }
 

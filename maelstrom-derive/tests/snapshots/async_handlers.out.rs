@@ -261,7 +261,7 @@ impl ::maelstrom::Node for Counter {
                             (),
                             _,
                         >(Self::add(&node, ctx, delta).await)?;
-                        ctx.reply(&CounterPayload::AddOk);
+                        ctx.send_reply(&CounterPayload::AddOk);
                         ::core::result::Result::Ok(())
                     },
                 );
@@ -275,14 +275,14 @@ impl ::maelstrom::Node for Counter {
                             _,
                             _,
                         >(Self::read(&node, ctx).await)?;
-                        ctx.reply(&CounterPayload::ReadOk { value });
+                        ctx.send_reply(&CounterPayload::ReadOk { value });
                         ::core::result::Result::Ok(())
                     },
                 );
             }
             CounterPayload::Cached => {
                 let values = Self::cached(state);
-                ctx.reply(&CounterPayload::CachedOk { values });
+                ctx.send_reply(&CounterPayload::CachedOk { values });
             }
             #[cfg(feature = "gossip")]
             CounterPayload::Gossip { totals } => {

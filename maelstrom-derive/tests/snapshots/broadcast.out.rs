@@ -249,11 +249,11 @@ impl ::maelstrom::Node for Broadcast {
         match incoming {
             BroadcastPayload::Broadcast { message } => {
                 Self::broadcast(state, message);
-                ctx.reply(&BroadcastPayload::BroadcastOk);
+                ctx.send_reply(&BroadcastPayload::BroadcastOk);
             }
             BroadcastPayload::Read => {
                 let messages = Self::read(state);
-                ctx.reply(
+                ctx.send_reply(
                     &BroadcastPayload::ReadOk {
                         messages,
                     },
@@ -261,7 +261,7 @@ impl ::maelstrom::Node for Broadcast {
             }
             BroadcastPayload::Topology { topology } => {
                 Self::topology(state, ctx, topology);
-                ctx.reply(&BroadcastPayload::TopologyOk);
+                ctx.send_reply(&BroadcastPayload::TopologyOk);
             }
             BroadcastPayload::Gossip { seen } => {
                 Self::gossip(state, ctx, &seen);

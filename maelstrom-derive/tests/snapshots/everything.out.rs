@@ -440,7 +440,7 @@ where
                     _,
                     _,
                 >(Self::get_all(state))?;
-                ctx.reply::<
+                ctx.send_reply::<
                         EverythingPayload<'_, K, N>,
                     >(
                     &EverythingPayload::All {
@@ -457,7 +457,7 @@ where
                     >(::maelstrom::__private::Probe::<Status<'_>>::KIND);
                 }
                 let reply = Self::status(state, depth);
-                ctx.reply::<
+                ctx.send_reply::<
                         EverythingPayload<'_, K, N>,
                     >(&EverythingPayload::StatusOk(reply));
             }
@@ -481,7 +481,7 @@ where
             }
             EverythingPayload::Echo { echo, prefix, r#in } => {
                 let echo = Self::echo(state, echo, prefix, &r#in);
-                ctx.reply::<
+                ctx.send_reply::<
                         EverythingPayload<'_, K, N>,
                     >(&EverythingPayload::EchoOk { echo });
             }

@@ -235,7 +235,7 @@ impl ::maelstrom::Node for Bank {
                             (),
                             _,
                         >(Self::transfer(&node, from, to, amount).await)?;
-                        ctx.reply(&BankPayload::TransferOk);
+                        ctx.send_reply(&BankPayload::TransferOk);
                         ::core::result::Result::Ok(())
                     },
                 );

@@ -5,7 +5,10 @@ use std::{borrow::Cow, fmt, marker::PhantomData, rc::Rc};
 use serde::Serialize;
 
 use super::{Call, Calls, Request, reply::Expected};
-use crate::{engine::Runtime, wire::NodeId};
+use crate::{
+    engine::Runtime,
+    wire::{NodeId, WithoutIds},
+};
 
 /// The receivers of a client's messages: one node ([`NodeId`]) or several (`Vec<NodeId>`).
 pub trait Recipients: Clone {
@@ -107,7 +110,8 @@ impl<N> PeerHandle<'_, N, NodeId> {
         T: ?Sized,
         P: Serialize + ?Sized,
     {
-        Call::new(self.request(payload), self.to.clone(), Expected::Payload(kind, shape))
+        let request = self.request(&WithoutIds { payload, in_reply_to: None });
+        Call::new(request, self.to.clone(), Expected::Payload(kind, shape))
     }
 }
 

@@ -12,7 +12,7 @@ use crate::{
     client::{Call, KeyValue, PeerHandle, Request, Timestamps, reply},
     error::Error,
     node::Node,
-    wire::NodeId,
+    wire::{NodeId, WithoutIds},
 };
 
 impl<N: Node> Context<N> {
@@ -74,7 +74,8 @@ impl<N: Node> Context<N> {
     where
         P: Serialize + ?Sized,
     {
-        Call::new(Request::new(self.runtime(), payload), to.into(), reply::Expected::Any(reply::Flat))
+        let request = Request::new(self.runtime(), &WithoutIds { payload, in_reply_to: None });
+        Call::new(request, to.into(), reply::Expected::Any(reply::Flat))
     }
 
     /// Returns a client of `lin-kv`, a linearizable store: a read returns the last written value.
@@ -107,8 +108,14 @@ impl<N: Node> Context<N> {
     /// without the macro: other handlers return their reply.
     ///
     /// Nothing happens if no reply is expected. A second reply is dropped and logged.
-    #[inline]
     pub fn reply<T: Serialize + ?Sized>(&self, payload: &T) {
+        self.send_reply(&WithoutIds { payload, in_reply_to: self.request.get() });
+    }
+
+    /// Like [`reply`](Self::reply), for a payload that is known to have no ids.
+    #[doc(hidden)]
+    #[inline]
+    pub fn send_reply<T: Serialize + ?Sized>(&self, payload: &T) {
         match self.request.get() {
             Some(request) => {
                 self.runtime().reply(self.id(), &self.sender, request, payload);
@@ -131,7 +138,7 @@ impl<N: Node> Context<N> {
             Err(panic) => self.runtime().report_panic(&doing(), panic),
         };
         if self.request.get().is_some() {
-            self.reply(&error);
+            self.send_reply(&error);
         }
     }
 
@@ -170,7 +177,8 @@ impl<N: Node> Context<N> {
         T: 'static,
         P: Serialize,
     {
-        self.try_reply_later(later, |value| Ok(payload(value)));
+        let in_reply_to = self.request.get();
+        self.try_reply_later(later, move |value| Ok(WithoutIds { payload: payload(value), in_reply_to }));
     }
 
     /// Like [`reply_later`](Self::reply_later), for a value that may be an error.
@@ -185,8 +193,8 @@ impl<N: Node> Context<N> {
     {
         let ctx = Self::new(&self.shared, self.sender.clone(), self.request.take());
         later.attach(Box::new(move |result| match result.and_then(payload) {
-            Ok(payload) => ctx.reply(&payload),
-            Err(error) => ctx.reply(&error),
+            Ok(payload) => ctx.send_reply(&payload),
+            Err(error) => ctx.send_reply(&error),
         }));
     }
 }

@@ -6,7 +6,7 @@ use serde::Serialize;
 
 use crate::{
     storage::Batch,
-    wire::{Body, Lossless, NodeId, check_ids},
+    wire::{Body, Lossless, NodeId},
 };
 
 /// The size of buffers that are kept.
@@ -149,7 +149,6 @@ pub(super) fn serialize_body<P: Serialize>(
     if !text.starts_with(b"{") {
         return Err(serde::ser::Error::custom("a payload must be a JSON object with a `type`"));
     }
-    check_ids(text, body)?;
     if !prefix.is_empty() {
         if !text.starts_with(TYPE) {
             return Err(serde::ser::Error::custom("the payload of a part must begin with its `type`"));
@@ -168,9 +167,10 @@ pub(super) fn serialize_body<P: Serialize>(
     }
     text.push(b'}');
     // Only a raw value can contain newlines, as white space between its tokens.
-    let newlines: Vec<usize> = memchr::memchr_iter(b'\n', text).collect();
-    for at in newlines {
-        text[at] = b' ';
+    if memchr::memchr(b'\n', text).is_some() {
+        for newline in text.iter_mut().filter(|byte| **byte == b'\n') {
+            *newline = b' ';
+        }
     }
     Ok(())
 }

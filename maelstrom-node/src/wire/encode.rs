@@ -9,7 +9,7 @@ use serde::{
 };
 use serde_json::value::RawValue;
 
-use super::{Body, decode::CowStr, lossless::LosslessSerializer, to_json};
+use super::{decode::CowStr, lossless::LosslessSerializer, to_json};
 
 /// The fields of a body that Maelstrom's protocol uses.
 pub(super) const RESERVED: [&str; 3] = ["type", "msg_id", "in_reply_to"];
@@ -142,25 +142,27 @@ pub(super) fn check_unreserved<E: Error>(name: &str, reserved: &[&str]) -> Resul
     Ok(())
 }
 
-/// Checks that the ids of a body overwrite no field of its payload, of which `json` is the text.
-pub(crate) fn check_ids<P>(json: &[u8], body: &Body<P>) -> serde_json::Result<()> {
-    // Hardly any payload has these words anywhere, and only those that do are parsed.
-    let is_in_id = |at: usize| json[..at].ends_with(b"\"msg") || json[..at].ends_with(b"\"in_reply");
-    if !memchr::memchr_iter(b'_', json).any(is_in_id) {
-        return Ok(());
-    }
+/// A payload of any type, which fails to serialize if the ids of its message would overwrite one of its fields.
+/// Generated payloads need no such check.
+pub(crate) struct WithoutIds<P> {
+    pub(crate) payload: P,
+    /// That of the message, which the payload may repeat.
+    pub(crate) in_reply_to: Option<u64>,
+}
 
-    for (CowStr(name), value) in split_fields(serde_json::from_slice(json)?).unwrap_or_default() {
-        let id = match &*name {
-            "msg_id" => body.msg_id,
-            "in_reply_to" => body.in_reply_to,
-            _ => None,
-        };
-        if id.is_some() && value.get() != "null" && id != value.get().parse().ok() {
-            return check_unreserved(&name, &RESERVED);
+impl<P: Serialize> Serialize for WithoutIds<P> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let json = to_json(&self.payload).map_err(Error::custom)?;
+
+        for (CowStr(name), value) in split_fields(&json).unwrap_or_default() {
+            let is_repeated =
+                name == "in_reply_to" && self.in_reply_to.is_some_and(|id| value.get().parse() == Ok(id));
+            if !is_repeated && value.get() != "null" {
+                check_unreserved(&name, &["msg_id", "in_reply_to"])?;
+            }
         }
+        json.serialize(serializer)
     }
-    Ok(())
 }
 
 /// Collects the fields of an object in their order. `null` has none.

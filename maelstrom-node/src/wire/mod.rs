@@ -19,7 +19,7 @@ pub use self::{
     raw_payload::RawPayload,
 };
 pub(crate) use self::{
-    encode::check_ids,
+    encode::WithoutIds,
     flat::empty_is_null,
     lossless::{Lossless, to_json},
 };

@@ -54,6 +54,17 @@ jobs:
       - run: cargo test --locked -- --nocapture
         working-directory: nats-host
 
+  # Renders the manual. Its examples and links are checked by `cargo test`, so `.ci/run` needs no mdBook.
+  book:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v5
+      - run: cargo install mdbook --version 0.5.2 --locked
+      - run: mdbook build docs
+      - uses: actions/upload-artifact@v4
+        with: { name: manual, path: target/book }
+
   oldest-compiler:
     runs-on: ubuntu-24.04
     timeout-minutes: 30

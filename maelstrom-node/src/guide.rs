@@ -1,29 +1,30 @@
-//! Guides to this crate. Start with [`first_node`].
+//! Pointers to the manual, which is in the repository's `docs/` directory.
+//!
+//! Read it there, or as a book with `mdbook serve docs`.
 
-#[allow(clippy::test_attr_in_doctest)] // It shows how to write a test.
-#[doc = include_str!("../docs/guide/first_node.md")]
+/// The tutorial: see `docs/tutorial.md` in the repository.
 pub mod first_node {}
 
-#[doc = include_str!("../docs/guide/replies.md")]
+/// Handlers, replies and errors: see `docs/guide/handlers.md` in the repository.
 pub mod replies {}
 
-#[doc = include_str!("../docs/guide/storage.md")]
-pub mod storage {}
-
-#[doc = include_str!("../docs/guide/time.md")]
-pub mod time {}
-
-#[doc = include_str!("../docs/guide/async_handlers.md")]
+/// Calls, timeouts, retries, services and tasks: see `docs/guide/async.md` in the repository.
 pub mod async_handlers {}
 
-#[doc = include_str!("../docs/guide/parts.md")]
+/// Timers, events, threads and shutdown: see `docs/guide/time.md` in the repository.
+pub mod time {}
+
+/// Durable storage, its guarantees and snapshots: see `docs/guide/storage.md` in the repository.
+pub mod storage {}
+
+/// Composing nodes, and handlers in several files: see `docs/guide/parts.md` in the repository.
 pub mod parts {}
 
-#[doc = include_str!("../docs/guide/wire.md")]
-pub mod wire {}
-
-#[doc = include_str!("../docs/guide/logging.md")]
+/// Logging, also with `log` and `tracing`: see `docs/guide/logging.md` in the repository.
 pub mod logging {}
 
-#[doc = include_str!("../docs/guide/service.md")]
+/// Running a node as a service: see `docs/guide/service.md` in the repository.
 pub mod service {}
+
+/// The wire protocol, and a loop without the runtime: see `docs/wire.md` in the repository.
+pub mod wire {}

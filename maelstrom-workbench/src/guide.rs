@@ -1,25 +1,18 @@
-//! Chapters on how to test nodes, in `cargo test` and on the command line.
+//! Pointers to the manual, which is in the repository's `docs/` directory.
+//!
+//! Read it there, or as a book with `mdbook serve docs`.
 
-#[doc = include_str!("../docs/by_hand.md")]
-pub mod by_hand {}
+/// Unit tests, simulation and randomized search: see `docs/guide/simulation.md` in the repository.
+pub mod testing {}
 
-#[doc = include_str!("../docs/command_line.md")]
-///
-/// [`report.html`]: crate::run_report
-/// [`conformance`]: crate::conformance
-pub mod command_line {}
-
-#[doc = include_str!("../docs/every_order.md")]
-pub mod every_order {}
-
-#[doc = include_str!("../docs/own_protocol.md")]
+/// Models, scenarios, invariants and liveness: see `docs/guide/protocols.md` in the repository.
 pub mod own_protocol {}
 
-#[doc = include_str!("../docs/testing.md")]
-///
-/// [`Simulation`]: crate::Simulation
-/// [`nemesis`]: crate::nemesis
-/// [`workload`]: crate::workload
-/// [`TestNode`]: maelstrom::testing::TestNode
-/// [`async_handlers`]: maelstrom::guide::async_handlers
-pub mod testing {}
+/// Bounded model checking: see `docs/guide/model-checking.md` in the repository.
+pub mod every_order {}
+
+/// The step debugger and guided tours: see `docs/guide/debugger.md` in the repository.
+pub mod by_hand {}
+
+/// Testing programs in any language: see `docs/guide/command-line.md` in the repository.
+pub mod command_line {}

@@ -1,39 +1,38 @@
-//! Judges what nodes did: histories of operations, and the checkers that say whether they are right.
+//! Deterministic simulation, fault injection and bounded model checking for [`maelstrom`] nodes.
 //!
-//! A [`History`](history::History) is the list of what clients asked and what came back, as Maelstrom records it. A
-//! [`Checker`](checker::Checker) reads one and answers with a [`CheckResult`](checker::CheckResult): the verdict, the
-//! figures under Maelstrom's own names, a sentence that says what is wrong, and what Maelstrom would have missed or
-//! said otherwise.
+//! A [`Simulation`] describes a test: the nodes, what clients do, and what must hold. Run it with seeds, in
+//! virtual time, or give it to the model checker, which tries every interleaving within [`Bounds`].
 //!
 //! ```
-//! use maelstrom_workbench::{check, checker::{Options, Verdict}, history::History};
+//! use maelstrom_workbench::{Bounds, Simulation, nemesis::Nemesis, workload};
 //!
-//! let history = r#"
-//! {"index": 0, "time": 10000000, "process": 0, "type": "invoke", "f": "broadcast", "value": 41}
-//! {"index": 1, "time": 20000000, "process": 0, "type": "ok", "f": "broadcast", "value": 41}
-//! {"index": 2, "time": 1500000000, "process": 1, "type": "invoke", "f": "read", "value": null}
-//! {"index": 3, "time": 1600000000, "process": 1, "type": "ok", "f": "read", "value": []}
-//! "#;
-//! let history = History::read(history.as_bytes())?;
-//! let check_result = check("broadcast", &history, &Options::default())?;
+//! #[derive(Debug, Default)]
+//! struct Echo;
 //!
-//! assert_eq!(check_result.verdict(), Verdict::Invalid);
-//! assert_eq!(
-//!     check_result.explanation(),
-//!     Some("value 41, acknowledged to process 0 at 20 ms, was missing from the read that process 1 began at 1.50 s")
-//! );
-//! # Ok::<(), Box<dyn std::error::Error>>(())
+//! #[maelstrom::node]
+//! impl Echo {
+//!     #[rpc(reply(echo))]
+//!     fn echo(&self, echo: String) -> String {
+//!         echo
+//!     }
+//! }
+//!
+//! let cluster = || Simulation::<Echo>::new(workload::Echo).nodes(3);
+//! cluster().nemesis(Nemesis::partitions()).seeds(0..3).run().assert_valid();
+//! cluster().every_order(Bounds::default().operations(1)).assert_valid();
 //! ```
 //!
-//! # Modules
+//! | To | Use |
+//! | --- | --- |
+//! | simulate one run per seed | [`Simulation::run`], with a [`workload`] and faults from [`nemesis`] |
+//! | search for rare bugs | [`Simulation::find`] |
+//! | model check, and replay a counterexample | [`Simulation::every_order`], [`Simulation::in_order`] |
+//! | test your own protocol | [`Simulation::model`], [`Simulation::load`], [`Simulation::scenario`] |
+//! | state invariants and liveness properties | [`Simulation::always`], [`Simulation::eventually`] |
+//! | check a recorded history | [`check`], or the crate [`maelstrom_check`] alone |
 //!
-//! Each module uses only those before it in this list, which a test checks:
-//!
-//! 1. data: `format_version`, `value`, `history`, `random`, `quirk`, `quantile`, `nanos`, `panics`, `unknown_name`, `http`
-//! 2. verdicts on histories: `checker`
-//! 3. a cluster without its nodes: `journal`, `nemesis`, `network`, `topology`, `workload`, `schedule`, `service`, `cluster`
-//! 4. a run that has ended: `run`, `shrink`, `turning_point`, `run_report`, `results`
-//! 5. hosts of nodes: `simulated_node`, `exploration`, `simulation`, `process`
+//! This is the API reference. The [manual](guide) has a tutorial and guides, and its page `docs/limits.md`
+//! lists what a passing test does not show.
 
 #![forbid(unsafe_code)]
 #![warn(clippy::missing_errors_doc, clippy::missing_panics_doc)]

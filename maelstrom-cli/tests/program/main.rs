@@ -6,6 +6,7 @@ mod cli;
 mod example_run;
 mod format_versions;
 mod installed;
+mod manual;
 mod new;
 mod released;
 mod serve;

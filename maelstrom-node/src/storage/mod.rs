@@ -218,7 +218,7 @@ impl<'c> Storage<'c> {
     }
 
     /// Removes the entries before `first_index` from the log, usually because a
-    /// [snapshot](crate::guide::storage#snapshots) replaces them. The other entries keep their indices.
+    /// [snapshot](crate::guide::storage) replaces them. The other entries keep their indices.
     ///
     /// If `first_index` is beyond the end, all entries are removed, and the next one gets that index. Does nothing
     /// if the log already begins there or later.

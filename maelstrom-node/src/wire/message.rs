@@ -69,7 +69,7 @@ impl<P> Message<P> {
 
     /// Like [`into_reply`](Self::into_reply), but takes the reply's id from a counter, and increments the counter.
     ///
-    /// The [guide](crate::guide::wire#without-the-runtime) uses it with a generated payload enum.
+    /// The [guide](crate::guide::wire) uses it with a generated payload enum.
     pub fn into_next_reply<R>(self, next_msg_id: &mut u64, payload: R) -> Message<R> {
         let msg_id = *next_msg_id;
         *next_msg_id += 1;

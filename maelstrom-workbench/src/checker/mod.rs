@@ -1,8 +1,6 @@
-#![doc = include_str!("../../docs/verdicts.md")]
+//! Checkers, which turn the history of a run into a verdict.
 //!
-//! [`Quirk`]: crate::Quirk
-//! [consistency models]: ConsistencyModels
-//! [`Simulation::allow`]: crate::Simulation::allow
+//! `docs/checkers.md` in the repository says what each of them accepts.
 
 mod model_node;
 

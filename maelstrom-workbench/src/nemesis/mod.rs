@@ -1,11 +1,7 @@
-#![doc = include_str!("../../docs/faults.md")]
+//! Fault injection: the kinds of faults, when they happen, and which nodes they hit.
 //!
-//! [`Simulation::nemesis`]: crate::Simulation::nemesis
-//! [`Context::storage`]: maelstrom::Context::storage
-//! [the guide]: maelstrom::guide::storage
-//! [`Context::unix_time`]: maelstrom::Context::unix_time
-//! [`Context::now`]: maelstrom::Context::now
-//! [`schedule.json`]: crate::Schedule
+//! Add a [`Nemesis`] to a test with [`Simulation::nemesis`](crate::Simulation::nemesis).
+//! `docs/guide/faults.md` in the repository describes each fault.
 
 mod fault;
 mod fault_generator;

@@ -1,7 +1,28 @@
-#![doc = include_str!("../../docs/reports.md")]
+//! The HTML report of a run. `docs/guide/failures.md` in the repository explains how to read one.
 //!
-//! [`page`]: ReportData::page
-//! [journal]: crate::Simulation::journal
+//! A failing test writes its own report. This makes one for any run; it shows messages only if the run has a
+//! [journal](crate::Simulation::journal):
+//!
+//! ```
+//! use maelstrom_workbench::{Simulation, run_report::{ReportData, RunInfo}, workload::Echo};
+//!
+//! #[derive(Default)]
+//! struct EchoNode;
+//!
+//! #[maelstrom::node]
+//! impl EchoNode {
+//!     #[rpc(reply(echo))]
+//!     fn echo(&self, echo: String) -> String { echo }
+//! }
+//!
+//! let run = Simulation::<EchoNode>::new(Echo).journal().run_seed(0);
+//! let data = ReportData::new(&run, RunInfo::new("echo"));
+//! assert_eq!(data.operations.len(), run.history.invocations().count());
+//! assert!(data.messages.types.iter().any(|of| of.kind == "echo_ok"));
+//!
+//! let page = data.page();
+//! assert!(page.starts_with("<!doctype html>"));
+//! ```
 
 mod body;
 mod causality;

@@ -10,7 +10,6 @@ mod kafka_nodes;
 mod models;
 mod modules;
 mod propagation;
-mod quirks;
 mod report;
 mod report_steps;
 mod scenarios;

@@ -89,11 +89,8 @@ fn the_file_is_as_documented() {
 }
 
 #[test]
-fn the_file_in_the_guide_can_be_read() {
-    let guide = include_str!("../../../docs/guide/storage.md");
-    let begin = guide.find("maelstrom storage 2").unwrap();
-    let end = begin + guide[begin..].find("```").unwrap();
-    let stored = open(guide[begin..end].into()).unwrap();
+fn the_file_in_the_manual_can_be_read() {
+    let stored = open(include_str!("sample.wal").into()).unwrap();
     let batch = r#"[["put","vote",[2,"n3"]],["append",{"term":1,"command":"a"}]]"#;
     assert_eq!(stored.snapshot.to_batch().to_string(), batch);
     assert_eq!(stored.notice, None);

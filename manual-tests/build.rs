@@ -1,0 +1,44 @@
+//! Extracts the Rust blocks of each page into one source file, which `tests/manual/examples.rs` includes.
+//!
+//! Doctests compile each block alone, so a page would have to repeat its node in hidden lines, which a forge shows.
+
+use std::{env, fs, io, path::Path};
+
+fn main() -> io::Result<()> {
+    let output = env::var_os("OUT_DIR").expect("cargo runs this script");
+
+    for name in ["README.md", "docs"] {
+        println!("cargo::rerun-if-changed=../{name}");
+        extract(&Path::new("..").join(name), &Path::new(&output).join(name))?;
+    }
+    Ok(())
+}
+
+fn extract(source: &Path, target: &Path) -> io::Result<()> {
+    if source.is_dir() {
+        fs::create_dir_all(target)?;
+        for entry in fs::read_dir(source)? {
+            let entry = entry?;
+            extract(&entry.path(), &target.join(entry.file_name()))?;
+        }
+    } else if source.extension().is_some_and(|extension| extension == "md") {
+        fs::write(target, rust_of(&fs::read_to_string(source)?))?;
+    }
+    Ok(())
+}
+
+/// Blanks every line outside the Rust blocks, so that compiler errors have the page's line numbers.
+fn rust_of(page: &str) -> String {
+    let mut rust = String::new();
+    let mut is_rust = false;
+
+    for line in page.lines() {
+        if let Some(language) = line.trim_start().strip_prefix("```") {
+            is_rust = language == "rust";
+        } else if is_rust {
+            rust.push_str(line);
+        }
+        rust.push('\n');
+    }
+    rust
+}

@@ -1,0 +1,8 @@
+//! Tests of the manual in `docs/`. Its command reference is tested with the program, in `maelstrom-cli`.
+
+#![allow(clippy::unwrap_used)]
+
+mod examples;
+mod page;
+mod reference;
+mod structure;

@@ -1,0 +1,53 @@
+//! Reference pages agree with the code.
+
+use std::fs;
+
+use maelstrom_workbench::{Quirk, nemesis::FaultKind};
+
+use crate::page::{Page, files, root};
+
+/// Returns the first cell of each table row that starts with code.
+fn first_cells(path: &str) -> Vec<String> {
+    let page = Page::read(path);
+    let rows = page.text.lines().filter(|line| line.starts_with("| `"));
+    rows.map(|row| row.split('|').nth(1).unwrap().trim().to_owned()).collect()
+}
+
+#[test]
+fn every_quirk_is_documented() {
+    let quirks: Vec<_> = Quirk::ALL.iter().map(|quirk| format!("`{quirk:?}` ({})", quirk.name())).collect();
+    assert_eq!(first_cells("docs/quirks.md"), quirks);
+}
+
+#[test]
+fn every_fault_is_documented() {
+    let mut faults: Vec<_> = FaultKind::ALL.iter().map(|fault| format!("`{}`", fault.name())).collect();
+    let mut documented = first_cells("docs/guide/faults.md");
+
+    faults.sort();
+    documented.sort();
+    assert_eq!(documented, faults);
+}
+
+#[test]
+fn every_environment_variable_is_documented() {
+    let documented = first_cells("docs/environment.md");
+    let is_variable = |literal: &&str| {
+        literal.starts_with("MAELSTROM_") && literal.bytes().all(|byte| matches!(byte, b'A'..=b'Z' | b'_'))
+    };
+
+    for directory in ["maelstrom-node/src", "maelstrom-workbench/src", "maelstrom-cli/src"] {
+        for path in files(directory, "rs") {
+            let source = fs::read_to_string(root().join(&path)).unwrap();
+            for name in source.split('"').filter(is_variable) {
+                assert!(documented.contains(&format!("`{name}`")), "{name}, in {}", path.display());
+            }
+        }
+    }
+}
+
+#[test]
+fn the_storage_file_is_the_one_that_the_runtime_is_tested_with() {
+    let sample = include_str!("../../../maelstrom-node/src/storage/tests/sample.wal");
+    assert!(Page::read("docs/formats.md").text.contains(sample));
+}

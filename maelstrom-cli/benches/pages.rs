@@ -78,19 +78,21 @@ fn open(browser: &Browser<'_>, page: &str) {
 /// Returns the duration of each frame in ms while panning back and forth, with this percentage of the run visible.
 fn frames(browser: &Browser<'_>, percent: u32, duration: Duration) -> Vec<f64> {
     let script = "const [percent, duration, done] = arguments;
-        const length = (time.last - time.first) * percent / 100, middle = (time.first + time.last) / 2;
-        time.show(middle - length / 2, middle + length / 2);
-        const frames = [];
-        let start = null, last = null;
-        const frame = (now) => {
-            start ??= now;
-            if (last != null) frames.push(now - last);
-            last = now;
-            if (now - start > duration && frames.length) return done(frames);
-            time.pan(Math.sin((now - start) / 300) / 50);
+        import('viewer/time.js').then(({ time }) => {
+            const length = (time.last - time.first) * percent / 100, middle = (time.first + time.last) / 2;
+            time.show(middle - length / 2, middle + length / 2);
+            const frames = [];
+            let start = null, last = null;
+            const frame = (now) => {
+                start ??= now;
+                if (last != null) frames.push(now - last);
+                last = now;
+                if (now - start > duration && frames.length) return done(frames);
+                time.pan(Math.sin((now - start) / 300) / 50);
+                requestAnimationFrame(frame);
+            };
             requestAnimationFrame(frame);
-        };
-        requestAnimationFrame(frame);";
+        });";
     let frames = browser.run_until_done(script, &json!([percent, ms(duration)])).unwrap();
     frames.as_array().unwrap().iter().filter_map(serde_json::Value::as_f64).collect()
 }

@@ -1,5 +1,13 @@
 // Latency, throughput, and the propagation of values over time.
 
+import { by, make, table } from "./dom.js";
+import { clock, duration, plural } from "./format.js";
+import { LEFT, nearest, Plot, TOP } from "./plot.js";
+import { describe, endOf, lowerBound, nodeOf, report } from "./report.js";
+import { time } from "./time.js";
+
+/** @import { Operation, Outcome } from "./types.js" */
+
 /** The marks of outcomes, which differ in shape as well. */
 const MARKS = { ok: "●", info: "◆", fail: "✕" };
 /** The shortest latency on the axis, in µs. */
@@ -33,7 +41,7 @@ const legend = (entries) =>
   entries.map(([colour, text]) => make("span", {}, make("b", { style: `color:${colour}` }, "■ "), `${text}  `));
 
 /** Returns the operations that were in progress in the visible time. */
-function visibleOperations() {
+export function visibleOperations() {
   const { operations } = report;
   const after = lowerBound(operations.length, (k) => operations[k].invoked, time.end);
   return operations.slice(0, after).filter((operation) => endOf(operation) >= time.start);
@@ -57,7 +65,7 @@ function steps(plot, levels, height) {
   plot.context.stroke();
 }
 
-function newLatency() {
+export function newLatency() {
   const functions = [...new Set(report.charts.latency.map((line) => line.f))];
   const took = (/** @type {Operation} */ operation) => endOf(operation) - operation.invoked;
   const longest = report.operations.reduce((most, operation) => Math.max(most, took(operation)), 1000);
@@ -98,7 +106,7 @@ function newLatency() {
   });
 }
 
-function newThroughput() {
+export function newThroughput() {
   const { rate } = report.charts;
   const most = rate.flatMap((line) => line.per_s).reduce((a, b) => Math.max(a, b), 1);
   const height = (/** @type {Plot} */ plot, /** @type {number} */ per_s) =>
@@ -124,7 +132,7 @@ function newThroughput() {
 }
 
 /** Draws for each value when it reached each node. Returns `null` if no values were tracked. */
-function newPropagation() {
+export function newPropagation() {
   const { propagation, nodes } = report;
   if (!propagation?.values.length) return null;
   const rows = propagation.values.map((value) => ({

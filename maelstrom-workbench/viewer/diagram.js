@@ -1,5 +1,16 @@
 // The space–time diagram: a lane for each client, node and service, and an arrow for each message.
 
+import { visibleOperations } from "./charts.js";
+import { cut } from "./format.js";
+import { messages } from "./messages.js";
+import { fitted, LEFT, nearest, Plot, TOP } from "./plot.js";
+import { clientOf, describe, endOf, lowerBound, nodeOf, operationAt, report } from "./report.js";
+import { selection, selectionOf } from "./selection.js";
+import { time } from "./time.js";
+
+/** @import { Found } from "./plot.js" */
+/** @import { Step } from "./types.js" */
+
 /** The number of messages that are drawn at once: more are slow and unreadable. While the time moves there are fewer. */
 const MAX_DRAWN = 15_000;
 const MAX_MOVING = 2_000;
@@ -16,7 +27,7 @@ const BAR = 15;
 /** @param {number} lane */
 const isNode = (lane) => lane >= messages.firstNode && lane < messages.firstNode + report.nodes.length;
 
-class Diagram {
+export class Diagram {
   constructor() {
     /** @type {{ text: string, x: number, y: number, width: number }[]} The texts that are drawn. */
     this.names = [];
@@ -35,9 +46,9 @@ class Diagram {
 
   /** Returns the positions of the visible messages. While the time moves, these are a sample. */
   visible() {
-    const shown = messages.visible(time.isMoving ? MAX_MOVING : MAX_DRAWN);
+    const shown = messages.within(time, time.isMoving ? MAX_MOVING : MAX_DRAWN);
     // A person who drives the cluster has a list of those in flight.
-    return report.by_hand ? shown.filter((k) => messages.all.took[k] >= 0) : shown;
+    return report.by_hand ? shown.filter((k) => !messages.isInFlight(k)) : shown;
   }
 
   /** Returns the visible operations of clients that have a lane. */

@@ -1,14 +1,14 @@
 // Elements of the page. What nodes and clients wrote is only ever inserted as text, never as HTML.
 
 /** @param {string} id */
-function by(id) {
+export function by(id) {
   const element = document.getElementById(id);
   if (!element) throw new Error(`there is no element #${id}`);
   return element;
 }
 
 /** @param {string} id */
-const inputOf = (id) => /** @type {HTMLInputElement} */ (by(id));
+export const inputOf = (id) => /** @type {HTMLInputElement} */ (by(id));
 
 /**
  * @template {keyof HTMLElementTagNameMap} T
@@ -16,7 +16,7 @@ const inputOf = (id) => /** @type {HTMLInputElement} */ (by(id));
  * @param {object} [properties]
  * @param {(Node | string | number)[]} children
  */
-function make(tag, properties = {}, ...children) {
+export function make(tag, properties = {}, ...children) {
   const element = document.createElement(tag);
   Object.assign(element, properties);
   element.append(...children.map((child) => (child instanceof Node ? child : String(child))));
@@ -28,7 +28,7 @@ function make(tag, properties = {}, ...children) {
  * @param {string[]} heads
  * @param {(Node | string | number)[][]} rows
  */
-function table(heads, rows) {
+export function table(heads, rows) {
   const cell = (/** @type {Node | string | number} */ content) =>
     make("td", { className: typeof content === "number" ? "number" : "" }, content);
   const head = make("tr", {}, ...heads.map((text) => make("th", { scope: "col" }, text)));
@@ -39,3 +39,16 @@ function table(heads, rows) {
     make("table", {}, make("thead", {}, head), make("tbody", {}, ...body)),
   );
 }
+
+/** @param {string} text */
+export const heading = (text) => make("h2", {}, text);
+
+/** @param {(Node | string)[]} items */
+export const list = (items) => make("ul", {}, ...items.map((item) => make("li", {}, item)));
+
+/**
+ * Creates a list with a heading, or nothing if it has no items.
+ * @param {string} title
+ * @param {(Node | string)[]} items
+ */
+export const section = (title, items) => (items.length ? [heading(title), list(items)] : []);

@@ -1,11 +1,21 @@
 // The panel beside the drawings: what led to the failure, or the details of what is selected.
 
+import { by, heading, list, make, section } from "./dom.js";
+import { clock, cut, duration, plural } from "./format.js";
+import { messages } from "./messages.js";
+import { colours } from "./plot.js";
+import { clientOf, describe, endOf, nodeOf, operationAt, report } from "./report.js";
+import { link, propagationOf, selection, selectionOf } from "./selection.js";
+import { stateTable, stepsAt } from "./states.js";
+
+/** @import { Selected } from "./types.js" */
+
 /** The number of messages in a list. */
 const MAX_LISTED = 40;
 /** The time around a node's step in which log lines are listed, in µs. */
 const LOG_TIME = 50_000;
 
-function inspect() {
+export function inspect() {
   const { item } = selection;
   const close = link("✕ back to the overview", null);
   by("inspector").replaceChildren(...(item ? [close, ...detailsOf(item)] : overview()));
@@ -17,19 +27,6 @@ function detailsOf(item) {
   if (item.kind === "message") return messageDetails(item.id);
   return item.kind === "operation" ? operationDetails(item.id) : valueDetails(item.id);
 }
-
-/** @param {string} text */
-const heading = (text) => make("h2", {}, text);
-
-/** @param {(Node | string)[]} items */
-const list = (items) => make("ul", {}, ...items.map((item) => make("li", {}, item)));
-
-/**
- * Creates a list with a heading, or nothing if it has no items.
- * @param {string} title
- * @param {(Node | string)[]} items
- */
-const section = (title, items) => (items.length ? [heading(title), list(items)] : []);
 
 function overview() {
   const steps = report.story.map((step) =>
@@ -57,7 +54,7 @@ function overview() {
   ];
 }
 
-/** Returns the event at which the run was lost, and a curve of the chance of failure over the time. */
+/** Returns the event at which failure became inevitable, and a curve of the chance of failure over the time. */
 function turningPoint() {
   const { curve } = report.info.turning_point ?? {};
   if (!curve) return [];
@@ -70,7 +67,7 @@ function turningPoint() {
   c.stroke();
   canvas.title = "the chance of failure, from 0 to 100 %, in the course of the run";
   const whole = report.info.shrunk ? "In the original run: " : "";
-  return [heading("When it was lost"), make("p", {}, whole + report.turning_point), canvas];
+  return [heading("Turning point"), make("p", {}, whole + report.turning_point), canvas];
 }
 
 /** Returns the node whose state says most about the failure: one that a step names, or that of the last operation. */
@@ -94,20 +91,14 @@ function summary() {
   ];
 }
 
-/**
- * @param {Pick<Step, "target" | "time">} step
- * @returns {Selected | null}
- */
-const selectionOf = ({ target, time }) => (target.kind === "run" ? null : { ...target, time });
-
 /** @param {number} k */
-const linkTo = (k) => link(cut(messages.describe(k), 90), { kind: "message", id: messages.all.id[k] });
+export const linkTo = (k) => link(cut(messages.describe(k), 90), { kind: "message", id: messages.all.id[k] });
 
 /**
  * @param {string} title
  * @param {number[]} found
  */
-function messageList(title, found) {
+export function messageList(title, found) {
   const shown = found.slice(0, MAX_LISTED).map((k) => {
     const isStopped = messages.isStopped(k);
     const end = isStopped ? `✕ ${messages.outcome(k)}` : clock(messages.arrival(k));
@@ -127,7 +118,6 @@ function messageDetails(id) {
   const text = body && JSON.stringify(JSON.parse(body), null, 1).replace(/\n\s+(?=[\d\]])/g, " ");
   const parent = messages.parents[k];
   const cause = messages.isByTimer(k) ? "sent by a timer" : parent < 0 ? "" : "sent for ";
-  const isReceived = messages.all.end[k] === 0;
   const ledTo = messages.where((at) => messages.parents[at] === k);
   return [
     heading(cut(messages.describe(k), 60)),
@@ -137,7 +127,7 @@ function messageDetails(id) {
     ...(own
       ? [make("p", {}, "caused by ", link(`${own.f} at ${nodeOf(own)}`, { kind: "operation", id: own.index }))]
       : []),
-    ...(isReceived ? stateAt(messages.word("dest", k), messages.arrival(k)) : []),
+    ...(messages.isReceived(k) ? stateAt(messages.word("dest", k), messages.arrival(k)) : []),
     ...messageList("Led to", ledTo),
   ];
 }

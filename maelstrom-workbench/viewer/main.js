@@ -1,5 +1,21 @@
 // The page: opens the run where it went wrong, and connects the controls.
 
+import { newLatency, newPropagation, newThroughput } from "./charts.js";
+import { showControls } from "./debugger.js";
+import { Diagram } from "./diagram.js";
+import { by, inputOf, make } from "./dom.js";
+import { plural, VERDICTS } from "./format.js";
+import { inspect } from "./inspector.js";
+import { messages } from "./messages.js";
+import { Overview } from "./overview.js";
+import { load, report } from "./report.js";
+import { search } from "./search.js";
+import { selection, selectionOf, spanOf } from "./selection.js";
+import { fillTable } from "./tables.js";
+import { time } from "./time.js";
+
+/** @import { Plot } from "./plot.js" */
+
 /** The number of messages up to which events are spread evenly at first. */
 const MAX_EVEN = 150;
 /** The time until the report of a run in progress is loaded again: at least this, in ms, and a multiple of what it took. */
@@ -19,7 +35,7 @@ function header() {
   if (info.shrunk) {
     const { left, original } = info.shrunk;
     const whole = info.whole_run ? [" of ", make("a", { href: info.whole_run }, "the original run")] : [];
-    by("run").append(`; shortened to ${left.operations} of ${plural(original.operations, "operation")}`, ...whole);
+    by("run").append(`; shrunk to ${left.operations} of ${plural(original.operations, "operation")}`, ...whole);
   }
   if (!info.reproduce) return;
   by("reproduce").textContent = info.reproduce;
@@ -71,7 +87,9 @@ function controls() {
     time.setEven(inputOf("even").checked);
     time.changed();
   });
-  time.listeners.push(() => (inputOf("even").checked = time.isEven));
+  time.listeners.push(() => {
+    inputOf("even").checked = time.isEven;
+  });
   by("whole").addEventListener("click", () => time.show(time.first, time.last));
   by("failure").hidden = !report.story.length;
   by("failure").addEventListener("click", () => {
@@ -126,6 +144,7 @@ async function main() {
   for (const type of /** @type {("svg" | "png")[]} */ (["svg", "png"])) {
     by(`save-${type}`).addEventListener("click", () => (plots[selection.tab] ?? plots.diagram).save(type));
   }
+  selection.listeners.push(showTab, inspect);
   time.listeners.push(fillTable);
   if (!selection.restore()) {
     showFailure();

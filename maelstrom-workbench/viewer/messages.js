@@ -1,12 +1,19 @@
 // Messages: their outcomes, their causes, and the lanes between which they are drawn.
 
+import { duration } from "./format.js";
+import { clientOf, lowerBound, operationAt, report } from "./report.js";
+
+/** @import { MessageColumns } from "./types.js" */
+
+/** The codes of the columns `cause` and `end`, as `run_report/message_rows.rs` writes them. */
+const CAUSE_TIMER = -1;
 const ENDS = ["received", "lost", "partitioned", "receiver down", "in flight"];
 /** The number of clients with lanes of their own. */
 const MAX_CLIENTS = 5;
 const OTHER_CLIENTS = "clients";
 
 /** Messages are given by their position in the report. */
-const messages = {
+export const messages = {
   /** @type {MessageColumns} */
   all: /** @type {any} */ (null),
   count: 0,
@@ -68,12 +75,20 @@ const messages = {
     return this.all.took[k] < 0 ? report.end : this.all.sent[k] + this.all.took[k];
   },
   /** @param {number} k */
+  isReceived(k) {
+    return ENDS[this.all.end[k]] === "received";
+  },
+  /** @param {number} k */
+  isInFlight(k) {
+    return ENDS[this.all.end[k]] === "in flight";
+  },
+  /** @param {number} k */
   isStopped(k) {
-    return this.all.end[k] >= 1 && this.all.end[k] <= 3;
+    return !this.isReceived(k) && !this.isInFlight(k);
   },
   /** @param {number} k */
   isByTimer(k) {
-    return this.all.cause[k] === -1;
+    return this.all.cause[k] === CAUSE_TIMER;
   },
   /**
    * Returns the position of the message with a number, or -1.
@@ -102,17 +117,18 @@ const messages = {
   },
 
   /**
-   * Returns the messages in the visible time. If there are more than `most`, it is a sample without a regular pattern.
+   * Returns the messages in a time range. If there are more than `most`, it is a sample without a regular pattern.
+   * @param {{ start: number, end: number }} range
    * @param {number} most
    */
-  visible(most = Infinity) {
+  within({ start, end }, most = Infinity) {
     const key = (/** @type {number} */ k) => this.all.sent[k];
-    const first = lowerBound(this.count, key, time.start - this.longest);
-    const after = lowerBound(this.count, key, time.end);
+    const first = lowerBound(this.count, key, start - this.longest);
+    const after = lowerBound(this.count, key, end);
     const each = Math.ceil((after - first) / most) || 1;
     const isSampled = (/** @type {number} */ k) => (Math.imul(k, 0x9e3779b1) >>> 8) % each === 0;
     const shown = [];
-    for (let k = first; k < after; k += 1) if (isSampled(k) && this.arrival(k) >= time.start) shown.push(k);
+    for (let k = first; k < after; k += 1) if (isSampled(k) && this.arrival(k) >= start) shown.push(k);
     return shown;
   },
 

@@ -1,9 +1,14 @@
 // The strip above the drawings: load, latency, faults and failed operations of the whole run, and the visible part of it.
 
+import { by } from "./dom.js";
+import { colours } from "./plot.js";
+import { endOf, report } from "./report.js";
+import { time } from "./time.js";
+
 /** The distance from an edge of the visible part in which it is moved, in pixels. */
 const EDGE = 6;
 
-class Overview {
+export class Overview {
   constructor() {
     this.canvas = /** @type {HTMLCanvasElement} */ (by("overview"));
     time.listeners.push(() => this.frameVisible());

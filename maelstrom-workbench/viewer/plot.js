@@ -1,8 +1,17 @@
 // A drawing over the visible time: its axis, faults, zoom and pan, tooltips, and saving it.
 
-const LEFT = 78;
-const TOP = 18;
-const RIGHT = 10;
+import { by, make } from "./dom.js";
+import { clock, duration } from "./format.js";
+import { report } from "./report.js";
+import { selection } from "./selection.js";
+import { newSvg } from "./svg.js";
+import { time } from "./time.js";
+
+/** @import { Selected } from "./types.js" */
+
+export const LEFT = 78;
+export const TOP = 18;
+export const RIGHT = 10;
 const BOTTOM = 20;
 /** The shortest gap that is named on an even axis, in µs. */
 const MIN_GAP = 500_000;
@@ -12,7 +21,7 @@ const COLOURS = ["back", "text", "dim", "line", "accent", "ok", "info", "fail", 
 /** @typedef {Record<string, string>} Colours */
 
 /** @returns {Colours} */
-function colours() {
+export function colours() {
   const style = getComputedStyle(document.documentElement);
   return Object.fromEntries(COLOURS.map((name) => [name, style.getPropertyValue(`--${name}`).trim()]));
 }
@@ -28,7 +37,7 @@ function colours() {
  * @property {(by: number) => void} [step] selects the next or the previous item
  */
 
-class Plot {
+export class Plot {
   /**
    * @param {string} id of the canvas
    * @param {Content} content
@@ -286,7 +295,7 @@ class Plot {
  * @param {string} text
  * @param {number} width
  */
-function fitted(c, text, width) {
+export function fitted(c, text, width) {
   const full = c.measureText(text).width;
   if (full <= width) return text;
   const length = Math.floor((width / full) * text.length) - 1;
@@ -300,7 +309,7 @@ function fitted(c, text, width) {
  * @param {(item: T) => number} distance
  * @param {number} most
  */
-function nearest(items, distance, most) {
+export function nearest(items, distance, most) {
   /** @type {T | null} */
   let best = null;
   let least = most;

@@ -1,12 +1,16 @@
 // The report's data, and lookups in its operations.
 
+import { by } from "./dom.js";
+
+/** @import { Operation, Report } from "./types.js" */
+
 /** @type {Report} */
-let report;
+export let report;
 /** @type {Map<number, Operation>} */
 let operationsByIndex;
 
 /** Reads the data, which is compressed JSON as base64. */
-async function load() {
+export async function load() {
   const text = atob((by("data").textContent ?? "").trim());
   const bytes = Uint8Array.from(text, (letter) => letter.charCodeAt(0));
   const stream = new Blob([bytes]).stream().pipeThrough(new DecompressionStream("deflate-raw"));
@@ -15,22 +19,22 @@ async function load() {
 }
 
 /** @param {number} index */
-const operationAt = (index) => operationsByIndex.get(index);
+export const operationAt = (index) => operationsByIndex.get(index);
 
 /** @param {Operation} operation */
-const nodeOf = (operation) => report.nodes[operation.node] ?? "?";
+export const nodeOf = (operation) => report.nodes[operation.node] ?? "?";
 
 /** @param {Operation} operation */
-const endOf = (operation) => operation.completed ?? report.end;
+export const endOf = (operation) => operation.completed ?? report.end;
 
 /** @param {Operation} operation */
-const clientOf = (operation) => operation.process % Math.max(report.concurrency, 1);
+export const clientOf = (operation) => operation.process % Math.max(report.concurrency, 1);
 
 /**
  * Describes an operation: `broadcast 7 → ok`.
  * @param {Operation} operation
  */
-function describe({ f, value, outcome, result, error }) {
+export function describe({ f, value, outcome, result, error }) {
   if (f === "crash") return "the client is replaced";
   const asked = value === "null" ? f : `${f} ${value}`;
   const got = { ok: result ?? "ok", fail: `failed: ${error ?? ""}`, info: `unknown: ${error ?? "no reply"}` }[outcome];
@@ -43,7 +47,7 @@ function describe({ f, value, outcome, result, error }) {
  * @param {(index: number) => number} key
  * @param {number} value
  */
-function lowerBound(count, key, value) {
+export function lowerBound(count, key, value) {
   let [low, high] = [0, count];
   while (low < high) {
     const middle = (low + high) >> 1;

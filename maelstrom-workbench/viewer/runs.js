@@ -1,5 +1,8 @@
 // The list of stored runs. It is read again while the page is open, and runs in progress are on top.
 
+import { by, inputOf, make } from "./dom.js";
+import { duration, VERDICTS } from "./format.js";
+
 /**
  * @typedef {object} ListedRun
  * @property {string} workload
@@ -141,7 +144,8 @@ async function refresh() {
   /** @type {Record<string, { options: ListedRun["options"], differing: Set<string> }>} */
   const workloads = Object.create(null);
   for (const { workload, options } of runs) {
-    const first = (workloads[workload] ??= { options, differing: new Set(["seed"]) });
+    workloads[workload] ??= { options, differing: new Set(["seed"]) };
+    const first = workloads[workload];
     for (const [name, value] of Object.entries(options)) {
       if (JSON.stringify(value) !== JSON.stringify(first.options[name])) first.differing.add(name);
     }

@@ -1,10 +1,18 @@
 // The search over types, fields, nodes, operations and log lines.
 
+import { by, heading, inputOf, make, section } from "./dom.js";
+import { cut, plural } from "./format.js";
+import { messageList } from "./inspector.js";
+import { messages } from "./messages.js";
+import { describe, nodeOf, report } from "./report.js";
+import { link, selection } from "./selection.js";
+import { time } from "./time.js";
+
 /** The number of operations, and of log lines, that are listed. */
 const MAX_FOUND = 40;
 
 /** Highlights the messages that have the text, and lists everything that has it. */
-function search() {
+export function search() {
   const text = inputOf("search").value.trim().toLowerCase();
   selection.set(null);
   if (!text) return;

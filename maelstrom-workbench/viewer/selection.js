@@ -1,15 +1,24 @@
 // What is selected, which messages belong to it, and the address of the view.
 
+import { make } from "./dom.js";
+import { messages } from "./messages.js";
+import { operationAt, report } from "./report.js";
+import { time } from "./time.js";
+
+/** @import { Selected, Step } from "./types.js" */
+
 /** The delay until a movement of the time axis is in the address, in ms. */
 const SETTLED = 300;
 
-const selection = {
+export const selection = {
   /** @type {Selected | null} */
   item: null,
   /** The open tab. */
   tab: "diagram",
   /** @type {Set<number> | null} The messages that belong to the selection, or match the search. */
   related: null,
+  /** @type {(() => void)[]} Called when the item or the tab has changed. */
+  listeners: [],
   timer: 0,
 
   /**
@@ -40,8 +49,7 @@ const selection = {
   },
 
   changed() {
-    showTab();
-    inspect();
+    for (const listener of this.listeners) listener();
     time.changed();
   },
 
@@ -89,14 +97,14 @@ const selection = {
  * @param {string} text
  * @param {Selected | null} item
  */
-const link = (text, item) =>
+export const link = (text, item) =>
   make("button", { type: "button", className: "link", onclick: () => selection.select(item) }, text);
 
 /**
  * @param {Selected | null} item
  * @returns {[number, number] | null}
  */
-function spanOf(item) {
+export function spanOf(item) {
   if (!item) return null;
   if (item.kind === "node") return [item.time, item.time];
   if (item.kind === "message") {
@@ -114,7 +122,7 @@ function spanOf(item) {
 }
 
 /** @param {number} value */
-const propagationOf = (value) => report.propagation?.values.find((it) => it.value === value);
+export const propagationOf = (value) => report.propagation?.values.find((it) => it.value === value);
 
 /** @param {Selected} item */
 function relatedTo(item) {
@@ -130,3 +138,9 @@ function relatedTo(item) {
   const stopped = trace && propagation.values[trace.value] === value ? trace.stopped.map(([id]) => id) : [];
   return new Set([...own, ...[...ids, ...stopped].map((id) => messages.at(id)).filter((k) => k >= 0)]);
 }
+
+/**
+ * @param {Pick<Step, "target" | "time">} step
+ * @returns {Selected | null}
+ */
+export const selectionOf = ({ target, time }) => (target.kind === "run" ? null : { ...target, time });

@@ -1,5 +1,10 @@
 // States of nodes: text in Rust's `Debug` format, split into fields, with the changes marked.
 
+import { make } from "./dom.js";
+import { report } from "./report.js";
+
+/** @import { Fault } from "./types.js" */
+
 /** The number of equal characters that are shown beside a change. */
 const CONTEXT = 60;
 /** The length of a value up to which it is one field. */
@@ -54,7 +59,7 @@ function unwrapped(text) {
  * @param {string} name
  * @param {number} at
  */
-function stepsAt(name, at) {
+export function stepsAt(name, at) {
   const node = report.nodes.indexOf(name);
   const { steps } = report.states;
   const own = [...steps.keys()].filter((k) => steps[k][1] === node);
@@ -71,7 +76,7 @@ function stepsAt(name, at) {
  * @param {number} last the position of the step
  * @param {number} previous that of the node's step before, or -1
  */
-function stateTable(last, previous) {
+export function stateTable(last, previous) {
   const { steps, texts } = report.states;
   const after = fieldsOf(texts[steps[last][3]]);
   const before = new Map(previous < 0 ? after : fieldsOf(texts[steps[previous][3]]));

@@ -6,7 +6,7 @@ const round = (/** @type {number} */ value) => Math.round(value * 10) / 10;
 /** @typedef {{ file(width: number, height: number): string }} SvgFile returns the whole drawing */
 
 /** @param {CanvasRenderingContext2D} canvas for the width of texts */
-function newSvg(canvas) {
+export function newSvg(canvas) {
   /** @type {string[]} */
   const elements = [];
   let path = "";

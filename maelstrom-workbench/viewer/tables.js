@@ -1,5 +1,14 @@
 // The tabs with tables: operations, messages, logs and results. They list what the visible time has.
 
+import { visibleOperations } from "./charts.js";
+import { by, make, section, table } from "./dom.js";
+import { clock, cut, duration, plural } from "./format.js";
+import { linkTo } from "./inspector.js";
+import { messages } from "./messages.js";
+import { clientOf, nodeOf, report } from "./report.js";
+import { link, selection } from "./selection.js";
+import { time } from "./time.js";
+
 /** The number of rows. */
 const MAX_ROWS = 500;
 
@@ -33,7 +42,7 @@ function operationRows() {
 }
 
 function messageRows() {
-  return listing("message", ["sent", "message", "outcome"], messages.visible(), (k) => [
+  return listing("message", ["sent", "message", "outcome"], messages.within(time), (k) => [
     clock(messages.all.sent[k]),
     linkTo(k),
     messages.outcome(k),
@@ -90,7 +99,7 @@ const TABS = {
 };
 
 /** Fills the table of the open tab, if it has one. */
-function fillTable() {
+export function fillTable() {
   if (time.isMoving || !Object.hasOwn(TABS, selection.tab)) return;
   by(`tab-${selection.tab}`).replaceChildren(...TABS[selection.tab]());
 }

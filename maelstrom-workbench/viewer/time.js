@@ -1,12 +1,15 @@
 // The time axis: which part of the run is visible, and where a time is on it.
 
+import { messages } from "./messages.js";
+import { endOf, lowerBound, report } from "./report.js";
+
 /** The shortest visible time, in µs. */
 const MIN_LENGTH = 20;
 /** The time after the last movement until everything is drawn in detail, in ms. */
 const REST = 120;
 
 /** All drawings share this axis. Times are in µs. */
-const time = {
+export const time = {
   start: 0,
   end: 1,
   first: 0,

@@ -1,8 +1,8 @@
 // The data of a report that the page reads. `run_report::ReportData` documents the fields.
 
-type Time = number;
+export type Time = number;
 
-interface Report {
+export interface Report {
   info: {
     workload: string;
     is_simulated: boolean;
@@ -46,7 +46,7 @@ interface Report {
 }
 
 /** Pairs are texts with addresses. */
-interface Controls {
+export interface Controls {
   at: string;
   text: [string, string | null] | null;
   next: [string, [string, string][]][];
@@ -59,16 +59,16 @@ interface Controls {
   problem: string;
 }
 
-type Outcome = "ok" | "info" | "fail";
+export type Outcome = "ok" | "info" | "fail";
 
-interface Edge {
+export interface Edge {
   from: number;
   to: number;
   kind: string;
   why: string;
 }
 
-interface Fault {
+export interface Fault {
   what: string;
   node: string | null;
   start: Time;
@@ -76,7 +76,7 @@ interface Fault {
   stops: { end: number; links: [string[], string[]][] } | null;
 }
 
-interface Operation {
+export interface Operation {
   index: number;
   process: number;
   node: number;
@@ -89,7 +89,7 @@ interface Operation {
   error: string | null;
 }
 
-interface MessageColumns {
+export interface MessageColumns {
   total: number;
   types: { kind: string; sent: number; by_timers: number; ends: number[] }[];
   pairs: [string, string, number][];
@@ -109,7 +109,7 @@ interface MessageColumns {
   bodies: [number, string][];
 }
 
-interface Propagation {
+export interface Propagation {
   participants: string[];
   values: { value: number; operation: number; added: Time; reached: [number, Time, number][]; carried: number[] }[];
   half: [number, Time][];
@@ -117,12 +117,12 @@ interface Propagation {
   trace: { value: number; stopped: [number, number][] } | null;
 }
 
-interface Step {
+export interface Step {
   time: Time;
   text: string;
   target: { kind: "run" } | { kind: "operation" | "message"; id: number } | { kind: "node"; id: string };
 }
 
 /** What is selected. Times are in µs. */
-type Selected =
+export type Selected =
   { kind: "message" | "operation" | "value"; id: number; time?: Time } | { kind: "node"; id: string; time: Time };

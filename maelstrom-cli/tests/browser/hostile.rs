@@ -103,7 +103,7 @@ fn look_at_everything(page: &Page<'_>) {
     page.act(Action::Press(Key::Escape));
     page.act(Action::Type("/onerror="));
     assert!(page.text_of("inspector").contains(SEEN), "{}", page.text_of("inspector"));
-    assert_harmless(&page.browser, 2);
+    assert_harmless(&page.browser, 3);
 }
 
 pub(crate) fn replies_of_nodes_are_shown_as_text(driver: &Driver) {
@@ -121,7 +121,7 @@ pub(crate) fn replies_of_nodes_are_shown_as_text(driver: &Driver) {
     look_at_everything(&page);
     page.run("selection.select({ kind: 'node', id: 'n0', time: 0 });", &json!([]));
     assert!(page.text_of("inspector").contains(SEEN), "{}", page.text_of("inspector"));
-    assert_harmless(&page.browser, 2);
+    assert_harmless(&page.browser, 3);
 }
 
 /// Names, functions, types and fields of a stored run come from files, too.
@@ -174,6 +174,6 @@ pub(crate) fn large_and_deeply_nested_values_are_shown(driver: &Driver) {
             page.open_tab(&tab);
             assert_fits(&page);
         }
-        assert_harmless(&page.browser, 2);
+        assert_harmless(&page.browser, 3);
     }
 }

@@ -12,6 +12,14 @@ use crate::{
     webdriver::{Action, Browser, Driver, Key, Message},
 };
 
+/// What the scripts of tests use of the viewer's modules.
+const IMPORTS: &str = "
+    const { by } = await import('viewer/dom.js');
+    const { colours, LEFT, RIGHT } = await import('viewer/plot.js');
+    const { report } = await import('viewer/report.js');
+    const { selection, selectionOf } = await import('viewer/selection.js');
+    const { time } = await import('viewer/time.js');";
+
 /// An open report. When it is closed, there must be no warnings or errors on its console.
 pub(crate) struct Page<'p> {
     pub(crate) browser: Browser<'p>,
@@ -53,22 +61,29 @@ impl<'p> Page<'p> {
     /// Waits until all changes are drawn.
     pub(crate) fn settle(&self) {
         // The first frame draws the changes; at the second, they are visible.
-        let script = "const [done] = arguments;
-            const look = () => requestAnimationFrame(time.isMoving ? look : () => requestAnimationFrame(() => done()));
-            look();";
-        self.browser.run_until_done(script, &json!([])).unwrap();
+        let script = "const frame = () => new Promise(requestAnimationFrame);
+            while (time.isMoving) await frame();
+            await frame();
+            await frame();";
+        self.browser.run(&with_imports(script), &json!([])).unwrap();
+    }
+
+    /// Waits until an expression is true.
+    pub(crate) fn wait_for(&self, condition: &str) {
+        let script = format!("while (!({condition})) await new Promise(requestAnimationFrame);");
+        self.browser.run(&with_imports(&script), &json!([])).unwrap();
     }
 
     /// Returns the value of an expression in the page.
     pub(crate) fn get<T: DeserializeOwned>(&self, expression: &str) -> T {
-        let value = self.browser.value(expression).unwrap();
+        let value = self.browser.run(&with_imports(&format!("return ({expression});")), &json!([])).unwrap();
         serde_json::from_value(value.clone())
             .unwrap_or_else(|error| panic!("{expression} is {value}: {error}"))
     }
 
     /// Runs a statement.
     pub(crate) fn run(&self, script: &str, arguments: &Value) {
-        self.browser.run(script, arguments).unwrap();
+        self.browser.run(&with_imports(script), arguments).unwrap();
         self.settle();
     }
 
@@ -146,6 +161,11 @@ impl Drop for Page<'_> {
             assert_eq!(complaints(&self.browser), []);
         }
     }
+}
+
+/// Returns a function body that runs this one with [`IMPORTS`] in scope. It may use `await`.
+pub(crate) fn with_imports(body: &str) -> String {
+    format!("return (async () => {{ {IMPORTS} {body} }})();")
 }
 
 /// Returns the warnings and errors on the console.

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use crate::page::Page;
+use crate::page::{Page, with_imports};
 
 /// Returns each combination of colours with a description, the colour, its background, and the contrast that it needs.
 const COLOURS: &str = "
@@ -48,7 +48,7 @@ fn luminance(colour: &Value) -> f64 {
 pub(crate) fn assert_contrast(page: &Page<'_>) {
     for (scheme, is_dark) in [("dark", true), ("light", false)] {
         page.browser.prefer(scheme).unwrap();
-        let found = page.browser.run(COLOURS, &json!([])).unwrap();
+        let found = page.browser.run(&with_imports(COLOURS), &json!([])).unwrap();
         for colours in found.as_array().unwrap() {
             let (text, behind) = (luminance(&colours[1]), luminance(&colours[2]));
             let contrast = (text.max(behind) + 0.05) / (text.min(behind) + 0.05);

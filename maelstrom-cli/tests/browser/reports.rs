@@ -31,7 +31,7 @@ pub(crate) fn a_lost_value(driver: &Driver) {
 pub(crate) fn a_shrunk_run(driver: &Driver) {
     let page = assert_shows_failure(driver, &fixtures::SHRUNK);
     let Reduction { left, original, .. } = page.data.info.shrunk.unwrap();
-    let reduction = format!("shortened to {} of {} operations", left.operations, original.operations);
+    let reduction = format!("shrunk to {} of {} operations", left.operations, original.operations);
     assert!(page.text_of("run").contains(&reduction), "{} without {reduction}", page.text_of("run"));
     page.go("");
     assert!(page.text_of("inspector").contains(&page.data.turning_point), "{}", page.text_of("inspector"));

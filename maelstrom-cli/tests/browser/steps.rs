@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use test_support::sandbox;
 
 use crate::{
-    page::complaints,
+    page::{complaints, with_imports},
     webdriver::{Action, Driver, Key},
 };
 
@@ -118,7 +118,7 @@ pub(crate) fn a_failing_simulation_opens_at_its_last_good_step(driver: &Driver) 
     let browser = driver.open().unwrap();
     browser.go(&address).unwrap();
     browser.wait_for("document.body?.dataset.ready === 'yes'").unwrap();
-    let shown =
-        browser.value("[document.querySelector('#verdict').textContent, report.operations.length > 0]");
+    let script = "return [by('verdict').textContent, report.operations.length > 0];";
+    let shown = browser.run(&with_imports(script), &json!([]));
     assert_eq!(shown.unwrap(), json!(["✓ valid", true]));
 }

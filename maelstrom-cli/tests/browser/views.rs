@@ -8,7 +8,7 @@ use test_support::{sandbox, server::Server};
 
 use crate::{
     fixtures,
-    page::{Page, complaints},
+    page::{Page, complaints, with_imports},
     webdriver::Driver,
 };
 
@@ -27,7 +27,7 @@ pub(crate) fn an_address_leads_to_exactly_this_view(driver: &Driver) {
     views.push(seen());
     let go = |to: &str, view: &str| {
         page.browser.run(to, &json!([])).unwrap();
-        page.browser.wait_for(&format!("selection.address() === {}", json!(view))).unwrap();
+        page.wait_for(&format!("selection.address() === {}", json!(view)));
         page.settle();
     };
     for view in views.iter().rev().skip(1) {
@@ -40,7 +40,7 @@ pub(crate) fn an_address_leads_to_exactly_this_view(driver: &Driver) {
     }
     // Moving is in the address soon, but not in the history.
     page.run("time.show(16e6, 17e6);", &json!([]));
-    page.browser.wait_for("location.hash === selection.address()").unwrap();
+    page.wait_for("location.hash === selection.address()");
     views.push(seen());
     for view in &views {
         page.go(&view.0);
@@ -62,9 +62,10 @@ pub(crate) fn a_live_run_keeps_its_view_when_it_reloads(driver: &Driver) {
     }
     let browser = driver.open().unwrap();
     browser.go(&format!("http://{}/echo/latest/report.html", server.address)).unwrap();
+    let value = |expression: &str| browser.run(&with_imports(&format!("return {expression};")), &json!([]));
     // A page that reloads does not answer.
     let wait_for = |condition: &str| {
-        while browser.value(condition).ok() != Some(true.into()) {
+        while value(condition).ok() != Some(true.into()) {
             thread::sleep(Duration::from_millis(20));
         }
     };
@@ -75,10 +76,10 @@ pub(crate) fn a_live_run_keeps_its_view_when_it_reloads(driver: &Driver) {
     let view =
         "selection.open('latency'); selection.select({ kind: 'operation', id: report.operations[1].index });
         time.show(1e5, 3e5); window.isOld = true; return [selection.address(), by('inspector').textContent];";
-    let before = browser.run(view, &json!([])).unwrap();
+    let before = browser.run(&with_imports(view), &json!([])).unwrap();
     assert!(before[1].as_str().unwrap().contains("Caused 2 messages"), "{before}");
     wait_for(&format!("!window.isOld && {is_ready}"));
-    assert_eq!(browser.value("[selection.address(), by('inspector').textContent]").unwrap(), before);
+    assert_eq!(value("[selection.address(), by('inspector').textContent]").unwrap(), before);
     assert_eq!(complaints(&browser), []);
     kill_process(Pid::from_child(&run), Signal::TERM).unwrap();
     run.wait().unwrap();
@@ -96,7 +97,7 @@ pub(crate) fn drawings_are_saved_as_svg_and_png(driver: &Driver) {
         let (name, svg) = page.save("svg");
         assert_eq!(name, format!("broadcast-{tab}.svg"));
         // The browser draws the file as the page did, but for the edges of shapes.
-        let script = "const [tab, svg, done] = arguments;
+        let script = "const [tab, svg] = arguments;
             const { width, height } = by(tab);
             const pixels = (source) => {
                 const context = Object.assign(document.createElement('canvas'), { width, height }).getContext('2d');
@@ -106,13 +107,13 @@ pub(crate) fn drawings_are_saved_as_svg_and_png(driver: &Driver) {
                 return context.getImageData(0, 0, width, height).data;
             };
             const image = new Image();
-            image.onload = () => {
-                const [drawn, saved] = [pixels(by(tab)), pixels(image)];
-                done(drawn.filter((value, k) => Math.abs(value - saved[k]) > 64).length / drawn.length);
-            };
-            image.src = URL.createObjectURL(new Blob([svg], { type: 'image/svg+xml' }));";
+            image.src = URL.createObjectURL(new Blob([svg], { type: 'image/svg+xml' }));
+            await image.decode();
+            const drawn = pixels(by(tab));
+            const saved = pixels(image);
+            return drawn.filter((value, k) => Math.abs(value - saved[k]) > 64).length / drawn.length;";
         let svg = String::from_utf8(svg).unwrap();
-        let difference = page.browser.run_until_done(script, &json!([tab, svg])).unwrap();
+        let difference = page.browser.run(&with_imports(script), &json!([tab, svg])).unwrap();
         assert!(difference.as_f64().unwrap() < 0.001, "{tab}: {difference}");
     }
 }

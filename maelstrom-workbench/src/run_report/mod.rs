@@ -36,6 +36,7 @@ mod operations;
 mod page;
 mod propagation;
 mod sample;
+mod scripts;
 mod steps;
 mod story;
 mod text;

@@ -3,24 +3,12 @@
 use base64::{Engine as _, engine::general_purpose::STANDARD};
 use miniz_oxide::deflate::compress_to_vec;
 
-use super::{ReportData, escape_html};
+use super::{ReportData, escape_html, scripts};
 
 /// The size of a page, in bytes.
 pub const MAX_PAGE_SIZE: usize = 5_000_000;
 /// Higher levels take twice the time, and save a tenth.
 const COMPRESSION_LEVEL: u8 = 4;
-
-/// Joins the scripts of these names. Each comes after those that it uses when it is loaded.
-macro_rules! scripts {
-    ($($name:ident)*) => {
-        concat!("\"use strict\";\n", $(include_str!(concat!("../../viewer/", stringify!($name), ".js"))),*)
-    };
-}
-
-const SCRIPT: &str = scripts! {
-    dom format report time messages selection svg plot states diagram overview inspector charts tables search
-    by_hand main
-};
 
 /// Returns the page that lists the runs of a store. It reads them from `/runs.json`; `viewer/runs.js` has their type.
 pub fn runs_page() -> String {
@@ -30,7 +18,7 @@ pub fn runs_page() -> String {
             concat!(include_str!("../../viewer/page.css"), include_str!("../../viewer/runs.css")),
             1,
         )
-        .replacen("{{script}}", scripts! { dom format runs }, 1)
+        .replacen("{{scripts}}", &scripts::elements("runs.js"), 1)
 }
 
 impl ReportData {
@@ -44,11 +32,11 @@ impl ReportData {
     pub fn page(mut self) -> String {
         loop {
             self.left_out = self.omissions();
-            let data = self.packed();
-            if data.len() < MAX_PAGE_SIZE - 100_000 || self.messages.is_empty() && self.operations.is_empty()
-            {
-                return self.html(&data);
+            let page = self.html(&self.packed());
+            if page.len() <= MAX_PAGE_SIZE || self.messages.is_empty() && self.operations.is_empty() {
+                return page;
             }
+
             self.thin();
         }
     }
@@ -58,7 +46,7 @@ impl ReportData {
         include_str!("../../viewer/page.html")
             .replacen("{{workload}}", &escape_html(&self.info.workload), 1)
             .replacen("{{style}}", include_str!("../../viewer/page.css"), 1)
-            .replacen("{{script}}", SCRIPT, 1)
+            .replacen("{{scripts}}", &scripts::elements("main.js"), 1)
             .replacen("{{data}}", data, 1)
     }
 }

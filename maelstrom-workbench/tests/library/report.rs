@@ -421,7 +421,7 @@ fn output_of_nodes_is_never_interpreted_as_html() {
     assert!(data.operations.iter().any(|operation| format!("{operation:?}").contains("onerror=alert(2)")));
     assert_eq!(unpack(&page), data);
     assert!(!page.contains("alert(") && !page.contains("<u>") && !page.contains("<i>"), "it is in the page");
-    assert_eq!(page.matches("</script>").count(), 2);
+    assert_eq!(page.matches("</script>").count(), 3);
     assert!(!page.chars().any(|c| c.is_control() && c != '\n'));
 }
 

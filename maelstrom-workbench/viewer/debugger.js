@@ -1,4 +1,7 @@
-// The controls of a cluster that a person drives: what can happen next, operations of clients, and the steps so far.
+// The controls of the step debugger: what can happen next, operations of clients, and the steps so far.
+
+import { by, make, section } from "./dom.js";
+import { report } from "./report.js";
 
 /** @param {[string, string]} link */
 const anchor = ([text, href]) => make("a", { href }, text);
@@ -42,8 +45,8 @@ function operationForm(at, examples) {
   return form;
 }
 
-/** Shows the controls, if the cluster is driven by hand. */
-function showControls() {
+/** Shows the controls, if this page is the step debugger. */
+export function showControls() {
   const controls = report.by_hand;
   by("by-hand").hidden = !controls;
   if (!controls) return;

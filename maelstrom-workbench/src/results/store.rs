@@ -4,6 +4,7 @@ use std::{
     collections::BTreeMap,
     env,
     ffi::OsStr,
+    fmt::Write as _,
     fs::{self, File, TryLockError},
     io::{self, BufReader, BufWriter, Write},
     os::unix::fs::symlink,
@@ -54,13 +55,15 @@ impl Store {
     pub fn create(root: &Path, workload: &str, now: SystemTime) -> io::Result<Self> {
         let parent = root.join(workload);
         fs::create_dir_all(&parent)?;
-        let mut ms = now.duration_since(UNIX_EPOCH).unwrap_or(Duration::ZERO).as_millis();
+        let mut time = now;
         let name = loop {
-            let name = stamp(ms);
+            let name = timestamp(time)?;
             match fs::create_dir(parent.join(&name)) {
                 Ok(()) => break name,
                 // Another run began in the same millisecond.
-                Err(error) if error.kind() == io::ErrorKind::AlreadyExists => ms += 1,
+                Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {
+                    time += Duration::from_millis(1);
+                }
                 Err(error) => return Err(error),
             }
         };
@@ -251,27 +254,28 @@ fn link(at: &Path, target: &Path) -> io::Result<()> {
     fs::rename(&new, at).inspect_err(|_| drop(fs::remove_file(&new)))
 }
 
-/// Formats milliseconds since 1970 as `20240229T235959.042Z`.
-fn stamp(ms: u128) -> String {
-    let (seconds, ms) = (ms / 1000, ms % 1000);
-    let (days, second) = (seconds / 86_400, seconds % 86_400);
-    // Years begin in March, so that the leap day comes last; a cycle of 400 of them has 146,097 days.
-    // 1970-01-01 is day 719,468 since 0000-03-01. (Howard Hinnant, "chrono-compatible low-level date algorithms".)
-    let day = days + 719_468;
-    let (era, day) = (day / 146_097, day % 146_097);
-    let year = (day - day / 1_460 + day / 36_524 - day / 146_096) / 365;
-    let day = day - (365 * year + year / 4 - year / 100);
-    let month = (5 * day + 2) / 153;
-    let day = day - (153 * month + 2) / 5 + 1;
-    let (year, month) =
-        if month < 10 { (era * 400 + year, month + 3) } else { (era * 400 + year + 1, month - 9) };
-    let (hour, minute, second) = (second / 3600, second / 60 % 60, second % 60);
-    format!("{year:04}{month:02}{day:02}T{hour:02}{minute:02}{second:02}.{ms:03}Z")
+/// Formats a time in the basic format of ISO 8601, as Maelstrom names its runs: `20240229T235959.042Z`.
+fn timestamp(time: SystemTime) -> io::Result<String> {
+    let mut text = String::new();
+    write!(text, "{}", humantime::format_rfc3339_millis(time.max(UNIX_EPOCH)))
+        .map_err(|_| io::Error::other("the system's clock is past the year 9999"))?;
+
+    Ok(text.replace(['-', ':'], ""))
 }
 
 #[cfg(test)]
 mod tests {
-    use super::stamp;
+    use super::*;
+
+    fn stamp(ms: u64) -> String {
+        timestamp(UNIX_EPOCH + Duration::from_millis(ms)).unwrap()
+    }
+
+    #[test]
+    fn a_wrong_clock_causes_no_panic() {
+        assert_eq!(timestamp(UNIX_EPOCH - Duration::from_secs(1)).unwrap(), stamp(0));
+        assert!(timestamp(UNIX_EPOCH + Duration::from_secs(1 << 40)).is_err());
+    }
 
     #[test]
     fn stamps_are_in_utc_with_leap_days() {

@@ -77,4 +77,6 @@ pub use model_check::{Bounds, ByHand, Exploration, FailingOrder};
 pub use process::conformance;
 pub use run::{MinorityActivity, Reason, judge};
 pub use schedule::{ParseScheduleError, Schedule, Scheduled, Step};
+#[doc(hidden)]
+pub use simulation::parallel;
 pub use simulation::{AnyCall, Program, Report, ScenarioError, Simulation, TestCluster, lockstep, search};

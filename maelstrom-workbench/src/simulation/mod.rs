@@ -4,7 +4,8 @@ mod every_order;
 mod host;
 mod load;
 pub mod lockstep;
-mod parallel;
+#[doc(hidden)]
+pub mod parallel;
 mod program;
 mod properties;
 mod report;

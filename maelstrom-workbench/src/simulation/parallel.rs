@@ -1,30 +1,76 @@
-//! Runs on all cores.
+//! The worker pool for independent runs.
 
 use std::{
-    ops::Range,
-    sync::atomic::{AtomicU64, Ordering},
+    ops::ControlFlow,
+    sync::{Mutex, PoisonError},
     thread,
 };
 
-/// Calls `work` with the numbers of a range, on all cores and in their order, until it returns `false`.
-pub(super) fn for_each(numbers: Range<u64>, work: impl Fn(u64) -> bool + Sync) {
-    let next = AtomicU64::new(numbers.start);
-    let count = usize::try_from(numbers.end.saturating_sub(numbers.start)).unwrap_or(usize::MAX);
-    let threads = cores().min(count);
+/// Calls `work` with each job, on all cores. Jobs begin in their order.
+///
+/// Once a job breaks, no further one begins, and those that have begun are finished. Returns the break that
+/// happened first.
+///
+/// # Panics
+/// If `work` does.
+pub fn for_each<J, B: Send>(
+    jobs: impl Iterator<Item = J> + Send,
+    work: impl Fn(J) -> ControlFlow<B> + Sync,
+) -> ControlFlow<B> {
+    let (_, max_jobs) = jobs.size_hint();
+    let workers = max_jobs.map_or_else(cores, |jobs| jobs.min(cores()));
+
+    // The remaining jobs, until a break replaces them. The lock is not held during a job.
+    let queue = Mutex::new(ControlFlow::Continue(jobs));
+    let lock = || queue.lock().unwrap_or_else(PoisonError::into_inner);
+    let next = || match &mut *lock() {
+        ControlFlow::Continue(jobs) => jobs.next(),
+        ControlFlow::Break(_) => None,
+    };
+    let stop = |reason| {
+        let mut queue = lock();
+        if queue.is_continue() {
+            *queue = ControlFlow::Break(reason);
+        }
+    };
+
     thread::scope(|scope| {
-        for _ in 0..threads {
+        for _ in 0..workers {
             scope.spawn(|| {
-                loop {
-                    let number = next.fetch_add(1, Ordering::Relaxed);
-                    if number >= numbers.end || !work(number) {
-                        break;
+                while let Some(job) = next() {
+                    if let ControlFlow::Break(reason) = work(job) {
+                        stop(reason);
                     }
                 }
             });
         }
     });
+
+    queue.into_inner().unwrap_or_else(PoisonError::into_inner).map_continue(drop)
 }
 
 pub(super) fn cores() -> usize {
     thread::available_parallelism().map_or(1, usize::from)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_break_stops_all_workers_and_loses_no_earlier_job() {
+        let done = Mutex::new(Vec::new());
+
+        let flow = for_each(0_u64.., |job| {
+            if job < 100 {
+                done.lock().unwrap().push(job);
+            }
+            if job == 100 { ControlFlow::Break(job) } else { ControlFlow::Continue(()) }
+        });
+
+        let mut done = done.into_inner().unwrap();
+        done.sort_unstable();
+        assert_eq!(flow, ControlFlow::Break(100));
+        assert_eq!(done, (0..100).collect::<Vec<_>>());
+    }
 }

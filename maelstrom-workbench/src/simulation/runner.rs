@@ -2,7 +2,9 @@
 
 use std::{
     cell::RefCell,
+    convert::Infallible,
     fmt,
+    ops::ControlFlow,
     panic::AssertUnwindSafe,
     rc::Rc,
     sync::{Arc, Mutex, PoisonError},
@@ -44,11 +46,11 @@ impl<N: Node> Simulation<N> {
     pub fn run(&self) -> Report {
         self.check_setup();
         let runs = Mutex::new(Vec::new());
-        for_each(self.seeds.clone(), |seed| {
+        let ControlFlow::<Infallible>::Continue(()) = for_each(self.seeds.clone(), |seed| {
             let run = self.run_seed(seed);
             // The list is consistent even if another thread has panicked.
             runs.lock().unwrap_or_else(PoisonError::into_inner).push(run);
-            true
+            ControlFlow::Continue(())
         });
         let mut runs = runs.into_inner().unwrap_or_else(PoisonError::into_inner);
         runs.sort_by_key(|run| run.seed);

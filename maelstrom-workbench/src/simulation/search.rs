@@ -1,8 +1,9 @@
-//! A search for a rare failure: many runs with varied faults, in an order that follows from the seed.
+//! Randomized search (swarm testing): many runs with random faults and load, all derived from one seed.
 
 use std::{
     collections::BTreeSet,
     io,
+    ops::ControlFlow,
     sync::{Mutex, PoisonError},
     time::{Duration, Instant},
 };
@@ -113,17 +114,19 @@ impl Search {
         let work = |number| {
             let is_late = self.time_limit.is_some_and(|limit| start.elapsed() >= limit);
             if is_late || matches!(lock().best, Some((Rank::Failure, failure, _)) if failure < number) {
-                return false;
+                return ControlFlow::Break(());
             }
             let run = make(number);
             lock().add(number, run);
-            true
+            ControlFlow::Continue(())
         };
         // The runs have batches of growing size. Otherwise, while one thread waits for a core, others get far beyond its failing run.
         let mut next = 1;
-        while !is_over && next < self.runs && lock().runs == next {
+        while !is_over && next < self.runs {
             let end = (next + (next / 2).max(cores() as u64)).min(self.runs);
-            for_each(next..end, work);
+            if for_each(next..end, work).is_break() {
+                break;
+            }
             next = end;
         }
         let Progress { mut runs, reached, undecided, best } = std::mem::take(&mut *lock());

@@ -6,20 +6,14 @@ mod table;
 use std::{
     fs::{self, File},
     io::{self, IsTerminal, Write},
-    num::NonZero,
-    ops::Range,
+    ops::{ControlFlow, Range},
     path::PathBuf,
     process::Stdio,
-    sync::{
-        Arc,
-        atomic::{AtomicUsize, Ordering},
-        mpsc,
-    },
-    thread,
+    sync::{Arc, Mutex, PoisonError},
 };
 
 use clap::Args;
-use maelstrom_workbench::{checker::Verdict, cluster::ClusterOptions, format_version::Format};
+use maelstrom_workbench::{checker::Verdict, cluster::ClusterOptions, format_version::Format, parallel};
 
 use self::record::Record;
 use crate::{
@@ -132,37 +126,36 @@ fn shard(text: &str) -> Result<(usize, usize), String> {
 
 /// Makes the runs, and writes their results in the order of completion. Stops at the first that can't be made.
 fn make(sweep: &Sweep, jobs: &[Job]) -> io::Result<Vec<Record>> {
-    let mut output = sweep.output.as_ref().map(File::create).transpose()?;
+    let output = sweep.output.as_ref().map(File::create).transpose()?;
     let on_terminal = io::stderr().is_terminal();
-    let (next, mut records) = (AtomicUsize::new(0), Vec::with_capacity(jobs.len()));
-    thread::scope(|scope| -> io::Result<()> {
-        let (done, made) = mpsc::channel();
-        for _ in 0..thread::available_parallelism().map_or(1, NonZero::get).min(jobs.len()) {
-            let (done, next) = (done.clone(), &next);
-            scope.spawn(move || {
-                // After an error the receiver is gone.
-                while let Some(job) = jobs.get(next.fetch_add(1, Ordering::Relaxed))
-                    && done.send(simulate(job)).is_ok()
-                {}
-            });
+    let records = Mutex::new(Vec::with_capacity(jobs.len()));
+
+    let add = |record: Record| -> io::Result<()> {
+        // The lock also keeps the lines of different workers apart.
+        let mut records = records.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(mut output) = output.as_ref() {
+            writeln!(output, "{}", serde_json::to_string(&Format::Sweep.versioned(&record))?)?;
         }
-        drop(done);
-        made.into_iter().try_for_each(|record| {
-            let record = record?;
-            if let Some(output) = &mut output {
-                writeln!(output, "{}", serde_json::to_string(&Format::Sweep.versioned(&record))?)?;
-            }
-            records.push(record);
-            if on_terminal {
-                eprint!("\r\x1b[K{} of {} runs", records.len(), jobs.len());
-            }
-            Ok(())
-        })
-    })?;
+
+        records.push(record);
+        if on_terminal {
+            eprint!("\r\x1b[K{} of {} runs", records.len(), jobs.len());
+        }
+        Ok(())
+    };
+
+    let flow = parallel::for_each(jobs.iter(), |job| match simulate(job).and_then(add) {
+        Ok(()) => ControlFlow::Continue(()),
+        Err(error) => ControlFlow::Break(error),
+    });
     if on_terminal {
         eprint!("\r\x1b[K");
     }
-    Ok(records)
+
+    match flow {
+        ControlFlow::Continue(()) => Ok(records.into_inner().unwrap_or_else(PoisonError::into_inner)),
+        ControlFlow::Break(error) => Err(error),
+    }
 }
 
 fn simulate(Job { plan, seed }: &Job) -> io::Result<Record> {

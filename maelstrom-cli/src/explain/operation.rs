@@ -5,8 +5,9 @@ use std::{collections::BTreeMap, time::Duration};
 use maelstrom_workbench::{
     Value,
     history::{Kind, Operation, Process},
+    journal::Cause,
     nemesis::FaultWindows,
-    run_report::{Messages, ReportData},
+    run_report::{Delivery, MessageRow, Messages, ReportData},
 };
 
 use super::{
@@ -47,9 +48,8 @@ pub(super) fn describe(stored: &Stored, target: Target) -> Result<String, String
     lines.row("faults", &faults(stored, invocation.time, end));
     lines.row("concurrent", &concurrent(stored, position, end));
     if let Some(data) = stored.report_data(Some(*index))? {
-        let index = i64::try_from(*index).unwrap_or(i64::MAX);
-        lines.row("messages", &caused(&data, index));
-        lines.row("sent by timers", &by_timers(&data.messages, index, end));
+        lines.row("messages", &caused(&data, *index));
+        lines.row("sent by timers", &by_timers(&data.messages, *index, end));
         lines.row("its value", &propagation::describe(&data));
     }
     Ok(lines.0)
@@ -100,13 +100,15 @@ fn concurrent(stored: &Stored, position: usize, end: u64) -> String {
     if more > 0 { format!("{listed} and {more} more") } else { listed }
 }
 
-fn caused(data: &ReportData, index: i64) -> String {
+fn caused(data: &ReportData, index: usize) -> String {
     let messages = &data.messages;
-    let own = (0..messages.len()).filter(|k| messages.operation[*k] == index);
-    let mut text = list(messages, own);
+    let has_cause_in_node =
+        |message: MessageRow<'_>| matches!(message.cause(), Some(Cause::Message(_) | Cause::Timer));
+
+    let mut text = list(messages.rows().filter(|message| message.operation() == Some(index)));
     if text.is_empty() {
         "none".clone_into(&mut text);
-    } else if !messages.cause.iter().any(|cause| *cause >= -1) {
+    } else if !messages.rows().any(has_cause_in_node) {
         text += "\nwhat else it caused is unknown: these programs do not tell why they send a message";
     }
     if data.is_journal_cut_off {
@@ -117,52 +119,57 @@ fn caused(data: &ReportData, index: i64) -> String {
 
 /// Lists what timers sent during an operation, at nodes that had received one of its messages. It may have to do with the
 /// operation, but was not caused by it.
-fn by_timers(messages: &Messages, index: i64, end: u64) -> String {
+fn by_timers(messages: &Messages, index: usize, end: u64) -> String {
     let end = i64::try_from(end / 1_000).unwrap_or(i64::MAX);
-    let mut reached: BTreeMap<usize, i64> = BTreeMap::new();
-    for k in (0..messages.len()).filter(|k| messages.operation[*k] == index && messages.end[*k] == 0) {
-        let time = messages.sent[k] + messages.took[k];
-        let first = reached.entry(messages.dest[k]).or_insert(time);
-        *first = time.min(*first);
+
+    let mut reached: BTreeMap<&str, i64> = BTreeMap::new();
+    for message in messages.rows().filter(|message| message.operation() == Some(index)) {
+        if message.delivery() == Delivery::Received
+            && let Some(time) = message.ended()
+        {
+            let first = reached.entry(message.dest()).or_insert(time);
+            *first = time.min(*first);
+        }
     }
-    let is_related = |k: &usize| {
-        let sent = messages.sent[*k];
-        messages.cause[*k] == -1
-            && messages.operation[*k] != index
-            && sent <= end
-            && reached.get(&messages.src[*k]).is_some_and(|since| *since <= sent)
-    };
-    list(messages, (0..messages.len()).filter(is_related))
+
+    list(messages.rows().filter(|message| {
+        message.cause() == Some(Cause::Timer)
+            && message.operation() != Some(index)
+            && reached.get(message.src()).is_some_and(|since| (*since..=end).contains(&message.sent()))
+    }))
 }
 
-/// Writes a line for each message: `201.0 ms  n0 -> n1  gossip message: 7  received at 202.0 ms`.
-fn list(messages: &Messages, places: impl Iterator<Item = usize>) -> String {
-    let line = |k: usize| {
-        let [src, dest, kind, text] = [&messages.src, &messages.dest, &messages.kind, &messages.text]
-            .map(|column| &*messages.words[column[k]]);
-        let (id, sent) = (messages.id[k], messages.sent[k]);
-        let further = messages.further_ends.iter().filter(|(further, ..)| *further == id);
-        let ends = [(messages.end[k], messages.took[k])].into_iter();
-        let ends = ends.chain(further.map(|(_, end, took)| (*end, *took)));
-        let ends: Vec<_> = ends.map(|(end, took)| outcome(end, &ms_of_us(sent + took))).collect();
-        let text = if text.is_empty() { String::new() } else { format!(" {text}") };
-        format!("{:>10}  {src} -> {dest}  {kind}{text}  {}", ms_of_us(sent), ends.join(", "))
-    };
-    let mut lines: Vec<String> = places.map(line).collect();
+/// Writes a line for each message.
+fn list<'m>(messages: impl Iterator<Item = MessageRow<'m>>) -> String {
+    let mut lines: Vec<String> = messages.map(line).collect();
     let more = lines.len().saturating_sub(MAX_LISTED_MESSAGES);
     lines.truncate(MAX_LISTED_MESSAGES);
     lines.extend((more > 0).then(|| format!("… and {more} more, in journal.jsonl")));
     lines.join("\n")
 }
 
-/// Describes an outcome by its number in [`Messages::end`].
-fn outcome(end: u8, time: &str) -> String {
-    match end {
-        0 => format!("received at {time}"),
-        1 => "lost".to_owned(),
-        2 => format!("stopped by a partition at {time}"),
-        3 => format!("its receiver was down at {time}"),
-        _ => "in flight".to_owned(),
+/// `201.0 ms  n0 -> n1  gossip message: 7  received at 202.0 ms`.
+fn line(message: MessageRow<'_>) -> String {
+    let sent = ms_of_us(message.sent());
+    let body = match message.text() {
+        "" => message.kind().to_owned(),
+        fields => format!("{} {fields}", message.kind()),
+    };
+
+    let mut outcomes = vec![outcome(message.delivery(), message.ended())];
+    outcomes.extend(message.duplicates().map(|(delivery, time)| outcome(delivery, Some(time))));
+
+    format!("{sent:>10}  {} -> {}  {body}  {}", message.src(), message.dest(), outcomes.join(", "))
+}
+
+fn outcome(delivery: Delivery, time_us: Option<i64>) -> String {
+    let time = time_us.map(ms_of_us).unwrap_or_default();
+    match delivery {
+        Delivery::Received => format!("received at {time}"),
+        Delivery::Lost => "lost".to_owned(),
+        Delivery::Partitioned => format!("stopped by a partition at {time}"),
+        Delivery::ReceiverDown => format!("its receiver was down at {time}"),
+        Delivery::InFlight => "in flight".to_owned(),
     }
 }
 

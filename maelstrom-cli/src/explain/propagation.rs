@@ -2,7 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use maelstrom_workbench::run_report::{Messages, ReportData};
+use maelstrom_workbench::{
+    journal::Cause,
+    run_report::{Delivery, Messages, ReportData},
+};
 
 use super::{super::summary::count, ms_of_us};
 
@@ -46,25 +49,20 @@ pub(super) fn describe(data: &ReportData) -> String {
     lines.join("\n")
 }
 
-fn place(messages: &Messages, id: i64) -> Option<usize> {
-    messages.id.binary_search(&u64::try_from(id).ok()?).ok()
-}
-
 /// `gossip from n0, sent by a timer`.
 fn message(messages: &Messages, id: i64) -> Option<String> {
-    let k = place(messages, id)?;
-    let timer = if messages.cause[k] == -1 { ", sent by a timer" } else { "" };
-    Some(format!("{} from {}{timer}", messages.words[messages.kind[k]], messages.words[messages.src[k]]))
+    let message = messages.row_with_id(id)?;
+    let timer = if message.cause() == Some(Cause::Timer) { ", sent by a timer" } else { "" };
+    Some(format!("{} from {}{timer}", message.kind(), message.src()))
 }
 
 /// `gossip from n0 at 201.0 ms was stopped by a partition`.
 fn stopped_message(messages: &Messages, id: i64) -> Option<String> {
-    let k = place(messages, id)?;
-    let outcome = match messages.end[k] {
-        2 => "was stopped by a partition",
-        3 => "arrived when its receiver was down",
+    let message = messages.row_with_id(id)?;
+    let outcome = match message.delivery() {
+        Delivery::Partitioned => "was stopped by a partition",
+        Delivery::ReceiverDown => "arrived when its receiver was down",
         _ => "was lost",
     };
-    let [kind, src] = [&messages.kind, &messages.src].map(|column| &messages.words[column[k]]);
-    Some(format!("{kind} from {src} at {} {outcome}", ms_of_us(messages.sent[k])))
+    Some(format!("{} from {} at {} {outcome}", message.kind(), message.src(), ms_of_us(message.sent())))
 }

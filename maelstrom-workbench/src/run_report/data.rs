@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use super::{
     Charts, LogEntry, Messages, MissingValues, Operation, Propagation, States, StoryStep, charts,
     evidence::{Focus, missing_values},
+    message_rows::Delivery,
     messages::{self, Collector},
     micros, operations, steps, story, text, window,
 };
@@ -327,7 +328,7 @@ fn stops(effect: &Effect) -> Option<StoppedMessages> {
             return None;
         }
     };
-    Some(StoppedMessages { end: messages::end(end), links })
+    Some(StoppedMessages { end: Delivery::after(end).code(), links })
 }
 
 /// Returns texts, not too many and not too long.

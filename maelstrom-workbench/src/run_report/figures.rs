@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::{Charts, Messages, Propagation, ReportData, TypeCounts, messages::ENDS};
+use super::{Charts, Delivery, Messages, Propagation, ReportData, TypeCounts};
 use crate::Value;
 
 impl ReportData {
@@ -24,7 +24,8 @@ impl ReportData {
 
 fn message_figures(messages: &Messages, is_simulated: bool) -> Value {
     let of_type = |of: &TypeCounts| {
-        let ends = ENDS.into_iter().zip(of.ends).filter(|(_, count)| *count > 0);
+        let ends =
+            Delivery::ENDED.map(Delivery::name).into_iter().zip(of.ends).filter(|(_, count)| *count > 0);
         let timers = is_simulated.then_some(("by-timers", of.by_timers));
         let counts = ends.chain(timers).chain([("sent", of.sent)]);
         Value::object(counts.map(|(name, count)| (name, count.into())))

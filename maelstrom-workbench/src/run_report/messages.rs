@@ -15,6 +15,7 @@ use super::{
     causality::Causality,
     evidence::Focus,
     history_time,
+    message_rows::{Delivery, encode, encode_cause},
     propagation::{Propagation, Tracker},
     sample::{MessageSample, SampledMessage},
     untagged_requests::UntaggedRequests,
@@ -32,10 +33,6 @@ const MAX_BODIES_SIZE: usize = 1_000_000;
 const MAX_BODY: usize = 4_000;
 /// The name under which all further ones are counted.
 const OTHERS: &str = "(others)";
-/// The outcomes of messages, by number.
-pub(super) const ENDS: [&str; 4] = ["received", "lost", "partitioned", "gone"];
-/// The number of a message in flight among outcomes.
-const IN_FLIGHT: u8 = 4;
 /// The time after a lost value was added in which the messages that should have spread it are expected, in µs.
 pub(super) const LOSS_TIME: i64 = 5_000_000;
 
@@ -136,12 +133,11 @@ impl Collector {
         if event.kind == EventKind::Send {
             return self.sent(event, time);
         }
-        let end = end(event.kind);
-        let name = ENDS[usize::from(end)];
-        *self.out.ends.entry(name.to_owned()).or_default() += 1;
+        let end = Delivery::after(event.kind);
+        *self.out.ends.entry(end.name().to_owned()).or_default() += 1;
         let sent = self.sample.sent(event.id).unwrap_or(time);
         if let Some(line) = Line::read(&event.line) {
-            counted(&mut self.types, line.type_name(), OTHERS.to_owned()).ends[usize::from(end)] += 1;
+            counted(&mut self.types, line.type_name(), OTHERS.to_owned()).ends[usize::from(end.code())] += 1;
             if let Some(propagation) = &mut self.propagation {
                 propagation.take(event.kind, event.id, &line, sent, time);
             }
@@ -179,26 +175,21 @@ impl Collector {
             let line = Line::read(&line).expect("it was read when it was sent");
             let [src, dest] = line.names();
             // A duplicated message was received if one of its copies was.
-            let received = ends.iter().position(|(end, _)| *end == 0).unwrap_or(0);
+            let received = ends.iter().position(|(end, _)| *end == Delivery::Received).unwrap_or(0);
             let first = (!ends.is_empty()).then(|| ends.remove(received));
-            out.further_ends.extend(ends.iter().map(|(end, time)| (id, *end, time - sent)));
+            out.further_ends.extend(ends.iter().map(|(end, time)| (id, end.code(), time - sent)));
             out.id.push(id);
             out.sent.push(sent);
-            out.took.push(first.map_or(-1, |(_, time)| time - sent));
-            out.end.push(first.map_or(IN_FLIGHT, |(end, _)| end));
+            out.took.push(encode(first.map(|(_, time)| time - sent)));
+            out.end.push(first.map_or(Delivery::InFlight, |(end, _)| end).code());
             out.src.push(words.number(&src));
             out.dest.push(words.number(&dest));
             out.kind.push(words.number(&line.type_name()));
             out.text.push(words.number(&line.text()));
-            out.cause.push(match cause {
-                Some(Cause::Message(id)) => number(Some(id)),
-                Some(Cause::Timer) => -1,
-                None => -2,
-                Some(Cause::Operation(_)) => -3,
-            });
-            out.handled.push(number(handled));
-            out.answers.push(number(origin.request));
-            out.operation.push(number(origin.operation));
+            out.cause.push(encode_cause(cause));
+            out.handled.push(encode(handled));
+            out.answers.push(encode(origin.request));
+            out.operation.push(encode(origin.operation));
         }
         out.words = words.words;
         (out, propagation.map(|propagation| propagation.finish(run)))
@@ -283,16 +274,6 @@ fn is_pinned(evidence: &[usize], propagation: Option<&Tracker>) -> impl Fn(&Samp
     }
 }
 
-pub(super) fn end(kind: EventKind) -> u8 {
-    match kind {
-        EventKind::Receive => 0,
-        EventKind::Lost => 1,
-        EventKind::Partitioned => 2,
-        EventKind::ReceiverDown => 3,
-        EventKind::Send => IN_FLIGHT,
-    }
-}
-
 /// Returns the counts of a key, or of all others if there are too many.
 fn counted<K: Eq + Hash, C: Default>(counts: &mut HashMap<K, C>, key: K, others: K) -> &mut C {
     let key = if counts.len() >= MAX_COUNTED && !counts.contains_key(&key) { others } else { key };
@@ -304,8 +285,4 @@ fn role(name: &str) -> &str {
     let is_client =
         name.strip_prefix('c').is_some_and(|digits| digits.bytes().all(|byte| byte.is_ascii_digit()));
     if is_client { "clients" } else { name }
-}
-
-fn number<T: TryInto<i64>>(number: Option<T>) -> i64 {
-    number.map_or(-1, |number| number.try_into().unwrap_or(i64::MAX))
 }

@@ -31,6 +31,7 @@ mod compact_json;
 mod data;
 mod evidence;
 mod figures;
+mod message_rows;
 mod messages;
 mod operations;
 mod page;
@@ -46,6 +47,8 @@ pub(crate) use charts::latency_quantiles;
 pub use charts::{Charts, Quantile, Rate, latencies};
 pub use data::{Controls, FaultWindow, ReportData, RunInfo, StoppedMessages};
 pub use evidence::MissingValues;
+#[doc(hidden)]
+pub use message_rows::{Delivery, MessageRow};
 pub use messages::{Messages, TypeCounts};
 pub use operations::{MAX_OPERATIONS, Operation};
 pub use page::{MAX_PAGE_SIZE, runs_page};

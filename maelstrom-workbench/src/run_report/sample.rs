@@ -6,7 +6,7 @@ use std::{
     sync::Arc,
 };
 
-use super::causality::Origin;
+use super::{Delivery, causality::Origin};
 use crate::journal::Cause;
 
 /// The number of messages that are shown one by one.
@@ -22,7 +22,7 @@ pub(super) struct SampledMessage {
     pub(super) id: u64,
     pub(super) sent: i64,
     /// What happened to it, by number, and when. A duplicated message has several outcomes.
-    pub(super) ends: Vec<(u8, i64)>,
+    pub(super) ends: Vec<(Delivery, i64)>,
     /// The whole message, as JSON.
     pub(super) line: Arc<str>,
     pub(super) cause: Option<Cause>,
@@ -81,7 +81,7 @@ impl MessageSample {
         at.map(|at| &self.around[at]).or_else(|| self.in_flight.get(&id)).map(|message| message.sent)
     }
 
-    pub(super) fn end(&mut self, id: u64, end: (u8, i64), is_pinned: impl Fn(&SampledMessage) -> bool) {
+    pub(super) fn end(&mut self, id: u64, end: (Delivery, i64), is_pinned: impl Fn(&SampledMessage) -> bool) {
         if let Ok(at) = self.around.binary_search_by_key(&id, |message| message.id) {
             self.around[at].ends.push(end);
         } else if let Some(mut message) = self.in_flight.remove(&id) {
@@ -122,7 +122,7 @@ mod tests {
             // Ten are in flight at any time.
             if let Some(ended) = id.checked_sub(10) {
                 assert!(sample.sent(ended) == Some(sent - 10));
-                sample.end(ended, (0, sent), is_pinned);
+                sample.end(ended, (Delivery::Received, sent), is_pinned);
             }
         }
         let sampled = sample.finish();

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
-use super::{Operation, ReportData, messages::ENDS, micros, text};
-use crate::{PossibleCause, Reason, Run, run::MinorityActivity};
+use super::{Delivery, MessageRow, Operation, ReportData, micros, text};
+use crate::{PossibleCause, Reason, Run, journal::Cause, run::MinorityActivity};
 
 const MAX_STEPS: usize = 9;
 /// The number of messages with a lost value that are steps, and of faults.
@@ -76,14 +76,13 @@ fn problem(run: &Run, data: &ReportData, reason: &Reason) -> Option<StoryStep> {
     let Reason::Problem(problem) = reason else { return None };
     let time = i64::try_from(problem.time.as_micros()).unwrap_or(i64::MAX)
         - i64::try_from(run.history_start.as_micros()).unwrap_or(i64::MAX);
-    let messages = &data.messages;
-    let is_named = |k: &usize| problem.text.contains(&messages.words[messages.src[*k]]);
-    let mut near = (0..messages.len()).filter(|k| {
-        let (sent, took) = (messages.sent[*k], messages.took[*k]);
-        (sent - time).abs() <= 1 || took >= 0 && (sent + took - time).abs() <= 1
-    });
-    let target =
-        near.find(is_named).map_or(StoryTarget::Run, |message| StoryTarget::Message(messages.id[message]));
+
+    // Both times were rounded to µs.
+    let is_then = |other: i64| (other - time).abs() <= 1;
+    let is_near = |message: &MessageRow<'_>| is_then(message.sent()) || message.ended().is_some_and(is_then);
+    let named = data.messages.rows().filter(is_near).find(|message| problem.text.contains(message.src()));
+
+    let target = named.map_or(StoryTarget::Run, |message| StoryTarget::Message(message.id()));
     Some(StoryStep { time, text: problem.text.clone(), target })
 }
 
@@ -128,19 +127,20 @@ fn operation(data: &ReportData, index: usize) -> Option<StoryStep> {
 /// for example, also commits offsets: `commit_offsets offsets: {"54" 1} → ok`.
 fn last_request(data: &ReportData, operation: &Operation) -> Option<String> {
     let messages = &data.messages;
-    let own = i64::try_from(operation.index).ok()?;
-    let is_request = |k: &usize| messages.operation[*k] == own && messages.cause[*k] == -3;
-    let last = (0..messages.len()).rfind(is_request)?;
-    let word = |column: &[usize], k: usize| &*messages.words[column[k]];
-    let kind = word(&messages.kind, last);
-    if kind == operation.f {
+    let request =
+        messages.rows().rfind(|message| message.cause() == Some(Cause::Operation(operation.index)))?;
+    if request.kind() == operation.f {
         return None;
     }
-    let id = i64::try_from(messages.id[last]).ok()?;
-    let answer = (last..messages.len()).find(|k| messages.answers[*k] == id);
-    let answer = answer.map_or("no reply", |k| word(&messages.text, k));
-    let answer = if answer.is_empty() { "ok" } else { answer };
-    Some(format!("{kind} {} → {answer}", text::cut(word(&messages.text, last), MAX_VALUE)))
+
+    let reply = messages.rows().find(|message| message.answers() == Some(request.id()));
+    let answer = match reply.map(MessageRow::text) {
+        None => "no reply",
+        Some("") => "ok",
+        Some(fields) => fields,
+    };
+
+    Some(format!("{} {} → {answer}", request.kind(), text::cut(request.text(), MAX_VALUE)))
 }
 
 /// Returns the last write of the value that the operation returned which can't be linearized.
@@ -187,21 +187,21 @@ fn lost_value(data: &ReportData) -> Vec<StoryStep> {
     let mut steps = Vec::new();
     for node in &missing {
         let stopped = trace.stopped.iter().filter(|(_, receiver)| receiver == node);
-        let mut stopped =
-            stopped.filter_map(|(id, _)| messages.id.binary_search(&u64::try_from(*id).ok()?).ok());
-        if let Some(k) = stopped.next() {
-            let [src, dest, kind] =
-                [&messages.src, &messages.dest, &messages.kind].map(|column| &messages.words[column[k]]);
-            let end = ENDS.get(usize::from(messages.end[k])).copied().unwrap_or("in flight");
-            let end = if end == "gone" { "not received, as it was down" } else { end };
+        let mut stopped = stopped.filter_map(|(id, _)| messages.row_with_id(*id));
+        if let Some(message) = stopped.next() {
+            let route = format!("from {} to {}", message.src(), message.dest());
+            let end = match message.delivery() {
+                Delivery::ReceiverDown => "not received, as it was down",
+                other => other.name(),
+            };
             let again = match stopped.count() {
                 0 => ", and not sent again".to_owned(),
                 more => format!(", like {more} more"),
             };
             steps.push(StoryStep {
-                time: messages.sent[k],
-                text: format!("`{kind}` with {} from {src} to {dest} was {end}{again}", value.value),
-                target: StoryTarget::Message(messages.id[k]),
+                time: message.sent(),
+                text: format!("`{}` with {} {route} was {end}{again}", message.kind(), value.value),
+                target: StoryTarget::Message(message.id()),
             });
         }
     }
@@ -240,16 +240,17 @@ fn possible_cause(data: &ReportData, reason: &Reason) -> Option<StoryStep> {
 
 /// Returns the types of requests that a node received before a time, and never after. It may need what they said.
 fn received_before_only<'d>(data: &'d ReportData, node: &str, time: i64) -> Vec<&'d str> {
-    let messages = &data.messages;
-    let (mut before, mut after) = (BTreeSet::new(), BTreeSet::new());
-    for k in
-        (0..messages.len()).filter(|k| messages.words[messages.dest[*k]] == node && messages.end[*k] == 0)
-    {
-        let kinds = if messages.sent[k] < time { &mut before } else { &mut after };
-        if messages.operation[k] < 0 && messages.answers[k] < 0 {
-            kinds.insert(&*messages.words[messages.kind[k]]);
+    let mut before = BTreeSet::new();
+    let mut after = BTreeSet::new();
+
+    for message in data.messages.rows() {
+        let is_received = message.dest() == node && message.delivery() == Delivery::Received;
+        if is_received && message.operation().is_none() && message.answers().is_none() {
+            let kinds = if message.sent() < time { &mut before } else { &mut after };
+            kinds.insert(message.kind());
         }
     }
+
     before.difference(&after).copied().filter(|kind| *kind != "init").collect()
 }
 

@@ -68,7 +68,7 @@ fn check_history(check: &Check) -> Result<Status, Failure> {
     let mut errors = ArgErrors::default();
     let options = arguments::checks(&check.options, &mut errors);
     let checker = errors.check("--workload", checker_of(&check.options.workload));
-    errors.into_result().map_err(Failure::BadArguments)?;
+    errors.into_result()?;
 
     // The history of a stored run has the version of its folder.
     if let Some(folder) = check.what.parent().filter(|_| check.what.ends_with("history.jsonl")) {

@@ -42,7 +42,7 @@ pub(super) fn run(arguments: &Arguments) -> Result<Status, Failure> {
     let workload = errors.check("--workload", workload.transpose()).flatten();
     let timeout = arguments.timeout.as_deref();
     let timeout = timeout.map(|text| errors.number("--timeout", text, 0.001..=3600.0, "a number of seconds"));
-    errors.into_result().map_err(Failure::BadArguments)?;
+    errors.into_result()?;
     let mut conformance = Conformance::new(&arguments.bin).arguments(&arguments.node_args);
     if let Some(workload) = &workload {
         conformance = conformance.workload(&**workload);

@@ -32,6 +32,8 @@ use clap::{
 };
 use maelstrom_workbench::{checker::Verdict, nemesis::FaultKind, workload};
 
+use crate::arguments::ArgErrors;
+
 /// How a command ends.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Status {
@@ -54,6 +56,12 @@ enum Failure {
 impl Failure {
     fn bad_argument(error: impl fmt::Display) -> Self {
         Self::BadArguments(vec![error.to_string()])
+    }
+}
+
+impl From<ArgErrors> for Failure {
+    fn from(errors: ArgErrors) -> Self {
+        Self::BadArguments(errors.into_lines())
     }
 }
 

@@ -47,7 +47,7 @@ pub(super) fn run(step: &Step) -> Result<Status, Failure> {
     let mut errors = ArgErrors::default();
     let workload = errors.check("--workload", workload::find(&step.workload));
     let nodes = errors.number("--node-count", &step.node_count, 1..=100_u32, "a whole number");
-    errors.into_result().map_err(Failure::BadArguments)?;
+    errors.into_result()?;
     let nodes = (0..nodes).map(|node| format!("n{node}"));
     let program = program::find(&step.bin)?;
     let workload = workload.expect("there was no error").create(TxnOptions::default());

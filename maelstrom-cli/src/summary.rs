@@ -27,6 +27,33 @@ pub(super) fn print(plan: &Plan, outcome: &Outcome) {
     print!("{}{closing}", figures(plan, outcome));
 }
 
+/// Prints the turning point and the shrunk run of an invalid simulation.
+pub(super) fn print_diagnosis(plan: &Plan, Outcome { status, diagnosis, store, .. }: &Outcome) {
+    if !plan.test.simulate || *status != Status::Judged(Verdict::Invalid) {
+        return;
+    }
+
+    let mut lines = Lines::default();
+    if let Some(turning_point) = &diagnosis.turning_point {
+        lines.row("turning point", &turning_point.to_string());
+    }
+
+    let Some(shrunk) = &diagnosis.shrunk else {
+        print!("{}", lines.0);
+        println!("no smaller run was found that fails in the same way; `--shrink` searches longer\n");
+        return;
+    };
+
+    lines.row("shrunk", &shrunk.to_string());
+    if let Some(error) = &diagnosis.store_error {
+        eprintln!("{error}");
+    } else {
+        let command = command_line::for_workbench(&plan.of_shrunk(shrunk, store), shrunk.run.seed);
+        lines.row("reproduce it", &command);
+    }
+    println!("{}", lines.0);
+}
+
 /// Returns the summary without the closing line.
 pub(super) fn figures(plan: &Plan, outcome: &Outcome) -> String {
     let (run, test) = (&outcome.run, &plan.test);
@@ -61,9 +88,9 @@ pub(super) fn figures(plan: &Plan, outcome: &Outcome) -> String {
     lines.row("results", &outcome.store.path().display().to_string());
     lines.row("report", &outcome.store.report().display().to_string());
     let clients = Some(run.schedule.concurrency).filter(|clients| *clients != plan.cluster.concurrency);
-    lines.row("in Maelstrom", &command_line::for_maelstrom(test, clients));
+    lines.row("in Maelstrom", &command_line::for_maelstrom(plan, clients));
     if outcome.status != Status::Judged(Verdict::Valid) {
-        lines.row("reproduce", &command_line::for_workbench(test, run.seed));
+        lines.row("reproduce", &command_line::for_workbench(plan, run.seed));
         if test.simulate {
             lines.row("by hand", "the same with `MAELSTROM_STEP=1` before it, from the last good step");
         }

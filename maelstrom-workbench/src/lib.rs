@@ -40,6 +40,8 @@
 pub mod checker;
 pub mod cluster;
 mod deprecated;
+#[doc(hidden)]
+pub mod diagnose;
 pub mod format_version;
 pub mod guide;
 mod harness;

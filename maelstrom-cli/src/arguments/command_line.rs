@@ -2,16 +2,24 @@
 
 use std::{borrow::Cow, env, path::Path};
 
-use super::{Options, Test, options::DEFAULT_MODELS};
+use maelstrom_workbench::nemesis::FaultKind;
+
+use super::{Plan, options::DEFAULT_MODELS, plan::Source};
+
+/// What a command of the workbench repeats.
+enum Replay<'a> {
+    Seed(u64),
+    Trace(&'a Path),
+}
 
 /// Returns the command that runs the same test with Maelstrom, and with as many clients as the run had.
-pub(crate) fn for_maelstrom(test: &Test, clients: Option<usize>) -> String {
+pub(crate) fn for_maelstrom(plan: &Plan, clients: Option<usize>) -> String {
+    let test = &plan.test;
     let options = &test.options;
-    let concurrency = clients.map_or_else(|| options.concurrency.clone(), |clients| clients.to_string());
-    let mut line = CommandLine::new(&["maelstrom", "test"], options, &concurrency);
+    let mut line = CommandLine::new(&["maelstrom", "test"], plan, clients);
+
     // Maelstrom has no other faults.
-    let mut faults = options.nemesis.as_deref().unwrap_or_default().split(',').map(str::trim);
-    if faults.any(|fault| fault.split('=').next() == Some("partition")) {
+    if plan.cluster.nemeses.iter().any(|fault| fault.kind() == FaultKind::Partition) {
         line.option("--nemesis", "partition", "");
     }
     // It needs white space around the commas.
@@ -21,33 +29,50 @@ pub(crate) fn for_maelstrom(test: &Test, clients: Option<usize>) -> String {
 }
 
 /// Returns the command that repeats the test with this seed.
-pub(crate) fn for_workbench(test: &Test, seed: u64) -> String {
-    with_option(test, "--seed", &seed.to_string())
+pub(crate) fn for_workbench(plan: &Plan, seed: u64) -> String {
+    replaying(plan, Replay::Seed(seed))
 }
 
-/// Returns the command that repeats the order of events in a file.
-pub(crate) fn for_order(test: &Test, file: &Path) -> String {
-    with_option(&Test { simulate: false, ..test.clone() }, "--in-order", &file.display().to_string())
+/// Returns the command that replays the trace in a file.
+pub(crate) fn for_trace(plan: &Plan, file: &Path) -> String {
+    replaying(plan, Replay::Trace(file))
 }
 
-fn with_option(test: &Test, name: &str, value: &str) -> String {
+fn replaying(plan: &Plan, replay: Replay<'_>) -> String {
     // In a clone, and in crates made by `new`, cargo runs this program.
     let is_run_by_cargo = env::var_os("CARGO").is_some();
     let program: &[&str] =
         if is_run_by_cargo { &["cargo", "workbench", "test"] } else { &["maelstrom-workbench", "test"] };
+
+    let test = &plan.test;
     let options = &test.options;
-    let mut line = CommandLine::new(program, options, &options.concurrency);
+    let faults = match plan.source {
+        Source::Arguments => options.nemesis.clone().unwrap_or_default(),
+        Source::Search | Source::Shrinking { .. } => {
+            plan.cluster.nemeses.iter().map(ToString::to_string).collect::<Vec<_>>().join(",")
+        }
+    };
+    let schedule = match &plan.source {
+        Source::Arguments | Source::Search => options.schedule.as_deref(),
+        Source::Shrinking { schedule } => Some(schedule.as_path()),
+    };
+
+    let mut line = CommandLine::new(program, plan, None);
     line.option("--consistency-models", &options.checks.consistency_models, DEFAULT_MODELS);
     line.flag("--maelstrom-compat", options.checks.maelstrom_compat);
-    line.flag("--simulate", test.simulate);
-    line.option("--nemesis", options.nemesis.as_deref().unwrap_or_default(), "");
+    line.flag("--simulate", test.simulate && matches!(replay, Replay::Seed(_)));
+    line.option("--nemesis", &faults, "");
     line.option("--kill-targets", &options.kill_targets, "one");
     line.option("--pause-targets", &options.pause_targets, "one");
     line.option("--fault-probability", &options.fault_probability, "0.2");
     line.flag("--fault-services", options.fault_services);
-    line.path("--schedule", options.schedule.as_deref());
+    line.path("--schedule", schedule);
     line.option("--store", &test.store.display().to_string(), "store");
-    line.option(name, value, "");
+    match replay {
+        Replay::Seed(seed) => line.option("--seed", &seed.to_string(), ""),
+        Replay::Trace(file) => line.path("--in-order", Some(file)),
+    }
+
     line.finish(&test.node_args)
 }
 
@@ -55,19 +80,30 @@ fn with_option(test: &Test, name: &str, value: &str) -> String {
 struct CommandLine(Vec<String>);
 
 impl CommandLine {
-    /// Begins with the options that Maelstrom has as well.
-    fn new(program: &[&str], options: &Options, concurrency: &str) -> Self {
+    /// Begins with the options that Maelstrom has as well. `clients` overrides the concurrency.
+    fn new(program: &[&str], plan: &Plan, clients: Option<usize>) -> Self {
+        let options = &plan.test.options;
+        let cluster = &plan.cluster;
+
         let mut line = Self(program.iter().map(|word| (*word).to_owned()).collect());
         line.option("-w", &options.checks.workload, "");
         line.path("--bin", options.bin.as_deref());
-        line.option("--node-count", options.node_count.as_deref().unwrap_or_default(), "");
-        line.path("--nodes-file", options.nodes_file.as_deref());
-        line.option("--nodes", options.nodes.as_deref().unwrap_or_default(), "");
-        options.node.iter().for_each(|name| line.option("--node", name, ""));
-        line.option("--concurrency", concurrency, "1n");
-        line.option("--time-limit", &options.time_limit, "60");
-        line.option("--rate", &options.rate, "5");
-        line.option("--latency", &options.latency, "0");
+
+        let concurrency = if matches!(plan.source, Source::Shrinking { .. }) {
+            line.option("--nodes", &cluster.nodes.join(","), "");
+            cluster.concurrency.to_string()
+        } else {
+            line.option("--node-count", options.node_count.as_deref().unwrap_or_default(), "");
+            line.path("--nodes-file", options.nodes_file.as_deref());
+            line.option("--nodes", options.nodes.as_deref().unwrap_or_default(), "");
+            options.node.iter().for_each(|name| line.option("--node", name, ""));
+            options.concurrency.clone()
+        };
+        line.option("--concurrency", &clients.map_or(concurrency, |clients| clients.to_string()), "1n");
+
+        line.option("--time-limit", &cluster.time_limit.as_secs().to_string(), "60");
+        line.option("--rate", &cluster.rate.to_string(), "5");
+        line.option("--latency", &cluster.latency.mean.as_millis().to_string(), "0");
         line.option("--latency-dist", &options.latency_dist, "constant");
         line.option("--nemesis-interval", &options.nemesis_interval, "10");
         line.option("--topology", &options.topology, "grid");

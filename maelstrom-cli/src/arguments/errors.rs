@@ -3,7 +3,7 @@
 use std::{fmt::Display, ops::RangeInclusive, str::FromStr};
 
 /// Errors of arguments, each a line that begins with the option.
-#[derive(Debug, Default)]
+#[derive(Debug, Default, PartialEq, Eq)]
 pub(crate) struct ArgErrors(Vec<String>);
 
 impl ArgErrors {
@@ -13,7 +13,21 @@ impl ArgErrors {
     }
 
     pub(crate) fn add(&mut self, option: &str, error: &str) {
-        self.0.push(format!("{option}: {error}"));
+        self.push(format!("{option}: {error}"));
+    }
+
+    /// Adds a line that names its option itself.
+    pub(crate) fn push(&mut self, line: String) {
+        self.0.push(line);
+    }
+
+    /// Adds the errors that are new, so that those of options which several tests share are reported once.
+    pub(crate) fn merge(&mut self, other: Self) {
+        for line in other.0 {
+            if !self.0.contains(&line) {
+                self.push(line);
+            }
+        }
     }
 
     /// Parses a number in this range, or records an error. `kind` describes it: "a whole number of seconds".
@@ -30,7 +44,11 @@ impl ArgErrors {
         self.check(option, number.ok_or_else(error)).unwrap_or_default()
     }
 
-    pub(crate) fn into_result(self) -> Result<(), Vec<String>> {
-        if self.0.is_empty() { Ok(()) } else { Err(self.0) }
+    pub(crate) fn into_result(self) -> Result<(), Self> {
+        if self.0.is_empty() { Ok(()) } else { Err(self) }
+    }
+
+    pub(crate) fn into_lines(self) -> Vec<String> {
+        self.0
     }
 }

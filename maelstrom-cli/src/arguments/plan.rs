@@ -1,7 +1,13 @@
 //! The options of a test, parsed and checked.
 
 use std::{
-    collections::BTreeSet, fs, io, ops::RangeInclusive, path::Path, str::FromStr, sync::Arc, time::Duration,
+    collections::BTreeSet,
+    fs, io,
+    ops::RangeInclusive,
+    path::{Path, PathBuf},
+    str::FromStr,
+    sync::Arc,
+    time::Duration,
 };
 
 use maelstrom_workbench::{
@@ -10,7 +16,10 @@ use maelstrom_workbench::{
     cluster::{self, ClusterOptions, RunLimits},
     nemesis::{FaultKind, Nemesis},
     network::{Latency, SIMULATED_HOP},
+    results::Store,
+    search::Found,
     service,
+    shrink::Shrunk,
     workload::{self, TxnOptions, Workload},
 };
 use rand::{TryRng, rngs::SysRng};
@@ -26,15 +35,51 @@ const MAX_CLIENTS: usize = 100_000;
 const MAX_COUNT: u64 = 1_000_000_000;
 
 /// A test with valid options, and what they say.
+#[derive(Clone)]
 pub(crate) struct Plan {
+    /// The arguments as they were typed.
     pub(crate) test: Test,
     pub(crate) workload: Arc<dyn Workload + Send + Sync>,
     pub(crate) cluster: ClusterOptions,
     pub(crate) checks: checker::Options,
+    pub(crate) transactions: TxnOptions,
+    pub(crate) nemesis_interval_s: f64,
     pub(crate) test_count: u64,
+    pub(super) source: Source,
+}
+
+/// The source of a plan's cluster options.
+#[derive(Clone)]
+pub(super) enum Source {
+    /// The arguments.
+    Arguments,
+    /// A randomized search, which chose the faults, the load and the latency.
+    Search,
+    /// Shrinking, which chose the nodes, the clients and the schedule in this file.
+    Shrinking { schedule: PathBuf },
 }
 
 impl Plan {
+    /// Returns the plan of the run that a randomized search has found.
+    pub(crate) fn of_found(&self, found: Found) -> Self {
+        // The run is checked in full, as it is by the command that reproduces it.
+        let cluster = ClusterOptions { quick_checks: false, ..found.options };
+        Self { cluster, source: Source::Search, ..self.clone() }
+    }
+
+    /// Returns the plan of a shrunk run. `store` is the folder of the whole run.
+    pub(crate) fn of_shrunk(&self, shrunk: &Shrunk, store: &Store) -> Self {
+        let source = Source::Shrinking { schedule: store.shrunk_schedule() };
+        Self { cluster: shrunk.options.clone(), source, ..self.clone() }
+    }
+
+    /// Parses a further list of faults. They get the same targets, probability and interval as `--nemesis`.
+    pub(crate) fn parse_faults(&self, option: &str, list: Option<&str>) -> Result<Vec<Nemesis>, ArgErrors> {
+        let mut errors = ArgErrors::default();
+        let faults = nemeses(option, list, &self.test, self.nemesis_interval_s, &mut errors);
+        errors.into_result().map(|()| faults)
+    }
+
     /// Returns the test for an untimed cluster.
     pub(crate) fn program(&self) -> io::Result<Program> {
         let Self { test, workload, cluster, checks, .. } = self;
@@ -42,23 +87,28 @@ impl Plan {
     }
 
     /// Parses the options. The error has a line for each invalid one.
-    pub(crate) fn new(test: &Test) -> Result<Self, Vec<String>> {
-        let (options, simulate, mut errors) = (&test.options, test.simulate, ArgErrors::default());
+    pub(crate) fn new(test: &Test) -> Result<Self, ArgErrors> {
+        let options = &test.options;
+        let simulate = test.simulate;
+        let mut errors = ArgErrors::default();
+
         let checks = checks(&options.checks, &mut errors);
         let topology = errors.check("--topology", options.topology.parse()).unwrap_or_default();
         let transactions = transactions(options, &mut errors);
         let workload = errors.check("--workload", workload::find(&options.checks.workload));
         let workload =
             workload.map(|entry| Arc::<dyn Workload + Send + Sync>::from(entry.create(transactions)));
+
         let nodes = nodes(options, &mut errors);
         let concurrency = errors.check("--concurrency", concurrency(&options.concurrency, nodes.len()));
         let time_limit = whole(&mut errors, "--time-limit", &options.time_limit, 1..=MAX_SECONDS);
         let rate = errors.number("--rate", &options.rate, 0.0..=1e6, "a number");
         let latency = whole(&mut errors, "--latency", &options.latency, 0..=1000 * MAX_SECONDS);
         let distribution = errors.check("--latency-dist", options.latency_dist.parse()).unwrap_or_default();
-        let interval = seconds(&mut errors, "--nemesis-interval", &options.nemesis_interval);
-        let nemeses = nemeses(options, simulate, &mut errors);
+        let nemesis_interval_s = seconds(&mut errors, "--nemesis-interval", &options.nemesis_interval);
+        let nemeses = nemeses("--nemesis", options.nemesis.as_deref(), test, nemesis_interval_s, &mut errors);
         let test_count = whole(&mut errors, "--test-count", &options.test_count, 1..=MAX_COUNT);
+
         let clients = workload.as_ref().zip(concurrency).map(|(workload, concurrency)| {
             cluster::clients(&**workload, nodes.len(), concurrency, options.checks.maelstrom_compat)
         });
@@ -69,6 +119,7 @@ impl Plan {
             (None, Some(schedule)) => schedule.seed,
             (None, None) => errors.check("--seed", new_seed()).unwrap_or_default(),
         };
+
         errors.into_result()?;
         let all = "an invalid option has added an error";
         let cluster = ClusterOptions {
@@ -80,7 +131,7 @@ impl Plan {
                 distribution,
                 hop: if simulate { SIMULATED_HOP } else { Duration::ZERO },
             },
-            nemeses: nemeses.into_iter().map(|nemesis| nemesis.or_interval(interval)).collect(),
+            nemeses,
             topology,
             seed,
             schedule: schedule.map(Arc::new),
@@ -89,7 +140,16 @@ impl Plan {
             compat: options.checks.maelstrom_compat,
             ..ClusterOptions::new(nodes)
         };
-        Ok(Self { test: test.clone(), workload: workload.expect(all), cluster, checks, test_count })
+        Ok(Self {
+            test: test.clone(),
+            workload: workload.expect(all),
+            cluster,
+            checks,
+            transactions,
+            nemesis_interval_s,
+            test_count,
+            source: Source::Arguments,
+        })
     }
 }
 
@@ -125,10 +185,10 @@ fn whole(errors: &mut ArgErrors, option: &str, text: &str, range: RangeInclusive
     errors.number(option, text, range, &format!("a whole number{unit}"))
 }
 
-fn seconds(errors: &mut ArgErrors, option: &str, text: &str) -> Duration {
+fn seconds(errors: &mut ArgErrors, option: &str, text: &str) -> f64 {
     #[expect(clippy::cast_precision_loss, reason = "it is small")]
     let range = 0.001..=MAX_SECONDS as f64;
-    Duration::from_secs_f64(errors.number(option, text, range, "a number of seconds"))
+    errors.number(option, text, range, "a number of seconds")
 }
 
 /// Returns the names of the nodes. With `--node-count` they are numbered from 0, else from 1.
@@ -199,33 +259,41 @@ fn concurrency(text: &str, nodes: usize) -> Result<usize, String> {
 }
 
 /// Parses `partition,kill=5`: faults, some with an interval in seconds.
-fn nemeses(options: &Options, simulate: bool, errors: &mut ArgErrors) -> Vec<Nemesis> {
+fn nemeses(
+    option: &str,
+    list: Option<&str>,
+    test: &Test,
+    default_interval_s: f64,
+    errors: &mut ArgErrors,
+) -> Vec<Nemesis> {
+    let options = &test.options;
     let kill_targets = errors.check("--kill-targets", options.kill_targets.parse()).unwrap_or_default();
     let pause_targets = errors.check("--pause-targets", options.pause_targets.parse()).unwrap_or_default();
     let probability = errors.number("--fault-probability", &options.fault_probability, 0.0..=1.0, "a number");
+
     let mut nemeses: Vec<Nemesis> = Vec::new();
-    let names = options.nemesis.as_deref().unwrap_or_default().split(',').map(str::trim);
+    let names = list.unwrap_or_default().split(',').map(str::trim);
     for word in names.filter(|word| !word.is_empty()) {
         let (name, interval) = match word.split_once('=') {
             Some((name, interval)) => (name, Some(interval)),
             None => (word, None),
         };
-        let Some(kind) = errors.check("--nemesis", name.parse::<FaultKind>()) else { continue };
-        if kind == FaultKind::Clock && !simulate {
-            errors.add("--nemesis", "clock skew needs --simulate");
+        let Some(kind) = errors.check(option, name.parse::<FaultKind>()) else { continue };
+        if kind == FaultKind::Clock && !test.simulate {
+            errors.add(option, "clock skew needs --simulate");
         }
         if nemeses.iter().any(|nemesis| nemesis.kind() == kind) {
-            errors.add("--nemesis", &format!("`{name}` is given twice"));
+            errors.add(option, &format!("`{name}` is given twice"));
         }
+
         let targets = if kind == FaultKind::Kill { kill_targets } else { pause_targets };
         let mut fault = Nemesis::new(kind).targets(targets).probability(probability);
         if options.fault_services {
             fault = fault.with_services();
         }
-        if let Some(interval) = interval {
-            fault = fault.interval(seconds(errors, "--nemesis", interval));
-        }
-        nemeses.push(fault);
+
+        let interval_s = interval.map_or(default_interval_s, |text| seconds(errors, option, text));
+        nemeses.push(fault.interval(Duration::from_secs_f64(interval_s)));
     }
     nemeses
 }

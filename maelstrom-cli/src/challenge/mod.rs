@@ -18,7 +18,7 @@ use crate::{
     Failure, Status,
     arguments::{Options, Plan, Test},
     summary,
-    test::{self, Outcome, shrink::BRIEF},
+    test::{self, BRIEF, Outcome},
 };
 
 /// Arguments of `challenge`.
@@ -60,7 +60,7 @@ pub(super) fn run(arguments: &Arguments) -> Result<Status, Failure> {
     };
     let challenge = definitions::find(name).map_err(Failure::bad_argument)?;
     let plans = challenge.tests().map(|(options, _)| test::plan(&test_with(options, arguments)));
-    let plans = plans.collect::<Result<Vec<Plan>, _>>().map_err(Failure::BadArguments)?;
+    let plans = plans.collect::<Result<Vec<Plan>, _>>()?;
     println!("challenge {}: {}\n", challenge.name, challenge.title);
     let (assessments, stopped) = attempt(challenge, &plans)?;
     print_criteria(&assessments);
@@ -86,7 +86,7 @@ fn attempt(challenge: &Challenge, plans: &[Plan]) -> io::Result<(Vec<Assessment>
     let mut tests = challenge.tests().zip(plans);
     for ((_, label), plan) in tests.by_ref() {
         let outcome = test::execute(plan, BRIEF)?;
-        test::print_smaller_run(plan, &outcome, BRIEF);
+        summary::print_diagnosis(plan, &outcome);
         println!("{}", summary::figures(plan, &outcome));
         let figures = Figures::of(&outcome.run);
         let record = Record {

@@ -75,7 +75,7 @@ fn checks(stored: &Stored) -> Result<checker::Options, String> {
     let availability = errors.check("availability", availability).flatten();
     let models = stored.option("consistency-models").map(|models| text(models).parse()).transpose();
     let models = errors.check("consistency-models", models).flatten().unwrap_or_default();
-    errors.into_result().map_err(|errors| errors.join("\n"))?;
+    errors.into_result().map_err(|errors| errors.into_lines().join("\n"))?;
     let compat = stored.option("maelstrom-compat") == Some(&true.into());
     // An aborted run, or one that a signal ended.
     let interrupted = stored.unfinished.is_some() || stored.results.get("interrupted").is_some();

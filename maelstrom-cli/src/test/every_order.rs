@@ -2,14 +2,12 @@
 
 use std::{
     fs,
-    path::PathBuf,
+    path::{Path, PathBuf},
     time::{Duration, SystemTime},
 };
 
 use clap::Args;
-use maelstrom_workbench::{
-    Bounds, cluster::ClusterOptions, format_version::Format, results::Store, run_report::RunInfo,
-};
+use maelstrom_workbench::{Bounds, format_version::Format, results::Store, run_report::RunInfo};
 
 use super::{context, find::SEARCH, plan, run_info};
 use crate::{
@@ -49,13 +47,34 @@ pub(super) struct OrderOptions {
     pub(super) in_order: Option<PathBuf>,
 }
 
-/// Searches, or repeats an order. One that fails is stored like a run.
-pub(super) fn run(test: &Test, options: &OrderOptions, time: Option<Duration>) -> Result<Status, Failure> {
+/// The traces to check.
+pub(super) enum Traces<'a> {
+    /// All traces within these bounds.
+    Within(Bounds),
+    /// The trace in this file.
+    File(&'a Path),
+}
+
+impl OrderOptions {
+    /// Returns the traces that the options ask for, if any.
+    pub(super) fn traces(&self, time_limit: Option<Duration>) -> Option<Traces<'_>> {
+        if let Some(file) = &self.in_order {
+            return Some(Traces::File(file));
+        }
+
+        let bounds = self.every_order?;
+        Some(Traces::Within(time_limit.map_or(bounds, |time| bounds.time(time))))
+    }
+}
+
+/// Checks the traces. A counterexample is stored like a run.
+pub(super) fn run(test: &Test, traces: Traces<'_>) -> Result<Status, Failure> {
     if let Some(word) = test.node_args.first().filter(|word| word.contains('=') && bounds(word).is_ok()) {
         let error =
             format!("--every-order: `{word}` is an argument of the node here; separate bounds with commas");
-        return Err(Failure::BadArguments(vec![error]));
+        return Err(Failure::bad_argument(error));
     }
+
     let mut test = Test { simulate: true, ..test.clone() };
     let given = &mut test.options;
     if given.node.is_empty() && given.nodes.is_none() && given.nodes_file.is_none() {
@@ -63,27 +82,25 @@ pub(super) fn run(test: &Test, options: &OrderOptions, time: Option<Duration>) -
         given.node_count.get_or_insert_with(|| "3".to_owned());
     }
     given.seed.get_or_insert_with(|| "0".to_owned());
-    let plan = plan(&test).map_err(Failure::BadArguments)?;
-    let result = if let Some(file) = &options.in_order {
-        let order = fs::read_to_string(file)
-            .map_err(|error| context(&error, &format!("{} can't be read", file.display())))?;
-        Format::Steps.check_text(&order).map_err(|error| format!("{}: {error}", file.display()))?;
-        plan.program()?.in_order(&order)
-    } else {
-        let bounds = options.every_order.unwrap_or_default();
-        plan.program()?.every_order(time.map_or(bounds, |time| bounds.time(time)))?
+    let mut plan = plan(&test)?;
+
+    let result = match traces {
+        Traces::Within(bounds) => plan.program()?.every_order(bounds)?,
+        Traces::File(file) => {
+            let trace = fs::read_to_string(file)
+                .map_err(|error| context(&error, &format!("{} can't be read", file.display())))?;
+            Format::Steps.check_text(&trace).map_err(|error| format!("{}: {error}", file.display()))?;
+            plan.program()?.in_order(&trace)
+        }
     };
     println!("{result}");
+
     if let Some(failure) = &result.failure {
         let store = Store::create(&test.store, plan.workload.name(), SystemTime::now())?;
-        let reproduce = command_line::for_order(&test, &failure.write_steps(&store)?);
-        let cluster =
-            ClusterOptions { concurrency: failure.run.schedule.concurrency, ..plan.cluster.clone() };
-        store.write(
-            &failure.run,
-            None,
-            RunInfo { reproduce: Some(reproduce.clone()), ..run_info(&plan, &cluster) },
-        )?;
+        let reproduce = command_line::for_trace(&plan, &failure.write_steps(&store)?);
+
+        plan.cluster.concurrency = failure.run.schedule.concurrency;
+        store.write(&failure.run, None, RunInfo { reproduce: Some(reproduce.clone()), ..run_info(&plan) })?;
         println!("  reproduce: {reproduce}\n  report: {}", store.report().display());
     }
     Ok(Status::Judged(result.verdict()))

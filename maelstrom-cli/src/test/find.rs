@@ -26,32 +26,25 @@ pub(super) struct SearchOptions {
 
 pub(super) const SEARCH: &str = "Randomized search and bounded model checking";
 
+/// The effort for the diagnosis. It is higher than usual, since the search may have taken many runs anyway.
+const EFFORT: Effort = Effort { runs: 250, steps: 1_000_000 };
+
 /// Searches, and tests once more with the options of the run that it has found.
-pub(super) fn run(test: &Test, find: &SearchOptions) -> Result<Status, Failure> {
-    let test = Test { simulate: true, ..test.clone() };
-    let searched = plan(&test).map_err(Failure::BadArguments)?;
-    let mut survivable = test.clone();
-    survivable.options.nemesis.clone_from(&find.survives);
-    let survives = plan(&survivable).map_err(|errors| {
-        Failure::BadArguments(errors.iter().map(|error| error.replace("--nemesis", "--survives")).collect())
-    })?;
-    let survives = survives.cluster.nemeses;
-    let time_limit = find.search_time.map(Duration::from_secs);
-    let search = Search { runs: find.find.unwrap_or_default(), time_limit, survives };
-    let found = search.run(&searched.cluster, &|options| simulate(&searched, Stdio::null, options))?;
+pub(super) fn run(test: &Test, runs: u64, options: &SearchOptions) -> Result<Status, Failure> {
+    let plan = plan(&Test { simulate: true, ..test.clone() })?;
+    let search = Search {
+        runs,
+        time_limit: options.search_time.map(Duration::from_secs),
+        survives: plan.parse_faults("--survives", options.survives.as_deref())?,
+    };
+
+    let found = search.run(&plan.cluster, &|options| simulate(&plan, Stdio::null, options))?;
     if found.run.verdict() == Verdict::Valid {
         found.run.warnings.iter().for_each(|warning| eprintln!("warning: {warning}"));
         println!("no failure in {} runs", found.runs);
         return Ok(Status::Judged(Verdict::Valid));
     }
+
     println!("run {} of the search fails:\n", found.runs);
-    let mut failing = test;
-    failing.options.seed = Some(found.run.seed.to_string());
-    failing.options.rate = found.options.rate.to_string();
-    failing.options.time_limit = found.options.time_limit.as_secs().to_string();
-    failing.options.latency = found.options.latency.mean.as_millis().to_string();
-    let faults: Vec<String> = found.options.nemeses.iter().map(ToString::to_string).collect();
-    failing.options.nemesis = Some(faults.join(",")).filter(|faults| !faults.is_empty());
-    // A search may take many runs anyway.
-    run_tests(&failing, Effort { runs: 250, steps: 1_000_000 })
+    run_tests(plan.of_found(found), EFFORT)
 }

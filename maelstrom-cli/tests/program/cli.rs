@@ -306,6 +306,19 @@ fn a_failing_run_is_shrunk_and_can_be_reproduced() {
 }
 
 #[test]
+fn a_shrunk_run_of_named_nodes_is_reproduced() {
+    let sandbox = sandbox!();
+    sandbox.node("always this");
+
+    let stdout = sandbox.run("test --simulate -w echo --bin node -n n7 -n n8 --time-limit 1 --seed 3").stdout;
+    let command = stdout.lines().find_map(|line| line.strip_prefix("reproduce it     maelstrom-workbench "));
+    let outcome = sandbox.run(command.unwrap());
+
+    assert_eq!(outcome.status, 1, "{}", outcome.stderr);
+    assert!(outcome.stdout.contains("1 node, simulated, seed 3"), "{}", outcome.stdout);
+}
+
+#[test]
 fn the_event_that_decided_a_run_is_named_first() {
     let sandbox = sandbox!();
     // Only one of the 128 texts gets a wrong reply.

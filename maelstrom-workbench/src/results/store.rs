@@ -28,6 +28,8 @@ use crate::{
 const HISTORY: &str = "history.jsonl";
 const JOURNAL: &str = "journal.jsonl";
 const REPORT: &str = "report.html";
+const SCHEDULE: &str = "schedule.json";
+const SHRUNK: &str = "shrunk";
 const WHOLE_REPORT: &str = "report-whole.html";
 
 /// The folder of one run. `store/latest` and `store/<workload>/latest` point to it from the beginning, so that its files
@@ -114,10 +116,16 @@ impl Store {
     /// # Errors
     /// If the folder can't be created, or the report of this run can't be copied.
     pub fn shrunk(&self) -> io::Result<(Self, String)> {
-        let store = Self { folder: self.folder.join("shrunk"), report: "../report.html", _lock: None };
+        let store = Self { folder: self.folder.join(SHRUNK), report: "../report.html", _lock: None };
         fs::create_dir_all(store.node_logs())?;
         fs::copy(self.report(), self.folder.join(WHOLE_REPORT))?;
         Ok((store, WHOLE_REPORT.to_owned()))
+    }
+
+    /// The path of the schedule of the [shrunk](Self::shrunk) run.
+    #[doc(hidden)]
+    pub fn shrunk_schedule(&self) -> PathBuf {
+        self.folder.join(SHRUNK).join(SCHEDULE)
     }
 
     /// The folder.
@@ -163,7 +171,7 @@ impl Store {
     /// `results.json`, but no report.
     pub fn write(&self, run: &Run, interrupted: Option<i32>, info: RunInfo) -> io::Result<()> {
         self.replace(HISTORY, |file| run.history.write(file))?;
-        self.replace("schedule.json", |file| run.schedule.write(file))?;
+        self.replace(SCHEDULE, |file| run.schedule.write(file))?;
         // An order of events can fail before its first message.
         if !run.journal.is_empty() || run.history.is_empty() && !self.folder.join(JOURNAL).exists() {
             self.replace(JOURNAL, |file| journal::write(&run.journal, file))?;

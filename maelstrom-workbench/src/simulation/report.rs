@@ -2,7 +2,7 @@
 
 use std::{
     collections::BTreeSet,
-    fmt, io,
+    fmt,
     panic::{AssertUnwindSafe, Location},
     path::PathBuf,
     sync::Arc,
@@ -12,12 +12,16 @@ use super::search::{RUNS_PER_ROUND, has_success};
 use crate::{
     Difference, OperationErrors, Quirk, Run, Value,
     checker::Verdict,
+    diagnose::{Budget, Destination, Diagnosis, FailingRun, Journal, StoreError},
     model_check::{command_by_hand, is_by_hand, write_to_terminal},
     results::Store,
     run_report::RunInfo,
-    shrink::{Effort, Shrunk},
+    shrink::Effort,
     turning_point::TurningPoint,
 };
+
+/// The effort for the turning point after a randomized search, which may have taken many runs anyway.
+const EFFORT_AFTER_SEARCH: Effort = Effort { steps: 5_000_000, ..Effort::BRIEF };
 
 /// The runs of a [`Simulation`](crate::Simulation), one for each seed.
 #[derive(Clone, Debug)]
@@ -38,17 +42,14 @@ pub(super) trait Reproduce: fmt::Debug {
     /// Returns the options for `results.json`.
     fn options(&self) -> Value;
 
-    /// Repeats a run with a journal, and with the states of its nodes around the failure.
-    fn run_again(&self, run: &Run) -> Run;
-
     /// Opens a failing run at its last good step, for a person to go on.
     fn open_by_hand(&self, run: &Run, turning_point: Option<&TurningPoint>);
 
     /// Describes the options of a run, if a search has varied them.
     fn variation(&self, run: &Run) -> Option<String>;
 
-    /// Searches for the event at which a run was lost, with this effort, and for a smaller run that fails in the same way.
-    fn analyse(&self, run: &Run, effort: Effort) -> (Option<TurningPoint>, Option<Shrunk>);
+    /// Prepares one of its runs for a diagnosis.
+    fn failing<'a>(&'a self, run: &'a Run) -> FailingRun<'a>;
 }
 
 impl Report {
@@ -138,13 +139,9 @@ impl Report {
         };
         let mut lines =
             vec![format!("the {} test is {verdict} with seed {} ({count})", self.workload, run.seed)];
-        // A search may take many runs anyway.
-        let effort = if self.searched.is_some() {
-            Effort { steps: 5_000_000, ..Effort::BRIEF }
-        } else {
-            Effort::BRIEF
-        };
-        let (turning_point, shrunk) = self.simulation.0.analyse(run, effort);
+
+        let (diagnosis, report) = self.diagnose(run, format!("{seeds} at {caller}"));
+        let Diagnosis { turning_point, shrunk, store_error } = diagnosis;
         lines.extend(turning_point.as_ref().map(ToString::to_string));
         lines.extend(variation);
         if let Some(shrunk) = &shrunk {
@@ -155,29 +152,48 @@ impl Report {
         let reasons = run.explanations().into_iter().chain(errors.iter().map(ToString::to_string));
         lines.extend(reasons.map(|reason| format!("  {reason}")));
         lines.push(format!("reproduce: `{seeds}` at {caller}"));
-        let (reproduce, options) = (Some(format!("{seeds} at {caller}")), self.simulation.0.options());
+
         if is_by_hand() {
             write_to_terminal(&lines.join("\n  "));
             self.simulation.0.open_by_hand(run, turning_point.as_ref());
         }
         lines.extend(command_by_hand());
-        let info = RunInfo { reproduce, options, turning_point, ..RunInfo::new(&self.workload) };
-        lines.push(match self.store(run, shrunk.as_ref(), info) {
-            Ok(path) => format!("report: {}", path.display()),
-            Err(error) => format!("the run can't be stored ({error})"),
-        });
+        lines.extend(store_error.as_ref().map(ToString::to_string));
+        lines.extend(report.map(|path| format!("report: {}", path.display())));
         lines.join("\n  ")
     }
 
-    /// Stores a failing run, with the smaller one if there is one, and returns the path of its report.
-    fn store(&self, run: &Run, shrunk: Option<&Shrunk>, info: RunInfo) -> io::Result<PathBuf> {
-        let store = Store::of_test(&format!("{}-seed-{}", self.workload, run.seed))?;
-        store.write(&self.simulation.0.run_again(run), None, info.clone())?;
-        if let Some(Shrunk { run, reduction, .. }) = shrunk {
-            let (smaller, whole_run) = store.shrunk()?;
-            let (shrunk, whole_run) = (Some(*reduction), Some(whole_run));
-            smaller.write(run, None, RunInfo { shrunk, whole_run, ..info })?;
-        }
-        Ok(store.report())
+    /// Diagnoses a failing run and stores it. Also returns the path of its report, if that was written.
+    fn diagnose(&self, run: &Run, reproduce: String) -> (Diagnosis, Option<PathBuf>) {
+        let simulation = &self.simulation.0;
+        let failing = simulation.failing(run);
+        let budget = Budget {
+            turning_point: if self.searched.is_some() { EFFORT_AFTER_SEARCH } else { Effort::BRIEF },
+            shrinking: Some(Effort::BRIEF),
+        };
+
+        let store = match Store::of_test(&format!("{}-seed-{}", self.workload, run.seed)) {
+            Ok(store) => store,
+            Err(error) => {
+                let store_error = Some(StoreError::Run(error));
+                return (Diagnosis { store_error, ..failing.diagnose(budget, None) }, None);
+            }
+        };
+
+        let info = RunInfo {
+            reproduce: Some(reproduce),
+            options: simulation.options(),
+            ..RunInfo::new(&self.workload)
+        };
+        let destination = Destination {
+            store: &store,
+            journal: Journal::Missing,
+            info: info.clone(),
+            // The same test finds the same shrunk run.
+            shrunk_info: &|_| info.clone(),
+        };
+
+        let diagnosis = failing.diagnose(budget, Some(&destination));
+        (diagnosis, Some(store.report()).filter(|report| report.exists()))
     }
 }

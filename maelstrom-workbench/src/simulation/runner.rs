@@ -3,7 +3,7 @@
 use std::{
     cell::RefCell,
     convert::Infallible,
-    fmt,
+    fmt, io,
     ops::ControlFlow,
     panic::AssertUnwindSafe,
     rc::Rc,
@@ -28,12 +28,13 @@ use crate::{
     Run, Value,
     checker::Options,
     cluster::{self, ClusterOptions, Problem},
+    diagnose::{self, FailingRun, Simulator},
     harness::node::{NodeStart, SimulatedNode, node_seed},
     journal::Event,
     model_check::When,
     panics::without_messages,
-    shrink::{self, Effort, Shrunk},
-    turning_point::{TurningPoint, turning_point},
+    shrink::{Effort, Shrunk},
+    turning_point::TurningPoint,
     workload::Workload,
 };
 
@@ -139,29 +140,18 @@ println!(\"{failing}\");
 assert!(failing.run.schedule.steps.len() <= 4);
 ```")]
     pub fn shrink(&self, seed: u64) -> Option<Shrunk> {
-        self.shrink_run(&self.run_seed(seed), Effort::THOROUGH)
+        let mut shrunk = self.failing(&self.run_seed(seed)).shrink(Effort::THOROUGH)?;
+        if self.options.journal {
+            shrunk.run = self.run_quietly(diagnose::recording(&shrunk.run, &shrunk.options));
+        }
+
+        Some(shrunk)
     }
 
     /// Searches for the event at which a failing run was lost: see [`turning_point`](crate::turning_point). Returns `None` if
     /// the run of this seed is valid, or if most runs fail in the same way.
     pub fn turning_point(&self, seed: u64) -> Option<TurningPoint> {
-        self.turning_point_of(&self.run_seed(seed), Effort::THOROUGH)
-    }
-
-    fn turning_point_of(&self, run: &Run, effort: Effort) -> Option<TurningPoint> {
-        let options = self.options_of(run.seed, false);
-        turning_point(run, &options, effort, &mut |options| Some(self.rerun(options)))
-    }
-
-    fn shrink_run(&self, original: &Run, effort: Effort) -> Option<Shrunk> {
-        let mut without_journal = |options| Some(self.rerun(ClusterOptions { journal: false, ..options }));
-        let options = self.options_of(original.seed, false);
-        let mut shrunk = shrink::shrink(original, &options, self.workload(), effort, &mut without_journal)?;
-        if self.options.journal {
-            let states = Some(shrunk.run.failure_window());
-            shrunk.run = self.rerun(ClusterOptions { journal: true, states, ..shrunk.options.clone() });
-        }
-        Some(shrunk)
+        self.failing(&self.run_seed(seed)).turning_point(Effort::THOROUGH)
     }
 
     /// What clients do, and how they are checked.
@@ -212,7 +202,7 @@ assert!(failing.run.schedule.steps.len() <= 4);
     }
 
     /// Runs a variant of a run whose panics and events were printed already.
-    fn rerun(&self, options: ClusterOptions) -> Run {
+    fn run_quietly(&self, options: ClusterOptions) -> Run {
         without_messages(|| self.run_with(options))
     }
 
@@ -305,12 +295,6 @@ impl<N: Node> Reproduce for Simulation<N> {
         ])
     }
 
-    fn run_again(&self, run: &Run) -> Run {
-        let mut recording = self.clone();
-        recording.options.states = Some(run.failure_window());
-        without_messages(|| recording.run_seed(run.seed))
-    }
-
     fn variation(&self, run: &Run) -> Option<String> {
         let ClusterOptions { rate, time_limit, latency, nemeses, .. } = self.options_of(run.seed, false);
         let faults: Vec<String> = nemeses.iter().map(ToString::to_string).collect();
@@ -322,8 +306,18 @@ impl<N: Node> Reproduce for Simulation<N> {
         })
     }
 
-    fn analyse(&self, run: &Run, effort: Effort) -> (Option<TurningPoint>, Option<Shrunk>) {
-        (self.turning_point_of(run, effort), self.shrink_run(run, Effort::BRIEF))
+    fn failing<'a>(&'a self, run: &'a Run) -> FailingRun<'a> {
+        FailingRun { run, options: self.options_of(run.seed, false), simulator: self }
+    }
+}
+
+impl<N: Node> Simulator for Simulation<N> {
+    fn workload(&self) -> &dyn Workload {
+        Simulation::workload(self)
+    }
+
+    fn rerun(&self, options: ClusterOptions) -> io::Result<Run> {
+        Ok(self.run_quietly(options))
     }
 }
 

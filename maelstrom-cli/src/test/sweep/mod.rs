@@ -58,31 +58,29 @@ pub(crate) fn run(test: &Test, sweep: &Sweep) -> Result<Status, Failure> {
             .map_err(|error| error.to_string())
             .and_then(|text| record::read(&text))
             .map_err(|error| format!("{}: {error}", file.display()))?,
-        None => make(sweep, &jobs(test, sweep).map_err(Failure::BadArguments)?)?,
+        None => make(sweep, &jobs(test, sweep)?)?,
     };
     print!("{}", table::text(&records));
     Ok(Status::Judged(Verdict::all(records.iter().map(Record::verdict))))
 }
 
 /// Returns the runs of this part, or all errors of the options.
-fn jobs(test: &Test, sweep: &Sweep) -> Result<Vec<Job>, Vec<String>> {
+fn jobs(test: &Test, sweep: &Sweep) -> Result<Vec<Job>, ArgErrors> {
     let mut errors = ArgErrors::default();
     let seeds =
         errors.check("--seeds", seeds(sweep.seeds.as_deref().unwrap_or_default())).unwrap_or_default();
     let shard = sweep.shard.as_deref().map_or(Ok((1, 1)), shard);
     let (part, parts) = errors.check("--shard", shard).unwrap_or((1, 1));
-    let mut errors = errors.into_result().err().unwrap_or_default();
-    let plans: Vec<_> = cells(test).iter().map(test::plan).collect();
-    for error in plans.iter().filter_map(|plan| plan.as_ref().err()).flatten() {
-        // Errors in the common options are reported once.
-        if !errors.contains(error) {
-            errors.push(error.clone());
+
+    let mut plans = Vec::new();
+    for cell in cells(test) {
+        match test::plan(&cell) {
+            Ok(plan) => plans.push(Arc::new(plan)),
+            Err(further) => errors.merge(further),
         }
     }
-    if !errors.is_empty() {
-        return Err(errors);
-    }
-    let plans: Vec<_> = plans.into_iter().flatten().map(Arc::new).collect();
+    errors.into_result()?;
+
     let all = plans.iter().flat_map(|plan| seeds.clone().map(move |seed| (plan, seed)));
     // Parts take turns, so that none has all slow runs.
     let own = all.enumerate().filter(|(k, _)| k % parts == part - 1);
@@ -161,7 +159,7 @@ fn make(sweep: &Sweep, jobs: &[Job]) -> io::Result<Vec<Record>> {
 fn simulate(Job { plan, seed }: &Job) -> io::Result<Record> {
     let cluster = ClusterOptions { seed: *seed, ..plan.cluster.clone() };
     let run = test::simulate(plan, Stdio::inherit, cluster)?;
-    Ok(Record::of(&run, plan, command_line::for_workbench(&plan.test, *seed)))
+    Ok(Record::of(&run, plan, command_line::for_workbench(plan, *seed)))
 }
 
 #[cfg(test)]
@@ -203,7 +201,7 @@ mod tests {
             output: None,
             table: None,
         };
-        let errors = jobs(&test, &sweep).err().unwrap();
+        let errors = jobs(&test, &sweep).err().unwrap().into_lines();
         let of: Vec<_> = errors.iter().map(|error| error.split(':').next().unwrap()).collect();
         assert_eq!(of, ["--seeds", "--shard", "--workload", "--latency"], "{errors:?}");
     }

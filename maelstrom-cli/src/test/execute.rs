@@ -1,0 +1,181 @@
+//! One run of a test: hosted, diagnosed if it is a failing simulation, and stored.
+
+use std::{io, path::Path, process::Stdio, sync::Arc, time::SystemTime};
+
+use maelstrom_workbench::{
+    Run, Value,
+    checker::Verdict,
+    cluster::ClusterOptions,
+    diagnose::{Budget, Destination, Diagnosis, FailingRun, Journal, Simulator, StoreError},
+    lockstep,
+    process::{self, Processes},
+    results::{RunHeader, Store},
+    run_report::RunInfo,
+    shrink::Effort,
+    workload::Workload,
+};
+
+use super::{progress::Progress, watcher::Watcher};
+use crate::{
+    Status,
+    arguments::{Plan, command_line},
+};
+
+/// A run that has ended and is stored.
+pub(crate) struct Outcome {
+    pub(crate) run: Run,
+    /// How the program ends after it.
+    pub(crate) status: Status,
+    /// Empty, unless it is a failing simulation.
+    pub(crate) diagnosis: Diagnosis,
+    pub(crate) store: Store,
+}
+
+/// Runs one test, and stores its results. Fails if it could not be run. The effort is for its diagnosis.
+pub(crate) fn execute(plan: &Plan, effort: Effort) -> io::Result<Outcome> {
+    let test = &plan.test;
+    let program = test.program()?;
+    let store = Store::create(&test.store, plan.workload.name(), SystemTime::now())
+        .map_err(|error| context(&error, &format!("{}: no directory for results", test.store.display())))?;
+
+    let (hosted, journal) = host(plan, &program, &store).inspect_err(|error| {
+        // The directory shows the error as well, if it can be written.
+        let _ = store.write_failure(error, plan.cluster.seed, options(plan));
+    })?;
+    let process::Outcome { run, crashes, interrupted } = hosted;
+
+    // Maelstrom does not check a history if a node has crashed.
+    let has_failed = run.set_up_failed || plan.cluster.compat && !crashes.is_empty();
+    let status = match interrupted {
+        Some(signal) => Status::Interrupted(signal),
+        None if has_failed => Status::Failed,
+        None => Status::Judged(run.verdict()),
+    };
+
+    let stored = if test.simulate && run.verdict() != Verdict::Valid {
+        let shrinking = (status == Status::Judged(Verdict::Invalid)).then_some(effort);
+        diagnose(plan, &run, &store, Budget { turning_point: effort, shrinking })
+    } else {
+        store.write(&run, interrupted, run_info(plan)).map(|()| Diagnosis::default())
+    };
+
+    // The first error explains a missing report.
+    journal.map_err(|error| context(&error, "the journal can't be written"))?;
+    let diagnosis = stored
+        .map_err(|error| context(&error, &format!("{}: results can't be written", store.path().display())))?;
+
+    Ok(Outcome { run, status, diagnosis, store })
+}
+
+/// Diagnoses a failing simulation. Fails if the run itself can't be stored.
+fn diagnose(plan: &Plan, run: &Run, store: &Store, budget: Budget) -> io::Result<Diagnosis> {
+    let failing = FailingRun { run, options: plan.cluster.clone(), simulator: plan };
+    let destination = Destination {
+        store,
+        journal: Journal::Recorded,
+        info: run_info(plan),
+        shrunk_info: &|shrunk| run_info(&plan.of_shrunk(shrunk, store)),
+    };
+
+    match failing.diagnose(budget, Some(&destination)) {
+        Diagnosis { store_error: Some(StoreError::Run(error)), .. } => Err(error),
+        diagnosis => Ok(diagnosis),
+    }
+}
+
+impl Simulator for Plan {
+    fn workload(&self) -> &dyn Workload {
+        &*self.workload
+    }
+
+    fn rerun(&self, options: ClusterOptions) -> io::Result<Run> {
+        simulate(self, Stdio::null, options)
+    }
+}
+
+pub(crate) fn simulate(plan: &Plan, stderr: fn() -> Stdio, cluster: ClusterOptions) -> io::Result<Run> {
+    let Plan { test, workload, checks, .. } = plan;
+    lockstep::simulate(&test.program()?, &test.node_args, stderr, cluster, &**workload, checks)
+}
+
+/// Describes how a run was made, for its report.
+pub(crate) fn run_info(plan: &Plan) -> RunInfo {
+    RunInfo {
+        workload: plan.workload.name().to_owned(),
+        is_simulated: plan.test.simulate,
+        reproduce: Some(command_line::for_workbench(plan, plan.cluster.seed)),
+        options: options(plan),
+        ..RunInfo::default()
+    }
+}
+
+/// Runs the nodes. Returns also whether the journal could be written.
+fn host(plan: &Plan, program: &Path, store: &Store) -> io::Result<(process::Outcome, io::Result<()>)> {
+    let test = &plan.test;
+    let workload = &*plan.workload;
+    let mut cluster = plan.cluster.clone();
+
+    let progress = Progress::new(cluster.time_limit, !test.simulate);
+    let header = RunHeader::new(&run_info(plan), &cluster, workload);
+    let watcher = Arc::new(Watcher::new(store.record(header)?, &test.options, progress));
+    cluster.observer = Some(Arc::clone(&watcher) as _);
+
+    let outcome = watcher.with_progress(|| -> io::Result<process::Outcome> {
+        if test.simulate {
+            let run = simulate(plan, Stdio::inherit, cluster)?;
+            return Ok(process::Outcome { run, crashes: Vec::new(), interrupted: None });
+        }
+
+        let mut processes = Processes::new(program.to_owned(), cluster, workload)
+            .arguments(&test.node_args)
+            .node_logs(std::path::absolute(store.node_logs())?)
+            .data(std::path::absolute(store.data())?)
+            .checks(plan.checks);
+        if test.options.log_stderr {
+            processes = processes.echo_stderr();
+        }
+        processes.run()
+    })?;
+
+    if test.simulate && test.options.log_stderr {
+        let logs = &outcome.run.logs;
+        eprintln!("the last {} log lines of the nodes, in virtual time:", logs.len());
+        for line in logs {
+            eprintln!("{line}");
+        }
+    }
+    Ok((outcome, watcher.recorder.finish()))
+}
+
+pub(super) fn context(error: &io::Error, what: &str) -> io::Error {
+    io::Error::new(error.kind(), format!("{what} ({error})"))
+}
+
+/// Returns the options for `results.json`.
+fn options(plan: &Plan) -> Value {
+    let Plan { test, cluster, transactions, .. } = plan;
+    let options = &test.options;
+    let nemesis = cluster.nemeses.iter().map(|nemesis| Value::from(nemesis.kind().name()));
+
+    Value::object([
+        ("workload", options.checks.workload.as_str().into()),
+        ("bin", options.bin.as_ref().map(|bin| bin.display().to_string()).into()),
+        ("node-args", test.node_args.clone().into()),
+        ("nodes", cluster.nodes.clone().into()),
+        ("concurrency", cluster.concurrency.into()),
+        ("time-limit", cluster.time_limit.as_secs().into()),
+        ("rate", cluster.rate.into()),
+        ("latency", u64::try_from(cluster.latency.mean.as_millis()).unwrap_or(u64::MAX).into()),
+        ("latency-dist", options.latency_dist.as_str().into()),
+        ("nemesis", nemesis.collect()),
+        ("nemesis-interval", plan.nemesis_interval_s.into()),
+        ("topology", options.topology.as_str().into()),
+        ("availability", plan.checks.availability.map(Value::from).into()),
+        ("consistency-models", options.checks.consistency_models.as_str().into()),
+        ("key-count", options.key_count.is_some().then_some(transactions.key_count).into()),
+        ("max-txn-length", transactions.max_txn_length.into()),
+        ("max-writes-per-key", transactions.max_writes_per_key.into()),
+        ("maelstrom-compat", cluster.compat.into()),
+        ("simulate", test.simulate.into()),
+    ])
+}

@@ -92,7 +92,7 @@ pub(super) fn figures(plan: &Plan, outcome: &Outcome) -> String {
     if outcome.status != Status::Judged(Verdict::Valid) {
         lines.row("reproduce", &command_line::for_workbench(plan, run.seed));
         if test.simulate {
-            lines.row("by hand", "the same with `MAELSTROM_STEP=1` before it, from the last good step");
+            lines.row("step debugger", "the same with `MAELSTROM_STEP=1` before it, from the last good step");
         }
     }
     lines.0

@@ -23,7 +23,7 @@ const MAX_RUNS: usize = 250;
 const MIN_SAMPLES: usize = 4;
 /// If the chance is at least this from the beginning, most runs fail, and no event is to blame.
 const LIKELY: f64 = 0.75;
-/// The chance at which a run that was lost gradually is lost.
+/// The chance at which failure counts as inevitable, if no single event made it so.
 const ALMOST_CERTAIN: f64 = 0.9;
 /// Smaller differences can be due to the small number of runs.
 const MIN_RISE: f64 = 0.25;
@@ -39,7 +39,7 @@ pub struct TurningPoint {
     pub runs: usize,
 }
 
-/// An event at which a run was lost.
+/// An event at which failure became inevitable.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct CriticalEvent {
     /// When it happened, in ns by the history's clock.
@@ -57,7 +57,7 @@ impl fmt::Display for TurningPoint {
         match (&self.event, &*self.curve) {
             (Some(CriticalEvent { time, text, chances: [before, after] }), _) => write!(
                 f,
-                "at {:.3} s the run was lost: the chance of failure rose from {} to {} when {text}",
+                "at {:.3} s failure became inevitable: the chance of failure rose from {} to {} when {text}",
                 seconds(*time),
                 percent(*before),
                 percent(*after),
@@ -72,7 +72,7 @@ impl fmt::Display for TurningPoint {
                     .collect();
                 write!(
                     f,
-                    "the run was lost gradually: the chance of failure rose from {}",
+                    "failure became inevitable gradually: the chance of failure rose from {}",
                     points.join(" to ")
                 )
             }

@@ -19,7 +19,7 @@
 //!
 //! A simulated run that fails has a folder `shrunk` of the same kind, with a smaller run that fails in the same way, if one
 //! was found. Its results have `shrunk`, the [reduction](crate::shrink::Reduction). Both have `turning-point`, the
-//! [event](crate::turning_point) at which the whole run was lost, if it was found.
+//! [event](crate::turning_point) at which failure became inevitable in the whole run, if it was found.
 
 mod pretty_json;
 mod recorder;

@@ -78,7 +78,7 @@ impl Report {
     /// Fails the test unless every run is valid, and would be so under Maelstrom, too.
     ///
     /// # Panics
-    /// If not, with the seed, the event at which the run was lost, a smaller run that fails in the same way, if one is found
+    /// If not, with the seed, the event at which failure became inevitable, a smaller run that fails in the same way, if one is found
     /// soon, the reasons, how to reproduce the run, and the path of a report in `tmp` of cargo's target directory. It is the smaller run's report, and links to
     /// that of the whole run. Its folder is a [stored run](crate::results).
     #[track_caller]

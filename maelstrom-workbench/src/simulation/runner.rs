@@ -58,7 +58,7 @@ impl<N: Node> Simulation<N> {
         self.report(runs, None)
     }
 
-    /// Searches for a rare bug: makes up to `runs` runs, and stops at the first that fails. From the first of the
+    /// Randomized search for a rare bug: makes up to `runs` runs, and stops at the first that fails. From the first of the
     /// [seeds](Self::seeds) on, two of three runs have the options as given. The third is varied: it draws its rate, its
     /// length, up to 25 ms more latency, and its faults, from those of the test, those that the nodes [survive](Self::survives), and
     /// [holds](crate::nemesis::Nemesis::holds) of messages. A fault with an interval gets no longer one. With a scenario only faults
@@ -78,6 +78,7 @@ assert!(report.first_failure().is_some());
     ///
     /// # Panics
     /// Like [`run`](Self::run).
+    #[doc(alias("randomized search", "swarm testing"))]
     pub fn find(&self, runs: u64) -> Report {
         self.check_setup();
         let search = Search { runs, ..self.search.clone() };
@@ -148,7 +149,7 @@ assert!(failing.run.schedule.steps.len() <= 4);
         Some(shrunk)
     }
 
-    /// Searches for the event at which a failing run was lost: see [`turning_point`](crate::turning_point). Returns `None` if
+    /// Searches for the event at which failure became inevitable: see [`turning_point`](crate::turning_point). Returns `None` if
     /// the run of this seed is valid, or if most runs fail in the same way.
     pub fn turning_point(&self, seed: u64) -> Option<TurningPoint> {
         self.failing(&self.run_seed(seed)).turning_point(Effort::THOROUGH)

@@ -6,7 +6,6 @@ use std::time::Duration;
 
 use examples::{
     lin_kv::KvNode,
-    models::KeyValue,
     raft::{Paper, Rules},
 };
 use maelstrom_workbench::{
@@ -17,7 +16,7 @@ use maelstrom_workbench::{
 };
 
 use crate::raft_bugs::{
-    CountsOldVotes, CountsReplicas, ForgetsVote, ReadsUnasked, small_cluster, with_properties,
+    CountsOldVotes, CountsReplicas, ForgetsVote, ReadsUnasked, cluster_of_figure_8, small_cluster,
 };
 
 const fn ms(millis: u64) -> Duration {
@@ -101,11 +100,6 @@ fn a_leader_that_commits_an_old_entry_by_counting_replicas_is_found_by_walks() {
     // The same order, with the rules of the paper.
     let paper = small_cluster::<Paper>().in_order(&failure.steps.join("\n"));
     assert!(paper.failure.is_none(), "{paper}");
-}
-
-/// Returns five nodes, as in figure 8 of the paper.
-fn cluster_of_figure_8<R: Rules>() -> Simulation<KvNode<R>> {
-    with_properties(Simulation::model::<KeyValue>().nodes(5))
 }
 
 /// A guided tour, which the README opens.

@@ -9,5 +9,4 @@ mod raft_bugs;
 mod recorded_sessions;
 mod released;
 mod solutions;
-mod tours;
 mod workload_orders;

@@ -2,6 +2,7 @@
 
 use examples::{
     lin_kv::{Command, KvNode},
+    models::KeyValue,
     raft::{Rules, Status, Term},
 };
 use maelstrom::testing::json;
@@ -51,6 +52,11 @@ pub(crate) fn small_cluster<R: Rules>() -> Simulation<KvNode<R>> {
         }
     };
     with_properties(Simulation::without_model().nodes(3).scenario(client("n0")).scenario(client("n1")))
+}
+
+/// Returns five nodes, as in figure 8 of the paper.
+pub(crate) fn cluster_of_figure_8<R: Rules>() -> Simulation<KvNode<R>> {
+    with_properties(Simulation::model::<KeyValue>().nodes(5))
 }
 
 /// Adds what the paper says of every state.

@@ -17,15 +17,10 @@ mod selecting;
 mod steps;
 mod views;
 
-use std::{
-    env,
-    sync::{Arc, LazyLock},
-};
-
-use libtest_mimic::{Arguments, Trial};
+use std::env;
 
 use test_support::{fixtures, webdriver};
-use webdriver::{Driver, Programs};
+use webdriver::Driver;
 
 /// Returns these test functions with their names, which include the module.
 macro_rules! tests {
@@ -61,27 +56,5 @@ fn main() {
         steps::a_cluster_is_driven_by_hand_back_and_on_another_path,
         steps::a_failing_simulation_opens_at_its_last_good_step,
     ];
-    let programs = Programs::find();
-    let is_required = env::var_os("MAELSTROM_BROWSER").is_some_and(|value| value == "required");
-    let is_ignored = !is_required && programs.is_err();
-    if let (true, Err(missing)) = (is_ignored, &programs) {
-        println!("ignored, as there is {missing}; with MAELSTROM_BROWSER=required that is a failure");
-    }
-    // One driver for all tests, started when the first of them needs it.
-    let driver =
-        Arc::new(LazyLock::new(move || Driver::start(&programs?).map_err(|error| error.to_string())));
-    let trials = tests.map(|(name, test)| {
-        let driver = Arc::clone(&driver);
-        let run = move || {
-            test(driver.as_ref().as_ref().map_err(|missing| format!("there is {missing}"))?);
-            Ok(())
-        };
-        Trial::test(name, run).with_ignored_flag(is_ignored)
-    });
-    let mut arguments = Arguments::from_args();
-    // They also wait for browsers, so there are more than cores.
-    arguments.test_threads.get_or_insert(4);
-    let conclusion = libtest_mimic::run(&arguments, trials.into());
-    drop(driver);
-    conclusion.exit();
+    webdriver::run(&tests);
 }

@@ -2,8 +2,10 @@
 //!
 //! The crates for this bring an asynchronous runtime and a hundred others, for a dozen requests in JSON.
 
+mod harness;
 mod input;
 
+pub use harness::{BrowserTest, run};
 pub use input::{Action, Key};
 
 use std::{

@@ -1,5 +1,10 @@
-//! The guided tours in a real browser. Without `chromium` and `chromedriver` on the `PATH` nothing is tested here, and with
-//! `MAELSTROM_BROWSER=required` that is a failure.
+//! The guided tours in a real browser. Without one the test is ignored.
+
+#![allow(clippy::unwrap_used)]
+
+#[allow(dead_code, reason = "the tours show one of the bugs")]
+#[path = "nodes/raft_bugs.rs"]
+mod raft_bugs;
 
 use std::{
     env,
@@ -7,10 +12,24 @@ use std::{
     process::{Child, Command, Stdio},
 };
 
+use examples::raft::Paper;
 use maelstrom::testing::{Value, json};
-use test_support::webdriver::{Action, Browser, Driver, Key, Programs};
+use test_support::webdriver::{self, Action, Browser, Driver, Key};
 
-/// A test of this program that has opened its run, until this is dropped.
+use crate::raft_bugs::{CountsReplicas, cluster_of_figure_8};
+
+const FIGURE_8: &str = include_str!("../tours/figure_8.txt");
+const COMMIT_RULE: &str = include_str!("../tours/commit_rule.txt");
+
+fn main() {
+    match env::var("TOUR_UNDER_TEST").as_deref() {
+        Ok("figure_8") => _ = cluster_of_figure_8::<CountsReplicas>().in_order(FIGURE_8),
+        Ok("commit_rule") => _ = cluster_of_figure_8::<Paper>().in_order(COMMIT_RULE),
+        _ => webdriver::run(&[("the_tours_end_as_their_texts_say", the_tours_end_as_their_texts_say)]),
+    }
+}
+
+/// A child process that serves a tour, until this is dropped.
 struct Opened(Child);
 
 impl Drop for Opened {
@@ -20,10 +39,14 @@ impl Drop for Opened {
     }
 }
 
-/// Opens the run of a test, and returns the address of its page.
-fn open(test: &str) -> (Opened, String) {
+/// Opens a tour, and returns the address of its page.
+fn open(tour: &str) -> (Opened, String) {
     let mut command = Command::new(env::current_exe().unwrap());
-    command.args([test, "--exact"]).env("MAELSTROM_STEP", "1").stdout(Stdio::null()).stderr(Stdio::piped());
+    command
+        .env("TOUR_UNDER_TEST", tour)
+        .env("MAELSTROM_STEP", "1")
+        .stdout(Stdio::null())
+        .stderr(Stdio::piped());
     let mut child = command.spawn().unwrap();
     let mut lines = BufReader::new(child.stderr.take().unwrap()).lines().map(Result::unwrap);
     let address = lines.find_map(|line| Some(line.strip_prefix("go on at ")?.to_owned())).unwrap();
@@ -89,22 +112,12 @@ fn follow_tour(browser: &Browser<'_>) -> usize {
     steps
 }
 
-#[test]
-fn the_tours_end_as_their_texts_say() {
-    let programs = match Programs::find() {
-        Ok(programs) => programs,
-        Err(missing) => {
-            let is_required = env::var_os("MAELSTROM_BROWSER").is_some_and(|value| value == "required");
-            assert!(!is_required, "there is {missing}");
-            return;
-        }
-    };
-    let driver = Driver::start(&programs).unwrap();
+fn the_tours_end_as_their_texts_say(driver: &Driver) {
     let browser = driver.open().unwrap();
     browser.resize(800, 600).unwrap();
-    let (_opened, address) = open("broken_rafts::figure_8");
+    let (_opened, address) = open("figure_8");
     browser.go(&address).unwrap();
-    click_steps(&browser, include_str!("../../tours/figure_8.txt"));
+    click_steps(&browser, FIGURE_8);
     assert_eq!(text_of(&browser, "#verdict"), "✕ invalid");
 
     // A seed continues from any point.
@@ -116,7 +129,7 @@ fn the_tours_end_as_their_texts_say() {
     assert_eq!((follow_tour(&browser), &*text_of(&browser, "#verdict")), (12, "✕ invalid"));
     assert!(text_of(&browser, "#by-hand p").contains("There is no x"));
 
-    let (_opened, address) = open("broken_rafts::commit_rule");
+    let (_opened, address) = open("commit_rule");
     browser.go(&address).unwrap();
     assert_eq!((follow_tour(&browser), &*text_of(&browser, "#verdict")), (8, "✓ valid"));
     assert_eq!(browser.console().unwrap().len(), 0);

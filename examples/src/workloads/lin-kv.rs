@@ -61,6 +61,22 @@ mod tests {
         Nemesis::duplication().interval(secs(2))
     }
 
+    fn one_way_partitions() -> Nemesis {
+        Nemesis::one_way_partitions().interval(secs(3))
+    }
+
+    fn majority_pauses() -> Nemesis {
+        Nemesis::pauses().targets(Targets::Majority).interval(secs(1))
+    }
+
+    fn reordering() -> Nemesis {
+        Nemesis::reordering().interval(secs(2))
+    }
+
+    fn slow_links() -> Nemesis {
+        Nemesis::slow_links().interval(secs(2))
+    }
+
     fn survives(faults: impl IntoIterator<Item = Nemesis>, seeds: Range<u64>) {
         Simulation::<KvNode>::new(LinKv)
             .clients_per_node(2)
@@ -76,7 +92,7 @@ mod tests {
     #[test]
     fn it_is_linearizable_under_partitions() {
         survives([partitions()], 0..5);
-        survives([partitions(), Nemesis::one_way_partitions().interval(secs(3))], 0..5);
+        survives([partitions(), one_way_partitions()], 0..5);
     }
 
     #[test]
@@ -87,16 +103,14 @@ mod tests {
     #[test]
     fn it_tolerates_pauses() {
         survives([pauses()], 0..5);
-        survives([Nemesis::pauses().targets(Targets::Majority).interval(secs(1))], 0..5);
+        survives([majority_pauses()], 0..5);
     }
 
     #[test]
     fn it_is_linearizable_with_lost_duplicated_slow_and_reordered_messages() {
         survives([loss()], 0..5);
         survives([duplication()], 0..5);
-        let reordering = Nemesis::reordering().interval(secs(2));
-        let slow_links = Nemesis::slow_links().interval(secs(2));
-        survives([loss(), duplication(), reordering, slow_links], 0..5);
+        survives([loss(), duplication(), reordering(), slow_links()], 0..5);
     }
 
     #[test]
@@ -106,11 +120,13 @@ mod tests {
 
     /// Five hundred runs of each combination. Use an optimised build.
     #[test]
-    #[ignore = "takes two minutes, with --release"]
+    #[ignore = "takes minutes; run by .ci/soak"]
     fn it_tolerates_each_fault_and_all_together_in_many_runs() {
-        for fault in [partitions(), kills(), pauses(), loss(), duplication()] {
+        for fault in [partitions(), kills(), pauses(), majority_pauses(), loss(), duplication()] {
             survives([fault], 0..500);
         }
+        survives([partitions(), one_way_partitions()], 0..500);
+        survives([loss(), duplication(), reordering(), slow_links()], 0..500);
         survives([partitions(), kills(), pauses(), loss(), duplication()], 0..500);
     }
 

@@ -133,6 +133,16 @@ mod tests {
 
     #[test]
     fn it_is_strictly_serializable_under_each_fault_and_all_together() {
+        survives_faults(4);
+    }
+
+    #[test]
+    #[ignore = "takes minutes; run by .ci/soak"]
+    fn it_is_strictly_serializable_in_many_runs() {
+        survives_faults(100);
+    }
+
+    fn survives_faults(runs: u64) {
         let all = [
             Nemesis::partitions().interval(secs(4)),
             Nemesis::kills().targets(Targets::All).interval(secs(5)),
@@ -142,7 +152,7 @@ mod tests {
         ];
         let each = all.iter().map(std::slice::from_ref).chain([&all[..]]);
         for nemeses in each {
-            simulation().rate(30.0).nemeses(nemeses.iter().copied()).seeds(0..4).run().assert_valid();
+            simulation().rate(30.0).nemeses(nemeses.iter().copied()).seeds(0..runs).run().assert_valid();
         }
     }
 

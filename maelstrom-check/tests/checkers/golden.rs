@@ -1,4 +1,4 @@
-//! Histories with the verdicts of Maelstrom's own checkers. `maelstrom-workbench/tests/golden/README.md` says where they are from.
+//! Histories with the verdicts of Maelstrom's own checkers. `tests/golden/README.md` says where they are from.
 
 use maelstrom_check::{
     Quirk, Value, check,

@@ -38,7 +38,7 @@ fn has_order(left: &[Op], value: &Value, compat: bool) -> bool {
 
 #[test]
 fn verdicts_are_those_of_a_search_through_all_orders() {
-    let count = std::env::var("HISTORIES").map_or(10_000, |count| count.parse().unwrap());
+    let count = test_support::histories::count_or(10_000);
     let mut random = Stream::new(13, "histories");
     let mut found = [0; 2];
     for _ in 0..count {

@@ -1,4 +1,4 @@
-//! Histories of transactions with the verdicts of Maelstrom's own checkers. `maelstrom-workbench/tests/golden/README.md` says where they are
+//! Histories of transactions with the verdicts of Maelstrom's own checkers. `tests/golden/README.md` says where they are
 //! from.
 
 use std::collections::BTreeSet;

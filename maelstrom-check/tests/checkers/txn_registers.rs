@@ -1,7 +1,7 @@
 //! Compares the checker of `txn-rw-register` with a search through all orders of small histories, and with recorded
 //! histories whose correct verdict is known.
 //!
-//! `HISTORIES=100000 cargo test --workspace --test library txn_registers` compares more of them.
+//! `.ci/soak` compares more of them.
 
 use maelstrom_check::{
     Value, check,
@@ -238,7 +238,7 @@ fn judge(history: &History, models: &str) -> CheckResult {
 
 #[test]
 fn a_history_is_valid_if_and_only_if_an_order_explains_it() {
-    let count = std::env::var("HISTORIES").map_or(1_000, |count| count.parse().unwrap());
+    let count = test_support::histories::count_or(1_000);
     let mut random = Stream::new(0, "registers");
     let mut invalid = [0; 4];
     for _ in 0..count {

@@ -7,7 +7,7 @@ use maelstrom_workbench::{
     history::{History, Kind, Operation, Process},
 };
 use test_support::{
-    histories::{golden, registers},
+    histories::{count_or, golden, registers},
     lin_kv::{Store, typed},
     random::Stream,
 };
@@ -42,7 +42,7 @@ fn a_model_agrees_with_the_checker_of_lin_kv_on_all_recorded_histories() {
 #[test]
 fn a_model_agrees_with_the_checker_of_lin_kv_on_random_histories() {
     let mut random = Stream::new(21, "histories");
-    for number in 0..3_000 {
+    for number in 0..count_or(3_000) {
         assert_agreement(&registers::random_history(&mut random, 8), &number.to_string());
     }
 }

@@ -9,6 +9,14 @@ use maelstrom_check::{
     history::{History, Kind, Operation, Process},
 };
 
+/// Returns the number of random histories to check: `HISTORIES`, if it is set. Prints it for `.ci/soak`.
+pub fn count_or(default: u32) -> u32 {
+    let count =
+        std::env::var("HISTORIES").map_or(default, |count| count.parse().expect("HISTORIES is a number"));
+    println!("checking {count} histories");
+    count
+}
+
 /// Parses a history of lines such as `0 invoke add 5`: process, kind, function, value as JSON (null if there is none).
 /// `read!` is a read of the final phase. Operations are 10 ms apart, the first at 0.
 pub fn history(lines: &str) -> History {

@@ -54,6 +54,7 @@ pub struct Options {
     /// Whether it is valid that no operation of a kind succeeds: a scenario checks by itself which ones have to.
     pub may_fail: bool,
     /// Whether a history is unknown if it takes much longer to check for linearizability than to simulate.
+    #[doc(hidden)]
     pub quick: bool,
 }
 

@@ -6,11 +6,11 @@ use maelstrom::{
     ErrorCode, Node,
     engine::{Engine, EngineOptions, Output},
 };
-use maelstrom_check::checker::{
+
+use super::{
     CheckError, CheckResult, Options,
     model::{Numbers, Reply, Request, State, StateMachine, check_state_machine},
 };
-
 use crate::{
     Value,
     history::{History, declared_fields},

@@ -79,6 +79,12 @@ mod tests {
     use super::*;
 
     #[test]
+    fn every_workload_can_be_checked_by_name() {
+        let checked: Vec<_> = maelstrom_check::WORKLOAD_CHECKERS.iter().map(|(name, _)| *name).collect();
+        assert_eq!(checked, WORKLOADS.each_ref().map(|entry| entry.name));
+    }
+
+    #[test]
     fn workloads_are_listed_under_their_names() {
         for entry in &WORKLOADS {
             assert_eq!(entry.create(TxnOptions::default()).name(), entry.name);

@@ -30,6 +30,7 @@ impl<T> Default for Numbers<T> {
     }
 }
 
+#[expect(clippy::missing_panics_doc, reason = "numbers and indices convert to each other")]
 impl<T: Clone + Eq + Hash> Numbers<T> {
     /// Returns the number of an item, which is added if it is new.
     pub fn number(&mut self, item: T) -> u32 {

@@ -62,7 +62,6 @@ mod schedule;
 pub mod service;
 pub mod shrink;
 mod simulation;
-pub mod topology;
 pub mod turning_point;
 pub mod workload;
 
@@ -76,6 +75,7 @@ pub use maelstrom_check::{
     COMMON_CHECKERS, CheckFn, Difference, Integer, Quirk, UnknownName, Value, check, checker_of,
 };
 pub use model_check::{Bounds, ByHand, Exploration, FailingOrder};
+pub use network::topology;
 pub use process::conformance;
 pub use run::{MinorityActivity, Reason, judge};
 pub use schedule::{ParseScheduleError, Schedule, Scheduled, Step};

@@ -4,6 +4,7 @@
 
 mod latency;
 mod queue;
+pub mod topology;
 
 use std::{
     collections::{BTreeMap, BTreeSet, HashMap},

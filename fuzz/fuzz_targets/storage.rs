@@ -6,6 +6,7 @@ use libfuzzer_sys::fuzz_target;
 use maelstrom::storage::{Batch, Snapshot};
 
 // The format is private to the crate.
+#[expect(dead_code, reason = "only the runtime checks which node wrote a file")]
 #[path = "../../maelstrom-node/src/storage/wal_format.rs"]
 mod wal_format;
 

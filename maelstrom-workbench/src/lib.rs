@@ -42,6 +42,7 @@ pub mod cluster;
 mod deprecated;
 #[doc(hidden)]
 pub mod diagnose;
+#[doc(hidden)]
 pub mod format_version;
 pub mod guide;
 mod harness;
@@ -79,6 +80,6 @@ pub use network::topology;
 pub use process::conformance;
 pub use run::{MinorityActivity, Reason, judge};
 pub use schedule::{ParseScheduleError, Schedule, Scheduled, Step};
+pub use simulation::{AnyCall, Program, Report, ScenarioError, Simulation, TestCluster, lockstep};
 #[doc(hidden)]
-pub use simulation::parallel;
-pub use simulation::{AnyCall, Program, Report, ScenarioError, Simulation, TestCluster, lockstep, search};
+pub use simulation::{parallel, search};

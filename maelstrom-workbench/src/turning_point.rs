@@ -83,6 +83,7 @@ impl fmt::Display for TurningPoint {
 /// Searches for the turning point of a failing run, which was made with these options.
 ///
 /// Returns `None` if the run is valid, if most runs fail in the same way, or if the effort does not suffice.
+#[doc(hidden)]
 pub fn turning_point(
     original: &Run,
     options: &ClusterOptions,

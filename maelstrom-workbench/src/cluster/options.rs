@@ -43,6 +43,7 @@ pub struct ClusterOptions {
     /// The operations and faults of the main phase, if they are not to be drawn from the seed.
     pub schedule: Option<Arc<Schedule>>,
     /// The time after which a simulation draws from another seed, and that seed. Messages in flight keep their latencies.
+    #[doc(hidden)]
     pub redraw: Option<(Duration, u64)>,
     /// Whether to record a journal of all messages.
     pub journal: bool,
@@ -53,6 +54,7 @@ pub struct ClusterOptions {
     /// Whether faults end, and the cluster has time to recover, even if the workload has no final operations.
     pub recovers: bool,
     /// Whether checks are [quick](crate::checker::Options::quick).
+    #[doc(hidden)]
     pub quick_checks: bool,
     /// The limits at which a run ends as invalid.
     pub limits: RunLimits,
@@ -111,6 +113,7 @@ impl ClusterOptions {
     }
 
     /// Returns the number of clients for a workload, which may need more than [`concurrency`](Self::concurrency).
+    #[doc(hidden)]
     pub fn clients(&self, workload: &dyn Workload) -> usize {
         let scheduled = self.schedule.as_ref().map(|schedule| schedule.concurrency);
         scheduled.unwrap_or_else(|| clients(workload, self.nodes.len(), self.concurrency, self.compat))
@@ -119,6 +122,7 @@ impl ClusterOptions {
 
 /// Returns the number of clients to use when `requested` are asked for. With `compat` these are the same, as in
 /// Maelstrom; otherwise some workloads need more.
+#[doc(hidden)]
 pub fn clients(workload: &dyn Workload, nodes: usize, requested: usize, compat: bool) -> usize {
     if compat { requested } else { workload.clients(nodes, requested) }
 }

@@ -26,10 +26,14 @@ mod recorder;
 mod run_header;
 mod store;
 
+#[doc(hidden)]
 pub use pretty_json::PrettyJson;
 pub use recorder::Recorder;
+#[doc(hidden)]
 pub use run_header::RunHeader;
-pub use store::{Store, is_running};
+pub use store::Store;
+#[doc(hidden)]
+pub use store::is_running;
 
 use std::time::Duration;
 
@@ -101,6 +105,7 @@ pub fn net(run: &Run) -> Value {
 }
 
 /// Returns those members of the results that depend on the checkers.
+#[doc(hidden)]
 pub fn verdict_members(run: &Run) -> impl Iterator<Item = (String, Value)> {
     let reasons = run.reasons();
     let own = [
@@ -117,6 +122,7 @@ pub fn verdict_members(run: &Run) -> impl Iterator<Item = (String, Value)> {
 }
 
 /// Returns a stored run as it was before it was checked. Check its version first: [`Format::check_json`].
+#[doc(hidden)]
 pub fn stored_run(results: &Value, history: History, schedule: Schedule) -> Run {
     let start = member(results, "history-start").map_or(Duration::ZERO, Duration::from_nanos);
     let during_run = results.get("during-run");
@@ -149,6 +155,7 @@ fn differences_from_texts(results: &Value) -> Vec<Difference> {
 }
 
 /// Returns a member of the results as typed data. `None` if there is none, or one of another version.
+#[doc(hidden)]
 pub fn member<T: DeserializeOwned>(results: &Value, name: &str) -> Option<T> {
     serde_json::from_str(&results.get(name)?.to_string()).ok()
 }

@@ -44,19 +44,24 @@ mod text;
 mod untagged_requests;
 
 pub(crate) use charts::latency_quantiles;
-pub use charts::{Charts, Quantile, Rate, latencies};
-pub use data::{Controls, FaultWindow, ReportData, RunInfo, StoppedMessages};
-pub use evidence::MissingValues;
-#[doc(hidden)]
-pub use message_rows::{Delivery, MessageRow};
-pub use messages::{Messages, TypeCounts};
-pub use operations::{MAX_OPERATIONS, Operation};
-pub use page::{MAX_PAGE_SIZE, runs_page};
-pub use propagation::{PropagatedValue, Propagation, ValueTrace};
-pub use sample::MAX_MESSAGES;
-pub use steps::{LogEntry, States};
-pub use story::{StoryStep, StoryTarget};
+pub use data::{ReportData, RunInfo};
 use text::escape_html;
+
+// The columns and limits of the page, which the program also reads.
+#[doc(hidden)]
+pub use self::{
+    charts::{Charts, Quantile, Rate, latencies},
+    data::{Controls, FaultWindow, StoppedMessages},
+    evidence::MissingValues,
+    message_rows::{Delivery, MessageRow},
+    messages::{Messages, TypeCounts},
+    operations::{MAX_OPERATIONS, Operation},
+    page::{MAX_PAGE_SIZE, runs_page},
+    propagation::{PropagatedValue, Propagation, ValueTrace},
+    sample::MAX_MESSAGES,
+    steps::{LogEntry, States},
+    story::{StoryStep, StoryTarget},
+};
 
 use std::{ops::Range, time::Duration};
 

@@ -23,6 +23,7 @@ use crate::{
 
 /// Limits of the search for a smaller run. Time is not limited, so that every machine finds the same run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[doc(hidden)]
 pub struct Effort {
     /// The maximum number of runs.
     pub runs: usize,
@@ -38,6 +39,7 @@ impl Effort {
 }
 
 /// Makes a run with other options, if it can.
+#[doc(hidden)]
 pub type Rerun<'r> = &'r mut dyn FnMut(ClusterOptions) -> Option<Run>;
 
 /// A smaller run that fails in the same way as the original one.
@@ -62,6 +64,7 @@ impl fmt::Display for Shrunk {
 /// Searches for a smaller run that fails in the same way as `original`, which was made with these options.
 ///
 /// Returns `None` if the run is valid, or if a replay of its schedule does not fail in the same way.
+#[doc(hidden)]
 pub fn shrink(
     original: &Run,
     options: &ClusterOptions,

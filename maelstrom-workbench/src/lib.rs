@@ -39,6 +39,7 @@
 
 pub mod checker;
 pub mod cluster;
+mod debugger;
 mod deprecated;
 #[doc(hidden)]
 pub mod diagnose;
@@ -47,7 +48,6 @@ pub mod format_version;
 pub mod guide;
 mod harness;
 pub mod history;
-pub mod http;
 pub mod journal;
 mod model_check;
 mod nanos;
@@ -63,19 +63,23 @@ mod schedule;
 pub mod service;
 pub mod shrink;
 mod simulation;
+mod trace;
 pub mod turning_point;
 pub mod workload;
 
-pub use cluster::{NodeState, PossibleCause, Run, RunObserver, StaleAnswer};
+pub use debugger::ByHand;
+#[doc(hidden)]
+pub use debugger::http;
 #[doc(hidden)]
 pub use deprecated::*;
+pub use harness::{NodeState, PossibleCause, Run, RunObserver, StaleAnswer};
 pub use history::{ErrorCount, OperationError, OperationErrors};
 #[doc(hidden)]
 pub use maelstrom_check::checker::quantile::quantile;
 pub use maelstrom_check::{
     COMMON_CHECKERS, CheckFn, Difference, Integer, Quirk, UnknownName, Value, check, checker_of,
 };
-pub use model_check::{Bounds, ByHand, Exploration, FailingOrder};
+pub use model_check::{Bounds, Exploration, FailingOrder};
 pub use network::topology;
 pub use process::conformance;
 pub use run::{MinorityActivity, Reason, judge};

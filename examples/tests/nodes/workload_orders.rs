@@ -114,7 +114,7 @@ fn a_search_in_which_nothing_succeeds_is_undecided() {
 }
 
 #[test]
-#[should_panic(expected = "the kafka workload can't be searched in every order")]
+#[should_panic(expected = "the kafka workload can't be model checked")]
 fn operations_of_several_requests_are_refused() {
     Simulation::<CountsIds>::new(Kafka::default()).every_order(Bounds::default());
 }
@@ -123,7 +123,7 @@ fn operations_of_several_requests_are_refused() {
 fn a_node_has_to_accept_the_topology() {
     let search = || Simulation::<CountsIds>::new(Broadcast).every_order(Bounds::default()).assert_valid();
     let text = std::panic::catch_unwind(search).unwrap_err().downcast::<String>().unwrap();
-    assert!(text.contains("no handler for `topology`") && text.contains("report: "), "{text}");
+    assert!(text.contains("does not support `topology`") && text.contains("report: "), "{text}");
 }
 
 /// A counter for one node, with a bug that only time shows.

@@ -3,7 +3,7 @@
 use std::{fmt::Write, hash::Hash, rc::Rc, time::Duration};
 
 use maelstrom::{
-    ErrorCode, Node,
+    Node,
     engine::{Engine, EngineOptions, Output},
 };
 
@@ -13,6 +13,10 @@ use super::{
 };
 use crate::{
     Value,
+    harness::{
+        handshake::init_line,
+        reply::{ErrorReply, body_of},
+    },
     history::{History, declared_fields},
 };
 
@@ -56,11 +60,9 @@ pub(crate) struct ModelNode<M: Model> {
 
 impl<M: Model> ModelNode<M> {
     pub(crate) fn new() -> Self {
-        const INIT: &str =
-            r#"{"src":"c1","dest":"n1","body":{"type":"init","msg_id":0,"node_id":"n1","node_ids":["n1"]}}"#;
         let mut engine = Engine::<M>::new((), EngineOptions::new(0));
         let mut output = Output::default();
-        engine.receive(Duration::ZERO, INIT.as_bytes());
+        engine.receive(Duration::ZERO, init_line("c1", "n1", &["n1"]).as_bytes());
         engine.take_output(&mut output);
         let mut node = Self { engine, output, states: Numbers::default() };
         node.current();
@@ -73,9 +75,8 @@ impl<M: Model> ModelNode<M> {
         *current = M::clone(&self.states.get(state));
         self.engine.receive(Duration::ZERO, line.as_bytes());
         self.engine.take_output(&mut self.output);
-        let messages =
-            self.output.messages().filter_map(|(_, line)| serde_json::from_str::<Value>(line).ok());
-        let mut bodies = messages.filter_map(|message| message.get("body").cloned());
+
+        let mut bodies = self.output.messages().filter_map(|(_, line)| body_of(line));
         bodies.find(|body| body.get("in_reply_to").is_some())
     }
 
@@ -115,14 +116,13 @@ fn request_line(request: Request<'_>) -> String {
 
 fn read_reply(request: Request<'_>, body: Option<Value>) -> Result<Reply, CheckError> {
     let body = body.ok_or_else(|| format!("the model does not reply to {request} at once"))?;
-    if body.get("type").and_then(Value::as_str) != Some("error") {
-        return Ok(Ok(declared_fields(body)));
-    }
 
-    let text = body.get("text").and_then(Value::as_str).unwrap_or_default();
-    let code = ErrorCode::from(body.get("code").and_then(Value::as_i64).unwrap_or(-1));
-    if matches!(code, ErrorCode::NotSupported | ErrorCode::MalformedRequest | ErrorCode::Crash) {
-        return Err(format!("the model can't handle {request}: {text}").into());
+    match ErrorReply::of(&body) {
+        None => Ok(Ok(declared_fields(body))),
+        Some(error) if error.is_unhandled() => {
+            let text = error.text.as_str().unwrap_or_default();
+            Err(format!("the model can't handle {request}: {text}").into())
+        }
+        Some(error) => Ok(Err(error.code.name())),
     }
-    Ok(Err(code.name()))
 }

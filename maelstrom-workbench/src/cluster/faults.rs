@@ -1,14 +1,10 @@
 //! Faults: what the nemesis does to nodes and to the network.
 
-use std::collections::BTreeMap;
-
 use super::{Action, Cluster};
 use crate::{
     Value,
-    history::{Kind, Process},
     nemesis::{Fault, FaultKind},
     network::Address,
-    workload::Op,
 };
 
 impl Cluster<'_> {
@@ -17,11 +13,9 @@ impl Cluster<'_> {
         if !self.fault_kinds.contains(&fault.kind()) {
             self.fault_kinds.push(fault.kind());
         }
-        let outcome = self.apply(fault, actions).unwrap_or_else(|| fault.completion(&self.options.nodes));
-        let op = Op::new(fault.name(), fault.invocation());
-        for value in [op.value.clone(), outcome] {
-            self.record(Process::Nemesis, Kind::Info, &op, value, None, BTreeMap::new());
-        }
+
+        let affected = self.apply(fault, actions);
+        self.recorder().fault(fault, affected);
     }
 
     /// Returns the nodes concerned, where they are known only now.

@@ -1,14 +1,12 @@
 //! The start of nodes: each gets an `init`, and then the workload's set-up request.
 
-use std::time::Duration;
-
-use maelstrom::ErrorCode;
-
-use super::{Cluster, error_of, phases::Phase, state::Requester, type_of};
-use crate::{Value, journal::summary, network::Address};
-
-const INIT_TIMEOUT: Duration = Duration::from_secs(10);
-const SET_UP_TIMEOUT: Duration = Duration::from_secs(5);
+use super::{Cluster, phases::Phase, state::Requester};
+use crate::{
+    Value,
+    harness::handshake::{INIT_MSG_ID, SetUp, Stage, init_request},
+    journal::summary,
+    network::Address,
+};
 
 impl Cluster<'_> {
     /// Sends an `init` to the nodes that are to be started by now. Returns whether there were any.
@@ -24,66 +22,46 @@ impl Cluster<'_> {
     /// Sends a node its `init`, from a new client.
     pub(super) fn send_init(&mut self, node: usize) {
         let client = self.network.open_client();
-        let name = &self.nodes.quoted_names[node];
-        let node_ids = self.nodes.quoted_names.join(",");
-        let body = format!(r#""type":"init","node_id":{name},"node_ids":[{node_ids}]"#);
-        self.send_request(client, node, &body, Requester::Init(node), 1, INIT_TIMEOUT);
+        let body = init_request(&self.options.nodes[node], &self.options.nodes);
+        self.send_request(client, node, &body, Requester::Init(node), INIT_MSG_ID);
     }
 
     pub(super) fn handle_init_reply(&mut self, node: usize, reply: Option<Value>) {
-        let name = &self.options.nodes[node];
-        let Some(body) = reply else {
-            // Maelstrom's words.
-            let text = format!(
-                "expected node {name} to respond to an init message, but it did not within {} s",
-                INIT_TIMEOUT.as_secs()
-            );
-            let is_first = matches!(self.phase, Phase::Handshake);
-            return if is_first { self.give_up(text) } else { self.problem(text) };
-        };
-        if type_of(&body) != Some("init_ok") {
-            return self.give_up(format!("{name} replied to its `init` with {body}, expected an `init_ok`"));
-        }
-        self.nodes.up.insert(node);
-        if self.nodes.up.len() == self.options.nodes.len() && !matches!(self.phase, Phase::Handshake) {
-            self.main_phase.all_up_since = Some(self.main_elapsed());
+        let is_restart = !matches!(self.phase, Phase::Handshake);
+
+        match Stage::Init.check(&self.options.nodes[node], reply) {
+            // The other nodes can go on without it.
+            Err(error) if is_restart && error.is_timeout() => self.problem(error.to_string()),
+            Err(error) => self.give_up(error.to_string()),
+            Ok(()) => {
+                self.nodes.up.insert(node);
+                if is_restart && self.nodes.up.len() == self.options.nodes.len() {
+                    self.main_phase.all_up_since = Some(self.main_elapsed());
+                }
+            }
         }
     }
 
     /// Begins the phase in which nodes get the workload's set-up request. Without one it is over at once.
     pub(super) fn set_up(&mut self) {
         let nodes = self.options.nodes.len();
-        let (body, reply) = self.workload.set_up(&self.options.nodes, self.options.topology).unzip();
-        self.phase = Phase::SetUp { missing: if body.is_some() { nodes } else { 0 }, reply };
+        let set_up = SetUp::of(self.workload, &self.options.nodes, self.options.topology);
+        self.phase = Phase::SetUp { missing: if set_up.is_some() { nodes } else { 0 } };
+
         for node in 0..nodes {
             let client = self.network.open_client();
-            if let Some(body) = &body {
-                self.send_request(client, node, body.fields(), Requester::SetUp(node), 1, SET_UP_TIMEOUT);
+            if let Some(SetUp { request, stage }) = &set_up {
+                self.send_request(client, node, request, Requester::SetUp(node, *stage), 1);
             }
         }
     }
 
-    pub(super) fn handle_set_up_reply(&mut self, node: usize, reply: Option<Value>) {
-        let name = &self.options.nodes[node];
-        let Some(body) = reply else {
-            let limit = SET_UP_TIMEOUT.as_secs();
-            let text = format!("{name} did not reply to the workload's set-up request within {limit} s");
-            return self.give_up(text);
-        };
-        let Phase::SetUp { missing, reply: expected } = &mut self.phase else { return };
-        if type_of(&body) == *expected {
+    pub(super) fn handle_set_up_reply(&mut self, node: usize, stage: Stage, reply: Option<Value>) {
+        if let Err(error) = stage.check(&self.options.nodes[node], reply) {
+            self.give_up(error.to_string());
+        } else if let Phase::SetUp { missing } = &mut self.phase {
             *missing -= 1;
-            return;
         }
-        let request = expected.and_then(|reply| reply.strip_suffix("_ok")).unwrap_or("?");
-        self.give_up(if error_of(&body).0 == ErrorCode::NotSupported {
-            format!(
-                "{name} does not support `{request}`, which each node gets before all other requests: add a handler \
-                 that replies `{request}_ok`"
-            )
-        } else {
-            format!("{name} replied to `{request}` with {body}")
-        });
     }
 
     /// Whether a node or service does not exist yet. Services appear with the last node, which is as late as possible in

@@ -1,16 +1,15 @@
 //! Messages: sent by nodes, and delivered to nodes, clients and services.
 
-use std::{
-    borrow::Cow,
-    collections::BTreeMap,
-    fmt::{self, Write as _},
-    sync::Arc,
-    time::Duration,
-};
+use std::{borrow::Cow, collections::BTreeMap, sync::Arc, time::Duration};
 
-use super::{Action, Cluster, Delivery, InvalidLine, clients::Received, phases::Phase};
+use super::{Action, Cluster, Delivery, InvalidLine, Traffic, phases::Phase};
 use crate::{
     Difference, Quirk,
+    harness::{
+        recorder::line_with_id,
+        reply::body_of,
+        services::{Randomness, Served, ServiceRequest},
+    },
     journal::{Cause, Event, EventKind, Trigger, summary},
     nanos::nanos,
     network::{Address, InFlight},
@@ -22,15 +21,6 @@ const MAX_EXCERPT: usize = 2_000;
 const MAX_REPORTED_LINES: u64 = 10;
 /// The maximum number of messages in flight whose types are counted.
 const MAX_COUNTED_MESSAGES: usize = 10_000;
-
-/// The numbers of messages, as Maelstrom's `net` checker counts them.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Traffic {
-    /// Messages sent.
-    pub sent: u64,
-    /// Messages received.
-    pub received: u64,
-}
 
 impl Cluster<'_> {
     /// Sends a message of a node. `line` is the whole message, `dest` its receiver, and `trigger` the reason for it, if
@@ -124,18 +114,11 @@ impl Cluster<'_> {
 
     /// Adds an event to the journal, and passes it to the observer.
     fn log(&mut self, kind: EventKind, id: u64, trigger: Option<Trigger>, line: &Arc<str>) {
-        let (has_journal, observer) = (self.options.journal, &self.options.observer);
-        if !has_journal && observer.is_none() {
-            return;
-        }
-        let (cause, handled) = trigger.map_or((None, None), |it| (Some(it.cause), it.handled));
-        let event = Event { time: self.now, kind, id, cause, handled, line: Arc::clone(line) };
-        if let Some(observer) = observer {
-            observer.message(&event);
-        }
-        if has_journal {
+        if self.options.journal {
             self.journal_bytes += (size_of::<Event>() + line.len()) as u64;
-            self.run.journal.push(event);
+        }
+        if self.options.journal || self.options.observer.is_some() {
+            self.recorder().message(kind, id, trigger, line);
         }
     }
 
@@ -159,8 +142,8 @@ impl Cluster<'_> {
         if self.network.is_node(message.dest) {
             let InFlight { id, dest, line, .. } = message;
             actions.push(Action::Deliver(Delivery { node: dest.0, id, line }));
-        } else if let Some(service) = self.network.service(message.dest) {
-            self.serve(service, &message);
+        } else if self.network.service(message.dest).is_some() {
+            self.serve(&message);
         } else {
             self.handle_reply(&message);
         }
@@ -170,17 +153,23 @@ impl Cluster<'_> {
         }
     }
 
-    fn serve(&mut self, service: usize, message: &InFlight) {
-        let Ok(Received { body }) = serde_json::from_str(&message.line) else { return };
-        let src = Arc::clone(self.network.name(message.src));
-        let (service, random) = &mut self.services[service];
-        let answer = service.handle(self.now, &src, &body, random);
-        let (name, reply) = (service.name(), answer.line(service.name(), &src, &body));
+    fn serve(&mut self, message: &InFlight) {
+        let Some(body) = body_of(&message.line) else { return };
+        let request = ServiceRequest {
+            src: self.network.name(message.src),
+            dest: self.network.name(message.dest),
+            body,
+        };
+
+        let served = self.services.serve(self.now, &request, Randomness::Streams(&mut self.service_streams));
+        let Served { service, answer, reply } = served.expect("the network has the names of these services");
+
         if self.network.is_node(message.src) {
             let overwritten = answer.stale_since.map(|at| nanos(at.saturating_sub(self.run.history_start)));
-            self.observations.answered(name, &src, &body, overwritten, self.history_time());
+            self.observations.answered(service, request.src, &request.body, overwritten, self.history_time());
         }
         self.maelstrom_would.extend(answer.would.map(|(quirk, text)| Difference { quirk, text }));
+
         if let Some(reply) = reply.filter(|_| self.network.is_open(message.src)) {
             let trigger = Trigger::from(Cause::Message(message.id));
             self.send_line(message.dest, message.src, &reply, Some(trigger));
@@ -202,13 +191,6 @@ impl Cluster<'_> {
         self.problem(format!("{reason}, {} in flight{most}", self.network.in_flight));
         self.phase = Phase::Done;
     }
-}
-
-/// Returns a message with this id, from its text without the opening brace. `buffer` is reused.
-pub(super) fn line_with_id(buffer: &mut String, id: u64, rest: impl fmt::Display) -> Arc<str> {
-    buffer.clear();
-    write!(buffer, "{{\"id\":{id},{rest}").expect("a string accepts everything");
-    buffer.as_str().into()
 }
 
 /// Returns the first characters of a line, with its length if some are left out.

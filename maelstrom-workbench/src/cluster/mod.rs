@@ -1,4 +1,4 @@
-//! A run without its nodes: handshakes, clients, operations, services, faults and history, on top of the network.
+//! The timed scheduler: a run without its nodes, with its phases, clients and faults on top of the network.
 //!
 //! [`Cluster`] is a state machine that hosts drive, simulated ones and those of processes. A host passes in the time
 //! and what nodes have sent. It gets back [`Action`]s for its nodes, and the time of the next call.
@@ -8,11 +8,8 @@ mod faults;
 mod handshake;
 mod invalid_line;
 mod messages;
-mod observer;
 mod options;
 mod phases;
-mod possible_cause;
-mod run;
 mod scenario;
 mod state;
 
@@ -23,33 +20,33 @@ use std::{
     time::Duration,
 };
 
-use maelstrom::ErrorCode;
-
-pub(crate) use self::phases::RECOVERY_TIME;
+pub use self::options::{ClusterOptions, RunLimits, clients};
 use self::{
     clients::Worker,
     phases::Phase,
     scenario::ScenarioClient,
     state::{MainPhase, Nodes, Observations, PendingRequests},
 };
-pub(crate) use self::{invalid_line::InvalidLine, messages::excerpt, scenario::completion};
-pub use self::{
-    messages::Traffic,
+pub(crate) use self::{invalid_line::InvalidLine, messages::excerpt};
+pub use crate::harness::{
     observer::RunObserver,
-    options::{ClusterOptions, RunLimits, clients},
     possible_cause::{PossibleCause, StaleAnswer},
-    run::{NodeState, Problem, Run},
-    state::FINAL_PHASE_LIMIT,
+    recovery::FINAL_PHASE_LIMIT,
+    run::{NodeState, Problem, Run, Traffic},
 };
 use crate::{
-    Difference, Value,
+    Difference,
+    harness::{
+        recorder::Recorder,
+        recovery::RECOVERY_TIME,
+        services::{ServiceStreams, Services},
+    },
     history::{History, Process},
     nanos::nanos,
     nemesis::FaultKind,
     network::Network,
-    random::{Stream, Streams},
+    random::Streams,
     schedule::Schedule,
-    service::{self, Service},
     workload::Workload,
 };
 
@@ -98,7 +95,8 @@ pub struct Cluster<'w> {
     main_phase: MainPhase,
     pub(crate) network: Network,
     nodes: Nodes,
-    services: Vec<(Box<dyn Service>, Stream)>,
+    services: Services,
+    service_streams: ServiceStreams,
     workers: Vec<Worker>,
     requests: PendingRequests,
     /// The memory that the journal takes, in bytes.
@@ -122,10 +120,8 @@ impl<'w> Cluster<'w> {
         let requested = scheduled.unwrap_or(options.concurrency);
         options.concurrency = options.clients(workload);
         let streams = Streams::new(options.seed);
-        let services = service::all(options.compat);
-        let service_names: Vec<&str> = services.iter().map(|service| service.name()).collect();
-        let random = service_names.iter().map(|name| streams.stream(&format!("service.{name}")));
-        let random: Vec<_> = random.collect();
+        let services = Services::new(options.compat);
+        let service_names: Vec<&str> = services.names().collect();
         let mut network =
             Network::new(&options.nodes, &service_names, options.latency, options.compat, streams);
         let scenario = options.scenario.then(|| ScenarioClient::new(network.open_client()));
@@ -143,7 +139,8 @@ impl<'w> Cluster<'w> {
             main_phase: MainPhase::new(&options, workload, streams),
             network,
             nodes: Nodes::new(&options.nodes, &mut streams.stream("setup.order")),
-            services: services.into_iter().zip(random).collect(),
+            service_streams: services.streams(streams),
+            services,
             workers: (0..options.concurrency as u64).map(Worker::new).collect(),
             requests: PendingRequests::default(),
             journal_bytes: 0,
@@ -196,7 +193,7 @@ impl<'w> Cluster<'w> {
         self.options.seed = seed;
         self.network.redraw(seed);
         self.main_phase.redraw(now.saturating_sub(self.main_phase.start), seed);
-        self.services.iter_mut().for_each(|(_, random)| random.redraw(seed));
+        self.service_streams.redraw(seed);
     }
 
     /// Whether the run is over.
@@ -228,7 +225,7 @@ impl<'w> Cluster<'w> {
 
     /// Reports a problem, which makes the run invalid.
     pub fn problem(&mut self, text: String) {
-        self.run.problems.push(Problem { time: self.now, text });
+        self.recorder().problem(text);
     }
 
     /// Reports a warning, which does not change the verdict.
@@ -270,6 +267,15 @@ impl<'w> Cluster<'w> {
         &self.run.problems
     }
 
+    fn recorder(&mut self) -> Recorder<'_> {
+        Recorder {
+            run: &mut self.run,
+            now: self.now,
+            keeps_journal: self.options.journal,
+            observer: self.options.observer.as_deref(),
+        }
+    }
+
     /// Returns the time by the history's clock, in ns.
     fn history_time(&self) -> u64 {
         nanos(self.now.saturating_sub(self.run.history_start))
@@ -289,18 +295,6 @@ impl fmt::Debug for Cluster<'_> {
     }
 }
 
-fn type_of(body: &Value) -> Option<&str> {
-    body.get("type").and_then(Value::as_str)
-}
-
-/// Returns the code of an error reply, and the error in histories: `[name, text]`.
-fn error_of(body: &Value) -> (ErrorCode, Value) {
-    // A missing or invalid code counts as unknown.
-    let code = ErrorCode::from(body.get("code").and_then(Value::as_i64).unwrap_or(-1));
-    let text = body.get("text").cloned().unwrap_or_default();
-    (code, Value::List(vec![code.name().into(), text]))
-}
-
 #[doc(hidden)]
 #[deprecated(note = "use `RunLimits`")]
 pub type Budget = RunLimits;
@@ -311,4 +305,4 @@ pub const FINALE: Duration = FINAL_PHASE_LIMIT;
 
 #[doc(hidden)]
 #[deprecated(note = "the time to recover is internal to the cluster")]
-pub const RECOVERY: Duration = phases::RECOVERY_TIME;
+pub const RECOVERY: Duration = RECOVERY_TIME;

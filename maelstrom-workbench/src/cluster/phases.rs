@@ -2,9 +2,10 @@
 
 use std::time::Duration;
 
-use super::{Action, Cluster, state::FinalPhase};
+use super::{Action, Cluster};
 use crate::{
     Difference, Quirk,
+    harness::recovery::{FinalOperation, FinalOperations, RECOVERY_TIME, has_final_operations},
     nemesis::{Fault, FaultKind, Nemesis},
     network::{Distribution, Latency},
     random::Streams,
@@ -12,14 +13,11 @@ use crate::{
     workload::GeneratorContext,
 };
 
-/// The time for the cluster to recover before the final operations.
-pub(crate) const RECOVERY_TIME: Duration = Duration::from_secs(10);
-
 pub(super) enum Phase {
     /// Nodes are started, and answer their `init`.
     Handshake,
-    /// Nodes answer the workload's set-up request with this type of reply.
-    SetUp { missing: usize, reply: Option<&'static str> },
+    /// Nodes answer the workload's set-up request.
+    SetUp { missing: usize },
     /// Clients perform operations, and the nemesis causes faults.
     Main,
     /// Outstanding operations are completed.
@@ -27,7 +25,7 @@ pub(super) enum Phase {
     /// Faults have ended, and the cluster recovers.
     Recovering { until: Duration },
     /// Clients perform final operations.
-    Final(Box<FinalPhase>),
+    Final(Box<FinalOperations>),
     /// The run has ended normally, or at a limit.
     Done,
     /// The run has ended early.
@@ -62,13 +60,13 @@ impl Cluster<'_> {
                 }
                 self.set_up();
             }
-            Phase::SetUp { missing: 0, .. } => {
+            Phase::SetUp { missing: 0 } => {
                 self.main_phase.start = self.now;
                 self.phase = Phase::Main;
             }
             Phase::Main => return self.step_main(actions),
             Phase::Draining if self.main_phase.workers.are_all_free() => {
-                if self.workload.final_generator(&self.run.history).is_none() && !self.options.recovers {
+                if !has_final_operations(self.workload, &self.run.history) && !self.options.recovers {
                     self.phase = Phase::Done;
                 } else {
                     for kind in self.possible_faults() {
@@ -78,14 +76,14 @@ impl Cluster<'_> {
                 }
             }
             Phase::Recovering { until } if *until <= self.now && !self.requests.has_init() => {
-                let random = Streams::new(self.options.seed).stream("operations.final");
-                let generator = self.workload.final_generator(&self.run.history);
-                self.phase = generator.map_or(Phase::Done, |generator| {
-                    Phase::Final(Box::new(FinalPhase::new(generator, random, self.workers.len(), self.now)))
-                });
+                let streams = Streams::new(self.options.seed);
+                let workers = self.workers.len();
+                let operations =
+                    FinalOperations::begin(self.workload, &self.run.history, workers, streams, self.now);
+                self.phase = operations.map(Box::new).map_or(Phase::Done, Phase::Final);
             }
             Phase::Final(phase) => {
-                if let Some((worker, op)) = phase.take(self.now) {
+                if let Some(FinalOperation { worker, op, .. }) = phase.take(self.now) {
                     self.invoke(worker, op);
                 } else if phase.is_over() && self.main_phase.workers.are_all_free() {
                     self.phase = Phase::Done;

@@ -6,10 +6,15 @@ use std::{
     time::Duration,
 };
 
-use super::{Cluster, clients::Received, error_of, phases::Phase, type_of};
+use super::{Cluster, phases::Phase};
 use crate::{
     Value,
-    history::{Kind, Process, declared_fields},
+    harness::{
+        operation::{Completion, op_of_call},
+        recorder::Further,
+        reply::body_of,
+    },
+    history::Kind,
     journal::{Cause, Trigger},
     network::{Address, InFlight},
     workload::Op,
@@ -19,18 +24,29 @@ use crate::{
 #[derive(Debug)]
 pub(super) struct ScenarioClient {
     address: Address,
-    /// Operations without a reply by `msg_id`, with their processes.
-    pending: BTreeMap<u64, (u64, Op)>,
+    /// Operations without a reply by `msg_id`.
+    pending: BTreeMap<u64, PendingCall>,
     /// The processes that can't begin another operation.
     busy: BTreeSet<u64>,
     replies: Vec<Arc<str>>,
     has_ended: bool,
 }
 
+#[derive(Debug)]
+struct PendingCall {
+    process: u64,
+    op: Op,
+}
+
 impl ScenarioClient {
     pub(super) fn new(address: Address) -> Self {
-        let (pending, busy) = (BTreeMap::new(), BTreeSet::new());
-        Self { address, pending, busy, replies: Vec::new(), has_ended: false }
+        Self {
+            address,
+            pending: BTreeMap::new(),
+            busy: BTreeSet::new(),
+            replies: Vec::new(),
+            has_ended: false,
+        }
     }
 }
 
@@ -42,24 +58,23 @@ impl Cluster<'_> {
     /// Sends a message of the scenario to a node. A request is recorded as an operation.
     pub(crate) fn send_of_scenario(&mut self, dest: &str, line: &str) {
         let dest = self.network.find(dest).expect("a scenario calls nodes that exist");
-        let message: Received = serde_json::from_str(line).expect("an engine writes messages");
-        let msg_id = integer(&message.body, "msg_id");
-        let trigger = msg_id.map(|_| Trigger::from(Cause::Operation(self.run.history.len())));
+        let body = body_of(line).expect("an engine writes messages");
         let scenario = self.scenario.as_mut().expect("there is a scenario");
         let address = scenario.address;
-        if let Some(msg_id) = msg_id {
-            let f = type_of(&message.body).unwrap_or_default().to_owned().into();
-            let op = Op { f, value: declared_fields(message.body), is_final: false };
-            // Each node has one of the last workers, which have no other operations.
-            let (nodes, workers) = (self.options.nodes.len(), self.options.concurrency);
-            let worker = (workers - nodes..workers).find(|worker| worker % nodes == dest.0);
-            let mut processes = (worker.expect("each node has one") as u64..).step_by(workers);
-            let process = processes.find(|process| scenario.busy.insert(*process));
-            let process = process.expect("there are enough");
-            scenario.pending.insert(msg_id, (process, op.clone()));
-            self.record(Process::Client(process), Kind::Invoke, &op, op.value.clone(), None, BTreeMap::new());
-        }
-        self.send_line(address, dest, line, trigger);
+        let Some(msg_id) = integer(&body, "msg_id") else { return self.send_line(address, dest, line, None) };
+
+        // Each node has one of the last workers, which have no other operations.
+        let nodes = self.options.nodes.len();
+        let workers = self.options.concurrency;
+        let worker = (workers - nodes..workers).find(|worker| worker % nodes == dest.0);
+        let mut processes = (worker.expect("each node has one") as u64..).step_by(workers);
+        let process = processes.find(|process| scenario.busy.insert(*process)).expect("there are enough");
+
+        let op = op_of_call(body);
+        scenario.pending.insert(msg_id, PendingCall { process, op: op.clone() });
+
+        let invocation = self.recorder().invoke(process, &op, Further::new());
+        self.send_line(address, dest, line, Some(Trigger::from(Cause::Operation(invocation))));
     }
 
     /// Handles a message to the scenario. Returns whether it was one.
@@ -69,14 +84,16 @@ impl Cluster<'_> {
             return false;
         };
         scenario.replies.push(Arc::clone(&message.line));
-        let Received { body } = serde_json::from_str(&message.line).unwrap_or_default();
+
+        let body = body_of(&message.line).unwrap_or_default();
         let pending = integer(&body, "in_reply_to").and_then(|msg_id| scenario.pending.remove(&msg_id));
-        let Some((process, op)) = pending else { return true };
-        let (kind, value, error) = completion(&op.value, body);
-        if kind != Kind::Info {
+        let Some(PendingCall { process, op }) = pending else { return true };
+
+        let completion = Completion::of_call(body);
+        if completion.kind() != Kind::Info {
             scenario.busy.remove(&process);
         }
-        self.record(Process::Client(process), kind, &op, value, error, BTreeMap::new());
+        self.recorder().complete(process, &op, completion, Further::new());
         true
     }
 
@@ -112,16 +129,6 @@ impl Cluster<'_> {
         }
         is_running
     }
-}
-
-/// Returns the kind, the value and the error with which a reply completes an operation in a node's own types.
-pub(crate) fn completion(arguments: &Value, reply: Value) -> (Kind, Value, Option<Value>) {
-    if type_of(&reply) != Some("error") {
-        return (Kind::Ok, declared_fields(reply), None);
-    }
-    let (code, error) = error_of(&reply);
-    let kind = if code.is_definite() { Kind::Fail } else { Kind::Info };
-    (kind, arguments.clone(), Some(error))
 }
 
 fn integer(body: &Value, name: &str) -> Option<u64> {

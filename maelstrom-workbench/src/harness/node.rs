@@ -1,6 +1,6 @@
 //! A node that is driven step by step: an engine in this process, or a program in lock step.
 
-use std::{any::Any, borrow::Borrow, io, sync::Arc, time::Duration};
+use std::{any::Any, borrow::Borrow, io, rc::Rc, sync::Arc, time::Duration};
 
 use maelstrom::{
     Node,
@@ -9,7 +9,13 @@ use maelstrom::{
 };
 use rand::Rng;
 
-use crate::{random::Streams, run::SIMULATED_EPOCH};
+use crate::random::Streams;
+
+/// The Unix time at which every simulated run begins: 2024-01-01.
+pub(crate) const SIMULATED_EPOCH: Duration = Duration::from_secs(1_704_067_200);
+
+/// Starts a node, at first or after a kill.
+pub(crate) type StartNode = Rc<dyn Fn(NodeStart) -> io::Result<Box<dyn SimulatedNode>>>;
 
 /// Returns the seed of a node's own random generator. It differs after each restart.
 pub(crate) fn node_seed(seed: u64, name: &str, restarts: u32) -> u64 {
@@ -42,8 +48,8 @@ pub(crate) trait SimulatedNode {
     /// See [`Engine::begin_step`].
     fn begin_step(&mut self, name: u64) -> io::Result<()>;
 
-    /// Returns the [hash of its state](Engine::state_hash), and its [fingerprint](Engine::fingerprint).
-    fn fingerprint(&mut self) -> Option<(u64, u64)>;
+    /// Returns `None` if it does not implement `Debug`.
+    fn fingerprint(&mut self) -> Option<NodeHashes>;
 }
 
 impl<N: Node> SimulatedNode for Engine<N> {
@@ -83,10 +89,19 @@ impl<N: Node> SimulatedNode for Engine<N> {
         Ok(())
     }
 
-    fn fingerprint(&mut self) -> Option<(u64, u64)> {
+    fn fingerprint(&mut self) -> Option<NodeHashes> {
         let state = self.state_hash()?;
-        Some((state, Engine::fingerprint(self, state)?))
+        Some(NodeHashes { state, engine: Engine::fingerprint(self, state)? })
     }
+}
+
+/// The hashes by which the model checker recognises a node's state.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct NodeHashes {
+    /// See [`Engine::state_hash`].
+    pub(crate) state: u64,
+    /// See [`Engine::fingerprint`].
+    pub(crate) engine: u64,
 }
 
 /// What a node is given in a step.

@@ -1,11 +1,11 @@
-//! [`Bounds`] of a search.
+//! [`Bounds`] of a model check.
 
 use std::time::Duration;
 
-/// How much can happen while a search tries every order of deliveries: by default, nothing but deliveries.
+/// The bounds of a model check. By default, nothing happens but deliveries, in every order.
 ///
-/// Each number is that of a whole run. With `timers(2)`, for example, up to two timers fire, at any node and any time.
-/// States multiply with each, so begin with small numbers.
+/// Each number is that of a whole trace. With `timers(2)`, for example, up to two timers fire, at any node and
+/// any time. States multiply with each, so begin with small numbers.
 #[derive(Clone, Copy, Debug)]
 pub struct Bounds {
     pub(super) timers: u8,
@@ -13,10 +13,19 @@ pub struct Bounds {
     pub(super) losses: u8,
     pub(crate) duplicates: u8,
     pub(crate) operations: usize,
-    pub(crate) clients_are_remote: bool,
+    pub(super) clients: ClientPlacement,
     pub(super) states: usize,
     pub(super) walks: u64,
     pub(super) time: Duration,
+}
+
+/// Whether the messages of clients take time.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum ClientPlacement {
+    /// An operation begins when its request arrives, and ends when the reply is sent.
+    Local,
+    /// An operation begins when its request is sent, and ends when the reply arrives.
+    Remote,
 }
 
 impl Default for Bounds {
@@ -27,7 +36,7 @@ impl Default for Bounds {
             losses: 0,
             duplicates: 0,
             operations: 3,
-            clients_are_remote: false,
+            clients: ClientPlacement::Local,
             states: 100_000_000,
             walks: 0,
             time: Duration::from_secs(60),
@@ -36,9 +45,18 @@ impl Default for Bounds {
 }
 
 impl Bounds {
-    /// Allows all that can happen: the greatest number stands for no limit.
+    /// The greatest bound is never used up.
+    pub(super) const UNLIMITED: u8 = u8::MAX;
+
+    /// Allows any number of timers and faults.
     pub(crate) fn without_limits(self) -> Self {
-        Self { timers: u8::MAX, kills: u8::MAX, losses: u8::MAX, duplicates: u8::MAX, ..self }
+        Self {
+            timers: Self::UNLIMITED,
+            kills: Self::UNLIMITED,
+            losses: Self::UNLIMITED,
+            duplicates: Self::UNLIMITED,
+            ..self
+        }
     }
 
     /// Sets how many timers can fire. Each runs its node's timers until the node sends something or changes its state.
@@ -77,7 +95,7 @@ impl Bounds {
     /// longer, which makes more orders of them legal. It has no effect with one of Maelstrom's workloads.
     #[must_use]
     pub fn remote_clients(self) -> Self {
-        Self { clients_are_remote: true, ..self }
+        Self { clients: ClientPlacement::Remote, ..self }
     }
 
     /// Sets how many states are searched at most. The default is 100 million.
@@ -87,8 +105,8 @@ impl Bounds {
     }
 
     /// Sets how many random walks are made at least, within the [time](Self::time), if there are more than the
-    /// [states](Self::states) that are searched. By default, walks end with the search. With a load, each draw of
-    /// operations has an equal part of both numbers.
+    /// [states](Self::states) that are searched. By default, walks end with the search. With a load, each sample of
+    /// client scripts has an equal part of both numbers.
     #[must_use]
     pub fn walks(self, walks: u64) -> Self {
         Self { walks, ..self }

@@ -1,57 +1,58 @@
-//! Fast hashes of numbers, for tables that are read for each state.
+//! Fast hashes for the tables of one search, and pinned ones for all that saved traces depend on.
 
 use std::{
     collections::{HashMap, HashSet},
-    hash::{BuildHasherDefault, DefaultHasher, Hash, Hasher},
+    hash::{BuildHasher, Hash, Hasher},
 };
 
-/// A map whose keys are a few small numbers.
-pub(super) type NumberMap<K, V> = HashMap<K, V, BuildHasherDefault<NumberHasher>>;
+use siphasher::sip::SipHasher13;
 
-pub(super) type HashSetOfHashes = HashSet<u64, BuildHasherDefault<NumberHasher>>;
+pub(super) type FastMap<K, V> = HashMap<K, V, foldhash::fast::FixedState>;
+pub(super) type FastSet<T> = HashSet<T, foldhash::fast::FixedState>;
 
-pub(super) fn hash(value: impl Hash) -> u64 {
-    let mut hasher = DefaultHasher::new();
-    value.hash(&mut hasher);
-    hasher.finish()
+/// A hash that stands for a value within one search.
+///
+/// Two of n values collide with a probability of about n² / 2⁶⁵: for 100 million, one in 4,000.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+pub(super) struct Digest(u64);
+
+impl Digest {
+    #[inline]
+    pub(super) fn of(value: impl Hash) -> Self {
+        Self(foldhash::quality::FixedState::default().hash_one(value))
+    }
 }
 
-/// Returns a hash of a world. Two of n different worlds have the same with a probability of about n² / 2⁶⁵: for 100 million
-/// worlds, that is one in 4,000.
-pub(super) fn hash_words(words: &[u32]) -> u64 {
-    let (pairs, rest) = words.as_chunks::<2>();
-    let last = rest.first().map_or(u64::from(u32::MAX), |word| u64::from(*word));
-    pairs.iter().fold(fold(last, words.len() as u64), |hash, [low, high]| {
-        fold(hash, u64::from(*low) | u64::from(*high) << 32)
-    })
+/// A hash that is the same in every release and on every machine.
+///
+/// It seeds the random numbers of a step, so with another value a saved trace would no longer replay. It
+/// bypasses `Hash`, whose encoding may change.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+pub(super) struct PinnedHash(pub(super) u64);
+
+impl PinnedHash {
+    pub(super) fn of_text(text: &str) -> Self {
+        const TERMINATOR: u8 = 0xff;
+
+        let mut hasher = SipHasher13::new();
+        hasher.write(text.as_bytes());
+        hasher.write_u8(TERMINATOR);
+        Self(hasher.finish())
+    }
+
+    pub(super) fn and(self, other: Self) -> Self {
+        let bytes = [self.0.to_le_bytes(), other.0.to_le_bytes()];
+        Self(SipHasher13::new().hash(bytes.as_flattened()))
+    }
 }
 
-/// Mixes two numbers by a multiplication, of whose result both halves are used.
-fn fold(a: u64, b: u64) -> u64 {
-    const FACTOR: u64 = 0x9e37_79b9_7f4a_7c15;
-    let product = u128::from(a.rotate_left(29) ^ b ^ 0x243f_6a88_85a3_08d3) * u128::from(FACTOR);
-    u64::try_from((product >> 64) ^ (product & u128::from(u64::MAX))).expect("it has 64 bits")
-}
+#[cfg(test)]
+mod tests {
+    use super::*;
 
-#[derive(Clone, Copy, Default)]
-pub(super) struct NumberHasher(u64);
-
-impl Hasher for NumberHasher {
-    fn write(&mut self, bytes: &[u8]) {
-        for byte in bytes {
-            self.write_u64((*byte).into());
-        }
-    }
-
-    fn write_u32(&mut self, number: u32) {
-        self.write_u64(number.into());
-    }
-
-    fn write_u64(&mut self, number: u64) {
-        self.0 = fold(self.0, number);
-    }
-
-    fn finish(&self) -> u64 {
-        self.0
+    #[test]
+    fn pinned_hashes_are_those_of_released_traces() {
+        assert_eq!(PinnedHash::of_text("n0 → n1: gossip").0, 13_101_752_911_779_745_395);
+        assert_eq!(PinnedHash(1).and(PinnedHash(2)).0, 18_088_007_599_891_946_824);
     }
 }

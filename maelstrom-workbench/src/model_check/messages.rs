@@ -1,27 +1,48 @@
-//! All messages of an exploration, each with a number.
+//! The table of all messages of a model check.
 
-use std::{cell::OnceCell, collections::HashMap, sync::Arc};
+use std::{cell::OnceCell, sync::Arc};
 
 use serde::Deserialize;
 
-use super::hashing::hash;
-use crate::Value;
-
-/// The number of a message. Equal messages have the same.
-pub(crate) type MessageId = u32;
+use super::{
+    hashing::{FastMap, PinnedHash},
+    ids::{Address, MessageId},
+};
+use crate::{
+    Value,
+    harness::{operation::op_of_call, reply::body_of},
+    trace::Label,
+    workload::Op,
+};
 
 #[derive(Debug)]
-pub(super) struct Message {
-    /// The sender and the receiver, as indices of the participants' names.
-    pub(super) src: usize,
-    pub(super) dest: usize,
+pub(crate) struct Message {
+    pub(crate) src: Address,
+    pub(crate) dest: Address,
     pub(super) line: Arc<str>,
-    /// A hash of the line, the same in all explorations.
-    pub(super) hash: u64,
+    /// A hash of the line.
+    pub(super) hash: PinnedHash,
     pub(super) msg_id: Option<u64>,
     pub(super) in_reply_to: Option<u64>,
-    /// See [`Messages::label`].
-    label: OnceCell<Box<str>>,
+    /// The workload's operation that this request invokes. A call in the node's own types has none.
+    pub(super) op: Option<Box<Op>>,
+    label: OnceCell<Box<Label>>,
+    label_text: OnceCell<Box<str>>,
+}
+
+/// The name that a participant has in messages.
+#[derive(Debug)]
+pub(super) struct Endpoint {
+    pub(super) name: String,
+    pub(super) address: Address,
+}
+
+#[derive(Debug)]
+pub(crate) struct Messages {
+    endpoints: Vec<Endpoint>,
+    all: Vec<Message>,
+    /// A line has several ids if different operations have the same request.
+    by_line: FastMap<Arc<str>, Vec<MessageId>>,
 }
 
 #[derive(Deserialize)]
@@ -37,111 +58,102 @@ struct Ids {
     in_reply_to: Option<u64>,
 }
 
-#[derive(Debug)]
-pub(crate) struct Messages {
-    /// The names of participants, each with its index.
-    names: Vec<(String, usize)>,
-    all: Vec<Message>,
-    numbers: HashMap<Arc<str>, MessageId>,
-}
-
 impl Messages {
-    pub(super) fn new(names: Vec<(String, usize)>) -> Self {
-        Self { names, all: Vec::new(), numbers: HashMap::new() }
+    pub(super) fn new(endpoints: Vec<Endpoint>) -> Self {
+        Self { endpoints, all: Vec::new(), by_line: FastMap::default() }
     }
 
-    pub(super) fn get(&self, id: MessageId) -> &Message {
-        &self.all[id as usize]
+    #[inline]
+    pub(crate) fn get(&self, id: MessageId) -> &Message {
+        &self.all[id.index()]
     }
 
-    pub(super) fn name(&self, participant: usize) -> &str {
-        let (name, _) = self.names.iter().find(|(_, index)| *index == participant).expect("it has a name");
-        name
+    pub(super) fn iter(&self) -> impl Iterator<Item = &Message> {
+        self.all.iter()
     }
 
-    /// Returns the number of a message. `None` if its receiver does not exist.
-    pub(super) fn number(&mut self, line: &str) -> Option<MessageId> {
-        if let Some(known) = self.numbers.get(line) {
-            return Some(*known);
+    pub(crate) fn name(&self, address: Address) -> &str {
+        let endpoint = self.endpoints.iter().find(|endpoint| endpoint.address == address);
+        &endpoint.expect("every participant has a name").name
+    }
+
+    pub(super) fn address(&self, name: &str) -> Option<Address> {
+        self.endpoints.iter().find(|endpoint| endpoint.name == name).map(|endpoint| endpoint.address)
+    }
+
+    /// Returns the id of a message, which carries `op` from now on. `None` if its receiver does not exist.
+    pub(super) fn intern(&mut self, line: &str, op: Option<&Op>) -> Option<MessageId> {
+        if let Some(known) = self.by_line.get(line)
+            && let Some(id) = known.iter().find(|id| self.get(**id).op.as_deref() == op)
+        {
+            return Some(*id);
         }
+
         let Envelope { src, dest, body } = serde_json::from_str(line).expect("engines write messages");
-        let index = |name: &str| Some(self.names.iter().find(|(known, _)| known == name)?.1);
-        let (src, dest) = (index(src)?, index(dest)?);
-        let line: Arc<str> = line.into();
-        let id = MessageId::try_from(self.all.len()).expect("an exploration has fewer than 2³² messages");
-        let Ids { msg_id, in_reply_to } = body;
-        self.all.push(Message {
-            src,
-            dest,
-            hash: hash(&line),
-            line: Arc::clone(&line),
-            msg_id,
-            in_reply_to,
+        let message = Message {
+            src: self.address(src)?,
+            dest: self.address(dest)?,
+            line: line.into(),
+            hash: PinnedHash::of_text(line),
+            msg_id: body.msg_id,
+            in_reply_to: body.in_reply_to,
+            op: op.cloned().map(Box::new),
             label: OnceCell::new(),
-        });
-        self.numbers.insert(line, id);
+            label_text: OnceCell::new(),
+        };
+
+        let id = MessageId::new(self.all.len());
+        self.by_line.entry(Arc::clone(&message.line)).or_default().push(id);
+        self.all.push(message);
         Some(id)
     }
 
-    /// Returns the same message from another sender.
-    pub(super) fn with_sender(&mut self, id: MessageId, src: usize) -> MessageId {
-        let message = self.get(id);
+    /// Returns the same reply from another sender.
+    pub(super) fn with_sender(&mut self, reply: MessageId, src: Address) -> MessageId {
+        let message = self.get(reply);
         if message.src == src {
-            return id;
+            return reply;
         }
+
         let (_, rest) = message.line.split_once(',').expect("the sender is the first of three fields");
         let line = format!(r#"{{"src":"{}",{rest}"#, self.name(src));
-        self.number(&line).expect("its receiver exists")
+        self.intern(&line, None).expect("its receiver exists")
+    }
+}
+
+impl Message {
+    pub(super) fn body(&self) -> Value {
+        body_of(&self.line).expect("it was parsed before")
     }
 
-    pub(super) fn body(&self, id: MessageId) -> Value {
-        let message: Value = serde_json::from_str(&self.get(id).line).expect("it was read before");
-        message.get("body").cloned().unwrap_or_default()
+    pub(super) fn is_reply_to(&self, request: &Self) -> bool {
+        self.dest == request.src && self.in_reply_to.is_some() && self.in_reply_to == request.msg_id
     }
 
-    /// Returns the bodies of the first requests that clients have sent, without ids. `first_client` is the index of the first one.
-    pub(super) fn requests(&self, first_client: usize) -> Vec<String> {
-        /// There are few types.
-        const MAX_REQUESTS: usize = 100;
-        let ids = (0..self.all.len()).filter_map(|id| MessageId::try_from(id).ok());
-        let requests =
-            ids.filter(|id| self.get(*id).src >= first_client && self.get(*id).dest < first_client);
-        let bodies = requests.take(MAX_REQUESTS).filter_map(|id| match self.body(id) {
-            Value::Object(mut body) => {
-                body.remove("msg_id");
-                Some(Value::Object(body).to_string())
-            }
-            _ => None,
-        });
-        bodies.collect()
-    }
+    /// Returns the message as traces name it.
+    pub(super) fn label(&self) -> &Label {
+        self.label.get_or_init(|| {
+            let Envelope { src, dest, .. } = serde_json::from_str(&self.line).expect("it was parsed before");
+            let Op { f, value, .. } = op_of_call(self.body());
+            let fields = (!value.is_null()).then(|| without_ulids(&value.to_string()));
 
-    /// Returns a message without its ids: `n0 → n1: prepare {"ballot":1}`.
-    pub(super) fn label(&self, id: MessageId) -> &str {
-        let message = self.get(id);
-        message.label.get_or_init(|| {
-            let Envelope { src, dest, .. } = serde_json::from_str(&message.line).expect("it was read before");
-            format!("{src} → {dest}: {}", without_ulids(&self.describe_body(id))).into()
+            Box::new(Label { src: src.to_owned(), dest: dest.to_owned(), kind: f.into_owned(), fields })
         })
     }
 
-    /// Returns the type and the fields of a message.
-    pub(super) fn describe_body(&self, id: MessageId) -> String {
-        let body = self.body(id);
-        let kind = body.get("type").and_then(Value::as_str).unwrap_or_default().to_owned();
-        match crate::history::declared_fields(body) {
-            Value::Null => kind,
-            fields => format!("{kind} {fields}"),
-        }
+    pub(crate) fn label_text(&self) -> &str {
+        self.label_text.get_or_init(|| self.label().to_string().into())
     }
 }
 
 /// Replaces ULIDs, which differ from run to run.
-fn without_ulids(text: &str) -> String {
-    let replace = |part: &str| {
-        let is_ulid =
-            part.len() == 26 && part.bytes().all(|byte| byte.is_ascii_uppercase() || byte.is_ascii_digit());
-        if is_ulid { "…".to_owned() } else { part.to_owned() }
+fn without_ulids(json: &str) -> String {
+    const ULID_LENGTH: usize = 26;
+
+    let is_ulid = |part: &str| {
+        part.len() == ULID_LENGTH
+            && part.bytes().all(|byte| byte.is_ascii_uppercase() || byte.is_ascii_digit())
     };
-    text.split('"').map(replace).collect::<Vec<_>>().join("\"")
+    let parts: Vec<&str> = json.split('"').map(|part| if is_ulid(part) { "…" } else { part }).collect();
+    parts.join("\"")
 }

@@ -1,50 +1,55 @@
-//! Every order: all runs of a small cluster within some bounds, with the node that becomes the program.
+//! A bounded, explicit-state model checker. It runs the real node code through every interleaving of messages,
+//! timers and faults within [`Bounds`], breadth first, and returns a counterexample if a check fails.
 //!
-//! A node is a deterministic function of its inputs. So a *local step*, from a node's state with an input to its next state
-//! and what it sends, is executed once, and remembered (`local_steps`). The state of the whole cluster is then a few small
-//! numbers: those of the nodes' states, of the messages in flight, and of the clients' history (`state_space`). A search
-//! only looks up numbers, and engines run only for new local steps.
+//! A node is a deterministic function of its inputs. So each *local step*, from a node's state and an input to
+//! its next state and the messages it sends, is executed once and then looked up. Equal local states are
+//! recognised by a fingerprint. A state of the whole cluster is only a few ids.
 //!
-//! Equal local states are recognised by a fingerprint of the node's state and of all else that decides what it does next.
+//! From the bottom up:
+//!
+//! | module | job |
+//! | --- | --- |
+//! | [`setup`], [`scripts`], [`prefix`] | what is checked: nodes, clients, properties and bounds |
+//! | [`participant`] | nodes, services and clients as functions of their inputs |
+//! | [`messages`], [`local_steps`], [`histories`] | tables that give ids to messages, local states and histories |
+//! | [`state_space`] | the cluster's states, their transitions, and the checks in each |
+//! | [`search`] | breadth-first search, random walks, shrinking, and the audit of merged states |
+//! | [`mod@replay`] | follows a [`Trace`](crate::trace::Trace) |
+//! | [`recording`], [`result`] | a path as a `Run`, and the verdict |
+//!
+//! This is a scheduler. The rules that it shares with timed runs are in [`harness`](crate::harness).
 
-mod audit;
-mod beginning;
 mod bounds;
-mod by_hand;
-mod client;
-mod clients;
-mod draw;
-mod explore;
+mod doubt;
+mod examples;
 mod hashing;
-mod labels;
+mod histories;
+mod ids;
 mod local_steps;
 mod messages;
-mod node;
-mod page;
 mod participant;
-mod properties;
+mod prefix;
 mod recording;
+mod replay;
 mod result;
+mod scripts;
 mod search;
-mod services;
-mod shorten;
-mod specification;
+mod setup;
 mod state_space;
-mod verdicts;
-mod walks;
+mod violation;
 
-pub(crate) use self::{
-    beginning::Beginning,
-    client::{Script, idle},
-    draw::Draw,
-    explore::{Scripts, Setup, explore},
-    node::StartNode,
-    page::{command_by_hand, is_by_hand, lines_of, write_to_terminal},
-    properties::{Property, When},
-    specification::Specification,
-};
 pub use self::{
     bounds::Bounds,
-    by_hand::ByHand,
     result::{Exploration, FailingOrder},
+};
+pub(crate) use self::{
+    histories::Specification,
+    ids::{Address, NodeIndex},
+    prefix::Prefix,
+    recording::Recording,
+    replay::replay,
+    scripts::{Script, Scripts},
+    search::check,
+    setup::{Oracle, Setup, TestSpec},
+    state_space::{Choice, ImpossibleStep, RequestError, State, StateSpace, Transition},
 };

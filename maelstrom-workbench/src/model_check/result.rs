@@ -1,21 +1,20 @@
-//! The result of an exploration, and how a test fails with it.
+//! The result of a model check or a replay, and how a test fails with it.
 
 use std::{fmt, fs, io, path::PathBuf, time::Duration};
 
-use super::{
-    Bounds,
-    page::{command_by_hand, test_of_file},
-};
+use super::{Bounds, doubt::Doubt};
 use crate::{
     Run,
     checker::{Verdict, format::count},
-    format_version::{Format, VersionError},
+    format_version::VersionError,
     results::Store,
     run_report::RunInfo,
+    trace::{Trace, reproduce},
 };
 
-/// The result of a search: whether the cluster is right in every order of events within the [`Bounds`].
+/// The result of a model check within some [`Bounds`], or of the replay of one trace.
 #[derive(Clone, Debug, Default)]
+#[doc(alias = "ModelCheck")]
 pub struct Exploration {
     name: String,
     /// The number of different states that were found.
@@ -30,50 +29,58 @@ pub struct Exploration {
     pub time: Duration,
     /// Whether these are all states within the bounds.
     pub is_complete: bool,
-    /// An order of events that fails, if one was found.
+    /// The counterexample, if one was found.
     pub failure: Option<FailingOrder>,
     /// A property that held in no state, although it has to hold [sometimes](crate::Simulation::sometimes).
     pub unreached: Option<String>,
-    pub(super) bounds: Bounds,
-    /// The number of draws of operations that were searched completely, and of all, if operations were drawn.
-    pub(super) draws: Option<[usize; 2]>,
-    /// Whether only one order was made.
-    pub(super) is_replay: bool,
-    /// The number of merged states that were checked, if a search ended.
+    mode: Mode,
+    /// `None` if no client scripts were sampled.
+    pub(super) samples: Option<SampleCount>,
+    /// The number of merged states that the audit compared, if it passed.
     pub(super) audited: Option<usize>,
     /// The type of the nodes, if it does not implement `Debug`.
     pub(super) lacks_debug: Option<String>,
-    /// Why the result can't be trusted, if it can't.
-    pub(super) warning: Option<String>,
+    pub(super) doubt: Option<Doubt>,
 }
 
-/// An order of events that fails.
+/// A counterexample: a trace that fails.
 #[derive(Clone, Debug)]
+#[doc(alias = "Counterexample", alias = "Trace")]
 pub struct FailingOrder {
-    /// The events, one line each, after a title if operations were drawn. [`Simulation::in_order`](crate::Simulation::in_order) repeats them.
+    /// The steps, one line each, after a line that names the client scripts if those were sampled.
+    /// [`Simulation::in_order`](crate::Simulation::in_order) replays them.
     pub steps: Vec<String>,
     /// What is wrong at the end.
     pub reason: String,
-    /// Whether no order of fewer steps fails.
+    /// Whether no trace of fewer steps fails.
     pub is_shortest: bool,
     /// The same as a run, with a step in each millisecond.
     pub run: Run,
-    has_title: bool,
+    has_origin: bool,
+}
+
+#[derive(Clone, Copy, Debug)]
+enum Mode {
+    Search(Bounds),
+    Replay,
+}
+
+/// How many samples of client scripts were searched completely.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct SampleCount {
+    pub(super) complete: usize,
+    pub(super) all: usize,
 }
 
 impl FailingOrder {
-    pub(super) fn new(title: Option<String>, steps: Vec<String>, is_shortest: bool, run: Run) -> Self {
+    pub(super) fn new(trace: &Trace, run: Run) -> Self {
         let reason = match run.problems.first() {
             Some(problem) => problem.text.clone(),
             None => run.explanations().into_iter().next().unwrap_or_default(),
         };
-        Self {
-            has_title: title.is_some(),
-            steps: title.into_iter().chain(steps).collect(),
-            reason,
-            is_shortest,
-            run,
-        }
+        let steps = trace.to_string().lines().map(str::to_owned).collect();
+
+        Self { steps, reason, is_shortest: false, run, has_origin: trace.origin.is_some() }
     }
 
     /// Writes its lines to `steps.txt` in the directory of a run, and returns the path.
@@ -82,123 +89,152 @@ impl FailingOrder {
     /// If the file can't be written.
     pub fn write_steps(&self, store: &Store) -> io::Result<PathBuf> {
         let path = store.path().join("steps.txt");
-        fs::write(&path, Format::Steps.comment() + &self.steps.join("\n") + "\n").map(|()| path)
+        fs::write(&path, self.trace().to_file())?;
+        Ok(path)
+    }
+
+    /// Parses [`steps`](Self::steps), which a user may have edited.
+    pub(crate) fn trace(&self) -> Trace {
+        Trace::from_lines(self.steps.iter().map(String::as_str))
     }
 }
 
 impl Exploration {
-    pub(super) fn new(name: &str) -> Self {
-        Self { name: name.to_owned(), ..Self::default() }
+    pub(super) fn of_search(name: &str, bounds: Bounds) -> Self {
+        Self { name: name.to_owned(), mode: Mode::Search(bounds), ..Self::default() }
+    }
+
+    pub(super) fn of_replay(name: &str) -> Self {
+        Self { name: name.to_owned(), mode: Mode::Replay, ..Self::default() }
     }
 
     /// Returns the result of replaying a trace whose version is not supported.
-    pub(crate) fn unsupported(name: &str, error: &VersionError) -> Self {
-        Self { is_replay: true, warning: Some(error.to_string()), ..Self::new(name) }
+    pub(crate) fn unsupported(name: &str, error: VersionError) -> Self {
+        Self { doubt: Some(Doubt::Version(error)), ..Self::of_replay(name) }
     }
 
-    /// Returns the verdict. It is unknown if the search is incomplete or can't be trusted, or if an order can't be repeated.
+    /// Returns the verdict. It is unknown if the search is incomplete or can't be trusted, or if a trace can't be
+    /// replayed.
     pub fn verdict(&self) -> Verdict {
         if self.failure.is_some() || self.unreached.is_some() {
             Verdict::Invalid
-        } else if self.warning.is_none() && (self.is_complete || self.is_replay) {
+        } else if self.doubt.is_none() && (self.is_complete || matches!(self.mode, Mode::Replay)) {
             Verdict::Valid
         } else {
             Verdict::Unknown
         }
     }
 
-    /// Panics unless every order of events within the bounds is valid.
+    /// Panics unless every trace within the bounds is valid.
     ///
     /// # Panics
-    /// With the failing order, what reproduces it, and the path of its report, which is a [stored run](crate::results). Or, if
-    /// there were more states than the bounds allow, with how far the search got: then use smaller bounds or scripts, or be content
-    /// with [`assert_not_found`](Self::assert_not_found).
+    /// With the counterexample, what reproduces it, and the path of its report, which is a
+    /// [stored run](crate::results). Or, if there were more states than the bounds allow, with how far the search
+    /// got: then use smaller bounds or scripts, or be content with [`assert_not_found`](Self::assert_not_found).
     #[track_caller]
     pub fn assert_valid(&self) {
         self.assert_not_found();
+
         let hint = if self.is_complete { "" } else { "\n  `assert_not_found` accepts an incomplete search" };
         assert!(self.verdict() == Verdict::Valid, "{self}{hint}");
     }
 
-    /// Panics if an order of events has failed, or if the result can't be trusted. The search may be incomplete.
+    /// Panics if there is a counterexample, or if the result can't be trusted. The search may be incomplete.
     ///
     /// # Panics
     /// Like [`assert_valid`](Self::assert_valid).
     #[track_caller]
     pub fn assert_not_found(&self) {
         let Some(failure) = &self.failure else {
-            assert!(self.warning.is_none(), "{self}");
+            assert!(self.doubt.is_none(), "{self}");
             return;
         };
         assert!(!failure.steps.is_empty(), "{self}");
+
         let stored = self.store(failure).unwrap_or_else(|error| format!("the run can't be stored ({error})"));
-        let by_hand = command_by_hand().map(|command| format!("{command}\n  ")).unwrap_or_default();
-        panic!("{self}\n  {by_hand}{stored}");
+        let debugger =
+            reproduce::debugger_command().map(|command| format!("{command}\n  ")).unwrap_or_default();
+        panic!("{self}\n  {debugger}{stored}");
     }
 
-    /// Stores a failing order and its run. Returns the lines that say where they are.
+    /// Stores a counterexample and its run. Returns the lines that say where they are.
     fn store(&self, failure: &FailingOrder) -> io::Result<String> {
         let store = Store::of_test(&format!("{}-in-order", self.name))?;
         let steps = failure.write_steps(&store)?;
         let reproduce = Some("`.in_order(…)` with the lines of `steps.txt`".to_owned());
         store.write(&failure.run, None, RunInfo { reproduce, ..RunInfo::new(&self.name) })?;
-        let test = test_of_file(&steps).trim_end().replace('\n', "\n    ");
+
+        let test = reproduce::test_of_file(&steps).trim_end().replace('\n', "\n    ");
         Ok(format!(
             "reproduce with this test (to keep it, copy the file):\n    {test}\n  report: {}",
             store.report().display()
         ))
     }
-}
 
-impl fmt::Display for Exploration {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { name, depth, audited, .. } = self;
-        let (steps, states) = (count(*depth, "step"), count(self.states, "state"));
-        let Bounds { timers, kills, losses, duplicates, operations, .. } = self.bounds;
-        let draws = |all| format!("{all} draws of up to {}", count(operations, "operation"));
-        let is_untrusted = self.warning.is_some();
-        if let Some(FailingOrder { steps, reason, is_shortest, has_title, .. }) = &self.failure {
-            let (title, steps) = steps.split_at(usize::from(*has_title));
-            let shortest = if *is_shortest { ", and in no shorter one" } else { "" };
-            writeln!(f, "the {name} test fails in this order of {}{shortest}:", count(steps.len(), "step"))?;
-            title.iter().try_for_each(|title| writeln!(f, "   0. {title}"))?;
-            for (number, step) in steps.iter().enumerate() {
-                writeln!(f, "{:>4}. {step}", number + 1)?;
-            }
-            write!(f, "  so {reason}")?;
-        } else if self.is_replay && is_untrusted {
-            write!(f, "the {name} test can't be repeated in this order after {steps}")?;
-        } else if self.is_replay {
-            write!(f, "the {name} test is valid in this order of {steps}")?;
-        } else if is_untrusted {
-            write!(f, "undecided: the {name} test did not fail, but the search can't be trusted")?;
-        } else if let Some(property) = &self.unreached {
-            write!(f, "\"{property}\" sometimes has to hold, but did not in any of {states}")?;
-        } else if self.is_complete {
-            let draws = self.draws.map(|[_, all]| format!(", for {}", draws(all))).unwrap_or_default();
-            write!(
+    fn write_counterexample(&self, f: &mut fmt::Formatter<'_>, failure: &FailingOrder) -> fmt::Result {
+        let (origin, steps) = failure.steps.split_at(usize::from(failure.has_origin));
+        let length = count(steps.len(), "step");
+        let shortest = if failure.is_shortest { ", and in no shorter one" } else { "" };
+        writeln!(f, "the {} test fails in this order of {length}{shortest}:", self.name)?;
+
+        for line in origin {
+            writeln!(f, "   0. {line}")?;
+        }
+        for (number, step) in (1..).zip(steps) {
+            writeln!(f, "{number:>4}. {step}")?;
+        }
+        write!(f, "  so {}", failure.reason)
+    }
+
+    fn write_replay_verdict(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let name = &self.name;
+        let steps = count(self.depth, "step");
+
+        match self.doubt {
+            Some(_) => write!(f, "the {name} test can't be repeated in this order after {steps}"),
+            None => write!(f, "the {name} test is valid in this order of {steps}"),
+        }
+    }
+
+    fn write_search_verdict(&self, f: &mut fmt::Formatter<'_>, bounds: Bounds) -> fmt::Result {
+        let name = &self.name;
+        let Bounds { timers, kills, losses, duplicates, operations, .. } = bounds;
+        let describe = |all| format!("{all} draws of up to {}", count(operations, "operation"));
+
+        if self.doubt.is_some() {
+            return write!(f, "undecided: the {name} test did not fail, but the search can't be trusted");
+        }
+        if let Some(property) = &self.unreached {
+            let states = count(self.states, "state");
+            return write!(f, "\"{property}\" sometimes has to hold, but did not in any of {states}");
+        }
+
+        if self.is_complete {
+            let samples =
+                self.samples.map(|samples| format!(", for {}", describe(samples.all))).unwrap_or_default();
+            return write!(
                 f,
-                "the {name} test is valid in every order within these bounds: timers={timers}, kills={kills}, losses={losses}, \
-                 duplicates={duplicates}{draws} (up to {steps})"
-            )?;
-        } else {
-            let tried = match self.draws {
-                Some([complete, all]) => format!("{complete} of {} are complete", draws(all)),
-                None => format!("all of up to {} were", count(depth.saturating_sub(1), "step")),
-            };
-            write!(
-                f,
-                "undecided: the {name} test did not fail, but there are more orders than could be tried: {tried}. Use smaller \
-                 bounds, or more time"
-            )?;
+                "the {name} test is valid in every order within these bounds: timers={timers}, kills={kills}, \
+                 losses={losses}, duplicates={duplicates}{samples} (up to {})",
+                count(self.depth, "step")
+            );
         }
-        if let Some(warning) = &self.warning {
-            write!(f, "\n  {warning}")?;
-        }
-        if self.is_replay {
-            return Ok(());
-        }
-        write!(f, "\n  {states} {} searched", if self.states == 1 { "was" } else { "were" })?;
+
+        let tried = match self.samples {
+            Some(SampleCount { complete, all }) => format!("{complete} of {} are complete", describe(all)),
+            None => format!("all of up to {} were", count(self.depth.saturating_sub(1), "step")),
+        };
+        write!(
+            f,
+            "undecided: the {name} test did not fail, but there are more orders than could be tried: {tried}. \
+             Use smaller bounds, or more time"
+        )
+    }
+
+    fn write_statistics(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let verb = if self.states == 1 { "was" } else { "were" };
+        write!(f, "\n  {} {verb} searched", count(self.states, "state"))?;
+
         // A failure reads the same in each run.
         if self.failure.is_none() {
             write!(f, " in {:.1} s", self.time.as_secs_f64())?;
@@ -206,15 +242,36 @@ impl fmt::Display for Exploration {
         if self.walks > 0 {
             write!(f, ", and {} random walks made, of {} steps in all", self.walks, self.steps_of_walks)?;
         }
-        match (&self.lacks_debug, audited) {
-            (Some(node), _) => write!(
-                f,
-                "; with `#[derive(Debug)]` for {node} there are fewer, as equal ones are recognised"
-            ),
-            (None, Some(audited)) if !is_untrusted => {
-                write!(f, "; {audited} that were merged were compared, and behave equally")
-            }
-            (None, _) => Ok(()),
+
+        if let Some(node) = &self.lacks_debug {
+            write!(f, "; with `#[derive(Debug)]` for {node} there are fewer, as equal ones are recognised")?;
+        } else if let Some(audited) = self.audited.filter(|_| self.doubt.is_none()) {
+            write!(f, "; {audited} that were merged were compared, and behave equally")?;
         }
+        Ok(())
+    }
+}
+
+impl fmt::Display for Exploration {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match (&self.failure, self.mode) {
+            (Some(failure), _) => self.write_counterexample(f, failure)?,
+            (None, Mode::Search(bounds)) => self.write_search_verdict(f, bounds)?,
+            (None, Mode::Replay) => self.write_replay_verdict(f)?,
+        }
+
+        if let Some(doubt) = &self.doubt {
+            write!(f, "\n  {doubt}")?;
+        }
+        match self.mode {
+            Mode::Search(_) => self.write_statistics(f),
+            Mode::Replay => Ok(()),
+        }
+    }
+}
+
+impl Default for Mode {
+    fn default() -> Self {
+        Self::Search(Bounds::default())
     }
 }

@@ -6,13 +6,11 @@ use std::{
     ops::RangeInclusive,
 };
 
+use maelstrom_check::checker::format;
 use serde::{Deserialize, Serialize};
 
 use super::{BlockedLinks, Fault, LinkFaultKind};
-use crate::{
-    checker::format,
-    history::{History, Process},
-};
+use crate::history::{History, Process};
 
 /// How many windows of a fault are listed; further ones are counted.
 const MAX_LISTED_WINDOWS: usize = 4;

@@ -2,8 +2,6 @@
 
 mod reasons;
 
-use std::time::Duration;
-
 use crate::{
     Difference, PossibleCause, Run,
     checker::{CheckResult, Options, Verdict},
@@ -12,9 +10,6 @@ use crate::{
     workload::{COMMON_CHECKERS, Workload},
 };
 pub use reasons::{MinorityActivity, Reason};
-
-/// The Unix time at which every simulated run begins: 2024-01-01.
-pub(crate) const SIMULATED_EPOCH: Duration = Duration::from_secs(1_704_067_200);
 
 impl Run {
     /// Checks a run that has ended, whichever host its nodes had.

@@ -5,7 +5,7 @@ use std::collections::HashMap;
 use serde::{Deserialize, Serialize};
 
 use super::{history_time, micros, text, window};
-use crate::{Run, journal::Cause, run::SIMULATED_EPOCH};
+use crate::{Run, harness::node::SIMULATED_EPOCH, journal::Cause};
 
 /// The number of log lines, and the length of one, in bytes.
 const MAX_LOGS: usize = 3_000;

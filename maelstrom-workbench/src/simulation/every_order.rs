@@ -1,4 +1,4 @@
-//! Tests in every order of events, in place of random ones.
+//! A `Simulation` in the model checker: searched, replayed, or opened in the step debugger.
 
 use std::{any::type_name, rc::Rc, sync::Arc, time::Duration};
 
@@ -9,36 +9,35 @@ use maelstrom::{
 
 use super::{
     Operations, Simulation,
-    load::AnyCall,
+    load::{self, AnyCall},
     properties::PropertyChecks,
     runner::engine,
-    scenario::TestCluster,
-    workload_orders::{Orders, requests},
+    scenario::{self, TestCluster},
 };
 use crate::{
     Run,
-    format_version::Format,
-    model_check::{
-        Bounds, ByHand, Draw, Exploration, Script, Scripts, Setup, StartNode, explore, is_by_hand, lines_of,
-    },
-    panics,
-    run::judge,
+    cluster::ClusterOptions,
+    debugger::{self, ByHand},
+    harness::node::StartNode,
+    model_check::{self, Bounds, Exploration, NodeIndex, Oracle, Script, Scripts, Setup, TestSpec},
+    trace::{Origin, Sample, Trace},
     turning_point::TurningPoint,
-    workload::Workload,
 };
 
 impl<N: Node> Simulation<N> {
-    /// Tries *every* order in which messages can be delivered, and in which timers fire, messages are lost or duplicated, and
-    /// nodes are killed, as far as `bounds` allow. It finds errors that no number of seeds is likely to find, and returns the
-    /// shortest order that fails. If there are too many orders, random walks go deeper, which the first [seed](Self::seeds)
-    /// determines.
+    /// Model checks the cluster: runs it through every interleaving of deliveries, timers, lost and duplicated
+    /// messages and kills within `bounds`, breadth first, and returns the first counterexample. It finds bugs
+    /// that no number of seeds is likely to find. If there are too many states, random walks go deeper, which the
+    /// first [seed](Self::seeds) determines.
     ///
-    /// Each scenario is a client, which only calls nodes: time and faults are up to the search. It ends without a failure if `?`
-    /// passes on that a node did not serve a request. From a [`load`](Self::load) or a workload, two
-    /// clients perform one operation, then two, and so on. The cluster and the scripts have to be small, since the number of orders
-    /// grows quickly with both. Properties that [always](Self::always) have to hold are checked in each state, and those that
-    /// [eventually](Self::eventually) have to hold at the end of each order, when the cluster has had time to recover. A
-    /// workload's checker judges each history, and its final reads come after that recovery.
+    /// Each scenario is a client, which only calls nodes: time and faults are up to the search. It ends without
+    /// a failure if `?` passes on that a node did not serve a request. From a [`load`](Self::load) or a workload,
+    /// scripts for two clients are sampled, with one operation, then two, and so on. Keep the cluster and the
+    /// scripts small, since the number of states grows quickly with both.
+    ///
+    /// [Invariants](Self::always) are checked in each state, and [liveness properties](Self::eventually) at the
+    /// end of each trace, when the cluster has had time to recover. A workload's checker gets each history, and
+    /// its final reads come after that recovery.
     ///
     #[doc = concat!("```\n", include_str!("register.txt"), "
 use maelstrom_workbench::Bounds;
@@ -56,32 +55,37 @@ Simulation::<Register>::model::<Model>()
 ```")]
     ///
     /// # Panics
-    /// If there is neither a scenario nor a load with operations, or if the workload [can't be searched](crate::guide::every_order), such
-    /// as `kafka`.
+    /// If there is neither a scenario nor a load with operations, or if the workload's operations have several
+    /// requests, as those of `kafka` do.
     #[track_caller]
+    #[doc(alias = "model_check")]
     pub fn every_order(&self, bounds: Bounds) -> Exploration {
-        let draws: Vec<Draw> = Draw::all(if self.has_no_load() { 0 } else { bounds.operations }).collect();
+        let samples = if self.has_no_load() { Vec::new() } else { Sample::up_to(bounds.operations) };
         assert!(
-            !draws.is_empty() || !self.scripts.is_empty(),
-            "a search of every order needs scenarios, or a load with operations"
+            !samples.is_empty() || !self.scripts.is_empty(),
+            "model checking needs scenarios, or a load with operations"
         );
-        if let Operations::Workload(workload) = &self.operations
-            && let Err(error) = self.orders(workload).check(bounds)
+        if let Operations::Workload(_) = self.operations
+            && let Err(error) = self.test_spec().check_support(bounds)
         {
             panic!("{error}");
         }
         self.check_setup();
-        let result = maelstrom::logging::silenced(|| explore(&|| self.setup(&draws, bounds)));
-        if let Some(failure) = result.failure.as_ref().filter(|_| is_by_hand()) {
-            let order: Vec<&str> = failure.steps.iter().map(String::as_str).collect();
-            replay_or_open(&|bounds| self.cluster_by_hand(&order, bounds), bounds, &order);
+
+        let result = maelstrom::logging::silenced(|| model_check::check(&|| self.setup(&samples, bounds)));
+
+        if let Some(failure) = &result.failure
+            && debugger::is_requested()
+        {
+            return self.replay(&failure.trace(), bounds);
         }
         result
     }
 
-    /// Repeats an order of events that [`every_order`](Self::every_order) has printed, with or without the numbers of its lines, or
-    /// that a person has made [by hand](crate::guide::by_hand). The scenarios have to be the same. Nodes may have changed: if a
-    /// step is no longer possible, the result says which. Lines that begin with `#` are comments.
+    /// Replays a trace: a counterexample of [`every_order`](Self::every_order), with or without the numbers of
+    /// its lines, or one from the [step debugger](crate::guide::by_hand). The scenarios have to be the same. Nodes
+    /// may have changed: if a step is no longer possible, the result says which. Lines that begin with `#` are
+    /// comments.
     ///
     #[doc = concat!("```\n", include_str!("register.txt"), "
 Simulation::<Register>::model::<Model>()
@@ -92,150 +96,139 @@ Simulation::<Register>::model::<Model>()
     .assert_valid();
 ```")]
     #[track_caller]
+    #[doc(alias = "replay")]
     pub fn in_order(&self, order: &str) -> Exploration {
-        if let Err(error) = Format::Steps.check_text(order) {
-            return Exploration::unsupported(self.workload().name(), &error);
+        match order.parse() {
+            Ok(trace) => self.replay(&trace, Bounds::default()),
+            Err(error) => Exploration::unsupported(self.workload().name(), error),
         }
-
-        let lines: Vec<&str> = lines_of(order).collect();
-        replay_or_open(&|bounds| self.cluster_by_hand(&lines, bounds), Bounds::default(), &lines)
     }
 
-    /// Opens a failing run at its last good step, for a person to go on: right before the event at which it was lost, if that is
-    /// known.
+    /// Opens a failing run in the step debugger, at its last good step.
     pub(super) fn open_by_hand(&self, run: &Run, turning_point: Option<&TurningPoint>) {
-        let title = title_of_run(self.is_varied, run.seed, last_good_time(run, turning_point));
-        self.cluster_by_hand(&[&title], Bounds::default().without_limits()).open(&[], None);
+        let until = last_good_time(run, turning_point);
+        let origin = Origin::TimedRun { seed: run.seed, is_varied: self.is_varied, until };
+        let trace = Trace::new(Some(origin), Vec::new());
+
+        ByHand::new(self.setup_of_trace(&trace, Bounds::default().without_limits())).open(&trace, None);
     }
 
-    /// Returns a cluster for an order of events, whose first line can say what happened before it.
-    #[track_caller]
-    fn cluster_by_hand(&self, order: &[&str], bounds: Bounds) -> ByHand {
-        let title = order.iter().find(|line| !line.starts_with('#'));
-        let mut setup = self.setup(Draw::of_order(order).as_slice(), bounds);
-        if let Some((is_varied, seed, time)) = title.and_then(|title| time_of_run(title)) {
-            setup.scripts =
-                vec![Scripts { clients: Vec::new(), title: title.map(|title| (*title).to_owned()) }];
-            let mut properties = PropertyChecks::new(&[]);
-            let options = Self { is_varied, ..self.clone() }.options_of(seed, true);
-            let host = self.host(options, &Stopwatch::new(), &mut properties);
-            let (config, names) = (Arc::clone(&self.config), Rc::clone(&setup.nodes));
-            setup.beginning = Some(Rc::new(host.run_until(time)));
-            setup.create =
-                Rc::new(move |start| Ok(engine::<N>(config(start.node), start, &names, seed, |it| it)));
-        }
-        ByHand::new(setup)
+    fn replay(&self, trace: &Trace, bounds: Bounds) -> Exploration {
+        replay_or_debug(&|bounds| self.setup_of_trace(trace, bounds), bounds, trace)
     }
 
-    fn orders(&self, workload: &Arc<dyn Workload + Send + Sync>) -> Orders {
-        Orders { workload: Arc::clone(workload), options: self.options.clone(), checks: self.checks() }
-    }
+    fn setup_of_trace(&self, trace: &Trace, bounds: Bounds) -> Setup {
+        let setup = self.setup(trace.sample().as_slice(), bounds);
+        let Some(Origin::TimedRun { seed, is_varied, until }) = trace.origin else { return setup };
 
-    fn setup(&self, draws: &[Draw], bounds: Bounds) -> Setup {
+        let options = Self { is_varied, ..self.clone() }.options_of(seed, true);
+        let prefix = self.host(options, &Stopwatch::new(), &mut PropertyChecks::new(&[])).run_until(until);
+
+        // The nodes repeat their past, so they have to draw what they drew in the timed run.
         let config = Arc::clone(&self.config);
-        let create: StartNode = Rc::new(move |start| {
+        let names = self.options.nodes.clone();
+        let start_node: StartNode =
+            Rc::new(move |start| Ok(engine::<N>(config(start.node), start, &names, seed, |options| options)));
+
+        let scripts = vec![Scripts { clients: Vec::new(), origin: trace.origin }];
+        Setup { start_node, prefix: Some(prefix), scripts, ..setup }
+    }
+
+    fn setup(&self, samples: &[Sample], bounds: Bounds) -> Setup {
+        let config = Arc::clone(&self.config);
+        let start_node: StartNode = Rc::new(move |start| {
             let options = EngineOptions::new(start.untimed_seed()).stored(start.stored);
             Ok(Box::new(Engine::<N>::new(config(start.node), options.fingerprints(bounds.duplicates > 0))))
         });
-        let setup = match self.operations.clone() {
-            Operations::Workload(workload) => self.orders(&workload).setup(create, bounds, draws),
-            Operations::Typed(typed) => {
-                let checks = self.checks();
-                let mut setup = Setup::new(typed.name, &self.options, create, bounds);
-                setup.scripts[0].clients = self.scripts_of_scenarios();
-                if !draws.is_empty() {
-                    setup.scripts = draws.iter().map(|draw| self.scripts_of_load(*draw)).collect();
-                }
-                if is_by_hand() && !self.has_no_load() {
-                    setup.requests = requests(&typed);
-                }
-                setup.judge = Rc::new(move |run, _| run.check_results = judge(&typed, &run.history, &checks));
-                setup
+
+        let setup = match self.operations {
+            Operations::Workload(_) => Setup::of_workload(self.test_spec(), start_node, bounds, samples),
+            Operations::Typed(_) => {
+                let oracle = Oracle::Calls { model: self.specification, has_load: !self.has_no_load() };
+                let scripts = match samples {
+                    [] => vec![self.typed_scripts(None)],
+                    _ => samples.iter().map(|sample| self.typed_scripts(Some(*sample))).collect(),
+                };
+                Setup { scripts, ..Setup::new(self.test_spec(), start_node, oracle, bounds) }
             }
         };
-        Setup {
-            node_type: format!("`{}`", type_name::<N>()),
-            specification: self.specification,
-            properties: self.properties.clone(),
-            seed: self.seeds.start,
-            ..setup
+
+        Setup { node_type: format!("`{}`", type_name::<N>()), properties: self.properties.clone(), ..setup }
+    }
+
+    fn test_spec(&self) -> TestSpec {
+        let workload = match &self.operations {
+            Operations::Workload(workload) => Arc::clone(workload),
+            Operations::Typed(typed) => Arc::new(typed.clone()),
+        };
+        let options = ClusterOptions { seed: self.seeds.start, ..self.options.clone() };
+
+        TestSpec { workload, options, checks: self.checks() }
+    }
+
+    /// Returns the clients that perform a sample of the load, followed by the scenarios.
+    fn typed_scripts(&self, sample: Option<Sample>) -> Scripts {
+        let mut clients = Vec::new();
+
+        if let Some(sample) = sample
+            && let Some(draw) = &self.draw
+        {
+            for (client, nodes) in sample.nodes_of_clients(self.options.nodes.len()).into_iter().enumerate() {
+                clients.push(load_script::<N>(Arc::clone(draw), nodes, sample, client));
+            }
         }
-    }
+        clients.extend(self.scripts.iter().cloned().map(scenario_script::<N>));
 
-    fn scripts_of_scenarios(&self) -> Vec<Script> {
-        let script = |scenario: &super::scenario::Script<N>| -> Script {
-            let scenario = Arc::clone(scenario);
-            Rc::new(move |ctx| {
-                let work = scenario(TestCluster::new(ctx, Rc::default()));
-                Box::pin(async move {
-                    let failure = work.await.err().filter(|error| !error.is_expected());
-                    failure.map_or(Ok(()), |error| Err(format!("the scenario failed {error}")))
-                })
-            })
-        };
-        self.scripts.iter().map(script).collect()
-    }
-
-    /// Returns clients that perform operations of the load, besides the scenarios.
-    fn scripts_of_load(&self, draw: Draw) -> Scripts {
-        let client = |(client, nodes): (usize, Vec<usize>)| -> Option<Script> {
-            let draw_call = Arc::clone(self.draw.as_ref()?);
-            Some(Rc::new(move |ctx| {
-                let (draw_call, nodes) = (Arc::clone(&draw_call), nodes.clone());
-                Box::pin(async move {
-                    let mut random = draw.stream(client);
-                    for node in nodes {
-                        let peer = ctx.peer_as::<N>(ctx.node_ids()[node].clone());
-                        let AnyCall(call) = draw_call(peer, &mut random);
-                        call.await;
-                    }
-                    Ok(())
-                })
-            }))
-        };
-        let clients =
-            draw.nodes_of_clients(self.options.nodes.len()).into_iter().enumerate().filter_map(client);
-        let clients = clients.chain(self.scripts_of_scenarios()).collect();
-        Scripts { clients, title: Some(draw.title()) }
+        Scripts { clients, origin: sample.map(Origin::Sample) }
     }
 }
 
-/// Repeats an order of events, or opens its page if the environment asks for that.
-pub(super) fn replay_or_open(
-    cluster: &dyn Fn(Bounds) -> ByHand,
-    bounds: Bounds,
-    lines: &[&str],
-) -> Exploration {
-    let replay = |bounds| (bounds, panics::without_messages(|| cluster(bounds).replay(lines)));
-    let (mut bounds, mut result) = replay(bounds.without_limits());
-    // Without duplicates, ids of requests are used again, and they decide what receivers draw. An order does not say which it was.
-    if result.failure.is_none() {
-        let other = replay(bounds.duplicates(0));
-        if other.1.failure.is_some() || other.1.depth > result.depth {
-            (bounds, result) = other;
-        }
+/// Replays a trace. If the environment asks for the step debugger, it opens the trace there and does not return.
+pub(super) fn replay_or_debug(setup: &dyn Fn(Bounds) -> Setup, bounds: Bounds, trace: &Trace) -> Exploration {
+    let replayed = model_check::replay(setup, bounds, trace);
+
+    if debugger::is_requested() {
+        ByHand::new(setup(replayed.bounds)).open(trace, None);
     }
-    if is_by_hand() {
-        cluster(bounds).open(lines, None);
-    }
-    result
+    replayed.result
 }
 
-/// Returns the time right before the event at which a run was lost, or else before it failed.
+/// Returns the time right before a run's failure became inevitable, or else before it showed.
 pub(super) fn last_good_time(run: &Run, turning_point: Option<&TurningPoint>) -> Duration {
-    let lost = turning_point.and_then(|turning_point| Some(turning_point.event.as_ref()?.time));
-    let lost = lost.map(|lost| run.history_start + Duration::from_nanos(lost));
-    lost.unwrap_or_else(|| run.failure_time()).saturating_sub(Duration::from_nanos(1))
+    let first_bad_time = match turning_point.and_then(|turning_point| turning_point.event.as_ref()) {
+        Some(event) => run.history_start + Duration::from_nanos(event.time),
+        None => run.failure_time(),
+    };
+    first_bad_time.saturating_sub(Duration::from_nanos(1))
 }
 
-/// Returns the first line of an order of events after a timed run, which [`Simulation::find`] may have varied.
-fn title_of_run(is_varied: bool, seed: u64, time: Duration) -> String {
-    let run = if is_varied { "the varied run" } else { "the run" };
-    format!("{run} of seed {seed} is left after {} ns", time.as_nanos())
+/// Returns a client that makes one call of the load to each of these nodes, in turn.
+fn load_script<N: Node>(draw: load::Draw<N>, nodes: Vec<NodeIndex>, sample: Sample, client: usize) -> Script {
+    Script::Calls(Rc::new(move |ctx| {
+        let draw = Arc::clone(&draw);
+        let nodes = nodes.clone();
+        let mut random = sample.stream(client);
+
+        Box::pin(async move {
+            for node in nodes {
+                let peer = ctx.peer_as::<N>(ctx.node_ids()[node.index()].clone());
+                let AnyCall(call) = draw(peer, &mut random);
+                call.await;
+            }
+            Ok(())
+        })
+    }))
 }
 
-fn time_of_run(line: &str) -> Option<(bool, u64, Duration)> {
-    let (run, rest) = line.strip_prefix("the ")?.split_once(" of seed ")?;
-    let (seed, time) = rest.strip_suffix(" ns")?.split_once(" is left after ")?;
-    Some((run == "varied run", seed.parse().ok()?, Duration::from_nanos(time.parse().ok()?)))
+fn scenario_script<N: Node>(scenario: scenario::Script<N>) -> Script {
+    Script::Calls(Rc::new(move |ctx| {
+        let running = scenario(TestCluster::new(ctx, Rc::default()));
+
+        Box::pin(async move {
+            match running.await {
+                Err(error) if !error.is_expected() => Err(Box::new(error) as _),
+                _ => Ok(()),
+            }
+        })
+    }))
 }

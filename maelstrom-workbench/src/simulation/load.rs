@@ -10,10 +10,9 @@ use maelstrom::{
 };
 
 use crate::{
-    Value,
-    history::declared_fields,
+    harness::{operation::op_of_call, reply::body_of},
     random::Stream,
-    workload::{Generator, GeneratorContext, Op},
+    workload::{Generator, GeneratorContext},
 };
 
 /// A call of a typed client, whatever it returns: `client.balance("a").into()`.
@@ -46,9 +45,6 @@ pub(super) fn generator<N: Node>(draw: Draw<N>) -> Box<dyn Generator> {
         let _ = Participant::poll(call.as_mut());
         engine.take_output(&mut output);
         let (_, line) = output.messages().next().expect("the fields of a request can be serialized");
-        let message: Value = serde_json::from_str(line).expect("an engine writes messages");
-        let body = message.get("body").cloned().unwrap_or_default();
-        let f = body.get("type").and_then(Value::as_str).unwrap_or_default().to_owned();
-        Op { f: f.into(), value: declared_fields(body), is_final: false }
+        op_of_call(body_of(line).expect("an engine writes messages"))
     })
 }

@@ -25,8 +25,8 @@ use crate::{
     checker::Options,
     cluster::ClusterOptions,
     format_version::Format,
-    harness::node::{NodeInput, NodeStart, SimulatedNode, node_seed},
-    model_check::{Bounds, StartNode},
+    harness::node::{NodeHashes, NodeInput, NodeStart, SimulatedNode, StartNode, node_seed},
+    model_check::Bounds,
     workload::Workload,
 };
 
@@ -98,7 +98,7 @@ pub(super) struct LockstepProcess {
     blocking: BlockingHandlers,
     /// The answers to the last questions for its state.
     state: Option<String>,
-    fingerprint: Option<(u64, u64)>,
+    fingerprint: Option<NodeHashes>,
 }
 
 impl LockstepProcess {
@@ -221,7 +221,10 @@ impl LockstepProcess {
                 self.blocking.borrow_mut().entry(handler).or_insert(found);
             }
             "state" => self.state = serde_json::from_str(rest)?,
-            "fingerprint" => self.fingerprint = serde_json::from_str(rest)?,
+            "fingerprint" => {
+                let hashes: Option<[u64; 2]> = serde_json::from_str(rest)?;
+                self.fingerprint = hashes.map(|[state, engine]| NodeHashes { state, engine });
+            }
             "failure" | "ended" => {
                 let text: String = serde_json::from_str(rest)?;
                 self.output.failures.push(Failure { doing: "being simulated".to_owned(), text, panic: None });
@@ -271,7 +274,7 @@ impl SimulatedNode for LockstepProcess {
         self.step(&format!("step {name}"))
     }
 
-    fn fingerprint(&mut self) -> Option<(u64, u64)> {
+    fn fingerprint(&mut self) -> Option<NodeHashes> {
         // A program that has ended fails in its next step.
         self.step("fingerprint").ok()?;
         self.fingerprint.take()

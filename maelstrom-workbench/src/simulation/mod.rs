@@ -13,7 +13,6 @@ mod runner;
 mod scenario;
 pub mod search;
 mod typed;
-mod workload_orders;
 
 use std::{any::Any, collections::BTreeSet, fmt, marker::PhantomData, ops::Range, sync::Arc, time::Duration};
 
@@ -30,7 +29,8 @@ use crate::{
     Quirk,
     checker::{ConsistencyModels, RequiredAvailability},
     cluster::ClusterOptions,
-    model_check::{Property, Specification},
+    harness::properties::Property,
+    model_check::Specification,
     nemesis::Nemesis,
     network::{Distribution, SIMULATED_HOP},
     schedule::Schedule,
@@ -87,7 +87,7 @@ pub struct Simulation<N: Node> {
     /// Draws operations of the load, if there is one in the node's types.
     draw: Option<load::Draw<N>>,
     properties: Vec<Property>,
-    /// Creates the model for a search of every order.
+    /// Creates the model for the model checker.
     specification: Option<fn() -> Specification>,
     config: Arc<dyn Fn(usize) -> N::Config + Send + Sync>,
     options: ClusterOptions,

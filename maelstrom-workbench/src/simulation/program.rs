@@ -1,4 +1,4 @@
-//! A program in lock step as the nodes of an untimed cluster: searched in every order, or driven by hand.
+//! A program in lock step in the model checker: searched, replayed, or opened in the step debugger.
 
 use std::{
     io,
@@ -9,18 +9,18 @@ use std::{
 };
 
 use super::{
-    every_order::{last_good_time, replay_or_open},
+    every_order::{last_good_time, replay_or_debug},
     host::Host,
     lockstep::{Mode, start_node},
-    workload_orders::Orders,
 };
 use crate::{
     Run,
     checker::Options,
     cluster::ClusterOptions,
-    format_version::Format,
+    debugger::{self, ByHand},
     harness::node::NodeStart,
-    model_check::{Bounds, ByHand, Draw, Exploration, Setup, explore, is_by_hand, lines_of},
+    model_check::{self, Bounds, Exploration, Setup, TestSpec},
+    trace::{Sample, Trace},
     turning_point::TurningPoint,
     workload::Workload,
 };
@@ -33,7 +33,7 @@ const MAX_PROCESSES: usize = 8;
 pub struct Program {
     path: PathBuf,
     args: Vec<String>,
-    orders: Orders,
+    test: TestSpec,
 }
 
 impl Program {
@@ -50,48 +50,45 @@ impl Program {
     ) -> io::Result<Self> {
         // Otherwise a program that can't be started would be a node that has failed.
         start_node(&path, &args, Stdio::inherit, &options, Mode::Timed(Rc::default()))(NodeStart::first(0))?;
-        Ok(Self { path, args, orders: Orders { workload, options, checks } })
+        Ok(Self { path, args, test: TestSpec { workload, options, checks } })
     }
 
     /// Like [`Simulation::every_order`](crate::Simulation::every_order), but slower: most new steps of a node need a new process.
     ///
     /// # Errors
-    /// If the workload can't be searched, or the bounds allow no operations.
+    /// If the workload can't be model checked, or the bounds allow no operations.
+    #[doc(alias = "model_check")]
     pub fn every_order(&self, bounds: Bounds) -> io::Result<Exploration> {
-        self.orders.check(bounds).map_err(io::Error::other)?;
-        let draws: Vec<Draw> = Draw::all(bounds.operations).collect();
-        let result = explore(&|| self.setup(Mode::Untimed(bounds), Stdio::null, &draws));
+        self.test.check_support(bounds).map_err(io::Error::other)?;
+
+        let samples = Sample::up_to(bounds.operations);
+        let result = model_check::check(&|| self.setup(Mode::Untimed(bounds), Stdio::null, &samples));
+
         Ok(match &result.failure {
-            Some(failure) if is_by_hand() => self.in_order(&failure.steps.join("\n")),
+            Some(failure) if debugger::is_requested() => self.replay(&failure.trace()),
             _ => result,
         })
     }
 
     /// Like [`Simulation::in_order`](crate::Simulation::in_order).
+    #[doc(alias = "replay")]
     pub fn in_order(&self, order: &str) -> Exploration {
-        if let Err(error) = Format::Steps.check_text(order) {
-            return Exploration::unsupported(self.orders.workload.name(), &error);
+        match order.parse() {
+            Ok(trace) => self.replay(&trace),
+            Err(error) => Exploration::unsupported(self.test.workload.name(), error),
         }
-
-        replay_or_open(
-            &|bounds| self.cluster(order, bounds),
-            Bounds::default(),
-            &lines_of(order).collect::<Vec<_>>(),
-        )
     }
 
-    /// Returns a cluster that is driven by hand, with the clients that an order of events needs.
+    /// Returns the step debugger, with the clients that a trace needs.
+    #[doc(alias = "debugger")]
     pub fn by_hand(&self, order: &str) -> ByHand {
-        self.cluster(order, Bounds::default().without_limits())
+        // `ByHand::serve` reports a trace that can't be read.
+        let trace = order.parse().unwrap_or_default();
+        ByHand::new(self.setup_of_trace(&trace, Bounds::default().without_limits()))
     }
 
-    fn cluster(&self, order: &str, bounds: Bounds) -> ByHand {
-        let draw = Draw::of_order(&lines_of(order).collect::<Vec<_>>());
-        ByHand::new(self.setup(Mode::Untimed(bounds), Stdio::inherit, draw.as_slice()))
-    }
-
-    /// Opens the page of a failing run that was [simulated](super::lockstep::simulate), at its last good step, if `MAELSTROM_STEP`
-    /// is set. Then it does not return, and saves steps in the folder.
+    /// Opens a failing run that was [simulated](super::lockstep::simulate) in the step debugger, at its last
+    /// good step, if `MAELSTROM_STEP` is set. Then it does not return, and saves steps in the folder.
     ///
     /// # Errors
     /// If the program can't be started.
@@ -101,21 +98,33 @@ impl Program {
         turning_point: Option<&TurningPoint>,
         folder: &Path,
     ) -> io::Result<()> {
-        if !is_by_hand() {
+        if !debugger::is_requested() {
             return Ok(());
         }
-        let mut setup = self.setup(Mode::Timed(Rc::default()), Stdio::null, &[]);
-        let (start, options) =
-            (Rc::clone(&setup.create), ClusterOptions { journal: true, ..self.orders.options.clone() });
-        let host = Host::new(options, &*self.orders.workload, Box::new(move |node| start(node)))?;
-        setup.beginning = Some(Rc::new(host.run_until(last_good_time(run, turning_point))));
-        ByHand::new(setup).open(&[], Some(folder))
+
+        let setup = self.setup(Mode::Timed(Rc::default()), Stdio::null, &[]);
+        let options = ClusterOptions { journal: true, ..self.test.options.clone() };
+        let host = Host::new(options, &*self.test.workload, Box::new(&*setup.start_node))?;
+        let prefix = host.run_until(last_good_time(run, turning_point));
+
+        ByHand::new(Setup { prefix: Some(prefix), ..setup }).open(&Trace::default(), Some(folder))
     }
 
-    fn setup(&self, mode: Mode, stderr: fn() -> Stdio, draws: &[Draw]) -> Setup {
-        let bounds =
-            if let Mode::Untimed(bounds) = mode { bounds } else { Bounds::default().without_limits() };
-        let create = start_node(&self.path, &self.args, stderr, &self.orders.options, mode);
-        Setup { max_running: MAX_PROCESSES, ..self.orders.setup(create, bounds, draws) }
+    fn replay(&self, trace: &Trace) -> Exploration {
+        replay_or_debug(&|bounds| self.setup_of_trace(trace, bounds), Bounds::default(), trace)
+    }
+
+    fn setup_of_trace(&self, trace: &Trace, bounds: Bounds) -> Setup {
+        self.setup(Mode::Untimed(bounds), Stdio::inherit, trace.sample().as_slice())
+    }
+
+    fn setup(&self, mode: Mode, stderr: fn() -> Stdio, samples: &[Sample]) -> Setup {
+        let bounds = match mode {
+            Mode::Untimed(bounds) => bounds,
+            Mode::Timed(_) => Bounds::default().without_limits(),
+        };
+        let start = start_node(&self.path, &self.args, stderr, &self.test.options, mode);
+
+        Setup { max_running: MAX_PROCESSES, ..Setup::of_workload(self.test.clone(), start, bounds, samples) }
     }
 }

@@ -1,79 +1,38 @@
-//! Properties of the states of all nodes, which are checked after each step of a node.
+//! The properties of a test during a timed run.
 
 use std::{any::Any, time::Duration};
 
 use crate::{
     Run,
     cluster::Problem,
-    model_check::{Property, When},
-    panics,
+    harness::properties::{Moment, Monitor, Property, PropertyViolation},
 };
 
-/// The properties of a test during a run.
-pub(super) struct PropertyChecks<'p> {
-    properties: Vec<(&'p Property, Status)>,
-}
+pub(super) struct PropertyChecks(Monitor);
 
-#[derive(Default)]
-struct Status {
-    holds: bool,
-    /// The last step after which it no longer held.
-    broken_by: Option<(Duration, String)>,
-}
-
-impl<'p> PropertyChecks<'p> {
-    pub(super) fn new(properties: &'p [Property]) -> Self {
-        Self { properties: properties.iter().map(|property| (property, Status::default())).collect() }
+impl PropertyChecks {
+    pub(super) fn new(properties: &[Property]) -> Self {
+        Self(Monitor::new(properties))
     }
 
-    /// Checks the states after a step, which `step` describes. Returns a problem if one had to hold and does not.
+    /// Checks the states of the nodes after a step, which `step` describes.
     pub(super) fn check(
         &mut self,
         nodes: &[&dyn Any],
-        now: Duration,
+        time: Duration,
         step: &dyn Fn() -> String,
-    ) -> Option<String> {
-        for (property, status) in &mut self.properties {
-            if property.when == When::Sometimes && status.holds {
-                continue;
-            }
-            let holds = match panics::catch(|| (property.holds)(nodes)) {
-                Ok(holds) => holds,
-                Err((location, message)) => {
-                    let name = &property.name;
-                    return Some(format!("\"{name}\" panicked at {location}, after {}: {message}", step()));
-                }
-            };
-            if property.when == When::Always && !holds {
-                return Some(format!(
-                    "\"{}\" always has to hold, but does not since {}",
-                    property.name,
-                    step()
-                ));
-            }
-            if status.holds && !holds {
-                status.broken_by = Some((now, step()));
-            }
-            status.holds = holds;
-        }
-        None
+    ) -> Result<(), PropertyViolation> {
+        self.0.observe(nodes, &|| Moment::Timed { time, step: step() })
     }
 
     /// Adds to a run what its end shows.
     pub(super) fn conclude(&self, run: &mut Run) {
-        let is_complete = run.problems.is_empty();
-        for (Property { when, name, .. }, Status { holds, broken_by }) in &self.properties {
-            match when {
-                When::Sometimes if *holds => run.reached.push(name.to_string()),
-                When::Eventually if !holds && is_complete => {
-                    let since = match broken_by {
-                        Some((time, step)) => format!("since {:.3} s, after {step}", time.as_secs_f64()),
-                        None => "and never did".to_owned(),
-                    };
-                    let text = format!("\"{name}\" eventually has to hold, but does not at the end, {since}");
-                    run.problems.push(Problem { time: run.duration, text });
-                }
-                _ => {}
+        run.reached.extend(self.0.reached().map(str::to_owned));
+
+        // A run with a problem may have ended before it could recover.
+        if run.problems.is_empty() {
+            for violation in self.0.unmet_liveness() {
+                run.problems.push(Problem { time: run.duration, text: violation.to_string() });
             }
         }
     }

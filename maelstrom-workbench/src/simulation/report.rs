@@ -12,11 +12,12 @@ use super::search::{RUNS_PER_ROUND, has_success};
 use crate::{
     Difference, OperationErrors, Quirk, Run, Value,
     checker::Verdict,
+    debugger::{self, write_to_terminal},
     diagnose::{Budget, Destination, Diagnosis, FailingRun, Journal, StoreError},
-    model_check::{command_by_hand, is_by_hand, write_to_terminal},
     results::Store,
     run_report::RunInfo,
     shrink::Effort,
+    trace::reproduce::debugger_command,
     turning_point::TurningPoint,
 };
 
@@ -153,11 +154,11 @@ impl Report {
         lines.extend(reasons.map(|reason| format!("  {reason}")));
         lines.push(format!("reproduce: `{seeds}` at {caller}"));
 
-        if is_by_hand() {
+        if debugger::is_requested() {
             write_to_terminal(&lines.join("\n  "));
             self.simulation.0.open_by_hand(run, turning_point.as_ref());
         }
-        lines.extend(command_by_hand());
+        lines.extend(debugger_command());
         lines.extend(store_error.as_ref().map(ToString::to_string));
         lines.extend(report.map(|path| format!("report: {}", path.display())));
         lines.join("\n  ")

@@ -30,8 +30,8 @@ use crate::{
     cluster::{self, ClusterOptions, Problem},
     diagnose::{self, FailingRun, Simulator},
     harness::node::{NodeStart, SimulatedNode, node_seed},
+    harness::properties::When,
     journal::Event,
-    model_check::When,
     panics::without_messages,
     shrink::{Effort, Shrunk},
     turning_point::TurningPoint,
@@ -237,7 +237,7 @@ assert!(failing.run.schedule.steps.len() <= 4);
         &'h self,
         options: ClusterOptions,
         stopwatch: &Stopwatch,
-        properties: &'h mut PropertyChecks<'_>,
+        properties: &'h mut PropertyChecks,
     ) -> Host<'h> {
         let (seed, names, stopwatch) = (options.seed, options.nodes.clone(), stopwatch.clone());
         let nodes = names.clone();

@@ -14,7 +14,8 @@ use super::{
 };
 use crate::{
     checker::{Model, check_model},
-    model_check::{Property, Specification, When},
+    harness::properties::{Property, When},
+    model_check::Specification,
     random::Stream,
     workload::{CheckModel, Typed},
 };
@@ -117,8 +118,8 @@ Simulation::<Register>::model::<Model>()
         self
     }
 
-    /// Adds a property of the states of all nodes that are up, in their order. It has to hold after each step of a node,
-    /// from the first operation on. The run ends at the first step that breaks it, which the failure names.
+    /// Adds an invariant over the states of all nodes that are up, in their order. It has to hold after each
+    /// step of a node, from the first operation on. The run ends at the first step that violates it.
     ///
     #[doc = concat!("```\n", include_str!("gossip.txt"), "
 Simulation::<Gossip>::new(Broadcast)
@@ -129,20 +130,24 @@ Simulation::<Gossip>::new(Broadcast)
     .assert_valid();
 ```")]
     #[must_use]
+    #[doc(alias = "invariant")]
     pub fn always(self, name: &str, holds: impl Fn(&[&N]) -> bool + Send + Sync + 'static) -> Self {
         self.property(When::Always, name, holds)
     }
 
-    /// Adds a property that has to hold at the end of each run, after faults have ended, and the cluster has had 10 s to
-    /// recover.
+    /// Adds a liveness property. It has to hold at the end of each run, when faults have ended and the cluster
+    /// has had 10 s to recover.
     #[must_use]
+    #[doc(alias = "liveness")]
     pub fn eventually(mut self, name: &str, holds: impl Fn(&[&N]) -> bool + Send + Sync + 'static) -> Self {
         self.options.recovers = true;
         self.property(When::Eventually, name, holds)
     }
 
-    /// Adds a property that has to hold after some step of at least one run. It shows that the test reaches a situation.
+    /// Adds a reachability property. It has to hold after some step of at least one run, which shows that the
+    /// test reaches a situation.
     #[must_use]
+    #[doc(alias = "reachability")]
     pub fn sometimes(self, name: &str, holds: impl Fn(&[&N]) -> bool + Send + Sync + 'static) -> Self {
         self.property(When::Sometimes, name, holds)
     }

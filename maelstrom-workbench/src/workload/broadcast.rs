@@ -1,16 +1,13 @@
 //! The broadcast workload.
 
+use maelstrom_check::checker::{CheckResult, Options, check_set_full};
+
 use super::{
     Generator, Op, RequestBody, Workload, fields,
     g_set::list,
     generator::{add_or_read, count_up},
 };
-use crate::{
-    Value,
-    checker::{CheckResult, Options, check_set_full},
-    history::History,
-    topology::Topology,
-};
+use crate::{Value, history::History, topology::Topology};
 
 /// Clients broadcast the numbers 0, 1, 2, … and read which have arrived. In the end all nodes must have all of them.
 #[derive(Clone, Copy, Debug, Default)]
@@ -29,6 +26,14 @@ impl Workload for Broadcast {
         match &*op.f {
             "read" => RequestBody::new().with("type", "read"),
             _ => RequestBody::new().with("type", "broadcast").with("message", &op.value),
+        }
+    }
+
+    fn operation_of(&self, request: &Value) -> Option<Op> {
+        match request.get("type")?.as_str()? {
+            "read" => Some(Op::new("read", Value::Null)),
+            "broadcast" => Some(Op::new("broadcast", request.get("message")?.clone())),
+            _ => None,
         }
     }
 

@@ -2,13 +2,10 @@
 
 use std::time::Duration;
 
+use maelstrom_check::checker::{CheckResult, Options, check_counter};
+
 use super::{Generator, GeneratorContext, Op, RequestBody, Workload, fields, generator::add_or_read};
-use crate::{
-    Value,
-    checker::{CheckResult, Options, check_counter},
-    history::History,
-    random::Stream,
-};
+use crate::{Value, history::History, random::Stream};
 
 /// Clients add numbers from −5 to 4 to a counter, and read it.
 #[derive(Clone, Copy, Debug, Default)]
@@ -32,6 +29,14 @@ impl Workload for PnCounter {
         match &*op.f {
             "read" => RequestBody::new().with("type", "read"),
             _ => RequestBody::new().with("delta", &op.value).with("type", "add"),
+        }
+    }
+
+    fn operation_of(&self, request: &Value) -> Option<Op> {
+        match request.get("type")?.as_str()? {
+            "read" => Some(Op::new("read", Value::Null)),
+            "add" => Some(Op::new("add", request.get("delta")?.clone())),
+            _ => None,
         }
     }
 
@@ -77,6 +82,10 @@ impl Workload for GCounter {
 
     fn request(&self, op: &Op) -> RequestBody {
         PnCounter.request(op)
+    }
+
+    fn operation_of(&self, request: &Value) -> Option<Op> {
+        PnCounter.operation_of(request)
     }
 
     fn response(&self, op: &Op, reply: &Value) -> Result<Value, String> {

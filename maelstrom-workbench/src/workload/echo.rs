@@ -1,12 +1,9 @@
 //! The echo workload.
 
+use maelstrom_check::checker::{self, CheckResult, Options};
+
 use super::{Generator, GeneratorContext, Op, RequestBody, Workload, fields};
-use crate::{
-    Value,
-    checker::{self, CheckResult, Options},
-    history::History,
-    random::Stream,
-};
+use crate::{Value, history::History, random::Stream};
 
 /// Clients send texts, and expect them back.
 #[derive(Clone, Copy, Debug, Default)]
@@ -25,6 +22,13 @@ impl Workload for Echo {
 
     fn request(&self, op: &Op) -> RequestBody {
         RequestBody::new().with("echo", &op.value).with("type", "echo")
+    }
+
+    fn operation_of(&self, request: &Value) -> Option<Op> {
+        match request.get("type")?.as_str()? {
+            "echo" => Some(Op::new("echo", request.get("echo")?.clone())),
+            _ => None,
+        }
     }
 
     fn response(&self, _op: &Op, reply: &Value) -> Result<Value, String> {

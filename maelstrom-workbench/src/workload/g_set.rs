@@ -1,14 +1,12 @@
 //! The g-set workload.
 
+use maelstrom_check::checker::{CheckResult, Options, check_set_full};
+
 use super::{
     Generator, Op, RequestBody, Workload, fields,
     generator::{add_or_read, count_up},
 };
-use crate::{
-    Value,
-    checker::{CheckResult, Options, check_set_full},
-    history::History,
-};
+use crate::{Value, history::History};
 
 /// Clients add the numbers 0, 1, 2, … to a grow-only set, and read it.
 #[derive(Clone, Copy, Debug, Default)]
@@ -27,6 +25,14 @@ impl Workload for GSet {
         match &*op.f {
             "read" => RequestBody::new().with("type", "read"),
             _ => RequestBody::new().with("element", &op.value).with("type", "add"),
+        }
+    }
+
+    fn operation_of(&self, request: &Value) -> Option<Op> {
+        match request.get("type")?.as_str()? {
+            "read" => Some(Op::new("read", Value::Null)),
+            "add" => Some(Op::new("add", request.get("element")?.clone())),
+            _ => None,
         }
     }
 

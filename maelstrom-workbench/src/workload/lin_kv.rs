@@ -2,14 +2,10 @@
 
 use std::{collections::BTreeMap, time::Duration};
 
+use maelstrom_check::checker::{self, CheckResult, Options};
+
 use super::{Generator, GeneratorContext, Op, RequestBody, Workload, fields};
-use crate::{
-    Difference, Quirk, Value,
-    checker::{self, CheckResult, Options},
-    history::History,
-    network::Latency,
-    random::Stream,
-};
+use crate::{Difference, Quirk, Value, history::History, network::Latency, random::Stream};
 
 /// Clients read, write, and compare-and-set the values of a few keys.
 ///
@@ -44,6 +40,18 @@ impl Workload for LinKv {
                 let (from, to) = pair(value);
                 body.with("from", from).with("to", to).with("type", "cas")
             }
+        }
+    }
+
+    fn operation_of(&self, request: &Value) -> Option<Op> {
+        let field = |name| request.get(name).cloned();
+        let key = field("key")?;
+
+        match request.get("type")?.as_str()? {
+            "read" => Some(Op::new("read", vec![key, Value::Null])),
+            "write" => Some(Op::new("write", vec![key, field("value")?])),
+            "cas" => Some(Op::new("cas", vec![key, vec![field("from")?, field("to")?].into()])),
+            _ => None,
         }
     }
 

@@ -68,6 +68,8 @@ mod unique_ids;
 
 use std::{borrow::Cow, fmt, time::Duration};
 
+use maelstrom_check::checker::{CheckResult, Options};
+
 pub(crate) use self::typed::{CheckModel, Typed};
 pub use maelstrom_check::{COMMON_CHECKERS, CheckFn, check, checker_of};
 
@@ -84,13 +86,7 @@ pub use self::{
     txn::{TxnListAppend, TxnOptions, TxnRwRegister},
     unique_ids::UniqueIds,
 };
-use crate::{
-    Difference, Value,
-    checker::{CheckResult, Options},
-    history::History,
-    network::Latency,
-    topology::Topology,
-};
+use crate::{Difference, Value, history::History, network::Latency, topology::Topology};
 
 /// An operation for a client to perform.
 #[derive(Clone, Debug, PartialEq)]
@@ -137,6 +133,16 @@ pub trait Workload {
 
     /// Checks the history of a run.
     fn check(&self, history: &History, options: &Options) -> CheckResult;
+
+    /// Returns the operation for the body of a request that a person wrote, in a trace or in the step debugger.
+    /// It is the inverse of [`request`](Self::request). Simulation and model checking do not need it.
+    ///
+    /// Without it, a person can send the generator's requests, and change those of their values that are copied
+    /// from the operation.
+    fn operation_of(&self, request: &Value) -> Option<Op> {
+        let _ = request;
+        None
+    }
 
     /// Returns the state of a new client, for clients that remember something or need several requests for an
     /// operation. Without one, each operation is one [`request`](Self::request).

@@ -7,6 +7,9 @@ use serde::Serialize;
 use super::Op;
 use crate::{Value, history::Kind};
 
+/// Enough for most requests, which then take one allocation.
+const TYPICAL_BODY_BYTES: usize = 64;
+
 /// The body of a request without its `msg_id`, which is added when it is sent.
 ///
 /// ```
@@ -32,9 +35,18 @@ impl RequestBody {
     /// If the value can't be written as JSON.
     #[must_use]
     pub fn with(mut self, name: &str, value: impl Serialize) -> Self {
-        let value = serde_json::to_string(&value).expect("the value can be written as JSON");
-        let comma = if self.fields.is_empty() { "" } else { "," };
-        self.fields.extend([comma, "\"", name, "\":", value.as_str()]);
+        let mut fields = self.fields.into_bytes();
+        if fields.is_empty() {
+            fields.reserve(TYPICAL_BODY_BYTES);
+        } else {
+            fields.push(b',');
+        }
+
+        serde_json::to_writer(&mut fields, name).expect("a string can be written as JSON");
+        fields.push(b':');
+        serde_json::to_writer(&mut fields, &value).expect("the value can be written as JSON");
+
+        self.fields = String::from_utf8(fields).expect("JSON is UTF-8");
         self
     }
 

@@ -1,12 +1,9 @@
 //! The txn-list-append and txn-rw-register workloads.
 
+use maelstrom_check::checker::{self, CheckResult, Options};
+
 use super::{Generator, GeneratorContext, Op, RequestBody, Workload, fields};
-use crate::{
-    Value,
-    checker::{self, CheckResult, Options},
-    history::History,
-    random::Stream,
-};
+use crate::{Value, history::History, random::Stream};
 
 /// Options of generated transactions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -55,6 +52,10 @@ impl Workload for TxnListAppend {
         request(op)
     }
 
+    fn operation_of(&self, request: &Value) -> Option<Op> {
+        operation_of(request)
+    }
+
     fn response(&self, _op: &Op, reply: &Value) -> Result<Value, String> {
         response(reply, "append", |value| value.as_list().is_some() || value.is_null())
     }
@@ -81,6 +82,10 @@ impl Workload for TxnRwRegister {
         request(op)
     }
 
+    fn operation_of(&self, request: &Value) -> Option<Op> {
+        operation_of(request)
+    }
+
     fn response(&self, _op: &Op, reply: &Value) -> Result<Value, String> {
         response(reply, "w", |_| true)
     }
@@ -96,6 +101,13 @@ impl Workload for TxnRwRegister {
 
 fn request(op: &Op) -> RequestBody {
     RequestBody::new().with("txn", &op.value).with("type", "txn")
+}
+
+fn operation_of(request: &Value) -> Option<Op> {
+    match request.get("type")?.as_str()? {
+        "txn" => Some(Op::new("txn", request.get("txn")?.clone())),
+        _ => None,
+    }
 }
 
 /// Returns the operations of a reply, each of which must be a read or a write.

@@ -2,10 +2,11 @@
 
 use std::sync::Arc;
 
+use maelstrom_check::checker::{CheckResult, Options, Verdict};
+
 use super::{Generator, GeneratorContext, Op, RequestBody, Workload};
 use crate::{
     Value,
-    checker::{CheckResult, Options, Verdict},
     history::{History, declared_fields},
     random::Stream,
 };

@@ -1,12 +1,9 @@
 //! The unique-ids workload.
 
+use maelstrom_check::checker::{self, CheckResult, Options};
+
 use super::{Generator, GeneratorContext, Op, RequestBody, Workload, fields};
-use crate::{
-    Value,
-    checker::{self, CheckResult, Options},
-    history::History,
-    random::Stream,
-};
+use crate::{Value, history::History, random::Stream};
 
 /// Clients request ids, which must all differ.
 #[derive(Clone, Copy, Debug, Default)]
@@ -23,6 +20,13 @@ impl Workload for UniqueIds {
 
     fn request(&self, _op: &Op) -> RequestBody {
         RequestBody::new().with("type", "generate")
+    }
+
+    fn operation_of(&self, request: &Value) -> Option<Op> {
+        match request.get("type")?.as_str()? {
+            "generate" => Some(Op::new("generate", Value::Null)),
+            _ => None,
+        }
     }
 
     fn response(&self, _op: &Op, reply: &Value) -> Result<Value, String> {

@@ -84,7 +84,7 @@ fn properties_and_assertions_are_checked_in_every_order() {
         .every_order(Bounds::default());
     let failure = result.failure.as_ref().unwrap();
     assert_eq!(failure.steps.last().unwrap(), r#"n0 → n1: written {"value":1}"#);
-    assert_eq!(failure.reason, r#""n1 does not know it" always has to hold, but does not after that"#);
+    assert_eq!(failure.reason, r#"the invariant "n1 does not know it" is violated after the last step"#);
     let result = test()
         .scenario(async |cluster| {
             cluster.client("n0").write(1).await?;
@@ -172,7 +172,11 @@ fn what_holds_eventually_is_checked_at_the_end_of_each_order() {
     assert!(result.to_string().contains("with `#[derive(Debug)]` for `"), "{result}");
     let failure = test::<true>().every_order(Bounds::default()).failure.unwrap();
     assert_eq!(failure.steps, [r#"c0 → n0: write {"value":1}"#]);
-    assert!(failure.reason.starts_with(r#""all nodes agree" eventually has to hold"#), "{}", failure.reason);
+    assert!(
+        failure.reason.starts_with(r#"the liveness property "all nodes agree" does not hold"#),
+        "{}",
+        failure.reason
+    );
 }
 
 #[test]
@@ -195,9 +199,9 @@ fn an_order_of_events_continues_a_timed_run() {
     let after = |steps: &str| {
         simulation.in_order(&format!("the run of seed 3 is left after 2500000000 ns\n# Then:\n{steps}"))
     };
-    let result = after("c0 → n0: read");
+    let result = after("c0 → n0: read\nc0 → n0: read");
     result.assert_valid();
-    assert_eq!(result.depth, 1);
+    assert_eq!(result.depth, 2);
     // The value that the timed run has written is lost.
     let failure = after("n0 is killed, and restarts\nc0 → n0: read").failure.unwrap();
     assert!(failure.reason.contains(r#"got {"value":0} from `read`"#), "{}", failure.reason);
@@ -215,13 +219,13 @@ fn a_scenario_cannot_wait_for_time() {
 }
 
 #[test]
-#[should_panic = "a search of every order needs scenarios, or a load"]
+#[should_panic = "model checking needs scenarios, or a load"]
 fn a_search_without_clients_is_refused() {
     Simulation::<Hasty>::model::<Model>().every_order(Bounds::default());
 }
 
 #[test]
-#[should_panic = "a search of every order needs scenarios, or a load with operations"]
+#[should_panic = "model checking needs scenarios, or a load with operations"]
 fn a_search_with_a_load_of_no_operations_is_refused() {
     let simulation = Simulation::<Hasty>::model::<Model>().load(|register, _| register.read().into());
     simulation.every_order(Bounds::default().operations(0));
@@ -267,6 +271,14 @@ fn the_time_and_the_draws_of_a_message_are_equal_in_every_order() {
 fn paxos_has_as_many_states_as_in_stateright() {
     let result = put_then_get::<Paxos>(3, 2).every_order(protocols::bounds());
     assert_eq!(result.states, 16_668);
+    result.assert_valid();
+}
+
+#[test]
+#[ignore = "searches more than a million states"]
+fn paxos_with_three_clients_has_as_many_states_as_in_stateright() {
+    let result = put_then_get::<Paxos>(3, 3).every_order(protocols::bounds());
+    assert_eq!(result.states, 1_194_428);
     result.assert_valid();
 }
 

@@ -270,10 +270,10 @@ fn a_broken_property_names_the_step() {
     let run = run.run_seed(0);
     assert_eq!(
         problem(&run),
-        "\"no node knows the value\" always has to hold, but does not since n0 handled `write` from c0"
+        "the invariant \"no node knows the value\" is violated after n0 handled `write` from c0"
     );
     let on_timer = Simulation::<Ticking>::without_model().always("no tick", |nodes| nodes[0].ticks == 0);
-    let text = "\"no tick\" always has to hold, but does not since n0 handled the event `Tick`";
+    let text = "the invariant \"no tick\" is violated after n0 handled the event `Tick`";
     assert_eq!(problem(&on_timer.run_seed(0)), text);
     let run = simulation().always("n3 is there", |nodes| nodes[3].value < 9).run_seed(0);
     assert!(problem(&run).starts_with("\"n3 is there\" panicked at "), "{}", problem(&run));
@@ -283,7 +283,7 @@ fn a_broken_property_names_the_step() {
         .run_seed(0);
     assert!(
         problem(&run)
-            .starts_with("\"n2 does not know it\" eventually has to hold, but does not at the end, since 0.")
+            .starts_with("the liveness property \"n2 does not know it\" does not hold at the end, since 0.")
             && problem(&run).ends_with("s, after n2 handled `written` from n0"),
         "{}",
         problem(&run)

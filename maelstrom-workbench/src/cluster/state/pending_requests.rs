@@ -6,7 +6,7 @@ use std::{
     time::Duration,
 };
 
-use crate::network::Address;
+use crate::{harness::handshake::Stage, network::Address};
 
 /// What a request was sent for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -14,7 +14,7 @@ pub(crate) enum Requester {
     /// The handshake of this node.
     Init(usize),
     /// The workload's set-up of this node.
-    SetUp(usize),
+    SetUp(usize, Stage),
     /// The operation of this worker.
     Worker(usize),
 }

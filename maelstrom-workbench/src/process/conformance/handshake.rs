@@ -9,7 +9,7 @@ use super::{
     output::Message,
     session::NODE,
 };
-use crate::Value;
+use crate::harness::handshake::{INIT_MSG_ID, init_request};
 
 /// The time that Maelstrom needs to set up a cluster. With 25 nodes 230 ms were measured.
 const SET_UP_TIME: Duration = Duration::from_millis(300);
@@ -42,8 +42,7 @@ pub(super) const BEHAVIOURS: &[Behaviour] = &[
 
 /// Returns `init` as Maelstrom sends it.
 pub(super) fn init_line(nodes: &[&str]) -> String {
-    let nodes: Value = nodes.iter().copied().collect();
-    line("c0", &format!(r#""type":"init","node_id":"{NODE}","node_ids":{nodes}"#), Some(1))
+    line("c0", init_request(NODE, nodes).fields(), Some(INIT_MSG_ID))
 }
 
 fn answers_init(battery: &mut Battery<'_>) -> Checked {

@@ -20,11 +20,14 @@ use crate::{
     NodeState, Run,
     checker::Options,
     cluster::{Action, Cluster, ClusterOptions, Delivery},
-    harness::node::{NodeInput, NodePast, NodeStart, SimulatedNode, node_seed},
+    harness::{
+        node::{NodeInput, NodePast, NodeStart, SIMULATED_EPOCH, SimulatedNode, node_seed},
+        properties::PropertyViolation,
+        recorder::NumberedLine,
+    },
     journal::{Cause, Trigger, summary},
-    model_check::Beginning,
+    model_check::Prefix,
     random::Streams,
-    run::SIMULATED_EPOCH,
     workload::Workload,
 };
 
@@ -37,10 +40,10 @@ const MAX_STEPS_AT_ONCE: u32 = 100_000;
 
 pub(crate) type Starter<'h> = Box<dyn FnMut(NodeStart) -> io::Result<Box<dyn SimulatedNode>> + 'h>;
 
-/// Called after each step with the states of all nodes that are up, the time, and a description of the step. Returns a
-/// problem that ends the run.
+/// Called after each step with the states of all nodes that are up, the time, and a description of the step. A
+/// violation ends the run.
 pub(crate) type Observer<'h> =
-    Box<dyn FnMut(&[&dyn Any], Duration, &dyn Fn() -> String) -> Option<String> + 'h>;
+    Box<dyn FnMut(&[&dyn Any], Duration, &dyn Fn() -> String) -> Result<(), PropertyViolation> + 'h>;
 
 /// A simulated run: the cluster, and its nodes. It has no type parameter, so that it is compiled once and not for each node.
 pub(crate) struct Host<'h> {
@@ -105,28 +108,34 @@ impl<'h> Host<'h> {
         Run::judge(cluster, options)
     }
 
-    /// Runs up to a time, so that a person can go on.
-    pub(crate) fn run_until(mut self, time: Duration) -> Beginning {
+    /// Runs up to a time, from which a trace or the step debugger continues.
+    pub(crate) fn run_until(mut self, time: Duration) -> Prefix {
         for (node, hosted) in self.nodes.iter_mut().enumerate() {
             hosted.past = Some(NodePast::new(hosted.start(node)));
         }
         self.until = time;
         let Self { cluster, nodes, .. } = self.run_to_end();
-        let mut in_flight: Vec<String> = cluster.network.lines_in_flight().map(str::to_owned).collect();
-        let (mut pasts, mut unsent) = (Vec::new(), Vec::new());
+
+        let Run { history_start, history, schedule, journal, .. } = cluster.run;
+        let mut prefix = Prefix {
+            run: Run { journal, duration: time, ..Run::unjudged(history, schedule, history_start) },
+            nodes: Vec::new(),
+            in_flight: cluster.network.lines_in_flight().filter_map(NumberedLine::parse).collect(),
+            unsent: Vec::new(),
+            clients: cluster.network.clients(),
+        };
+
         for hosted in nodes {
             // A node that is paused, or that waits for its disk, goes on.
-            in_flight.extend(hosted.undelivered.iter().map(|delivery| delivery.line.to_string()));
-            unsent.extend(hosted.unsent.into_iter().map(|(_, line, _)| line));
+            let undelivered = hosted.undelivered.iter().map(|delivery| &*delivery.line);
+            prefix.in_flight.extend(undelivered.filter_map(NumberedLine::parse));
+            prefix.unsent.extend(hosted.unsent.into_iter().map(|(_, line, _)| line));
+
             let now = time.saturating_sub(hosted.started_at);
-            pasts.extend(
-                hosted.past.map(|past| Rc::new(NodePast { now, is_down: hosted.node.is_none(), ..past })),
-            );
+            let is_down = hosted.node.is_none();
+            prefix.nodes.extend(hosted.past.map(|past| NodePast { now, is_down, ..past }));
         }
-        let (clients, compat) = (cluster.network.clients(), cluster.options.compat);
-        let Run { history_start, history, schedule, journal, .. } = cluster.run;
-        let run = Run { journal, duration: time, ..Run::unjudged(history, schedule, history_start) };
-        Beginning { run, nodes: pasts, in_flight, unsent, clients, compat }
+        prefix
     }
 
     pub(crate) fn run_to_end(mut self) -> Self {
@@ -346,8 +355,8 @@ impl<'h> Host<'h> {
             let states: Vec<&dyn Any> =
                 self.nodes.iter().filter_map(|hosted| hosted.node.as_ref()?.state()).collect();
             let step = || describe_step(&self.names[node], &input, &self.last_handler.borrow());
-            if let Some(problem) = observer(&states, self.now, &step) {
-                self.cluster.give_up(problem);
+            if let Err(violation) = observer(&states, self.now, &step) {
+                self.cluster.give_up(violation.to_string());
             }
         }
         if let Some(past) = &mut self.nodes[node].past {

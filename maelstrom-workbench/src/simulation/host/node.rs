@@ -7,10 +7,9 @@ use maelstrom::NodeId;
 use super::disk::Disk;
 use crate::{
     cluster::Delivery,
-    harness::node::{NodePast, NodeStart, SimulatedNode},
+    harness::node::{NodePast, NodeStart, SIMULATED_EPOCH, SimulatedNode},
     journal::Trigger,
     random::Streams,
-    run::SIMULATED_EPOCH,
 };
 
 /// A node with its clock and its disk.

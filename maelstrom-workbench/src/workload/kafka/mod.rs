@@ -5,13 +5,11 @@ mod final_polls;
 mod main_phase;
 mod offsets;
 
+use maelstrom_check::checker::{self, CheckResult, Options};
+
 use self::{client::Client, final_polls::FinalPolls, main_phase::MainGenerator};
 use super::{FinalGenerator, Generator, Next, Op, RequestBody, Session, TxnOptions, Workload};
-use crate::{
-    Value,
-    checker::{self, CheckResult, Options},
-    history::History,
-};
+use crate::{Value, history::History};
 
 /// Clients send messages to logs, and poll the logs that they are assigned to.
 ///
@@ -48,6 +46,16 @@ impl Workload for Kafka {
     /// Returns the first request of an operation of a new client.
     fn request(&self, op: &Op) -> RequestBody {
         Client::default().first_request(op)
+    }
+
+    fn operation_of(&self, request: &Value) -> Option<Op> {
+        // The other operations depend on the session of their client.
+        if request.get("type")?.as_str()? != "send" {
+            return None;
+        }
+
+        let send = vec!["send".into(), request.get("key")?.clone(), request.get("msg")?.clone()];
+        Some(Op::new("send", vec![Value::List(send)]))
     }
 
     fn response(&self, op: &Op, reply: &Value) -> Result<Value, String> {

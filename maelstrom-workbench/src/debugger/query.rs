@@ -1,0 +1,110 @@
+//! The debugger's addresses, such as `?at=3&cut=0.2&step=1`: a place, and what to do there.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    str::FromStr,
+};
+
+use super::{
+    http::percent_decoded,
+    tree::{PointId, Tree},
+};
+use crate::model_check::NodeIndex;
+
+pub(super) struct Query {
+    pub(super) place: Place,
+    /// `None` shows the place.
+    pub(super) command: Option<Command>,
+}
+
+/// Where the person is. It is all in the address, so the browser's history works.
+#[derive(Clone)]
+pub(super) struct Place {
+    pub(super) at: PointId,
+    /// The nodes whose messages are lost after each step.
+    pub(super) isolated: BTreeSet<NodeIndex>,
+}
+
+pub(super) enum Command {
+    /// Make the choice at this position among the possible ones.
+    Choose(usize),
+    /// Only apply a change of the isolated nodes.
+    Reconnect,
+    ContinueAtRandom {
+        seed: u64,
+        steps: usize,
+    },
+    /// Send a request, which is given as JSON.
+    Request {
+        node: String,
+        body: String,
+    },
+}
+
+struct Parameters<'q>(BTreeMap<&'q str, String>);
+
+impl Query {
+    /// Ignores what it does not understand.
+    pub(super) fn parse(query: &str, tree: &Tree) -> Self {
+        let parameters = Parameters::parse(query);
+
+        let at = parameters.get("at").and_then(|number| tree.find(number)).unwrap_or(PointId::ROOT);
+        let isolated: String = parameters.get("cut").unwrap_or_default();
+        let isolated = isolated.split('.').filter_map(|node| node.parse::<u16>().ok());
+        let isolated = isolated.map(|node| NodeIndex::new(node.into())).collect();
+
+        Self { place: Place { at, isolated }, command: parameters.command() }
+    }
+}
+
+impl Place {
+    pub(super) fn address(&self) -> String {
+        self.address_of(self.at)
+    }
+
+    /// Returns the address of another point, with the same nodes isolated.
+    pub(super) fn address_of(&self, at: PointId) -> String {
+        let isolated: Vec<String> = self.isolated.iter().map(|node| node.index().to_string()).collect();
+        format!("?at={at}&cut={}", isolated.join("."))
+    }
+
+    pub(super) fn address_to_choose(&self, position: usize) -> String {
+        format!("{}&step={position}", self.address())
+    }
+
+    /// Returns the address that isolates a node, or connects it again.
+    pub(super) fn address_to_toggle(&self, node: NodeIndex) -> String {
+        let toggled = Self { at: self.at, isolated: &self.isolated ^ &BTreeSet::from([node]) };
+        format!("{}&connect=1", toggled.address())
+    }
+
+    pub(super) fn address_to_continue(&self, seed: usize, steps: usize) -> String {
+        format!("{}&seed={seed}&steps={steps}", self.address())
+    }
+}
+
+impl<'q> Parameters<'q> {
+    fn parse(query: &'q str) -> Self {
+        let decode = |pair: &'q str| {
+            let (name, value) = pair.split_once('=')?;
+            Some((name, String::from_utf8(percent_decoded(value)?).ok()?))
+        };
+        Self(query.trim_start_matches('?').split('&').filter_map(decode).collect())
+    }
+
+    fn get<T: FromStr>(&self, name: &str) -> Option<T> {
+        self.0.get(name)?.parse().ok()
+    }
+
+    fn command(&self) -> Option<Command> {
+        if let Some(position) = self.get("step") {
+            Some(Command::Choose(position))
+        } else if self.0.contains_key("connect") {
+            Some(Command::Reconnect)
+        } else if let Some(seed) = self.get("seed") {
+            Some(Command::ContinueAtRandom { seed, steps: self.get("steps")? })
+        } else {
+            Some(Command::Request { node: self.get("node")?, body: self.get("request")? })
+        }
+    }
+}

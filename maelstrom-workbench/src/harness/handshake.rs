@@ -1,0 +1,148 @@
+//! The handshake: a node gets `init` at each start, and the workload's set-up request after its first one.
+
+use std::{error::Error, fmt, time::Duration};
+
+use maelstrom::ErrorCode;
+use serde::Serialize;
+
+use super::reply::{ErrorReply, type_of};
+use crate::{
+    Value,
+    topology::Topology,
+    workload::{RequestBody, Workload},
+};
+
+/// The `msg_id` of every `init`.
+pub(crate) const INIT_MSG_ID: u64 = 1;
+
+/// One exchange of the handshake.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Stage {
+    Init,
+    SetUp { reply_type: &'static str },
+}
+
+/// A workload's set-up request, such as `topology`. As in Maelstrom, a restarted node does not get it again.
+#[derive(Clone, Debug)]
+pub(crate) struct SetUp {
+    pub(crate) request: RequestBody,
+    pub(crate) stage: Stage,
+}
+
+/// A wrong or missing reply in the handshake.
+#[derive(Clone, Debug)]
+pub(crate) struct HandshakeError {
+    node: String,
+    stage: Stage,
+    reply: Option<Value>,
+}
+
+/// Returns the body of a node's `init`.
+pub(crate) fn init_request(node: &str, nodes: &[impl Serialize]) -> RequestBody {
+    with_names(RequestBody::new().with("type", "init"), node, nodes)
+}
+
+/// Returns `init` as a whole message, for a node that is started without a network.
+///
+/// In the model checker its bytes seed the node's random numbers, so saved traces rely on the order of fields.
+pub(crate) fn init_line(src: &str, node: &str, nodes: &[impl Serialize]) -> String {
+    let header = RequestBody::new().with("type", "init").with("msg_id", INIT_MSG_ID);
+    line(src, node, &with_names(header, node, nodes))
+}
+
+impl Stage {
+    /// How long a timed run waits for the reply.
+    pub(crate) fn timeout(self) -> Duration {
+        match self {
+            Self::Init => Duration::from_secs(10),
+            Self::SetUp { .. } => Duration::from_secs(5),
+        }
+    }
+
+    /// Checks the body of a node's reply, which is `None` after a time-out.
+    pub(crate) fn check(self, node: &str, reply: Option<Value>) -> Result<(), HandshakeError> {
+        if reply.as_ref().and_then(type_of) == Some(self.reply_type()) {
+            return Ok(());
+        }
+        Err(HandshakeError { node: node.to_owned(), stage: self, reply })
+    }
+
+    pub(crate) fn reply_type(self) -> &'static str {
+        match self {
+            Self::Init => "init_ok",
+            Self::SetUp { reply_type } => reply_type,
+        }
+    }
+}
+
+impl SetUp {
+    pub(crate) fn of(workload: &dyn Workload, nodes: &[String], topology: Topology) -> Option<Self> {
+        let (request, reply_type) = workload.set_up(nodes, topology)?;
+        Some(Self { request, stage: Stage::SetUp { reply_type } })
+    }
+
+    /// Returns the message that follows [`init_line`].
+    pub(crate) fn line(&self, src: &str, node: &str) -> String {
+        line(src, node, &self.request.clone().with("msg_id", INIT_MSG_ID + 1))
+    }
+}
+
+impl HandshakeError {
+    pub(crate) fn is_timeout(&self) -> bool {
+        self.reply.is_none()
+    }
+}
+
+impl fmt::Display for HandshakeError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { node, stage, reply } = self;
+        let limit = stage.timeout().as_secs();
+        let request = stage.reply_type().strip_suffix("_ok").unwrap_or("?");
+        let code = reply.as_ref().and_then(ErrorReply::of).map(|error| error.code);
+
+        match (stage, reply) {
+            // Maelstrom's words.
+            (Stage::Init, None) => {
+                write!(
+                    f,
+                    "expected node {node} to respond to an init message, but it did not within {limit} s"
+                )
+            }
+            (Stage::Init, Some(body)) => {
+                write!(f, "{node} replied to its `init` with {body}, expected an `init_ok`")
+            }
+            (Stage::SetUp { .. }, None) => {
+                write!(f, "{node} did not reply to the workload's set-up request within {limit} s")
+            }
+            (Stage::SetUp { .. }, Some(_)) if code == Some(ErrorCode::NotSupported) => write!(
+                f,
+                "{node} does not support `{request}`, which each node gets before all other requests: add a \
+                 handler that replies `{request}_ok`"
+            ),
+            (Stage::SetUp { .. }, Some(body)) => write!(f, "{node} replied to `{request}` with {body}"),
+        }
+    }
+}
+
+impl Error for HandshakeError {}
+
+fn with_names(header: RequestBody, node: &str, nodes: &[impl Serialize]) -> RequestBody {
+    header.with("node_id", node).with("node_ids", nodes)
+}
+
+fn line(src: &str, dest: &str, body: &RequestBody) -> String {
+    format!(r#"{{"src":"{src}","dest":"{dest}","body":{body}}}"#)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn init_has_the_bytes_that_saved_traces_were_made_with() {
+        let body = r#"{"type":"init","msg_id":1,"node_id":"n1","node_ids":["n0","n1"]}"#;
+        let expected = format!(r#"{{"src":"init","dest":"n1","body":{body}}}"#);
+
+        assert_eq!(init_line("init", "n1", &["n0", "n1"]), expected);
+    }
+}

@@ -1,0 +1,136 @@
+//! Operations on the wire: the request that invokes one, and the reply that completes it.
+//!
+//! An operation is either one of a workload, which writes its request and reads its reply, or a *call* in the
+//! node's own types, whose values are the fields of its messages.
+
+use super::reply::{ErrorClass, ErrorReply, type_of};
+use crate::{
+    Value,
+    history::{Kind, MALFORMED_REPLY, NO_REPLY, Operation, declared_fields},
+    workload::{Op, RequestBody, Workload},
+};
+
+/// A request, with the operation that the checker will see for it.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct Invocation {
+    pub(crate) op: Op,
+    pub(crate) request: RequestBody,
+}
+
+/// The end of an operation, as the history records it.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) enum Completion {
+    Ok(Value),
+    /// It did not happen.
+    Fail {
+        error: Value,
+    },
+    /// It may have happened, or may still happen.
+    Info {
+        error: Option<Value>,
+    },
+}
+
+/// Reads replies as the clients of a workload do.
+#[derive(Clone, Copy)]
+pub(crate) struct ReplyReader<'w> {
+    pub(crate) workload: &'w dyn Workload,
+    /// Whether to read them exactly as Maelstrom does.
+    pub(crate) compat: bool,
+}
+
+/// Returns the operation of a call, given the body of its request.
+pub(crate) fn op_of_call(request: Value) -> Op {
+    let f = type_of(&request).unwrap_or_default().to_owned();
+    Op { f: f.into(), value: declared_fields(request), is_final: false }
+}
+
+/// Returns what is wrong with the reply that a history's entry records, if it was malformed.
+pub(crate) fn malformed_reason(completion: &Operation) -> Option<&str> {
+    match completion.error.as_ref()?.as_list()? {
+        [name, reason, ..] if name.as_str() == Some(MALFORMED_REPLY) => reason.as_str(),
+        _ => None,
+    }
+}
+
+impl Invocation {
+    pub(crate) fn new(workload: &dyn Workload, op: Op) -> Self {
+        Self { request: workload.request(&op), op }
+    }
+}
+
+impl Completion {
+    /// Returns the completion of a call, given the body of its reply.
+    pub(crate) fn of_call(reply: Value) -> Self {
+        match ErrorReply::of(&reply) {
+            Some(error) => Self::of_error(error),
+            None => Self::Ok(declared_fields(reply)),
+        }
+    }
+
+    pub(crate) fn kind(&self) -> Kind {
+        match self {
+            Self::Ok(_) => Kind::Ok,
+            Self::Fail { .. } => Kind::Fail,
+            Self::Info { .. } => Kind::Info,
+        }
+    }
+
+    fn of_error(error: ErrorReply<'_>) -> Self {
+        match error.class() {
+            ErrorClass::Result | ErrorClass::Definite => Self::Fail { error: error.to_recorded() },
+            ErrorClass::Indefinite => Self::Info { error: Some(error.to_recorded()) },
+        }
+    }
+}
+
+impl ReplyReader<'_> {
+    /// Returns the completion of an operation of a single request.
+    pub(crate) fn complete(self, op: &Op, reply: Value) -> Completion {
+        match self.read(op, reply, |body| self.workload.response(op, body)) {
+            Ok(value) => Completion::Ok(value),
+            Err(completion) => completion,
+        }
+    }
+
+    /// Passes a successful reply to `parse`. An error or a malformed reply ends the operation instead.
+    pub(crate) fn read<T>(
+        self,
+        op: &Op,
+        reply: Value,
+        parse: impl FnOnce(&Value) -> Result<T, String>,
+    ) -> Result<T, Completion> {
+        if let Some(error) = ErrorReply::of(&reply) {
+            return Err(self.error(op, error));
+        }
+
+        parse(&reply).map_err(|reason| {
+            let error = Value::List(vec![MALFORMED_REPLY.into(), reason.into(), reply]);
+            Completion::Info { error: Some(error) }
+        })
+    }
+
+    pub(crate) fn timed_out(self, op: &Op) -> Completion {
+        self.indefinite(op, NO_REPLY.into())
+    }
+
+    fn error(self, op: &Op, error: ErrorReply<'_>) -> Completion {
+        // In some workloads Maelstrom treats definite errors as indefinite ones.
+        let ignores_class = self.compat && !self.workload.has_definite_errors();
+
+        if ignores_class || error.class() == ErrorClass::Indefinite {
+            self.indefinite(op, error.to_recorded())
+        } else {
+            Completion::of_error(error)
+        }
+    }
+
+    fn indefinite(self, op: &Op, error: Value) -> Completion {
+        // It does not matter whether an operation happened that changes nothing.
+        if self.workload.has_definite_errors() && self.workload.is_idempotent(&op.f) {
+            Completion::Fail { error }
+        } else {
+            Completion::Info { error: Some(error) }
+        }
+    }
+}

@@ -1,0 +1,103 @@
+//! The meaning of a reply: a success, or one of three classes of errors.
+
+use maelstrom::ErrorCode;
+use maelstrom_check::checker::model::is_error_about_state;
+use serde::Deserialize;
+
+use crate::Value;
+
+/// What an error says about its operation.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum ErrorClass {
+    /// The node served the request, and the error reports its state. A model has to give the same error.
+    Result,
+    /// The operation did not happen.
+    Definite,
+    /// The operation may have happened, or may still happen.
+    Indefinite,
+}
+
+/// A reply of the type `error`.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct ErrorReply<'b> {
+    pub(crate) code: ErrorCode,
+    pub(crate) text: &'b Value,
+}
+
+impl<'b> ErrorReply<'b> {
+    /// Reads the body of a reply. Returns `None` if it is no error.
+    pub(crate) fn of(body: &'b Value) -> Option<Self> {
+        if type_of(body) != Some("error") {
+            return None;
+        }
+
+        // A missing or invalid code counts as unknown.
+        let code = body.get("code").and_then(Value::as_i64).unwrap_or(-1);
+        Some(Self { code: code.into(), text: body.get("text").unwrap_or(&Value::Null) })
+    }
+
+    pub(crate) fn class(self) -> ErrorClass {
+        if is_error_about_state(self.code.name()) {
+            ErrorClass::Result
+        } else if self.code.is_definite() {
+            ErrorClass::Definite
+        } else {
+            ErrorClass::Indefinite
+        }
+    }
+
+    /// Whether no handler ran to its end. A model that replies so specifies nothing for the request.
+    pub(crate) fn is_unhandled(self) -> bool {
+        matches!(self.code, ErrorCode::NotSupported | ErrorCode::MalformedRequest | ErrorCode::Crash)
+    }
+
+    /// Returns the error as histories record it: `[name, text]`.
+    pub(crate) fn to_recorded(self) -> Value {
+        Value::List(vec![self.code.name().into(), self.text.clone()])
+    }
+}
+
+/// Returns the name of a [recorded](ErrorReply::to_recorded) error, if it is a [result](ErrorClass::Result).
+pub(crate) fn recorded_result(error: &Value) -> Option<&str> {
+    let name = error.as_list()?.first()?.as_str()?;
+    is_error_about_state(name).then_some(name)
+}
+
+/// Returns the body of a message, or `None` if the line is no message.
+pub(crate) fn body_of(line: &str) -> Option<Value> {
+    #[derive(Deserialize)]
+    struct Message {
+        #[serde(default)]
+        body: Value,
+    }
+
+    serde_json::from_str(line).ok().map(|Message { body }| body)
+}
+
+pub(crate) fn type_of(body: &Value) -> Option<&str> {
+    body.get("type").and_then(Value::as_str)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_error_has_the_same_class_on_the_wire_and_in_a_history() {
+        let classes = [
+            (ErrorClass::Result, ["20", "21", "22"]),
+            (ErrorClass::Definite, ["10", "11", "30"]),
+            (ErrorClass::Indefinite, ["0", "13", "null"]),
+        ];
+
+        for (class, codes) in classes {
+            for code in codes {
+                let body = format!(r#"{{"type":"error","code":{code}}}"#).parse().unwrap();
+                let error = ErrorReply::of(&body).unwrap();
+
+                assert_eq!(error.class(), class, "{code}");
+                assert_eq!(recorded_result(&error.to_recorded()).is_some(), class == ErrorClass::Result);
+            }
+        }
+    }
+}

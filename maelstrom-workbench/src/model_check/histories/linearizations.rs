@@ -1,0 +1,119 @@
+//! An incremental linearizability test.
+//!
+//! A history has all linearizations that explain it. An operation that completes leaves those in which it took
+//! effect with that reply. Source: G. Lowe, "Testing for linearizability", 2017 (just-in-time linearization).
+
+use super::{
+    History,
+    specification::{ModelState, Outcome, Specification},
+};
+use crate::model_check::{ids::MessageId, messages::Messages};
+
+#[derive(Clone)]
+pub(super) struct Linearizations(Vec<Linearization>);
+
+/// The result of one order in which operations can have taken effect.
+#[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord)]
+struct Linearization {
+    state: ModelState,
+    /// Sorted, so that equal linearizations are recognised.
+    promises: Vec<Promise>,
+}
+
+/// An operation that has taken effect, and the reply that it has yet to get.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Promise {
+    request: MessageId,
+    outcome: Outcome,
+}
+
+impl Linearizations {
+    /// Returns those of the empty history.
+    pub(super) fn new() -> Self {
+        Self(vec![Linearization::default()])
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    /// Keeps the linearizations in which an open operation of `history` gets this reply.
+    pub(super) fn complete(
+        &mut self,
+        history: &History,
+        request: MessageId,
+        reply: MessageId,
+        model: &mut Specification,
+        messages: &Messages,
+    ) {
+        match model.outcome(reply, messages) {
+            Outcome::Unknown => {}
+            Outcome::Failed => self.0.retain(|linearization| linearization.promised(request).is_none()),
+            outcome @ Outcome::Returned(_) => {
+                let open = open_requests(history, model, messages);
+                self.fulfil(Promise { request, outcome }, &open, model, messages);
+            }
+        }
+    }
+
+    /// Lets open operations take effect in every order, up to the one that has returned.
+    fn fulfil(
+        &mut self,
+        returned: Promise,
+        open: &[MessageId],
+        model: &mut Specification,
+        messages: &Messages,
+    ) {
+        let mut stack = std::mem::take(&mut self.0);
+        let mut visited = stack.clone();
+
+        while let Some(mut current) = stack.pop() {
+            if let Some(promised) = current.promised(returned.request) {
+                if promised == returned.outcome {
+                    current.promises.retain(|promise| *promise != returned);
+                    self.0.push(current);
+                }
+                continue;
+            }
+
+            for &request in open.iter().filter(|request| current.promised(**request).is_none()) {
+                let next = current.followed_by(request, model, messages);
+                if !visited.contains(&next) {
+                    visited.push(next.clone());
+                    stack.push(next);
+                }
+            }
+        }
+
+        self.0.sort_unstable();
+        self.0.dedup();
+    }
+}
+
+impl Linearization {
+    fn promised(&self, request: MessageId) -> Option<Outcome> {
+        self.promises.iter().find(|promise| promise.request == request).map(|promise| promise.outcome)
+    }
+
+    fn followed_by(&self, request: MessageId, model: &mut Specification, messages: &Messages) -> Self {
+        let step = model.apply(self.state, request, messages);
+
+        let mut promises = self.promises.clone();
+        promises.push(Promise { request, outcome: step.outcome });
+        promises.sort_unstable();
+
+        Self { state: step.to, promises }
+    }
+}
+
+/// Returns the requests that can still take effect.
+fn open_requests(history: &History, model: &mut Specification, messages: &Messages) -> Vec<MessageId> {
+    history
+        .operations()
+        .filter(|operation| operation.invoked_after.is_some())
+        .filter(|operation| {
+            operation.reply.is_none_or(|reply| model.outcome(reply, messages) == Outcome::Unknown)
+        })
+        .map(|operation| operation.request)
+        .collect()
+}

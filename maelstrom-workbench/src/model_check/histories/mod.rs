@@ -1,0 +1,279 @@
+//! The table of histories: what all clients have done and seen.
+//!
+//! Each distinct history has an id, and is checked once, as an extension of the one before it.
+
+mod linearizations;
+mod specification;
+mod verdicts;
+
+use std::rc::Rc;
+
+use self::linearizations::Linearizations;
+pub(crate) use self::specification::Specification;
+pub(super) use self::verdicts::Verdicts;
+use super::{
+    bounds::ClientPlacement,
+    doubt::Doubt,
+    hashing::FastMap,
+    ids::{Address, ClientIndex, HistoryId, LocalStateId, MessageId},
+    local_steps::{Input, LocalSteps},
+    messages::Messages,
+    participant::Failure,
+};
+
+/// What is kept of a history besides each client's operations.
+pub(super) enum Tracking {
+    Nothing,
+    /// The ways in which a model explains it.
+    Linearizations(Box<Specification>),
+    /// The order of all requests and replies, which a workload's checker reads.
+    Events,
+}
+
+pub(super) struct Histories {
+    scripts: Vec<LocalSteps>,
+    tracking: Tracking,
+    placement: ClientPlacement,
+    all: Vec<Entry>,
+    ids: FastMap<Rc<History>, HistoryId>,
+    after_request: FastMap<(HistoryId, MessageId), HistoryId>,
+    after_reply: FastMap<(HistoryId, MessageId), ClientStep>,
+}
+
+/// The history after clients have run, and the requests that they sent.
+#[derive(Clone)]
+pub(super) struct ClientStep {
+    pub(super) history: HistoryId,
+    pub(super) requests: Rc<[MessageId]>,
+}
+
+/// A client that waits for no reply.
+pub(super) struct IdleClient {
+    pub(super) index: ClientIndex,
+    pub(super) next_msg_id: usize,
+}
+
+struct Entry {
+    history: Rc<History>,
+    linearizations: Linearizations,
+    /// The failure of a script.
+    failure: Option<Rc<Failure>>,
+}
+
+#[derive(Clone, PartialEq, Eq, Hash)]
+struct History {
+    clients: Vec<Client>,
+    /// Empty without [`Tracking::Events`].
+    events: Vec<MessageId>,
+}
+
+#[derive(Clone, Default, PartialEq, Eq, Hash)]
+struct Client {
+    script: LocalStateId,
+    operations: Vec<Operation>,
+}
+
+#[derive(Clone, PartialEq, Eq, Hash)]
+struct Operation {
+    request: MessageId,
+    /// How many operations each client had completed at the invocation. `None` before the invocation.
+    invoked_after: Option<Rc<[u8]>>,
+    reply: Option<MessageId>,
+}
+
+impl Histories {
+    pub(super) fn new(scripts: Vec<LocalSteps>, tracking: Tracking, placement: ClientPlacement) -> Self {
+        Self {
+            scripts,
+            tracking,
+            placement,
+            all: Vec::new(),
+            ids: FastMap::default(),
+            after_request: FastMap::default(),
+            after_reply: FastMap::default(),
+        }
+    }
+
+    /// Starts all clients.
+    pub(super) fn start(&mut self, messages: &mut Messages) -> ClientStep {
+        let mut history =
+            History { clients: vec![Client::default(); self.scripts.len()], events: Vec::new() };
+
+        let mut requests = Vec::new();
+        for client in (0..self.scripts.len()).map(ClientIndex::new) {
+            requests.extend(self.run_script(&mut history, client, Input::Start, messages));
+        }
+
+        ClientStep { history: self.intern(history, Linearizations::new()), requests: requests.into() }
+    }
+
+    /// Returns the history with a request that is not from its client's script.
+    pub(super) fn add_request(
+        &mut self,
+        id: HistoryId,
+        request: MessageId,
+        messages: &Messages,
+    ) -> HistoryId {
+        let Address::Client(client) = messages.get(request).src else { return id };
+
+        let mut next = self.history(id).clone();
+        let operation = Operation { request, invoked_after: self.invocation_at_sending(&next), reply: None };
+        next.clients[client.index()].operations.push(operation);
+
+        self.intern(next, self.all[id.index()].linearizations.clone())
+    }
+
+    /// Returns the history after a client's request has arrived.
+    pub(super) fn request_arrived(&mut self, id: HistoryId, request: MessageId) -> HistoryId {
+        if self.placement == ClientPlacement::Remote {
+            return id;
+        }
+        if let Some(known) = self.after_request.get(&(id, request)) {
+            return *known;
+        }
+
+        let mut next = self.history(id).clone();
+        let completed = next.completed_counts();
+        let mut operations = next.clients.iter_mut().flat_map(|client| &mut client.operations);
+        if let Some(operation) = operations.find(|it| it.request == request && it.invoked_after.is_none()) {
+            operation.invoked_after = Some(completed);
+            self.track_event(&mut next, request);
+        }
+
+        let next = self.intern(next, self.all[id.index()].linearizations.clone());
+        self.after_request.insert((id, request), next);
+        next
+    }
+
+    /// Gives a client a reply. Returns `None` if it does not wait for that reply.
+    pub(super) fn reply_arrived(
+        &mut self,
+        id: HistoryId,
+        client: ClientIndex,
+        reply: MessageId,
+        messages: &mut Messages,
+    ) -> Option<ClientStep> {
+        if let Some(known) = self.after_reply.get(&(id, reply)) {
+            return Some(known.clone());
+        }
+
+        let mut next = self.history(id).clone();
+        let operation = next.clients[client.index()].operations.iter_mut().find(|operation| {
+            let is_open = operation.invoked_after.is_some() && operation.reply.is_none();
+            is_open && messages.get(reply).is_reply_to(messages.get(operation.request))
+        })?;
+
+        // As in Maelstrom, another node may reply than the one that was asked.
+        let request = operation.request;
+        let from_asked = messages.with_sender(reply, messages.get(request).dest);
+        operation.reply = Some(from_asked);
+        self.track_event(&mut next, reply);
+
+        let before = &self.all[id.index()];
+        let mut linearizations = before.linearizations.clone();
+        if let Tracking::Linearizations(model) = &mut self.tracking {
+            linearizations.complete(&before.history, request, from_asked, model, messages);
+        }
+
+        let requests = self.run_script(&mut next, client, Input::Message(from_asked), messages);
+        let step = ClientStep { history: self.intern(next, linearizations), requests: requests.into() };
+        self.after_reply.insert((id, reply), step.clone());
+        Some(step)
+    }
+
+    /// Without a model, every history is.
+    pub(super) fn is_linearizable(&self, id: HistoryId) -> bool {
+        !self.all[id.index()].linearizations.is_empty()
+    }
+
+    pub(super) fn failure(&self, id: HistoryId) -> Option<&Rc<Failure>> {
+        self.all[id.index()].failure.as_ref()
+    }
+
+    pub(super) fn events(&self, id: HistoryId) -> &[MessageId] {
+        &self.history(id).events
+    }
+
+    pub(super) fn has_reply(&self, id: HistoryId, request: MessageId) -> bool {
+        self.history(id)
+            .operations()
+            .any(|operation| operation.request == request && operation.reply.is_some())
+    }
+
+    pub(super) fn idle_client(&self, id: HistoryId) -> Option<IdleClient> {
+        let clients = &self.history(id).clients;
+        let index = clients.iter().position(|client| client.completed() == client.operations.len())?;
+
+        Some(IdleClient { index: ClientIndex::new(index), next_msg_id: clients[index].operations.len() + 1 })
+    }
+
+    /// Returns why the model can't check these histories, if it can't.
+    pub(super) fn doubt(&self) -> Option<Doubt> {
+        match &self.tracking {
+            Tracking::Linearizations(model) => model.doubt.clone(),
+            Tracking::Nothing | Tracking::Events => None,
+        }
+    }
+
+    fn history(&self, id: HistoryId) -> &History {
+        &self.all[id.index()].history
+    }
+
+    /// Runs a client's script up to its next requests, and returns them.
+    fn run_script(
+        &mut self,
+        history: &mut History,
+        client: ClientIndex,
+        input: Input,
+        messages: &mut Messages,
+    ) -> Vec<MessageId> {
+        let invoked_after = self.invocation_at_sending(history);
+        let script = &mut self.scripts[client.index()];
+        let client = &mut history.clients[client.index()];
+
+        let step = script.step(client.script, input, messages);
+        client.script = step.to;
+
+        let requests = script.sent(step).to_vec();
+        for &request in &requests {
+            client.operations.push(Operation { request, invoked_after: invoked_after.clone(), reply: None });
+        }
+        requests
+    }
+
+    fn invocation_at_sending(&self, history: &History) -> Option<Rc<[u8]>> {
+        (self.placement == ClientPlacement::Remote).then(|| history.completed_counts())
+    }
+
+    fn track_event(&self, history: &mut History, event: MessageId) {
+        if let Tracking::Events = self.tracking {
+            history.events.push(event);
+        }
+    }
+
+    fn intern(&mut self, history: History, linearizations: Linearizations) -> HistoryId {
+        *self.ids.entry(Rc::new(history)).or_insert_with_key(|history| {
+            let mut clients = history.clients.iter().zip(&self.scripts);
+            let failure = clients.find_map(|(client, script)| script.state(client.script).failure.clone());
+
+            self.all.push(Entry { history: Rc::clone(history), linearizations, failure });
+            HistoryId::new(self.all.len() - 1)
+        })
+    }
+}
+
+impl History {
+    fn operations(&self) -> impl Iterator<Item = &Operation> {
+        self.clients.iter().flat_map(|client| &client.operations)
+    }
+
+    fn completed_counts(&self) -> Rc<[u8]> {
+        self.clients.iter().map(|client| u8::try_from(client.completed()).unwrap_or(u8::MAX)).collect()
+    }
+}
+
+impl Client {
+    fn completed(&self) -> usize {
+        self.operations.iter().filter(|operation| operation.reply.is_some()).count()
+    }
+}

@@ -1,0 +1,74 @@
+//! A client: a future that calls nodes. The replies that it got identify its state.
+
+use std::{task::Poll, time::Duration};
+
+use maelstrom::{
+    NodeId,
+    engine::{Engine, EngineOptions, Output},
+    testing::Participant as Caller,
+};
+
+use super::{Event, Failure, Participant};
+use crate::{
+    model_check::{
+        hashing::PinnedHash,
+        scripts::{Script, ScriptFuture},
+    },
+    panics,
+    workload::Op,
+};
+
+pub(crate) struct RunningClient {
+    engine: Engine<Caller>,
+    script: Script,
+    /// `None` when the script has ended.
+    future: Option<ScriptFuture>,
+    requests: usize,
+    replies: usize,
+}
+
+impl RunningClient {
+    pub(crate) fn new(name: &str, nodes: &[String], script: Script) -> Self {
+        let nodes: Vec<NodeId> = nodes.iter().map(|node| node.as_str().into()).collect();
+        let options = EngineOptions::new(0).fingerprints(true);
+        let (engine, ctx) = Caller::start(&name.into(), &nodes, options);
+
+        Self { engine, future: Some(script.start(ctx)), script, requests: 0, replies: 0 }
+    }
+
+    /// Runs the script until it waits or ends.
+    fn poll(&mut self) -> Result<(), Failure> {
+        let Some(mut future) = self.future.take() else { return Ok(()) };
+
+        match panics::catch(|| Caller::poll(future.as_mut())) {
+            Ok(Poll::Pending) => {
+                self.future = Some(future);
+                Ok(())
+            }
+            Ok(Poll::Ready(result)) => result.map_err(Failure::ScenarioFailed),
+            Err((location, message)) => Err(Failure::ScenarioPanicked { location, message }),
+        }
+    }
+}
+
+impl Participant for RunningClient {
+    fn step(&mut self, _: PinnedHash, event: Event<'_>, output: &mut Output) -> Result<(), Failure> {
+        if let Event::Message(line) = event {
+            self.replies += 1;
+            self.engine.receive(Duration::ZERO, line.as_bytes());
+        }
+
+        let result = self.poll();
+        self.engine.take_output(output);
+        self.requests += output.messages().count();
+
+        if self.future.is_some() && self.replies >= self.requests {
+            return Err(Failure::ScenarioBlocked);
+        }
+        result
+    }
+
+    fn operation(&self) -> Option<&Op> {
+        self.script.operation(self.requests.checked_sub(1)?)
+    }
+}

@@ -1,0 +1,107 @@
+//! The prefix of a timed run, from which a trace or the step debugger continues.
+
+use super::{ids::MessageId, messages::Messages};
+use crate::{
+    Run,
+    harness::{node::NodePast, recorder::NumberedLine},
+    history::{Operation, Process},
+    journal::{Cause, EventKind, summary},
+    workload::Op,
+};
+
+/// A timed run up to some step.
+#[derive(Debug)]
+pub(crate) struct Prefix {
+    /// Its history, schedule and journal.
+    pub(crate) run: Run,
+    pub(crate) nodes: Vec<NodePast>,
+    pub(crate) in_flight: Vec<NumberedLine>,
+    /// Messages that wait for a node's disk, and are not in the journal yet.
+    pub(crate) unsent: Vec<String>,
+    /// The number of client names that it has used.
+    pub(crate) clients: usize,
+}
+
+/// What a prefix left unfinished, in the model checker's ids.
+#[derive(Default)]
+pub(super) struct Unfinished {
+    pub(super) operations: Vec<OpenOperation>,
+    pub(super) in_flight: Vec<JournaledMessage>,
+    pub(super) unsent: Vec<MessageId>,
+}
+
+/// An operation of a history that has no completion yet.
+#[derive(Clone, Copy)]
+pub(super) struct OpenOperation {
+    pub(super) process: u64,
+    pub(super) request: MessageId,
+}
+
+/// A message whose sending is in a journal.
+#[derive(Clone, Copy)]
+pub(super) struct JournaledMessage {
+    pub(super) message: MessageId,
+    pub(super) journal_id: u64,
+}
+
+struct OpenRequest {
+    process: u64,
+    op: Op,
+    sent: NumberedLine,
+}
+
+impl Prefix {
+    /// Returns the names of the clients that wait for a reply.
+    pub(super) fn waiting_clients(&self) -> Vec<String> {
+        let mut names = Vec::new();
+
+        for request in self.open_requests() {
+            let [_, client, _] = summary(&request.sent.line);
+            if !names.contains(&client) {
+                names.push(client);
+            }
+        }
+        names
+    }
+
+    /// Leaves out the messages of clients that have stopped waiting.
+    pub(super) fn unfinished(&self, messages: &mut Messages) -> Unfinished {
+        let open = self.open_requests();
+        let mut unfinished = Unfinished::default();
+
+        for OpenRequest { process, op, sent } in &open {
+            if let Some(request) = messages.intern(&sent.line, Some(op)) {
+                unfinished.operations.push(OpenOperation { process: *process, request });
+            }
+        }
+
+        for NumberedLine { id, line } in &self.in_flight {
+            let op = open.iter().find(|request| request.sent.id == *id).map(|request| &request.op);
+            if let Some(message) = messages.intern(line, op) {
+                unfinished.in_flight.push(JournaledMessage { message, journal_id: *id });
+            }
+        }
+
+        unfinished.unsent = self.unsent.iter().filter_map(|line| messages.intern(line, None)).collect();
+        unfinished
+    }
+
+    fn open_requests(&self) -> Vec<OpenRequest> {
+        let open = self.run.history.invocations().filter(|(_, completion)| completion.is_none());
+        open.filter_map(|(invocation, _)| self.last_request_of(invocation)).collect()
+    }
+
+    fn last_request_of(&self, invocation: &Operation) -> Option<OpenRequest> {
+        let Operation { process: Process::Client(process), index, f, value, is_final, .. } = invocation
+        else {
+            return None;
+        };
+
+        let cause = Some(Cause::Operation(*index));
+        let event =
+            self.run.journal.iter().rfind(|event| event.kind == EventKind::Send && event.cause == cause)?;
+
+        let op = Op { f: f.to_string().into(), value: value.clone(), is_final: *is_final };
+        Some(OpenRequest { process: *process, op, sent: NumberedLine::parse(&event.line)? })
+    }
+}

@@ -1,0 +1,283 @@
+//! A path through the state space as a [`Run`], for checkers and reports.
+//!
+//! A trace has no times and no processes. This gives each step a millisecond and each operation a process, and
+//! leaves the entries to the [`Recorder`].
+
+mod verdict;
+
+use std::{borrow::Cow, time::Duration};
+
+use super::{
+    bounds::ClientPlacement,
+    ids::{Address, MessageId},
+    messages::Message,
+    prefix::{JournaledMessage, OpenOperation},
+    setup::Setup,
+    state_space::{Choice, State, StateSpace, Transition},
+    violation::Violation,
+};
+use crate::{
+    NodeState, Run, Schedule,
+    harness::{
+        operation::{Completion, ReplyReader, op_of_call},
+        recorder::{Further, Recorder, line_with_id},
+        recovery::RECOVERY_TIME,
+    },
+    history::{History, Kind, Process},
+    journal::{Cause, EventKind, Trigger},
+    nemesis::{Fault, FaultKind},
+    trace::Fate,
+    workload::Op,
+};
+
+const STEP_TIME: Duration = Duration::from_millis(1);
+
+/// A run that grows step by step.
+#[derive(Clone, Default)]
+pub(crate) struct Recording {
+    run: Run,
+    next_journal_id: u64,
+    in_flight: Vec<JournaledMessage>,
+    open: Vec<OpenOperation>,
+    line_buffer: String,
+}
+
+impl Recording {
+    /// Records what happened before the first step: the start of all participants, or a timed prefix.
+    pub(crate) fn new(space: &StateSpace, initial: &State) -> Self {
+        let Some(prefix) = &space.setup.prefix else {
+            let mut recording = Self::empty(&space.setup);
+            recording.send_all(space, &initial.in_flight, None);
+            return recording;
+        };
+
+        let mut recording = Self {
+            run: prefix.run.clone(),
+            next_journal_id: prefix.run.journal.len() as u64,
+            in_flight: space.unfinished.in_flight.clone(),
+            open: space.unfinished.operations.clone(),
+            ..Self::default()
+        };
+        for &message in &space.unfinished.unsent {
+            recording.send(space, message, None);
+        }
+        recording
+    }
+
+    /// Records the requests and replies of clients, without the messages between nodes.
+    pub(super) fn of_events(space: &StateSpace, events: &[MessageId]) -> Self {
+        let mut recording = Self::empty(&space.setup);
+        recording.add_events(space, events);
+        recording
+    }
+
+    pub(crate) fn add_transition(&mut self, space: &StateSpace, transition: &Transition) {
+        self.run.duration += STEP_TIME;
+
+        let cause = self.add_choice(space, transition.choice);
+        self.send_all(space, &transition.sent, cause);
+
+        if let Some(Address::Node(node)) = transition.choice.actor(&space.messages)
+            && let Some(text) = transition.node_state.clone()
+        {
+            let cause = cause.unwrap_or(Cause::Timer);
+            self.run.states.push(NodeState { time: self.run.duration, node: node.index(), cause, text });
+        }
+
+        if let Some(violation) = &transition.violation {
+            self.add_violation(space, violation);
+        }
+    }
+
+    /// Records what is wrong, or the operations from which the checker will tell it.
+    pub(super) fn add_violation(&mut self, space: &StateSpace, violation: &Violation) {
+        match violation {
+            Violation::History { later_events } => self.add_events(space, later_events),
+            Violation::Defect(defect) if self.run.problems.is_empty() => {
+                self.recorder().problem(defect.to_string());
+            }
+            // It is likely a consequence of the first.
+            Violation::Defect(_) => {}
+        }
+    }
+
+    /// Drops old events of the journal and old states of nodes, but keeps at least these numbers.
+    pub(crate) fn trim(&mut self, events: usize, states: usize) {
+        keep_last(&mut self.run.journal, events);
+        keep_last(&mut self.run.states, states);
+    }
+
+    pub(crate) fn into_checked_run(self, setup: &Setup) -> Run {
+        let mut run = self.into_run();
+        verdict::check(setup, &mut run);
+        run
+    }
+
+    pub(super) fn into_run(self) -> Run {
+        let mut run = self.run;
+        run.history = run.history.with_nodes_of_clients(run.schedule.nodes_of_workers());
+        run.duration += STEP_TIME;
+        run
+    }
+
+    fn empty(setup: &Setup) -> Self {
+        let nodes = setup.nodes().to_vec();
+        let schedule = Schedule { concurrency: nodes.len(), nodes, ..Schedule::default() };
+        Self { run: Run::unjudged(History::new(), schedule, Duration::ZERO), ..Self::default() }
+    }
+
+    /// Returns the cause of the messages that are sent in the step.
+    fn add_choice(&mut self, space: &StateSpace, choice: Choice) -> Option<Cause> {
+        match choice {
+            Choice::Deliver(message) | Choice::Request(message) => {
+                // The operation of a local client begins when its request arrives.
+                let is_sent = self.in_flight.iter().any(|sent| sent.message == message);
+                if space.messages.get(message).src.is_client() && !is_sent {
+                    self.invoke(space, message);
+                }
+                Some(self.arrive(space, message, Fate::Delivered))
+            }
+            Choice::Duplicate(message) => Some(self.arrive(space, message, Fate::Duplicated)),
+            Choice::Lose(message) => {
+                self.arrive(space, message, Fate::Lost);
+                None
+            }
+            Choice::Timer(_) => Some(Cause::Timer),
+            Choice::Kill(node) => {
+                self.recorder().fault(&Fault::Kill { nodes: vec![node.index()] }, None);
+                self.recorder().fault(&Fault::End(FaultKind::Kill), None);
+                None
+            }
+        }
+    }
+
+    fn add_events(&mut self, space: &StateSpace, events: &[MessageId]) {
+        let is_final =
+            |event: &MessageId| space.messages.get(*event).op.as_ref().is_some_and(|op| op.is_final);
+        let first_final = events.iter().position(is_final);
+
+        for (position, &event) in events.iter().enumerate() {
+            self.run.duration += if Some(position) == first_final { RECOVERY_TIME } else { STEP_TIME };
+
+            if space.messages.get(event).src.is_client() {
+                self.invoke(space, event);
+            } else {
+                self.send(space, event, None);
+            }
+            self.arrive(space, event, Fate::Delivered);
+        }
+    }
+
+    fn send_all(&mut self, space: &StateSpace, sent: &[MessageId], cause: Option<Cause>) {
+        for &id in sent {
+            let message = space.messages.get(id);
+
+            match (space.setup.bounds.clients, message.src, message.dest) {
+                (ClientPlacement::Remote, Address::Client(_), _) => self.invoke(space, id),
+                (ClientPlacement::Local, Address::Client(_), _) => {}
+                (ClientPlacement::Local, _, Address::Client(_)) => {
+                    self.send(space, id, cause);
+                    self.arrive(space, id, Fate::Delivered);
+                }
+                _ => self.send(space, id, cause),
+            }
+        }
+    }
+
+    fn send(&mut self, space: &StateSpace, message: MessageId, cause: Option<Cause>) {
+        let sent = JournaledMessage { message, journal_id: self.next_journal_id };
+        self.next_journal_id += 1;
+
+        self.in_flight.push(sent);
+        self.journal(space, EventKind::Send, sent, cause);
+    }
+
+    /// Records the fate of a message in flight. Returns the message as the cause of others.
+    fn arrive(&mut self, space: &StateSpace, message: MessageId, fate: Fate) -> Cause {
+        let position = self.in_flight.iter().position(|sent| sent.message == message).expect("it was sent");
+        let sent = match fate {
+            Fate::Duplicated => self.in_flight[position],
+            Fate::Delivered | Fate::Lost => self.in_flight.remove(position),
+        };
+
+        if fate == Fate::Lost {
+            self.journal(space, EventKind::Lost, sent, None);
+        } else {
+            self.journal(space, EventKind::Receive, sent, None);
+            self.complete(space, space.messages.get(message));
+        }
+        Cause::Message(sent.journal_id)
+    }
+
+    /// Records the invocation of a request's operation, and sends the request.
+    fn invoke(&mut self, space: &StateSpace, request: MessageId) {
+        let message = space.messages.get(request);
+        let Address::Node(node) = message.dest else { return self.send(space, request, None) };
+        let process = self.free_process(node.index());
+
+        // The processes of a prefix keep their nodes only while the number of clients stays.
+        if space.setup.prefix.is_none() {
+            let schedule = &mut self.run.schedule;
+            let needed = usize::try_from(process + 1).expect("there are few processes");
+            schedule.concurrency = schedule.concurrency.max(needed.next_multiple_of(schedule.nodes.len()));
+        }
+
+        let invocation = self.recorder().invoke(process, &op_of(message), Further::new());
+        self.open.push(OpenOperation { process, request });
+        self.send(space, request, Some(Cause::Operation(invocation)));
+    }
+
+    /// Records the completion of the operation that waits for this message, if one does.
+    fn complete(&mut self, space: &StateSpace, reply: &Message) {
+        let is_answered = |open: &OpenOperation| reply.is_reply_to(space.messages.get(open.request));
+        let Some(position) = self.open.iter().position(is_answered) else { return };
+        let OpenOperation { process, request } = self.open.remove(position);
+        let request = space.messages.get(request);
+
+        let reader =
+            ReplyReader { workload: space.setup.workload(), compat: space.setup.test.options.compat };
+        let completion = match &request.op {
+            Some(op) => reader.complete(op, reply.body()),
+            None => Completion::of_call(reply.body()),
+        };
+        self.recorder().complete(process, &op_of(request), completion, Further::new());
+    }
+
+    /// Returns the first process of a node whose last operation has a definite outcome.
+    fn free_process(&self, node: usize) -> u64 {
+        let Run { schedule, history, .. } = &self.run;
+        let is_free = |process: &u64| {
+            let last = history.operations().iter().rfind(|entry| entry.process == Process::Client(*process));
+            last.is_none_or(|last| matches!(last.kind, Kind::Ok | Kind::Fail))
+        };
+
+        // A prefix with fewer clients than nodes has no process for some nodes.
+        let has_client = node < schedule.concurrency;
+        let mut processes = (0..).filter(|process| !has_client || schedule.node_of(*process) == Some(node));
+        processes.find(is_free).expect("a history has finitely many processes")
+    }
+
+    fn journal(&mut self, space: &StateSpace, kind: EventKind, sent: JournaledMessage, cause: Option<Cause>) {
+        let fields = space.messages.get(sent.message).line.trim_start_matches('{');
+        let line = line_with_id(&mut self.line_buffer, sent.journal_id, fields);
+        self.recorder().message(kind, sent.journal_id, cause.map(Trigger::from), &line);
+    }
+
+    fn recorder(&mut self) -> Recorder<'_> {
+        Recorder { now: self.run.duration, run: &mut self.run, keeps_journal: true, observer: None }
+    }
+}
+
+fn op_of(request: &Message) -> Cow<'_, Op> {
+    match &request.op {
+        Some(op) => Cow::Borrowed(op),
+        None => Cow::Owned(op_of_call(request.body())),
+    }
+}
+
+/// Drops the first items once there are twice as many as are kept, so that each is moved once.
+fn keep_last<T>(items: &mut Vec<T>, kept: usize) {
+    if items.len() >= 2 * kept {
+        items.drain(..items.len() - kept);
+    }
+}

@@ -1,0 +1,143 @@
+//! Client scripts, and how they are sampled from a load or a workload.
+
+use std::{fmt, pin::Pin, rc::Rc, time::Duration};
+
+use maelstrom::{Context, testing::Participant as Caller};
+use serde::de::IgnoredAny;
+
+use super::ids::NodeIndex;
+use crate::{
+    harness::operation::Invocation,
+    random::{Stream, Streams},
+    trace::{Origin, Sample},
+    workload::{GeneratorContext, Op, Workload},
+};
+
+/// The number of samples for each number of operations.
+const SAMPLES: u64 = 100;
+/// The number of clients that share the operations of a sample.
+const SAMPLED_CLIENTS: usize = 2;
+
+/// The scripts of all clients in one search.
+#[derive(Clone, Default)]
+pub(crate) struct Scripts {
+    pub(crate) clients: Vec<Script>,
+    /// What a trace has to record for a replay to have these clients.
+    pub(crate) origin: Option<Origin>,
+}
+
+/// What one client does.
+#[derive(Clone)]
+pub(crate) enum Script {
+    /// Calls in the node's own types: a scenario, or part of a load.
+    Calls(Rc<dyn Fn(Context<Caller>) -> ScriptFuture>),
+    /// Operations of a workload, each after the reply to the one before.
+    Operations(Rc<[ScriptedOperation]>),
+}
+
+pub(crate) type ScriptFuture = Pin<Box<dyn Future<Output = Result<(), Box<dyn fmt::Display>>>>>;
+
+#[derive(PartialEq)]
+pub(crate) struct ScriptedOperation {
+    node: NodeIndex,
+    invocation: Invocation,
+}
+
+impl Scripts {
+    /// Returns a workload's scripts for these samples, without those that repeat an earlier one.
+    pub(super) fn of_workload(workload: &dyn Workload, nodes: usize, samples: &[Sample]) -> Vec<Self> {
+        let mut seen: Vec<Vec<_>> = Vec::new();
+        let mut all = Vec::new();
+
+        for &sample in samples {
+            let clients = sample.operations_of_clients(workload, nodes);
+
+            // It makes no difference which of the two clients has which script.
+            if seen.iter().any(|known| *known == clients || known.iter().rev().eq(&clients)) {
+                continue;
+            }
+            seen.push(clients.clone());
+
+            // The last one performs final operations if all others wait for a reply.
+            let clients = clients.into_iter().map(Script::Operations).chain([Script::idle()]).collect();
+            all.push(Self { clients, origin: Some(Origin::Sample(sample)) });
+        }
+        all
+    }
+}
+
+impl Script {
+    pub(super) fn idle() -> Self {
+        Self::Operations(Rc::default())
+    }
+
+    pub(super) fn start(&self, ctx: Context<Caller>) -> ScriptFuture {
+        let operations = match self {
+            Self::Calls(start) => return start(ctx),
+            Self::Operations(operations) => Rc::clone(operations),
+        };
+
+        Box::pin(async move {
+            for ScriptedOperation { node, invocation } in &*operations {
+                let node = &ctx.node_ids()[node.index()];
+                // The reply is read when the history is recorded.
+                let _ = ctx.rpc::<IgnoredAny, _>(node, &invocation.request.to_map()).await;
+            }
+            Ok(())
+        })
+    }
+
+    /// Returns the workload's operation for the script's request at this position.
+    pub(super) fn operation(&self, position: usize) -> Option<&Op> {
+        match self {
+            Self::Calls(_) => None,
+            Self::Operations(operations) => Some(&operations.get(position)?.invocation.op),
+        }
+    }
+}
+
+impl Sample {
+    /// Returns all samples up to a number of operations, the smallest first.
+    pub(crate) fn up_to(max_operations: usize) -> Vec<Self> {
+        let of_size = |operations| (0..SAMPLES).map(move |seed| Self { operations, seed });
+        (1..=max_operations).flat_map(of_size).collect()
+    }
+
+    /// Returns the nodes that each client calls, in turn.
+    pub(crate) fn nodes_of_clients(self, nodes: usize) -> Vec<Vec<NodeIndex>> {
+        let mut random = Streams::new(self.seed).stream("load");
+        let mut clients = vec![Vec::new(); SAMPLED_CLIENTS];
+
+        for _ in 0..self.operations {
+            let client = random.index(SAMPLED_CLIENTS);
+            clients[client].push(NodeIndex::new(random.index(nodes)));
+        }
+        clients
+    }
+
+    /// Returns the stream from which a client draws its operations.
+    pub(crate) fn stream(self, client: usize) -> Stream {
+        Streams::new(self.seed).stream(&format!("client.{client}"))
+    }
+
+    fn operations_of_clients(self, workload: &dyn Workload, nodes: usize) -> Vec<Rc<[ScriptedOperation]>> {
+        let mut invocations = generate(workload, self.stream(0));
+
+        let script = |nodes: Vec<NodeIndex>| {
+            let operations = nodes.into_iter().zip(&mut invocations);
+            operations.map(|(node, invocation)| ScriptedOperation { node, invocation }).collect()
+        };
+        self.nodes_of_clients(nodes).into_iter().map(script).collect()
+    }
+}
+
+/// Returns an endless sequence of a workload's operations.
+pub(super) fn generate(workload: &dyn Workload, mut random: Stream) -> impl Iterator<Item = Invocation> {
+    // All are generated for one client, so that they have the same keys. With `compat`, that one might only read.
+    let context = GeneratorContext { worker: 0, process: 0, nodes: 1, concurrency: 1, compat: false };
+    let mut generator = workload.generator();
+
+    std::iter::repeat_with(move || {
+        Invocation::new(workload, generator.next(&mut random, &context, Duration::ZERO))
+    })
+}

@@ -1,0 +1,171 @@
+//! Breadth-first search: all states within the bounds, and the shortest path to a violation.
+
+use super::frontier::Frontier;
+use crate::model_check::{
+    Choice, State, StateSpace,
+    hashing::{Digest, FastSet},
+    ids::StateId,
+    state_space::{Counterexample, Effect},
+    violation::Violation,
+};
+
+/// The number of states between two looks at the clock.
+const STATES_PER_POLL: usize = 16;
+
+/// A search that can be paused and continued.
+pub(super) struct Bfs {
+    initial: State,
+    seen: FastSet<Digest>,
+    /// How each state but the initial one was first reached. States themselves are not kept.
+    parents: Vec<Parent>,
+    frontier: Frontier,
+    next_frontier: Frontier,
+    /// The number of states whose successors are known.
+    expanded: usize,
+    /// The length of the shortest path to the last state.
+    pub(super) depth: usize,
+    pub(super) is_complete: bool,
+}
+
+#[derive(Clone, Copy)]
+struct Parent {
+    state: StateId,
+    /// The position among the choices in that state.
+    choice: u32,
+}
+
+/// Buffers that are reused for every state.
+#[derive(Default)]
+struct Scratch {
+    choices: Vec<Choice>,
+    successor: State,
+}
+
+impl Bfs {
+    pub(super) fn new(mut initial: State) -> Self {
+        initial.normalize();
+
+        let mut frontier = Frontier::default();
+        frontier.push(&initial);
+
+        Self {
+            seen: FastSet::from_iter([Digest::of(&initial)]),
+            initial,
+            parents: Vec::new(),
+            frontier,
+            next_frontier: Frontier::default(),
+            expanded: 0,
+            depth: 0,
+            is_complete: false,
+        }
+    }
+
+    /// The number of states that were found.
+    pub(super) fn states(&self) -> usize {
+        self.parents.len() + 1
+    }
+
+    /// Searches until it has found a violation, this many states or all of them, or until it should stop.
+    pub(super) fn run(
+        &mut self,
+        space: &mut StateSpace,
+        max_states: usize,
+        should_stop: &dyn Fn() -> bool,
+    ) -> Option<Counterexample> {
+        if self.expanded == 0
+            && let Err(violation) = space.check(&self.initial)
+        {
+            return Some(Counterexample { choices: Vec::new(), violation });
+        }
+
+        let mut state = self.initial.clone();
+        let mut scratch = Scratch::default();
+
+        while self.states() < max_states {
+            if self.frontier.is_empty() {
+                if self.next_frontier.is_empty() {
+                    self.is_complete = true;
+                    break;
+                }
+                self.frontier = std::mem::take(&mut self.next_frontier);
+                self.depth += 1;
+            }
+
+            self.frontier.pop_into(&mut state);
+            if let Err(counterexample) = self.expand(space, &state, &mut scratch) {
+                return Some(counterexample);
+            }
+
+            self.expanded += 1;
+            if self.expanded.is_multiple_of(STATES_PER_POLL) && should_stop() {
+                break;
+            }
+        }
+        None
+    }
+
+    /// Checks and queues the new successors of a state.
+    fn expand(
+        &mut self,
+        space: &mut StateSpace,
+        state: &State,
+        scratch: &mut Scratch,
+    ) -> Result<(), Counterexample> {
+        let Scratch { choices, successor } = scratch;
+        let id = StateId::new(self.expanded);
+
+        // A trace can end where no delivery is left. Timers need not fire, and faults need not happen.
+        let mut can_end = true;
+
+        space.list_choices(state, choices);
+        for (position, &choice) in (0..).zip(&*choices) {
+            successor.copy_from(state);
+            if space.apply(successor, choice) == Effect::Ignored {
+                continue;
+            }
+            can_end &= !matches!(choice, Choice::Deliver(_));
+
+            successor.normalize();
+            if !self.seen.insert(Digest::of(&*successor)) {
+                continue;
+            }
+            self.parents.push(Parent { state: id, choice: position });
+
+            if let Err(violation) = space.check(successor) {
+                self.depth += 1;
+                return Err(self.counterexample(space, StateId::new(self.parents.len()), violation));
+            }
+            self.next_frontier.push(successor);
+        }
+
+        if can_end && let Err(violation) = space.check_end_quickly(state) {
+            return Err(self.counterexample(space, id, violation));
+        }
+        Ok(())
+    }
+
+    /// Reconstructs the path to a state.
+    fn counterexample(
+        &self,
+        space: &mut StateSpace,
+        mut id: StateId,
+        violation: Violation,
+    ) -> Counterexample {
+        let mut positions = Vec::new();
+        while id != StateId::INITIAL {
+            let parent = self.parents[id.index() - 1];
+            positions.push(parent.choice as usize);
+            id = parent.state;
+        }
+
+        let mut state = self.initial.clone();
+        let mut choices = Vec::new();
+        for position in positions.into_iter().rev() {
+            let choice = space.choices(&state)[position];
+            space.apply(&mut state, choice);
+            state.normalize();
+            choices.push(choice);
+        }
+        Counterexample { choices, violation }
+    }
+}

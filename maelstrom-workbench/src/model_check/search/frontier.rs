@@ -1,0 +1,67 @@
+//! The states of one depth of a breadth-first search.
+
+use crate::model_check::{
+    State,
+    ids::{HistoryId, LocalStateId, MessageId},
+    state_space::Budget,
+};
+
+/// A queue of states. It can hold many millions, so they share three allocations.
+#[derive(Default)]
+pub(super) struct Frontier {
+    headers: Column<Header>,
+    nodes: Column<LocalStateId>,
+    in_flight: Column<MessageId>,
+}
+
+/// The part of a state that has a fixed size.
+#[derive(Clone, Copy, Default)]
+struct Header {
+    history: HistoryId,
+    budget: Budget,
+    services: LocalStateId,
+    in_flight: u32,
+}
+
+#[derive(Default)]
+struct Column<T> {
+    items: Vec<T>,
+    read: usize,
+}
+
+impl Frontier {
+    pub(super) fn is_empty(&self) -> bool {
+        self.headers.read == self.headers.items.len()
+    }
+
+    pub(super) fn push(&mut self, state: &State) {
+        let State { history, budget, services, .. } = *state;
+        let in_flight = u32::try_from(state.in_flight.len()).expect("fewer than 2³² messages are in flight");
+
+        self.headers.items.push(Header { history, budget, services, in_flight });
+        self.nodes.items.extend_from_slice(&state.nodes);
+        self.in_flight.items.extend_from_slice(&state.in_flight);
+    }
+
+    /// Overwrites a state of the same cluster with the oldest one. The queue must not be empty.
+    pub(super) fn pop_into(&mut self, state: &mut State) {
+        let header = self.headers.take(1)[0];
+        state.history = header.history;
+        state.budget = header.budget;
+        state.services = header.services;
+
+        let nodes = self.nodes.take(state.nodes.len());
+        state.nodes.copy_from_slice(nodes);
+
+        state.in_flight.clear();
+        state.in_flight.extend_from_slice(self.in_flight.take(header.in_flight as usize));
+    }
+}
+
+impl<T> Column<T> {
+    fn take(&mut self, count: usize) -> &[T] {
+        let start = self.read;
+        self.read += count;
+        &self.items[start..self.read]
+    }
+}

@@ -1,0 +1,125 @@
+//! Random walks: single runs that go far deeper than an exhaustive search.
+//!
+//! For a while, each starves one node or one link, since rare bugs need a node that misses what the others do.
+
+use std::time::Instant;
+
+use super::shrink::shrink;
+use crate::{
+    model_check::{Address, Choice, NodeIndex, StateSpace, messages::Message, state_space::Counterexample},
+    random::{Stream, Streams},
+};
+
+const MAX_STEPS_PER_WALK: usize = 300;
+/// The mean number of steps after which something else is starved.
+const MEAN_STARVATION_STEPS: u64 = 12;
+
+// How likely choices are, relative to each other.
+const DELIVERY_WEIGHT: u64 = 1_000;
+const REQUEST_WEIGHT: u64 = 200;
+const TIMER_WEIGHT: u64 = 150;
+const FAULT_WEIGHT: u64 = 20;
+const STARVED_WEIGHT: u64 = 1;
+
+pub(super) struct RandomWalks {
+    random: Stream,
+    pub(super) made: WalkCount,
+}
+
+/// A number of walks, and of steps in all of them.
+#[derive(Clone, Copy, Default)]
+pub(super) struct WalkCount {
+    pub(super) walks: u64,
+    pub(super) steps: usize,
+}
+
+/// The part of the network whose messages are hardly ever delivered.
+#[derive(Clone, Copy, Debug)]
+enum Starved {
+    Nothing,
+    Node(Address),
+    Link { src: Address, dest: Address },
+}
+
+impl RandomWalks {
+    pub(super) fn new(seed: u64) -> Self {
+        Self { random: Streams::new(seed).stream("walks"), made: WalkCount::default() }
+    }
+
+    /// Walks up to the goal or the deadline. Returns the first walk that fails, shrunk.
+    pub(super) fn run(
+        &mut self,
+        space: &mut StateSpace,
+        goal: WalkCount,
+        deadline: Instant,
+    ) -> Option<Counterexample> {
+        while (self.made.steps < goal.steps || self.made.walks < goal.walks) && Instant::now() < deadline {
+            self.made.walks += 1;
+
+            if let Some(counterexample) = self.walk(space) {
+                return Some(shrink(space, counterexample, &mut self.random));
+            }
+        }
+        None
+    }
+
+    fn walk(&mut self, space: &mut StateSpace) -> Option<Counterexample> {
+        let end = self.made.steps + MAX_STEPS_PER_WALK;
+        let mut starved = Starved::Nothing;
+
+        space.walk(|space, choices| {
+            if self.random.below(MEAN_STARVATION_STEPS) == 0 {
+                starved = Starved::draw(space.nodes.len(), &mut self.random);
+            }
+
+            let choice = self.choose(space, starved, choices);
+            if self.made.steps == end {
+                return None;
+            }
+
+            self.made.steps += 1;
+            Some(choice)
+        })
+    }
+
+    fn choose(&mut self, space: &StateSpace, starved: Starved, choices: &[Choice]) -> Choice {
+        let weight = |choice: &Choice| match *choice {
+            Choice::Deliver(message) => match space.messages.get(message) {
+                message if starved.contains(message) => STARVED_WEIGHT,
+                message if message.src.is_client() => REQUEST_WEIGHT,
+                _ => DELIVERY_WEIGHT,
+            },
+            Choice::Timer(_) => TIMER_WEIGHT,
+            Choice::Duplicate(_) | Choice::Lose(_) | Choice::Kill(_) | Choice::Request(_) => FAULT_WEIGHT,
+        };
+
+        let drawn = self.random.below(choices.iter().map(weight).sum());
+        let mut sum = 0;
+        let chosen = choices.iter().find(|choice| {
+            sum += weight(choice);
+            drawn < sum
+        });
+        *chosen.expect("the number is below the sum of all weights")
+    }
+}
+
+impl Starved {
+    fn draw(nodes: usize, random: &mut Stream) -> Self {
+        let kind = random.below(4);
+        let mut node = || Address::Node(NodeIndex::new(random.index(nodes)));
+
+        match kind {
+            0 => Self::Nothing,
+            1 => Self::Link { src: node(), dest: node() },
+            _ => Self::Node(node()),
+        }
+    }
+
+    fn contains(self, message: &Message) -> bool {
+        match self {
+            Self::Nothing => false,
+            Self::Node(node) => message.src == node || message.dest == node,
+            Self::Link { src, dest } => message.src == src && message.dest == dest,
+        }
+    }
+}

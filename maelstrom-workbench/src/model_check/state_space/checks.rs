@@ -1,0 +1,92 @@
+//! The safety checks that every state has to pass.
+
+use std::{any::Any, rc::Rc};
+
+use super::{State, StateSpace};
+use crate::{
+    checker::Verdict,
+    harness::properties::Moment,
+    model_check::{
+        Oracle, Recording,
+        hashing::Digest,
+        ids::HistoryId,
+        local_steps::LocalSteps,
+        messages::Messages,
+        participant::Participant,
+        violation::{Defect, Violation},
+    },
+};
+
+impl StateSpace {
+    /// Checks the history, that no participant has failed, and the invariants.
+    pub(crate) fn check(&mut self, state: &State) -> Result<(), Violation> {
+        if self.history_verdict(state.history) == Verdict::Invalid {
+            return Err(Violation::History { later_events: Vec::new() });
+        }
+
+        self.check_nodes(state)?;
+        if let Some(failure) = self.histories.failure(state.history) {
+            return Err(Defect::Participant(Rc::clone(failure)).into());
+        }
+
+        if !self.monitor.is_empty() {
+            self.check_invariants(state)?;
+        }
+        Ok(())
+    }
+
+    pub(super) fn check_nodes(&self, state: &State) -> Result<(), Defect> {
+        for (table, local) in self.nodes.iter().zip(&state.nodes) {
+            if let Some(failure) = &table.state(*local).failure {
+                return Err(Defect::Participant(Rc::clone(failure)));
+            }
+        }
+        Ok(())
+    }
+
+    pub(super) fn check_liveness(&mut self, state: &State) -> Result<(), Defect> {
+        if self.monitor.has_liveness() {
+            self.monitor.check_liveness(&node_states(&mut self.nodes, state, &self.messages))?;
+        }
+        Ok(())
+    }
+
+    pub(super) fn history_verdict(&mut self, history: HistoryId) -> Verdict {
+        match self.setup.oracle {
+            Oracle::Calls { .. } if self.histories.is_linearizable(history) => Verdict::Valid,
+            Oracle::Calls { .. } => Verdict::Invalid,
+            Oracle::WholeRun => Verdict::Unknown,
+            Oracle::EveryHistory => self.workload_verdict(history),
+        }
+    }
+
+    fn workload_verdict(&mut self, history: HistoryId) -> Verdict {
+        let events = self.histories.events(history);
+        if let Some(known) = self.verdicts.get(events) {
+            return known;
+        }
+
+        let run = Recording::of_events(self, events).into_checked_run(&self.setup);
+        self.verdicts.insert(events, &run);
+        run.verdict()
+    }
+
+    fn check_invariants(&mut self, state: &State) -> Result<(), Defect> {
+        let mut evaluate = || {
+            let nodes = node_states(&mut self.nodes, state, &self.messages);
+            Ok(self.monitor.observe(&nodes, &|| Moment::EndOfTrace)?)
+        };
+
+        // The ids of a live run are used again by the next one.
+        if self.services.is_live() {
+            return evaluate();
+        }
+        self.evaluated.entry(Digest::of(&state.nodes)).or_insert_with(evaluate).clone()
+    }
+}
+
+/// Returns the states of the nodes that are up.
+fn node_states<'t>(tables: &'t mut [LocalSteps], state: &State, messages: &Messages) -> Vec<&'t dyn Any> {
+    let nodes = tables.iter_mut().zip(&state.nodes).map(|(table, local)| table.participant(*local, messages));
+    nodes.filter_map(|node| Participant::state(node)).collect()
+}

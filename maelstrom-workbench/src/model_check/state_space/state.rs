@@ -1,0 +1,114 @@
+//! A state of the whole cluster, and the choices that lead from one to the next.
+
+use crate::model_check::{
+    Bounds,
+    ids::{Address, HistoryId, LocalStateId, MessageId, NodeIndex},
+    messages::Messages,
+};
+
+#[derive(Clone, Debug, Default, Hash)]
+pub(crate) struct State {
+    pub(crate) history: HistoryId,
+    pub(crate) budget: Budget,
+    pub(crate) services: LocalStateId,
+    pub(crate) nodes: Vec<LocalStateId>,
+    /// In the order of their sending, unless the state was [normalized](Self::normalize).
+    pub(crate) in_flight: Vec<MessageId>,
+}
+
+/// What is left of the [`Bounds`].
+#[derive(Clone, Copy, Debug, Default, Hash)]
+pub(crate) struct Budget {
+    pub(super) timers: Allowance,
+    pub(super) kills: Allowance,
+    pub(super) losses: Allowance,
+    pub(super) duplicates: Allowance,
+}
+
+/// How often something can still happen.
+#[derive(Clone, Copy, Debug, Default, Hash)]
+pub(super) struct Allowance(u8);
+
+/// What can happen next.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Choice {
+    Deliver(MessageId),
+    /// Deliver a message, and leave it in flight.
+    Duplicate(MessageId),
+    Lose(MessageId),
+    /// Fire the next timer of a node.
+    Timer(NodeIndex),
+    /// Kill a node, and restart it.
+    Kill(NodeIndex),
+    /// Send and deliver a request that is in no script: a person's, or that of a final operation.
+    Request(MessageId),
+}
+
+impl State {
+    /// Forgets the order in which messages were sent, so that equal states are recognised.
+    #[inline]
+    pub(crate) fn normalize(&mut self) {
+        self.in_flight.sort_unstable();
+    }
+
+    /// Becomes a copy of another state, without allocating.
+    #[inline]
+    pub(crate) fn copy_from(&mut self, other: &Self) {
+        self.history = other.history;
+        self.budget = other.budget;
+        self.services = other.services;
+
+        self.nodes.clear();
+        self.nodes.extend_from_slice(&other.nodes);
+        self.in_flight.clear();
+        self.in_flight.extend_from_slice(&other.in_flight);
+    }
+
+    #[inline]
+    pub(super) fn remove(&mut self, message: MessageId) {
+        let position = self.in_flight.iter().position(|other| *other == message);
+        self.in_flight.remove(position.expect("it is in flight"));
+    }
+}
+
+impl From<Bounds> for Budget {
+    fn from(bounds: Bounds) -> Self {
+        Self {
+            timers: Allowance(bounds.timers),
+            kills: Allowance(bounds.kills),
+            losses: Allowance(bounds.losses),
+            duplicates: Allowance(bounds.duplicates),
+        }
+    }
+}
+
+impl Allowance {
+    #[inline]
+    pub(super) fn is_left(self) -> bool {
+        self.0 > 0
+    }
+
+    pub(super) fn spend(&mut self) {
+        if self.0 != Bounds::UNLIMITED {
+            self.0 -= 1;
+        }
+    }
+}
+
+impl Choice {
+    pub(crate) fn message(self) -> Option<MessageId> {
+        match self {
+            Self::Deliver(id) | Self::Duplicate(id) | Self::Lose(id) | Self::Request(id) => Some(id),
+            Self::Timer(_) | Self::Kill(_) => None,
+        }
+    }
+
+    /// Returns the participant that makes a step.
+    pub(crate) fn actor(self, messages: &Messages) -> Option<Address> {
+        match self {
+            Self::Deliver(id) | Self::Duplicate(id) | Self::Request(id) => Some(messages.get(id).dest),
+            Self::Timer(node) | Self::Kill(node) => Some(Address::Node(node)),
+            Self::Lose(_) => None,
+        }
+    }
+}

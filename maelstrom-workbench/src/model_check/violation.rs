@@ -1,0 +1,56 @@
+//! What can be wrong in a state.
+
+use std::{fmt, rc::Rc};
+
+use super::{ids::MessageId, participant::Failure};
+use crate::{harness::properties::PropertyViolation, trace::Label};
+
+#[derive(Clone)]
+pub(crate) enum Violation {
+    /// The history is invalid. Its checker says why once the trace is recorded.
+    History {
+        /// The requests and replies after the last step: those of the recovery and of final operations.
+        later_events: Vec<MessageId>,
+    },
+    /// The trace is invalid whatever its history says.
+    Defect(Defect),
+}
+
+#[derive(Clone)]
+pub(crate) enum Defect {
+    Participant(Rc<Failure>),
+    Property(Rc<PropertyViolation>),
+    /// Messages multiply.
+    Flood {
+        limit: usize,
+        example: Box<Label>,
+    },
+    DuringRecovery(Box<Defect>),
+}
+
+impl From<Defect> for Violation {
+    fn from(defect: Defect) -> Self {
+        Self::Defect(defect)
+    }
+}
+
+impl From<PropertyViolation> for Defect {
+    fn from(violation: PropertyViolation) -> Self {
+        Self::Property(Rc::new(violation))
+    }
+}
+
+impl fmt::Display for Defect {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Participant(failure) => failure.fmt(f),
+            Self::Property(violation) => violation.fmt(f),
+            Self::Flood { limit, example } => {
+                write!(f, "message limit exceeded: more than {limit} in flight, such as {example}")
+            }
+            Self::DuringRecovery(defect) => {
+                write!(f, "{defect} (after the last step, without further faults)")
+            }
+        }
+    }
+}

@@ -11,7 +11,7 @@ use std::{
 use serde::Deserialize;
 use serde_json::value::RawValue;
 
-use crate::{Value, format_version::Format, nanos::nanos};
+use crate::{Value, format_version::Format, history::nanos::nanos};
 
 /// Something that happened to a message.
 #[derive(Clone, Debug, PartialEq, Eq)]

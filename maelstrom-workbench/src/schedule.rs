@@ -174,7 +174,7 @@ struct File {
 
 #[derive(Deserialize)]
 struct Entry {
-    #[serde(with = "crate::nanos")]
+    #[serde(with = "crate::history::nanos")]
     time: Duration,
     fault: Option<String>,
     worker: Option<usize>,

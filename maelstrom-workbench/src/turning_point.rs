@@ -11,8 +11,8 @@ use crate::{
     Run,
     checker::format,
     cluster::ClusterOptions,
+    history::nanos::nanos,
     journal::{Cause, Event, EventKind, summary},
-    nanos::nanos,
     nemesis::FaultWindows,
     shrink::{Effort, Failure, Rerun},
 };

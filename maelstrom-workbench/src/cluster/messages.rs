@@ -10,8 +10,8 @@ use crate::{
         reply::body_of,
         services::{Randomness, Served, ServiceRequest},
     },
+    history::nanos::nanos,
     journal::{Cause, Event, EventKind, Trigger, summary},
-    nanos::nanos,
     network::{Address, InFlight},
 };
 

@@ -21,6 +21,7 @@ pub(crate) mod handshake;
 pub(crate) mod node;
 pub(crate) mod observer;
 pub(crate) mod operation;
+pub(crate) mod panics;
 pub(crate) mod possible_cause;
 pub(crate) mod properties;
 pub(crate) mod recorder;

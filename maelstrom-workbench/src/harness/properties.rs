@@ -2,7 +2,7 @@
 
 use std::{any::Any, error::Error, fmt, sync::Arc, time::Duration};
 
-use crate::panics;
+use crate::harness::panics;
 
 /// When a property has to hold.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

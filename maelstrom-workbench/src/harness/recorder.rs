@@ -14,9 +14,8 @@ use super::{
 };
 use crate::{
     Value,
-    history::{Kind, Operation, Process},
+    history::{Kind, Operation, Process, nanos::nanos},
     journal::{Event, EventKind, Trigger},
-    nanos::nanos,
     nemesis::Fault,
     workload::Op,
 };

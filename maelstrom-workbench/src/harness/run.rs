@@ -81,7 +81,7 @@ pub struct NodeState {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Problem {
     /// The time since the beginning of the run.
-    #[serde(with = "crate::nanos")]
+    #[serde(with = "crate::history::nanos")]
     pub time: Duration,
     /// A sentence that describes it.
     pub text: String,

@@ -3,6 +3,7 @@
 //! They are those of [`maelstrom_check`]. This module adds what needs Maelstrom's protocol.
 
 mod errors;
+pub(crate) mod nanos;
 
 pub use errors::{ErrorCount, OperationError, OperationErrors};
 pub(crate) use errors::{MALFORMED_REPLY, NO_REPLY, without_numbers};

@@ -11,9 +11,9 @@ use crate::{
     Value,
     harness::{
         operation::{Invocation, op_of_call},
+        panics,
         reply::type_of,
     },
-    panics,
     random::Streams,
     workload::{Op, RequestBody, Workload},
 };

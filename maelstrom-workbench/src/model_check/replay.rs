@@ -5,7 +5,7 @@ use super::{
 };
 use crate::{
     checker::Verdict,
-    panics,
+    harness::panics,
     trace::{Step, Trace},
 };
 

@@ -44,8 +44,7 @@ use crate::{
     Difference, OperationErrors, Quirk, Run, Schedule, Value,
     cluster::Traffic,
     format_version::{self, Format},
-    history::History,
-    nanos::nanos,
+    history::{History, nanos::nanos},
     run_report::{self, RunInfo},
 };
 

@@ -19,9 +19,8 @@ use crate::{
     Run, Value,
     checker::Verdict,
     cluster::Problem,
-    history::History,
+    history::{History, nanos::nanos},
     journal,
-    nanos::nanos,
     run_report::{ReportData, RunInfo},
 };
 

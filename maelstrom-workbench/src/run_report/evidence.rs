@@ -7,8 +7,7 @@ use serde::{Deserialize, Serialize};
 use crate::{
     Run, Value,
     checker::{Evidence, Verdict},
-    history::{History, Kind, Operation},
-    nanos::nanos,
+    history::{History, Kind, Operation, nanos::nanos},
 };
 
 /// The number of missing values that are listed.

@@ -65,7 +65,7 @@ pub use self::{
 
 use std::{ops::Range, time::Duration};
 
-use crate::nanos::nanos;
+use crate::history::nanos::nanos;
 
 /// Converts a time since the beginning of a run to µs by the history's clock.
 fn history_time(time: Duration, history_start: Duration) -> i64 {

@@ -11,9 +11,8 @@ use std::{
 use super::body::Line;
 use crate::{
     Run,
-    history::{Operation, Process},
+    history::{Operation, Process, nanos::nanos},
     journal::{Cause, Event},
-    nanos::nanos,
 };
 
 /// Matches the requests of a journal, in order, with the invocations of a history.

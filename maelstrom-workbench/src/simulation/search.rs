@@ -13,9 +13,9 @@ use crate::{
     Run,
     checker::{CheckResult, Verdict, format::count},
     cluster::ClusterOptions,
+    harness::panics::without_messages,
     history::Kind,
     nemesis::{FaultKind, Nemesis},
-    panics::without_messages,
     random::Streams,
 };
 

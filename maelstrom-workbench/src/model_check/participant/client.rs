@@ -10,11 +10,11 @@ use maelstrom::{
 
 use super::{Event, Failure, Participant};
 use crate::{
+    harness::panics,
     model_check::{
         hashing::PinnedHash,
         scripts::{Script, ScriptFuture},
     },
-    panics,
     workload::Op,
 };
 

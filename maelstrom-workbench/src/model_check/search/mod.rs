@@ -22,7 +22,7 @@ use super::{
     Exploration, FailingOrder, Recording, Setup, StateSpace, doubt::Doubt, result::SampleCount,
     state_space::Counterexample,
 };
-use crate::{panics, trace::Trace};
+use crate::{harness::panics, trace::Trace};
 
 /// The number of states that are searched before the first walk. Each further round doubles it.
 const STATES_IN_FIRST_ROUND: usize = 50_000;

@@ -15,8 +15,8 @@ use super::{
     record,
 };
 use crate::{
+    harness::panics,
     model_check::{FailingOrder, StateSpace, doubt::Doubt},
-    panics,
 };
 
 /// A handle to the thread, which ends when this is dropped. Each channel holds at most one round.

@@ -10,7 +10,10 @@ use maelstrom::{
 };
 
 use super::{ScenarioError, TestCluster};
-use crate::{harness::node::node_seed, nemesis::Fault, panics};
+use crate::{
+    harness::{node::node_seed, panics},
+    nemesis::Fault,
+};
 
 /// The default time-out of a scenario's calls. Clusters take longer to recover than their nodes wait for each other.
 const CALL_TIMEOUT: Duration = Duration::from_secs(5);

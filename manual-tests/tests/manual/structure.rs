@@ -92,7 +92,7 @@ fn every_rust_block_is_compiled() {
         for language in &page.languages {
             match language.as_str() {
                 "rust" => {
-                    assert!(examples.contains(&format!("page!(\"{path}\")")), "add {path} to examples.rs")
+                    assert!(examples.contains(&format!("page!(\"{path}\")")), "add {path} to examples.rs");
                 }
                 "json" | "python" | "sh" | "text" | "toml" | "yaml" => {}
                 other => panic!("{path}: mark the block as plain `rust` or another language, not {other:?}"),

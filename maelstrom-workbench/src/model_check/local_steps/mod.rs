@@ -154,6 +154,14 @@ impl LocalSteps {
         }
     }
 
+    /// Whether a step is known to leave the state as it is, and to send nothing.
+    #[inline]
+    pub(super) fn is_known_no_op(&self, from: LocalStateId, input: Input) -> bool {
+        self.steps
+            .get(&Edge { from, input })
+            .is_some_and(|step| step.to == from && step.sent_start == step.sent_end)
+    }
+
     /// Returns the participant in a state.
     pub(super) fn participant(&mut self, state: LocalStateId, messages: &Messages) -> &mut dyn Participant {
         if !self.is_live() && self.pool.get(state).is_none() {

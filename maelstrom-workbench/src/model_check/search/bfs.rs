@@ -87,7 +87,8 @@ impl Bfs {
                     self.is_complete = true;
                     break;
                 }
-                self.frontier = std::mem::take(&mut self.next_frontier);
+                std::mem::swap(&mut self.frontier, &mut self.next_frontier);
+                self.next_frontier.clear();
                 self.depth += 1;
             }
 
@@ -119,6 +120,11 @@ impl Bfs {
 
         space.list_choices(state, choices);
         for (position, &choice) in (0..).zip(&*choices) {
+            // Outdated messages stay in flight and can be most of the choices. They are not worth a copy.
+            if space.is_known_no_op(state, choice) {
+                continue;
+            }
+
             successor.copy_from(state);
             if space.apply(successor, choice) == Effect::Ignored {
                 continue;

@@ -34,6 +34,13 @@ impl Frontier {
         self.headers.read == self.headers.items.len()
     }
 
+    /// Keeps the allocations for the next depth.
+    pub(super) fn clear(&mut self) {
+        self.headers.clear();
+        self.nodes.clear();
+        self.in_flight.clear();
+    }
+
     pub(super) fn push(&mut self, state: &State) {
         let State { history, budget, services, .. } = *state;
         let in_flight = u32::try_from(state.in_flight.len()).expect("fewer than 2³² messages are in flight");
@@ -59,6 +66,11 @@ impl Frontier {
 }
 
 impl<T> Column<T> {
+    fn clear(&mut self) {
+        self.items.clear();
+        self.read = 0;
+    }
+
     fn take(&mut self, count: usize) -> &[T] {
         let start = self.read;
         self.read += count;

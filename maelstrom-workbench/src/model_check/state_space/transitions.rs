@@ -108,6 +108,15 @@ impl StateSpace {
         }
     }
 
+    /// Whether a choice delivers a message that its node is known to [ignore](Effect::Ignored).
+    #[inline]
+    pub(crate) fn is_known_no_op(&self, state: &State, choice: Choice) -> bool {
+        let Choice::Deliver(message) = choice else { return false };
+        let Address::Node(node) = self.messages.get(message).dest else { return false };
+
+        self.nodes[node.index()].is_known_no_op(state.nodes[node.index()], Input::Message(message))
+    }
+
     /// Returns the time until a node's next timer fires, by its own clock.
     pub(super) fn timer(&self, state: &State, node: NodeIndex) -> Option<Duration> {
         self.nodes[node.index()].state(state.nodes[node.index()]).timer

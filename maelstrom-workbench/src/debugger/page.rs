@@ -31,7 +31,8 @@ struct MenuEntry {
 }
 
 impl ByHand {
-    /// Returns the page as HTML. `file` is where its branch is saved, and `problem` why the last command failed.
+    /// Returns the page as HTML. `file` is where its branch is saved, and `problem` why the last command
+    /// failed.
     pub(super) fn page(&mut self, place: &Place, file: &Path, problem: Option<String>) -> String {
         let run = self.run(place.at);
         let data = ReportData::new(&run, RunInfo::new(self.space.setup.name()));

@@ -70,7 +70,8 @@ impl ByHand {
         self.serve_at(at, steps, port, announce)
     }
 
-    /// Serves a trace until the process is stopped. Without a `folder`, steps are saved beside tests' reports.
+    /// Serves a trace until the process is stopped. Without a `folder`, steps are saved beside tests'
+    /// reports.
     ///
     /// # Panics
     /// If no page can be served.

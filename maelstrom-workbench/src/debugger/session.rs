@@ -19,8 +19,8 @@ const SHOWN_STATES: usize = 20;
 /// While messages are in flight, one of this many random steps fires a timer.
 const RANDOM_STEPS_PER_TIMER: u64 = 8;
 
-/// The step debugger: a cluster whose steps a person chooses. All steps are kept, so one can go back and choose
-/// another.
+/// The step debugger: a cluster whose steps a person chooses. All steps are kept, so one can go back and
+/// choose another.
 #[doc(alias = "Debugger", alias = "StepDebugger")]
 pub struct ByHand {
     pub(super) space: StateSpace,

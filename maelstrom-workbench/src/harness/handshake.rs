@@ -44,7 +44,8 @@ pub(crate) fn init_request(node: &str, nodes: &[impl Serialize]) -> RequestBody 
 
 /// Returns `init` as a whole message, for a node that is started without a network.
 ///
-/// In the model checker its bytes seed the node's random numbers, so saved traces rely on the order of fields.
+/// In the model checker its bytes seed the node's random numbers, so saved traces rely on the order of
+/// fields.
 pub(crate) fn init_line(src: &str, node: &str, nodes: &[impl Serialize]) -> String {
     let header = RequestBody::new().with("type", "init").with("msg_id", INIT_MSG_ID);
     line(src, node, &with_names(header, node, nodes))

@@ -129,7 +129,8 @@ pub(crate) struct NodeStart {
 }
 
 impl NodeStart {
-    /// Returns the node's seed in an untimed cluster. It differs after a restart, and so do the ids of requests.
+    /// Returns the node's seed in an untimed cluster. It differs after a restart, and so do the ids of
+    /// requests.
     pub(crate) fn untimed_seed(&self) -> u64 {
         u64::from(self.restarts + 1) << 32 | self.node as u64
     }
@@ -139,7 +140,8 @@ impl NodeStart {
     }
 }
 
-/// A node since its last start: how it started, and all that it was given since then. So it can be made again.
+/// A node since its last start: how it started, and all that it was given since then. So it can be made
+/// again.
 #[derive(Clone, Debug)]
 pub(crate) struct NodePast {
     pub(crate) start: NodeStart,

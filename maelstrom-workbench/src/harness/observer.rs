@@ -4,10 +4,11 @@ use std::{fmt, time::Duration};
 
 use crate::{history::Operation, journal::Event};
 
-/// Observes the operations and messages of a run when they happen, for example to show progress or to write files.
+/// Observes the operations and messages of a run when they happen, for example to show progress or to write
+/// files.
 ///
-/// It is called from the host's event loop, so slow methods delay the run. A [`Recorder`](crate::results::Recorder)
-/// writes its files in another thread.
+/// It is called from the host's event loop, so slow methods delay the run. A
+/// [`Recorder`](crate::results::Recorder) writes its files in another thread.
 pub trait RunObserver: fmt::Debug + Send + Sync {
     /// Called when the history's clock begins, after the handshakes. `time` is that of the journal's clock.
     fn history_begins(&self, time: Duration) {

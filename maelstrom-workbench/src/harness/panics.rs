@@ -12,8 +12,8 @@ thread_local! {
     static LAST_LOCATION: RefCell<String> = const { RefCell::new(String::new()) };
 }
 
-/// Suppresses the messages of panics, and `tracing` events, in this thread. They were printed in the first run, and
-/// shrinking repeats that run many times.
+/// Suppresses the messages of panics, and `tracing` events, in this thread. They were printed in the first
+/// run, and shrinking repeats that run many times.
 pub(crate) fn without_messages<T>(work: impl FnOnce() -> T) -> T {
     maelstrom::logging::silenced(|| without_panic_messages(work))
 }

@@ -49,7 +49,8 @@ pub struct Run {
     /// The states of simulated nodes after each of their steps, in order, if they were
     /// [recorded](crate::cluster::ClusterOptions::states); the last five thousand.
     pub states: Vec<NodeState>,
-    /// The number of messages and timers that simulated nodes have handled: the work that the run took, on any machine.
+    /// The number of messages and timers that simulated nodes have handled: the work that the run took, on
+    /// any machine.
     pub steps: u64,
     /// The properties that have to hold [sometimes](crate::Simulation::sometimes), and did in this run.
     pub reached: Vec<String>,

@@ -4,8 +4,8 @@ use std::time::Duration;
 
 /// The bounds of a model check. By default, nothing happens but deliveries, in every order.
 ///
-/// Each number is that of a whole trace. With `timers(2)`, for example, up to two timers fire, at any node and
-/// any time. States multiply with each, so begin with small numbers.
+/// Each number is that of a whole trace. With `timers(2)`, for example, up to two timers fire, at any node
+/// and any time. States multiply with each, so begin with small numbers.
 #[derive(Clone, Copy, Debug)]
 pub struct Bounds {
     pub(super) timers: u8,
@@ -59,7 +59,8 @@ impl Bounds {
         }
     }
 
-    /// Sets how many timers can fire. Each runs its node's timers until the node sends something or changes its state.
+    /// Sets how many timers can fire. Each runs its node's timers until the node sends something or changes
+    /// its state.
     #[must_use]
     pub fn timers(self, timers: u8) -> Self {
         Self { timers, ..self }
@@ -83,16 +84,17 @@ impl Bounds {
         Self { duplicates, ..self }
     }
 
-    /// Sets how many operations of the [load](crate::Simulation::load) or workload clients perform at most. The default is 3. Fewer are
-    /// tried before.
+    /// Sets how many operations of the [load](crate::Simulation::load) or workload clients perform at most.
+    /// The default is 3. Fewer are tried before.
     #[must_use]
     pub fn operations(self, operations: usize) -> Self {
         Self { operations, ..self }
     }
 
-    /// Makes the messages of clients steps of their own. By default an operation begins when its request arrives, and ends
-    /// when the reply is sent. That finds the same errors with fewer states: other runs differ only in that operations take
-    /// longer, which makes more orders of them legal. It has no effect with one of Maelstrom's workloads.
+    /// Makes the messages of clients steps of their own. By default an operation begins when its request
+    /// arrives, and ends when the reply is sent. That finds the same errors with fewer states: other runs
+    /// differ only in that operations take longer, which makes more orders of them legal. It has no effect
+    /// with one of Maelstrom's workloads.
     #[must_use]
     pub fn remote_clients(self) -> Self {
         Self { clients: ClientPlacement::Remote, ..self }
@@ -104,9 +106,9 @@ impl Bounds {
         Self { states, ..self }
     }
 
-    /// Sets how many random walks are made at least, within the [time](Self::time), if there are more than the
-    /// [states](Self::states) that are searched. By default, walks end with the search. With a load, each sample of
-    /// client scripts has an equal part of both numbers.
+    /// Sets how many random walks are made at least, within the [time](Self::time), if there are more than
+    /// the [states](Self::states) that are searched. By default, walks end with the search. With a load, each
+    /// sample of client scripts has an equal part of both numbers.
     #[must_use]
     pub fn walks(self, walks: u64) -> Self {
         Self { walks, ..self }

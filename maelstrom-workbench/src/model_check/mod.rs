@@ -1,8 +1,9 @@
-//! A bounded, explicit-state model checker. It runs the real node code through every interleaving of messages,
-//! timers and faults within [`Bounds`], breadth first, and returns a counterexample if a check fails.
+//! A bounded, explicit-state model checker. It runs the real node code through every interleaving of
+//! messages, timers and faults within [`Bounds`], breadth first, and returns a counterexample if a check
+//! fails.
 //!
-//! A node is a deterministic function of its inputs. So each *local step*, from a node's state and an input to
-//! its next state and the messages it sends, is executed once and then looked up. Equal local states are
+//! A node is a deterministic function of its inputs. So each *local step*, from a node's state and an input
+//! to its next state and the messages it sends, is executed once and then looked up. Equal local states are
 //! recognised by a fingerprint. A state of the whole cluster is only a few ids.
 //!
 //! From the bottom up:

@@ -113,8 +113,8 @@ impl Exploration {
         Self { doubt: Some(Doubt::Version(error)), ..Self::of_replay(name) }
     }
 
-    /// Returns the verdict. It is unknown if the search is incomplete or can't be trusted, or if a trace can't be
-    /// replayed.
+    /// Returns the verdict. It is unknown if the search is incomplete or can't be trusted, or if a trace
+    /// can't be replayed.
     pub fn verdict(&self) -> Verdict {
         if self.failure.is_some() || self.unreached.is_some() {
             Verdict::Invalid
@@ -128,9 +128,10 @@ impl Exploration {
     /// Panics unless every trace within the bounds is valid.
     ///
     /// # Panics
-    /// With the counterexample, what reproduces it, and the path of its report, which is a
-    /// [stored run](crate::results). Or, if there were more states than the bounds allow, with how far the search
-    /// got: then use smaller bounds or scripts, or be content with [`assert_not_found`](Self::assert_not_found).
+    /// With the counterexample, what reproduces it, and the path of its report, which is a [stored
+    /// run](crate::results). Or, if there were more states than the bounds allow, with how far the search
+    /// got: then use smaller bounds or scripts, or be content with
+    /// [`assert_not_found`](Self::assert_not_found).
     #[track_caller]
     pub fn assert_valid(&self) {
         self.assert_not_found();

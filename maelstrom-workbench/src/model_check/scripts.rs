@@ -133,7 +133,8 @@ impl Sample {
 
 /// Returns an endless sequence of a workload's operations.
 pub(super) fn generate(workload: &dyn Workload, mut random: Stream) -> impl Iterator<Item = Invocation> {
-    // All are generated for one client, so that they have the same keys. With `compat`, that one might only read.
+    // All are generated for one client, so that they have the same keys. With `compat`, that one might only
+    // read.
     let context = GeneratorContext { worker: 0, process: 0, nodes: 1, concurrency: 1, compat: false };
     let mut generator = workload.generator();
 

@@ -25,19 +25,19 @@ use crate::{
 };
 
 impl<N: Node> Simulation<N> {
-    /// Model checks the cluster: runs it through every interleaving of deliveries, timers, lost and duplicated
-    /// messages and kills within `bounds`, breadth first, and returns the first counterexample. It finds bugs
-    /// that no number of seeds is likely to find. If there are too many states, random walks go deeper, which the
-    /// first [seed](Self::seeds) determines.
+    /// Model checks the cluster: runs it through every interleaving of deliveries, timers, lost and
+    /// duplicated messages and kills within `bounds`, breadth first, and returns the first counterexample. It
+    /// finds bugs that no number of seeds is likely to find. If there are too many states, random walks go
+    /// deeper, which the first [seed](Self::seeds) determines.
     ///
-    /// Each scenario is a client, which only calls nodes: time and faults are up to the search. It ends without
-    /// a failure if `?` passes on that a node did not serve a request. From a [`load`](Self::load) or a workload,
-    /// scripts for two clients are sampled, with one operation, then two, and so on. Keep the cluster and the
-    /// scripts small, since the number of states grows quickly with both.
+    /// Each scenario is a client, which only calls nodes: time and faults are up to the search. It ends
+    /// without a failure if `?` passes on that a node did not serve a request. From a [`load`](Self::load) or
+    /// a workload, scripts for two clients are sampled, with one operation, then two, and so on. Keep the
+    /// cluster and the scripts small, since the number of states grows quickly with both.
     ///
-    /// [Invariants](Self::always) are checked in each state, and [liveness properties](Self::eventually) at the
-    /// end of each trace, when the cluster has had time to recover. A workload's checker gets each history, and
-    /// its final reads come after that recovery.
+    /// [Invariants](Self::always) are checked in each state, and [liveness properties](Self::eventually) at
+    /// the end of each trace, when the cluster has had time to recover. A workload's checker gets each
+    /// history, and its final reads come after that recovery.
     ///
     #[doc = concat!("```\n", include_str!("register.txt"), "
 use maelstrom_workbench::Bounds;
@@ -55,8 +55,8 @@ Simulation::<Register>::model::<Model>()
 ```")]
     ///
     /// # Panics
-    /// If there is neither a scenario nor a load with operations, or if the workload's operations have several
-    /// requests, as those of `kafka` do.
+    /// If there is neither a scenario nor a load with operations, or if the workload's operations have
+    /// several requests, as those of `kafka` do.
     #[track_caller]
     #[doc(alias = "model_check")]
     pub fn every_order(&self, bounds: Bounds) -> Exploration {
@@ -82,10 +82,10 @@ Simulation::<Register>::model::<Model>()
         result
     }
 
-    /// Replays a trace: a counterexample of [`every_order`](Self::every_order), with or without the numbers of
-    /// its lines, or one from the [step debugger](crate::guide::by_hand). The scenarios have to be the same. Nodes
-    /// may have changed: if a step is no longer possible, the result says which. Lines that begin with `#` are
-    /// comments.
+    /// Replays a trace: a counterexample of [`every_order`](Self::every_order), with or without the numbers
+    /// of its lines, or one from the [step debugger](crate::guide::by_hand). The scenarios have to be the
+    /// same. Nodes may have changed: if a step is no longer possible, the result says which. Lines that begin
+    /// with `#` are comments.
     ///
     #[doc = concat!("```\n", include_str!("register.txt"), "
 Simulation::<Register>::model::<Model>()
@@ -183,7 +183,8 @@ Simulation::<Register>::model::<Model>()
     }
 }
 
-/// Replays a trace. If the environment asks for the step debugger, it opens the trace there and does not return.
+/// Replays a trace. If the environment asks for the step debugger, it opens the trace there and does not
+/// return.
 pub(super) fn replay_or_debug(setup: &dyn Fn(Bounds) -> Setup, bounds: Bounds, trace: &Trace) -> Exploration {
     let replayed = model_check::replay(setup, bounds, trace);
 

@@ -53,7 +53,8 @@ impl Program {
         Ok(Self { path, args, test: TestSpec { workload, options, checks } })
     }
 
-    /// Like [`Simulation::every_order`](crate::Simulation::every_order), but slower: most new steps of a node need a new process.
+    /// Like [`Simulation::every_order`](crate::Simulation::every_order), but slower: most new steps of a node
+    /// need a new process.
     ///
     /// # Errors
     /// If the workload can't be model checked, or the bounds allow no operations.

@@ -12,8 +12,8 @@ use serde::{Deserialize, Serialize};
 
 /// Clients ship crates, and in the end the depot has to know their total weight.
 ///
-/// An operation is `[crates, kg, gate, ticket]`. Its request has another name, a constant, a nested object and a
-/// computed field, and lacks the ticket.
+/// An operation is `[crates, kg, gate, ticket]`. Its request has another name, a constant, a nested object
+/// and a computed field, and lacks the ticket.
 struct Shipping {
     reads_requests: bool,
 }

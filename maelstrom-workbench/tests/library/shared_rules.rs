@@ -12,7 +12,8 @@ use maelstrom_workbench::{
     workload::{FinalGenerator, Generator, GeneratorContext, Op, RequestBody, Workload, fields},
 };
 
-/// Sends `probe`. Its checker rejects the completions that `rejects` selects, so that a counterexample shows them.
+/// Sends `probe`. Its checker rejects the completions that `rejects` selects, so that a counterexample shows
+/// them.
 #[derive(Clone, Copy)]
 struct Probes {
     reply_type: &'static str,

@@ -1,7 +1,8 @@
 //! An incremental linearizability test.
 //!
-//! A history has all linearizations that explain it. An operation that completes leaves those in which it took
-//! effect with that reply. Source: G. Lowe, "Testing for linearizability", 2017 (just-in-time linearization).
+//! A history has all linearizations that explain it. An operation that completes leaves those in which it
+//! took effect with that reply. Source: G. Lowe, "Testing for linearizability", 2017 (just-in-time
+//! linearization).
 
 use super::{
     History,

@@ -68,7 +68,8 @@ pub(super) enum Event<'l> {
 /// How many timers fire in a step.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Firing {
-    /// Until one sends a message or changes the state. A recurring timer that does nothing is not worth a step.
+    /// Until one sends a message or changes the state. A recurring timer that does nothing is not worth a
+    /// step.
     UntilEffect,
     /// As many as when the step was first executed, which saves comparing states.
     Exactly(u8),
@@ -78,8 +79,8 @@ pub(super) enum Firing {
 pub(super) struct Fingerprint {
     /// Covers all that decides what the participant does next. States with the same one are merged.
     pub(super) identity: Digest,
-    /// Covers a node's own fields, without timers and tasks. It seeds the next step, and so names the tasks that
-    /// begin in it. If those depended on everything, states would rarely be equal.
+    /// Covers a node's own fields, without timers and tasks. It seeds the next step, and so names the tasks
+    /// that begin in it. If those depended on everything, states would rarely be equal.
     pub(super) fields: PinnedHash,
 }
 

@@ -1,7 +1,7 @@
 //! The check of a recorded trace.
 //!
-//! A trace can end at any step. So unlike a timed run it needs no share of successful operations: only its final
-//! operations have to succeed.
+//! A trace can end at any step. So unlike a timed run it needs no share of successful operations: only its
+//! final operations have to succeed.
 
 use crate::{
     Run, Value,

@@ -1,14 +1,15 @@
 //! The audit of merged states: do states that look equal behave equally?
 //!
-//! A fingerprint contains what `Debug` shows of a node. If that is not all of its state, the search can miss bugs.
+//! A fingerprint contains what `Debug` shows of a node. If that is not all of its state, the search can miss
+//! bugs.
 
 use crate::model_check::{StateSpace, doubt::Doubt};
 
 /// The maximum number of merges that are compared for each node.
 const MAX_COMPARED: usize = 200;
 
-/// Gives both states of a sample of merges the same input, and compares what they send. Returns the size of the
-/// sample.
+/// Gives both states of a sample of merges the same input, and compares what they send. Returns the size of
+/// the sample.
 pub(super) fn compare_merged_states(space: &mut StateSpace) -> Result<usize, Doubt> {
     let StateSpace { setup, nodes, messages, .. } = space;
     let mut compared = 0;

@@ -92,8 +92,8 @@ pub(crate) fn check(create_setup: CreateSetup<'_>) -> Exploration {
 }
 
 impl Job<'_> {
-    /// Searches and walks in rounds. Their sizes are counted in states and steps, so the result does not depend on
-    /// which thread is faster.
+    /// Searches and walks in rounds. Their sizes are counted in states and steps, so the result does not
+    /// depend on which thread is faster.
     fn run<'s>(&'s self, space: &mut StateSpace, scope: &'s Scope<'s, '_>) -> Findings {
         let steps_before = space.executed_steps();
         let mut bfs = Bfs::new(space.initial_state());
@@ -104,7 +104,8 @@ impl Job<'_> {
         loop {
             let counterexample = bfs.run(space, states.min(self.max_states), &|| self.should_stop());
 
-            // A failing walk interrupts this round of the search at an arbitrary state, so the round is discarded.
+            // A failing walk interrupts this round of the search at an arbitrary state, so the round is
+            // discarded.
             if let Some(round) = walker.as_ref().map(Walker::finish_round) {
                 findings.walked = round.walked;
                 findings.doubt = findings.doubt.or(round.doubt);

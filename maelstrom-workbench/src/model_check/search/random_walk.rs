@@ -1,6 +1,7 @@
 //! Random walks: single runs that go far deeper than an exhaustive search.
 //!
-//! For a while, each starves one node or one link, since rare bugs need a node that misses what the others do.
+//! For a while, each starves one node or one link, since rare bugs need a node that misses what the others
+//! do.
 
 use std::time::Instant;
 

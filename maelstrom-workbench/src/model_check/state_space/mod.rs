@@ -1,5 +1,5 @@
-//! The state space of a cluster: its [states](state), their [transitions], the [checks] in each state and after
-//! [recovery], and the [steps] and [requests] by which traces name transitions.
+//! The state space of a cluster: its [states](state), their [transitions], the [checks] in each state and
+//! after [recovery], and the [steps] and [requests] by which traces name transitions.
 
 mod checks;
 mod recovery;

@@ -71,8 +71,8 @@ impl StateSpace {
         self.check_after(Recovery::Full, state.clone())
     }
 
-    /// Like [`check_end`](Self::check_end), but mostly content with a shorter recovery that passes. It returns to
-    /// `state` for each attempt, which a live run can't.
+    /// Like [`check_end`](Self::check_end), but mostly content with a shorter recovery that passes. It
+    /// returns to `state` for each attempt, which a live run can't.
     pub(crate) fn check_end_quickly(&mut self, state: &State) -> Result<(), Violation> {
         self.ends_checked += 1;
 
@@ -174,8 +174,9 @@ impl StateSpace {
         Recording::of_events(self, self.histories.events(state.history)).into_run().history
     }
 
-    /// Delivers messages in the order of their sending and fires timers in the order of their times, for at most
-    /// [`RECOVERY_TIME`]. `is_done` is asked before each timer, with the number of those that have fired.
+    /// Delivers messages in the order of their sending and fires timers in the order of their times, for at
+    /// most [`RECOVERY_TIME`]. `is_done` is asked before each timer, with the number of those that have
+    /// fired.
     fn run_until(
         &mut self,
         state: &mut State,

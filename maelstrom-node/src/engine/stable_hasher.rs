@@ -1,4 +1,4 @@
-//! SipHash-1-3 with a key of zero (Aumasson and Bernstein, "SipHash: a fast short-input PRF").
+//! A hasher whose values never change: `SipHash-1-3`, by Aumasson and Bernstein, with a key of zero.
 //!
 //! In the model checker, request ids and random numbers follow from hashes, so saved traces replay only while
 //! these stay the same. `DefaultHasher` may change with any Rust release, and the crate `siphasher`, to which a

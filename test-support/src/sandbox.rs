@@ -54,7 +54,7 @@ pub struct Sandbox {
     program: &'static str,
 }
 
-/// Makes a [`Sandbox`](sandbox::Sandbox) for the program of the package whose test this is.
+/// Makes a [`Sandbox`] for the program of the package whose test this is.
 #[macro_export]
 macro_rules! sandbox {
     () => {

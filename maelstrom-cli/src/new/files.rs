@@ -61,6 +61,8 @@ memchr.opt-level = 1
 miniz_oxide.opt-level = 1
 rand.opt-level = 1
 chacha20.opt-level = 1
+foldhash.opt-level = 1
+siphasher.opt-level = 1
 
 # The settings with which the library's benchmarks are measured.
 [profile.release]

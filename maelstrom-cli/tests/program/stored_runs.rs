@@ -280,6 +280,30 @@ fn a_sweep_has_a_row_for_each_combination_and_a_chart_of_latencies() {
 }
 
 #[test]
+fn a_table_with_missing_or_repeated_shards_is_unknown() {
+    let sandbox = sandbox_with_run();
+    sandbox.node("$text");
+    let [first, second] = [1, 2].map(|part| {
+        sandbox.run(&format!(
+            "test -w echo --bin node --time-limit 1 --seeds 0..4 --shard {part}/2 --output part"
+        ));
+        sandbox.read("part")
+    });
+
+    for (joined, reason) in [
+        (String::new(), "there are no runs"),
+        (first.clone(), "missing 2 of 4 runs of `-w echo --rate 5 --latency 0 --seeds 0..4`: 2, 4 "),
+        (format!("{first}{second}{second}"), "2 duplicate runs, the first with seed 1"),
+    ] {
+        fs::write(sandbox.path().join("joined"), joined).unwrap();
+        let outcome = sandbox.run("test --table joined");
+
+        assert_eq!(outcome.status, 2, "{reason}");
+        assert!(outcome.stdout.contains(reason), "{}", outcome.stdout);
+    }
+}
+
+#[test]
 fn joined_shards_of_a_sweep_have_the_table_of_the_whole() {
     let sandbox = sandbox_with_run();
     sandbox.node("$text");

@@ -1,5 +1,6 @@
 //! `test --seeds`: many simulated runs on all cores, with different seeds and options, and a table of their results.
 
+mod completeness;
 mod record;
 mod table;
 
@@ -15,7 +16,7 @@ use std::{
 use clap::Args;
 use maelstrom_workbench::{checker::Verdict, cluster::ClusterOptions, format_version::Format, parallel};
 
-use self::record::Record;
+use self::record::{Place, Record};
 use crate::{
     Failure, Status,
     arguments::{ArgErrors, Plan, Test, command_line},
@@ -50,18 +51,33 @@ struct Job {
     /// Has a single latency, rate and number of nodes.
     plan: Arc<Plan>,
     seed: u64,
+    place: Place,
 }
 
 pub(crate) fn run(test: &Test, sweep: &Sweep) -> Result<Status, Failure> {
-    let records = match &sweep.table {
+    let mut records = match &sweep.table {
         Some(file) => fs::read_to_string(file)
             .map_err(|error| error.to_string())
             .and_then(|text| record::read(&text))
             .map_err(|error| format!("{}: {error}", file.display()))?,
         None => make(sweep, &jobs(test, sweep)?)?,
     };
+
+    let mut gaps = Vec::new();
+    if records.is_empty() {
+        gaps.push("there are no runs".to_owned());
+    } else if sweep.table.is_some() {
+        gaps.extend(completeness::missing(&records));
+        gaps.extend(completeness::remove_repeated(&mut records));
+    }
+
     print!("{}", table::text(&records));
-    Ok(Status::Judged(Verdict::all(records.iter().map(Record::verdict))))
+    for gap in &gaps {
+        println!("\nthe table is inconclusive: {}", gap.replace(char::is_control, "\u{fffd}"));
+    }
+
+    let verdicts = records.iter().map(Record::verdict).chain(gaps.iter().map(|_| Verdict::Unknown));
+    Ok(Status::Judged(Verdict::all(verdicts)))
 }
 
 /// Returns the runs of this part, or all errors of the options.
@@ -82,9 +98,22 @@ fn jobs(test: &Test, sweep: &Sweep) -> Result<Vec<Job>, ArgErrors> {
     errors.into_result()?;
 
     let all = plans.iter().flat_map(|plan| seeds.clone().map(move |seed| (plan, seed)));
+    let runs = plans.len() * seeds.clone().count();
+    let name = name(test, &seeds);
+    let place = |k: usize| Place { sweep: name.clone(), run: k + 1, runs };
+
     // Parts take turns, so that none has all slow runs.
     let own = all.enumerate().filter(|(k, _)| k % parts == part - 1);
-    Ok(own.map(|(_, (plan, seed))| Job { plan: Arc::clone(plan), seed }).collect())
+    Ok(own.map(|(k, (plan, seed))| Job { plan: Arc::clone(plan), seed, place: place(k) }).collect())
+}
+
+/// Returns the options that decide which rows and seeds a sweep has.
+fn name(Test { options, .. }: &Test, seeds: &Range<u64>) -> String {
+    let nodes =
+        options.node_count.as_ref().map(|counts| format!(" --node-count {counts}")).unwrap_or_default();
+    let workload = &options.checks.workload;
+
+    format!("-w {workload}{nodes} --rate {} --latency {} --seeds {seeds:?}", options.rate, options.latency)
 }
 
 /// Returns a test for each combination of options.
@@ -156,10 +185,10 @@ fn make(sweep: &Sweep, jobs: &[Job]) -> io::Result<Vec<Record>> {
     }
 }
 
-fn simulate(Job { plan, seed }: &Job) -> io::Result<Record> {
+fn simulate(Job { plan, seed, place }: &Job) -> io::Result<Record> {
     let cluster = ClusterOptions { seed: *seed, ..plan.cluster.clone() };
     let run = test::simulate(plan, Stdio::inherit, cluster)?;
-    Ok(Record::of(&run, plan, command_line::for_workbench(plan, *seed)))
+    Ok(Record::of(&run, plan, command_line::for_workbench(plan, *seed), place.clone()))
 }
 
 #[cfg(test)]

@@ -30,10 +30,23 @@ pub(super) struct Record {
     pub(super) explanation: Option<String>,
     /// The command that reproduces it.
     pub(super) again: String,
+    /// Files of earlier releases have none.
+    pub(super) place: Option<Place>,
+}
+
+/// The place of a run in its sweep, by which a table finds missing shards.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub(super) struct Place {
+    /// The options that tell the sweep from others in the same file.
+    pub(super) sweep: String,
+    /// The number of the run, from 1.
+    pub(super) run: usize,
+    /// The number of runs in all shards.
+    pub(super) runs: usize,
 }
 
 impl Record {
-    pub(super) fn of(run: &Run, plan: &Plan, again: String) -> Self {
+    pub(super) fn of(run: &Run, plan: &Plan, again: String, place: Place) -> Self {
         Self {
             workload: plan.workload.name().to_owned(),
             nodes: plan.cluster.nodes.len(),
@@ -49,6 +62,7 @@ impl Record {
             operation_max: operation_latency_ms(&run.history, 100),
             explanation: run.explanations().into_iter().next(),
             again,
+            place: Some(place),
         }
     }
 
@@ -73,6 +87,11 @@ fn parse(line: &str) -> Result<Record, Box<dyn std::error::Error>> {
     let record: Record = serde_json::from_str(line)?;
     if record.verdict().to_string() != record.verdict {
         return Err(format!("`verdict` is {:?}; expected valid, invalid or unknown", record.verdict).into());
+    }
+    if let Some(Place { run, runs, .. }) = record.place
+        && !(1..=runs).contains(&run)
+    {
+        return Err(format!("`place.run` is {run}; expected 1 to {runs}").into());
     }
     Ok(record)
 }

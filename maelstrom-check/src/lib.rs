@@ -7,6 +7,8 @@ mod deprecated;
 pub mod history;
 mod quirk;
 mod registry;
+#[doc(hidden)]
+pub mod rule;
 mod unknown_name;
 mod value;
 

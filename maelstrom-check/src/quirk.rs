@@ -71,7 +71,7 @@ quirks! {
     PhantomElements = "Q-26",
     /// writes to registers of unknown outcome are ignored.
     OpenWrites = "Q-27",
-    /// registers are invalid if no order of transactions is known.
+    /// registers and logs are invalid if no order of transactions is known.
     EmptyTransactionGraph = "Q-28",
     /// Contradictions within a transaction are not always seen.
     BlindWithinTransactions = "blind-within-transactions",
@@ -85,6 +85,8 @@ quirks! {
     SeenLast = "kafka-seen-last",
     /// Committed offsets are not checked.
     UncheckedCommits = "kafka-commits",
+    /// One success of each kind of operation is both required and enough.
+    SuccessOfEachKind = "success-of-each-kind",
 }
 
 impl fmt::Display for Quirk {

@@ -9,7 +9,7 @@ use std::{
 };
 
 use clap::Args;
-use maelstrom_workbench::{Value, checker_of, history::History, results::PrettyJson};
+use maelstrom_workbench::{Value, checker_of, history::History, results::PrettyJson, rule};
 
 use crate::{
     Failure, Status,
@@ -67,7 +67,7 @@ fn has_checker_options(options: &CheckOptions) -> bool {
 fn check_history(check: &Check) -> Result<Status, Failure> {
     let mut errors = ArgErrors::default();
     let options = arguments::checks(&check.options, &mut errors);
-    let checker = errors.check("--workload", checker_of(&check.options.workload));
+    errors.check("--workload", checker_of(&check.options.workload));
     errors.into_result()?;
 
     // The history of a stored run has the version of its folder.
@@ -76,7 +76,8 @@ fn check_history(check: &Check) -> Result<Status, Failure> {
     }
 
     let history = read(&check.what).map_err(|error| format!("{}: {error}", check.what.display()))?;
-    let check_result = checker.expect("there was no error")(&history, &options);
+    let check_result = rule::judge_history(&check.options.workload, &history, &options)
+        .map_err(|error| error.to_string())?;
     println!("{}", PrettyJson(&Value::Object(check_result.result().clone())));
     check_result.explanation().into_iter().for_each(|explanation| eprintln!("{explanation}"));
     check_result.warnings().iter().for_each(|warning| eprintln!("warning: {warning}"));

@@ -72,11 +72,11 @@ pub use debugger::http;
 pub use deprecated::*;
 pub use harness::{NodeState, PossibleCause, Run, RunObserver, StaleAnswer};
 pub use history::{ErrorCount, OperationError, OperationErrors};
-#[doc(hidden)]
-pub use maelstrom_check::checker::quantile::quantile;
 pub use maelstrom_check::{
     COMMON_CHECKERS, CheckFn, Difference, Integer, Quirk, UnknownName, Value, check, checker_of,
 };
+#[doc(hidden)]
+pub use maelstrom_check::{checker::quantile::quantile, rule};
 pub use model_check::{Bounds, Exploration, FailingOrder};
 pub use network::topology;
 pub use process::conformance;

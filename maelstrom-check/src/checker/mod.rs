@@ -28,6 +28,7 @@ pub use linearizability::check_lin_kv;
 pub use linearizability::model;
 pub use result::{CheckError, CheckResult, Divergence, Verdict, Warning};
 pub use set_full::check_set_full;
+pub(crate) use stats::EXEMPT;
 pub use stats::{check_exceptions, check_stats};
 pub use txn::{ConsistencyModels, UnknownModel, check_txn_list_append, check_txn_rw_register};
 pub use unique_ids::check_unique_ids;

@@ -11,10 +11,12 @@ use crate::{
 };
 
 /// Functions that need not succeed.
-const EXEMPT: [&str; 2] = ["crash", "debug-topic-partitions"];
+pub(crate) const EXEMPT: [&str; 2] = ["crash", "debug-topic-partitions"];
 
 /// Counts completions, in all and by function. Invalid if some function never succeeded, but for `crash` and
 /// `debug-topic-partitions`, and unless operations [may fail](Options::may_fail); unknown instead if the run was interrupted.
+///
+/// This is Maelstrom's rule. Without [`Options::compat`], a run keeps these counts, but needs a wrong reply to be invalid.
 pub fn check_stats(history: &History, options: &Options) -> CheckResult {
     let completions = || history.client_operations().map(|(_, it)| it).filter(|it| it.kind != Kind::Invoke);
     let mut all = Counts::default();

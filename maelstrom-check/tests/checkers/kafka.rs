@@ -233,8 +233,13 @@ proptest! {
         let expected = if steps.iter().any(|(_, step)| matches!(step, Step::Send { .. })) { Verdict::Valid } else { ours.verdict() };
         prop_assert_eq!(ours.verdict(), expected, "{:?}", ours.explanation());
         let compat = check("kafka", &history, &Options::default().compat(true)).unwrap();
-        prop_assert_eq!(compat.verdict(), ours.verdict());
-        prop_assert_eq!(ours.maelstrom_would(), []);
+        let quirks: Vec<_> = ours.maelstrom_would().iter().map(|divergence| divergence.quirk.name()).collect();
+        let expected = if ours.result().contains_key("empty-transaction-graph") {
+            (Verdict::Unknown, Verdict::Invalid, vec!["Q-28"])
+        } else {
+            (Verdict::Valid, Verdict::Valid, vec![])
+        };
+        prop_assert_eq!((ours.verdict(), compat.verdict(), quirks), expected);
     }
 
     #[test]

@@ -9,6 +9,7 @@ mod kafka_results;
 mod linearizability;
 mod outcomes;
 mod properties;
+mod rule;
 mod txn;
 mod txn_golden;
 mod txn_registers;

@@ -7,6 +7,7 @@ use maelstrom_workbench::{
     checker::{self, Verdict},
     judge,
     results::{PrettyJson, verdict_members},
+    rule,
     workload::{self, TxnOptions},
 };
 
@@ -38,10 +39,14 @@ pub(super) fn check(stored: &Stored) -> Result<Verdict, String> {
     stored.cut_off().iter().for_each(|warning| eprintln!("warning: {warning}"));
     for (_, check_result) in run.check_results.iter().take(1) {
         println!("{}", PrettyJson(&Value::Object(check_result.result().clone())));
-        check_result.warnings().iter().for_each(|warning| eprintln!("warning: {warning}"));
     }
     for (_, check_result) in &run.check_results {
-        check_result.maelstrom_would().iter().for_each(|divergence| eprintln!("{divergence}"));
+        check_result.warnings().iter().for_each(|warning| eprintln!("warning: {warning}"));
+    }
+    if run.problems.is_empty() {
+        for divergence in rule::divergences(&run.check_results) {
+            eprintln!("{divergence}");
+        }
     }
     run.explanations().iter().for_each(|explanation| eprintln!("{explanation}"));
     let mut results = stored.results.clone();

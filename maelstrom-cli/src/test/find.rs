@@ -40,11 +40,16 @@ pub(super) fn run(test: &Test, runs: u64, options: &SearchOptions) -> Result<Sta
 
     let found = search.run(&plan.cluster, &|options| simulate(&plan, Stdio::null, options))?;
     if found.run.verdict() == Verdict::Valid {
-        found.run.warnings.iter().for_each(|warning| eprintln!("warning: {warning}"));
+        found.run.all_warnings().iter().for_each(|warning| eprintln!("warning: {warning}"));
         println!("no failure in {} runs", found.runs);
         return Ok(Status::Judged(Verdict::Valid));
     }
 
-    println!("run {} of the search fails:\n", found.runs);
+    if found.run.verdict() == Verdict::Unknown {
+        found.run.warnings.iter().for_each(|warning| eprintln!("warning: {warning}"));
+        println!("run {} of the search is undecided:\n", found.runs);
+    } else {
+        println!("run {} of the search fails:\n", found.runs);
+    }
     run_tests(plan.of_found(found), EFFORT)
 }

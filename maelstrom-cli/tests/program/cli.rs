@@ -227,7 +227,7 @@ fn check_reads_standard_input_and_names_the_invalid_line() {
     let invocation = r#"{"index": 0, "time": 0, "process": 0, "type": "invoke", "f": "echo", "value": "a"}"#;
     let outcome = sandbox.run_with("check -w echo -", &format!("{invocation}\n"));
     assert_eq!((outcome.status, outcome.stdout.parse::<Value>().unwrap().get("valid?").cloned()), {
-        (0, Some(true.into()))
+        (2, Some("unknown".into()))
     });
     let of_jepsen = "{:index 0, :time 0, :process 0, :type :invoke, :f :echo, :value \"a\"}\n";
     assert_eq!(sandbox.run_with("check -w echo -", of_jepsen).stdout, outcome.stdout);

@@ -80,8 +80,29 @@ fn every_operation_has_its_request() {
 }
 
 #[test]
+fn a_check_corrects_the_verdict_of_a_run_whose_every_cas_was_rightly_refused() {
+    let sandbox = sandbox_of("34b5fda");
+    let mut before = results(&sandbox, SHRUNK_RUN);
+
+    assert_contains(&sandbox.run(&format!("check {SHRUNK_RUN}")).stdout, &["\nvalid now; it was invalid"]);
+
+    before["valid?"] = json!(true);
+    before["stats"]["valid?"] = json!(true);
+    before["explanation"] = json!([]);
+    before["reasons"] = json!([]);
+    before["warnings"] = json!(["`cas` was only ever refused, so its effect is untested: add operations"]);
+    before["maelstrom-would"] =
+        json!(["say invalid: no `cas` succeeded: 12 failed, 1 indeterminate (quirk success-of-each-kind)"]);
+
+    let after = results(&sandbox, SHRUNK_RUN);
+    for (name, member) in before.as_object().unwrap() {
+        assert_eq!(after[name], *member, "{name}");
+    }
+}
+
+#[test]
 fn a_check_keeps_the_results() {
-    for (release, run, verdict) in RUNS {
+    for (release, run, verdict) in RUNS.into_iter().filter(|(_, run, _)| *run != SHRUNK_RUN) {
         let sandbox = sandbox_of(release);
         let before = results(&sandbox, run);
 
@@ -193,7 +214,7 @@ fn a_program_gets_only_the_lock_step_commands_that_its_release_knows() {
     let logging = NODE.replace("line; do", "line; do echo \"$MAELSTROM_LOCKSTEP ${line%% *}\" >> commands");
     sandbox.script(&logging.replace("ECHO", "wrong"));
 
-    for mode in ["--simulate --time-limit 2 --nemesis kill=0.5,clock=0.5", "--every-order"] {
+    for mode in ["--simulate --time-limit 20 --nemesis kill=0.5,clock=0.5", "--every-order"] {
         let outcome = sandbox.run(&format!("test -w echo --bin ./node --node-count 1 --seed 1 {mode}"));
         assert_eq!(outcome.status, 1, "{}{}", outcome.stdout, outcome.stderr);
     }

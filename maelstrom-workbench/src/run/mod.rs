@@ -2,12 +2,14 @@
 
 mod reasons;
 
+use maelstrom_check::rule;
+
 use crate::{
     Difference, PossibleCause, Run,
     checker::{CheckResult, Options, Verdict},
     cluster::Cluster,
     history::History,
-    workload::{COMMON_CHECKERS, Workload},
+    workload::Workload,
 };
 pub use reasons::{MinorityActivity, Reason};
 
@@ -32,9 +34,12 @@ impl Run {
         self.check_results.iter().map(|(_, check_result)| check_result.verdict()).fold(problems, Verdict::max)
     }
 
-    /// Returns what Maelstrom would have done differently, during the run and as its checkers.
+    /// Returns what Maelstrom would have done differently, during the run and in its verdict over all checkers.
     pub fn differences(&self) -> Vec<Difference> {
-        let judged = self.check_results.iter().flat_map(|(_, check_result)| check_result.maelstrom_would());
+        let judged = rule::divergences(&self.check_results).into_iter();
+        // A problem, such as a crash, can fail the run in Maelstrom whatever its checkers say.
+        let judged = judged.filter(|_| self.problems.is_empty());
+
         self.maelstrom_would.iter().cloned().chain(judged.map(Difference::from)).collect()
     }
 
@@ -60,9 +65,7 @@ impl Run {
 /// Returns the results of all checkers, by their names in Maelstrom's results: the workload's own, and those for every
 /// workload.
 pub fn judge(workload: &dyn Workload, history: &History, options: &Options) -> Vec<(String, CheckResult)> {
-    let common = COMMON_CHECKERS.into_iter().map(|(name, checker)| (name, checker(history, options)));
-    let all = [("workload", workload.check(history, options))].into_iter().chain(common);
-    all.map(|(name, check_result)| (name.to_owned(), check_result)).collect()
+    rule::judge_run(workload.name(), workload.check(history, options), history, options)
 }
 
 /// Returns what may have led to the wrong results that checkers have found.

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use maelstrom_check::rule::has_witness;
+
 use crate::{
     Run, Value,
     checker::{CheckResult, Verdict},
@@ -25,7 +27,7 @@ impl Failure {
         }
         let mut check_results = run.check_results.iter();
         let (name, check_result) =
-            check_results.find(|(_, check_result)| check_result.verdict() == Verdict::Invalid)?;
+            check_results.find(|(name, check_result)| has_witness(name, check_result))?;
         Some(Self { found_by: name.clone(), kinds: kinds(check_result) })
     }
 

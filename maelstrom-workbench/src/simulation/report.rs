@@ -85,8 +85,10 @@ impl Report {
     #[track_caller]
     pub fn assert_valid(&self) {
         let caller = Location::caller();
-        if let Some(run) = self.runs.iter().find(|run| !run.warnings.is_empty()) {
-            run.warnings.iter().for_each(|warning| eprintln!("warning, with seed {}: {warning}", run.seed));
+        if let Some(run) = self.runs.iter().find(|run| !run.all_warnings().is_empty()) {
+            for warning in run.all_warnings() {
+                eprintln!("warning, with seed {}: {warning}", run.seed);
+            }
         }
         if let Some(run) = self.first_failure() {
             panic!("{}", self.failure(run, caller));
@@ -113,6 +115,8 @@ impl Report {
             let verdict = check_result.verdict();
             check_result.maelstrom_would().iter().filter(move |divergence| verdict < divergence.verdict)
         });
+        // Whether a `cas` happens to succeed depends on the seed, and not on the node.
+        let stricter = stricter.filter(|divergence| divergence.quirk != Quirk::SuccessOfEachKind);
         // Its network differs in every run with latency, and a test that it can't run says nothing about a node.
         let unrelated = [Quirk::OneMessageAtATime, Quirk::GroupsOfClients, Quirk::KeysOfManyNodes];
         let during = run.maelstrom_would.iter().filter(|difference| !unrelated.contains(&difference.quirk));

@@ -224,7 +224,7 @@ assert!(failing.run.schedule.steps.len() <= 4);
             .compat(self.options.compat)
             .availability(self.availability)
             .consistency_models(self.consistency_models);
-        options.may_fail = !self.scripts.is_empty();
+        options.may_fail = !self.scripts.is_empty() || self.has_no_load();
         options
     }
 

@@ -8,6 +8,8 @@ use std::{
     time::{Duration, Instant},
 };
 
+use maelstrom_check::rule::has_witness;
+
 use super::parallel::{cores, for_each};
 use crate::{
     Run,
@@ -24,6 +26,8 @@ use crate::{
 pub const RUNS_PER_ROUND: u64 = 3;
 /// The maximum rate of a varied run. The program accepts no higher one.
 const MAX_RATE: f64 = 1_000_000.0;
+/// The number of runs after which a search ends if no operation has succeeded in any.
+const MAX_RUNS_WITHOUT_SUCCESS: u64 = 30;
 
 /// A search for the first run that fails. Its runs differ in their faults and their load: some bugs need several faults at once, others
 /// many operations at once, and others a cluster that makes progress. No single mix finds all, so each varied run draws its own, as
@@ -41,7 +45,7 @@ pub struct Search {
 /// The result of a [`Search`].
 #[derive(Debug)]
 pub struct Found {
-    /// The first run that fails, or else a valid one. What it has [reached](Run::reached), others may have.
+    /// The first run that fails, or else a valid one, or else an undecided one. What it has [reached](Run::reached), others may have.
     pub run: Run,
     /// The options of this run.
     pub options: ClusterOptions,
@@ -56,8 +60,9 @@ pub struct Found {
 struct Progress {
     runs: u64,
     reached: BTreeSet<String>,
-    /// The seeds of undecided runs with the options as given.
+    /// The numbers of the runs that were skipped, as they are neither valid nor wrong.
     undecided: BTreeSet<u64>,
+    has_success: bool,
     /// The run to return, with its number.
     best: Option<(Rank, u64, io::Result<Run>)>,
 }
@@ -67,7 +72,8 @@ struct Progress {
 enum Rank {
     Failure,
     ValidAsGiven,
-    Other,
+    ValidVaried,
+    Undecided,
 }
 
 impl Progress {
@@ -76,9 +82,16 @@ impl Progress {
         let rank = match &run {
             Ok(run) if !is_wrong(run, number) => {
                 self.reached.extend(run.reached.iter().cloned());
-                let verdict = is_as_given(number).then(|| run.verdict());
-                self.undecided.extend(verdict.is_some_and(|it| it != Verdict::Valid).then_some(run.seed));
-                if verdict == Some(Verdict::Valid) { Rank::ValidAsGiven } else { Rank::Other }
+                self.has_success |= has_success(run);
+
+                match run.verdict() {
+                    Verdict::Valid if is_as_given(number) => Rank::ValidAsGiven,
+                    Verdict::Valid => Rank::ValidVaried,
+                    _ => {
+                        self.undecided.insert(number);
+                        Rank::Undecided
+                    }
+                }
             }
             _ => Rank::Failure,
         };
@@ -106,8 +119,7 @@ impl Search {
         let make = |number| without_messages(|| run(self.options_of(number, options)));
         // Many bugs show at once. Then runs on other cores would be wasted.
         let first = make(0)?;
-        // One round repeats a run that was found.
-        let is_over = is_wrong(&first, 0) || self.runs > RUNS_PER_ROUND && !has_success(&first);
+        let is_over = is_wrong(&first, 0);
         let progress = Mutex::new(Progress::default());
         let lock = || progress.lock().unwrap_or_else(PoisonError::into_inner);
         lock().add(0, Ok(first));
@@ -123,27 +135,35 @@ impl Search {
         // The runs have batches of growing size. Otherwise, while one thread waits for a core, others get far beyond its failing run.
         let mut next = 1;
         while !is_over && next < self.runs {
-            let end = (next + (next / 2).max(cores() as u64)).min(self.runs);
-            if for_each(next..end, work).is_break() {
+            let mut end = (next + (next / 2).max(cores() as u64)).min(self.runs);
+            if !lock().has_success {
+                end = end.min(MAX_RUNS_WITHOUT_SUCCESS);
+            }
+            if next == end || for_each(next..end, work).is_break() {
                 break;
             }
             next = end;
         }
-        let Progress { mut runs, reached, undecided, best } = std::mem::take(&mut *lock());
+        let Progress { mut runs, reached, undecided, best, .. } = std::mem::take(&mut *lock());
         let (rank, number, run) = best.expect("the first run was added");
-        let (mut run, options) = (run?, self.options_of(number, options));
-        if rank == Rank::ValidAsGiven {
+        let mut run = run?;
+
+        if rank != Rank::Failure
+            && let Some(&first) = undecided.first()
+        {
+            let skipped = count(undecided.len(), "undecided run");
+            let seed = self.options_of(first, options).seed;
+            let varied = if is_as_given(first) { "" } else { " and varied options" };
+            run.warnings.push(format!("the search skipped {skipped}, the first with seed {seed}{varied}"));
+        }
+        if rank != Rank::Failure {
             run.reached = reached.into_iter().collect();
-            let warn = |seed| {
-                format!(
-                    "the search skipped {}, the first with seed {seed}",
-                    count(undecided.len(), "undecided run")
-                )
-            };
-            run.warnings.extend(undecided.first().map(warn));
-        } else {
+        }
+        if matches!(rank, Rank::Failure | Rank::Undecided) {
             runs = number + 1;
         }
+
+        let options = self.options_of(number, options);
         Ok(Found { run, options, is_varied: !is_as_given(number), runs })
     }
 
@@ -199,15 +219,20 @@ fn is_as_given(number: u64) -> bool {
 /// Whether a run shows a bug. It is none that operations failed, as they may with more faults than the test asked for. Nor is it one
 /// that a history is too hard to decide, or has nothing to decide by: among thousands, some of a correct node are like that.
 fn is_wrong(run: &Run, number: u64) -> bool {
-    let may_fail = |name: &str| name == "stats" || name == "availability" && !is_as_given(number);
-    let mut results = run.check_results.iter().filter(|(name, _)| !may_fail(name));
-    let finals = |kind| run.history.operations().iter().filter(|it| it.is_final && it.kind == kind).count();
-    let is_failure = |result: &CheckResult| match result.verdict() {
-        // The checker has failed, or the cluster has not recovered.
-        Verdict::Unknown => result.result().contains_key("error") || finals(Kind::Ok) < finals(Kind::Invoke),
-        verdict => verdict == Verdict::Invalid,
+    let is_failure = |name: &str, result: &CheckResult| match (name, result.verdict()) {
+        ("availability", _) if !is_as_given(number) => false,
+        // The checker has failed, or the cluster serves nobody after its recovery.
+        ("workload", Verdict::Unknown) => result.result().contains_key("error") || !has_recovered(run),
+        _ => has_witness(name, result),
     };
-    !run.problems.is_empty() || results.any(|(_, result)| is_failure(result))
+
+    !run.problems.is_empty() || run.check_results.iter().any(|(name, result)| is_failure(name, result))
+}
+
+/// Whether any final operation succeeded. If there are none, none had to.
+fn has_recovered(run: &Run) -> bool {
+    let mut finals = run.history.operations().iter().filter(|operation| operation.is_final).peekable();
+    finals.peek().is_none() || finals.any(|operation| operation.kind == Kind::Ok)
 }
 
 /// Whether any operation succeeded. If there are none, none had to.

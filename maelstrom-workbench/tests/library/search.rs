@@ -7,7 +7,7 @@ use maelstrom_workbench::{
     Run, Simulation,
     checker::Verdict,
     nemesis::Nemesis,
-    workload::{Broadcast, GCounter, GSet},
+    workload::{Broadcast, GCounter, GSet, UniqueIds},
 };
 use test_support::fixtures::SendsOnce;
 
@@ -55,6 +55,31 @@ impl DoesNothing {
 #[should_panic = "the g-set test is inconclusive, as no operation succeeded, with seed 0 (run 1 of the search)"]
 fn a_search_in_which_nothing_succeeds_ends_at_once() {
     Simulation::<DoesNothing>::new(GSet).find(u64::MAX).assert_valid();
+}
+
+/// Refuses every request, as a node may.
+#[derive(Default)]
+struct Unavailable;
+
+#[maelstrom::node]
+impl Unavailable {
+    #[rpc(reply(id))]
+    fn generate(&self) -> Result<u64> {
+        Err(Error::temporarily_unavailable("no leader"))
+    }
+}
+
+#[test]
+fn a_search_with_only_undecided_runs_is_unknown_and_not_shrunk() {
+    let report = Simulation::<Unavailable>::new(UniqueIds).time_limit(Duration::from_secs(2)).find(u64::MAX);
+    assert_eq!(report.verdict(), Verdict::Unknown);
+    assert_eq!(
+        report.runs()[0].warnings.last().unwrap(),
+        "the search skipped 30 undecided runs, the first with seed 0"
+    );
+
+    let text = std::panic::catch_unwind(|| report.assert_valid()).unwrap_err().downcast::<String>().unwrap();
+    assert!(text.lines().nth(1).unwrap().trim().starts_with("no `generate` succeeded"), "{text}");
 }
 
 #[test]

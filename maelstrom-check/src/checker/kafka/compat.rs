@@ -1,6 +1,7 @@
 //! Maelstrom's checker of logs, with the histories on which it fails, and what it does not see.
 
 use super::{
+    EMPTY_GRAPH,
     errors::{self, Errors},
     judge, logs,
     operations::{Message, MessageId, Operations},
@@ -71,20 +72,22 @@ fn seen_last(operations: &Operations<'_>) -> Vec<MessageId> {
 /// Whether Maelstrom's verdict can differ from ours.
 pub(super) fn may_diverge(operations: &Operations<'_>, errors: &[Errors]) -> bool {
     operations.has_empty
-        || errors.iter().any(|it| OURS.contains(&it.name))
+        || errors.iter().any(|it| OURS.contains(&it.name) || it.name == EMPTY_GRAPH)
         || failure(operations).is_some()
         || !seen_last(operations).is_empty()
 }
 
 /// Returns Maelstrom's verdict, if it differs from ours.
 pub(super) fn divergence(history: &History, ours: &CheckResult) -> Option<Divergence> {
-    let (verdict, quirk, text) = match check(history, &Options::default()) {
+    let (verdict, quirk, text) = match check(history, &Options::default().compat(true)) {
         Err(failure) => {
             (Verdict::Unknown, Quirk::FailingKafkaChecker, format!("its checker fails, as {}", failure.text))
         }
         Ok(theirs) => {
             let has = |name| ours.result().contains_key(name);
-            let (quirk, text) = if theirs.verdict() == Verdict::Invalid {
+            let (quirk, text) = if has(EMPTY_GRAPH) {
+                (Quirk::EmptyTransactionGraph, "to it an unknown order of operations is an anomaly")
+            } else if theirs.verdict() == Verdict::Invalid {
                 (
                     Quirk::SeenLast,
                     "it counts as unseen what the very last poll shows of a key without acknowledged sends",

@@ -84,12 +84,7 @@ impl Report<'_, '_> {
             of_jumps("poll-skip", Self::between_polls),
             of_jumps("nonmonotonic-send", Self::between_sends),
             self.of("lost-commit", &commits::lost(operations), Self::lost_commits, Self::lost_commit),
-            self.of(
-                "empty-transaction-graph",
-                no_order.as_slice(),
-                |_, _| true.into(),
-                |_, ()| NO_ORDER.to_owned(),
-            ),
+            self.of(super::EMPTY_GRAPH, no_order.as_slice(), |_, _| true.into(), |_, ()| NO_ORDER.to_owned()),
         ];
         errors.into_iter().flatten().collect()
     }

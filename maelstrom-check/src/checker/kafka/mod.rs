@@ -35,7 +35,7 @@ use crate::history::History;
 /// | `int-poll-skip`, `int-nonmonotonic-poll` | a poll omits messages; it has them in another order |
 /// | `poll-skip`, `nonmonotonic-poll` | a process omits messages between one poll and the next; it goes back |
 /// | `nonmonotonic-send` | of two messages of a process the later one has the lower offset |
-/// | `empty-transaction-graph` | no order of operations is known |
+/// | `empty-transaction-graph` | no order of operations is known; by itself, that makes the verdict unknown |
 /// | `lost-commit` | an offset that a process had committed, or read, is not committed any more |
 /// | `phantom` | a message was polled that no client sent; Maelstrom's checker fails there (quirk Q-25) |
 ///
@@ -58,8 +58,10 @@ fn check(history: &History, options: &Options) -> Result<CheckResult, CheckError
     Ok(result.diverge(divergence))
 }
 
+const EMPTY_GRAPH: &str = "empty-transaction-graph";
+
 /// The types of errors that only final polls can prove.
-const UNREAD: [&str; 4] = ["lost-write", "unseen", "incomplete-poll", "empty-transaction-graph"];
+const UNREAD: [&str; 4] = ["lost-write", "unseen", "incomplete-poll", EMPTY_GRAPH];
 
 /// Makes a result of all errors that were found, of which the first type is explained.
 fn judge(operations: &Operations<'_>, mut errors: Vec<Errors>, options: &Options) -> CheckResult {
@@ -69,6 +71,8 @@ fn judge(operations: &Operations<'_>, mut errors: Vec<Errors>, options: &Options
     let first = errors.first().map(|first| (first.name, first.explanation.clone()));
     errors.sort_unstable_by_key(|it| it.name);
     let (verdict, explanation, evidence) = match first {
+        // This type comes last, so there is no other. It is a lack of evidence, and shows no wrong behaviour.
+        Some((EMPTY_GRAPH, (text, evidence))) if !options.compat => (Verdict::Unknown, Some(text), evidence),
         Some((name, (text, evidence))) => {
             (Verdict::Invalid, Some(text + &errors::others(&errors, name)), evidence)
         }

@@ -1,0 +1,201 @@
+//! The evidence that a history lacks.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fmt,
+};
+
+use super::{
+    refusals::{self, error_name},
+    workloads,
+};
+use crate::{
+    checker::{EXEMPT, Options, Verdict, format, model::is_error_about_state},
+    history::{History, Kind, Operation, Process},
+};
+
+/// Evidence that a history lacks. Operations are given by their indices.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Gap {
+    /// There are no operations.
+    Empty,
+    /// No operation of a function was served.
+    Unserved {
+        /// The function.
+        f: String,
+        /// The number of its operations that failed.
+        failed: usize,
+        /// The number of the others.
+        indeterminate: usize,
+        /// One of them.
+        example: usize,
+        /// A reply that neither faults nor bad luck explain.
+        witness: Option<usize>,
+    },
+    /// Every operation of a function was refused, and this one although its precondition held.
+    WronglyRefused {
+        /// The refusal.
+        witness: usize,
+        /// Its description.
+        text: String,
+    },
+    /// Nodes served no final operation of a function, though faults had ended.
+    NoFinal {
+        /// The function.
+        f: String,
+        /// The nodes, or the processes if their nodes are not known.
+        nodes: Vec<String>,
+        /// One of the operations.
+        example: usize,
+    },
+    /// This function was served, but only with refusals that the state allows.
+    OnlyRefused(String),
+    /// This function, which changes the state, was never invoked.
+    NeverInvoked(String),
+}
+
+/// An invocation, and its completion if it has one.
+type Call<'h> = (&'h Operation, Option<&'h Operation>);
+
+impl Gap {
+    /// The best verdict that a history with this gap can have. If that is valid, the gap is worth a warning.
+    pub fn verdict(&self) -> Verdict {
+        match self {
+            Self::OnlyRefused(_) | Self::NeverInvoked(_) => Verdict::Valid,
+            _ if self.witness().is_some() => Verdict::Invalid,
+            _ => Verdict::Unknown,
+        }
+    }
+
+    pub(super) fn witness(&self) -> Option<usize> {
+        match self {
+            Self::Unserved { witness, .. } => *witness,
+            Self::WronglyRefused { witness, .. } => Some(*witness),
+            _ => None,
+        }
+    }
+
+    pub(super) fn example(&self) -> Option<usize> {
+        match self {
+            Self::Unserved { example, .. } | Self::NoFinal { example, .. } => Some(*example),
+            _ => None,
+        }
+    }
+}
+
+impl fmt::Display for Gap {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Empty => out.write_str("the history has no operations"),
+            Self::Unserved { f, failed, indeterminate, .. } => {
+                write!(out, "no `{f}` succeeded: {failed} failed, {indeterminate} indeterminate")
+            }
+            Self::WronglyRefused { text, .. } => out.write_str(text),
+            Self::NoFinal { f, nodes, .. } => {
+                write!(out, "no final {f} succeeded at {}", format::list(nodes, "or"))
+            }
+            Self::OnlyRefused(f) => {
+                write!(out, "`{f}` was only ever refused, so its effect is untested: add operations")
+            }
+            Self::NeverInvoked(f) => {
+                write!(out, "no `{f}` was invoked, so there was little to check: add operations")
+            }
+        }
+    }
+}
+
+/// Returns the evidence that a history of the workload with this name lacks.
+pub fn gaps(workload: &str, history: &History, options: &Options) -> Vec<Gap> {
+    let mut by_f: BTreeMap<&str, Vec<Call<'_>>> = BTreeMap::new();
+    for call @ (invocation, _) in history.invocations() {
+        if !EXEMPT.contains(&invocation.f.as_str()) {
+            by_f.entry(&invocation.f).or_default().push(call);
+        }
+    }
+
+    let mut gaps = Vec::new();
+    for (f, calls) in &by_f {
+        if !options.may_fail && !calls.iter().any(is_success) {
+            gaps.push(without_success(workload, f, calls, history, options));
+        } else if !options.interrupted {
+            gaps.extend(missing_finals(f, calls, history));
+        }
+    }
+
+    if options.may_fail {
+        return gaps;
+    }
+    if by_f.is_empty() {
+        gaps.push(Gap::Empty);
+    } else if let Some(functions) = workloads::find(workload)
+        && !by_f.contains_key(functions.write)
+    {
+        gaps.push(Gap::NeverInvoked(functions.write.to_owned()));
+    }
+    gaps
+}
+
+/// Whether any operation succeeded.
+pub(super) fn has_success(history: &History) -> bool {
+    history.invocations().any(|call| is_success(&call))
+}
+
+fn is_success((_, completion): &Call<'_>) -> bool {
+    completion.is_some_and(|completion| completion.kind == Kind::Ok)
+}
+
+/// Classifies the calls of a function, of which there are some, and none succeeded.
+fn without_success(workload: &str, f: &str, calls: &[Call<'_>], history: &History, options: &Options) -> Gap {
+    let completions = || calls.iter().filter_map(|(_, completion)| *completion);
+
+    let is_conditional = workload == "lin-kv" && f != "write";
+    if is_conditional && let Some(refusal) = refusals::first_wrong(history, f) {
+        let text = format!(
+            "no `{f}` succeeded, and {} of {} was refused at {} although its precondition held",
+            format::value(&refusal.value),
+            history.describe_process(refusal.process),
+            format::time(refusal.time),
+        );
+        return Gap::WronglyRefused { witness: refusal.index, text };
+    }
+
+    let has_faults = history.operations().iter().any(|entry| entry.process == Process::Nemesis);
+    let witness = completions().find(|completion| match error_name(completion) {
+        Some("malformed-reply" | "malformed-request" | "not-supported") => true,
+        Some("crash") => !has_faults,
+        _ => false,
+    });
+
+    // In a user's own workload, its model or checker decides which refusals are right.
+    let may_refuse = is_conditional || workloads::find(workload).is_none();
+    let is_refused = completions().filter_map(error_name).any(is_error_about_state);
+    if may_refuse && is_refused && witness.is_none() && has_success(history) {
+        return Gap::OnlyRefused(f.to_owned());
+    }
+
+    let failed = completions().filter(|completion| completion.kind == Kind::Fail).count();
+    Gap::Unserved {
+        f: f.to_owned(),
+        failed,
+        indeterminate: calls.len() - failed,
+        example: completions().next().unwrap_or(calls[0].0).index,
+        // A later operation might have succeeded.
+        witness: witness.filter(|_| !options.interrupted).map(|completion| completion.index),
+    }
+}
+
+fn missing_finals(f: &str, calls: &[Call<'_>], history: &History) -> Option<Gap> {
+    let finals = || calls.iter().filter(|(invocation, _)| invocation.is_final);
+    let node = |(invocation, _): &Call<'_>| {
+        history.node_of(invocation.process).map_or_else(|| invocation.process.to_string(), str::to_owned)
+    };
+
+    let served: BTreeSet<String> = finals().filter(|call| is_success(call)).map(node).collect();
+    let unserved = || finals().filter(|call| !served.contains(&node(call)));
+
+    let (invocation, completion) = unserved().next()?;
+    let example = completion.unwrap_or(invocation).index;
+    let nodes: BTreeSet<String> = unserved().map(node).collect();
+    Some(Gap::NoFinal { f: f.to_owned(), nodes: nodes.into_iter().collect(), example })
+}

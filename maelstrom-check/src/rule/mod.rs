@@ -1,0 +1,128 @@
+//! The rule for verdicts: invalid needs a witness, valid needs evidence, and anything else is unknown.
+//!
+//! A workload's checker looks for anomalies, and finds none in a history in which nothing happened. This module
+//! adds whether there was enough to check. With [`Options::compat`] it changes no result.
+
+mod gaps;
+mod refusals;
+mod workloads;
+
+pub use self::gaps::{Gap, gaps};
+use crate::{
+    COMMON_CHECKERS, Quirk, UnknownName, check,
+    checker::{CheckError, CheckResult, Divergence, Evidence, Options, Verdict, Warning, format},
+    history::History,
+};
+
+/// The checker whose result has the gaps of a run.
+const STATS: &str = "stats";
+/// The field of that result with the index of a wrong reply.
+const WITNESS: &str = "witness";
+
+/// Returns the results of all checkers for a run, by name, given the result of its workload's `own` checker.
+pub fn judge_run(
+    workload: &str,
+    own: CheckResult,
+    history: &History,
+    options: &Options,
+) -> Vec<(String, CheckResult)> {
+    let mut results = vec![("workload".to_owned(), own)];
+
+    for (name, checker) in COMMON_CHECKERS {
+        let mut result = checker(history, options);
+        if name == STATS && !options.compat {
+            result = apply(&result, &gaps(workload, history, options));
+        }
+        results.push((name.to_owned(), result));
+    }
+    results
+}
+
+/// Checks a history of unknown origin with the checker of this name.
+///
+/// It may be an excerpt, so one kind of operation without a success is only worth a warning.
+///
+/// # Errors
+/// If no checker has this name.
+pub fn judge_history(name: &str, history: &History, options: &Options) -> Result<CheckResult, UnknownName> {
+    let result = check(name, history, options)?;
+    if options.compat || workloads::find(name).is_none() || result.result().contains_key("error") {
+        return Ok(result);
+    }
+
+    if let Some(operation) = workloads::foreign_operation(name, history) {
+        let text =
+            format!("`{}` is not an operation of {name}: is this another workload's history?", operation.f);
+        return Ok(CheckResult::failed(CheckError::malformed(operation.index, text)));
+    }
+    if result.verdict() != Verdict::Valid {
+        return Ok(result);
+    }
+
+    let has_success = gaps::has_success(history);
+    let (tolerated, missing): (Vec<_>, Vec<_>) =
+        gaps(name, history, options).into_iter().partition(|gap| match gap {
+            Gap::Unserved { .. } => has_success,
+            gap => gap.verdict() == Verdict::Valid,
+        });
+    if missing.is_empty() {
+        return Ok(result.warn(tolerated.iter().map(warning)));
+    }
+
+    Ok(CheckResult::new(Verdict::Unknown, result.result().clone())
+        .explain(Some(format::list(&missing, "and")))
+        .warn(result.warnings().iter().cloned()))
+}
+
+/// Whether the result of this name shows wrong behaviour. Maelstrom's `stats` is also invalid without any.
+pub fn has_witness(name: &str, result: &CheckResult) -> bool {
+    result.verdict() == Verdict::Invalid && (name != STATS || result.result().contains_key(WITNESS))
+}
+
+/// Returns why Maelstrom's verdict over all checkers differs from ours; nothing if it is the same.
+pub fn divergences(results: &[(String, CheckResult)]) -> Vec<&Divergence> {
+    let results = || results.iter().map(|(_, result)| result);
+    let in_maelstrom = |result: &CheckResult| {
+        result.maelstrom_would().iter().map(|divergence| divergence.verdict).max().unwrap_or(result.verdict())
+    };
+
+    let ours = Verdict::all(results().map(CheckResult::verdict));
+    let theirs = Verdict::all(results().map(in_maelstrom));
+    if ours == theirs {
+        return Vec::new();
+    }
+
+    results()
+        .flat_map(CheckResult::maelstrom_would)
+        .filter(|divergence| divergence.verdict == theirs)
+        .collect()
+}
+
+/// Replaces the verdict of Maelstrom's `stats` by that of the gaps, and keeps its counts.
+fn apply(stats: &CheckResult, gaps: &[Gap]) -> CheckResult {
+    let verdict = Verdict::all(gaps.iter().map(Gap::verdict));
+    let witness = gaps.iter().find_map(Gap::witness);
+    let (tolerated, missing): (Vec<_>, Vec<_>) = gaps.iter().partition(|gap| gap.verdict() == Verdict::Valid);
+
+    let mut fields = stats.result().clone();
+    fields.extend(witness.map(|index| (WITNESS.to_owned(), index.into())));
+
+    let divergence = (verdict != stats.verdict()).then(|| {
+        let text = stats.explanation().unwrap_or("it does not ask whether there was enough to check");
+        Divergence::new(Quirk::SuccessOfEachKind, stats.verdict(), text)
+    });
+
+    let result = CheckResult::new(verdict, fields).diverge(divergence);
+    if missing.is_empty() {
+        return result.warn(tolerated.into_iter().map(warning));
+    }
+
+    let example = witness.or_else(|| missing.iter().find_map(|gap| gap.example()));
+    result
+        .explain(Some(format::list(&missing, "and")))
+        .prove(example.map(Evidence::example).unwrap_or_default())
+}
+
+fn warning(gap: &Gap) -> Warning {
+    Warning::new(Quirk::SuccessOfEachKind, gap.to_string(), 1)
+}

@@ -1,0 +1,134 @@
+//! Invalid needs a witness, valid needs evidence, and anything else is unknown.
+
+use maelstrom_check::{
+    check,
+    checker::{
+        CheckResult, Options,
+        Verdict::{self, *},
+    },
+    history::{History, Kind, Operation},
+    rule,
+};
+use test_support::histories::{history, warnings};
+
+type Results = Vec<(String, CheckResult)>;
+
+const WRITE: &str = "0 invoke write [0,1]\n0 ok write [0,1]";
+const ADD: &str = "0 invoke add 1\n0 ok add 1";
+
+/// Judges a run in which every failed operation has this error.
+fn run(workload: &str, lines: &[&str], error: &str) -> Results {
+    let mut with_errors = History::new();
+    for entry in history(&lines.join("\n")).operations() {
+        let error = (entry.kind == Kind::Fail).then(|| vec![error, ""].into());
+        with_errors.push(Operation { error, ..entry.clone() }).unwrap();
+    }
+
+    let history = with_errors.with_nodes_of_clients(["n0", "n1"].map(str::to_owned));
+    let options = Options::default();
+    rule::judge_run(workload, check(workload, &history, &options).unwrap(), &history, &options)
+}
+
+fn verdict(results: &Results) -> Verdict {
+    Verdict::all(results.iter().map(|(_, result)| result.verdict()))
+}
+
+fn in_maelstrom(results: &Results) -> Vec<Verdict> {
+    rule::divergences(results).iter().map(|divergence| divergence.verdict).collect()
+}
+
+#[test]
+fn a_rightly_refused_cas_is_an_answer() {
+    let cas = "0 invoke cas [0,[2,3]]\n0 fail cas [0,[2,3]]";
+    let results = run("lin-kv", &[WRITE, cas], "precondition-failed");
+
+    assert_eq!(verdict(&results), Valid);
+    assert_eq!(in_maelstrom(&results), [Invalid]);
+    assert_eq!(
+        warnings(&results[1].1),
+        ["`cas` was only ever refused, so its effect is untested: add operations"]
+    );
+    assert_eq!(verdict(&run("lin-kv", &[cas], "key-does-not-exist")), Unknown, "nothing succeeded");
+}
+
+#[test]
+fn a_refusal_is_a_witness_only_if_no_order_explains_it() {
+    let cas = "0 invoke cas [0,[1,3]]\n0 fail cas [0,[1,3]]";
+    let indeterminate = "1 invoke write [0,2]\n1 info write [0,2]";
+    let overwritten = "1 invoke write [0,2]\n1 ok write [0,2]";
+
+    assert_eq!(verdict(&run("lin-kv", &[overwritten, WRITE, cas], "precondition-failed")), Invalid);
+    assert_eq!(verdict(&run("lin-kv", &[indeterminate, WRITE, cas], "precondition-failed")), Valid);
+    assert_eq!(verdict(&run("lin-kv", &[WRITE, cas], "key-does-not-exist")), Invalid);
+    assert_eq!(verdict(&run("lin-kv", &[cas, WRITE], "key-does-not-exist")), Valid);
+}
+
+#[test]
+fn a_function_without_a_success_is_invalid_only_with_a_wrong_reply() {
+    let lines = "0 invoke add 1\n0 fail add 1\n0 invoke read!\n0 ok read! 0";
+
+    for (error, without_faults, with_faults) in [
+        ("net-timeout", Unknown, Unknown),
+        ("temporarily-unavailable", Unknown, Unknown),
+        ("precondition-failed", Unknown, Unknown),
+        ("crash", Invalid, Unknown),
+        ("not-supported", Invalid, Invalid),
+    ] {
+        assert_eq!(verdict(&run("g-counter", &[lines], error)), without_faults, "{error}");
+        assert_eq!(verdict(&run("g-counter", &["nemesis info kill", lines], error)), with_faults, "{error}");
+    }
+}
+
+#[test]
+fn each_node_has_to_serve_a_final_read() {
+    let reads = "0 invoke read!\n0 ok read! [1]\n1 invoke read!\n1 fail read!";
+    let results = run("g-set", &[ADD, reads], "net-timeout");
+
+    assert_eq!(verdict(&results), Unknown);
+    assert_eq!(results[1].1.explanation(), Some("no final read succeeded at n1"));
+    assert_eq!(in_maelstrom(&results), [Valid]);
+    assert_eq!(verdict(&run("g-set", &[ADD, reads, "3 invoke read!\n3 ok read! [1]"], "net-timeout")), Valid);
+}
+
+#[test]
+fn maelstrom_differs_only_if_its_whole_verdict_does() {
+    let lines = [ADD, "0 invoke read!\n0 fail read!"];
+
+    assert_eq!(in_maelstrom(&run("g-counter", &lines, "crash")), []);
+    assert_eq!(in_maelstrom(&run("g-counter", &lines, "net-timeout")), [Invalid]);
+}
+
+#[test]
+fn a_log_without_a_success_is_unknown() {
+    let lines = [r#"0 invoke send [["send","k",1]]"#, r#"0 info send [["send","k",1]]"#];
+    assert_eq!(verdict(&run("kafka", &lines, "")), Unknown);
+}
+
+#[test]
+fn a_history_without_evidence_is_unknown_except_with_compat() {
+    for (workload, lines, reason) in [
+        ("lin-kv", "", "the history has no operations"),
+        ("lin-kv", "0 invoke write [0,1]", "no `write` succeeded: 0 failed, 1 indeterminate"),
+        (
+            "unique-ids",
+            WRITE,
+            "`write` is not an operation of unique-ids: is this another workload's history?",
+        ),
+    ] {
+        let judge = |compat| {
+            rule::judge_history(workload, &history(lines), &Options::default().compat(compat)).unwrap()
+        };
+
+        assert_eq!((judge(false).verdict(), judge(false).explanation()), (Unknown, Some(reason)));
+        assert_eq!(judge(true).verdict(), Valid);
+    }
+}
+
+#[test]
+fn no_workload_judges_the_history_of_another() {
+    for (workload, _) in maelstrom_check::WORKLOAD_CHECKERS {
+        let lines = if *workload == "lin-kv" { ADD } else { WRITE };
+        let result = rule::judge_history(workload, &history(lines), &Options::default()).unwrap();
+        assert_eq!(result.verdict(), Unknown, "{workload}");
+    }
+}

@@ -161,7 +161,7 @@ impl ByHand {
         }
 
         self.recorded = Some(Recorded { up_to: at, recording: recording.clone() });
-        recording.into_checked_run(&self.space.setup)
+        recording.into_checked_run_at(&mut self.space, &self.tree[at].state)
     }
 
     /// Goes back from a point to the last one at which the run is not invalid.

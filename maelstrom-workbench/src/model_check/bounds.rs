@@ -114,7 +114,9 @@ impl Bounds {
         Self { walks, ..self }
     }
 
-    /// Sets how long to search at most. The default is 60 s.
+    /// Sets how long to search at most. The default is 60 s. The audit of merged states may take a tenth
+    /// more, and a counterexample that was found in time is still confirmed. More time also lets more
+    /// traces recover for the whole ten seconds, if the result says that some were cut short.
     #[must_use]
     pub fn time(self, time: Duration) -> Self {
         Self { time, ..self }

@@ -15,6 +15,8 @@ pub(crate) enum Doubt {
     Unconfirmed { node_type: String },
     /// The model specifies nothing for a call.
     UnhandledByModel { call: Op, reply: Option<Value> },
+    /// A call lacks the field by which operations are independent.
+    MissingKey { f: String, field: String },
     /// No operation of this function was served in any history.
     NeverServed { f: String, error: Option<Value> },
     /// The checker found no history valid.
@@ -23,6 +25,13 @@ pub(crate) enum Doubt {
     Version(VersionError),
     /// A trace can't be followed to its end.
     Diverged { at: ImpossibleStep, possible: Vec<Step> },
+}
+
+impl Doubt {
+    /// Whether states were merged that differ, so that the search may have skipped traces.
+    pub(super) fn is_about_merging(&self) -> bool {
+        matches!(self, Self::Nondeterministic { .. } | Self::HiddenState { .. } | Self::Unconfirmed { .. })
+    }
 }
 
 impl fmt::Display for Doubt {
@@ -46,6 +55,9 @@ impl fmt::Display for Doubt {
                 let fields = if value.is_null() { String::new() } else { format!(" {value}") };
                 let reply = reply.as_ref().map_or("no reply at once".to_owned(), Value::to_string);
                 write!(out, "the model can't handle `{f}{fields}`: {reply}")
+            }
+            Self::MissingKey { f, field } => {
+                write!(out, "`{f}` has no field `{field}`, by which operations are independent")
             }
             Self::NeverServed { f, error } => {
                 let error = error.as_ref().map_or("no reply".to_owned(), Value::to_string);

@@ -16,11 +16,12 @@
 //! | [`state_space`] | the cluster's states, their transitions, and the checks in each |
 //! | [`search`] | breadth-first search, random walks, shrinking, and the audit of merged states |
 //! | [`mod@replay`] | follows a [`Trace`](crate::trace::Trace) |
-//! | [`recording`], [`result`] | a path as a `Run`, and the verdict |
+//! | [`recording`], [`result`], [`coverage`] | a path as a `Run`, the verdict, and what it covers |
 //!
 //! This is a scheduler. The rules that it shares with timed runs are in [`harness`](crate::harness).
 
 mod bounds;
+mod coverage;
 mod doubt;
 mod examples;
 mod hashing;

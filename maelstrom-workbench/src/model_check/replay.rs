@@ -60,7 +60,7 @@ impl Replay {
         }
         result.depth = self.steps.len();
 
-        let run = self.recording.into_checked_run(&self.space.setup);
+        let run = self.recording.into_checked_run_at(&mut self.space, &self.state);
         if run.verdict() == Verdict::Invalid {
             result.failure = Some(FailingOrder::new(&Trace::new(self.space.origin, self.steps), run));
         }

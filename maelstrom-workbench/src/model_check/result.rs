@@ -2,7 +2,7 @@
 
 use std::{fmt, fs, io, path::PathBuf, time::Duration};
 
-use super::{Bounds, doubt::Doubt};
+use super::{Bounds, coverage::Coverage, doubt::Doubt};
 use crate::{
     Run,
     checker::{Verdict, format::count},
@@ -41,6 +41,10 @@ pub struct Exploration {
     /// The type of the nodes, if it does not implement `Debug`.
     pub(super) lacks_debug: Option<String>,
     pub(super) doubt: Option<Doubt>,
+    /// `None` for a replay, and with a counterexample.
+    pub(super) coverage: Option<Coverage>,
+    /// The options of the test that only timed runs use.
+    pub(crate) ignored_options: Vec<&'static str>,
 }
 
 /// A counterexample: a trace that fails.
@@ -52,7 +56,8 @@ pub struct FailingOrder {
     pub steps: Vec<String>,
     /// What is wrong at the end.
     pub reason: String,
-    /// Whether no trace of fewer steps fails.
+    /// Whether it is certain that no trace of fewer steps fails within the bounds. It never is with sampled
+    /// client scripts, final reads or liveness properties, nor after a random walk.
     pub is_shortest: bool,
     /// The same as a run, with a step in each millisecond.
     pub run: Run,
@@ -69,6 +74,7 @@ enum Mode {
 #[derive(Clone, Copy, Debug)]
 pub(super) struct SampleCount {
     pub(super) complete: usize,
+    pub(super) begun: usize,
     pub(super) all: usize,
 }
 
@@ -222,7 +228,9 @@ impl Exploration {
         }
 
         let tried = match self.samples {
-            Some(SampleCount { complete, all }) => format!("{complete} of {} are complete", describe(all)),
+            Some(SampleCount { complete, all, .. }) => {
+                format!("{complete} of {} are complete", describe(all))
+            }
             None => format!("all of up to {} were", count(self.depth.saturating_sub(1), "step")),
         };
         write!(
@@ -264,6 +272,17 @@ impl fmt::Display for Exploration {
         if let Some(doubt) = &self.doubt {
             write!(f, "\n  {doubt}")?;
         }
+        if let Some(coverage) = &self.coverage {
+            coverage.fmt(f)?;
+        }
+        if !self.ignored_options.is_empty() {
+            let options = self.ignored_options.join("`, `");
+            write!(
+                f,
+                "\n  ignored      `{options}` (for timed runs; `Bounds` set the faults and limits here)"
+            )?;
+        }
+
         match self.mode {
             Mode::Search(_) => self.write_statistics(f),
             Mode::Replay => Ok(()),

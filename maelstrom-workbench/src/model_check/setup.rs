@@ -38,6 +38,8 @@ pub(crate) struct Setup {
     /// At least one. Each is searched by itself.
     pub(crate) scripts: Vec<Scripts>,
     pub(crate) oracle: Oracle,
+    /// The field of calls for each of whose values the model has a state of its own.
+    pub(crate) independent_by: Option<String>,
     pub(crate) properties: Vec<Property>,
     pub(crate) bounds: Bounds,
 }
@@ -86,6 +88,7 @@ impl Setup {
             prefix: None,
             scripts: vec![Scripts::default()],
             oracle,
+            independent_by: None,
             properties: Vec::new(),
             bounds,
         }

@@ -72,7 +72,9 @@ Simulation::<Register>::model::<Model>()
         }
         self.check_setup();
 
-        let result = maelstrom::logging::silenced(|| model_check::check(&|| self.setup(&samples, bounds)));
+        let mut result =
+            maelstrom::logging::silenced(|| model_check::check(&|| self.setup(&samples, bounds)));
+        result.ignored_options = self.ignored_options();
 
         if let Some(failure) = &result.failure
             && debugger::is_requested()
@@ -113,6 +115,30 @@ Simulation::<Register>::model::<Model>()
         ByHand::new(self.setup_of_trace(&trace, Bounds::default().without_limits())).open(&trace, None);
     }
 
+    /// Returns the builder's methods that have changed an option which a search does not use.
+    fn ignored_options(&self) -> Vec<&'static str> {
+        let default = Self::with_operations(self.operations.clone());
+        let given = &self.options;
+
+        let options = [
+            ("nemesis", !given.nemeses.is_empty()),
+            ("survives", !self.search.survives.is_empty()),
+            ("schedule", given.schedule.is_some()),
+            ("latency", given.latency.mean != default.options.latency.mean),
+            ("distribution", given.latency.distribution != default.options.latency.distribution),
+            ("rate", given.rate.total_cmp(&default.options.rate).is_ne()),
+            ("time_limit", given.time_limit != default.options.time_limit),
+            ("search_time", self.search.time_limit != default.search.time_limit),
+            ("concurrency", self.clients_per_node.is_none()),
+            ("clients_per_node", self.clients_per_node.is_some_and(|clients| clients != 1)),
+            ("availability", self.availability.is_some()),
+            ("message_limit", given.limits.messages != default.options.limits.messages),
+            ("memory_limit", given.limits.bytes != default.options.limits.bytes),
+            ("check_determinism", self.check_determinism),
+        ];
+        options.into_iter().filter_map(|(name, is_set)| is_set.then_some(name)).collect()
+    }
+
     fn replay(&self, trace: &Trace, bounds: Bounds) -> Exploration {
         replay_or_debug(&|bounds| self.setup_of_trace(trace, bounds), bounds, trace)
     }
@@ -141,15 +167,16 @@ Simulation::<Register>::model::<Model>()
             Ok(Box::new(Engine::<N>::new(config(start.node), options.fingerprints(bounds.duplicates > 0))))
         });
 
-        let setup = match self.operations {
+        let setup = match &self.operations {
             Operations::Workload(_) => Setup::of_workload(self.test_spec(), start_node, bounds, samples),
-            Operations::Typed(_) => {
+            Operations::Typed(typed) => {
                 let oracle = Oracle::Calls { model: self.specification, has_load: !self.has_no_load() };
                 let scripts = match samples {
                     [] => vec![self.typed_scripts(None)],
                     _ => samples.iter().map(|sample| self.typed_scripts(Some(*sample))).collect(),
                 };
-                Setup { scripts, ..Setup::new(self.test_spec(), start_node, oracle, bounds) }
+                let independent_by = typed.independent_by.clone();
+                Setup { scripts, independent_by, ..Setup::new(self.test_spec(), start_node, oracle, bounds) }
             }
         };
 

@@ -21,5 +21,6 @@ mod shared_rules;
 mod simulation;
 mod support;
 mod topologies;
+mod trace_verdicts;
 mod txn;
 mod txn_orders;

@@ -6,7 +6,7 @@ mod linearizations;
 mod specification;
 mod verdicts;
 
-use std::rc::Rc;
+use std::{collections::BTreeSet, rc::Rc};
 
 use self::linearizations::Linearizations;
 pub(crate) use self::specification::Specification;
@@ -51,6 +51,13 @@ pub(super) struct ClientStep {
 pub(super) struct IdleClient {
     pub(super) index: ClientIndex,
     pub(super) next_msg_id: usize,
+}
+
+/// A request, with a reply that it has in some history.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Exchange {
+    request: MessageId,
+    reply: Option<MessageId>,
 }
 
 struct Entry {
@@ -200,6 +207,10 @@ impl Histories {
             .any(|operation| operation.request == request && operation.reply.is_some())
     }
 
+    pub(super) fn has_open_operations(&self, id: HistoryId) -> bool {
+        self.history(id).operations().any(|operation| operation.reply.is_none())
+    }
+
     pub(super) fn idle_client(&self, id: HistoryId) -> Option<IdleClient> {
         let clients = &self.history(id).clients;
         let index = clients.iter().position(|client| client.completed() == client.operations.len())?;
@@ -213,6 +224,14 @@ impl Histories {
             Tracking::Linearizations(model) => model.doubt.clone(),
             Tracking::Nothing | Tracking::Events => None,
         }
+    }
+
+    fn exchanges(&self) -> BTreeSet<Exchange> {
+        let mut exchanges = BTreeSet::new();
+        for operation in self.all.iter().flat_map(|entry| entry.history.operations()) {
+            exchanges.insert(Exchange { request: operation.request, reply: operation.reply });
+        }
+        exchanges
     }
 
     fn history(&self, id: HistoryId) -> &History {

@@ -1,5 +1,7 @@
 //! The inputs by which local steps are looked up.
 
+use std::time::Duration;
+
 use crate::model_check::{
     hashing::PinnedHash,
     ids::MessageId,
@@ -14,7 +16,13 @@ const TIMER_VARIANTS: u32 = 64;
 pub(crate) enum Input {
     Start,
     Message(MessageId),
-    Timer { variant: u32 },
+    Timer {
+        variant: u32,
+    },
+    /// Time passes, but not enough for a timer to fire.
+    Wait {
+        millis: u32,
+    },
 }
 
 impl Input {
@@ -31,6 +39,7 @@ impl Input {
             Self::Start => Event::Start,
             Self::Message(id) => Event::Message(&messages.get(id).line),
             Self::Timer { .. } => Event::Timers(firing),
+            Self::Wait { millis } => Event::Wait(Duration::from_millis(millis.into())),
         }
     }
 
@@ -41,6 +50,7 @@ impl Input {
             Self::Message(id) => messages.get(id).hash,
             Self::Timer { variant: 0 } => PinnedHash(0),
             Self::Timer { variant } => PinnedHash((u32::MAX - 1 - variant).into()),
+            Self::Wait { millis } => PinnedHash(u64::MAX - u64::from(millis)),
         })
     }
 }

@@ -38,6 +38,8 @@ pub(super) struct LocalSteps {
     steps: FastMap<Edge, LocalStep>,
     /// The messages of all steps, one step after the other.
     sent: Vec<MessageId>,
+    /// The steps that have an [idle time](Participant::idle_time).
+    idle_times: FastMap<Edge, Duration>,
     pool: Pool,
     live: Option<LiveRun>,
     output: Output,
@@ -49,6 +51,8 @@ pub(super) struct LocalSteps {
 pub(super) struct Observed {
     /// The number of executed steps, including repeated ones.
     pub(super) steps: usize,
+    /// The number of timers that fired in them.
+    pub(super) timers: usize,
     pub(super) merges: Vec<Merge>,
     /// Whether a state differed when its inputs were repeated.
     pub(super) is_nondeterministic: bool,
@@ -124,6 +128,7 @@ impl LocalSteps {
             by_identity: FastMap::from_iter([(fingerprint.identity, LocalStateId::NOT_STARTED)]),
             steps: FastMap::default(),
             sent: Vec::new(),
+            idle_times: FastMap::default(),
             pool,
             live: None,
             output: Output::default(),
@@ -162,6 +167,11 @@ impl LocalSteps {
             .is_some_and(|step| step.to == from && step.sent_start == step.sent_end)
     }
 
+    /// Returns the [idle time](Participant::idle_time) of a step that was made.
+    pub(super) fn idle_time(&self, from: LocalStateId, input: Input) -> Duration {
+        self.idle_times.get(&Edge { from, input }).copied().unwrap_or_default()
+    }
+
     /// Returns the participant in a state.
     pub(super) fn participant(&mut self, state: LocalStateId, messages: &Messages) -> &mut dyn Participant {
         if !self.is_live() && self.pool.get(state).is_none() {
@@ -195,10 +205,11 @@ impl LocalSteps {
         }
     }
 
-    /// Returns the inputs that each state has got, in no particular order.
+    /// Returns the inputs that each state has got, in no particular order. Waits are left out, since
+    /// they run none of a node's code.
     pub(super) fn inputs_by_state(&self) -> FastMap<LocalStateId, Vec<Input>> {
         let mut inputs: FastMap<_, Vec<_>> = FastMap::default();
-        for edge in self.steps.keys() {
+        for edge in self.steps.keys().filter(|edge| !matches!(edge.input, Input::Wait { .. })) {
             inputs.entry(edge.from).or_default().push(edge.input);
         }
         inputs
@@ -263,6 +274,15 @@ impl LocalSteps {
         let result = participant.step(seed, event, &mut self.output);
         let failure = self.output.failures.drain(..).next().map(Failure::Engine).or(result.err());
         self.observed.steps += 1;
+        self.observed.timers += usize::from(participant.timers_fired());
+
+        if let Input::Timer { .. } = edge.input {
+            // The ids of a live run are used again, so an old entry has to go.
+            match participant.idle_time() {
+                Duration::ZERO => self.idle_times.remove(&edge),
+                time => self.idle_times.insert(edge, time),
+            };
+        }
 
         let visible = match fingerprinting {
             Fingerprinting::EveryState => participant.fingerprint(),
@@ -304,6 +324,7 @@ impl LocalSteps {
             // The table has the failures of these steps already.
             let _ = participant.step(seed, input.event(firing, messages), &mut self.output);
             self.observed.steps += 1;
+            self.observed.timers += usize::from(participant.timers_fired());
         }
 
         let LocalState { fingerprint, failure, .. } = &self.states[id.index()];

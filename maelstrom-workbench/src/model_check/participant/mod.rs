@@ -40,6 +40,11 @@ pub(super) trait Participant {
         0
     }
 
+    /// Returns for how long timers fired in the last step, if the step gave up waiting for an effect.
+    fn idle_time(&self) -> Duration {
+        Duration::ZERO
+    }
+
     /// Returns the time until its next timer fires.
     fn timer(&self) -> Option<Duration> {
         None
@@ -63,6 +68,8 @@ pub(super) enum Event<'l> {
     Start,
     Message(&'l Arc<str>),
     Timers(Firing),
+    /// Its clock advances.
+    Wait(Duration),
 }
 
 /// How many timers fire in a step.
@@ -91,6 +98,11 @@ pub(crate) enum Failure {
     /// A node's process can't be driven any more.
     Process(io::Error),
     Handshake(HandshakeError),
+    UnknownDestination {
+        node: String,
+        dest: String,
+        message: String,
+    },
     ScenarioFailed(Box<dyn fmt::Display>),
     ScenarioPanicked {
         location: String,
@@ -105,6 +117,9 @@ impl fmt::Display for Failure {
             Self::Engine(failure) => failure.fmt(f),
             Self::Process(error) => error.fmt(f),
             Self::Handshake(error) => error.fmt(f),
+            Self::UnknownDestination { node, dest, message } => {
+                write!(f, "{node} sent a message to {dest}, which does not exist: `{message}`")
+            }
             Self::ScenarioFailed(error) => write!(f, "the scenario failed {error}"),
             Self::ScenarioPanicked { location, message } => {
                 write!(f, "the scenario panicked at {location}: {message}")

@@ -9,7 +9,8 @@ use crate::{
     harness::{
         handshake::{self, HandshakeError, INIT_MSG_ID, SetUp, Stage},
         node::{NodeInput, NodePast, NodeStart, SimulatedNode},
-        reply::body_of,
+        reply::{body_of, type_of},
+        services::Services,
     },
     model_check::{
         NodeIndex, Setup,
@@ -28,6 +29,8 @@ const TICK: Duration = Duration::from_nanos(1);
 pub(crate) struct NodePlan {
     setup: Rc<Setup>,
     index: NodeIndex,
+    /// The names of all nodes and services.
+    servers: Vec<String>,
     init: NodeInput,
     set_up: Option<SetUpMessage>,
     accepted_replies: RefCell<BTreeSet<String>>,
@@ -45,7 +48,10 @@ pub(crate) struct RunningNode {
     /// `None` before its start, and while it is down.
     node: Option<Box<dyn SimulatedNode>>,
     now: Duration,
+    /// The sum of its waits. It distinguishes states, or merging would turn the clock back.
+    waited: Duration,
     timers_fired: u8,
+    idle_time: Duration,
 }
 
 impl NodePlan {
@@ -59,7 +65,27 @@ impl NodePlan {
             SetUpMessage { input, stage: set_up.stage }
         });
 
-        Self { setup, index, init, set_up, accepted_replies: RefCell::default() }
+        let mut servers = nodes.to_vec();
+        for service in Services::new(setup.test.options.compat).names() {
+            servers.push(service.to_owned());
+        }
+
+        Self { setup, index, servers, init, set_up, accepted_replies: RefCell::default() }
+    }
+
+    fn check_destination(&self, dest: &str, line: &str) -> Result<(), Failure> {
+        // Any client counts: a replay has more of them than its search, and those of a prefix may be gone.
+        let is_client = dest.strip_prefix('c').is_some_and(|number| number.parse::<u64>().is_ok());
+        if is_client || self.servers.iter().any(|server| server == dest) {
+            return Ok(());
+        }
+
+        let body = body_of(line).unwrap_or_default();
+        Err(Failure::UnknownDestination {
+            node: self.setup.nodes()[self.index.index()].clone(),
+            dest: dest.to_owned(),
+            message: type_of(&body).unwrap_or_default().to_owned(),
+        })
     }
 
     fn check_handshake_reply(&self, line: &str) -> Result<(), HandshakeError> {
@@ -83,7 +109,15 @@ impl NodePlan {
 impl RunningNode {
     pub(crate) fn new(plan: Rc<NodePlan>) -> Self {
         let next_start = NodeStart::first(plan.index.index());
-        Self { plan, next_start, node: None, now: Duration::ZERO, timers_fired: 0 }
+        Self {
+            plan,
+            next_start,
+            node: None,
+            now: Duration::ZERO,
+            waited: Duration::ZERO,
+            timers_fired: 0,
+            idle_time: Duration::ZERO,
+        }
     }
 
     fn handle(&mut self, seed: PinnedHash, event: Event<'_>) -> io::Result<()> {
@@ -97,7 +131,17 @@ impl RunningNode {
             }
             (Event::Timers(firing), Some(node)) => {
                 node.begin_step(seed.0)?;
+                let first = node.deadline().unwrap_or(self.now);
                 self.timers_fired = fire_timers(&mut **node, &mut self.now, firing)?;
+
+                if self.timers_fired == MAX_CONTINUATIONS && node.output_len() == 0 {
+                    self.idle_time = self.now.saturating_sub(first);
+                }
+            }
+            (Event::Wait(time), Some(node)) => {
+                self.now += time;
+                self.waited += time;
+                node.give(self.now, &NodeInput::Time)?;
             }
             (_, None) => {}
         }
@@ -164,6 +208,7 @@ impl RunningNode {
 impl Participant for RunningNode {
     fn step(&mut self, seed: PinnedHash, event: Event<'_>, output: &mut Output) -> Result<(), Failure> {
         self.timers_fired = 0;
+        self.idle_time = Duration::ZERO;
         output.clear();
 
         if let Err(error) = self.handle(seed, event) {
@@ -179,6 +224,8 @@ impl Participant for RunningNode {
         for (dest, line) in output.messages() {
             if dest == HANDSHAKE_CLIENT {
                 self.plan.check_handshake_reply(line).map_err(Failure::Handshake)?;
+            } else {
+                self.plan.check_destination(dest, line)?;
             }
         }
         Ok(())
@@ -191,12 +238,16 @@ impl Participant for RunningNode {
 
     fn fingerprint(&mut self) -> Option<Fingerprint> {
         let hashes = self.node.as_mut()?.fingerprint()?;
-        let identity = Digest::of((hashes.engine, self.next_start.restarts));
+        let identity = Digest::of((hashes.engine, self.next_start.restarts, self.waited));
         Some(Fingerprint { identity, fields: PinnedHash(hashes.state) })
     }
 
     fn timers_fired(&self) -> u8 {
         self.timers_fired
+    }
+
+    fn idle_time(&self) -> Duration {
+        self.idle_time
     }
 
     fn timer(&self) -> Option<Duration> {

@@ -12,12 +12,13 @@ use super::{
     ids::{Address, MessageId},
     messages::Message,
     prefix::{JournaledMessage, OpenOperation},
-    setup::Setup,
+    setup::{Oracle, Setup},
     state_space::{Choice, State, StateSpace, Transition},
     violation::Violation,
 };
 use crate::{
     NodeState, Run, Schedule,
+    checker::Verdict,
     harness::{
         operation::{Completion, ReplyReader, op_of_call},
         recorder::{Further, Recorder, line_with_id},
@@ -107,9 +108,41 @@ impl Recording {
         keep_last(&mut self.run.states, states);
     }
 
-    pub(crate) fn into_checked_run(self, setup: &Setup) -> Run {
+    pub(super) fn into_checked_run(self, setup: &Setup) -> Run {
         let mut run = self.into_run();
-        verdict::check(setup, &mut run);
+        verdict::check(setup, &mut run, matches!(setup.oracle, Oracle::EveryHistory));
+        run
+    }
+
+    /// Checks a trace that ends in this state, and whose operations a person may have chosen.
+    ///
+    /// Such a trace has no final reads, so a checker takes a value that its last read lacks for lost. That
+    /// stands only if final reads after a recovery confirm a loss. Otherwise the read was merely stale.
+    pub(crate) fn into_checked_run_at(self, space: &mut StateSpace, state: &State) -> Run {
+        if !matches!(space.setup.oracle, Oracle::WholeRun) {
+            return self.into_checked_run(&space.setup);
+        }
+
+        let whole = self.clone().into_checked_run(&space.setup);
+        if whole.verdict() != Verdict::Invalid {
+            return whole;
+        }
+
+        let interrupted = self.clone().into_interrupted_run(&space.setup);
+        let is_excused = interrupted.verdict() != Verdict::Invalid && self.recovers(space, state);
+        if is_excused { interrupted } else { whole }
+    }
+
+    fn recovers(mut self, space: &mut StateSpace, state: &State) -> bool {
+        let Some(events) = space.final_events(state) else { return false };
+
+        self.add_events(space, &events);
+        self.into_interrupted_run(&space.setup).verdict() != Verdict::Invalid
+    }
+
+    fn into_interrupted_run(self, setup: &Setup) -> Run {
+        let mut run = self.into_run();
+        verdict::check(setup, &mut run, true);
         run
     }
 
@@ -160,11 +193,11 @@ impl Recording {
             self.run.duration += if Some(position) == first_final { RECOVERY_TIME } else { STEP_TIME };
 
             if space.messages.get(event).src.is_client() {
-                self.invoke(space, event);
+                self.add_choice(space, Choice::Deliver(event));
             } else {
                 self.send(space, event, None);
+                self.arrive(space, event, Fate::Delivered);
             }
-            self.arrive(space, event, Fate::Delivered);
         }
     }
 

@@ -11,10 +11,12 @@ use crate::{
 };
 
 /// Adds the result of the workload's checker to a run, and the first problem that its history shows.
-pub(super) fn check(setup: &Setup, run: &mut Run) {
+///
+/// If the run `is_interrupted`, only a final read can show that a value is lost.
+pub(super) fn check(setup: &Setup, run: &mut Run, is_interrupted: bool) {
     let is_sampled = matches!(setup.oracle, Oracle::EveryHistory);
 
-    let options = if is_sampled { setup.test.checks.interrupted(true) } else { setup.test.checks };
+    let options = if is_interrupted { setup.test.checks.interrupted(true) } else { setup.test.checks };
     run.check_results = vec![("workload".to_owned(), setup.workload().check(&run.history, &options))];
 
     let mut problem = malformed_reply(setup, &run.history);

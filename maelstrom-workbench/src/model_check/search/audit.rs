@@ -3,14 +3,19 @@
 //! A fingerprint contains what `Debug` shows of a node. If that is not all of its state, the search can miss
 //! bugs.
 
+use std::time::Instant;
+
 use crate::model_check::{StateSpace, doubt::Doubt};
 
 /// The maximum number of merges that are compared for each node.
 const MAX_COMPARED: usize = 200;
 
 /// Gives both states of a sample of merges the same input, and compares what they send. Returns the size of
-/// the sample.
-pub(super) fn compare_merged_states(space: &mut StateSpace) -> Result<usize, Doubt> {
+/// the sample, or `None` if the deadline came first.
+pub(super) fn compare_merged_states(
+    space: &mut StateSpace,
+    deadline: Instant,
+) -> Result<Option<usize>, Doubt> {
     let StateSpace { setup, nodes, messages, .. } = space;
     let mut compared = 0;
 
@@ -25,6 +30,10 @@ pub(super) fn compare_merged_states(space: &mut StateSpace) -> Result<usize, Dou
         let stride = merges.len().div_ceil(MAX_COMPARED).max(1);
 
         for merge in merges.into_iter().step_by(stride) {
+            if Instant::now() >= deadline {
+                return Ok(None);
+            }
+
             // Hidden state may show with one kind of input only, so they take turns.
             let mut candidates = inputs[&merge.into].clone();
             candidates.sort_unstable();
@@ -39,5 +48,5 @@ pub(super) fn compare_merged_states(space: &mut StateSpace) -> Result<usize, Dou
             compared += 1;
         }
     }
-    Ok(compared)
+    Ok(Some(compared))
 }

@@ -9,7 +9,7 @@ use crate::model_check::{
     violation::Violation,
 };
 
-/// The number of states between two looks at the clock.
+/// The number of states between two looks at the clock, while all their steps are known.
 const STATES_PER_POLL: usize = 16;
 
 /// A search that can be paused and continued.
@@ -20,6 +20,8 @@ pub(super) struct Bfs {
     parents: Vec<Parent>,
     frontier: Frontier,
     next_frontier: Frontier,
+    /// The states of the next frontier, if the ends of traces are checked.
+    next_digests: FastSet<Digest>,
     /// The number of states whose successors are known.
     expanded: usize,
     /// The length of the shortest path to the last state.
@@ -54,6 +56,7 @@ impl Bfs {
             parents: Vec::new(),
             frontier,
             next_frontier: Frontier::default(),
+            next_digests: FastSet::default(),
             expanded: 0,
             depth: 0,
             is_complete: false,
@@ -84,21 +87,25 @@ impl Bfs {
         while self.states() < max_states {
             if self.frontier.is_empty() {
                 if self.next_frontier.is_empty() {
-                    self.is_complete = true;
+                    // The last recovery may have been abandoned.
+                    self.is_complete = !space.is_out_of_time();
                     break;
                 }
                 std::mem::swap(&mut self.frontier, &mut self.next_frontier);
                 self.next_frontier.clear();
+                self.next_digests.clear();
                 self.depth += 1;
             }
 
+            let steps_before = space.executed_steps();
             self.frontier.pop_into(&mut state);
             if let Err(counterexample) = self.expand(space, &state, &mut scratch) {
                 return Some(counterexample);
             }
 
             self.expanded += 1;
-            if self.expanded.is_multiple_of(STATES_PER_POLL) && should_stop() {
+            let has_run_nodes = space.executed_steps() > steps_before;
+            if (has_run_nodes || self.expanded.is_multiple_of(STATES_PER_POLL)) && should_stop() {
                 break;
             }
         }
@@ -115,8 +122,10 @@ impl Bfs {
         let Scratch { choices, successor } = scratch;
         let id = StateId::new(self.expanded);
 
-        // A trace can end where no delivery is left. Timers need not fire, and faults need not happen.
-        let mut can_end = true;
+        // A trace can end where no delivery leads deeper: none is left, or messages circulate, and this is
+        // the deepest state of their cycle. Timers need not fire, and faults need not happen.
+        let has_end_checks = space.has_end_checks();
+        let mut can_end = has_end_checks;
 
         space.list_choices(state, choices);
         for (position, &choice) in (0..).zip(&*choices) {
@@ -129,10 +138,19 @@ impl Bfs {
             if space.apply(successor, choice) == Effect::Ignored {
                 continue;
             }
-            can_end &= !matches!(choice, Choice::Deliver(_));
 
             successor.normalize();
-            if !self.seen.insert(Digest::of(&*successor)) {
+            let digest = Digest::of(&*successor);
+            let is_new = self.seen.insert(digest);
+
+            if is_new && has_end_checks {
+                self.next_digests.insert(digest);
+            }
+            if can_end && matches!(choice, Choice::Deliver(_)) {
+                can_end = !self.next_digests.contains(&digest);
+            }
+
+            if !is_new {
                 continue;
             }
             self.parents.push(Parent { state: id, choice: position });
@@ -144,7 +162,7 @@ impl Bfs {
             self.next_frontier.push(successor);
         }
 
-        if can_end && let Err(violation) = space.check_end_quickly(state) {
+        if can_end && let Err(violation) = space.check_end_within_budget(state) {
             return Err(self.counterexample(space, id, violation));
         }
         Ok(())

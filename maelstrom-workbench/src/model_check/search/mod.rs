@@ -19,13 +19,15 @@ use std::{
 
 use self::{bfs::Bfs, random_walk::WalkCount, walker::Walker};
 use super::{
-    Exploration, FailingOrder, Recording, Setup, StateSpace, doubt::Doubt, result::SampleCount,
-    state_space::Counterexample,
+    Exploration, FailingOrder, Oracle, Recording, Setup, StateSpace, coverage::Coverage, doubt::Doubt,
+    result::SampleCount, state_space::Counterexample, violation::Violation,
 };
 use crate::{harness::panics, trace::Trace};
 
 /// The number of states that are searched before the first walk. Each further round doubles it.
 const STATES_IN_FIRST_ROUND: usize = 50_000;
+/// The audit may exceed the time limit by one part in this many, so that an incomplete search has one too.
+const AUDIT_TIME_DIVISOR: u32 = 10;
 
 /// Creates the setup. Nodes can't be sent between threads, so each thread needs its own.
 type CreateSetup<'s> = &'s (dyn Fn() -> Setup + Sync);
@@ -54,14 +56,17 @@ struct Findings {
 
 /// Searches for a counterexample within the setup's bounds.
 pub(crate) fn check(create_setup: CreateSetup<'_>) -> Exploration {
-    let setup = Rc::new(create_setup());
     let start = Instant::now();
+    let setup = Rc::new(create_setup());
     let deadline = start + setup.bounds.time;
     let jobs = setup.scripts.len();
 
     let mut space = StateSpace::for_search(Rc::clone(&setup));
+    space.deadline = Some(deadline);
+
     let mut result = Exploration::of_search(setup.name(), setup.bounds);
-    let mut complete = 0;
+    let mut samples = SampleCount { complete: 0, begun: 0, all: jobs };
+    let mut has_walk_failed = false;
 
     for (index, scripts) in setup.scripts.iter().enumerate() {
         let job = Job {
@@ -75,7 +80,13 @@ pub(crate) fn check(create_setup: CreateSetup<'_>) -> Exploration {
 
         space.load_scripts(scripts);
         let findings = panics::without_messages(|| thread::scope(|scope| job.run(&mut space, scope)));
-        complete += usize::from(findings.is_complete);
+        if let Oracle::Calls { .. } = setup.oracle {
+            space.verdicts.add_calls(&space.histories, &space.messages);
+        }
+
+        has_walk_failed = job.has_walk_failed.into_inner();
+        samples.begun += 1;
+        samples.complete += usize::from(findings.is_complete);
         findings.add_to(&mut result);
 
         if result.failure.is_some() || Instant::now() >= deadline {
@@ -83,9 +94,14 @@ pub(crate) fn check(create_setup: CreateSetup<'_>) -> Exploration {
         }
     }
 
-    result.is_complete = complete == jobs;
-    result.samples = space.origin.map(|_| SampleCount { complete, all: jobs });
-    assess(&mut space, &mut result);
+    result.is_complete = samples.complete == jobs;
+    result.samples = space.origin.map(|_| samples);
+
+    // A failing walk has merged no states.
+    if !has_walk_failed {
+        add_audit(&mut space, &mut result, deadline + setup.bounds.time / AUDIT_TIME_DIVISOR);
+    }
+    assess(&space, &mut result);
 
     result.time = start.elapsed();
     result
@@ -147,13 +163,25 @@ impl Job<'_> {
 impl Findings {
     /// Repeats the search's counterexample in a live run. It passes only if states were merged that differ.
     fn confirm(&mut self, space: &mut StateSpace, counterexample: &Counterexample) {
-        let Some(confirmed) = shrink::rerun(space, &counterexample.choices) else {
+        // Without the key of a call, the model's replies mean nothing.
+        let is_about_history = matches!(counterexample.violation, Violation::History { .. });
+        if is_about_history && matches!(self.doubt, Some(Doubt::MissingKey { .. })) {
+            return;
+        }
+
+        // A counterexample that was found in time is worth one more run.
+        let deadline = space.deadline.take();
+        let confirmed = shrink::rerun(space, &counterexample.choices);
+        space.deadline = deadline;
+
+        let Some(confirmed) = confirmed else {
             self.doubt = Some(Doubt::Unconfirmed { node_type: space.setup.node_type.clone() });
             return;
         };
 
         let mut failure = record(space, &confirmed);
-        failure.is_shortest = true;
+        // Other scripts may fail sooner, and so may a recovery that begins with messages still in flight.
+        failure.is_shortest = space.origin.is_none() && !space.has_end_checks();
         self.failure = Some(failure);
     }
 
@@ -167,24 +195,31 @@ impl Findings {
     }
 }
 
+fn add_audit(space: &mut StateSpace, result: &mut Exploration, deadline: Instant) {
+    match panics::without_messages(|| audit::compare_merged_states(space, deadline)) {
+        Ok(Some(compared)) => result.audited = Some(compared),
+        Ok(None) => result.is_complete = false,
+        Err(doubt) => result.doubt = result.doubt.take().or(Some(doubt)),
+    }
+}
+
 /// Adds to a result how far it can be trusted.
-fn assess(space: &mut StateSpace, result: &mut Exploration) {
+fn assess(space: &StateSpace, result: &mut Exploration) {
     if result.states > 1 && !space.nodes[0].observed.has_fingerprints {
         result.lacks_debug = Some(space.setup.node_type.clone());
     }
 
-    // A failing walk has merged no states.
-    if result.failure.as_ref().is_none_or(|failure| failure.is_shortest) {
-        match panics::without_messages(|| audit::compare_merged_states(space)) {
-            Ok(compared) => result.audited = Some(compared),
-            Err(doubt) => result.doubt = result.doubt.take().or(Some(doubt)),
-        }
+    if let Some(failure) = &mut result.failure {
+        // A wrong merge can hide a shorter one.
+        failure.is_shortest &= result.audited.is_some();
+        return;
     }
 
-    if result.failure.is_none() && result.is_complete {
+    if result.is_complete {
         result.unreached = space.monitor.unreached().next().map(str::to_owned);
-        result.doubt = result.doubt.take().or_else(|| space.verdicts.doubt());
+        result.doubt = result.doubt.take().or_else(|| space.verdicts.doubt(space.setup.oracle));
     }
+    result.coverage = Some(Coverage::of(space, result));
 }
 
 /// Runs a counterexample once more, to write down its trace, its history and its journal.

@@ -83,6 +83,10 @@ pub(super) fn shrink(
 fn remove_chunks(space: &mut StateSpace, mut best: Path, random: &mut Stream) -> Path {
     for size in CHUNK_SIZES {
         for start in (0..best.steps.len()).step_by(size).rev() {
+            if space.is_out_of_time() {
+                return best;
+            }
+
             let mut plan = best.plan();
             plan.drain(start.min(plan.len())..(start + size).min(plan.len()));
 
@@ -100,7 +104,10 @@ fn try_mutations(space: &mut StateSpace, mut best: Path, random: &mut Stream) ->
     let mut current = best.clone();
     let mut last_gain = space.executed_steps();
 
-    while current.steps.len() > 1 && space.executed_steps() - last_gain < effort(&best) {
+    while current.steps.len() > 1
+        && space.executed_steps() - last_gain < effort(&best)
+        && !space.is_out_of_time()
+    {
         let plan = mutate(current.plan(), random);
         if let Some(path) = Attempt::run(space, plan, random)
             && path.steps.len() <= best.steps.len() + MAX_EXTRA_STEPS

@@ -55,6 +55,7 @@ fn walk_rounds(job: &Job<'_>, goals: Receiver<WalkCount>, rounds: &Sender<Round>
     let setup = Rc::new((job.create_setup)());
     let mut walks = RandomWalks::new(setup.test.options.seed);
     let mut space = StateSpace::for_search(Rc::clone(&setup));
+    space.deadline = Some(job.deadline);
     space.load_scripts(&setup.scripts[job.scripts]);
 
     for goal in goals {

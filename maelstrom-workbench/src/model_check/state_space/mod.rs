@@ -2,15 +2,16 @@
 //! after [recovery], and the [steps] and [requests] by which traces name transitions.
 
 mod checks;
+mod fair_schedule;
 mod recovery;
 mod requests;
 mod state;
 mod steps;
 mod transitions;
 
-use std::{cell::OnceCell, rc::Rc};
+use std::{cell::OnceCell, rc::Rc, time::Instant};
 
-use self::recovery::FinalPhase;
+use self::recovery::{FinalPhase, RecoveryCount};
 pub(crate) use self::{
     requests::RequestError,
     state::{Choice, State},
@@ -56,8 +57,11 @@ pub(crate) struct StateSpace {
     evaluated: FastMap<Digest, Result<(), Defect>>,
     pub(super) verdicts: Verdicts,
     final_phase: Option<Rc<FinalPhase>>,
-    /// The number of traces whose end the breadth-first search has checked.
-    ends_checked: u64,
+    /// The state after a recovery in which no client takes part, by the servers and messages before it.
+    recovered: FastMap<Digest, State>,
+    pub(super) recoveries: RecoveryCount,
+    /// The time at which walks and recoveries are abandoned. Then they report no violation.
+    pub(super) deadline: Option<Instant>,
     examples: OnceCell<Examples>,
 }
 
@@ -110,7 +114,9 @@ impl StateSpace {
             evaluated: FastMap::default(),
             verdicts: Verdicts::default(),
             final_phase: FinalPhase::of(&setup).map(Rc::new),
-            ends_checked: 0,
+            recovered: FastMap::default(),
+            recoveries: RecoveryCount::default(),
+            deadline: None,
             examples: OnceCell::new(),
             setup,
         }
@@ -129,9 +135,10 @@ impl StateSpace {
         let tracking = match self.setup.oracle {
             // After a prefix the model's state is unknown, so only the whole history can be checked.
             Oracle::Calls { model: Some(create), .. } if self.setup.prefix.is_none() => {
-                Tracking::Linearizations(Box::new(create()))
+                Tracking::Linearizations(Box::new(create().independent_by(self.setup.independent_by.clone())))
             }
             Oracle::EveryHistory => Tracking::Events,
+            Oracle::WholeRun if self.final_phase.is_some() => Tracking::Events,
             Oracle::Calls { .. } | Oracle::WholeRun => Tracking::Nothing,
         };
 
@@ -163,6 +170,9 @@ impl StateSpace {
         let result = self.live(|space, mut state| {
             loop {
                 space.check(&state)?;
+                if space.is_out_of_time() {
+                    return Ok(());
+                }
 
                 space.list_choices(&state, &mut possible);
                 let choice = if possible.is_empty() { None } else { choose(space, &possible) };
@@ -178,6 +188,10 @@ impl StateSpace {
     /// Returns the number of steps that nodes and services have executed: the work so far, on any machine.
     pub(super) fn executed_steps(&self) -> usize {
         self.nodes.iter().chain([&self.services]).map(|table| table.observed.steps).sum()
+    }
+
+    pub(super) fn is_out_of_time(&self) -> bool {
+        self.deadline.is_some_and(|deadline| Instant::now() >= deadline)
     }
 
     pub(crate) fn node_indices(&self) -> impl Iterator<Item = NodeIndex> + use<> {

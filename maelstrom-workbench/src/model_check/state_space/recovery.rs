@@ -2,31 +2,44 @@
 
 use std::time::Duration;
 
-use super::{Choice, State, StateSpace};
+use super::{Choice, State, StateSpace, fair_schedule::Stop};
 use crate::{
     checker::Verdict,
     harness::{
         operation::Invocation,
-        recovery::{FinalOperation, FinalOperations, RECOVERY_TIME, has_final_operations},
+        recovery::{FinalOperation, FinalOperations, has_final_operations},
     },
     history::{History, Kind},
     model_check::{
-        Address, NodeIndex, Oracle, Recording, Setup,
-        local_steps::Input,
-        violation::{Defect, Violation},
+        NodeIndex, Oracle, Recording, Setup, hashing::Digest, ids::MessageId, violation::Violation,
     },
     random::Streams,
     workload::Op,
 };
 
-/// More than a node's clock advances while messages are delivered.
-const MAX_CLOCK_CREEP: Duration = Duration::from_micros(1);
-/// The maximum number of messages that are delivered between two timers, and that are in flight.
-const MAX_DELIVERIES: usize = 1_000;
 /// The maximum number of generated final operations. They take no time here, so no time limit ends them.
 const MAX_FINAL_OPERATIONS: usize = 100;
-/// The recoveries that the breadth-first search tries before the full one. Most clusters need few timers.
+/// The steps and timers that whole recoveries may execute for each millisecond of the time limit. Work is
+/// counted instead of time, so that the result is the same on any machine.
+const WORK_PER_MILLISECOND: u128 = 5;
+/// What is tried before a whole recovery once that work is used up. Most clusters need few timers.
 const SHORTCUTS: [Recovery; 2] = [Recovery::TimersPerNode(2), Recovery::TimersPerNode(10)];
+
+/// The recoveries of the breadth-first search.
+#[derive(Default)]
+pub(crate) struct RecoveryCount {
+    pub(crate) all: usize,
+    pub(crate) cut_short: usize,
+    /// The steps and timers that the whole ones have executed.
+    work: usize,
+}
+
+/// How long the cluster recovers.
+#[derive(Clone, Copy)]
+enum Recovery {
+    Whole,
+    TimersPerNode(usize),
+}
 
 /// The source of a workload's final operations.
 pub(super) enum FinalPhase {
@@ -35,96 +48,110 @@ pub(super) enum FinalPhase {
     Generated,
 }
 
-/// How long the cluster recovers before final operations.
-#[derive(Clone, Copy)]
-enum Recovery {
-    Full,
-    TimersPerNode(usize),
-}
-
-/// A node's next timer on the clock that all nodes share during the recovery.
-#[derive(Clone, Copy)]
-struct NodeTimer {
-    /// The time until it fires, by the node's own clock.
-    wait: Option<Duration>,
-    due: Option<Duration>,
-    /// The number of the node's timers so far.
-    fired: u32,
-}
-
 impl FinalPhase {
     pub(super) fn of(setup: &Setup) -> Option<Self> {
         let workload = setup.workload();
-        let is_due =
-            matches!(setup.oracle, Oracle::EveryHistory) && has_final_operations(workload, &History::new());
+        let is_possible = !matches!(setup.oracle, Oracle::Calls { .. }) && workload.session().is_none();
+        let is_due = is_possible && has_final_operations(workload, &History::new());
 
         is_due.then(|| workload.final_op().map_or(Self::Generated, Self::Fixed))
     }
 }
 
 impl StateSpace {
-    /// Lets the cluster recover from the last state of a trace, and checks what needs time.
+    /// Whether a trace that has passed every step can still fail at its end.
+    pub(crate) fn has_end_checks(&self) -> bool {
+        self.monitor.has_liveness() || self.ends_with_final_operations()
+    }
+
+    /// Lets the cluster recover from the last state of a trace, and checks what needs time. It also passes
+    /// if the search [is out of time](Self::is_out_of_time).
     pub(crate) fn check_end(&mut self, state: &State) -> Result<(), Violation> {
-        if !self.monitor.has_liveness() && self.final_phase.is_none() {
+        if !self.has_end_checks() {
             return Ok(());
         }
-        self.check_after(Recovery::Full, state.clone())
+        self.check_after(Recovery::Whole, state)
     }
 
-    /// Like [`check_end`](Self::check_end), but mostly content with a shorter recovery that passes. It
-    /// returns to `state` for each attempt, which a live run can't.
-    pub(crate) fn check_end_quickly(&mut self, state: &State) -> Result<(), Violation> {
-        self.ends_checked += 1;
+    /// Like [`check_end`](Self::check_end), but content with a shorter recovery that passes once whole ones
+    /// have cost too much. It returns to `state` for each attempt, which a live run can't.
+    pub(crate) fn check_end_within_budget(&mut self, state: &State) -> Result<(), Violation> {
+        self.recoveries.all += 1;
 
-        // Some ends get the whole time, for nodes that are right at first and wrong later.
-        if self.final_phase.is_some() && !self.ends_checked.is_power_of_two() {
-            for shortcut in SHORTCUTS {
-                if self.check_after(shortcut, state.clone()).is_ok() {
-                    return Ok(());
-                }
-            }
+        // Even then a few ends get the whole time, spread over the search.
+        let budget = self.setup.bounds.time.as_millis() * WORK_PER_MILLISECOND;
+        let may_cut = self.recoveries.work as u128 > budget && !self.recoveries.all.is_power_of_two();
+        if may_cut && SHORTCUTS.into_iter().any(|shortcut| self.check_after(shortcut, state).is_ok()) {
+            self.recoveries.cut_short += 1;
+            return Ok(());
         }
-        self.check_end(state)
+
+        let before = self.work();
+        let result = self.check_end(state);
+        self.recoveries.work += self.work() - before;
+        result
     }
 
-    fn check_after(&mut self, recovery: Recovery, mut state: State) -> Result<(), Violation> {
-        let events_of_trace = self.histories.events(state.history).len();
+    fn work(&self) -> usize {
+        self.executed_steps() + self.nodes.iter().map(|table| table.observed.timers).sum::<usize>()
+    }
 
-        // The order of deliveries must not depend on ids, which differ in a replay.
-        state.in_flight.sort_by_key(|message| self.messages.get(*message).label_text());
-
-        let mut liveness = Ok(());
-        self.run_until(&mut state, |space, state, _| {
-            liveness = space.check_liveness(state);
-            liveness.is_ok()
-        })?;
-        liveness?;
-
-        let Some(final_phase) = self.final_phase.clone() else { return Ok(()) };
-        self.recover(&mut state, recovery)?;
-        match &*final_phase {
-            FinalPhase::Fixed(op) => {
-                for node in self.node_indices() {
-                    self.perform_final(&mut state, node, op.clone())?;
-                }
-            }
-            FinalPhase::Generated => self.perform_generated(&mut state)?,
+    fn check_after(&mut self, recovery: Recovery, state: &State) -> Result<(), Violation> {
+        let mut end = state.clone();
+        match self.finish(&mut end, recovery) {
+            Ok(()) => {}
+            Err(Stop::OutOfTime) => return Ok(()),
+            Err(Stop::Defect(defect)) => return Err(defect.into()),
         }
 
-        if self.history_verdict(state.history) == Verdict::Invalid {
-            let later_events = self.histories.events(state.history)[events_of_trace..].to_vec();
-            return Err(Violation::History { later_events });
+        if self.ends_with_final_operations() && self.history_verdict(end.history) == Verdict::Invalid {
+            return Err(Violation::History { later_events: self.events_between(state, &end) });
         }
         Ok(())
     }
 
-    fn recover(&mut self, state: &mut State, recovery: Recovery) -> Result<(), Defect> {
+    /// Returns the requests and replies of a recovery and of the final operations after it. `None` if the
+    /// workload has none, or if the cluster does not recover.
+    pub(crate) fn final_events(&mut self, state: &State) -> Option<Vec<MessageId>> {
+        self.final_phase.as_ref()?;
+
+        let mut end = state.clone();
+        self.recover(&mut end, Recovery::Whole).ok()?;
+        self.perform_final_phase(&mut end).ok()?;
+        Some(self.events_between(state, &end))
+    }
+
+    fn ends_with_final_operations(&self) -> bool {
+        self.final_phase.is_some() && matches!(self.setup.oracle, Oracle::EveryHistory)
+    }
+
+    fn events_between(&self, earlier: &State, later: &State) -> Vec<MessageId> {
+        let known = self.histories.events(earlier.history).len();
+        self.histories.events(later.history)[known..].to_vec()
+    }
+
+    fn finish(&mut self, state: &mut State, recovery: Recovery) -> Result<(), Stop> {
+        self.recover(state, recovery)?;
+        self.check_liveness(state).map_err(Stop::Defect)?;
+
+        if self.ends_with_final_operations() {
+            self.perform_final_phase(state)?;
+        }
+        Ok(())
+    }
+
+    fn recover(&mut self, state: &mut State, recovery: Recovery) -> Result<(), Stop> {
+        // The order of deliveries must not depend on ids, which differ in a replay.
+        state.in_flight.sort_by_key(|message| self.messages.get(*message).label_text());
+
         loop {
             let before = state.history;
-            self.run_until(state, |space, _, fired| match recovery {
-                Recovery::Full => false,
-                Recovery::TimersPerNode(timers) => fired >= timers * space.nodes.len(),
-            })?;
+            match recovery {
+                Recovery::Whole => self.pass_recovery_time(state)?,
+                Recovery::TimersPerNode(timers) => {
+                    self.run_until(state, |space, _, fired| fired >= timers * space.nodes.len())?;
+                }
+            }
 
             // An operation that ended meanwhile needs the time to spread, too.
             if state.history == before {
@@ -133,8 +160,35 @@ impl StateSpace {
         }
     }
 
+    /// Many ends differ only in their histories and budgets, and so share one recovery.
+    fn pass_recovery_time(&mut self, state: &mut State) -> Result<(), Stop> {
+        if self.services.is_live() || self.histories.has_open_operations(state.history) {
+            return self.run_until(state, |_, _, _| false);
+        }
+
+        let key = Digest::of((&state.nodes, state.services, &state.in_flight));
+        if let Some(known) = self.recovered.get(&key) {
+            *state = State { history: state.history, budget: state.budget, ..known.clone() };
+            return Ok(());
+        }
+
+        self.run_until(state, |_, _, _| false)?;
+        self.recovered.insert(key, state.clone());
+        Ok(())
+    }
+
+    fn perform_final_phase(&mut self, state: &mut State) -> Result<(), Stop> {
+        match self.final_phase.clone().as_deref() {
+            Some(FinalPhase::Fixed(op)) => {
+                self.node_indices().try_for_each(|node| self.perform_final(state, node, op.clone()))
+            }
+            Some(FinalPhase::Generated) => self.perform_generated(state),
+            None => Ok(()),
+        }
+    }
+
     /// Performs the operations of the workload's final generator, with one worker at each node.
-    fn perform_generated(&mut self, state: &mut State) -> Result<(), Defect> {
+    fn perform_generated(&mut self, state: &mut State) -> Result<(), Stop> {
         // Not the test's seed, which a trace does not record.
         let streams = Streams::new(0);
         let history = self.recorded_history(state);
@@ -160,7 +214,7 @@ impl StateSpace {
         Ok(())
     }
 
-    fn perform_final(&mut self, state: &mut State, node: NodeIndex, op: Op) -> Result<(), Defect> {
+    fn perform_final(&mut self, state: &mut State, node: NodeIndex, op: Op) -> Result<(), Stop> {
         let Invocation { op, request } = Invocation::new(self.setup.workload(), op.as_final());
 
         // If no client is idle, an earlier final operation has no reply, which fails the check.
@@ -172,84 +226,5 @@ impl StateSpace {
 
     fn recorded_history(&self, state: &State) -> History {
         Recording::of_events(self, self.histories.events(state.history)).into_run().history
-    }
-
-    /// Delivers messages in the order of their sending and fires timers in the order of their times, for at
-    /// most [`RECOVERY_TIME`]. `is_done` is asked before each timer, with the number of those that have
-    /// fired.
-    fn run_until(
-        &mut self,
-        state: &mut State,
-        mut is_done: impl FnMut(&mut Self, &State, usize) -> bool,
-    ) -> Result<(), Defect> {
-        let mut now = Duration::ZERO;
-        let mut timers: Vec<_> =
-            self.node_indices().map(|node| NodeTimer::new(self.timer(state, node))).collect();
-        let mut is_quiet = true;
-
-        for fired in 0.. {
-            // If nodes never stop answering each other, each message gets one hop further between two timers.
-            let deliveries = if is_quiet { MAX_DELIVERIES } else { state.in_flight.len() };
-            self.deliver_in_order(state, deliveries)
-                .map_err(|defect| Defect::DuringRecovery(defect.into()))?;
-            is_quiet = state.in_flight.is_empty();
-
-            if is_done(self, state, fired) {
-                break;
-            }
-
-            for node in self.node_indices() {
-                timers[node.index()].update(now, self.timer(state, node));
-            }
-            let next = self.node_indices().filter_map(|node| Some((timers[node.index()].due?, node))).min();
-            let Some((due, node)) = next.filter(|(due, _)| *due < RECOVERY_TIME) else { break };
-
-            now = due;
-            self.step_server(state, Address::Node(node), timers[node.index()].fire());
-        }
-        Ok(())
-    }
-
-    fn deliver_in_order(&mut self, state: &mut State, max_deliveries: usize) -> Result<(), Defect> {
-        self.check_health(state)?;
-
-        for _ in 0..max_deliveries {
-            let Some(&oldest) = state.in_flight.first() else { break };
-            self.apply(state, Choice::Deliver(oldest));
-            self.check_health(state)?;
-        }
-        Ok(())
-    }
-
-    /// Fails if a node failed in its last step, or if messages multiply.
-    fn check_health(&self, state: &State) -> Result<(), Defect> {
-        self.check_nodes(state)?;
-
-        let Some(&excess) = state.in_flight.get(MAX_DELIVERIES) else { return Ok(()) };
-        let example = Box::new(self.messages.get(excess).label().clone());
-        Err(Defect::Flood { limit: MAX_DELIVERIES, example })
-    }
-}
-
-impl NodeTimer {
-    fn new(wait: Option<Duration>) -> Self {
-        Self { wait, due: wait, fired: 0 }
-    }
-
-    /// Reschedules the timer if the node has set another one.
-    fn update(&mut self, now: Duration, wait: Option<Duration>) {
-        let is_same = self.wait.zip(wait).is_some_and(|(old, new)| new <= old && old < new + MAX_CLOCK_CREEP);
-
-        if !is_same {
-            self.due = wait.map(|wait| now + wait);
-        }
-        self.wait = wait;
-    }
-
-    fn fire(&mut self) -> Input {
-        let input = Input::timer_after(self.fired);
-        self.fired += 1;
-        self.wait = None;
-        input
     }
 }

@@ -1,0 +1,243 @@
+//! The model checker judges a trace as a simulation would, and says what it has covered.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    time::Duration,
+};
+
+use expect_test::expect;
+use maelstrom::{Context, Error, Result};
+use maelstrom_workbench::{
+    Bounds, FailingOrder, Simulation, checker::Verdict, nemesis::Nemesis, workload::GSet,
+};
+
+use crate::support::register::Model;
+
+#[derive(Clone, Copy, Debug, PartialEq)]
+enum Bug {
+    None,
+    ExpiresAfter(Duration),
+    OnlyPassesToken,
+    TellsUnknownNode,
+}
+
+/// A set that tells the other nodes of each element once.
+#[derive(Debug)]
+struct Set {
+    bug: Bug,
+    /// Each element, with the time at which it expires.
+    elements: BTreeMap<u64, Option<Duration>>,
+}
+
+#[maelstrom::node]
+impl Set {
+    #[init]
+    fn new(bug: Bug) -> Self {
+        Self { bug, elements: BTreeMap::new() }
+    }
+
+    #[rpc]
+    fn add(&mut self, ctx: &Context<Self>, element: u64) {
+        self.told(ctx, element);
+
+        match self.bug {
+            Bug::OnlyPassesToken => ctx.peers(ctx.others()).token(),
+            Bug::TellsUnknownNode => ctx.peer("n9").told(element),
+            _ => ctx.peers(ctx.others()).told(element),
+        }
+    }
+
+    #[rpc(reply(value))]
+    fn read(&self, ctx: &Context<Self>) -> BTreeSet<u64> {
+        let live = self.elements.iter().filter(|(_, expiry)| expiry.is_none_or(|expiry| ctx.now() < expiry));
+        live.map(|(element, _)| *element).collect()
+    }
+
+    #[message]
+    fn told(&mut self, ctx: &Context<Self>, element: u64) {
+        let expiry = if let Bug::ExpiresAfter(time) = self.bug { Some(ctx.now() + time) } else { None };
+        self.elements.insert(element, expiry);
+    }
+
+    #[message]
+    fn token(&self, ctx: &Context<Self>) {
+        ctx.peer(ctx.sender()).token();
+    }
+}
+
+/// Drops one of three elements after five seconds.
+#[derive(Debug, Default)]
+struct DropsLate {
+    elements: BTreeSet<u64>,
+    ticks: u64,
+}
+
+#[maelstrom::node]
+impl DropsLate {
+    #[rpc]
+    fn add(&mut self, element: u64) {
+        self.elements.insert(element);
+    }
+
+    #[rpc(reply(value))]
+    fn read(&self) -> &BTreeSet<u64> {
+        &self.elements
+    }
+
+    #[every(1s)]
+    fn tick(&mut self) {
+        self.ticks += 1;
+        if self.ticks == 5 && self.elements.len() == 3 {
+            self.elements.pop_first();
+        }
+    }
+}
+
+/// Registers by key, which refuse the value 0.
+#[derive(Debug, Default)]
+struct Registers(BTreeMap<u64, u64>);
+
+#[maelstrom::node]
+impl Registers {
+    #[rpc]
+    fn write(&mut self, key: u64, value: u64) -> Result<()> {
+        if value == 0 {
+            return Err(Error::temporarily_unavailable("zero"));
+        }
+        self.0.insert(key, value);
+        Ok(())
+    }
+
+    #[rpc(reply(value))]
+    fn read(&self, key: u64) -> u64 {
+        self.0.get(&key).copied().unwrap_or_default()
+    }
+}
+
+fn set(bug: Bug) -> Simulation<Set> {
+    Simulation::new(GSet).nodes(2).config(move |_| bug)
+}
+
+fn registers(value: u64) -> Simulation<Registers> {
+    Simulation::<Registers>::model::<Model>().nodes(1).load(move |node, random| {
+        let key = random.below(2);
+        if random.coin() { node.write(key, value).into() } else { node.read(key).into() }
+    })
+}
+
+/// Asserts that the search fails for a reason, and that its counterexample replays as the same failure.
+#[track_caller]
+fn assert_fails<N: maelstrom::Node>(test: &Simulation<N>, reason: &str) -> FailingOrder {
+    let found = test.every_order(Bounds::default()).failure.unwrap();
+    assert!(found.reason.contains(reason), "{}", found.reason);
+    assert_eq!(test.in_order(&found.steps.join("\n")).failure.unwrap().reason, found.reason);
+    found
+}
+
+#[track_caller]
+fn assert_unknown(test: &Simulation<Registers>, reason: &str) {
+    let result = test.every_order(Bounds::default());
+    assert_eq!(result.verdict(), Verdict::Unknown, "{result}");
+    assert!(result.to_string().contains(reason), "{result}");
+}
+
+#[test]
+fn the_result_lists_its_coverage_and_ignored_options() {
+    let test = set(Bug::None).nemesis(Nemesis::kills()).rate(50.0);
+    let printed = test.every_order(Bounds::default().operations(1).duplicates(1)).to_string();
+    let (without_statistics, _) = printed.rsplit_once('\n').unwrap();
+
+    expect![[r#"
+        the g-set test is valid in every order within these bounds: timers=0, kills=0, losses=0, duplicates=1, for 4 draws of up to 1 operation (up to 2 steps)
+          exhaustive   the order of message deliveries; up to 1 duplicated message
+          sampled      4 client scripts of up to 1 operation; one outcome of any ctx.rng() call; one schedule per recovery
+          not checked  timers, kills, lost messages (bound 0); partitions, pauses and clock jumps as such
+          ignored      `nemesis`, `rate` (for timed runs; `Bounds` set the faults and limits here)"#]].assert_eq(without_statistics);
+}
+
+#[test]
+fn a_value_that_is_lost_late_in_the_recovery_fails() {
+    assert_fails(&Simulation::<DropsLate>::new(GSet).nodes(1), "final read");
+}
+
+#[test]
+fn liveness_has_to_hold_after_the_whole_recovery() {
+    let test = Simulation::<DropsLate>::without_model()
+        .nodes(1)
+        .scenario(async |cluster| Ok(cluster.client("n0").add(1).await?))
+        .eventually("it is early", |nodes| nodes[0].ticks < 5);
+
+    let failure = assert_fails(&test, "it is early");
+    assert!(!failure.is_shortest);
+    assert!(test.in_order("").failure.is_some(), "a shorter trace fails too");
+}
+
+#[test]
+fn clocks_advance_by_the_recovery_time_without_timers() {
+    assert_fails(&set(Bug::ExpiresAfter(Duration::from_secs(9))), "final read");
+    set(Bug::ExpiresAfter(Duration::from_secs(11))).every_order(Bounds::default()).assert_valid();
+}
+
+#[test]
+fn final_reads_happen_while_messages_circulate() {
+    assert_fails(&set(Bug::OnlyPassesToken), "final read");
+}
+
+#[test]
+fn a_message_to_an_unknown_node_fails() {
+    assert_fails(&set(Bug::TellsUnknownNode), "sent a message to n9, which does not exist: `told`");
+}
+
+#[test]
+fn independent_keys_have_a_model_each() {
+    let test = registers(1).independent_by("key");
+    test.every_order(Bounds::default()).assert_valid();
+
+    let failure = assert_fails(&test.nodes(2), "the reply could only be");
+    assert!(!failure.is_shortest, "other scripts were not searched");
+}
+
+#[test]
+fn a_call_without_its_key_is_undecided() {
+    assert_unknown(&registers(1).independent_by("name"), "has no field `name`");
+}
+
+#[test]
+fn each_type_of_call_in_a_load_has_to_succeed() {
+    assert_unknown(&registers(0), "no `write` succeeded");
+}
+
+#[test]
+fn some_call_of_the_scenarios_has_to_succeed() {
+    let refused = Simulation::<Registers>::without_model().nodes(1).scenario(async |cluster| {
+        assert!(cluster.client("n0").write(1, 0).await.is_err());
+        Ok(())
+    });
+    assert_unknown(&refused, "no `write` succeeded");
+
+    let served = refused.scenario(async |cluster| Ok(cluster.client("n0").read(1).await.map(drop)?));
+    served.every_order(Bounds::default()).assert_valid();
+}
+
+#[test]
+fn a_stale_read_in_a_written_trace_fails_only_if_the_value_never_arrives() {
+    let stale = "c0 → n0: add {\"element\":7}\nc0 → n1: read";
+    let delivered = format!("{stale}\nn0 → n1: told {{\"element\":7}}");
+    let test = set(Bug::None);
+
+    test.in_order(stale).assert_valid();
+    test.in_order(&delivered).assert_valid();
+    assert_eq!(test.in_order(&format!("{delivered} is lost")).verdict(), Verdict::Invalid);
+}
+
+#[test]
+fn no_recovery_runs_after_the_time_limit() {
+    let result = Simulation::<DropsLate>::without_model()
+        .nodes(1)
+        .scenario(async |_| Ok(()))
+        .eventually("never", |_| false)
+        .every_order(Bounds::default().time(Duration::ZERO));
+
+    assert_eq!(result.verdict(), Verdict::Unknown, "{result}");
+    assert!(result.to_string().contains("exhaustive   nothing"), "{result}");
+}

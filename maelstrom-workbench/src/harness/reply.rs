@@ -57,12 +57,6 @@ impl<'b> ErrorReply<'b> {
     }
 }
 
-/// Returns the name of a [recorded](ErrorReply::to_recorded) error, if it is a [result](ErrorClass::Result).
-pub(crate) fn recorded_result(error: &Value) -> Option<&str> {
-    let name = error.as_list()?.first()?.as_str()?;
-    is_error_about_state(name).then_some(name)
-}
-
 /// Returns the body of a message, or `None` if the line is no message.
 pub(crate) fn body_of(line: &str) -> Option<Value> {
     #[derive(Deserialize)]
@@ -80,6 +74,8 @@ pub(crate) fn type_of(body: &Value) -> Option<&str> {
 
 #[cfg(test)]
 mod tests {
+    use maelstrom_check::checker::model::error_about_state;
+
     use super::*;
 
     #[test]
@@ -96,7 +92,10 @@ mod tests {
                 let error = ErrorReply::of(&body).unwrap();
 
                 assert_eq!(error.class(), class, "{code}");
-                assert_eq!(recorded_result(&error.to_recorded()).is_some(), class == ErrorClass::Result);
+                assert_eq!(
+                    error_about_state(Some(&error.to_recorded())).is_some(),
+                    class == ErrorClass::Result
+                );
             }
         }
     }

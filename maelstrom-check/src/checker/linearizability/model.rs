@@ -122,7 +122,7 @@ fn objects<'h>(
 }
 
 /// Returns the name of an error that says something about the state.
-fn error_about_state(error: Option<&Value>) -> Option<&str> {
+pub fn error_about_state(error: Option<&Value>) -> Option<&str> {
     let name = error?.as_list()?.first()?.as_str()?;
     is_error_about_state(name).then_some(name)
 }

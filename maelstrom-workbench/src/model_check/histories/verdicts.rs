@@ -2,11 +2,13 @@
 
 use std::collections::BTreeMap;
 
+use maelstrom_check::checker::model::error_about_state;
+
 use super::{Exchange, Histories};
 use crate::{
     Run, Value,
     checker::Verdict,
-    harness::reply::{ErrorClass, ErrorReply, recorded_result},
+    harness::reply::{ErrorClass, ErrorReply},
     history::Kind,
     model_check::{Oracle, doubt::Doubt, hashing::FastMap, ids::MessageId, messages::Messages},
 };
@@ -37,7 +39,7 @@ impl Verdicts {
             let coverage = self.coverage.entry(operation.f.to_string()).or_default();
             let error = operation.error.as_ref();
 
-            coverage.is_served |= operation.kind == Kind::Ok || error.and_then(recorded_result).is_some();
+            coverage.is_served |= operation.kind == Kind::Ok || error_about_state(error).is_some();
             if coverage.first_error.is_none() {
                 coverage.first_error = error.cloned();
             }

@@ -1,6 +1,9 @@
 //! Used by generated code. Not part of the public interface.
 
-use std::fmt;
+use std::{
+    fmt,
+    hash::{Hash, Hasher},
+};
 
 pub use serde::{Serialize, Serializer};
 
@@ -105,5 +108,26 @@ pub trait WithoutDebug<'v> {
 impl<'v, T> WithoutDebug<'v> for DebugIfPossible<'v, T> {
     fn get(&self) -> Option<&'v dyn fmt::Debug> {
         None
+    }
+}
+
+/// Hashes a value if its type implements [`Hash`], in the way of [`DebugIfPossible`].
+#[expect(missing_debug_implementations, reason = "it is never kept")]
+pub struct HashIfPossible<'v, T>(pub &'v T);
+
+impl<T: Hash> HashIfPossible<'_, T> {
+    pub fn write_to(&self, mut hasher: &mut dyn Hasher) -> bool {
+        self.0.hash(&mut hasher);
+        true
+    }
+}
+
+pub trait WithoutHash {
+    fn write_to(&self, hasher: &mut dyn Hasher) -> bool;
+}
+
+impl<T> WithoutHash for HashIfPossible<'_, T> {
+    fn write_to(&self, _: &mut dyn Hasher) -> bool {
+        false
     }
 }

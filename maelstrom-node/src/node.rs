@@ -1,6 +1,6 @@
 //! [`Node`], the trait that `#[maelstrom::node]` implements.
 
-use std::{fmt, pin::Pin};
+use std::{fmt, hash::Hasher, pin::Pin};
 
 use crate::{
     client::{PeerHandle, Recipients},
@@ -57,6 +57,12 @@ pub trait Node: Sized + 'static {
     fn debug(state: &Self::State) -> Option<&dyn fmt::Debug> {
         let _ = state;
         None
+    }
+
+    /// Hashes the node for the model checker. Returns whether it implements [`Hash`](std::hash::Hash).
+    fn hash_state(state: &Self::State, hasher: &mut dyn Hasher) -> bool {
+        let _ = (state, hasher);
+        false
     }
 
     /// Returns the recurring timers, which start after `init`.

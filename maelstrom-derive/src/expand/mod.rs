@@ -72,6 +72,7 @@ struct Names {
     reply: Ident,
     serializer: Ident,
     written: Ident,
+    hasher: Ident,
     /// Type parameters of the client, and of the function that serializes a payload.
     recipients: Ident,
     format: Ident,
@@ -94,6 +95,7 @@ impl Names {
             reply: local("reply"),
             serializer: local("serializer"),
             written: local("written"),
+            hasher: local("hasher"),
             recipients: unused_name("To", block),
             format: unused_name("S", block),
         }

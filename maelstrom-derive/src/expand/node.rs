@@ -14,7 +14,7 @@ use crate::{
 
 pub(super) fn expand(model: &Model, names: &Names) -> TokenStream {
     let Model { krate, generics, self_ty, .. } = model;
-    let Names { event, client, handlers, recipients, state, ctx, message, .. } = names;
+    let Names { event, client, handlers, recipients, state, ctx, message, hasher, .. } = names;
     let (state_ty, allow_lints) = (state_ty(model), allow_lints());
     let (impl_generics, ty_generics, where_clause) = generics.split_for_impl();
     let arguments = types::parameters(generics);
@@ -30,6 +30,11 @@ pub(super) fn expand(model: &Model, names: &Names) -> TokenStream {
             fn debug(#state: &#state_ty) -> ::core::option::Option<&dyn ::core::fmt::Debug> {
                 use #krate::__private::WithoutDebug as _;
                 #krate::__private::DebugIfPossible::<Self>(::core::borrow::Borrow::borrow(#state)).get()
+            }
+
+            fn hash_state(#state: &#state_ty, #hasher: &mut dyn ::core::hash::Hasher) -> ::core::primitive::bool {
+                use #krate::__private::WithoutHash as _;
+                #krate::__private::HashIfPossible::<Self>(::core::borrow::Borrow::borrow(#state)).write_to(#hasher)
             }
         }
     });

@@ -20,8 +20,8 @@ type SendReply<T> = Box<dyn FnOnce(Result<T, Error>)>;
 enum State<T> {
     /// Completed before the handler returned.
     Completed(Result<T, Error>),
-    /// The handler has returned.
-    Attached(SendReply<T>),
+    /// The handler has returned, in the step with this name.
+    Attached { send: SendReply<T>, step: u64 },
 }
 
 pub(super) fn pair<T>() -> (Reply<T>, Later<T>) {
@@ -31,10 +31,10 @@ pub(super) fn pair<T>() -> (Reply<T>, Later<T>) {
 
 impl<T> Later<T> {
     /// Calls `send` with the result as soon as it is known.
-    pub(super) fn attach(self, send: SendReply<T>) {
+    pub(super) fn attach(self, step: u64, send: SendReply<T>) {
         match self.0.take() {
             Some(State::Completed(result)) => send(result),
-            _ => self.0.set(Some(State::Attached(send))),
+            _ => self.0.set(Some(State::Attached { send, step })),
         }
     }
 }
@@ -58,7 +58,7 @@ impl<T> Reply<T> {
     fn finish(&mut self, result: Result<T, Error>) {
         let Some(slot) = self.0.take() else { return };
         match slot.take() {
-            Some(State::Attached(send)) => send(result),
+            Some(State::Attached { send, .. }) => send(result),
             _ => slot.set(Some(State::Completed(result))),
         }
     }
@@ -72,12 +72,22 @@ impl<T> Drop for Reply<T> {
 
 impl<T> fmt::Debug for Later<T> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("Later")
+        // It may hold a value, which fingerprints can't see.
+        f.write_str(if f.sign_minus() { "Later(..)" } else { "Later" })
     }
 }
 
 impl<T> fmt::Debug for Reply<T> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("Reply")
+        let Some(slot) = self.0.as_ref().filter(|_| f.sign_minus()) else { return f.write_str("Reply") };
+
+        // For fingerprints, which have to know whose request it answers.
+        let state = slot.take();
+        let result = match &state {
+            Some(State::Attached { step, .. }) => write!(f, "Reply({step})"),
+            _ => f.write_str("Reply(..)"),
+        };
+        slot.set(state);
+        result
     }
 }

@@ -192,9 +192,12 @@ impl<N: Node> Context<N> {
         P: Serialize,
     {
         let ctx = Self::new(&self.shared, self.sender.clone(), self.request.take());
-        later.attach(Box::new(move |result| match result.and_then(payload) {
-            Ok(payload) => ctx.send_reply(&payload),
-            Err(error) => ctx.send_reply(&error),
-        }));
+        later.attach(
+            self.runtime().step_name(),
+            Box::new(move |result| match result.and_then(payload) {
+                Ok(payload) => ctx.send_reply(&payload),
+                Err(error) => ctx.send_reply(&error),
+            }),
+        );
     }
 }

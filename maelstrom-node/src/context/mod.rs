@@ -15,7 +15,7 @@ use std::{
     time::Duration,
 };
 
-use rand::{Rng as _, TryRng, rngs::ChaCha8Rng};
+use rand::{Rng as _, TryRng};
 use ulid::Ulid;
 
 use self::timers::SetTimer;
@@ -124,7 +124,11 @@ impl<N: Node> Context<N> {
     /// Returns the time since the Unix epoch by the node's wall clock, which may be wrong in a simulation. It does not
     /// change while a handler runs, up to its next `.await`.
     pub fn unix_time(&self) -> Duration {
-        self.runtime().unix_time()
+        let time = self.runtime().unix_time();
+        if let Some(fingerprints) = self.runtime().fingerprints() {
+            fingerprints.clock_read(time);
+        }
+        time
     }
 
     /// Returns the node's random generator (ChaCha8, seeded by the host) for use with the traits of
@@ -138,7 +142,7 @@ impl<N: Node> Context<N> {
     /// }
     /// ```
     pub fn rng(&self) -> Rng<'_> {
-        Rng(self.runtime().rng())
+        Rng(self.runtime())
     }
 
     /// Returns a new ULID: 48 bits of time and 80 random bits. It is unique without coordination, and sorted by time.
@@ -146,13 +150,19 @@ impl<N: Node> Context<N> {
     /// # Panics
     /// After the year 10889.
     pub fn ulid(&self) -> Ulid {
-        let time = match self.runtime().fingerprints() {
-            None => self.unix_time(),
+        let millis_of = |time: Duration| u64::try_from(time.as_millis()).expect("the time in ms has 48 bits");
+        let time = self.unix_time();
+
+        let millis = match self.runtime().fingerprints() {
+            None => millis_of(time),
+            Some(fingerprints) if fingerprints.observation.is_active() => {
+                return fingerprints.observed_ulid(millis_of(time));
+            }
             Some(fingerprints) => {
-                self.unix_time().saturating_sub(self.runtime().now()) + fingerprints.ulid_drawn()
+                millis_of(time.saturating_sub(self.runtime().now()) + fingerprints.ulid_drawn())
             }
         };
-        let millis = u64::try_from(time.as_millis()).expect("the time in ms has 48 bits");
+
         let mut rng = self.rng();
         let random = u128::from(rng.next_u64()) << 64 | u128::from(rng.next_u64());
         Ulid::from_parts(millis, random)
@@ -259,27 +269,48 @@ impl<N: Node> fmt::Debug for Context<N> {
         f.debug_struct("Context")
             .field("id", &self.runtime().id())
             .field("sender", &self.sender)
-            .field("now", &self.now())
+            .field("now", &self.runtime().now())
             .finish_non_exhaustive()
     }
 }
 
 /// The random generator of a node. Made by [`Context::rng`].
-#[derive(Debug)]
-pub struct Rng<'c>(&'c RefCell<ChaCha8Rng>);
+pub struct Rng<'c>(&'c Runtime);
+
+impl Rng<'_> {
+    /// Lets the model checker see a word of this many bits, and replace it.
+    #[inline]
+    fn observed(&self, word: u64, bits: u32) -> u64 {
+        self.0.fingerprints().map_or(word, |fingerprints| fingerprints.draw(word, bits))
+    }
+}
 
 impl TryRng for Rng<'_> {
     type Error = Infallible;
 
+    #[expect(clippy::cast_possible_truncation, reason = "the word has 32 bits")]
     fn try_next_u32(&mut self) -> Result<u32, Infallible> {
-        self.0.borrow_mut().try_next_u32()
+        let word = self.0.rng().borrow_mut().next_u32();
+        Ok(self.observed(word.into(), u32::BITS) as u32)
     }
 
     fn try_next_u64(&mut self) -> Result<u64, Infallible> {
-        self.0.borrow_mut().try_next_u64()
+        let word = self.0.rng().borrow_mut().next_u64();
+        Ok(self.observed(word, u64::BITS))
     }
 
     fn try_fill_bytes(&mut self, bytes: &mut [u8]) -> Result<(), Infallible> {
-        self.0.borrow_mut().try_fill_bytes(bytes)
+        self.0.rng().borrow_mut().fill_bytes(bytes);
+
+        // The bytes stay as they are, but count as a draw.
+        self.observed(0, u64::BITS);
+        self.0.mix(bytes);
+        Ok(())
+    }
+}
+
+impl fmt::Debug for Rng<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_tuple("Rng").field(self.0.rng()).finish()
     }
 }

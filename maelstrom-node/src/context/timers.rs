@@ -4,6 +4,7 @@ use std::{
     cell::{Cell, RefCell},
     collections::BTreeMap,
     fmt,
+    hash::{Hash, Hasher},
     rc::{Rc, Weak},
     time::Duration,
 };
@@ -78,7 +79,13 @@ impl Timer {
 
 impl fmt::Debug for Timer {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Timer").field("pending", &self.is_pending()).finish()
+        let position = self.queue.upgrade().and_then(|queue| queue.position(self.key.get()));
+
+        // For fingerprints, which have to tell the handles of two timers apart.
+        if f.sign_minus() {
+            return f.debug_tuple("Timer").field(&position).finish();
+        }
+        f.debug_struct("Timer").field("pending", &position.is_some()).finish()
     }
 }
 
@@ -93,6 +100,8 @@ trait TimerQueue {
     fn cancel(&self, key: Key) -> bool;
     fn reset(&self, key: &Cell<Key>, delay: Duration) -> bool;
     fn is_pending(&self, key: Key) -> bool;
+    /// Returns the number of timers before a pending one.
+    fn position(&self, key: Key) -> Option<usize>;
 }
 
 pub(crate) struct Timers<E> {
@@ -164,6 +173,25 @@ impl<E> Timers<E> {
         })
     }
 
+    pub(crate) fn list_deadlines(&self, deadlines: &mut Vec<Duration>) {
+        deadlines.extend(self.pending.borrow().keys().map(|(due, _)| *due));
+    }
+
+    /// Like [`describe`](Self::describe), with exact times.
+    pub(crate) fn hash_pending(&self, now: Duration, hasher: &mut impl Hasher)
+    where
+        E: fmt::Debug,
+    {
+        for ((due, _), pending) in &*self.pending.borrow() {
+            due.saturating_sub(now).hash(hasher);
+
+            match pending {
+                Pending::Once(event) => format!("{event:-?}").hash(hasher),
+                Pending::Recurring { index, tick, .. } => (index, due.saturating_sub(*tick)).hash(hasher),
+            }
+        }
+    }
+
     pub(crate) fn clear(&self) {
         // Not dropped while borrowed: an event may set or cancel timers in its `Drop`.
         drop(self.pending.take());
@@ -173,6 +201,16 @@ impl<E> Timers<E> {
         let key = (due, self.next_id.replace(self.next_id.get() + 1));
         self.pending.borrow_mut().insert(key, pending);
         key
+    }
+
+    fn remove(&self, key: Key) -> Option<Pending<E>> {
+        let removed = self.pending.borrow_mut().remove(&key);
+
+        self.runtime.mix(removed.is_some());
+        if removed.is_some() {
+            self.runtime.deadline_cancelled(key.0);
+        }
+        removed
     }
 
     /// Schedules the next event of a recurring timer, after that of `tick`.
@@ -191,7 +229,7 @@ impl<E> Timers<E> {
 
 impl<E: 'static> Timers<E> {
     pub(super) fn after(self: &Rc<Self>, delay: Duration, event: E) -> Timer {
-        let key = self.insert(self.runtime.now().saturating_add(delay), Pending::Once(event));
+        let key = self.insert(self.runtime.deadline_after(delay), Pending::Once(event));
         let queue = Rc::clone(self) as Rc<dyn TimerQueue>;
         Timer { key: Cell::new(key), queue: Rc::downgrade(&queue) }
     }
@@ -213,18 +251,22 @@ pub(crate) fn nanos_until(due: Duration, now: Duration) -> u128 {
 
 impl<E> TimerQueue for Timers<E> {
     fn cancel(&self, key: Key) -> bool {
-        let removed = self.pending.borrow_mut().remove(&key);
-        removed.is_some()
+        self.remove(key).is_some()
     }
 
     fn reset(&self, key: &Cell<Key>, delay: Duration) -> bool {
-        let removed = self.pending.borrow_mut().remove(&key.get());
-        let Some(timer) = removed else { return false };
-        key.set(self.insert(self.runtime.now().saturating_add(delay), timer));
+        let Some(timer) = self.remove(key.get()) else { return false };
+        key.set(self.insert(self.runtime.deadline_after(delay), timer));
         true
     }
 
     fn is_pending(&self, key: Key) -> bool {
-        self.pending.borrow().contains_key(&key)
+        let is_pending = self.pending.borrow().contains_key(&key);
+        self.runtime.mix(is_pending);
+        is_pending
+    }
+
+    fn position(&self, key: Key) -> Option<usize> {
+        self.pending.borrow().keys().position(|other| *other == key)
     }
 }

@@ -15,6 +15,8 @@
 //! state                     ask for the node's state
 //! step NAME                 begin a step of a search, as by `Engine::begin_step`
 //! fingerprint               ask for the hash of the node's state, and its fingerprint
+//! observe NAME OUTCOME      begin an observed step of a search; only after the answer `uses`
+//! hashes NOW                ask for the hashes of an observed node
 //!
 //! write BATCH               what the node has stored; at most once, before the messages
 //! send LENGTH DEST LINE     a message, after its receiver's name and the length of the name in bytes
@@ -26,6 +28,9 @@
 //! ended TEXT                the node has ended with an error, as a JSON string
 //! state TEXT                the node's state, as a JSON string, or `null` if it does not implement `Debug`
 //! fingerprint HASHES        both, as a JSON array, or `null`
+//! uses CLOCK RNG            whether the step has read a clock, and drawn: `true` or `false`
+//! hashes HASHES             as a JSON array: of the state or `null`, whether that is exact, of the storage, and of the rest;
+//!                           or `null`
 //! ready DEADLINE            the end of a response; when to call `advance` next, in ns, or `-`
 //! ```
 //!
@@ -33,6 +38,9 @@
 //!
 //! A program that does not support the simulation's version answers the first command with `version NUMBER`,
 //! its own, and exits. Otherwise it does not mention it, since released simulations reject unknown lines.
+//!
+//! For the same reason it answers `uses` only if `MAELSTROM_LOCKSTEP_OBSERVE` is set: then in each response from
+//! `start` on. Programs of release 34b5fda ignore that variable, by which a simulation recognises them.
 //!
 //! A BATCH is the text form of a [`Batch`]: a JSON array, on one line, of [records](crate::storage::Record)
 //! such as `["put",key,value]`. The simulation acts as the disk, by the rules for hosts in
@@ -49,7 +57,7 @@ use std::{
 };
 
 use crate::{
-    engine::{Engine, EngineOptions, Output, Stopwatch},
+    engine::{Engine, EngineOptions, Output, StateHash, Stopwatch},
     error::{Error, Result},
     node::Node,
     storage::{Batch, Snapshot},
@@ -57,6 +65,9 @@ use crate::{
 
 /// The environment variable that selects this driver.
 pub(super) const VARIABLE: &str = "MAELSTROM_LOCKSTEP";
+
+/// The environment variable by which a simulation asks for observed steps.
+const OBSERVE_VARIABLE: &str = "MAELSTROM_LOCKSTEP_OBSERVE";
 
 /// The newest version of the protocol that this driver supports.
 const VERSION: u64 = 1;
@@ -74,6 +85,7 @@ pub(super) fn drive<N: Node>(config: N::Config, stdout: OwnedFd) -> Result<()> {
     let mut output = Output::default();
     let mut line = String::new();
     let stopwatch = Stopwatch::new();
+    let is_observed = env::var_os(OBSERVE_VARIABLE).is_some();
     loop {
         line.clear();
         if input.read_line(&mut line)? == 0 {
@@ -113,12 +125,22 @@ pub(super) fn drive<N: Node>(config: N::Config, stdout: OwnedFd) -> Result<()> {
                 let hashes = engine.state_hash().map(|state| (state, engine.fingerprint(state)));
                 writeln!(responses, "fingerprint {}", serde_json::to_string(&hashes)?)?;
             }
+            ("observe", Some(engine)) => {
+                let (name, outcome) = split_word(rest);
+                let outcome = outcome.parse().map_err(|_| invalid_command(command))?;
+                engine.begin_observed_step(parse_number(name)?, outcome);
+            }
+            ("hashes", Some(engine)) => writeln!(responses, "hashes {}", hashes(engine, parse_time(rest)?)?)?,
             _ => return Err(invalid_command(command)),
         }
         if let Some(engine) = &mut engine {
             for blocking in stopwatch.take() {
                 let name = serde_json::to_string(&blocking.handler)?;
                 writeln!(responses, "blocked {} {name}", blocking.time.as_nanos())?;
+            }
+            if is_observed {
+                let uses = engine.step_uses();
+                writeln!(responses, "uses {} {}", uses.clock, uses.rng)?;
             }
             engine.take_output(&mut output);
             respond(&mut responses, engine, &output, handled)?;
@@ -176,6 +198,17 @@ fn respond<N: Node>(
     }
     writeln!(responses, "ready {}", number_or_dash(engine.deadline().map(|deadline| deadline.as_nanos())))?;
     Ok(responses.flush()?)
+}
+
+fn hashes<N: Node>(engine: &Engine<N>, now: Duration) -> serde_json::Result<String> {
+    let (state, is_exact) = match engine.hash_state() {
+        StateHash::Exact(hash) => (Some(hash), true),
+        StateHash::Shown(hash) => (Some(hash), false),
+        StateHash::Hidden => (None, false),
+    };
+
+    let runtime = engine.hash_runtime(now);
+    serde_json::to_string(&runtime.map(|runtime| (state, is_exact, runtime.storage, runtime.pending)))
 }
 
 fn number_or_dash(number: Option<impl ToString>) -> String {

@@ -1,12 +1,9 @@
-//! Fingerprints of nodes, by which a search of every order of events recognises equal states.
+//! What an engine tracks so that equal states of its node can be recognised: the names of its tasks, and ids of
+//! requests that follow from their content.
 //!
-//! What a node does next follows from its state, its storage, its timers, its pending tasks, and the ids of its requests.
-//! Futures can't be compared, so a task is named by its past: a hash of the steps in which it was polled, each named by the
-//! node's state before it, its input, and the ids of new requests. A value in a channel that no task awaits yet is missing in
-//! that, and so is all that `Debug` hides, so a search has to check some of the states that it takes for equal.
-//!
-//! Two things would make nearly all states of some nodes differ: the times that they remember, and what they draw at random. So
-//! a time counts as how long ago it was, and a message decides what is drawn while it is handled.
+//! The model checker makes [observed steps](super::observation). The methods of `Engine` here are those of
+//! release 34b5fda, in which a message decides what is drawn while it is handled. Traces of version 1 rely
+//! on their hashes.
 
 use std::{
     cell::{Cell, RefCell},
@@ -20,8 +17,13 @@ use std::{
 
 use rand::{SeedableRng, rngs::ChaCha8Rng};
 use serde_json::value::RawValue;
+use ulid::Ulid;
 
-use super::{Engine, stable_hasher::StableHasher};
+use super::{
+    Engine,
+    observation::{Observation, StepUses},
+    stable_hasher::{StableHasher, hash},
+};
 use crate::{context::micros_until, node::Node, task::BoxFuture, wire::NodeId};
 
 /// What the future of a node depends on, besides its state, its storage and its timers.
@@ -43,14 +45,61 @@ pub(crate) struct Fingerprints {
     ulids: Cell<u64>,
     /// The times that the node has read from its clock, in order.
     times: RefCell<Vec<Duration>>,
+    pub(crate) observation: Observation,
 }
 
 impl Fingerprints {
     pub(super) fn new(are_replies_duplicated: bool, seed: u64) -> Self {
-        Self { seed, are_replies_duplicated, ..Self::default() }
+        Self { seed, are_replies_duplicated, observation: Observation::new(seed), ..Self::default() }
     }
 
+    pub(super) fn begin_step(&self, name: u64) {
+        self.step.set(name);
+        self.created.set(0);
+    }
+
+    /// Adds something that the node has learnt to the name of an observed step, and so to those of the tasks
+    /// that run in it. The name begins with its input, its state and its storage.
+    pub(crate) fn mix(&self, learnt: impl Hash) {
+        if self.observation.is_active() {
+            self.step.set(hash(&(self.step.get(), learnt)));
+        }
+    }
+
+    /// Returns the word of `bits` bits that the node draws, given that of its generator.
+    pub(crate) fn draw(&self, word: u64, bits: u32) -> u64 {
+        let word = self.observation.draw(word, bits);
+        self.mix(word);
+        word
+    }
+
+    /// Returns the next ULID of an observed step.
+    pub(crate) fn observed_ulid(&self, millis: u64) -> Ulid {
+        let number = self.ulids.replace(self.ulids.get() + 1);
+        self.mix(number);
+        self.observation.ulid(millis, number)
+    }
+
+    /// Notes a reading of either clock.
+    pub(crate) fn clock_read(&self, time: Duration) {
+        let uses = &self.observation.uses;
+        uses.set(StepUses { clock: true, ..uses.get() });
+        self.mix(time);
+    }
+
+    pub(super) fn hash_pending(&self, hasher: &mut impl Hasher) {
+        let mut tasks: Vec<u64> = self.tasks.borrow().values().copied().collect();
+        tasks.sort_unstable();
+        (tasks, &*self.requests.borrow(), self.ulids.get()).hash(hasher);
+    }
+
+    /// Notes a reading of [`Context::now`](crate::Context::now).
     pub(crate) fn time_read(&self, now: Duration) {
+        self.clock_read(now);
+        if self.observation.is_active() {
+            return;
+        }
+
         let mut times = self.times.borrow_mut();
         if times.last() != Some(&now) {
             times.push(now);
@@ -119,6 +168,9 @@ impl Fingerprints {
         let fingerprints = Rc::clone(self);
         Box::pin(async move {
             poll_fn(|context| {
+                // It can pass on what it knows to the tasks after it.
+                fingerprints.mix(fingerprints.tasks.borrow().get(&id));
+
                 let before = fingerprints.step.get();
                 let polled = task.as_mut().poll(context);
                 if let Some(name) = fingerprints.tasks.borrow_mut().get_mut(&id) {
@@ -145,9 +197,7 @@ impl<N: Node> Engine<N> {
         self.timers.describe(&mut hasher).ok()?;
         runtime.sleepers.describe(runtime.now(), &mut hasher).ok()?;
         write!(hasher, "{:?}", runtime.stored()).ok()?;
-        let mut tasks: Vec<u64> = fingerprints.tasks.borrow().values().copied().collect();
-        tasks.sort_unstable();
-        (tasks, &*fingerprints.requests.borrow(), fingerprints.ulids.get()).hash(&mut hasher.0);
+        fingerprints.hash_pending(&mut hasher.0);
         Some(hasher.0.finish())
     }
 
@@ -162,8 +212,8 @@ impl<N: Node> Engine<N> {
     /// it or from the message, so that earlier draws do not distinguish equal states.
     pub fn begin_step(&mut self, name: u64) {
         if let Some(fingerprints) = self.runtime().fingerprints() {
-            fingerprints.step.set(name);
-            fingerprints.created.set(0);
+            fingerprints.begin_step(name);
+            fingerprints.observation.end();
             *self.runtime().rng().borrow_mut() = fingerprints.rng_for(name);
         }
     }
@@ -187,10 +237,4 @@ fn parse_time(word: &str) -> Option<Duration> {
     let (number, seconds) = of_unit.unwrap_or((word, 1.0));
     let is_number = number.starts_with(|c: char| c.is_ascii_digit());
     Duration::try_from_secs_f64(Some(number).filter(|_| is_number)?.parse::<f64>().ok()? * seconds).ok()
-}
-
-fn hash(value: &impl Hash) -> u64 {
-    let mut hasher = StableHasher::default();
-    value.hash(&mut hasher);
-    hasher.finish()
 }

@@ -6,6 +6,7 @@
 mod cluster_startup;
 mod fingerprint;
 mod lifecycle;
+mod observation;
 mod options;
 mod output;
 mod runtime;
@@ -24,6 +25,8 @@ use std::{
 
 use smol_str::format_smolstr;
 
+#[doc(hidden)]
+pub use self::observation::{RuntimeHashes, StateHash, StepUses};
 pub use self::{
     options::EngineOptions,
     output::{Failure, LogLine, Output, OutputLine},
@@ -135,7 +138,9 @@ impl<N: Node> Engine<N> {
         self.runtime().set_now(now);
         let number = self.lines_received;
         self.lines_received += 1;
-        if let Some(fingerprints) = self.runtime().fingerprints() {
+        if let Some(fingerprints) = self.runtime().fingerprints()
+            && !fingerprints.observation.is_active()
+        {
             *self.runtime().rng().borrow_mut() = fingerprints.rng_for(line);
         }
         self.handle_line(number, line);
@@ -340,6 +345,7 @@ impl<N: Node> Engine<N> {
         let Phase::Running(state) = &mut self.phase else { return };
         // The handler takes the event.
         let name = format_smolstr!("{event:?}");
+        self.shared.runtime.mix(&name);
         let ctx = Context::new(&self.shared, self.shared.runtime.identity().id.clone(), None);
         let result = catch_unwind(AssertUnwindSafe(|| N::event(state, &ctx, event)));
         ctx.finish(result, || format!("handling the event {name}"));

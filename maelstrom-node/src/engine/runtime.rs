@@ -4,6 +4,7 @@ use std::{
     any::Any,
     cell::{Cell, OnceCell, Ref, RefCell},
     fmt,
+    hash::Hash,
     rc::{Rc, Weak},
     time::Duration,
 };
@@ -103,6 +104,37 @@ impl Runtime {
 
     pub(crate) fn fingerprints(&self) -> Option<&Rc<Fingerprints>> {
         self.fingerprints.as_ref()
+    }
+
+    /// See [`Fingerprints::mix`].
+    #[inline]
+    pub(crate) fn mix(&self, learnt: impl Hash) {
+        if let Some(fingerprints) = &self.fingerprints {
+            fingerprints.mix(learnt);
+        }
+    }
+
+    /// Returns the name of the current step, or zero without fingerprints.
+    pub(crate) fn step_name(&self) -> u64 {
+        self.fingerprints.as_ref().map_or(0, |fingerprints| fingerprints.step.get())
+    }
+
+    /// Returns the deadline of a timer that is set now.
+    pub(crate) fn deadline_after(&self, delay: Duration) -> Duration {
+        let deadline = self.now().saturating_add(delay);
+
+        match &self.fingerprints {
+            Some(fingerprints) if !delay.is_zero() => fingerprints.observation.separate(deadline),
+            _ => deadline,
+        }
+    }
+
+    /// Notes that a timer with this deadline is no longer pending.
+    #[inline]
+    pub(crate) fn deadline_cancelled(&self, deadline: Duration) {
+        if let Some(fingerprints) = &self.fingerprints {
+            fingerprints.observation.cancel(deadline);
+        }
     }
 
     pub(crate) fn count_poll(&self) {

@@ -4,9 +4,15 @@
 //! these stay the same. `DefaultHasher` may change with any Rust release, and the crate `siphasher`, to which a
 //! test compares this, would be one more that every node links.
 
-use std::hash::Hasher;
+use std::hash::{Hash, Hasher};
 
 const WORD_BYTES: usize = 8;
+
+pub(super) fn hash(value: &impl Hash) -> u64 {
+    let mut hasher = StableHasher::default();
+    value.hash(&mut hasher);
+    hasher.finish()
+}
 
 #[derive(Clone)]
 pub(super) struct StableHasher {

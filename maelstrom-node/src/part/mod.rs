@@ -172,6 +172,8 @@ impl<P: Node> fmt::Debug for Part<P> {
         let formatted = part.and_then(|part| {
             <P::State as NodeState<P>>::access(&part.state, |state| Some(P::debug(state)?.fmt(f))).flatten()
         });
-        formatted.unwrap_or_else(|| f.write_str("Part"))
+
+        // Fingerprints have to know that something is missing.
+        formatted.unwrap_or_else(|| f.write_str(if f.sign_minus() { "Part(..)" } else { "Part" }))
     }
 }

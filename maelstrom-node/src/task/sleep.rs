@@ -4,6 +4,7 @@ use std::{
     cell::{Cell, RefCell},
     collections::BTreeMap,
     fmt,
+    hash::{Hash, Hasher},
     pin::Pin,
     rc::Rc,
     task::{Context, Poll, Waker},
@@ -48,6 +49,17 @@ impl Sleepers {
             .try_for_each(|((due, _), (_, step))| write!(writer, "{} {step},", nanos_until(*due, now)))
     }
 
+    pub(crate) fn list_deadlines(&self, deadlines: &mut Vec<Duration>) {
+        deadlines.extend(self.wakers.borrow().keys().map(|(due, _)| *due));
+    }
+
+    /// Like [`describe`](Self::describe), with exact times.
+    pub(crate) fn hash_pending(&self, now: Duration, hasher: &mut impl Hasher) {
+        for ((due, _), (_, step)) in &*self.wakers.borrow() {
+            (due.saturating_sub(now), step).hash(hasher);
+        }
+    }
+
     pub(crate) fn clear(&self) {
         // Not dropped while borrowed: a waker may drop a task that sleeps.
         drop(self.wakers.take());
@@ -64,7 +76,7 @@ pub struct Sleep {
 
 impl Sleep {
     pub(crate) fn new(runtime: &Rc<Runtime>, time: Duration) -> Self {
-        Self { deadline: runtime.now().saturating_add(time), runtime: Rc::clone(runtime), id: None }
+        Self { deadline: runtime.deadline_after(time), runtime: Rc::clone(runtime), id: None }
     }
 }
 
@@ -74,6 +86,7 @@ impl Future for Sleep {
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<()> {
         let sleepers = &self.runtime.sleepers;
         if self.runtime.now() > self.deadline {
+            self.runtime.mix("overslept");
             return Poll::Ready(());
         }
         // At the deadline itself, wait to be woken by the engine: otherwise a task that sleeps for no time in a loop
@@ -84,8 +97,7 @@ impl Future for Sleep {
             waker.clone_from(cx.waker());
         } else {
             let id = sleepers.next_id.replace(sleepers.next_id.get() + 1);
-            let step = self.runtime.fingerprints().map_or(0, |fingerprints| fingerprints.step.get());
-            wakers.insert((self.deadline, id), (cx.waker().clone(), step));
+            wakers.insert((self.deadline, id), (cx.waker().clone(), self.runtime.step_name()));
             drop(wakers);
             self.id = Some(id);
         }
@@ -97,6 +109,7 @@ impl Drop for Sleep {
     fn drop(&mut self) {
         if let Some(id) = self.id {
             let waker = self.runtime.sleepers.wakers.borrow_mut().remove(&(self.deadline, id));
+            self.runtime.deadline_cancelled(self.deadline);
             drop(waker);
         }
     }

@@ -1,0 +1,204 @@
+//! Observed steps, by which the model checker controls and sees all that a node's future depends on.
+//!
+//! That is its state, its storage, its timers, its waiting tasks, its random generator and its clock. Futures
+//! can't be compared, so a task is named by all that it can have read: see [`Fingerprints::mix`].
+//!
+//! [`Fingerprints::mix`]: super::fingerprint::Fingerprints::mix
+
+use std::{
+    cell::{Cell, RefCell},
+    fmt::Write as _,
+    hash::{Hash, Hasher},
+    time::Duration,
+};
+
+use rand::{SeedableRng, rngs::ChaCha8Rng};
+use ulid::Ulid;
+
+use super::{
+    Engine,
+    stable_hasher::{StableHasher, hash},
+};
+use crate::node::Node;
+
+/// The time between two timers that were set in different steps for the same time. It leaves room for a
+/// host's ticks between readings of the clock.
+const TIMER_SPACING: Duration = Duration::from_micros(1);
+/// Timers that are this near count as set for the same time.
+const SAME_TIME: Duration = Duration::from_micros(100);
+
+/// What `Debug` writes where it leaves something out.
+const OMISSIONS: [&str; 6] = [".. }", "..)", "<locked>", "<borrowed>", "(Weak)", "Mutex { is_locked"];
+/// The end of a lock of `std`, which does show its data.
+const END_OF_STD_LOCK: &str = "poisoned: false, .. }";
+
+/// What a node has used in a step besides its input.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct StepUses {
+    /// Whether it has read a clock.
+    pub clock: bool,
+    /// Whether it has drawn from [`Context::rng`](crate::Context::rng).
+    pub rng: bool,
+}
+
+/// The hash of a node's own fields.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum StateHash {
+    /// The node implements `Hash`, or has no fields.
+    Exact(u64),
+    /// It covers what `Debug` shows, which need not be all.
+    Shown(u64),
+    /// The node does not implement `Debug`, or that says that it omits something.
+    Hidden,
+}
+
+/// The hashes of what the engine keeps for a node.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct RuntimeHashes {
+    /// Covers the storage.
+    pub storage: u64,
+    /// Covers timers, waiting tasks, the ids of requests and the random generator, but not the clock.
+    pub pending: u64,
+}
+
+/// The model checker's control of a node's random numbers and timers.
+#[derive(Default)]
+pub(crate) struct Observation {
+    seed: u64,
+    /// `None` unless the current step is observed.
+    outcome: Cell<Option<u16>>,
+    pub(super) uses: Cell<StepUses>,
+    /// The number of steps that have drawn. It seeds the next draws, so they never repeat earlier ones.
+    drawing_steps: Cell<u64>,
+    /// The deadlines of timers and sleeping tasks at the beginning of the step.
+    earlier_deadlines: RefCell<Vec<Duration>>,
+}
+
+impl Observation {
+    pub(super) fn new(seed: u64) -> Self {
+        Self { seed, ..Self::default() }
+    }
+
+    pub(crate) fn is_active(&self) -> bool {
+        self.outcome.get().is_some()
+    }
+
+    pub(super) fn end(&self) {
+        self.outcome.set(None);
+    }
+
+    /// Returns the word that the node gets in place of one of `bits` bits from its generator.
+    ///
+    /// The first words of a step's outcomes are spread evenly, in their high and in their low bits. So two
+    /// outcomes are both sides of a coin, and 2ⁿ outcomes all values of a range of up to 2ⁿ.
+    pub(super) fn draw(&self, word: u64, bits: u32) -> u64 {
+        let uses = self.uses.get();
+        let Some(outcome) = self.outcome.get().filter(|_| !uses.rng) else { return word };
+        self.uses.set(StepUses { rng: true, ..uses });
+
+        let step = self.drawing_steps.replace(self.drawing_steps.get() + 1);
+        let outcome = u64::from(outcome);
+        (hash(&(self.seed, step)) ^ outcome.reverse_bits()) >> (u64::BITS - bits) ^ outcome
+    }
+
+    /// Returns the node's ULID with this number. Those of one millisecond are sorted by it.
+    pub(super) fn ulid(&self, millis: u64, number: u64) -> Ulid {
+        let random = hash(&(self.seed, "ulid", number));
+        Ulid::from_parts(millis, u128::from(number) << u64::BITS | u128::from(random))
+    }
+
+    /// Moves a deadline behind those of earlier steps for the same time. The clock stands still between
+    /// steps, but a real one would not, and a message could arrive between these timers.
+    pub(super) fn separate(&self, deadline: Duration) -> Duration {
+        let same_time = deadline.saturating_sub(TIMER_SPACING)..deadline.saturating_add(SAME_TIME);
+        let earlier = self.earlier_deadlines.borrow();
+        let last = earlier.iter().filter(|earlier| same_time.contains(earlier)).max();
+
+        last.map_or(deadline, |last| last.saturating_add(TIMER_SPACING))
+    }
+
+    /// Notes that a timer was cancelled. One that replaces it then has the same time, and the same fingerprint.
+    pub(super) fn cancel(&self, deadline: Duration) {
+        let mut earlier = self.earlier_deadlines.borrow_mut();
+        if let Some(position) = earlier.iter().position(|earlier| *earlier == deadline) {
+            earlier.swap_remove(position);
+        }
+    }
+}
+
+/// For the model checker. These methods need [`EngineOptions::fingerprints`](super::EngineOptions::fingerprints).
+#[doc(hidden)]
+impl<N: Node> Engine<N> {
+    /// Whether the engine has fingerprints.
+    pub fn is_observable(&self) -> bool {
+        self.runtime().fingerprints().is_some()
+    }
+
+    /// Begins a step. `name` is a hash of its input, and of the node's state and storage before it. Each
+    /// `outcome` has other random numbers.
+    pub fn begin_observed_step(&mut self, name: u64, outcome: u16) {
+        let Some(fingerprints) = self.runtime().fingerprints() else { return };
+        fingerprints.begin_step(name);
+
+        let observation = &fingerprints.observation;
+        observation.outcome.set(Some(outcome));
+        observation.uses.take();
+
+        let seed = hash(&(observation.seed, observation.drawing_steps.get(), outcome));
+        self.runtime().rng().replace(ChaCha8Rng::seed_from_u64(seed));
+
+        let mut deadlines = observation.earlier_deadlines.borrow_mut();
+        deadlines.clear();
+        self.timers.list_deadlines(&mut deadlines);
+        self.runtime().sleepers.list_deadlines(&mut deadlines);
+    }
+
+    /// Returns what the node has used since the step began.
+    pub fn step_uses(&self) -> StepUses {
+        let fingerprints = self.runtime().fingerprints();
+        fingerprints.map(|fingerprints| fingerprints.observation.uses.get()).unwrap_or_default()
+    }
+
+    /// Hashes the node's own fields.
+    pub fn hash_state(&self) -> StateHash {
+        let Some(state) = self.state() else { return StateHash::Hidden };
+
+        let mut hasher = StableHasher::default();
+        let is_exact = N::hash_state(state, &mut hasher) || size_of::<N>() == 0;
+
+        // A `Hash` that was written for another purpose may omit what `Debug` shows. The flag `-` asks the
+        // handles of this crate for what they refer to.
+        let mut text = String::new();
+        let is_shown = N::debug(state).is_some_and(|state| write!(text, "{state:-?}").is_ok());
+        hasher.write(text.as_bytes());
+
+        if is_exact {
+            StateHash::Exact(hasher.finish())
+        } else if is_shown && !has_omission(&text) {
+            StateHash::Shown(hasher.finish())
+        } else {
+            StateHash::Hidden
+        }
+    }
+
+    /// Hashes all else, with the times of timers counted from `now`. `None` unless the node is running.
+    pub fn hash_runtime(&self, now: Duration) -> Option<RuntimeHashes> {
+        self.state()?;
+        let runtime = self.runtime();
+        let fingerprints = runtime.fingerprints()?;
+
+        let mut hasher = StableHasher::default();
+        self.timers.hash_pending(now, &mut hasher);
+        runtime.sleepers.hash_pending(now, &mut hasher);
+        fingerprints.hash_pending(&mut hasher);
+        fingerprints.observation.drawing_steps.get().hash(&mut hasher);
+
+        let stored = runtime.stored();
+        let storage = if stored.is_empty() { 0 } else { hash(&format!("{stored:?}")) };
+        Some(RuntimeHashes { storage, pending: hasher.finish() })
+    }
+}
+
+fn has_omission(text: &str) -> bool {
+    text.split(END_OF_STD_LOCK).any(|part| OMISSIONS.iter().any(|omission| part.contains(omission)))
+}

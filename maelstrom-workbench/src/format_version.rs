@@ -71,20 +71,20 @@ impl Format {
         self.current().check(found)
     }
 
-    /// Returns the first line of a text file.
-    pub(crate) fn comment(self) -> String {
-        format!("# {KEY}: {}\n", self.version())
-    }
-
     fn current(self) -> Version {
         match self {
             Self::Run => Version::RUN,
             Self::Schedule => Version { format: "schedule format", number: 1 },
             Self::Sweep => Version { format: "sweep format", number: 1 },
-            Self::Steps => Version { format: "steps format", number: 1 },
+            Self::Steps => Version { format: "steps format", number: 2 },
             Self::Lockstep => Version { format: "lock-step protocol", number: 1 },
         }
     }
+}
+
+/// Returns the first line of a text file.
+pub(crate) fn comment(version: u64) -> String {
+    format!("# {KEY}: {version}\n")
 }
 
 /// Returns the version that a line of a text file declares, if it declares one.

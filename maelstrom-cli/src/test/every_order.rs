@@ -37,7 +37,8 @@ const TIMED: [&str; 14] = [
 #[derive(Debug, Args)]
 pub(super) struct OrderOptions {
     /// Bounded model checking: search all interleavings for a counterexample, within bounds such as
-    /// `timers=2,kills=1`: operations [default: 3], timers, kills, losses, duplicates [default: 0]
+    /// `timers=2,kills=1`: operations [default: 3], concurrency [default: 2], outcomes [default: 1], timers,
+    /// kills, losses, duplicates [default: 0], and `synchronized-clocks` without a number
     #[arg(long, value_name = "BOUNDS", help_heading = SEARCH, group = "search", conflicts_with_all = TIMED)]
     #[arg(num_args = 0..=1, default_missing_value = "", value_parser = bounds)]
     pub(super) every_order: Option<Bounds>,
@@ -109,19 +110,26 @@ pub(super) fn run(test: &Test, traces: Traces<'_>) -> Result<Status, Failure> {
 /// Parses `timers=2,kills=1`.
 fn bounds(text: &str) -> Result<Bounds, String> {
     text.split_terminator(',').try_fold(Bounds::default(), |bounds, bound| {
-        let (name, number) = bound.trim().split_once('=').unwrap_or((bound, ""));
+        let (name, number) = bound.trim().split_once('=').unwrap_or((bound.trim(), ""));
         let number = number
             .parse::<u8>()
             .map_err(|_| format!("`{name}` needs a number from 0 to 255, such as `{name}=1`"));
         Ok(match name {
             "operations" => bounds.operations(number?.into()),
+            "concurrency" => bounds.concurrency(number?.into()),
+            "outcomes" => bounds.outcomes(number?),
+            "synchronized-clocks" | "synchronized_clocks" if bound.contains('=') => {
+                return Err(format!("`{name}` takes no value"));
+            }
+            "synchronized-clocks" | "synchronized_clocks" => bounds.synchronized_clocks(),
             "timers" => bounds.timers(number?),
             "kills" => bounds.kills(number?),
             "losses" => bounds.losses(number?),
             "duplicates" => bounds.duplicates(number?),
             _ => {
                 return Err(format!(
-                    "unknown bound `{name}`; there are operations, timers, kills, losses and duplicates"
+                    "unknown bound `{name}`; there are operations, concurrency, outcomes, timers, kills, losses, \
+                     duplicates and synchronized-clocks"
                 ));
             }
         })

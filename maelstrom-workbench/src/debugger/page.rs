@@ -4,9 +4,9 @@ use std::path::Path;
 
 use super::{ByHand, query::Place, tree::PointId};
 use crate::{
-    model_check::{Address, Choice},
+    model_check::{Action, Address, Choice},
     run_report::{Controls, ReportData, RunInfo},
-    trace::reproduce,
+    trace::{Outcome, reproduce},
 };
 
 // The numbers of random steps of the two links that continue a run.
@@ -40,7 +40,8 @@ impl ByHand {
         ReportData { by_hand: Some(self.controls(place, file, problem)), ..data }.page()
     }
 
-    fn controls(&self, place: &Place, file: &Path, problem: Option<String>) -> Controls {
+    fn controls(&mut self, place: &Place, file: &Path, problem: Option<String>) -> Controls {
+        let choices = self.choices(place.at);
         let path = self.tree.path(place.at);
         let unlisted = path.len().saturating_sub(MAX_LISTED);
         let steps =
@@ -57,7 +58,12 @@ impl ByHand {
         Controls {
             at: place.address(),
             text: stop.map(|stop| (stop.text.clone(), next_stop)),
-            next: self.menu(place).0.into_iter().map(|entry| (entry.subject, pairs(entry.actions))).collect(),
+            next: self
+                .menu(place, &choices)
+                .0
+                .into_iter()
+                .map(|entry| (entry.subject, pairs(entry.actions)))
+                .collect(),
             further: pairs(self.shortcuts(place)),
             first_step: unlisted + 1,
             path: pairs(steps),
@@ -68,22 +74,26 @@ impl ByHand {
         }
     }
 
-    fn menu(&self, place: &Place) -> Menu {
+    fn menu(&self, place: &Place, choices: &[Choice]) -> Menu {
         let label = |message| self.space.messages.get(message).label_text();
         let name = |node| self.space.messages.name(Address::Node(node));
         let mut menu = Menu::default();
 
-        for (position, choice) in self.choices(place.at).into_iter().enumerate() {
-            let link = |text| Link::new(text, place.address_to_choose(position));
+        for (position, &Choice { action, outcome }) in choices.iter().enumerate() {
+            let link = |text: &str| Link::new(text, place.address_to_choose(position));
 
-            match choice {
-                Choice::Deliver(message) | Choice::Request(message) => {
+            match action {
+                Action::Deliver(message) if outcome != Outcome::FIRST => {
+                    menu.add(label(message), link(&format!("deliver with outcome {outcome}")));
+                }
+                Action::Deliver(message) | Action::Request(message) => {
                     menu.add(label(message), link("deliver"));
                 }
-                Choice::Duplicate(message) => menu.add(label(message), link("deliver a copy")),
-                Choice::Lose(message) => menu.add(label(message), link("lose")),
-                Choice::Timer(node) => menu.add(name(node), link("fire a timer")),
-                Choice::Kill(node) => menu.add(name(node), link("kill and restart")),
+                Action::Duplicate(message) => menu.add(label(message), link("deliver a copy")),
+                Action::Lose(message) => menu.add(label(message), link("lose")),
+                Action::Timer(node) => menu.add(name(node), link("fire a timer")),
+                Action::NextTimer(node) => menu.add(name(node), link("fire only the next")),
+                Action::Kill(node) => menu.add(name(node), link("kill and restart")),
             }
         }
 

@@ -60,7 +60,7 @@ impl ByHand {
         let mut at = PointId::ROOT;
 
         for branch in (0..).map(BranchId) {
-            match self.follow_file(&file_of(steps, branch)) {
+            match self.follow_file(&file_of(steps, branch), branch) {
                 Ok(last) if branch == BranchId::FIRST => at = last,
                 Ok(_) => {}
                 Err(error) if error.kind() == ErrorKind::NotFound => break,
@@ -83,9 +83,9 @@ impl ByHand {
     }
 
     fn try_open(mut self, trace: &Trace, folder: Option<&Path>) -> io::Result<()> {
-        let last = self.follow(trace).last;
+        let last = self.restart_with(trace).last;
         let at = match env::var_os(DEBUGGER_VARIABLE).filter(|value| value != "1") {
-            Some(file) => self.follow_file(Path::new(&file))?,
+            Some(file) => self.follow_file(Path::new(&file), BranchId::FIRST)?,
             None if self.tour.is_empty() => self.last_good_point(last),
             None => PointId::ROOT,
         };
@@ -100,11 +100,13 @@ impl ByHand {
     }
 
     /// Makes the steps that are saved in a file. Returns the last point.
-    fn follow_file(&mut self, file: &Path) -> io::Result<PointId> {
+    fn follow_file(&mut self, file: &Path, branch: BranchId) -> io::Result<PointId> {
         let text = fs::read_to_string(file).map_err(|error| in_file(file, error.kind(), error))?;
         let trace: Trace = text.parse().map_err(|error| in_file(file, ErrorKind::Other, error))?;
 
-        let Followed { last, result } = self.follow(&trace);
+        // Other branches were saved by the same session.
+        let Followed { last, result } =
+            if branch == BranchId::FIRST { self.restart_with(&trace) } else { self.follow(&trace) };
         result.map_err(|step| {
             in_file(file, ErrorKind::Other, format!("this step is not possible then: {step}"))
         })?;
@@ -167,8 +169,8 @@ impl ByHand {
             }
             Command::Request { node, body } => {
                 let body = serde_json::from_str(&body).map_err(|_| RequestError::NotAnObject)?;
-                let choice = self.space.request(&self.tree[at].state, &node, body)?;
-                Ok(self.choose(at, choice))
+                let action = self.space.request(&self.tree[at].state, &node, body)?;
+                Ok(self.choose(at, action.into()))
             }
         }
     }

@@ -6,10 +6,10 @@ use super::tree::{Edge, PointId, Tree};
 use crate::{
     Run,
     checker::Verdict,
-    model_check::{Address, Choice, ImpossibleStep, NodeIndex, Recording, Setup, StateSpace},
+    model_check::{Action, Address, Choice, ImpossibleStep, NodeIndex, Recording, Setup, StateSpace},
     nemesis::{Effect, FaultWindows},
     random::Streams,
-    trace::{Caption, Trace},
+    trace::{Caption, Trace, Version},
 };
 
 // Each step has a report of its own, which stays small by showing only the recent past.
@@ -57,8 +57,19 @@ impl ByHand {
         Self { space, tree, tour: Vec::new(), recorded: None }
     }
 
-    pub(super) fn choices(&self, at: PointId) -> Vec<Choice> {
-        self.space.choices(&self.tree[at].state)
+    /// Returns each action with its first outcome, and then the other answers that services can give.
+    pub(super) fn choices(&mut self, at: PointId) -> Vec<Choice> {
+        let state = &self.tree[at].state;
+        let actions = self.space.actions(state);
+        let mut choices: Vec<Choice> = actions.iter().copied().map(Choice::from).collect();
+
+        for action in actions {
+            if action.actor(&self.space.messages) == Some(Address::Services) {
+                let others = self.space.distinct_outcomes(state, action).into_iter().skip(1);
+                choices.extend(others.map(|outcome| Choice { action, outcome }));
+            }
+        }
+        choices
     }
 
     /// Makes a choice, and returns the point after it.
@@ -78,8 +89,8 @@ impl ByHand {
 
         loop {
             let loss = self.choices(at).into_iter().find(|choice| {
-                let Choice::Lose(message) = choice else { return false };
-                let message = self.space.messages.get(*message);
+                let Action::Lose(message) = choice.action else { return false };
+                let message = self.space.messages.get(message);
                 is_isolated(message.src) || is_isolated(message.dest)
             });
 
@@ -94,8 +105,9 @@ impl ByHand {
 
         for _ in 0..steps {
             let choices = self.choices(at);
-            let deliveries: Vec<_> = choices.iter().filter(|it| matches!(it, Choice::Deliver(_))).collect();
-            let timers: Vec<_> = choices.iter().filter(|it| matches!(it, Choice::Timer(_))).collect();
+            let deliveries: Vec<_> =
+                choices.iter().filter(|it| matches!(it.action, Action::Deliver(_))).collect();
+            let timers: Vec<_> = choices.iter().filter(|it| matches!(it.action, Action::Timer(_))).collect();
 
             let candidates = match (deliveries.is_empty(), timers.is_empty()) {
                 (true, true) => break,
@@ -110,6 +122,30 @@ impl ByHand {
             }
         }
         at
+    }
+
+    /// Starts over with the version and the start of a trace, and follows it. One without a version has the
+    /// one in which it can be followed.
+    pub(super) fn restart_with(&mut self, trace: &Trace) -> Followed {
+        let followed = self.restart_as(trace, trace.version.unwrap_or(Version::Current));
+        if followed.result.is_ok() || trace.version.is_some() {
+            return followed;
+        }
+
+        let released = self.restart_as(trace, Version::Released);
+        if released.result.is_ok() { released } else { self.restart_as(trace, Version::Current) }
+    }
+
+    fn restart_as(&mut self, trace: &Trace, version: Version) -> Followed {
+        let before = self.space.empty_trace();
+        self.space.start_as(trace, version);
+
+        if self.space.empty_trace() != before {
+            self.tree = Tree::new(self.space.initial_state());
+            self.tour.clear();
+            self.recorded = None;
+        }
+        self.follow(trace)
     }
 
     /// Makes the steps of a trace, as far as they are possible.
@@ -141,7 +177,7 @@ impl ByHand {
         let captions =
             passed.map(|stop| Caption { position: self.tree[stop.from].depth, text: stop.text.clone() });
 
-        Trace { origin: self.space.origin, steps, captions: captions.collect() }
+        Trace { steps, captions: captions.collect(), ..self.space.empty_trace() }
     }
 
     /// Returns the steps up to a point as a checked run.

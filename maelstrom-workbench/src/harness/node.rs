@@ -4,7 +4,7 @@ use std::{any::Any, borrow::Borrow, io, rc::Rc, sync::Arc, time::Duration};
 
 use maelstrom::{
     Node,
-    engine::{Engine, Output},
+    engine::{Engine, Output, RuntimeHashes, StateHash, StepUses},
     storage::Snapshot,
 };
 use rand::Rng;
@@ -48,8 +48,20 @@ pub(crate) trait SimulatedNode {
     /// See [`Engine::begin_step`].
     fn begin_step(&mut self, name: u64) -> io::Result<()>;
 
-    /// Returns `None` if it does not implement `Debug`.
-    fn fingerprint(&mut self) -> Option<NodeHashes>;
+    /// See [`Engine::state_hash`].
+    fn released_state_hash(&mut self) -> Option<u64>;
+
+    /// Whether it makes observed steps. A node of a timed run does not, nor a program of an earlier release.
+    fn is_observable(&self) -> bool;
+
+    /// See [`Engine::begin_observed_step`].
+    fn begin_observed_step(&mut self, name: u64, outcome: u16) -> io::Result<()>;
+
+    /// See [`Engine::step_uses`].
+    fn step_uses(&self) -> StepUses;
+
+    /// Returns `None` unless it is observable and running.
+    fn hashes(&mut self, now: Duration) -> Option<NodeHashes>;
 }
 
 impl<N: Node> SimulatedNode for Engine<N> {
@@ -89,19 +101,34 @@ impl<N: Node> SimulatedNode for Engine<N> {
         Ok(())
     }
 
-    fn fingerprint(&mut self) -> Option<NodeHashes> {
-        let state = self.state_hash()?;
-        Some(NodeHashes { state, engine: Engine::fingerprint(self, state)? })
+    fn released_state_hash(&mut self) -> Option<u64> {
+        self.state_hash()
+    }
+
+    fn is_observable(&self) -> bool {
+        Engine::is_observable(self)
+    }
+
+    fn begin_observed_step(&mut self, name: u64, outcome: u16) -> io::Result<()> {
+        Engine::begin_observed_step(self, name, outcome);
+        Ok(())
+    }
+
+    fn step_uses(&self) -> StepUses {
+        Engine::step_uses(self)
+    }
+
+    fn hashes(&mut self, now: Duration) -> Option<NodeHashes> {
+        let runtime = self.hash_runtime(now)?;
+        Some(NodeHashes { state: self.hash_state(), runtime })
     }
 }
 
 /// The hashes by which the model checker recognises a node's state.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct NodeHashes {
-    /// See [`Engine::state_hash`].
-    pub(crate) state: u64,
-    /// See [`Engine::fingerprint`].
-    pub(crate) engine: u64,
+    pub(crate) state: StateHash,
+    pub(crate) runtime: RuntimeHashes,
 }
 
 /// What a node is given in a step.

@@ -22,6 +22,8 @@ pub(crate) enum Randomness<'r> {
     Streams(&'r mut ServiceStreams),
     /// A seed for this request, so that the answer does not depend on earlier draws.
     Seed(u64),
+    /// A stream of the caller's, by which it enumerates the answers.
+    Dictated(&'r mut Stream),
 }
 
 /// A message that may be for a service.
@@ -68,14 +70,20 @@ impl Services {
         let random = match randomness {
             Randomness::Streams(streams) => &mut streams.0[index],
             Randomness::Seed(seed) => &mut Streams::new(seed).stream(dest),
+            Randomness::Dictated(stream) => stream,
         };
         let answer = service.handle(now, src, body, random);
 
         Some(Served { service: service.name(), reply: answer.line(dest, src, body), answer })
     }
+
+    /// See [`Service::normalize`].
+    pub(crate) fn normalize(&mut self) {
+        self.0.iter_mut().for_each(|service| service.normalize());
+    }
 }
 
-/// The model checker seeds the services with a hash of this text, so saved traces rely on it.
+/// In traces of version 1 a hash of this text seeds the services.
 impl fmt::Debug for Services {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.0.fmt(f)

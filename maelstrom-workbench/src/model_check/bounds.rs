@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use crate::trace::{Outcome, Settings};
+
 /// The bounds of a model check. By default, nothing happens but deliveries, in every order.
 ///
 /// Each number is that of a whole trace. With `timers(2)`, for example, up to two timers fire, at any node
@@ -11,9 +13,14 @@ pub struct Bounds {
     pub(super) timers: u8,
     pub(super) kills: u8,
     pub(super) losses: u8,
-    pub(crate) duplicates: u8,
+    pub(super) duplicates: u8,
+    pub(super) outcomes: u16,
     pub(crate) operations: usize,
+    pub(super) concurrency: usize,
     pub(super) clients: ClientPlacement,
+    pub(super) has_synchronized_clocks: bool,
+    /// Whether a node may use the id of an answered request again, so that more states are equal.
+    pub(super) may_reuse_ids: bool,
     pub(super) states: usize,
     pub(super) walks: u64,
     pub(super) time: Duration,
@@ -35,8 +42,12 @@ impl Default for Bounds {
             kills: 0,
             losses: 0,
             duplicates: 0,
+            outcomes: 1,
             operations: 3,
+            concurrency: 2,
             clients: ClientPlacement::Local,
+            has_synchronized_clocks: false,
+            may_reuse_ids: true,
             states: 100_000_000,
             walks: 0,
             time: Duration::from_secs(60),
@@ -48,19 +59,38 @@ impl Bounds {
     /// The greatest bound is never used up.
     pub(super) const UNLIMITED: u8 = u8::MAX;
 
-    /// Allows any number of timers and faults.
+    pub(super) const MAX_CONCURRENCY: usize = 7;
+
+    /// Allows any number of timers, faults and operations.
     pub(crate) fn without_limits(self) -> Self {
         Self {
             timers: Self::UNLIMITED,
             kills: Self::UNLIMITED,
             losses: Self::UNLIMITED,
             duplicates: Self::UNLIMITED,
+            outcomes: Outcome::MAX_COUNT,
+            operations: usize::MAX,
+            concurrency: Self::MAX_CONCURRENCY,
             ..self
         }
     }
 
-    /// Sets how many timers can fire. Each runs its node's timers until the node sends something or changes
-    /// its state.
+    /// Returns the bounds within which a trace with these settings is followed.
+    pub(crate) fn for_trace(settings: &Settings) -> Self {
+        let clients =
+            if settings.has_remote_clients { ClientPlacement::Remote } else { ClientPlacement::Local };
+        let has_synchronized_clocks = settings.has_synchronized_clocks;
+
+        Self { clients, has_synchronized_clocks, ..Self::default().without_limits() }
+    }
+
+    /// Whether each request of a node has another id. A duplicate can bring a second reply to an old one.
+    pub(crate) fn has_unique_ids(self) -> bool {
+        self.duplicates > 0 || !self.may_reuse_ids
+    }
+
+    /// Sets how many timers can fire. Timers that neither send something nor change what `Debug` shows are
+    /// tried both one by one, and as part of the next timer.
     #[must_use]
     pub fn timers(self, timers: u8) -> Self {
         Self { timers, ..self }
@@ -82,6 +112,32 @@ impl Bounds {
     #[must_use]
     pub fn duplicates(self, duplicates: u8) -> Self {
         Self { duplicates, ..self }
+    }
+
+    /// Sets how many outcomes are tried for each step in which a node draws from
+    /// [`ctx.rng()`](maelstrom::Context::rng). The default and the minimum is 1.
+    ///
+    /// They are spread evenly over the first draw of the step: two are both sides of a coin, and four are all
+    /// values of `random_range(0..3)` or `random_range(0..4)`.
+    #[must_use]
+    pub fn outcomes(self, outcomes: u8) -> Self {
+        Self { outcomes: outcomes.max(1).into(), ..self }
+    }
+
+    /// Sets how many enumerated [operations](Self::operations) can wait for a reply at the same time, from 1
+    /// to 7. The default is 2.
+    #[must_use]
+    pub fn concurrency(self, concurrency: usize) -> Self {
+        Self { concurrency: concurrency.clamp(1, Self::MAX_CONCURRENCY), ..self }
+    }
+
+    /// Gives all nodes one clock, for protocols that rely on it, such as leases. When a timer fires, the same
+    /// time passes at every node, and the timers that become due there fire in the same step.
+    ///
+    /// By default a node's clock advances only with its own timers, so clocks can drift apart without bound.
+    #[must_use]
+    pub fn synchronized_clocks(self) -> Self {
+        Self { has_synchronized_clocks: true, ..self }
     }
 
     /// Sets how many operations of the [load](crate::Simulation::load) or workload clients perform at most.
@@ -115,8 +171,7 @@ impl Bounds {
     }
 
     /// Sets how long to search at most. The default is 60 s. The audit of merged states may take a tenth
-    /// more, and a counterexample that was found in time is still confirmed. More time also lets more
-    /// traces recover for the whole ten seconds, if the result says that some were cut short.
+    /// more, and a counterexample that was found in time is still confirmed.
     #[must_use]
     pub fn time(self, time: Duration) -> Self {
         Self { time, ..self }

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use super::{Address, Exploration, StateSpace, doubt::Doubt};
+use super::{Address, Exploration, StateSpace, domain::Domains, doubt::Doubt, search::Audit};
 use crate::checker::format::count;
 
 /// The services that choose among several legal answers.
@@ -18,10 +18,28 @@ pub(super) struct Coverage {
 impl Coverage {
     pub(super) fn of(space: &StateSpace, result: &Exploration) -> Self {
         let mut coverage = Self::default();
-        let bounds = space.setup.bounds;
 
-        let mut searched = vec!["the order of message deliveries".to_owned()];
+        coverage.add_interleavings(space);
+        coverage.add_scripts(space, result);
+        coverage.add_choices(space);
+        coverage.add_time(space);
+
+        if let Some(Audit::Probed { is_exact: false, .. }) = result.audit {
+            coverage
+                .sampled
+                .push("whether `Debug` shows all state (an exact fingerprint settles that)".to_owned());
+        }
+        if !result.is_complete || result.doubt.as_ref().is_some_and(Doubt::is_about_determinism) {
+            coverage.sampled.splice(..0, coverage.exhaustive.drain(..));
+        }
+        coverage
+    }
+
+    fn add_interleavings(&mut self, space: &StateSpace) {
+        let bounds = space.setup.bounds;
         let mut excluded = Vec::new();
+        self.exhaustive.push("the order of message deliveries".to_owned());
+
         for (bound, noun) in [
             (bounds.timers, "timer"),
             (bounds.kills, "kill"),
@@ -30,47 +48,63 @@ impl Coverage {
         ] {
             match bound {
                 0 => excluded.push(format!("{noun}s")),
-                _ => searched.push(format!("up to {}", count(usize::from(bound), noun))),
+                _ => self.exhaustive.push(format!("up to {}", count(usize::from(bound), noun))),
             }
         }
 
-        if result.is_complete && !result.doubt.as_ref().is_some_and(Doubt::is_about_merging) {
-            coverage.exhaustive = searched;
-        } else {
-            coverage.sampled = searched;
-        }
-        coverage.add_samples(space, result);
-
-        let recoveries = &space.recoveries;
-        if recoveries.cut_short > 0 {
-            coverage.not_checked.push(format!(
-                "late failures in {} of {} recoveries, which were cut short (allow more `time`)",
-                recoveries.cut_short, recoveries.all
-            ));
-        }
         if !excluded.is_empty() {
-            coverage.not_checked.push(format!("{} (bound 0)", excluded.join(", ")));
+            self.not_checked.push(format!("{} (bound 0)", excluded.join(", ")));
         }
-        coverage.not_checked.push("partitions, pauses and clock jumps as such".to_owned());
-        coverage
+        self.not_checked.push("partitions, pauses and clock jumps as such".to_owned());
     }
 
-    fn add_samples(&mut self, space: &StateSpace, result: &Exploration) {
-        if let Some(samples) = result.samples {
-            let operations = count(space.setup.bounds.operations, "operation");
-            self.sampled.push(format!("{} of up to {operations}", count(samples.begun, "client script")));
-        }
+    fn add_scripts(&mut self, space: &StateSpace, result: &Exploration) {
+        let setup = &space.setup;
+        let operations = count(setup.bounds.operations, "operation");
 
+        if result.scripts.is_enumerated {
+            let domain = Domains::default().first(setup.workload(), setup.oracle);
+            let part = if domain.is_some_and(|domain| domain.is_whole) { "" } else { " from a small domain" };
+            let concurrency = setup.bounds.concurrency.min(setup.bounds.operations);
+
+            self.exhaustive
+                .push(format!("client scripts of up to {operations}{part}, {concurrency} at a time"));
+            if !part.is_empty() && result.scripts.samples == 0 {
+                self.not_checked.push("other keys and values".to_owned());
+            }
+        }
+        if result.scripts.samples > 0 {
+            let scripts = count(result.scripts.begun_samples, "random client script");
+            self.sampled.push(format!("{scripts} of up to {operations}"));
+        }
+    }
+
+    fn add_choices(&mut self, space: &StateSpace) {
         for service in CHOOSING_SERVICES {
             let mut requests = space.messages.iter().filter(|message| message.dest == Address::Services);
             if requests.any(|request| request.label().dest == service) {
-                self.sampled.push(format!("one answer per {service} request"));
+                self.exhaustive.push(format!("the answers of {service}"));
             }
         }
 
-        self.sampled.push("one outcome of any ctx.rng() call".to_owned());
+        if space.has_observed(|node| node.is_unobservable) {
+            self.sampled
+                .push("1 outcome of each ctx.rng() draw, which repeats for equal messages".to_owned());
+        } else if space.has_observed(|node| node.has_drawn) {
+            let outcomes = count(space.setup.bounds.outcomes.into(), "outcome");
+            self.sampled.push(format!("{outcomes} of each ctx.rng() draw (bound `outcomes`)"));
+        }
+    }
+
+    fn add_time(&mut self, space: &StateSpace) {
         if space.has_end_checks() {
             self.sampled.push("one schedule per recovery".to_owned());
+        }
+        if space.has_observed(|node| node.has_read_clock || node.is_unobservable) {
+            self.not_checked.push("clock readings between the times of timers".to_owned());
+        }
+        if space.has_synchronized_clocks {
+            self.not_checked.push("clock drift".to_owned());
         }
     }
 }

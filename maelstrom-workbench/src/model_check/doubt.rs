@@ -2,55 +2,64 @@
 
 use std::fmt;
 
-use super::state_space::ImpossibleStep;
-use crate::{Value, format_version::VersionError, trace::Step, workload::Op};
+use super::{StateSpace, state_space::ImpossibleStep};
+use crate::{
+    Value,
+    format_version::VersionError,
+    trace::{Event, Trace},
+    workload::Op,
+};
+
+/// The usual causes of nondeterminism.
+const CAUSES: &str =
+    "Usual causes are the order of a `HashMap`, the system's clock, and other random generators";
 
 #[derive(Clone, Debug)]
 pub(crate) enum Doubt {
     /// A node is no function of its inputs.
     Nondeterministic { node: String },
-    /// Two states that were merged behave differently.
-    HiddenState { node: String, node_type: String },
-    /// A counterexample did not fail when it was run without merging.
-    Unconfirmed { node_type: String },
+    /// A counterexample did not fail again, although no states were merged.
+    Unconfirmed,
     /// The model specifies nothing for a call.
     UnhandledByModel { call: Op, reply: Option<Value> },
     /// A call lacks the field by which operations are independent.
     MissingKey { f: String, field: String },
     /// No operation of this function was served in any history.
     NeverServed { f: String, error: Option<Value> },
+    /// A node replied to no request in any history.
+    SilentNode { node: String },
+    /// A client's script ended in no history.
+    UnfinishedClient { client: String },
+    /// A trace lacks evidence that a timed run would need, too, such as a final read.
+    MissingEvidence { reason: String, trace: Option<Box<Trace>> },
     /// The checker found no history valid.
     NeverDecided,
     /// A trace can't be read.
     Version(VersionError),
     /// A trace can't be followed to its end.
-    Diverged { at: ImpossibleStep, possible: Vec<Step> },
+    Diverged { at: ImpossibleStep, possible: Vec<Event> },
 }
 
 impl Doubt {
-    /// Whether states were merged that differ, so that the search may have skipped traces.
-    pub(super) fn is_about_merging(&self) -> bool {
-        matches!(self, Self::Nondeterministic { .. } | Self::HiddenState { .. } | Self::Unconfirmed { .. })
+    /// Returns the evidence that a trace in this space has lacked, if one has.
+    pub(super) fn of_missing_evidence(space: &StateSpace, trace: Option<Trace>) -> Option<Self> {
+        let reason = space.missing_evidence.as_deref()?.to_owned();
+        Some(Self::MissingEvidence { reason, trace: trace.map(Box::new) })
+    }
+
+    /// Whether the search may have skipped traces.
+    pub(super) fn is_about_determinism(&self) -> bool {
+        matches!(self, Self::Nondeterministic { .. } | Self::Unconfirmed)
     }
 }
 
 impl fmt::Display for Doubt {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Nondeterministic { node } => write!(
-                out,
-                "{node} behaves differently when its inputs are repeated. Usual causes are the order of a \
-                 `HashMap`, the system's clock, and other random generators"
-            ),
-            Self::HiddenState { node, node_type } => write!(
-                out,
-                "{node} has states that look equal and behave differently, so the search may have missed \
-                 errors: does `Debug` show all of {node_type}?"
-            ),
-            Self::Unconfirmed { node_type } => write!(
-                out,
-                "a trace failed only because states were taken for equal: does `Debug` show all of {node_type}?"
-            ),
+            Self::Nondeterministic { node } => {
+                write!(out, "{node} behaves differently when its inputs are repeated. {CAUSES}")
+            }
+            Self::Unconfirmed => write!(out, "a trace failed, but not when it was repeated. {CAUSES}"),
             Self::UnhandledByModel { call: Op { f, value, .. }, reply } => {
                 let fields = if value.is_null() { String::new() } else { format!(" {value}") };
                 let reply = reply.as_ref().map_or("no reply at once".to_owned(), Value::to_string);
@@ -66,6 +75,21 @@ impl fmt::Display for Doubt {
                     "no `{f}` succeeded in any trace ({error}). Is this the node's workload? Does it need \
                      `timers`, to elect a leader, for example?"
                 )
+            }
+            Self::SilentNode { node } => {
+                write!(out, "{node} replied to no request in any trace. Does it need `timers`?")
+            }
+            Self::UnfinishedClient { client } => write!(
+                out,
+                "the scenario of client {client} ends in no trace, since it waits for a reply. Does it need \
+                 `timers`?"
+            ),
+            Self::MissingEvidence { reason, trace } => {
+                out.write_str(reason)?;
+                let Some(trace) = trace else { return Ok(()) };
+
+                out.write_str(", after this trace:")?;
+                trace.to_string().lines().try_for_each(|line| write!(out, "\n    {line}"))
             }
             Self::NeverDecided => {
                 out.write_str("the checker could not decide any history: allow more `operations`")

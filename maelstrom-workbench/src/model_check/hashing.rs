@@ -14,19 +14,23 @@ pub(super) type FastSet<T> = HashSet<T, foldhash::fast::FixedState>;
 ///
 /// Two of n values collide with a probability of about n² / 2⁶⁵: for 100 million, one in 4,000.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
-pub(super) struct Digest(u64);
+pub(crate) struct Digest(u64);
 
 impl Digest {
     #[inline]
-    pub(super) fn of(value: impl Hash) -> Self {
+    pub(crate) fn of(value: impl Hash) -> Self {
         Self(foldhash::quality::FixedState::default().hash_one(value))
+    }
+
+    pub(crate) fn bits(self) -> u64 {
+        self.0
     }
 }
 
 /// A hash that is the same in every release and on every machine.
 ///
-/// It seeds the random numbers of a step, so with another value a saved trace would no longer replay. It
-/// bypasses `Hash`, whose encoding may change.
+/// It seeds the steps in traces of version 1, which would not replay with another value. It bypasses `Hash`,
+/// whose encoding may change.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct PinnedHash(pub(super) u64);
 

@@ -3,10 +3,11 @@
 use std::{cell::OnceCell, sync::Arc};
 
 use serde::Deserialize;
+use serde_json::json;
 
 use super::{
-    hashing::{FastMap, PinnedHash},
-    ids::{Address, MessageId},
+    hashing::FastMap,
+    ids::{Address, ClientIndex, MessageId, NodeIndex},
 };
 use crate::{
     Value,
@@ -20,14 +21,23 @@ pub(crate) struct Message {
     pub(crate) src: Address,
     pub(crate) dest: Address,
     pub(super) line: Arc<str>,
-    /// A hash of the line.
-    pub(super) hash: PinnedHash,
     pub(super) msg_id: Option<u64>,
     pub(super) in_reply_to: Option<u64>,
     /// The workload's operation that this request invokes. A call in the node's own types has none.
     pub(super) op: Option<Box<Op>>,
+    pub(super) role: Role,
     label: OnceCell<Box<Label>>,
     label_text: OnceCell<Box<str>>,
+}
+
+/// The place of a request in its operation, which can have several or none if clients have sessions.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Role {
+    /// The first request, or any message that is none of a client.
+    First,
+    Further,
+    /// It stands for an operation without a request, and is never sent.
+    Placeholder,
 }
 
 /// The name that a participant has in messages.
@@ -35,6 +45,17 @@ pub(crate) struct Message {
 pub(super) struct Endpoint {
     pub(super) name: String,
     pub(super) address: Address,
+}
+
+/// The body of a request, without its `msg_id`.
+pub(super) type Body = serde_json::Map<String, serde_json::Value>;
+
+/// A client that is about to send a request to a node.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(super) struct Sender {
+    pub(super) client: ClientIndex,
+    pub(super) node: NodeIndex,
+    pub(super) msg_id: usize,
 }
 
 #[derive(Debug)]
@@ -83,8 +104,13 @@ impl Messages {
 
     /// Returns the id of a message, which carries `op` from now on. `None` if its receiver does not exist.
     pub(super) fn intern(&mut self, line: &str, op: Option<&Op>) -> Option<MessageId> {
+        self.intern_as(line, op, Role::First)
+    }
+
+    pub(super) fn intern_as(&mut self, line: &str, op: Option<&Op>, role: Role) -> Option<MessageId> {
         if let Some(known) = self.by_line.get(line)
-            && let Some(id) = known.iter().find(|id| self.get(**id).op.as_deref() == op)
+            && let Some(id) =
+                known.iter().find(|id| self.get(**id).op.as_deref() == op && self.get(**id).role == role)
         {
             return Some(*id);
         }
@@ -94,7 +120,7 @@ impl Messages {
             src: self.address(src)?,
             dest: self.address(dest)?,
             line: line.into(),
-            hash: PinnedHash::of_text(line),
+            role,
             msg_id: body.msg_id,
             in_reply_to: body.in_reply_to,
             op: op.cloned().map(Box::new),
@@ -106,6 +132,22 @@ impl Messages {
         self.by_line.entry(Arc::clone(&message.line)).or_default().push(id);
         self.all.push(message);
         Some(id)
+    }
+
+    /// Returns the id of a client's request to a node.
+    pub(super) fn request(
+        &mut self,
+        sender: Sender,
+        mut body: Body,
+        op: Option<&Op>,
+        role: Role,
+    ) -> MessageId {
+        body.insert("msg_id".to_owned(), sender.msg_id.into());
+
+        let src = self.name(Address::Client(sender.client));
+        let dest = self.name(Address::Node(sender.node));
+        let line = json!({"src": src, "dest": dest, "body": body}).to_string();
+        self.intern_as(&line, op, role).expect("both participants exist")
     }
 
     /// Returns the same reply from another sender.

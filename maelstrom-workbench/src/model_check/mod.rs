@@ -10,8 +10,8 @@
 //!
 //! | module | job |
 //! | --- | --- |
-//! | [`setup`], [`scripts`], [`prefix`] | what is checked: nodes, clients, properties and bounds |
-//! | [`participant`] | nodes, services and clients as functions of their inputs |
+//! | [`setup`], [`scripts`], [`domain`], [`prefix`] | what is checked: nodes, clients, properties and bounds |
+//! | [`participant`], [`sessions`] | nodes, services and clients as functions of their inputs |
 //! | [`messages`], [`local_steps`], [`histories`] | tables that give ids to messages, local states and histories |
 //! | [`state_space`] | the cluster's states, their transitions, and the checks in each |
 //! | [`search`] | breadth-first search, random walks, shrinking, and the audit of merged states |
@@ -22,6 +22,7 @@
 
 mod bounds;
 mod coverage;
+mod domain;
 mod doubt;
 mod examples;
 mod hashing;
@@ -36,6 +37,7 @@ mod replay;
 mod result;
 mod scripts;
 mod search;
+mod sessions;
 mod setup;
 mod state_space;
 mod violation;
@@ -45,13 +47,14 @@ pub use self::{
     result::{Exploration, FailingOrder},
 };
 pub(crate) use self::{
+    hashing::Digest,
     histories::Specification,
     ids::{Address, NodeIndex},
     prefix::Prefix,
     recording::Recording,
     replay::replay,
     scripts::{Script, Scripts},
-    search::check,
-    setup::{Oracle, Setup, TestSpec},
-    state_space::{Choice, ImpossibleStep, RequestError, State, StateSpace, Transition},
+    search::{Plan, check},
+    setup::{HashState, Oracle, Setup, TestSpec},
+    state_space::{Action, Choice, ImpossibleStep, RequestError, State, StateSpace, Transition},
 };

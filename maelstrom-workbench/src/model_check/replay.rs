@@ -1,38 +1,52 @@
 //! Replaying a trace.
 
 use super::{
-    Bounds, Exploration, FailingOrder, ImpossibleStep, Recording, Setup, State, StateSpace, doubt::Doubt,
+    Address, Bounds, Exploration, FailingOrder, ImpossibleStep, Recording, Setup, State, StateSpace,
+    doubt::Doubt,
 };
 use crate::{
     checker::Verdict,
     harness::panics,
-    trace::{Step, Trace},
+    trace::{Step, Trace, Version},
 };
 
 pub(crate) struct Replayed {
     pub(crate) result: Exploration,
-    /// The bounds under which the trace has this result.
+    /// The bounds and the version with which the trace has this result.
     pub(crate) bounds: Bounds,
+    pub(crate) version: Version,
+    /// Whether a node drew random numbers or asked a service, which depends on the version.
+    has_choices: bool,
 }
 
 /// Follows a trace up to its first violation, or to its end and through the recovery.
 ///
-/// Where no message can be duplicated, nodes use the ids of requests again, and those seed the receivers'
-/// random numbers. A trace does not record its bounds, so it is tried both ways.
-pub(crate) fn replay(setup: &dyn Fn(Bounds) -> Setup, bounds: Bounds, trace: &Trace) -> Replayed {
-    let attempt = |bounds| {
-        let result = panics::without_messages(|| Replay::new(setup(bounds)).run(trace));
-        Replayed { result, bounds }
+/// Version 1 did not record whether nodes used the ids of requests again, which seeded the receivers' random
+/// numbers. So such a trace is tried both ways, and one without a version as either version.
+pub(crate) fn replay(setup: &dyn Fn(Bounds) -> Setup, trace: &Trace) -> Replayed {
+    let bounds = Bounds::for_trace(&trace.settings);
+    let attempt =
+        |bounds, version| panics::without_messages(|| Replay::new(setup(bounds), trace, version).run(trace));
+
+    let mut best = attempt(bounds, trace.version.unwrap_or(Version::Current));
+    let others = match trace.version {
+        Some(Version::Current) => &[][..],
+        Some(Version::Released) => &[bounds.duplicates(0)],
+        None => &[bounds, bounds.duplicates(0)],
     };
 
-    let with_duplicates = attempt(bounds.without_limits());
-    if with_duplicates.result.failure.is_some() {
-        return with_duplicates;
-    }
+    for &bounds in others {
+        let is_settled = best.result.failure.is_some() || best.result.doubt.is_none() && !best.has_choices;
+        if is_settled {
+            break;
+        }
 
-    let without = attempt(bounds.without_limits().duplicates(0));
-    let fits_better = without.result.failure.is_some() || without.result.depth > with_duplicates.result.depth;
-    if fits_better { without } else { with_duplicates }
+        let other = attempt(bounds, Version::Released);
+        if other.result.failure.is_some() || other.result.depth > best.result.depth {
+            best = other;
+        }
+    }
+    best
 }
 
 struct Replay {
@@ -44,27 +58,34 @@ struct Replay {
 }
 
 impl Replay {
-    fn new(setup: Setup) -> Self {
+    fn new(setup: Setup, trace: &Trace, version: Version) -> Self {
         let mut space = StateSpace::for_stepping(setup);
+        space.start_as(trace, version);
+
         let state = space.initial_state();
         let recording = Recording::new(&space, &state);
-
         Self { space, state, recording, steps: Vec::new() }
     }
 
-    fn run(mut self, trace: &Trace) -> Exploration {
+    fn run(mut self, trace: &Trace) -> Replayed {
         let mut result = Exploration::of_replay(self.space.setup.name());
 
-        if let Err(at) = self.follow(trace) {
-            result.doubt = Some(Doubt::Diverged { at, possible: self.space.possible_steps(&self.state) });
-        }
+        result.doubt = match self.follow(trace) {
+            Ok(()) => Doubt::of_missing_evidence(&self.space, None),
+            Err(at) => Some(Doubt::Diverged { at, possible: self.space.possible_events(&self.state) }),
+        };
         result.depth = self.steps.len();
 
-        let run = self.recording.into_checked_run_at(&mut self.space, &self.state);
+        let Self { mut space, state, recording, steps } = self;
+        let run = recording.into_checked_run_at(&mut space, &state);
         if run.verdict() == Verdict::Invalid {
-            result.failure = Some(FailingOrder::new(&Trace::new(self.space.origin, self.steps), run));
+            result.failure = Some(FailingOrder::new(&Trace { steps, ..space.empty_trace() }, run));
         }
-        result
+
+        let has_choices = space.version == Version::Released
+            || space.has_observed(|node| node.has_drawn)
+            || space.messages.iter().any(|message| message.dest == Address::Services);
+        Replayed { result, bounds: space.setup.bounds, version: space.version, has_choices }
     }
 
     fn follow(&mut self, trace: &Trace) -> Result<(), ImpossibleStep> {

@@ -2,14 +2,14 @@
 
 use std::{fmt, fs, io, path::PathBuf, time::Duration};
 
-use super::{Bounds, coverage::Coverage, doubt::Doubt};
+use super::{Bounds, coverage::Coverage, doubt::Doubt, search::Audit};
 use crate::{
     Run,
     checker::{Verdict, format::count},
     format_version::VersionError,
     results::Store,
     run_report::RunInfo,
-    trace::{Trace, reproduce},
+    trace::{Trace, Version, reproduce},
 };
 
 /// The result of a model check within some [`Bounds`], or of the replay of one trace.
@@ -34,13 +34,14 @@ pub struct Exploration {
     /// A property that held in no state, although it has to hold [sometimes](crate::Simulation::sometimes).
     pub unreached: Option<String>,
     mode: Mode,
-    /// `None` if no client scripts were sampled.
-    pub(super) samples: Option<SampleCount>,
-    /// The number of merged states that the audit compared, if it passed.
-    pub(super) audited: Option<usize>,
-    /// The type of the nodes, if it does not implement `Debug`.
-    pub(super) lacks_debug: Option<String>,
+    pub(super) scripts: ScriptCount,
+    /// `None` if the audit of merged states has not passed, or was not needed.
+    pub(super) audit: Option<Audit>,
+    /// Why states were kept apart, and what to do about it.
+    pub(super) hint: Option<String>,
     pub(super) doubt: Option<Doubt>,
+    /// What makes a valid result say little.
+    pub(super) warnings: Vec<String>,
     /// `None` for a replay, and with a counterexample.
     pub(super) coverage: Option<Coverage>,
     /// The options of the test that only timed runs use.
@@ -51,7 +52,7 @@ pub struct Exploration {
 #[derive(Clone, Debug)]
 #[doc(alias = "Counterexample", alias = "Trace")]
 pub struct FailingOrder {
-    /// The steps, one line each, after a line that names the client scripts if those were sampled.
+    /// The steps, one line each, after any lines that say how the clients and the cluster were set up.
     /// [`Simulation::in_order`](crate::Simulation::in_order) replays them.
     pub steps: Vec<String>,
     /// What is wrong at the end.
@@ -61,7 +62,11 @@ pub struct FailingOrder {
     pub is_shortest: bool,
     /// The same as a run, with a step in each millisecond.
     pub run: Run,
-    has_origin: bool,
+    /// Whether the trace passes if all nodes [share one clock](Bounds::synchronized_clocks).
+    pub needs_clock_drift: bool,
+    /// The number of lines before the first step.
+    header: usize,
+    version: Option<Version>,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -70,12 +75,13 @@ enum Mode {
     Replay,
 }
 
-/// How many samples of client scripts were searched completely.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct SampleCount {
-    pub(super) complete: usize,
-    pub(super) begun: usize,
-    pub(super) all: usize,
+/// The client scripts of a search.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct ScriptCount {
+    pub(super) samples: usize,
+    pub(super) begun_samples: usize,
+    pub(super) complete_samples: usize,
+    pub(super) is_enumerated: bool,
 }
 
 impl FailingOrder {
@@ -86,7 +92,15 @@ impl FailingOrder {
         };
         let steps = trace.to_string().lines().map(str::to_owned).collect();
 
-        Self { steps, reason, is_shortest: false, run, has_origin: trace.origin.is_some() }
+        Self {
+            steps,
+            reason,
+            is_shortest: false,
+            run,
+            needs_clock_drift: false,
+            header: trace.header().len(),
+            version: trace.version,
+        }
     }
 
     /// Writes its lines to `steps.txt` in the directory of a run, and returns the path.
@@ -101,7 +115,7 @@ impl FailingOrder {
 
     /// Parses [`steps`](Self::steps), which a user may have edited.
     pub(crate) fn trace(&self) -> Trace {
-        Trace::from_lines(self.steps.iter().map(String::as_str))
+        Trace { version: self.version, ..Trace::from_lines(self.steps.iter().map(String::as_str)) }
     }
 }
 
@@ -119,12 +133,14 @@ impl Exploration {
         Self { doubt: Some(Doubt::Version(error)), ..Self::of_replay(name) }
     }
 
-    /// Returns the verdict. It is unknown if the search is incomplete or can't be trusted, or if a trace
-    /// can't be replayed.
+    /// Returns the verdict. It is unknown if the search is incomplete or lacks evidence, or if a trace can't
+    /// be replayed.
     pub fn verdict(&self) -> Verdict {
-        if self.failure.is_some() || self.unreached.is_some() {
+        let is_finished = self.is_complete || matches!(self.mode, Mode::Replay);
+
+        if self.failure.is_some() {
             Verdict::Invalid
-        } else if self.doubt.is_none() && (self.is_complete || matches!(self.mode, Mode::Replay)) {
+        } else if is_finished && self.doubt.is_none() && self.unreached.is_none() {
             Verdict::Valid
         } else {
             Verdict::Unknown
@@ -179,18 +195,26 @@ impl Exploration {
     }
 
     fn write_counterexample(&self, f: &mut fmt::Formatter<'_>, failure: &FailingOrder) -> fmt::Result {
-        let (origin, steps) = failure.steps.split_at(usize::from(failure.has_origin));
+        let (header, steps) = failure.steps.split_at(failure.header);
         let length = count(steps.len(), "step");
         let shortest = if failure.is_shortest { ", and in no shorter one" } else { "" };
         writeln!(f, "the {} test fails in this order of {length}{shortest}:", self.name)?;
 
-        for line in origin {
+        for line in header {
             writeln!(f, "   0. {line}")?;
         }
         for (number, step) in (1..).zip(steps) {
             writeln!(f, "{number:>4}. {step}")?;
         }
-        write!(f, "  so {}", failure.reason)
+        write!(f, "  so {}", failure.reason)?;
+
+        if failure.needs_clock_drift {
+            f.write_str(
+                "\n  this trace needs the clocks of the nodes to drift apart: with one clock it passes. If the \
+                 protocol may rely on clocks, search with `synchronized_clocks`",
+            )?;
+        }
+        Ok(())
     }
 
     fn write_replay_verdict(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -198,6 +222,12 @@ impl Exploration {
         let steps = count(self.depth, "step");
 
         match self.doubt {
+            Some(Doubt::MissingEvidence { .. }) => {
+                write!(
+                    f,
+                    "undecided: the {name} test did not fail in this order of {steps}, but is not valid either"
+                )
+            }
             Some(_) => write!(f, "the {name} test can't be repeated in this order after {steps}"),
             None => write!(f, "the {name} test is valid in this order of {steps}"),
         }
@@ -206,32 +236,35 @@ impl Exploration {
     fn write_search_verdict(&self, f: &mut fmt::Formatter<'_>, bounds: Bounds) -> fmt::Result {
         let name = &self.name;
         let Bounds { timers, kills, losses, duplicates, operations, .. } = bounds;
-        let describe = |all| format!("{all} draws of up to {}", count(operations, "operation"));
+        let ScriptCount { samples, complete_samples, is_enumerated, .. } = self.scripts;
 
-        if self.doubt.is_some() {
-            return write!(f, "undecided: the {name} test did not fail, but the search can't be trusted");
+        if let Some(doubt) = &self.doubt {
+            let but = if doubt.is_about_determinism() { "can't be trusted" } else { "lacks evidence" };
+            return write!(f, "undecided: the {name} test did not fail, but the search {but}");
         }
         if let Some(property) = &self.unreached {
             let states = count(self.states, "state");
-            return write!(f, "\"{property}\" sometimes has to hold, but did not in any of {states}");
+            return write!(
+                f,
+                "undecided: \"{property}\" sometimes has to hold, but did not in any of {states}"
+            );
         }
 
         if self.is_complete {
-            let samples =
-                self.samples.map(|samples| format!(", for {}", describe(samples.all))).unwrap_or_default();
+            let has_scripts = samples > 0 || is_enumerated;
+            let operations = if has_scripts { format!(", operations={operations}") } else { String::new() };
             return write!(
                 f,
                 "the {name} test is valid in every order within these bounds: timers={timers}, kills={kills}, \
-                 losses={losses}, duplicates={duplicates}{samples} (up to {})",
+                 losses={losses}, duplicates={duplicates}{operations} (up to {})",
                 count(self.depth, "step")
             );
         }
 
-        let tried = match self.samples {
-            Some(SampleCount { complete, all, .. }) => {
-                format!("{complete} of {} are complete", describe(all))
-            }
-            None => format!("all of up to {} were", count(self.depth.saturating_sub(1), "step")),
+        let tried = match samples {
+            0 => format!("the search reached {}", count(self.depth, "step")),
+            _ if complete_samples == samples => "only the sampled client scripts are complete".to_owned(),
+            _ => format!("{complete_samples} of {samples} sampled client scripts are complete"),
         };
         write!(
             f,
@@ -252,10 +285,15 @@ impl Exploration {
             write!(f, ", and {} random walks made, of {} steps in all", self.walks, self.steps_of_walks)?;
         }
 
-        if let Some(node) = &self.lacks_debug {
-            write!(f, "; with `#[derive(Debug)]` for {node} there are fewer, as equal ones are recognised")?;
-        } else if let Some(audited) = self.audited.filter(|_| self.doubt.is_none()) {
-            write!(f, "; {audited} that were merged were compared, and behave equally")?;
+        match self.audit.filter(|_| self.doubt.is_none() && self.failure.is_none()) {
+            Some(Audit::Unmerged { states }) => write!(f, ", and {states} without merging")?,
+            Some(Audit::Probed { merges, .. }) => {
+                write!(f, "; {merges} that were merged were compared, and behave equally")?;
+            }
+            None => {}
+        }
+        if let Some(hint) = self.hint.as_ref().filter(|_| self.failure.is_none()) {
+            write!(f, "\n  {hint}")?;
         }
         Ok(())
     }
@@ -274,6 +312,9 @@ impl fmt::Display for Exploration {
         }
         if let Some(coverage) = &self.coverage {
             coverage.fmt(f)?;
+        }
+        for warning in &self.warnings {
+            write!(f, "\n  warning      {warning}")?;
         }
         if !self.ignored_options.is_empty() {
             let options = self.ignored_options.join("`, `");

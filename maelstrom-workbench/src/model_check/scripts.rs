@@ -18,6 +18,11 @@ const SAMPLES: u64 = 100;
 /// The number of clients that share the operations of a sample.
 const SAMPLED_CLIENTS: usize = 2;
 
+/// All operations are generated for one client, so that they have the same keys. With `compat`, that one might
+/// only read.
+pub(super) const CONTEXT: GeneratorContext =
+    GeneratorContext { worker: 0, process: 0, nodes: 1, concurrency: 1, compat: false };
+
 /// The scripts of all clients in one search.
 #[derive(Clone, Default)]
 pub(crate) struct Scripts {
@@ -44,12 +49,16 @@ pub(crate) struct ScriptedOperation {
 }
 
 impl Scripts {
-    /// Returns a workload's scripts for these samples, without those that repeat an earlier one.
-    pub(super) fn of_workload(workload: &dyn Workload, nodes: usize, samples: &[Sample]) -> Vec<Self> {
+    /// Returns a workload's scripts for these origins, without samples that repeat an earlier one.
+    pub(super) fn of_workload(workload: &dyn Workload, nodes: usize, origins: &[Origin]) -> Vec<Self> {
         let mut seen: Vec<Vec<_>> = Vec::new();
         let mut all = Vec::new();
 
-        for &sample in samples {
+        for &origin in origins {
+            let Origin::Sample(sample) = origin else {
+                all.push(Self { clients: Vec::new(), origin: Some(origin) });
+                continue;
+            };
             let clients = sample.operations_of_clients(workload, nodes);
 
             // It makes no difference which of the two clients has which script.
@@ -58,19 +67,14 @@ impl Scripts {
             }
             seen.push(clients.clone());
 
-            // The last one performs final operations if all others wait for a reply.
-            let clients = clients.into_iter().map(Script::Operations).chain([Script::idle()]).collect();
-            all.push(Self { clients, origin: Some(Origin::Sample(sample)) });
+            let clients = clients.into_iter().map(Script::Operations).collect();
+            all.push(Self { clients, origin: Some(origin) });
         }
         all
     }
 }
 
 impl Script {
-    pub(super) fn idle() -> Self {
-        Self::Operations(Rc::default())
-    }
-
     pub(super) fn start(&self, ctx: Context<Caller>) -> ScriptFuture {
         let operations = match self {
             Self::Calls(start) => return start(ctx),
@@ -98,7 +102,7 @@ impl Script {
 
 impl Sample {
     /// Returns all samples up to a number of operations, the smallest first.
-    pub(crate) fn up_to(max_operations: usize) -> Vec<Self> {
+    pub(super) fn up_to(max_operations: usize) -> Vec<Self> {
         let of_size = |operations| (0..SAMPLES).map(move |seed| Self { operations, seed });
         (1..=max_operations).flat_map(of_size).collect()
     }
@@ -133,12 +137,9 @@ impl Sample {
 
 /// Returns an endless sequence of a workload's operations.
 pub(super) fn generate(workload: &dyn Workload, mut random: Stream) -> impl Iterator<Item = Invocation> {
-    // All are generated for one client, so that they have the same keys. With `compat`, that one might only
-    // read.
-    let context = GeneratorContext { worker: 0, process: 0, nodes: 1, concurrency: 1, compat: false };
     let mut generator = workload.generator();
 
     std::iter::repeat_with(move || {
-        Invocation::new(workload, generator.next(&mut random, &context, Duration::ZERO))
+        Invocation::new(workload, generator.next(&mut random, &CONTEXT, Duration::ZERO))
     })
 }

@@ -1,9 +1,10 @@
 //! The nodes, clients, properties and bounds of one model check.
 
-use std::{error::Error, fmt, sync::Arc};
+use std::{any::Any, error::Error, fmt, sync::Arc};
 
 use super::{
     bounds::{Bounds, ClientPlacement},
+    domain::Domains,
     histories::Specification,
     prefix::Prefix,
     scripts::Scripts,
@@ -12,12 +13,18 @@ use crate::{
     checker::Options,
     cluster::ClusterOptions,
     harness::{node::StartNode, properties::Property},
-    trace::Sample,
+    trace::{Origin, Sample},
     workload::Workload,
 };
 
 /// The default of [`Setup::max_running`].
 pub(super) const MAX_RUNNING: usize = 2_000;
+
+/// The default of [`Setup::audit_steps`].
+const AUDIT_STEPS: usize = 30_000;
+
+/// A user's exact hash of a node's state.
+pub(crate) type HashState = Arc<dyn Fn(&dyn Any) -> u64 + Send + Sync>;
 
 /// A test without its nodes, as a timed run gets it too.
 #[derive(Clone, Debug)]
@@ -34,6 +41,9 @@ pub(crate) struct Setup {
     pub(crate) node_type: String,
     /// The maximum number of copies of each node that are kept running, each in another state.
     pub(crate) max_running: usize,
+    /// The number of steps that nodes execute in each optional part of the audit.
+    pub(crate) audit_steps: usize,
+    pub(crate) fingerprint: Option<HashState>,
     pub(crate) prefix: Option<Prefix>,
     /// At least one. Each is searched by itself.
     pub(crate) scripts: Vec<Scripts>,
@@ -49,31 +59,33 @@ pub(crate) struct Setup {
 pub(crate) enum Oracle {
     /// Operations are calls in the node's own types. A model, if there is one, checks each reply.
     Calls { model: Option<fn() -> Specification>, has_load: bool },
-    /// Operations are sampled from the workload. Its checker gets every history, as that of an interrupted
+    /// Operations come from the workload. Its checker gets every history, as that of an interrupted
     /// run, and final operations follow each trace.
     EveryHistory,
     /// A person chooses the operations. The workload's checker gets them as a whole run.
     WholeRun,
 }
 
-/// Why a workload can't be model checked.
+/// The bounds allow none of a workload's operations.
 #[derive(Debug)]
-pub(crate) enum Unsupported {
-    Sessions { workload: &'static str },
-    NoOperations { workload: &'static str },
+pub(crate) struct NoOperations {
+    workload: &'static str,
 }
 
 impl TestSpec {
-    pub(crate) fn check_support(&self, bounds: Bounds) -> Result<(), Unsupported> {
-        let workload = self.workload.name();
-
-        if self.workload.session().is_some() {
-            Err(Unsupported::Sessions { workload })
-        } else if bounds.operations == 0 {
-            Err(Unsupported::NoOperations { workload })
-        } else {
-            Ok(())
+    /// Returns where the operations of each search come from: samples of scripts, unless the enumeration
+    /// covers all of them, and then the enumeration, if there is one.
+    pub(crate) fn origins(&self, oracle: Oracle, bounds: Bounds) -> Result<Vec<Origin>, NoOperations> {
+        if bounds.operations == 0 {
+            return Err(NoOperations { workload: self.workload.name() });
         }
+
+        let domain = Domains::default().first(&*self.workload, oracle);
+        // What a session sends depends on its replies, which a sampled script does not read.
+        let is_sampled = self.workload.session().is_none() && !domain.as_ref().is_some_and(|it| it.is_whole);
+
+        let samples = if is_sampled { Sample::up_to(bounds.operations) } else { Vec::new() };
+        Ok(samples.into_iter().map(Origin::Sample).chain(domain.map(|_| Origin::Enumerated)).collect())
     }
 }
 
@@ -85,6 +97,8 @@ impl Setup {
             start_node,
             node_type: "the node".to_owned(),
             max_running: MAX_RUNNING,
+            audit_steps: AUDIT_STEPS,
+            fingerprint: None,
             prefix: None,
             scripts: vec![Scripts::default()],
             oracle,
@@ -94,19 +108,19 @@ impl Setup {
         }
     }
 
-    /// Returns a setup whose clients perform these samples of the workload. Without any, a person does.
+    /// Returns a setup whose clients perform the workload as these origins say. Without any, a person does.
     pub(crate) fn of_workload(
         test: TestSpec,
         start_node: StartNode,
         bounds: Bounds,
-        samples: &[Sample],
+        origins: &[Origin],
     ) -> Self {
         let bounds = Bounds { clients: ClientPlacement::Local, ..bounds };
-        if samples.is_empty() {
+        if origins.is_empty() {
             return Self::new(test, start_node, Oracle::WholeRun, bounds);
         }
 
-        let scripts = Scripts::of_workload(&*test.workload, test.options.nodes.len(), samples);
+        let scripts = Scripts::of_workload(&*test.workload, test.options.nodes.len(), origins);
         Self { scripts, ..Self::new(test, start_node, Oracle::EveryHistory, bounds) }
     }
 
@@ -122,9 +136,21 @@ impl Setup {
         &*self.test.workload
     }
 
-    /// Returns a name for each client. After a prefix, those that wait for a reply keep theirs.
-    pub(super) fn client_names(&self) -> Vec<String> {
-        let count = self.scripts.iter().map(|scripts| scripts.clients.len()).max().unwrap_or_default();
+    /// Whether clients keep state between the requests of a workload.
+    pub(super) fn has_sessions(&self) -> bool {
+        matches!(self.oracle, Oracle::EveryHistory) && self.workload().session().is_some()
+    }
+
+    /// Returns the number of clients without a script that these scripts need: at each node, one for each
+    /// operation that can wait, and one for final operations.
+    pub(super) fn spare_clients(&self, scripts: &Scripts) -> usize {
+        let is_needed =
+            scripts.origin == Some(Origin::Enumerated) || !matches!(self.oracle, Oracle::Calls { .. });
+        if is_needed { (self.bounds.concurrency + 1) * self.nodes().len() } else { 0 }
+    }
+
+    /// Returns names for this many clients. After a prefix, those that wait for a reply keep theirs.
+    pub(super) fn client_names(&self, count: usize) -> Vec<String> {
         let waiting = self.prefix.iter().flat_map(Prefix::waiting_clients);
         let first_unused = self.prefix.as_ref().map_or(0, |prefix| prefix.clients);
 
@@ -132,18 +158,10 @@ impl Setup {
     }
 }
 
-impl fmt::Display for Unsupported {
+impl fmt::Display for NoOperations {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (Self::Sessions { workload } | Self::NoOperations { workload }) = self;
-        let reason = match self {
-            Self::Sessions { .. } => {
-                "its operations have several requests. Use a test with `Simulation::model`"
-            }
-            Self::NoOperations { .. } => "the bounds allow no operations",
-        };
-
-        write!(f, "the {workload} workload can't be model checked: {reason}")
+        write!(f, "the {} workload can't be model checked: the bounds allow no operations", self.workload)
     }
 }
 
-impl Error for Unsupported {}
+impl Error for NoOperations {}

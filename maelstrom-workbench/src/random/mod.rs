@@ -4,9 +4,14 @@
 //! stream, so that a change in one does not affect the others. The generator is `ChaCha8`, and nothing here uses
 //! floating-point functions whose last digit depends on the machine.
 
+mod dictated;
+
 use std::time::Duration;
 
 use rand::{Rng, SeedableRng, rngs::ChaCha8Rng};
+
+use self::dictated::Dictated;
+pub(crate) use self::dictated::Dictation;
 
 /// The streams of one run.
 #[derive(Clone, Copy, Debug)]
@@ -25,39 +30,46 @@ impl Streams {
         let mut key = [0; 32];
         key[..8].copy_from_slice(&self.seed.to_le_bytes());
         key[8..16].copy_from_slice(&hash(name.as_bytes()).to_le_bytes());
-        Stream(ChaCha8Rng::from_seed(key))
+        Stream { generator: ChaCha8Rng::from_seed(key), dictated: None }
     }
 }
 
 /// One stream of random draws.
 #[derive(Debug)]
-pub struct Stream(ChaCha8Rng);
+pub struct Stream {
+    generator: ChaCha8Rng,
+    dictated: Option<Box<Dictated>>,
+}
 
 impl Stream {
     /// The generator itself, for use with the traits of `rand`.
     pub fn rng(&mut self) -> &mut ChaCha8Rng {
-        &mut self.0
+        &mut self.generator
     }
 
     /// Replaces all further draws by those of another seed.
     pub fn redraw(&mut self, seed: u64) {
-        let mut key = self.0.get_seed();
+        let mut key = self.generator.get_seed();
         key[16..24].copy_from_slice(&seed.to_le_bytes());
-        self.0 = ChaCha8Rng::from_seed(key);
+        self.generator = ChaCha8Rng::from_seed(key);
     }
 
     /// Moves to the `k`-th position of a sub-stream. Each position has room for many words before the next one.
     pub fn seek(&mut self, sub_stream: u64, k: u64) {
         const BLOCKS_PER_POSITION: u64 = 2;
-        self.0.set_stream(sub_stream);
-        self.0.set_block_pos(k.wrapping_mul(BLOCKS_PER_POSITION));
+        self.generator.set_stream(sub_stream);
+        self.generator.set_block_pos(k.wrapping_mul(BLOCKS_PER_POSITION));
     }
 
     /// Draws an integer below `bound`, which must not be zero.
     #[expect(clippy::missing_panics_doc, reason = "the high half of 128 bits always fits")]
     pub fn below(&mut self, bound: u64) -> u64 {
+        if let Some(number) = self.dictated.as_mut().and_then(|dictated| dictated.below(bound)) {
+            return number;
+        }
+
         // The bias of this is below `bound` / 2^64.
-        let product = u128::from(self.0.next_u64()) * u128::from(bound);
+        let product = u128::from(self.generator.next_u64()) * u128::from(bound);
         u64::try_from(product >> 64).expect("the high half fits")
     }
 
@@ -70,13 +82,14 @@ impl Stream {
     /// Draws a number from 0 (inclusive) to 1 (exclusive).
     pub fn fraction(&mut self) -> f64 {
         #[expect(clippy::cast_precision_loss, reason = "53 bits are what a float has")]
-        let bits = (self.0.next_u64() >> 11) as f64;
+        let bits = (self.generator.next_u64() >> 11) as f64;
         bits / 9_007_199_254_740_992.0
     }
 
     /// Draws `true` or `false` with equal probability.
     pub fn coin(&mut self) -> bool {
-        self.0.next_u64() >> 63 == 1
+        // That is the highest bit of a word.
+        self.below(2) == 1
     }
 
     /// Draws a time below `bound` with uniform distribution; zero if the bound is zero.
@@ -92,11 +105,11 @@ impl Stream {
     pub fn exponential(&mut self, mean: Duration) -> Duration {
         let mut whole = 0_u64;
         loop {
-            let first = self.0.next_u64();
+            let first = self.generator.next_u64();
             let mut last = first;
             let mut length = 1_u32;
             loop {
-                let next = self.0.next_u64();
+                let next = self.generator.next_u64();
                 if next > last {
                     break;
                 }

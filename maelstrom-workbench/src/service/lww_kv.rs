@@ -49,13 +49,13 @@ pub(super) struct LwwKv {
     unsupported: UnsupportedRequests,
 }
 
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 struct Replica {
     clock: u64,
     entries: BTreeMap<Value, Entry>,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct Entry {
     time: u64,
     value: Value,
@@ -104,6 +104,11 @@ impl Replica {
 impl Service for LwwKv {
     fn name(&self) -> &'static str {
         "lww-kv"
+    }
+
+    /// Replicas are interchangeable. The one with the latest write comes last.
+    fn normalize(&mut self) {
+        self.replicas.sort();
     }
 
     fn handle(&mut self, _now: Duration, _src: &str, body: &Value, random: &mut Stream) -> Answer {

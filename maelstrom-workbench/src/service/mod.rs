@@ -69,6 +69,10 @@ pub trait Service: fmt::Debug + Send {
     /// Handles a request with this body from `src`. `now` is only used to compute when values were overwritten, and all
     /// random draws are taken from `random`.
     fn handle(&mut self, now: Duration, src: &str, body: &Value, random: &mut Stream) -> Answer;
+
+    /// Changes its state into one with the same possible answers, so that the model checker recognises equal ones.
+    #[doc(hidden)]
+    fn normalize(&mut self) {}
 }
 
 /// The answer of a service to one request.

@@ -1,6 +1,12 @@
 //! A `Simulation` in the model checker: searched, replayed, or opened in the step debugger.
 
-use std::{any::type_name, rc::Rc, sync::Arc, time::Duration};
+use std::{
+    any::{Any, type_name},
+    hash::Hash,
+    rc::Rc,
+    sync::Arc,
+    time::Duration,
+};
 
 use maelstrom::{
     Node,
@@ -19,7 +25,9 @@ use crate::{
     cluster::ClusterOptions,
     debugger::{self, ByHand},
     harness::node::StartNode,
-    model_check::{self, Bounds, Exploration, NodeIndex, Oracle, Script, Scripts, Setup, TestSpec},
+    model_check::{
+        self, Bounds, Digest, Exploration, NodeIndex, Oracle, Plan, Script, Scripts, Setup, TestSpec,
+    },
     trace::{Origin, Sample, Trace},
     turning_point::TurningPoint,
 };
@@ -32,8 +40,8 @@ impl<N: Node> Simulation<N> {
     ///
     /// Each scenario is a client, which only calls nodes: time and faults are up to the search. It ends
     /// without a failure if `?` passes on that a node did not serve a request. From a [`load`](Self::load) or
-    /// a workload, scripts for two clients are sampled, with one operation, then two, and so on. Keep the
-    /// cluster and the scripts small, since the number of states grows quickly with both.
+    /// a workload, all scripts over a small domain of operations are enumerated, and others are sampled. Keep
+    /// the cluster and the scripts small, since the number of states grows quickly with both.
     ///
     /// [Invariants](Self::always) are checked in each state, and [liveness properties](Self::eventually) at
     /// the end of each trace, when the cluster has had time to recover. A workload's checker gets each
@@ -55,33 +63,62 @@ Simulation::<Register>::model::<Model>()
 ```")]
     ///
     /// # Panics
-    /// If there is neither a scenario nor a load with operations, or if the workload's operations have
-    /// several requests, as those of `kafka` do.
+    /// If there is neither a scenario nor a load with operations.
     #[track_caller]
     #[doc(alias = "model_check")]
     pub fn every_order(&self, bounds: Bounds) -> Exploration {
-        let samples = if self.has_no_load() { Vec::new() } else { Sample::up_to(bounds.operations) };
+        let origins =
+            if self.has_no_load() { None } else { self.test_spec().origins(self.oracle(), bounds).ok() };
+        let origins = origins.unwrap_or_default();
         assert!(
-            !samples.is_empty() || !self.scripts.is_empty(),
+            !origins.is_empty() || !self.scripts.is_empty(),
             "model checking needs scenarios, or a load with operations"
         );
-        if let Operations::Workload(_) = self.operations
-            && let Err(error) = self.test_spec().check_support(bounds)
-        {
-            panic!("{error}");
-        }
         self.check_setup();
 
-        let mut result =
-            maelstrom::logging::silenced(|| model_check::check(&|| self.setup(&samples, bounds)));
+        let create_setup = &|bounds, origins: &[Origin]| self.setup(bounds, origins);
+        let mut result = model_check::check(Plan { create_setup, origins: &origins, bounds });
         result.ignored_options = self.ignored_options();
 
         if let Some(failure) = &result.failure
             && debugger::is_requested()
         {
-            return self.replay(&failure.trace(), bounds);
+            return self.replay(&failure.trace());
         }
         result
+    }
+
+    /// Gives the model checker an exact fingerprint of a node: states are merged if this returns equal values,
+    /// and their storage, timers and waiting tasks are equal, too. It has to cover every field that a handler or
+    /// a property reads.
+    ///
+    /// A node that implements `Hash` needs none. Without either, the model checker goes by `Debug`, and has to
+    /// test whether that shows everything.
+    ///
+    /// ```
+    /// use maelstrom::lock::Mutex;
+    /// use maelstrom_workbench::{Bounds, Simulation, workload::UniqueIds};
+    ///
+    /// #[derive(Default)]
+    /// struct Counter { last: std::cell::Cell<u64>, turn: Mutex<()> }
+    ///
+    /// #[maelstrom::node]
+    /// impl Counter {
+    ///     #[rpc(reply(id))]
+    ///     async fn generate(&self) -> u64 {
+    ///         let _turn = self.turn.lock().await;
+    ///         self.last.replace(self.last.get() + 1)
+    ///     }
+    /// }
+    ///
+    /// let test = Simulation::<Counter>::new(UniqueIds).nodes(1).fingerprint(|node| node.last.get());
+    /// test.every_order(Bounds::default()).assert_valid();
+    /// ```
+    #[must_use]
+    pub fn fingerprint<H: Hash>(mut self, of_node: impl Fn(&N) -> H + Send + Sync + 'static) -> Self {
+        let hash = move |state: &dyn Any| Digest::of(state.downcast_ref().map(&of_node)).bits();
+        self.fingerprint = Some(Arc::new(hash));
+        self
     }
 
     /// Replays a trace: a counterexample of [`every_order`](Self::every_order), with or without the numbers
@@ -101,7 +138,7 @@ Simulation::<Register>::model::<Model>()
     #[doc(alias = "replay")]
     pub fn in_order(&self, order: &str) -> Exploration {
         match order.parse() {
-            Ok(trace) => self.replay(&trace, Bounds::default()),
+            Ok(trace) => self.replay(&trace),
             Err(error) => Exploration::unsupported(self.workload().name(), error),
         }
     }
@@ -110,7 +147,7 @@ Simulation::<Register>::model::<Model>()
     pub(super) fn open_by_hand(&self, run: &Run, turning_point: Option<&TurningPoint>) {
         let until = last_good_time(run, turning_point);
         let origin = Origin::TimedRun { seed: run.seed, is_varied: self.is_varied, until };
-        let trace = Trace::new(Some(origin), Vec::new());
+        let trace = Trace::starting_at(Some(origin));
 
         ByHand::new(self.setup_of_trace(&trace, Bounds::default().without_limits())).open(&trace, None);
     }
@@ -139,12 +176,12 @@ Simulation::<Register>::model::<Model>()
         options.into_iter().filter_map(|(name, is_set)| is_set.then_some(name)).collect()
     }
 
-    fn replay(&self, trace: &Trace, bounds: Bounds) -> Exploration {
-        replay_or_debug(&|bounds| self.setup_of_trace(trace, bounds), bounds, trace)
+    fn replay(&self, trace: &Trace) -> Exploration {
+        replay_or_debug(&|bounds| self.setup_of_trace(trace, bounds), trace)
     }
 
     fn setup_of_trace(&self, trace: &Trace, bounds: Bounds) -> Setup {
-        let setup = self.setup(trace.sample().as_slice(), bounds);
+        let setup = self.setup(bounds, trace.origin_of_scripts().as_slice());
         let Some(Origin::TimedRun { seed, is_varied, until }) = trace.origin else { return setup };
 
         let options = Self { is_varied, ..self.clone() }.options_of(seed, true);
@@ -160,27 +197,42 @@ Simulation::<Register>::model::<Model>()
         Setup { start_node, prefix: Some(prefix), scripts, ..setup }
     }
 
-    fn setup(&self, samples: &[Sample], bounds: Bounds) -> Setup {
+    fn setup(&self, bounds: Bounds, origins: &[Origin]) -> Setup {
         let config = Arc::clone(&self.config);
         let start_node: StartNode = Rc::new(move |start| {
-            let options = EngineOptions::new(start.untimed_seed()).stored(start.stored);
-            Ok(Box::new(Engine::<N>::new(config(start.node), options.fingerprints(bounds.duplicates > 0))))
+            let options =
+                EngineOptions::new(start.untimed_seed()).stored(start.stored).unix_epoch(start.epoch);
+            Ok(Box::new(Engine::<N>::new(config(start.node), options.fingerprints(bounds.has_unique_ids()))))
         });
 
         let setup = match &self.operations {
-            Operations::Workload(_) => Setup::of_workload(self.test_spec(), start_node, bounds, samples),
+            Operations::Workload(_) => Setup::of_workload(self.test_spec(), start_node, bounds, origins),
             Operations::Typed(typed) => {
-                let oracle = Oracle::Calls { model: self.specification, has_load: !self.has_no_load() };
-                let scripts = match samples {
+                let oracle = self.oracle();
+                let scripts = match origins {
                     [] => vec![self.typed_scripts(None)],
-                    _ => samples.iter().map(|sample| self.typed_scripts(Some(*sample))).collect(),
+                    _ => origins.iter().map(|origin| self.typed_scripts(Some(*origin))).collect(),
                 };
                 let independent_by = typed.independent_by.clone();
                 Setup { scripts, independent_by, ..Setup::new(self.test_spec(), start_node, oracle, bounds) }
             }
         };
 
-        Setup { node_type: format!("`{}`", type_name::<N>()), properties: self.properties.clone(), ..setup }
+        Setup {
+            node_type: format!("`{}`", type_name::<N>()),
+            properties: self.properties.clone(),
+            fingerprint: self.fingerprint.clone(),
+            ..setup
+        }
+    }
+
+    fn oracle(&self) -> Oracle {
+        match self.operations {
+            Operations::Workload(_) => Oracle::EveryHistory,
+            Operations::Typed(_) => {
+                Oracle::Calls { model: self.specification, has_load: !self.has_no_load() }
+            }
+        }
     }
 
     fn test_spec(&self) -> TestSpec {
@@ -193,11 +245,11 @@ Simulation::<Register>::model::<Model>()
         TestSpec { workload, options, checks: self.checks() }
     }
 
-    /// Returns the clients that perform a sample of the load, followed by the scenarios.
-    fn typed_scripts(&self, sample: Option<Sample>) -> Scripts {
+    /// Returns the clients that perform a sample of the load, if that is the origin, followed by the scenarios.
+    fn typed_scripts(&self, origin: Option<Origin>) -> Scripts {
         let mut clients = Vec::new();
 
-        if let Some(sample) = sample
+        if let Some(Origin::Sample(sample)) = origin
             && let Some(draw) = &self.draw
         {
             for (client, nodes) in sample.nodes_of_clients(self.options.nodes.len()).into_iter().enumerate() {
@@ -206,17 +258,18 @@ Simulation::<Register>::model::<Model>()
         }
         clients.extend(self.scripts.iter().cloned().map(scenario_script::<N>));
 
-        Scripts { clients, origin: sample.map(Origin::Sample) }
+        Scripts { clients, origin }
     }
 }
 
 /// Replays a trace. If the environment asks for the step debugger, it opens the trace there and does not
 /// return.
-pub(super) fn replay_or_debug(setup: &dyn Fn(Bounds) -> Setup, bounds: Bounds, trace: &Trace) -> Exploration {
-    let replayed = model_check::replay(setup, bounds, trace);
+pub(super) fn replay_or_debug(setup: &dyn Fn(Bounds) -> Setup, trace: &Trace) -> Exploration {
+    let replayed = model_check::replay(setup, trace);
 
     if debugger::is_requested() {
-        ByHand::new(setup(replayed.bounds)).open(trace, None);
+        let trace = Trace { version: Some(replayed.version), ..trace.clone() };
+        ByHand::new(setup(replayed.bounds)).open(&trace, None);
     }
     replayed.result
 }

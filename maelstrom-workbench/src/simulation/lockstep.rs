@@ -15,7 +15,7 @@ use std::{
 
 use maelstrom::{
     NodeId,
-    engine::{BlockingHandler, Failure, LogLine, Output, OutputLine},
+    engine::{BlockingHandler, Failure, LogLine, Output, OutputLine, RuntimeHashes, StateHash, StepUses},
 };
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 
@@ -98,7 +98,10 @@ pub(super) struct LockstepProcess {
     blocking: BlockingHandlers,
     /// The answers to the last questions for its state.
     state: Option<String>,
-    fingerprint: Option<NodeHashes>,
+    released_state_hash: Option<u64>,
+    hashes: Option<NodeHashes>,
+    /// `None` unless it makes observed steps.
+    uses: Option<StepUses>,
 }
 
 impl LockstepProcess {
@@ -112,7 +115,9 @@ impl LockstepProcess {
         let (seed, blocking, fingerprints) = match mode {
             Mode::Timed(blocking) => (node_seed(seed, name, start.restarts), Rc::clone(blocking), None),
             Mode::Untimed(bounds) => {
-                (start.untimed_seed(), Rc::default(), Some(format!("fingerprints {}", bounds.duplicates)))
+                program.env("MAELSTROM_LOCKSTEP_OBSERVE", "1");
+                let command = format!("fingerprints {}", u8::from(bounds.has_unique_ids()));
+                (start.untimed_seed(), Rc::default(), Some(command))
             }
         };
         let mut child = program
@@ -138,7 +143,9 @@ impl LockstepProcess {
             handled: None,
             blocking,
             state: None,
-            fingerprint: None,
+            released_state_hash: None,
+            hashes: None,
+            uses: None,
         };
         let stored = (!start.stored.is_empty()).then(|| format!("stored {}", start.stored.to_batch()));
         let mut commands = stored
@@ -223,7 +230,12 @@ impl LockstepProcess {
             "state" => self.state = serde_json::from_str(rest)?,
             "fingerprint" => {
                 let hashes: Option<[u64; 2]> = serde_json::from_str(rest)?;
-                self.fingerprint = hashes.map(|[state, engine]| NodeHashes { state, engine });
+                self.released_state_hash = hashes.map(|[state, _]| state);
+            }
+            "hashes" => self.hashes = parse_hashes(rest)?,
+            "uses" => {
+                let (clock, rng) = rest.trim_end().split_once(' ').ok_or_else(unknown)?;
+                self.uses = Some(StepUses { clock: clock == "true", rng: rng == "true" });
             }
             "failure" | "ended" => {
                 let text: String = serde_json::from_str(rest)?;
@@ -274,10 +286,28 @@ impl SimulatedNode for LockstepProcess {
         self.step(&format!("step {name}"))
     }
 
-    fn fingerprint(&mut self) -> Option<NodeHashes> {
+    fn released_state_hash(&mut self) -> Option<u64> {
         // A program that has ended fails in its next step.
         self.step("fingerprint").ok()?;
-        self.fingerprint.take()
+        self.released_state_hash.take()
+    }
+
+    fn is_observable(&self) -> bool {
+        self.uses.is_some()
+    }
+
+    fn begin_observed_step(&mut self, name: u64, outcome: u16) -> io::Result<()> {
+        self.step(&format!("observe {name} {outcome}"))
+    }
+
+    fn step_uses(&self) -> StepUses {
+        self.uses.unwrap_or_default()
+    }
+
+    fn hashes(&mut self, now: Duration) -> Option<NodeHashes> {
+        self.uses?;
+        self.step(&format!("hashes {}", now.as_nanos())).ok()?;
+        self.hashes.take()
     }
 }
 
@@ -287,6 +317,17 @@ impl Drop for LockstepProcess {
         let _ = self.child.kill();
         let _ = self.child.wait();
     }
+}
+
+fn parse_hashes(json: &str) -> serde_json::Result<Option<NodeHashes>> {
+    let Some((state, is_exact, storage, pending)) = serde_json::from_str(json)? else { return Ok(None) };
+
+    let state = match state {
+        Some(hash) if is_exact => StateHash::Exact(hash),
+        Some(hash) => StateHash::Shown(hash),
+        None => StateHash::Hidden,
+    };
+    Ok(Some(NodeHashes { state, runtime: RuntimeHashes { storage, pending } }))
 }
 
 fn number_or_dash(text: &str) -> Result<Option<u64>, std::num::ParseIntError> {

@@ -30,7 +30,7 @@ use crate::{
     checker::{ConsistencyModels, RequiredAvailability},
     cluster::ClusterOptions,
     harness::properties::Property,
-    model_check::Specification,
+    model_check::{HashState, Specification},
     nemesis::Nemesis,
     network::{Distribution, SIMULATED_HOP},
     schedule::Schedule,
@@ -89,6 +89,7 @@ pub struct Simulation<N: Node> {
     properties: Vec<Property>,
     /// Creates the model for the model checker.
     specification: Option<fn() -> Specification>,
+    fingerprint: Option<HashState>,
     config: Arc<dyn Fn(usize) -> N::Config + Send + Sync>,
     options: ClusterOptions,
     /// If it is not set, `options` has the total number of clients.
@@ -128,6 +129,7 @@ impl<N: Node> Simulation<N> {
             draw: None,
             properties: Vec::new(),
             specification: None,
+            fingerprint: None,
             config: Arc::new(no_config),
             options,
             clients_per_node: Some(1),
@@ -399,6 +401,7 @@ impl<N: Node> Clone for Simulation<N> {
             scripts: self.scripts.clone(),
             draw: self.draw.clone(),
             properties: self.properties.clone(),
+            fingerprint: self.fingerprint.clone(),
             config: Arc::clone(&self.config),
             options: self.options.clone(),
             allowed: self.allowed.clone(),

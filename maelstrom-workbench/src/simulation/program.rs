@@ -19,14 +19,16 @@ use crate::{
     cluster::ClusterOptions,
     debugger::{self, ByHand},
     harness::node::NodeStart,
-    model_check::{self, Bounds, Exploration, Setup, TestSpec},
-    trace::{Sample, Trace},
+    model_check::{self, Bounds, Exploration, Oracle, Plan, Setup, TestSpec},
+    trace::{Origin, Trace},
     turning_point::TurningPoint,
     workload::Workload,
 };
 
 /// The maximum number of processes that are kept running for each node, each in another state.
 const MAX_PROCESSES: usize = 8;
+/// The number of steps in each optional part of the audit. Every few of them cost a process.
+const AUDIT_STEPS: usize = 1_500;
 
 /// A program that is built on [`maelstrom::run`], and the test of it.
 #[derive(Debug)]
@@ -57,13 +59,14 @@ impl Program {
     /// need a new process.
     ///
     /// # Errors
-    /// If the workload can't be model checked, or the bounds allow no operations.
+    /// If the bounds allow no operations.
     #[doc(alias = "model_check")]
     pub fn every_order(&self, bounds: Bounds) -> io::Result<Exploration> {
-        self.test.check_support(bounds).map_err(io::Error::other)?;
+        let origins = self.test.origins(Oracle::EveryHistory, bounds).map_err(io::Error::other)?;
 
-        let samples = Sample::up_to(bounds.operations);
-        let result = model_check::check(&|| self.setup(Mode::Untimed(bounds), Stdio::null, &samples));
+        let create_setup =
+            &|bounds, origins: &[Origin]| self.setup(Mode::Untimed(bounds), Stdio::null, origins);
+        let result = model_check::check(Plan { create_setup, origins: &origins, bounds });
 
         Ok(match &result.failure {
             Some(failure) if debugger::is_requested() => self.replay(&failure.trace()),
@@ -84,8 +87,8 @@ impl Program {
     #[doc(alias = "debugger")]
     pub fn by_hand(&self, order: &str) -> ByHand {
         // `ByHand::serve` reports a trace that can't be read.
-        let trace = order.parse().unwrap_or_default();
-        ByHand::new(self.setup_of_trace(&trace, Bounds::default().without_limits()))
+        let trace: Trace = order.parse().unwrap_or_default();
+        ByHand::new(self.setup_of_trace(&trace, Bounds::for_trace(&trace.settings)))
     }
 
     /// Opens a failing run that was [simulated](super::lockstep::simulate) in the step debugger, at its last
@@ -112,20 +115,24 @@ impl Program {
     }
 
     fn replay(&self, trace: &Trace) -> Exploration {
-        replay_or_debug(&|bounds| self.setup_of_trace(trace, bounds), Bounds::default(), trace)
+        replay_or_debug(&|bounds| self.setup_of_trace(trace, bounds), trace)
     }
 
     fn setup_of_trace(&self, trace: &Trace, bounds: Bounds) -> Setup {
-        self.setup(Mode::Untimed(bounds), Stdio::inherit, trace.sample().as_slice())
+        self.setup(Mode::Untimed(bounds), Stdio::inherit, trace.origin_of_scripts().as_slice())
     }
 
-    fn setup(&self, mode: Mode, stderr: fn() -> Stdio, samples: &[Sample]) -> Setup {
+    fn setup(&self, mode: Mode, stderr: fn() -> Stdio, origins: &[Origin]) -> Setup {
         let bounds = match mode {
             Mode::Untimed(bounds) => bounds,
             Mode::Timed(_) => Bounds::default().without_limits(),
         };
         let start = start_node(&self.path, &self.args, stderr, &self.test.options, mode);
 
-        Setup { max_running: MAX_PROCESSES, ..Setup::of_workload(self.test.clone(), start, bounds, samples) }
+        Setup {
+            max_running: MAX_PROCESSES,
+            audit_steps: AUDIT_STEPS,
+            ..Setup::of_workload(self.test.clone(), start, bounds, origins)
+        }
     }
 }

@@ -12,13 +12,40 @@ use std::time::Duration;
 pub(crate) struct Trace {
     /// `None` if it begins with a new cluster, and has no clients but the test's scenarios.
     pub(crate) origin: Option<Origin>,
+    pub(crate) settings: Settings,
+    /// `None` if its text names no version.
+    pub(crate) version: Option<Version>,
     pub(crate) steps: Vec<Step>,
     pub(crate) captions: Vec<Caption>,
 }
 
+/// The version of the format, which decides what nodes and services draw.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Version {
+    /// Version 1: a hash of the state and of the input seeds each step.
+    Released,
+    /// Version 2: each step names its [`Outcome`].
+    Current,
+}
+
+/// The options of a search that change what its steps mean.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Settings {
+    pub(crate) has_remote_clients: bool,
+    pub(crate) has_synchronized_clocks: bool,
+    /// The outcome of each node's first start. Empty if all have the first.
+    pub(crate) start_outcomes: Vec<Outcome>,
+}
+
+/// Selects one result of a step that has several: the random numbers of a node, or the answer of a service.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub(crate) struct Outcome(pub(crate) u16);
+
 /// What has to be set up before the first step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Origin {
+    /// Each operation of a client is a choice.
+    Enumerated,
     /// Clients follow sampled scripts.
     Sample(Sample),
     /// A timed simulation runs up to a time. `Simulation::find` may have varied its options.
@@ -34,7 +61,13 @@ pub(crate) struct Sample {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Step {
+pub(crate) struct Step {
+    pub(crate) event: Event,
+    pub(crate) outcome: Outcome,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Event {
     /// Something happens to a message. Delivering a client's request that is not in flight invokes it.
     Message {
         label: Label,
@@ -42,7 +75,11 @@ pub(crate) enum Step {
         /// The number of messages in flight that have the same label and were sent earlier.
         skip: usize,
     },
+    /// A node's timers fire until one has a visible effect.
     Timer {
+        node: String,
+    },
+    NextTimer {
         node: String,
     },
     Kill {
@@ -82,14 +119,24 @@ pub(crate) struct Caption {
 }
 
 impl Trace {
-    pub(crate) fn new(origin: Option<Origin>, steps: Vec<Step>) -> Self {
-        Self { origin, steps, captions: Vec::new() }
+    /// Returns a trace without steps.
+    pub(crate) fn starting_at(origin: Option<Origin>) -> Self {
+        Self { origin, ..Self::default() }
     }
 
-    pub(crate) fn sample(&self) -> Option<Sample> {
-        match self.origin? {
-            Origin::Sample(sample) => Some(sample),
-            Origin::TimedRun { .. } => None,
-        }
+    /// Returns its origin if that says what clients do.
+    pub(crate) fn origin_of_scripts(&self) -> Option<Origin> {
+        self.origin.filter(|origin| !matches!(origin, Origin::TimedRun { .. }))
     }
+}
+
+impl Outcome {
+    /// Of a service, this is the newest answer.
+    pub(crate) const FIRST: Self = Self(0);
+    /// The most stale answer of a service, however many it has.
+    pub(crate) const STALEST: Self = Self(u16::MAX - 1);
+    /// The only one in traces of [`Version::Released`].
+    pub(crate) const RELEASED: Self = Self(u16::MAX);
+    /// The maximum number of outcomes of a step.
+    pub(crate) const MAX_COUNT: u16 = Self::STALEST.0;
 }

@@ -2,11 +2,16 @@
 
 use std::{fmt, str::FromStr, time::Duration};
 
-use super::{Caption, Fate, Label, Origin, Sample, Step, Trace};
+use super::{Caption, Event, Fate, Label, Origin, Outcome, Sample, Settings, Step, Trace, Version};
 use crate::{
     checker::format::count,
     format_version::{self, Format, VersionError, version_in_comment},
 };
+
+const ENUMERATED: &str = "the clients choose their operations";
+const REMOTE_CLIENTS: &str = "the messages of clients take time";
+const SYNCHRONIZED_CLOCKS: &str = "all nodes share one clock";
+const START_OUTCOMES: &str = "the nodes start with outcomes ";
 
 impl Trace {
     /// Parses lines, with or without the numbers that a printed counterexample has.
@@ -15,17 +20,23 @@ impl Trace {
 
         for line in lines {
             let line = without_number(line.trim());
-            if line.is_empty() || version_in_comment(line).is_some() {
+            let is_header = trace.steps.is_empty();
+            if line.is_empty() || is_header && trace.settings.parse_line(line) {
                 continue;
             }
 
-            let is_first = trace.origin.is_none() && trace.steps.is_empty();
-            if let Some(comment) = line.strip_prefix('#') {
+            if let Some(version) = version_in_comment(line) {
+                trace.version =
+                    Some(if version.parse() == Ok(1) { Version::Released } else { Version::Current });
+            } else if let Some(comment) = line.strip_prefix('#') {
                 trace.add_comment(comment);
-            } else if is_first && let Some(origin) = Origin::parse(line) {
+            } else if is_header
+                && trace.origin.is_none()
+                && let Some(origin) = Origin::parse(line)
+            {
                 trace.origin = Some(origin);
             } else {
-                trace.steps.push(Step::parse(line).unwrap_or_else(|| Step::Unrecognized(line.to_owned())));
+                trace.steps.push(Step::parse(line));
             }
         }
         trace
@@ -33,7 +44,13 @@ impl Trace {
 
     /// Returns the contents of its file, which begins with the version of the format.
     pub(crate) fn to_file(&self) -> String {
-        format!("{}{self}", Format::Steps.comment())
+        let version = if self.version == Some(Version::Released) { 1 } else { Format::Steps.version() };
+        format!("{}{self}", format_version::comment(version))
+    }
+
+    /// Returns the lines before the first step.
+    pub(crate) fn header(&self) -> Vec<String> {
+        self.origin.iter().map(Origin::to_string).chain(self.settings.lines()).collect()
     }
 
     /// Adjacent comments are one caption, in which an empty one begins a paragraph.
@@ -59,8 +76,8 @@ impl FromStr for Trace {
 
 impl fmt::Display for Trace {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if let Some(origin) = self.origin {
-            writeln!(f, "{origin}")?;
+        for line in self.header() {
+            writeln!(f, "{line}")?;
         }
 
         for position in 0..=self.steps.len() {
@@ -75,8 +92,54 @@ impl fmt::Display for Trace {
     }
 }
 
+impl Settings {
+    /// Applies a line. Returns whether it is a setting.
+    fn parse_line(&mut self, line: &str) -> bool {
+        let start_outcomes = || line.strip_prefix(START_OUTCOMES)?.split(',').map(Outcome::parse).collect();
+
+        if line == REMOTE_CLIENTS {
+            self.has_remote_clients = true;
+        } else if line == SYNCHRONIZED_CLOCKS {
+            self.has_synchronized_clocks = true;
+        } else if let Some(outcomes) = start_outcomes() {
+            self.start_outcomes = outcomes;
+        } else {
+            return false;
+        }
+        true
+    }
+
+    fn lines(&self) -> impl Iterator<Item = String> {
+        let outcomes: Vec<String> = self.start_outcomes.iter().map(Outcome::to_string).collect();
+
+        let lines = [
+            self.has_remote_clients.then(|| REMOTE_CLIENTS.to_owned()),
+            self.has_synchronized_clocks.then(|| SYNCHRONIZED_CLOCKS.to_owned()),
+            (!outcomes.is_empty()).then(|| format!("{START_OUTCOMES}{}", outcomes.join(", "))),
+        ];
+        lines.into_iter().flatten()
+    }
+}
+
+impl Outcome {
+    fn parse(number: &str) -> Option<Self> {
+        let index = number.trim().parse::<u16>().ok()?.checked_sub(1)?;
+        (index < Self::MAX_COUNT).then_some(Self(index))
+    }
+}
+
+/// Its number, from 1.
+impl fmt::Display for Outcome {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}", u32::from(self.0) + 1)
+    }
+}
+
 impl Origin {
     fn parse(line: &str) -> Option<Self> {
+        if line == ENUMERATED {
+            return Some(Self::Enumerated);
+        }
         if let Some(sample) = line.strip_prefix("the load has ") {
             let (operations, seed) = sample.split_once(", of draw ")?;
             let (operations, _noun) = operations.split_once(' ')?;
@@ -99,6 +162,7 @@ impl Origin {
 impl fmt::Display for Origin {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match *self {
+            Self::Enumerated => f.write_str(ENUMERATED),
             Self::Sample(Sample { operations, seed }) => {
                 write!(f, "the load has {}, of draw {seed}", count(operations, "operation"))
             }
@@ -111,7 +175,29 @@ impl fmt::Display for Origin {
 }
 
 impl Step {
+    fn parse(line: &str) -> Self {
+        let with_outcome = line.strip_suffix(')').and_then(|line| line.rsplit_once(" (outcome "));
+        let with_outcome = with_outcome.and_then(|(event, number)| Some((event, Outcome::parse(number)?)));
+        let (event, outcome) = with_outcome.unwrap_or((line, Outcome::FIRST));
+
+        Self { event: Event::parse(event).unwrap_or_else(|| Event::Unrecognized(event.to_owned())), outcome }
+    }
+}
+
+impl fmt::Display for Step {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.outcome {
+            Outcome::FIRST => self.event.fmt(f),
+            outcome => write!(f, "{} (outcome {outcome})", self.event),
+        }
+    }
+}
+
+impl Event {
     fn parse(line: &str) -> Option<Self> {
+        if let Some(node) = between(line, "only the next timer of ", " fires") {
+            return Some(Self::NextTimer { node: node.to_owned() });
+        }
         if let Some(node) = between(line, "a timer of ", " fires") {
             return Some(Self::Timer { node: node.to_owned() });
         }
@@ -134,7 +220,7 @@ impl Step {
     }
 }
 
-impl fmt::Display for Step {
+impl fmt::Display for Event {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Message { label, fate, skip: 0 } => write!(f, "{label}{}", fate.suffix()),
@@ -142,6 +228,7 @@ impl fmt::Display for Step {
                 write!(f, "{label}{} (number {} of those in flight)", fate.suffix(), skip + 1)
             }
             Self::Timer { node } => write!(f, "a timer of {node} fires"),
+            Self::NextTimer { node } => write!(f, "only the next timer of {node} fires"),
             Self::Kill { node } => write!(f, "{node} is killed, and restarts"),
             Self::Unrecognized(line) => f.write_str(line),
         }
@@ -204,6 +291,7 @@ n0 → n1: gossip {"text":"a: b → c {} is lost"}
 n0 → n1: gossip {"message":7} is lost (number 2 of those in flight)
 n0 → n1: ping (and it stays in flight)
 a timer of n0 fires
+only the next timer of n0 fires (outcome 3)
 n1 is killed, and restarts
 # The end.
 "#;
@@ -213,14 +301,21 @@ n1 is killed, and restarts
         for origin in [
             "",
             "the load has 1 operation, of draw 7\n",
+            "the clients choose their operations\nall nodes share one clock\n",
+            "the messages of clients take time\nthe nodes start with outcomes 1, 4\n",
             "the run of seed 3 is left after 25 ns\n",
             "the varied run of seed 3 is left after 25 ns\n",
         ] {
-            let file = format!("# format-version: 1\n{origin}{STEPS}");
-            let trace: Trace = file.parse().unwrap();
+            for version in [1, 2] {
+                let file = format!("# format-version: {version}\n{origin}{STEPS}");
+                let trace: Trace = file.parse().unwrap();
 
-            assert_eq!(trace.to_file(), file);
-            assert!(!trace.steps.iter().any(|step| matches!(step, Step::Unrecognized(_))), "{trace:?}");
+                assert_eq!(trace.to_file(), file);
+                assert!(
+                    !trace.steps.iter().any(|step| matches!(step.event, Event::Unrecognized(_))),
+                    "{trace:?}"
+                );
+            }
         }
     }
 
@@ -233,8 +328,9 @@ n1 is killed, and restarts
         ]);
 
         let label = Label { src: "n0".into(), dest: "n1".into(), kind: "ping".into(), fields: None };
-        let lost = Step::Message { label, fate: Fate::Lost, skip: 2 };
-        assert_eq!(trace.sample(), Some(Sample { operations: 2, seed: 5 }));
-        assert_eq!(trace.steps, [lost, Step::Unrecognized("n0 sleeps".into())]);
+        let lost = Event::Message { label, fate: Fate::Lost, skip: 2 };
+        assert_eq!(trace.origin, Some(Origin::Sample(Sample { operations: 2, seed: 5 })));
+        let events = [lost, Event::Unrecognized("n0 sleeps".into())];
+        assert_eq!(trace.steps, events.map(|event| Step { event, outcome: Outcome::FIRST }));
     }
 }

@@ -3,7 +3,7 @@
 use maelstrom_check::checker::{CheckResult, Options, check_set_full};
 
 use super::{
-    Generator, Op, RequestBody, Workload, fields,
+    Domain, Generator, Op, RequestBody, Workload, fields,
     g_set::list,
     generator::{add_or_read, count_up},
 };
@@ -20,6 +20,10 @@ impl Workload for Broadcast {
 
     fn generator(&self) -> Box<dyn Generator> {
         Box::new(add_or_read("broadcast", count_up()))
+    }
+
+    fn domain(&self, earlier: &[Op]) -> Option<Domain> {
+        Some(Domain::of_set("broadcast", earlier))
     }
 
     fn request(&self, op: &Op) -> RequestBody {

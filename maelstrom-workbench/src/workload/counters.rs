@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use maelstrom_check::checker::{CheckResult, Options, check_counter};
 
-use super::{Generator, GeneratorContext, Op, RequestBody, Workload, fields, generator::add_or_read};
+use super::{Domain, Generator, GeneratorContext, Op, RequestBody, Workload, fields, generator::add_or_read};
 use crate::{Value, history::History, random::Stream};
 
 /// Clients add numbers from −5 to 4 to a counter, and read it.
@@ -23,6 +23,10 @@ impl Workload for PnCounter {
     fn generator(&self) -> Box<dyn Generator> {
         let delta = |random: &mut Stream| i64::try_from(random.below(10)).expect("it is below ten") - 5;
         Box::new(add_or_read("add", move |random| delta(random).into()))
+    }
+
+    fn domain(&self, _earlier: &[Op]) -> Option<Domain> {
+        Some(Domain::part([Op::new("add", 2), Op::new("add", -1), Op::new("read", Value::Null)]))
     }
 
     fn request(&self, op: &Op) -> RequestBody {
@@ -78,6 +82,10 @@ impl Workload for GCounter {
                 }
             }
         })
+    }
+
+    fn domain(&self, _earlier: &[Op]) -> Option<Domain> {
+        Some(Domain::part([Op::new("add", 1), Op::new("add", 2), Op::new("read", Value::Null)]))
     }
 
     fn request(&self, op: &Op) -> RequestBody {

@@ -1,8 +1,10 @@
 //! The echo workload.
 
+use std::collections::BTreeSet;
+
 use maelstrom_check::checker::{self, CheckResult, Options};
 
-use super::{Generator, GeneratorContext, Op, RequestBody, Workload, fields};
+use super::{Domain, Generator, GeneratorContext, Op, RequestBody, Workload, fields};
 use crate::{Value, history::History, random::Stream};
 
 /// Clients send texts, and expect them back.
@@ -18,6 +20,11 @@ impl Workload for Echo {
         Box::new(|random: &mut Stream, _: &GeneratorContext| {
             Op::new("echo", format!("Please echo {}", random.below(128)))
         })
+    }
+
+    fn domain(&self, earlier: &[Op]) -> Option<Domain> {
+        let texts = BTreeSet::from([0, earlier.len()]);
+        Some(Domain::part(texts.into_iter().map(|text| Op::new("echo", format!("Please echo {text}")))))
     }
 
     fn request(&self, op: &Op) -> RequestBody {

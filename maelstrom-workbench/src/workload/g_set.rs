@@ -3,7 +3,7 @@
 use maelstrom_check::checker::{CheckResult, Options, check_set_full};
 
 use super::{
-    Generator, Op, RequestBody, Workload, fields,
+    Domain, Generator, Op, RequestBody, Workload, fields,
     generator::{add_or_read, count_up},
 };
 use crate::{Value, history::History};
@@ -19,6 +19,10 @@ impl Workload for GSet {
 
     fn generator(&self) -> Box<dyn Generator> {
         Box::new(add_or_read("add", count_up()))
+    }
+
+    fn domain(&self, earlier: &[Op]) -> Option<Domain> {
+        Some(Domain::of_set("add", earlier))
     }
 
     fn request(&self, op: &Op) -> RequestBody {

@@ -4,7 +4,7 @@ use std::{collections::BTreeMap, time::Duration};
 
 use maelstrom_check::checker::{self, CheckResult, Options};
 
-use super::{Generator, GeneratorContext, Op, RequestBody, Workload, fields};
+use super::{Domain, Generator, GeneratorContext, Op, RequestBody, Workload, fields};
 use crate::{Difference, Quirk, Value, history::History, network::Latency, random::Stream};
 
 /// Clients read, write, and compare-and-set the values of a few keys.
@@ -28,6 +28,18 @@ impl Workload for LinKv {
     fn generator(&self) -> Box<dyn Generator> {
         let mut groups = Groups::default();
         Box::new(move |random: &mut Stream, context: &GeneratorContext| groups.next(random, context))
+    }
+
+    /// One key and two values, which are interchangeable until one is used.
+    fn domain(&self, earlier: &[Op]) -> Option<Domain> {
+        let op = |f, value: Value| Op::new(f, vec![0.into(), value]);
+        let mut operations =
+            vec![op("write", 1.into()), op("read", Value::Null), op("cas", vec![1, 2].into())];
+
+        if earlier.iter().any(|op| op.f != "read") {
+            operations.extend([op("write", 2.into()), op("cas", vec![2, 1].into())]);
+        }
+        Some(Domain::part(operations))
     }
 
     fn request(&self, op: &Op) -> RequestBody {

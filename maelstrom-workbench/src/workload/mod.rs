@@ -55,6 +55,7 @@
 
 mod broadcast;
 mod counters;
+mod domain;
 mod echo;
 mod g_set;
 mod generator;
@@ -76,6 +77,7 @@ pub use maelstrom_check::{COMMON_CHECKERS, CheckFn, check, checker_of};
 pub use self::{
     broadcast::Broadcast,
     counters::{GCounter, PnCounter},
+    domain::Domain,
     echo::Echo,
     g_set::GSet,
     generator::{FinalGenerator, Generator, GeneratorContext},
@@ -141,6 +143,15 @@ pub trait Workload {
     /// from the operation.
     fn operation_of(&self, request: &Value) -> Option<Op> {
         let _ = request;
+        None
+    }
+
+    /// Returns the few operations of which the model checker tries each at each node, after the `earlier` ones have
+    /// been invoked. Without them, it only samples scripts from the [generator](Self::generator).
+    ///
+    /// Leave out operations that differ from another only by a renaming of unused keys or values.
+    fn domain(&self, earlier: &[Op]) -> Option<Domain> {
+        let _ = earlier;
         None
     }
 

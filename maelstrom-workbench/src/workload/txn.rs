@@ -2,7 +2,7 @@
 
 use maelstrom_check::checker::{self, CheckResult, Options};
 
-use super::{Generator, GeneratorContext, Op, RequestBody, Workload, fields};
+use super::{Domain, Generator, GeneratorContext, Op, RequestBody, Workload, fields};
 use crate::{Value, history::History, random::Stream};
 
 /// Options of generated transactions.
@@ -48,6 +48,10 @@ impl Workload for TxnListAppend {
         generator(self.0, "append")
     }
 
+    fn domain(&self, earlier: &[Op]) -> Option<Domain> {
+        Some(domain(self.0, "append", earlier))
+    }
+
     fn request(&self, op: &Op) -> RequestBody {
         request(op)
     }
@@ -76,6 +80,10 @@ impl Workload for TxnRwRegister {
 
     fn generator(&self) -> Box<dyn Generator> {
         generator(self.0, "w")
+    }
+
+    fn domain(&self, earlier: &[Op]) -> Option<Domain> {
+        Some(domain(self.0, "w", earlier))
     }
 
     fn request(&self, op: &Op) -> RequestBody {
@@ -131,6 +139,34 @@ fn generator(options: TxnOptions, write: &'static str) -> Box<dyn Generator> {
         let length = 1 + random.below(options.max_txn_length.max(1));
         Op::new("txn", (0..length).map(|_| keys.operation(random, write)).collect::<Value>())
     })
+}
+
+/// Returns transactions on two keys, from which dirty writes, lost updates, write skew and fractured reads follow.
+fn domain(options: TxnOptions, write: &'static str, earlier: &[Op]) -> Domain {
+    let keys = [0, u64::from(options.key_count > 1)];
+    let shapes = [
+        [(write, 0), (write, 1)],
+        [("r", 0), ("r", 1)],
+        [("r", 0), (write, 0)],
+        [("r", 0), (write, 1)],
+        [("r", 1), (write, 0)],
+        [("r", 1), (write, 1)],
+    ];
+
+    let mut operations = Vec::new();
+    for shape in shapes {
+        let micro_op = |(position, (f, key)): (usize, (&str, usize))| {
+            let value = if f == "r" { Value::Null } else { (2 * earlier.len() + position + 1).into() };
+            Value::List(vec![f.into(), keys[key].into(), value])
+        };
+
+        let length = if options.max_txn_length > 1 { 2 } else { 1 };
+        operations.push(Op::new(
+            "txn",
+            shape.into_iter().enumerate().take(length).map(micro_op).collect::<Value>(),
+        ));
+    }
+    Domain::part(operations)
 }
 
 /// The maximum number of keys to draw from: each is twice as likely as the one before, and a draw has 64 bits.

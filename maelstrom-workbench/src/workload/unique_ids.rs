@@ -2,7 +2,7 @@
 
 use maelstrom_check::checker::{self, CheckResult, Options};
 
-use super::{Generator, GeneratorContext, Op, RequestBody, Workload, fields};
+use super::{Domain, Generator, GeneratorContext, Op, RequestBody, Workload, fields};
 use crate::{Value, history::History, random::Stream};
 
 /// Clients request ids, which must all differ.
@@ -16,6 +16,10 @@ impl Workload for UniqueIds {
 
     fn generator(&self) -> Box<dyn Generator> {
         Box::new(|_: &mut Stream, _: &GeneratorContext| Op::new("generate", Value::Null))
+    }
+
+    fn domain(&self, _earlier: &[Op]) -> Option<Domain> {
+        Some(Domain::whole([Op::new("generate", Value::Null)]))
     }
 
     fn request(&self, _op: &Op) -> RequestBody {

@@ -2,23 +2,24 @@
 //!
 //! Each distinct history has an id, and is checked once, as an extension of the one before it.
 
+mod evidence;
 mod linearizations;
 mod specification;
-mod verdicts;
 
 use std::{collections::BTreeSet, rc::Rc};
 
+pub(super) use self::evidence::{Evidence, Judgement};
 use self::linearizations::Linearizations;
 pub(crate) use self::specification::Specification;
-pub(super) use self::verdicts::Verdicts;
 use super::{
     bounds::ClientPlacement,
     doubt::Doubt,
     hashing::FastMap,
-    ids::{Address, ClientIndex, HistoryId, LocalStateId, MessageId},
-    local_steps::{Input, LocalSteps},
-    messages::Messages,
+    ids::{Address, ClientIndex, HistoryId, LocalStateId, MessageId, NodeIndex},
+    local_steps::{Cause, Input, LocalSteps},
+    messages::{Messages, Role, Sender},
     participant::Failure,
+    sessions::Sessions,
 };
 
 /// What is kept of a history besides each client's operations.
@@ -26,16 +27,20 @@ pub(super) enum Tracking {
     Nothing,
     /// The ways in which a model explains it.
     Linearizations(Box<Specification>),
-    /// The order of all requests and replies, which a workload's checker reads.
-    Events,
+    /// The order of all requests and replies, which a workload's checker reads. With sessions, it also
+    /// decides what clients send.
+    Events(Option<Sessions>),
 }
 
 pub(super) struct Histories {
+    /// Those of the first clients. The others send what the search or a person chooses.
     scripts: Vec<LocalSteps>,
+    clients: usize,
     tracking: Tracking,
     placement: ClientPlacement,
     all: Vec<Entry>,
     ids: FastMap<Rc<History>, HistoryId>,
+    after_addition: FastMap<(HistoryId, MessageId), HistoryId>,
     after_request: FastMap<(HistoryId, MessageId), HistoryId>,
     after_reply: FastMap<(HistoryId, MessageId), ClientStep>,
 }
@@ -45,12 +50,6 @@ pub(super) struct Histories {
 pub(super) struct ClientStep {
     pub(super) history: HistoryId,
     pub(super) requests: Rc<[MessageId]>,
-}
-
-/// A client that waits for no reply.
-pub(super) struct IdleClient {
-    pub(super) index: ClientIndex,
-    pub(super) next_msg_id: usize,
 }
 
 /// A request, with a reply that it has in some history.
@@ -89,13 +88,20 @@ struct Operation {
 }
 
 impl Histories {
-    pub(super) fn new(scripts: Vec<LocalSteps>, tracking: Tracking, placement: ClientPlacement) -> Self {
+    pub(super) fn new(
+        scripts: Vec<LocalSteps>,
+        clients: usize,
+        tracking: Tracking,
+        placement: ClientPlacement,
+    ) -> Self {
         Self {
             scripts,
+            clients,
             tracking,
             placement,
             all: Vec::new(),
             ids: FastMap::default(),
+            after_addition: FastMap::default(),
             after_request: FastMap::default(),
             after_reply: FastMap::default(),
         }
@@ -103,12 +109,11 @@ impl Histories {
 
     /// Starts all clients.
     pub(super) fn start(&mut self, messages: &mut Messages) -> ClientStep {
-        let mut history =
-            History { clients: vec![Client::default(); self.scripts.len()], events: Vec::new() };
+        let mut history = History { clients: vec![Client::default(); self.clients], events: Vec::new() };
 
         let mut requests = Vec::new();
         for client in (0..self.scripts.len()).map(ClientIndex::new) {
-            requests.extend(self.run_script(&mut history, client, Input::Start, messages));
+            requests.extend(self.run_script(&mut history, client, Cause::Start, messages));
         }
 
         ClientStep { history: self.intern(history, Linearizations::new()), requests: requests.into() }
@@ -123,11 +128,21 @@ impl Histories {
     ) -> HistoryId {
         let Address::Client(client) = messages.get(request).src else { return id };
 
-        let mut next = self.history(id).clone();
-        let operation = Operation { request, invoked_after: self.invocation_at_sending(&next), reply: None };
-        next.clients[client.index()].operations.push(operation);
+        if let Some(known) = self.after_addition.get(&(id, request)) {
+            return *known;
+        }
 
-        self.intern(next, self.all[id.index()].linearizations.clone())
+        let mut next = self.history(id).clone();
+        if messages.get(request).role == Role::Placeholder {
+            self.track_event(&mut next, request);
+        } else {
+            let invoked_after = self.invocation_at_sending(&next);
+            next.clients[client.index()].operations.push(Operation { request, invoked_after, reply: None });
+        }
+
+        let next = self.intern(next, self.all[id.index()].linearizations.clone());
+        self.after_addition.insert((id, request), next);
+        next
     }
 
     /// Returns the history after a client's request has arrived.
@@ -182,7 +197,11 @@ impl Histories {
             linearizations.complete(&before.history, request, from_asked, model, messages);
         }
 
-        let requests = self.run_script(&mut next, client, Input::Message(from_asked), messages);
+        let requests = if client.index() < self.scripts.len() {
+            self.run_script(&mut next, client, Cause::Message(from_asked), messages)
+        } else {
+            self.continue_session(&mut next, client, request, messages).into_iter().collect()
+        };
         let step = ClientStep { history: self.intern(next, linearizations), requests: requests.into() };
         self.after_reply.insert((id, reply), step.clone());
         Some(step)
@@ -201,28 +220,39 @@ impl Histories {
         &self.history(id).events
     }
 
-    pub(super) fn has_reply(&self, id: HistoryId, request: MessageId) -> bool {
-        self.history(id)
-            .operations()
-            .any(|operation| operation.request == request && operation.reply.is_some())
+    /// Whether a client waits for no reply.
+    pub(super) fn is_idle(&self, id: HistoryId, client: ClientIndex) -> bool {
+        let client = &self.history(id).clients[client.index()];
+        client.completed() == client.operations.len()
     }
 
-    pub(super) fn has_open_operations(&self, id: HistoryId) -> bool {
-        self.history(id).operations().any(|operation| operation.reply.is_none())
+    /// Returns the number of requests that a client has sent.
+    pub(super) fn requests(&self, id: HistoryId, client: ClientIndex) -> usize {
+        self.history(id).clients[client.index()].operations.len()
     }
 
-    pub(super) fn idle_client(&self, id: HistoryId) -> Option<IdleClient> {
-        let clients = &self.history(id).clients;
-        let index = clients.iter().position(|client| client.completed() == client.operations.len())?;
+    pub(super) fn sender(&self, id: HistoryId, client: ClientIndex, node: NodeIndex) -> Sender {
+        Sender { client, node, msg_id: self.requests(id, client) + 1 }
+    }
 
-        Some(IdleClient { index: ClientIndex::new(index), next_msg_id: clients[index].operations.len() + 1 })
+    pub(super) fn clients(&self) -> impl Iterator<Item = ClientIndex> + Clone + use<> {
+        (0..self.clients).map(ClientIndex::new)
+    }
+
+    pub(super) fn unscripted_clients(&self) -> impl Iterator<Item = ClientIndex> + Clone + use<> {
+        self.clients().skip(self.scripts.len())
+    }
+
+    /// Returns a client whose script has ended in no history.
+    pub(super) fn unfinished_client(&self) -> Option<ClientIndex> {
+        self.scripts.iter().position(|script| !script.has_finished()).map(ClientIndex::new)
     }
 
     /// Returns why the model can't check these histories, if it can't.
     pub(super) fn doubt(&self) -> Option<Doubt> {
         match &self.tracking {
             Tracking::Linearizations(model) => model.doubt.clone(),
-            Tracking::Nothing | Tracking::Events => None,
+            Tracking::Nothing | Tracking::Events(_) => None,
         }
     }
 
@@ -243,14 +273,14 @@ impl Histories {
         &mut self,
         history: &mut History,
         client: ClientIndex,
-        input: Input,
+        cause: Cause,
         messages: &mut Messages,
     ) -> Vec<MessageId> {
         let invoked_after = self.invocation_at_sending(history);
         let script = &mut self.scripts[client.index()];
         let client = &mut history.clients[client.index()];
 
-        let step = script.step(client.script, input, messages);
+        let step = script.step(client.script, Input::of(cause), messages);
         client.script = step.to;
 
         let requests = script.sent(step).to_vec();
@@ -260,12 +290,31 @@ impl Histories {
         requests
     }
 
+    /// Returns the next request of the operation whose request was just answered, if it has another.
+    fn continue_session(
+        &self,
+        history: &mut History,
+        client: ClientIndex,
+        answered: MessageId,
+        messages: &mut Messages,
+    ) -> Option<MessageId> {
+        let Tracking::Events(Some(sessions)) = &self.tracking else { return None };
+        let Address::Node(node) = messages.get(answered).dest else { return None };
+
+        let operations = &mut history.clients[client.index()].operations;
+        let sender = Sender { client, node, msg_id: operations.len() + 1 };
+        let request = sessions.further_request(sender, &history.events, messages)?;
+
+        operations.push(Operation { request, invoked_after: None, reply: None });
+        Some(request)
+    }
+
     fn invocation_at_sending(&self, history: &History) -> Option<Rc<[u8]>> {
         (self.placement == ClientPlacement::Remote).then(|| history.completed_counts())
     }
 
     fn track_event(&self, history: &mut History, event: MessageId) {
-        if let Tracking::Events = self.tracking {
+        if let Tracking::Events(_) = self.tracking {
             history.events.push(event);
         }
     }

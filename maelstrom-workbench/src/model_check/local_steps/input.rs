@@ -1,56 +1,72 @@
 //! The inputs by which local steps are looked up.
 
-use std::time::Duration;
-
-use crate::model_check::{
-    hashing::PinnedHash,
-    ids::MessageId,
-    messages::Messages,
-    participant::{Event, Firing},
+use std::{
+    hash::{Hash, Hasher},
+    time::Duration,
 };
 
-/// The number of timer inputs, which differ in the random numbers that the node draws.
-const TIMER_VARIANTS: u32 = 64;
+use crate::{
+    model_check::{
+        ids::MessageId,
+        messages::Messages,
+        participant::{Event, Firing},
+    },
+    trace::Outcome,
+};
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub(crate) enum Input {
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Input {
+    pub(crate) cause: Cause,
+    pub(crate) outcome: Outcome,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Cause {
     Start,
     Message(MessageId),
-    Timer {
-        variant: u32,
-    },
-    /// Time passes, but not enough for a timer to fire.
+    /// Timers fire until one has a visible effect.
+    Timers,
+    NextTimer,
+    /// Time passes, and the timers fire that become due.
     Wait {
-        millis: u32,
+        nanos: u64,
     },
 }
 
 impl Input {
-    /// Returns the input that fires a timer after the node has fired this many in a row.
-    ///
-    /// With a single one, a node that gossips to a random peer would choose the same peer for ever, since its
-    /// state does not change.
-    pub(crate) fn timer_after(fired: u32) -> Self {
-        Self::Timer { variant: fired % TIMER_VARIANTS }
+    /// Returns the input with the first outcome.
+    #[inline]
+    pub(crate) fn of(cause: Cause) -> Self {
+        Self { cause, outcome: Outcome::FIRST }
     }
 
+    pub(crate) fn wait(time: Duration) -> Self {
+        Self::of(Cause::Wait { nanos: u64::try_from(time.as_nanos()).unwrap_or(u64::MAX) })
+    }
+
+    /// `firing` is for [`Cause::Timers`].
     pub(super) fn event(self, firing: Firing, messages: &Messages) -> Event<'_> {
-        match self {
-            Self::Start => Event::Start,
-            Self::Message(id) => Event::Message(&messages.get(id).line),
-            Self::Timer { .. } => Event::Timers(firing),
-            Self::Wait { millis } => Event::Wait(Duration::from_millis(millis.into())),
+        match self.cause {
+            Cause::Start => Event::Start,
+            Cause::Message(id) => Event::Message(&messages.get(id).line),
+            Cause::Timers => Event::Timers(firing),
+            Cause::NextTimer => Event::Timers(Firing::Exactly(1)),
+            Cause::Wait { nanos } => Event::Wait(Duration::from_nanos(nanos)),
         }
     }
+}
 
-    /// Returns the seed of a step from a state. The numbers are arbitrary, but saved traces rely on them.
-    pub(super) fn seed(self, state: PinnedHash, messages: &Messages) -> PinnedHash {
-        state.and(match self {
-            Self::Start => PinnedHash(1),
-            Self::Message(id) => messages.get(id).hash,
-            Self::Timer { variant: 0 } => PinnedHash(0),
-            Self::Timer { variant } => PinnedHash((u32::MAX - 1 - variant).into()),
-            Self::Wait { millis } => PinnedHash(u64::MAX - u64::from(millis)),
-        })
+/// One word, since most of a search is looking up steps.
+impl Hash for Input {
+    #[inline]
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        let (kind, content) = match self.cause {
+            Cause::Start => (0, 0),
+            Cause::Message(id) => (1, id.index() as u64),
+            Cause::Timers => (2, 0),
+            Cause::NextTimer => (3, 0),
+            Cause::Wait { nanos } => (4, nanos),
+        };
+        hasher.write_u64(content.rotate_left(19) ^ u64::from(self.outcome.0) << 3 ^ kind);
     }
 }

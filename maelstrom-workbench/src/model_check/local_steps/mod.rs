@@ -5,27 +5,35 @@
 
 mod input;
 mod pool;
+mod probes;
 
 use std::{rc::Rc, time::Duration};
 
 use maelstrom::engine::Output;
 
-pub(super) use self::input::Input;
 use self::pool::Pool;
+pub(super) use self::{
+    input::{Cause, Input},
+    probes::Probes,
+};
 use super::{
     hashing::{Digest, FastMap},
     ids::{LocalStateId, MessageId},
     messages::Messages,
-    participant::{Failure, Fingerprint, Firing, Participant},
+    participant::{Failure, Fingerprint, Firing, Participant, StepReport},
 };
 
 /// Creates a participant that has not started.
 type Factory = Box<dyn Fn() -> Box<dyn Participant>>;
 
-/// Whether states with the same fingerprint are one state.
+/// Which states are one state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Merging {
-    ByFingerprint,
+    /// Those with the same fingerprint, whatever the time. That holds until a clock is read.
+    IgnoringClocks,
+    /// Those with the same fingerprint, at the same time.
+    WithClocks,
+    /// Those that were reached by the same inputs.
     Never,
 }
 
@@ -38,8 +46,8 @@ pub(super) struct LocalSteps {
     steps: FastMap<Edge, LocalStep>,
     /// The messages of all steps, one step after the other.
     sent: Vec<MessageId>,
-    /// The steps that have an [idle time](Participant::idle_time).
-    idle_times: FastMap<Edge, Duration>,
+    /// The steps to a state that was known by another path.
+    merges: Vec<Edge>,
     pool: Pool,
     live: Option<LiveRun>,
     output: Output,
@@ -47,17 +55,21 @@ pub(super) struct LocalSteps {
 }
 
 /// What the table has learnt about its participant.
-#[derive(Default)]
+#[derive(Clone, Copy, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 pub(super) struct Observed {
     /// The number of executed steps, including repeated ones.
     pub(super) steps: usize,
-    /// The number of timers that fired in them.
-    pub(super) timers: usize,
-    pub(super) merges: Vec<Merge>,
-    /// Whether a state differed when its inputs were repeated.
-    pub(super) is_nondeterministic: bool,
-    /// Whether any state had a fingerprint, which needs `Debug`.
-    pub(super) has_fingerprints: bool,
+    /// Whether it sent something else when its inputs were repeated.
+    pub(super) has_diverged: bool,
+    pub(super) has_read_clock: bool,
+    pub(super) has_drawn: bool,
+    /// Whether any state had no fingerprint, and so was kept apart.
+    pub(super) has_hidden_states: bool,
+    /// Whether states were merged by fingerprints that need not be exact.
+    pub(super) has_inexact_merges: bool,
+    /// Whether it is a program of a release whose steps can't be observed.
+    pub(super) is_unobservable: bool,
 }
 
 #[derive(Default)]
@@ -65,14 +77,21 @@ pub(super) struct LocalState {
     /// The step that first led here. `None` before the start.
     reached_by: Option<Edge>,
     timers_fired: u8,
-    fingerprint: Fingerprint,
+    /// Covers the messages of that step.
+    output: Digest,
+    /// `None` if the state is merged with no other.
+    identity: Option<Digest>,
+    /// Covers what a task can read in the next step.
+    readable: Digest,
     /// The time until its next timer fires.
     pub(super) timer: Option<Duration>,
     /// The bug that the participant showed in the step that led here.
     pub(super) failure: Option<Rc<Failure>>,
+    /// Whether it is a client whose script has ended.
+    pub(super) is_finished: bool,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 struct Edge {
     from: LocalStateId,
     input: Input,
@@ -84,13 +103,10 @@ pub(super) struct LocalStep {
     pub(super) to: LocalStateId,
     sent_start: u32,
     sent_end: u32,
-}
-
-/// A step to a state that was known by another path.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Merge {
-    edge: Edge,
-    pub(super) into: LocalStateId,
+    /// The number of outcomes that its cause can have.
+    pub(super) outcomes: u16,
+    pub(super) timers_fired: u8,
+    elapsed_nanos: u64,
 }
 
 /// A participant that executes every step of a single run, past the table.
@@ -100,36 +116,25 @@ struct LiveRun {
     sent_before: usize,
 }
 
-/// When fingerprints are computed, which is most of the cost of a step.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Fingerprinting {
-    EveryState,
-    OnlyForSeeds,
-}
-
 struct Executed {
     state: LocalState,
+    is_exact: bool,
     sent: Vec<MessageId>,
+    report: StepReport,
 }
 
 impl LocalSteps {
     /// Creates a table that keeps at most `max_running` participants running.
     pub(super) fn new(factory: Factory, merging: Merging, max_running: usize) -> Self {
-        let mut participant = factory();
-        let fingerprint = participant.fingerprint().unwrap_or_default();
-
-        let mut pool = Pool::new(max_running);
-        pool.insert(LocalStateId::NOT_STARTED, participant);
-
         Self {
             factory,
             merging,
-            states: vec![LocalState { fingerprint, ..LocalState::default() }],
-            by_identity: FastMap::from_iter([(fingerprint.identity, LocalStateId::NOT_STARTED)]),
+            states: vec![LocalState::default()],
+            by_identity: FastMap::default(),
             steps: FastMap::default(),
             sent: Vec::new(),
-            idle_times: FastMap::default(),
-            pool,
+            merges: Vec::new(),
+            pool: Pool::new(max_running),
             live: None,
             output: Output::default(),
             observed: Observed::default(),
@@ -146,7 +151,17 @@ impl LocalSteps {
         &self.sent[step.sent_start as usize..step.sent_end as usize]
     }
 
+    pub(super) fn merges(&self) -> usize {
+        self.merges.len()
+    }
+
+    /// Whether any state is one of a client whose script has ended.
+    pub(super) fn has_finished(&self) -> bool {
+        self.states.iter().any(|state| state.is_finished)
+    }
+
     /// Returns a step, which is executed if it is new.
+    #[inline]
     pub(super) fn step(&mut self, from: LocalStateId, input: Input, messages: &mut Messages) -> LocalStep {
         let edge = Edge { from, input };
 
@@ -159,17 +174,11 @@ impl LocalSteps {
         }
     }
 
-    /// Whether a step is known to leave the state as it is, and to send nothing.
+    /// Whether a cause is known to leave the state as it is, and to send nothing.
     #[inline]
-    pub(super) fn is_known_no_op(&self, from: LocalStateId, input: Input) -> bool {
-        self.steps
-            .get(&Edge { from, input })
-            .is_some_and(|step| step.to == from && step.sent_start == step.sent_end)
-    }
-
-    /// Returns the [idle time](Participant::idle_time) of a step that was made.
-    pub(super) fn idle_time(&self, from: LocalStateId, input: Input) -> Duration {
-        self.idle_times.get(&Edge { from, input }).copied().unwrap_or_default()
+    pub(super) fn is_known_no_op(&self, from: LocalStateId, cause: Cause) -> bool {
+        let step = self.steps.get(&Edge { from, input: Input::of(cause) });
+        step.is_some_and(|step| step.to == from && step.sent_start == step.sent_end && step.outcomes == 1)
     }
 
     /// Returns the participant in a state.
@@ -205,54 +214,43 @@ impl LocalSteps {
         }
     }
 
-    /// Returns the inputs that each state has got, in no particular order. Waits are left out, since
-    /// they run none of a node's code.
-    pub(super) fn inputs_by_state(&self) -> FastMap<LocalStateId, Vec<Input>> {
-        let mut inputs: FastMap<_, Vec<_>> = FastMap::default();
-        for edge in self.steps.keys().filter(|edge| !matches!(edge.input, Input::Wait { .. })) {
-            inputs.entry(edge.from).or_default().push(edge.input);
-        }
-        inputs
-    }
-
-    /// Gives an input to the state that a merge discarded. Returns what the participant sends then.
-    pub(super) fn probe(&mut self, merge: Merge, input: Input, messages: &mut Messages) -> Vec<MessageId> {
-        let mut participant = self.rebuild(merge.edge.from, messages);
-        self.execute(&mut *participant, merge.edge, Fingerprinting::EveryState, messages);
-
-        let edge = Edge { from: merge.into, input };
-        self.execute(&mut *participant, edge, Fingerprinting::EveryState, messages).sent
+    /// Repeats the inputs of the newest state, so that even a search without a branch can see it diverge.
+    pub(super) fn repeat_last_path(&mut self, messages: &Messages) {
+        self.rebuild(LocalStateId::new(self.states.len() - 1), messages);
     }
 
     fn live_step(&mut self, edge: Edge, messages: &mut Messages) -> LocalStep {
         let mut live = self.live.take().expect("a live run has begun");
-        let executed = self.execute(&mut *live.participant, edge, Fingerprinting::OnlyForSeeds, messages);
+        let Executed { state, sent, report, .. } =
+            self.execute(&mut *live.participant, edge, Merging::Never, messages);
         self.live = Some(live);
 
-        let to = self.add_state(executed.state);
-        self.add_step(to, &executed.sent)
+        let to = self.add_state(state);
+        self.add_step(to, &sent, report)
     }
 
     fn new_step(&mut self, edge: Edge, messages: &mut Messages) -> LocalStep {
         let mut participant = self.pool.take(edge.from).unwrap_or_else(|| self.rebuild(edge.from, messages));
-        let executed = self.execute(&mut *participant, edge, Fingerprinting::EveryState, messages);
-        let identity = executed.state.fingerprint.identity;
+        let Executed { state, is_exact, sent, report } =
+            self.execute(&mut *participant, edge, self.merging, messages);
 
-        let to = match self.by_identity.get(&identity) {
-            // The participant is dropped: its clock can differ from that of the one that came first.
-            Some(&known) if self.merging == Merging::ByFingerprint => {
-                self.observed.merges.push(Merge { edge, into: known });
-                known
-            }
-            _ => {
-                let new = self.add_state(executed.state);
-                self.by_identity.insert(identity, new);
-                self.pool.insert(new, participant);
-                new
-            }
+        let identity = state.identity;
+        let to = if let Some(&known) = identity.and_then(|identity| self.by_identity.get(&identity)) {
+            self.merges.push(edge);
+            self.observed.has_inexact_merges |= !is_exact;
+            known
+        } else {
+            let new = self.add_state(state);
+            self.by_identity.extend(identity.map(|identity| (identity, new)));
+            new
         };
 
-        let step = self.add_step(to, &executed.sent);
+        // After a merge it stands for the one that came first, which saves rebuilding that.
+        if self.pool.get(to).is_none() {
+            self.pool.insert(to, participant);
+        }
+
+        let step = self.add_step(to, &sent, report);
         self.steps.insert(edge, step);
         step
     }
@@ -261,78 +259,73 @@ impl LocalSteps {
         &mut self,
         participant: &mut dyn Participant,
         edge: Edge,
-        fingerprinting: Fingerprinting,
+        merging: Merging,
         messages: &mut Messages,
     ) -> Executed {
+        let name = self.name_of(edge);
         let event = edge.input.event(Firing::UntilEffect, messages);
-        let mut before = self.state(edge.from).fingerprint;
-        if fingerprinting == Fingerprinting::OnlyForSeeds && participant.draws_from_seed(event) {
-            before = participant.fingerprint().unwrap_or(before);
-        }
-
-        let seed = edge.input.seed(before.fields, messages);
-        let result = participant.step(seed, event, &mut self.output);
+        let result = participant.step(name, event, edge.input.outcome, &mut self.output);
         let failure = self.output.failures.drain(..).next().map(Failure::Engine).or(result.err());
+
+        let report = participant.report();
         self.observed.steps += 1;
-        self.observed.timers += usize::from(participant.timers_fired());
+        self.observed.has_read_clock |= report.uses.clock;
+        self.observed.has_drawn |= report.uses.rng;
+        self.observed.is_unobservable |= report.is_unobservable;
 
-        if let Input::Timer { .. } = edge.input {
-            // The ids of a live run are used again, so an old entry has to go.
-            match participant.idle_time() {
-                Duration::ZERO => self.idle_times.remove(&edge),
-                time => self.idle_times.insert(edge, time),
-            };
-        }
+        // Fingerprints are most of the cost of a step.
+        let is_compared = merging != Merging::Never && failure.is_none();
+        let fingerprint = if is_compared { participant.fingerprint() } else { None };
+        self.observed.has_hidden_states |= is_compared && fingerprint.is_none();
 
-        let visible = match fingerprinting {
-            Fingerprinting::EveryState => participant.fingerprint(),
-            Fingerprinting::OnlyForSeeds => None,
-        };
-        self.observed.has_fingerprints |= visible.is_some();
-
-        // A state that can't be seen is identified by its past, all of which went into the seed.
-        let mut fingerprint =
-            visible.unwrap_or_else(|| Fingerprint { identity: Digest::of(seed), fields: seed });
-        if let Some(failure) = &failure {
-            fingerprint.identity = Digest::of((fingerprint.identity, failure.to_string()));
-        }
-
+        let identity = fingerprint.map(|Fingerprint { identity, clock, .. }| match merging {
+            Merging::WithClocks => Digest::of((identity, clock)),
+            Merging::IgnoringClocks | Merging::Never => identity,
+        });
         let state = LocalState {
             reached_by: Some(edge),
-            timers_fired: participant.timers_fired(),
-            fingerprint,
+            timers_fired: report.timers_fired,
+            output: Digest::of(&self.output.bytes),
+            identity,
+            // Of a state that can't be seen, only its past says what it contains.
+            readable: fingerprint.map_or_else(|| Digest::of(edge), |fingerprint| fingerprint.readable),
             timer: participant.timer(),
             failure: failure.map(Rc::new),
+            is_finished: participant.is_finished(),
         };
+
         let op = participant.operation();
         let sent = self.output.messages().filter_map(|(_, line)| messages.intern(line, op)).collect();
-        Executed { state, sent }
+        Executed { state, is_exact: fingerprint.is_some_and(|it| it.is_exact), sent, report }
     }
 
     /// Creates a participant, and repeats the inputs that first led to a state.
     fn rebuild(&mut self, id: LocalStateId, messages: &Messages) -> Box<dyn Participant> {
         let mut path = Vec::new();
-        let mut state = self.state(id);
-        while let Some(edge) = state.reached_by {
-            path.push((edge, Firing::Exactly(state.timers_fired)));
-            state = self.state(edge.from);
+        let mut current = id;
+        while let Some(edge) = self.state(current).reached_by {
+            path.push((edge, current));
+            current = edge.from;
         }
 
         let mut participant = (self.factory)();
-        for (Edge { from, input }, firing) in path.into_iter().rev() {
-            let seed = input.seed(self.state(from).fingerprint.fields, messages);
+        for (edge, to) in path.into_iter().rev() {
+            let event = edge.input.event(Firing::Exactly(self.state(to).timers_fired), messages);
             // The table has the failures of these steps already.
-            let _ = participant.step(seed, input.event(firing, messages), &mut self.output);
-            self.observed.steps += 1;
-            self.observed.timers += usize::from(participant.timers_fired());
-        }
+            let _ = participant.step(self.name_of(edge), event, edge.input.outcome, &mut self.output);
 
-        let LocalState { fingerprint, failure, .. } = &self.states[id.index()];
-        if is_checked_for_determinism(id) && failure.is_none() {
-            self.observed.is_nondeterministic |=
-                participant.fingerprint().is_some_and(|now| now != *fingerprint);
+            self.observed.steps += 1;
+            self.observed.has_diverged |= Digest::of(&self.output.bytes) != self.state(to).output;
         }
         participant
+    }
+
+    /// Returns the name of a step, which the tasks in it take on. It leaves out timers and other tasks, or
+    /// states would rarely be equal.
+    fn name_of(&self, edge: Edge) -> Digest {
+        // Both fire the same timer first, and a task is told of the events in its step.
+        let cause = if edge.input.cause == Cause::NextTimer { Cause::Timers } else { edge.input.cause };
+        Digest::of((self.state(edge.from).readable, Input::of(cause)))
     }
 
     fn add_state(&mut self, state: LocalState) -> LocalStateId {
@@ -340,16 +333,27 @@ impl LocalSteps {
         LocalStateId::new(self.states.len() - 1)
     }
 
-    fn add_step(&mut self, to: LocalStateId, sent: &[MessageId]) -> LocalStep {
+    fn add_step(&mut self, to: LocalStateId, sent: &[MessageId], report: StepReport) -> LocalStep {
         let offset = |len: usize| u32::try_from(len).expect("all steps send fewer than 2³² messages");
 
         let sent_start = offset(self.sent.len());
         self.sent.extend_from_slice(sent);
-        LocalStep { to, sent_start, sent_end: offset(self.sent.len()) }
+
+        LocalStep {
+            to,
+            sent_start,
+            sent_end: offset(self.sent.len()),
+            outcomes: report.outcomes,
+            timers_fired: report.timers_fired,
+            elapsed_nanos: u64::try_from(report.elapsed.as_nanos()).unwrap_or(u64::MAX),
+        }
     }
 }
 
-/// Whether a rebuilt participant is compared with the original: in the first states, and then in a sample.
-fn is_checked_for_determinism(state: LocalStateId) -> bool {
-    state.index() < 1_000 || state.index().is_multiple_of(16)
+impl LocalStep {
+    /// How far the participant's clock has advanced.
+    #[inline]
+    pub(super) fn elapsed(self) -> Duration {
+        Duration::from_nanos(self.elapsed_nanos)
+    }
 }

@@ -12,9 +12,10 @@ use super::{Event, Failure, Participant};
 use crate::{
     harness::panics,
     model_check::{
-        hashing::PinnedHash,
+        hashing::Digest,
         scripts::{Script, ScriptFuture},
     },
+    trace::Outcome,
     workload::Op,
 };
 
@@ -52,7 +53,7 @@ impl RunningClient {
 }
 
 impl Participant for RunningClient {
-    fn step(&mut self, _: PinnedHash, event: Event<'_>, output: &mut Output) -> Result<(), Failure> {
+    fn step(&mut self, _: Digest, event: Event<'_>, _: Outcome, output: &mut Output) -> Result<(), Failure> {
         if let Event::Message(line) = event {
             self.replies += 1;
             self.engine.receive(Duration::ZERO, line.as_bytes());
@@ -66,6 +67,10 @@ impl Participant for RunningClient {
             return Err(Failure::ScenarioBlocked);
         }
         result
+    }
+
+    fn is_finished(&self) -> bool {
+        self.future.is_none()
     }
 
     fn operation(&self) -> Option<&Op> {

@@ -2,27 +2,32 @@
 
 mod client;
 mod node;
+mod node_plan;
 mod services;
 
 use std::{any::Any, fmt, io, sync::Arc, time::Duration};
 
-use maelstrom::engine::{self, Output};
+use maelstrom::engine::{self, Output, StepUses};
 
 pub(super) use self::{
-    client::RunningClient,
-    node::{NodePlan, RunningNode},
-    services::initial_services,
+    client::RunningClient, node::RunningNode, node_plan::NodePlan, services::RunningServices,
 };
 use super::hashing::{Digest, PinnedHash};
-use crate::{harness::handshake::HandshakeError, workload::Op};
+use crate::{harness::handshake::HandshakeError, trace::Outcome, workload::Op};
 
 pub(super) trait Participant {
-    /// Performs a step, and replaces `output`. `seed` is a hash of the state before it and of the event.
-    fn step(&mut self, seed: PinnedHash, event: Event<'_>, output: &mut Output) -> Result<(), Failure>;
+    /// Performs a step, and replaces `output`. `name` covers the event, and what could be read before it.
+    fn step(
+        &mut self,
+        name: Digest,
+        event: Event<'_>,
+        outcome: Outcome,
+        output: &mut Output,
+    ) -> Result<(), Failure>;
 
-    /// Whether the seed of a step decides the random numbers in it.
-    fn draws_from_seed(&self, _event: Event<'_>) -> bool {
-        true
+    /// Describes the last step.
+    fn report(&self) -> StepReport {
+        StepReport::default()
     }
 
     /// Returns `None` if its state can't be seen. Then its past inputs identify the state.
@@ -35,14 +40,9 @@ pub(super) trait Participant {
         None
     }
 
-    /// Returns how many timers fired in the last step.
-    fn timers_fired(&self) -> u8 {
-        0
-    }
-
-    /// Returns for how long timers fired in the last step, if the step gave up waiting for an effect.
-    fn idle_time(&self) -> Duration {
-        Duration::ZERO
+    /// Whether it is a client whose script has ended.
+    fn is_finished(&self) -> bool {
+        false
     }
 
     /// Returns the time until its next timer fires.
@@ -68,7 +68,7 @@ pub(super) enum Event<'l> {
     Start,
     Message(&'l Arc<str>),
     Timers(Firing),
-    /// Its clock advances.
+    /// Its clock advances, and timers fire when they are due.
     Wait(Duration),
 }
 
@@ -82,13 +82,28 @@ pub(super) enum Firing {
     Exactly(u8),
 }
 
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+/// What a step has involved besides messages.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct StepReport {
+    /// The number of outcomes that its event can have.
+    pub(super) outcomes: u16,
+    pub(super) timers_fired: u8,
+    /// How far the participant's clock has advanced.
+    pub(super) elapsed: Duration,
+    pub(super) uses: StepUses,
+    /// Whether it has started a node whose steps can't be observed.
+    pub(super) is_unobservable: bool,
+}
+
+#[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Fingerprint {
-    /// Covers all that decides what the participant does next. States with the same one are merged.
+    /// Covers all that decides what the participant does next, except for its clock.
     pub(super) identity: Digest,
-    /// Covers a node's own fields, without timers and tasks. It seeds the next step, and so names the tasks
-    /// that begin in it. If those depended on everything, states would rarely be equal.
-    pub(super) fields: PinnedHash,
+    pub(super) clock: Digest,
+    /// Covers what a task can read: a node's fields and its storage.
+    pub(super) readable: Digest,
+    /// Whether it is certain to cover all fields.
+    pub(super) is_exact: bool,
 }
 
 /// A bug that a participant showed in a step.
@@ -109,6 +124,27 @@ pub(crate) enum Failure {
         message: String,
     },
     ScenarioBlocked,
+}
+
+impl Default for StepReport {
+    fn default() -> Self {
+        Self {
+            outcomes: 1,
+            timers_fired: 0,
+            elapsed: Duration::ZERO,
+            uses: StepUses::default(),
+            is_unobservable: false,
+        }
+    }
+}
+
+/// Returns the seed of a step in a trace of version 1. The numbers are arbitrary, but those traces rely on them.
+fn released_seed(state: PinnedHash, event: Event<'_>) -> PinnedHash {
+    state.and(match event {
+        Event::Start => PinnedHash(1),
+        Event::Message(line) => PinnedHash::of_text(line),
+        Event::Timers(_) | Event::Wait(_) => PinnedHash(0),
+    })
 }
 
 impl fmt::Display for Failure {

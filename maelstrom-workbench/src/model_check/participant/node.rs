@@ -1,182 +1,131 @@
 //! A node with a clock and a disk of its own.
+//!
+//! Its clock stands still unless it waits for a timer. After a step that has read it, it advances by a tick.
 
-use std::{any::Any, cell::RefCell, collections::BTreeSet, io, rc::Rc, sync::Arc, time::Duration};
+use std::{any::Any, io, rc::Rc, sync::Arc, time::Duration};
 
-use maelstrom::engine::Output;
+use maelstrom::engine::{Output, StateHash};
 
-use super::{Event, Failure, Fingerprint, Firing, Participant};
+use super::{Event, Failure, Fingerprint, Firing, NodePlan, Participant, StepReport, released_seed};
 use crate::{
-    harness::{
-        handshake::{self, HandshakeError, INIT_MSG_ID, SetUp, Stage},
-        node::{NodeInput, NodePast, NodeStart, SimulatedNode},
-        reply::{body_of, type_of},
-        services::Services,
-    },
-    model_check::{
-        NodeIndex, Setup,
-        hashing::{Digest, PinnedHash},
-    },
+    harness::node::{NodeHashes, NodeInput, NodePast, NodeStart, SimulatedNode},
+    model_check::hashing::{Digest, PinnedHash},
+    trace::Outcome,
 };
 
 /// The maximum number of timers, or of tasks that continue at once, in one step.
 const MAX_CONTINUATIONS: u8 = 100;
-/// The sender of the handshake. It is no participant, so the handshake takes no steps.
-const HANDSHAKE_CLIENT: &str = "init";
-/// The time that passes with each step, so that no two have the same.
+/// The time between two readings of the clock, so that no two steps see the same.
 const TICK: Duration = Duration::from_nanos(1);
-
-/// How to start one node. A search starts it again for most new steps, so its handshake is prepared once.
-pub(crate) struct NodePlan {
-    setup: Rc<Setup>,
-    index: NodeIndex,
-    /// The names of all nodes and services.
-    servers: Vec<String>,
-    init: NodeInput,
-    set_up: Option<SetUpMessage>,
-    accepted_replies: RefCell<BTreeSet<String>>,
-}
-
-struct SetUpMessage {
-    input: NodeInput,
-    stage: Stage,
-}
+/// The time from a kill to the restart.
+const DOWNTIME: Duration = Duration::from_millis(1);
 
 pub(crate) struct RunningNode {
     plan: Rc<NodePlan>,
-    /// Its next start, with what it has stored until now.
+    /// Its next start, with what it has stored until now, and the epoch of its last one.
     next_start: NodeStart,
     /// `None` before its start, and while it is down.
     node: Option<Box<dyn SimulatedNode>>,
+    /// The time since its last start.
     now: Duration,
-    /// The sum of its waits. It distinguishes states, or merging would turn the clock back.
-    waited: Duration,
-    timers_fired: u8,
-    idle_time: Duration,
+    /// The seed of its last step, if that was not observed.
+    seed: PinnedHash,
+    report: StepReport,
 }
 
-impl NodePlan {
-    pub(crate) fn new(setup: Rc<Setup>, index: NodeIndex) -> Self {
-        let nodes = setup.nodes();
-        let name = &nodes[index.index()];
-
-        let init = NodeInput::Message(handshake::init_line(HANDSHAKE_CLIENT, name, nodes).into());
-        let set_up = SetUp::of(setup.workload(), nodes, setup.test.options.topology).map(|set_up| {
-            let input = NodeInput::Message(set_up.line(HANDSHAKE_CLIENT, name).into());
-            SetUpMessage { input, stage: set_up.stage }
-        });
-
-        let mut servers = nodes.to_vec();
-        for service in Services::new(setup.test.options.compat).names() {
-            servers.push(service.to_owned());
-        }
-
-        Self { setup, index, servers, init, set_up, accepted_replies: RefCell::default() }
-    }
-
-    fn check_destination(&self, dest: &str, line: &str) -> Result<(), Failure> {
-        // Any client counts: a replay has more of them than its search, and those of a prefix may be gone.
-        let is_client = dest.strip_prefix('c').is_some_and(|number| number.parse::<u64>().is_ok());
-        if is_client || self.servers.iter().any(|server| server == dest) {
-            return Ok(());
-        }
-
-        let body = body_of(line).unwrap_or_default();
-        Err(Failure::UnknownDestination {
-            node: self.setup.nodes()[self.index.index()].clone(),
-            dest: dest.to_owned(),
-            message: type_of(&body).unwrap_or_default().to_owned(),
-        })
-    }
-
-    fn check_handshake_reply(&self, line: &str) -> Result<(), HandshakeError> {
-        if self.accepted_replies.borrow().contains(line) {
-            return Ok(());
-        }
-
-        let body = body_of(line).unwrap_or_default();
-        let Some(request) = body.get("in_reply_to") else { return Ok(()) };
-        let stage = match &self.set_up {
-            Some(set_up) if *request != INIT_MSG_ID.into() => set_up.stage,
-            _ => Stage::Init,
-        };
-        stage.check(&self.setup.nodes()[self.index.index()], Some(body))?;
-
-        self.accepted_replies.borrow_mut().insert(line.to_owned());
-        Ok(())
-    }
+/// How a step begins.
+#[derive(Clone, Copy)]
+struct Beginning {
+    name: Digest,
+    outcome: Outcome,
 }
 
 impl RunningNode {
     pub(crate) fn new(plan: Rc<NodePlan>) -> Self {
         let next_start = NodeStart::first(plan.index.index());
+
         Self {
             plan,
             next_start,
             node: None,
             now: Duration::ZERO,
-            waited: Duration::ZERO,
-            timers_fired: 0,
-            idle_time: Duration::ZERO,
+            seed: PinnedHash::default(),
+            report: StepReport::default(),
         }
     }
 
-    fn handle(&mut self, seed: PinnedHash, event: Event<'_>) -> io::Result<()> {
-        self.now += TICK;
+    fn handle(&mut self, beginning: Beginning, event: Event<'_>) -> io::Result<()> {
+        if let Event::Start = event {
+            self.start(beginning)?;
+        } else {
+            self.begin_step(beginning, event)?;
+        }
+        let Some(node) = self.node.as_deref_mut() else { return Ok(()) };
 
-        match (event, &mut self.node) {
-            (Event::Start, _) => self.start()?,
-            (Event::Message(line), Some(node)) => {
-                node.begin_step(seed.0)?;
-                node.give(self.now, &NodeInput::Message(Arc::clone(line)))?;
-            }
-            (Event::Timers(firing), Some(node)) => {
-                node.begin_step(seed.0)?;
-                let first = node.deadline().unwrap_or(self.now);
-                self.timers_fired = fire_timers(&mut **node, &mut self.now, firing)?;
+        match event {
+            Event::Start => {}
+            Event::Message(line) => node.give(self.now, &NodeInput::Message(Arc::clone(line)))?,
+            Event::Timers(firing) => self.report.timers_fired = fire_timers(node, &mut self.now, firing)?,
+            Event::Wait(time) => wait(node, &mut self.now, time)?,
+        }
+        continue_tasks(node, self.now)?;
 
-                if self.timers_fired == MAX_CONTINUATIONS && node.output_len() == 0 {
-                    self.idle_time = self.now.saturating_sub(first);
-                }
-            }
-            (Event::Wait(time), Some(node)) => {
-                self.now += time;
-                self.waited += time;
-                node.give(self.now, &NodeInput::Time)?;
-            }
-            (_, None) => {}
+        if node.is_observable() && beginning.outcome != Outcome::RELEASED {
+            self.report.uses = node.step_uses();
+        }
+        if self.report.uses.rng {
+            self.report.outcomes = self.plan.setup.bounds.outcomes;
+        }
+        if self.report.uses.clock {
+            self.now += TICK;
+        }
+        Ok(())
+    }
+
+    fn begin_step(&mut self, Beginning { name, outcome }: Beginning, event: Event<'_>) -> io::Result<()> {
+        let Some(node) = &mut self.node else { return Ok(()) };
+        if node.is_observable() && outcome != Outcome::RELEASED {
+            return node.begin_observed_step(name.bits(), outcome.0);
         }
 
-        self.continue_tasks()
+        // Nothing tells whether it reads the clock or draws, so each step gets another time and another seed.
+        let state = if outcome == Outcome::RELEASED { node.released_state_hash() } else { None };
+        self.seed = released_seed(state.map_or(self.seed, PinnedHash), event);
+
+        if let Event::Start = event {
+            self.report.is_unobservable = !node.is_observable();
+            return Ok(());
+        }
+        self.now += TICK;
+        node.begin_step(self.seed.0)
     }
 
     /// Starts the node. One that runs already is killed.
-    fn start(&mut self) -> io::Result<()> {
-        self.node = None;
-
+    fn start(&mut self, beginning: Beginning) -> io::Result<()> {
         let plan = Rc::clone(&self.plan);
         let is_first = self.next_start.restarts == 0;
         if is_first && let Some(prefix) = &plan.setup.prefix {
             return self.resume(&prefix.nodes[plan.index.index()]);
         }
 
-        let start = self.next_start.clone();
-        self.next_start.restarts += 1;
+        // The wall clock goes on. In traces of version 1 it did not, and their messages can contain it.
+        if !is_first && beginning.outcome != Outcome::RELEASED {
+            self.next_start.epoch += self.now + DOWNTIME;
+        }
         self.now = Duration::ZERO;
 
-        let mut node = (plan.setup.start_node)(start)?;
-        node.give(self.now, &plan.init)?;
-        if is_first && let Some(set_up) = &plan.set_up {
-            node.give(self.now, &set_up.input)?;
-        }
+        self.node = None;
+        self.node = Some((plan.setup.start_node)(self.next_start.clone())?);
+        self.next_start.restarts += 1;
+        self.begin_step(beginning, Event::Start)?;
 
-        self.node = Some(node);
-        Ok(())
+        let node = self.node.as_mut().expect("it has just started");
+        plan.handshake(is_first).try_for_each(|input| node.give(Duration::ZERO, input))
     }
 
     /// Starts the node, and repeats its inputs of a timed run. The messages that it sent then are known.
     fn resume(&mut self, past: &NodePast) -> io::Result<()> {
-        self.next_start.restarts = past.start.restarts + 1;
-        self.next_start.stored = past.start.stored.clone();
+        self.next_start = NodeStart { restarts: past.start.restarts + 1, ..past.start.clone() };
 
         let mut node = (self.plan.setup.start_node)(past.start.clone())?;
         let mut output = Output::default();
@@ -184,6 +133,10 @@ impl RunningNode {
             node.give(*now, input)?;
             node.take_output(&mut output);
             self.next_start.stored.apply(&output.writes);
+
+            if let NodeInput::Epoch(epoch) = input {
+                self.next_start.epoch = *epoch;
+            }
         }
 
         self.now = past.now;
@@ -191,63 +144,59 @@ impl RunningNode {
         Ok(())
     }
 
-    /// Runs what is due without any time passing.
-    fn continue_tasks(&mut self) -> io::Result<()> {
-        let Some(node) = &mut self.node else { return Ok(()) };
-
-        for _ in 0..MAX_CONTINUATIONS {
-            if node.deadline().is_none_or(|deadline| deadline > self.now) {
-                break;
-            }
-            node.give(self.now, &NodeInput::Time)?;
-        }
-        Ok(())
+    fn unix_time(&self) -> Duration {
+        self.next_start.epoch + self.now
     }
 }
 
 impl Participant for RunningNode {
-    fn step(&mut self, seed: PinnedHash, event: Event<'_>, output: &mut Output) -> Result<(), Failure> {
-        self.timers_fired = 0;
-        self.idle_time = Duration::ZERO;
+    fn step(
+        &mut self,
+        name: Digest,
+        event: Event<'_>,
+        outcome: Outcome,
+        output: &mut Output,
+    ) -> Result<(), Failure> {
+        self.report = StepReport::default();
         output.clear();
 
-        if let Err(error) = self.handle(seed, event) {
+        let before = self.unix_time();
+        if let Err(error) = self.handle(Beginning { name, outcome }, event) {
             self.node = None;
             return Err(Failure::Process(error));
         }
+        self.report.elapsed = self.unix_time().saturating_sub(before);
 
         if let Some(node) = &mut self.node {
             node.take_output(output);
         }
         self.next_start.stored.apply(&output.writes);
 
-        for (dest, line) in output.messages() {
-            if dest == HANDSHAKE_CLIENT {
-                self.plan.check_handshake_reply(line).map_err(Failure::Handshake)?;
-            } else {
-                self.plan.check_destination(dest, line)?;
-            }
-        }
-        Ok(())
+        output.messages().try_for_each(|(dest, line)| self.plan.check_message(dest, line))
     }
 
-    /// While it handles a message, the engine draws from that message.
-    fn draws_from_seed(&self, event: Event<'_>) -> bool {
-        matches!(event, Event::Timers(_))
+    fn report(&self) -> StepReport {
+        self.report
     }
 
     fn fingerprint(&mut self) -> Option<Fingerprint> {
-        let hashes = self.node.as_mut()?.fingerprint()?;
-        let identity = Digest::of((hashes.engine, self.next_start.restarts, self.waited));
-        Some(Fingerprint { identity, fields: PinnedHash(hashes.state) })
-    }
+        let node = self.node.as_mut()?;
+        let NodeHashes { state, runtime } = node.hashes(self.now)?;
 
-    fn timers_fired(&self) -> u8 {
-        self.timers_fired
-    }
+        let own = self.plan.setup.fingerprint.as_ref().zip(node.state());
+        let (state, is_exact) = match own.map_or(state, |(hash, state)| StateHash::Exact(hash(state))) {
+            StateHash::Exact(hash) => (hash, true),
+            StateHash::Shown(hash) => (hash, false),
+            StateHash::Hidden => return None,
+        };
 
-    fn idle_time(&self) -> Duration {
-        self.idle_time
+        let readable = Digest::of((state, runtime.storage));
+        Some(Fingerprint {
+            identity: Digest::of((readable, runtime.pending, self.next_start.restarts)),
+            clock: Digest::of((self.next_start.epoch, self.now)),
+            readable,
+            is_exact,
+        })
     }
 
     fn timer(&self) -> Option<Duration> {
@@ -275,6 +224,7 @@ fn fire_timers(node: &mut dyn SimulatedNode, now: &mut Duration, firing: Firing)
     while let Some(deadline) = node.deadline() {
         *now = deadline.max(*now);
         node.give(*now, &NodeInput::Time)?;
+        continue_tasks(node, *now)?;
         fired += 1;
 
         let is_done = match firing {
@@ -287,4 +237,29 @@ fn fire_timers(node: &mut dyn SimulatedNode, now: &mut Duration, firing: Firing)
         }
     }
     Ok(fired)
+}
+
+/// Advances a node's clock by some time, and fires each timer on the way when it is due.
+fn wait(node: &mut dyn SimulatedNode, now: &mut Duration, time: Duration) -> io::Result<()> {
+    let end = now.saturating_add(time);
+
+    // A node that is always busy has its deadline now. It goes on at the end.
+    while let Some(deadline) = node.deadline().filter(|deadline| *now < *deadline && *deadline < end) {
+        *now = deadline;
+        continue_tasks(node, *now)?;
+    }
+
+    *now = end;
+    Ok(())
+}
+
+/// Runs what is due without any time passing.
+fn continue_tasks(node: &mut dyn SimulatedNode, now: Duration) -> io::Result<()> {
+    for _ in 0..MAX_CONTINUATIONS {
+        if node.deadline().is_none_or(|deadline| deadline > now) {
+            break;
+        }
+        node.give(now, &NodeInput::Time)?;
+    }
+    Ok(())
 }

@@ -4,38 +4,81 @@ use std::time::Duration;
 
 use maelstrom::engine::{Output, OutputLine};
 
-use super::{Event, Failure, Fingerprint, Participant};
+use super::{Event, Failure, Fingerprint, Participant, StepReport, released_seed};
 use crate::{
-    harness::services::{Randomness, ServiceRequest, Services},
+    harness::services::{Randomness, Served, ServiceRequest, Services},
     journal::EventKind,
     model_check::{
         Prefix, Setup,
         hashing::{Digest, PinnedHash},
     },
-    random::Streams,
+    random::{Dictation, Streams},
+    trace::Outcome,
 };
 
-/// Returns the services before the first step. After a timed prefix, they have served its requests again.
-pub(crate) fn initial_services(setup: &Setup) -> Services {
-    let mut services = Services::new(setup.test.options.compat);
-    let Some(Prefix { run, .. }) = &setup.prefix else { return services };
-
-    let mut streams = services.streams(Streams::new(run.seed));
-    for event in run.journal.iter().filter(|event| event.kind == EventKind::Receive) {
-        if let Ok(request) = serde_json::from_str(&event.line) {
-            services.serve(event.time, &request, Randomness::Streams(&mut streams));
-        }
-    }
-    services
+pub(crate) struct RunningServices {
+    services: Services,
+    /// The number of answers that the last request could have had.
+    outcomes: u16,
 }
 
-impl Participant for Services {
-    fn step(&mut self, seed: PinnedHash, event: Event<'_>, output: &mut Output) -> Result<(), Failure> {
-        output.clear();
-        let Event::Message(line) = event else { return Ok(()) };
+impl RunningServices {
+    /// Returns the services before the first step. After a timed prefix, they have served its requests again.
+    pub(crate) fn new(setup: &Setup) -> Self {
+        let mut services = Services::new(setup.test.options.compat);
 
+        if let Some(Prefix { run, .. }) = &setup.prefix {
+            let mut streams = services.streams(Streams::new(run.seed));
+            for event in run.journal.iter().filter(|event| event.kind == EventKind::Receive) {
+                if let Ok(request) = serde_json::from_str(&event.line) {
+                    services.serve(event.time, &request, Randomness::Streams(&mut streams));
+                }
+            }
+        }
+        Self { services, outcomes: 1 }
+    }
+
+    /// Each result of the service's draws is an outcome. Their bounds do not depend on each other.
+    fn serve(&mut self, request: &ServiceRequest<'_>, outcome: Outcome) -> Option<Served> {
+        let dictation = match outcome {
+            Outcome::STALEST => Dictation::Last,
+            Outcome(number) => Dictation::Number(number.into()),
+        };
+
+        let mut random = Streams::new(0).stream("services").dictate(dictation);
+        let served = self.services.serve(Duration::ZERO, request, Randomness::Dictated(&mut random));
+        self.services.normalize();
+
+        let outcomes: u64 = random.dictated_bounds().iter().product();
+        self.outcomes = u16::try_from(outcomes).unwrap_or(Outcome::MAX_COUNT);
+        served
+    }
+
+    fn text(&self) -> String {
+        format!("{:?}", self.services)
+    }
+}
+
+impl Participant for RunningServices {
+    fn step(
+        &mut self,
+        _: Digest,
+        event: Event<'_>,
+        outcome: Outcome,
+        output: &mut Output,
+    ) -> Result<(), Failure> {
+        output.clear();
+        self.outcomes = 1;
+
+        let Event::Message(line) = event else { return Ok(()) };
         let request: ServiceRequest<'_> = serde_json::from_str(line).expect("engines write messages");
-        let served = self.serve(Duration::ZERO, &request, Randomness::Seed(seed.0));
+
+        let served = if outcome == Outcome::RELEASED {
+            let seed = released_seed(PinnedHash::of_text(&self.text()), event);
+            self.services.serve(Duration::ZERO, &request, Randomness::Seed(seed.0))
+        } else {
+            self.serve(&request, outcome)
+        };
 
         if let Some(reply) = served.and_then(|served| served.reply) {
             output.bytes.extend_from_slice(reply.as_bytes());
@@ -47,8 +90,11 @@ impl Participant for Services {
         Ok(())
     }
 
+    fn report(&self) -> StepReport {
+        StepReport { outcomes: self.outcomes, ..StepReport::default() }
+    }
+
     fn fingerprint(&mut self) -> Option<Fingerprint> {
-        let fields = PinnedHash::of_text(&format!("{self:?}"));
-        Some(Fingerprint { identity: Digest::of(fields), fields })
+        Some(Fingerprint { identity: Digest::of(self.text()), is_exact: true, ..Fingerprint::default() })
     }
 }

@@ -5,15 +5,17 @@
 
 mod verdict;
 
-use std::{borrow::Cow, time::Duration};
+use std::{borrow::Cow, rc::Rc, time::Duration};
 
+pub(super) use self::verdict::missing_evidence;
 use super::{
     bounds::ClientPlacement,
-    ids::{Address, MessageId},
-    messages::Message,
+    ids::{Address, ClientIndex, MessageId},
+    messages::{Message, Role},
     prefix::{JournaledMessage, OpenOperation},
+    sessions::{Progress, Sessions},
     setup::{Oracle, Setup},
-    state_space::{Choice, State, StateSpace, Transition},
+    state_space::{Action, State, StateSpace, Transition},
     violation::Violation,
 };
 use crate::{
@@ -40,7 +42,20 @@ pub(crate) struct Recording {
     next_journal_id: u64,
     in_flight: Vec<JournaledMessage>,
     open: Vec<OpenOperation>,
+    /// Empty unless clients have sessions.
+    sessions: Vec<SessionSoFar>,
     line_buffer: String,
+}
+
+/// A client with a session. It keeps its process until an operation is indeterminate.
+#[derive(Clone)]
+struct SessionSoFar {
+    client: ClientIndex,
+    process: u64,
+    /// The index of its last invocation in the history.
+    invocation: usize,
+    /// Its requests and replies.
+    events: Vec<MessageId>,
 }
 
 impl Recording {
@@ -75,10 +90,10 @@ impl Recording {
     pub(crate) fn add_transition(&mut self, space: &StateSpace, transition: &Transition) {
         self.run.duration += STEP_TIME;
 
-        let cause = self.add_choice(space, transition.choice);
+        let cause = self.add_action(space, transition.choice.action);
         self.send_all(space, &transition.sent, cause);
 
-        if let Some(Address::Node(node)) = transition.choice.actor(&space.messages)
+        if let Some(Address::Node(node)) = transition.choice.action.actor(&space.messages)
             && let Some(text) = transition.node_state.clone()
         {
             let cause = cause.unwrap_or(Cause::Timer);
@@ -110,7 +125,13 @@ impl Recording {
 
     pub(super) fn into_checked_run(self, setup: &Setup) -> Run {
         let mut run = self.into_run();
-        verdict::check(setup, &mut run, matches!(setup.oracle, Oracle::EveryHistory));
+        let has_final_operations = run.history.operations().iter().any(|entry| entry.is_final);
+
+        verdict::check(
+            setup,
+            &mut run,
+            matches!(setup.oracle, Oracle::EveryHistory) && !has_final_operations,
+        );
         run
     }
 
@@ -146,6 +167,10 @@ impl Recording {
         run
     }
 
+    pub(super) fn history(&self) -> &History {
+        &self.run.history
+    }
+
     pub(super) fn into_run(self) -> Run {
         let mut run = self.run;
         run.history = run.history.with_nodes_of_clients(run.schedule.nodes_of_workers());
@@ -160,9 +185,15 @@ impl Recording {
     }
 
     /// Returns the cause of the messages that are sent in the step.
-    fn add_choice(&mut self, space: &StateSpace, choice: Choice) -> Option<Cause> {
-        match choice {
-            Choice::Deliver(message) | Choice::Request(message) => {
+    fn add_action(&mut self, space: &StateSpace, action: Action) -> Option<Cause> {
+        match action {
+            Action::Request(request) | Action::Deliver(request)
+                if space.messages.get(request).role == Role::Placeholder =>
+            {
+                self.continue_session(space, request);
+                None
+            }
+            Action::Deliver(message) | Action::Request(message) => {
                 // The operation of a local client begins when its request arrives.
                 let is_sent = self.in_flight.iter().any(|sent| sent.message == message);
                 if space.messages.get(message).src.is_client() && !is_sent {
@@ -170,13 +201,13 @@ impl Recording {
                 }
                 Some(self.arrive(space, message, Fate::Delivered))
             }
-            Choice::Duplicate(message) => Some(self.arrive(space, message, Fate::Duplicated)),
-            Choice::Lose(message) => {
+            Action::Duplicate(message) => Some(self.arrive(space, message, Fate::Duplicated)),
+            Action::Lose(message) => {
                 self.arrive(space, message, Fate::Lost);
                 None
             }
-            Choice::Timer(_) => Some(Cause::Timer),
-            Choice::Kill(node) => {
+            Action::Timer(_) | Action::NextTimer(_) => Some(Cause::Timer),
+            Action::Kill(node) => {
                 self.recorder().fault(&Fault::Kill { nodes: vec![node.index()] }, None);
                 self.recorder().fault(&Fault::End(FaultKind::Kill), None);
                 None
@@ -184,16 +215,17 @@ impl Recording {
         }
     }
 
-    fn add_events(&mut self, space: &StateSpace, events: &[MessageId]) {
+    pub(super) fn add_events(&mut self, space: &StateSpace, events: &[MessageId]) {
         let is_final =
             |event: &MessageId| space.messages.get(*event).op.as_ref().is_some_and(|op| op.is_final);
-        let first_final = events.iter().position(is_final);
+        let has_recovered = self.run.history.operations().iter().any(|entry| entry.is_final);
+        let first_final = events.iter().position(is_final).filter(|_| !has_recovered);
 
         for (position, &event) in events.iter().enumerate() {
             self.run.duration += if Some(position) == first_final { RECOVERY_TIME } else { STEP_TIME };
 
             if space.messages.get(event).src.is_client() {
-                self.add_choice(space, Choice::Deliver(event));
+                self.add_action(space, Action::Deliver(event));
             } else {
                 self.send(space, event, None);
                 self.arrive(space, event, Fate::Delivered);
@@ -237,7 +269,7 @@ impl Recording {
             self.journal(space, EventKind::Lost, sent, None);
         } else {
             self.journal(space, EventKind::Receive, sent, None);
-            self.complete(space, space.messages.get(message));
+            self.complete(space, message);
         }
         Cause::Message(sent.journal_id)
     }
@@ -246,7 +278,77 @@ impl Recording {
     fn invoke(&mut self, space: &StateSpace, request: MessageId) {
         let message = space.messages.get(request);
         let Address::Node(node) = message.dest else { return self.send(space, request, None) };
-        let process = self.free_process(node.index());
+        if space.setup.has_sessions() && message.op.is_some() {
+            let invocation = self.continue_session(space, request);
+            return self.send(space, request, Some(Cause::Operation(invocation)));
+        }
+
+        let process = self.begin_process(space, node.index());
+        let invocation = self.recorder().invoke(process, &op_of(message), Further::new());
+        self.open.push(OpenOperation { process, request });
+        self.send(space, request, Some(Cause::Operation(invocation)));
+    }
+
+    /// Records what a request or a reply means to its client's session. Returns the index of the invocation.
+    fn continue_session(&mut self, space: &StateSpace, event: MessageId) -> usize {
+        let position = self.session_of(space, space.messages.get(event));
+        let session = &mut self.sessions[position];
+        session.events.push(event);
+
+        let process = session.process;
+        let sessions = Sessions::new(Rc::clone(&space.setup));
+        let Progress { op, invoked, completed } = sessions.progress(&session.events, &space.messages);
+
+        if let Some(further) = invoked {
+            self.sessions[position].invocation = self.recorder().invoke(process, &op, further);
+        }
+        let invocation = self.sessions[position].invocation;
+
+        match completed {
+            Some((completion, further)) => {
+                let is_indeterminate = completion.kind() == Kind::Info;
+                self.recorder().complete(process, &op, completion, further);
+
+                if is_indeterminate {
+                    self.replace_process(space, position);
+                }
+            }
+            None if space.messages.get(event).src.is_client() => {
+                self.open.push(OpenOperation { process, request: event });
+            }
+            None => {}
+        }
+        invocation
+    }
+
+    /// Returns the position of the session to which a message belongs, and begins it with its first request.
+    fn session_of(&mut self, space: &StateSpace, message: &Message) -> usize {
+        let is_its =
+            |session: &SessionSoFar| [message.src, message.dest].contains(&Address::Client(session.client));
+        if let Some(position) = self.sessions.iter().position(is_its) {
+            return position;
+        }
+
+        let (Address::Client(client), Address::Node(node)) = (message.src, message.dest) else {
+            unreachable!("a session begins with a request");
+        };
+        let process = self.begin_process(space, node.index());
+        self.sessions.push(SessionSoFar { client, process, invocation: 0, events: Vec::new() });
+        self.sessions.len() - 1
+    }
+
+    fn replace_process(&mut self, space: &StateSpace, position: usize) {
+        if space.setup.workload().has_reusable_clients() {
+            let node = self.run.schedule.node_of(self.sessions[position].process).expect("it has a node");
+            self.sessions[position].process = self.begin_process(space, node);
+        } else {
+            self.sessions.remove(position);
+        }
+    }
+
+    /// Returns a free process of a node, and makes room for it among the run's clients.
+    fn begin_process(&mut self, space: &StateSpace, node: usize) -> u64 {
+        let process = self.free_process(node);
 
         // The processes of a prefix keep their nodes only while the number of clients stays.
         if space.setup.prefix.is_none() {
@@ -254,18 +356,21 @@ impl Recording {
             let needed = usize::try_from(process + 1).expect("there are few processes");
             schedule.concurrency = schedule.concurrency.max(needed.next_multiple_of(schedule.nodes.len()));
         }
-
-        let invocation = self.recorder().invoke(process, &op_of(message), Further::new());
-        self.open.push(OpenOperation { process, request });
-        self.send(space, request, Some(Cause::Operation(invocation)));
+        process
     }
 
     /// Records the completion of the operation that waits for this message, if one does.
-    fn complete(&mut self, space: &StateSpace, reply: &Message) {
+    fn complete(&mut self, space: &StateSpace, id: MessageId) {
+        let reply = space.messages.get(id);
         let is_answered = |open: &OpenOperation| reply.is_reply_to(space.messages.get(open.request));
         let Some(position) = self.open.iter().position(is_answered) else { return };
         let OpenOperation { process, request } = self.open.remove(position);
         let request = space.messages.get(request);
+
+        if space.setup.has_sessions() && request.op.is_some() {
+            self.continue_session(space, id);
+            return;
+        }
 
         let reader =
             ReplyReader { workload: space.setup.workload(), compat: space.setup.test.options.compat };
@@ -276,12 +381,13 @@ impl Recording {
         self.recorder().complete(process, &op_of(request), completion, Further::new());
     }
 
-    /// Returns the first process of a node whose last operation has a definite outcome.
+    /// Returns the first process of a node that no session has, and whose last operation has a definite outcome.
     fn free_process(&self, node: usize) -> u64 {
         let Run { schedule, history, .. } = &self.run;
         let is_free = |process: &u64| {
             let last = history.operations().iter().rfind(|entry| entry.process == Process::Client(*process));
             last.is_none_or(|last| matches!(last.kind, Kind::Ok | Kind::Fail))
+                && self.sessions.iter().all(|session| session.process != *process)
         };
 
         // A prefix with fewer clients than nodes has no process for some nodes.

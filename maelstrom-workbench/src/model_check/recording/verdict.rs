@@ -1,12 +1,16 @@
 //! The check of a recorded trace.
 //!
-//! A trace can end at any step. So unlike a timed run it needs no share of successful operations: only its
-//! final operations have to succeed.
+//! A trace can end at any step, so it needs no share of successful operations: the search as a whole needs
+//! [evidence](crate::model_check::histories::Evidence). Of the [rule for verdicts](rule), what concerns
+//! refusals and final operations holds for each trace.
+
+use maelstrom_check::rule::{self, Gap};
 
 use crate::{
-    Run, Value,
+    Run,
+    checker::Verdict,
     harness::{operation::malformed_reason, run::Problem},
-    history::{History, Kind},
+    history::History,
     model_check::{Oracle, Setup},
 };
 
@@ -14,21 +18,48 @@ use crate::{
 ///
 /// If the run `is_interrupted`, only a final read can show that a value is lost.
 pub(super) fn check(setup: &Setup, run: &mut Run, is_interrupted: bool) {
-    let is_sampled = matches!(setup.oracle, Oracle::EveryHistory);
-
     let options = if is_interrupted { setup.test.checks.interrupted(true) } else { setup.test.checks };
     run.check_results = vec![("workload".to_owned(), setup.workload().check(&run.history, &options))];
 
-    let mut problem = malformed_reply(setup, &run.history);
-    if is_sampled {
-        problem = problem.or_else(|| failed_final_operation(&run.history));
-    }
+    let problem = malformed_reply(setup, &run.history).or_else(|| gap(setup, &run.history, Verdict::Invalid));
     run.problems.extend(problem.map(|text| Problem { time: run.duration, text }));
+}
+
+/// Returns why a checked trace that is not invalid is not valid either, however it goes on.
+pub(crate) fn missing_evidence(setup: &Setup, run: &Run) -> Option<String> {
+    let mut results = run.check_results.iter().map(|(_, result)| result);
+    let error = results.find(|result| result.result().contains_key("error"));
+
+    gap(setup, &run.history, Verdict::Unknown).or_else(|| Some(error?.explanation()?.to_owned()))
+}
+
+/// Describes the first gap with this verdict that no further step could close.
+fn gap(setup: &Setup, history: &History, verdict: Verdict) -> Option<String> {
+    if !matches!(setup.oracle, Oracle::EveryHistory) {
+        return None;
+    }
+
+    let is_final = |f: &str| history.operations().iter().any(|entry| entry.is_final && entry.f == f);
+    let gaps = rule::gaps(setup.name(), history, &setup.test.checks);
+
+    gaps.into_iter().filter(|gap| gap.verdict() == verdict).find_map(|gap| match &gap {
+        Gap::Unserved { f, example, witness, .. } if is_final(f) => {
+            Some(format!("no final `{f}` succeeded: {}", error_of(history, witness.unwrap_or(*example))))
+        }
+        Gap::NoFinal { example, .. } => Some(format!("{gap}: {}", error_of(history, *example))),
+        Gap::WronglyRefused { .. } if !setup.test.checks.compat => Some(gap.to_string()),
+        _ => None,
+    })
+}
+
+fn error_of(history: &History, index: usize) -> String {
+    let error = history.operations()[index].error.as_ref();
+    error.map_or("no reply".to_owned(), ToString::to_string)
 }
 
 fn malformed_reply(setup: &Setup, history: &History) -> Option<String> {
     // Without the session of its client, a right reply can look malformed.
-    if setup.workload().session().is_some() {
+    if setup.workload().session().is_some() && !setup.has_sessions() {
         return None;
     }
 
@@ -37,15 +68,4 @@ fn malformed_reply(setup: &Setup, history: &History) -> Option<String> {
         let reason = malformed_reason(entry)?;
         Some(format!("a reply to `{}` is malformed: {reason}", entry.f))
     })
-}
-
-fn failed_final_operation(history: &History) -> Option<String> {
-    let (invocation, completion) = history.invocations().find(|(invocation, completion)| {
-        invocation.is_final && completion.is_none_or(|completion| completion.kind != Kind::Ok)
-    })?;
-
-    let process = history.describe_process(invocation.process);
-    let error = completion.and_then(|completion| completion.error.as_ref());
-    let error = error.map_or("no reply".to_owned(), Value::to_string);
-    Some(format!("the final `{}` of {process} failed: {error}", invocation.f))
 }

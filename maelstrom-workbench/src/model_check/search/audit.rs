@@ -1,52 +1,128 @@
 //! The audit of merged states: do states that look equal behave equally?
 //!
-//! A fingerprint contains what `Debug` shows of a node. If that is not all of its state, the search can miss
-//! bugs.
+//! Nothing tells whether a node's `Debug` shows all of it. So a search that has relied on it is repeated
+//! without merging, which settles the matter if it ends soon. Otherwise every merge is
+//! [probed](crate::model_check::local_steps::Probes), and random walks check the properties on real nodes.
 
-use std::time::Instant;
+use std::rc::Rc;
 
-use crate::model_check::{StateSpace, doubt::Doubt};
+use super::{
+    Plan,
+    confirm::confirm,
+    pass::Pass,
+    random_walk::{RandomWalks, WalkCount},
+};
+use crate::model_check::{
+    FailingOrder, StateSpace,
+    doubt::Doubt,
+    local_steps::{Merging, Probes},
+    state_space::Limits,
+};
 
-/// The maximum number of merges that are compared for each node.
-const MAX_COMPARED: usize = 200;
+/// The number of states that the search without merging may find for each step that it may execute.
+const STATES_PER_STEP: usize = 10;
+/// Exact fingerprints get this part of the probes, for what they can't cover, such as channels between tasks.
+const EXACT_DIVISOR: usize = 30;
 
-/// Gives both states of a sample of merges the same input, and compares what they send. Returns the size of
-/// the sample, or `None` if the deadline came first.
-pub(super) fn compare_merged_states(
-    space: &mut StateSpace,
-    deadline: Instant,
-) -> Result<Option<usize>, Doubt> {
-    let StateSpace { setup, nodes, messages, .. } = space;
-    let mut compared = 0;
+/// The evidence that merging has hidden nothing.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Audit {
+    /// The search was repeated without merging, and found this many states.
+    Unmerged { states: usize },
+    /// This many merges were probed: all, unless the fingerprints are exact or the search is incomplete.
+    Probed { merges: usize, is_exact: bool },
+}
 
-    for (table, node) in nodes.iter_mut().zip(setup.nodes()) {
-        if table.observed.is_nondeterministic {
-            return Err(Doubt::Nondeterministic { node: node.clone() });
+/// States that were merged behave differently.
+pub(super) struct HiddenState;
+
+/// Audits a pass that has merged states. Returns it with the evidence, or the one that replaces it.
+pub(super) fn audit(mut pass: Pass<'_>) -> Result<Pass<'_>, HiddenState> {
+    let is_exact = !pass.space.has_observed(|node| node.has_inexact_merges);
+    let is_decided = pass.result.is_complete || pass.result.failure.is_some();
+    let is_thorough = is_decided && !is_exact;
+
+    if is_thorough && let Some(unmerged) = repeat_unmerged(&pass) {
+        return Ok(unmerged);
+    }
+
+    let steps = pass.space.setup.audit_steps / if is_exact { EXACT_DIVISOR } else { 1 };
+    let merges = probe(&mut pass.space, steps, is_thorough)?;
+
+    if is_thorough && pass.result.failure.is_none() {
+        pass.result.failure = walk(&mut pass.space, steps);
+        pass.result.doubt = pass.result.doubt.or(Doubt::of_missing_evidence(&pass.space, None));
+    }
+
+    if pass.space.must_stop() {
+        pass.result.is_complete = false;
+        pass.result.failure.iter_mut().for_each(|failure| failure.is_shortest = false);
+    } else {
+        pass.result.audit = Some(Audit::Probed { merges, is_exact });
+    }
+    Ok(pass)
+}
+
+/// Returns the same search without merging, if that is decided soon.
+fn repeat_unmerged<'p>(merged: &Pass<'p>) -> Option<Pass<'p>> {
+    let steps = merged.space.setup.audit_steps;
+    let plan = Plan { bounds: merged.plan.bounds.states(steps * STATES_PER_STEP), ..merged.plan };
+    let mut unmerged = Pass::run(plan, Merging::Never, Limits { steps: Some(steps), ..merged.space.limits });
+
+    let is_confirmed = unmerged.result.is_complete && merged.result.failure.is_none();
+    if !is_confirmed && unmerged.result.failure.is_none() {
+        return None;
+    }
+
+    // The number that grows with the bounds is the one to compare.
+    unmerged.result.audit = Some(Audit::Unmerged { states: unmerged.result.states });
+    unmerged.result.states = merged.result.states;
+    Some(unmerged)
+}
+
+/// Probes merges for some steps, and if `is_thorough` until all were taken. Returns how many were.
+fn probe(space: &mut StateSpace, steps: usize, is_thorough: bool) -> Result<usize, HiddenState> {
+    let steps_per_node = steps / space.nodes.len();
+    let mut taken = 0;
+
+    for node in 0..space.nodes.len() {
+        if space.nodes[node].merges() == 0 || space.must_stop() {
+            continue;
         }
 
-        let inputs = table.inputs_by_state();
-        let mut merges = table.observed.merges.clone();
-        merges.retain(|merge| inputs.contains_key(&merge.into));
-        let stride = merges.len().div_ceil(MAX_COMPARED).max(1);
+        let mut probes = Probes::of(&space.nodes[node]);
+        let enough = space.nodes[node].observed.steps + steps_per_node;
 
-        for merge in merges.into_iter().step_by(stride) {
-            if Instant::now() >= deadline {
-                return Ok(None);
+        while (space.nodes[node].observed.steps < enough || is_thorough && probes.untaken() > 0)
+            && !space.must_stop()
+        {
+            probes.make(&mut space.nodes[node], &mut space.messages).map_err(|_| HiddenState)?;
+        }
+        taken += space.nodes[node].merges() - probes.untaken();
+    }
+
+    if space.has_observed(|node| node.has_diverged) { Err(HiddenState) } else { Ok(taken) }
+}
+
+/// Makes random walks, the longest scripts first. They see hidden state that only a property reads.
+fn walk(space: &mut StateSpace, steps: usize) -> Option<FailingOrder> {
+    const WALKS_PER_TURN: u64 = 10;
+
+    let setup = Rc::clone(&space.setup);
+    let enough = space.executed_steps() + steps;
+    let mut walks = RandomWalks::new(setup.test.options.seed);
+
+    for scripts in setup.scripts.iter().rev().cycle() {
+        space.load_scripts(scripts);
+
+        for _ in 0..WALKS_PER_TURN {
+            if space.executed_steps() >= enough || space.must_stop() {
+                return None;
             }
-
-            // Hidden state may show with one kind of input only, so they take turns.
-            let mut candidates = inputs[&merge.into].clone();
-            candidates.sort_unstable();
-            let input = candidates[compared % candidates.len()];
-
-            let sent = table.probe(merge, input, messages);
-            let expected = table.step(merge.into, input, messages);
-
-            if sent != table.sent(expected) {
-                return Err(Doubt::HiddenState { node: node.clone(), node_type: setup.node_type.clone() });
+            if let Some(found) = walks.run(space, WalkCount { walks: walks.made.walks + 1, steps: 0 }) {
+                return confirm(space, &found.choices);
             }
-            compared += 1;
         }
     }
-    Ok(Some(compared))
+    None
 }

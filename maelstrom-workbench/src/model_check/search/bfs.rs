@@ -1,12 +1,15 @@
 //! Breadth-first search: all states within the bounds, and the shortest path to a violation.
 
 use super::frontier::Frontier;
-use crate::model_check::{
-    Choice, State, StateSpace,
-    hashing::{Digest, FastSet},
-    ids::StateId,
-    state_space::{Counterexample, Effect},
-    violation::Violation,
+use crate::{
+    model_check::{
+        Action, Choice, State, StateSpace,
+        hashing::{Digest, FastSet},
+        ids::StateId,
+        state_space::Counterexample,
+        violation::Violation,
+    },
+    trace::Outcome,
 };
 
 /// The number of states between two looks at the clock, while all their steps are known.
@@ -27,19 +30,22 @@ pub(super) struct Bfs {
     /// The length of the shortest path to the last state.
     pub(super) depth: usize,
     pub(super) is_complete: bool,
+    /// The path to the first state whose end lacked evidence.
+    pub(super) lacks_evidence: Option<Vec<Choice>>,
 }
 
 #[derive(Clone, Copy)]
 struct Parent {
     state: StateId,
-    /// The position among the choices in that state.
-    choice: u32,
+    /// The position among the actions in that state.
+    action: u16,
+    outcome: Outcome,
 }
 
 /// Buffers that are reused for every state.
 #[derive(Default)]
 struct Scratch {
-    choices: Vec<Choice>,
+    actions: Vec<Action>,
     successor: State,
 }
 
@@ -60,6 +66,7 @@ impl Bfs {
             expanded: 0,
             depth: 0,
             is_complete: false,
+            lacks_evidence: None,
         }
     }
 
@@ -88,7 +95,7 @@ impl Bfs {
             if self.frontier.is_empty() {
                 if self.next_frontier.is_empty() {
                     // The last recovery may have been abandoned.
-                    self.is_complete = !space.is_out_of_time();
+                    self.is_complete = !space.must_stop();
                     break;
                 }
                 std::mem::swap(&mut self.frontier, &mut self.next_frontier);
@@ -105,7 +112,9 @@ impl Bfs {
 
             self.expanded += 1;
             let has_run_nodes = space.executed_steps() > steps_before;
-            if (has_run_nodes || self.expanded.is_multiple_of(STATES_PER_POLL)) && should_stop() {
+            if (has_run_nodes || self.expanded.is_multiple_of(STATES_PER_POLL))
+                && (should_stop() || space.must_stop())
+            {
                 break;
             }
         }
@@ -119,7 +128,7 @@ impl Bfs {
         state: &State,
         scratch: &mut Scratch,
     ) -> Result<(), Counterexample> {
-        let Scratch { choices, successor } = scratch;
+        let Scratch { actions, successor } = scratch;
         let id = StateId::new(self.expanded);
 
         // A trace can end where no delivery leads deeper: none is left, or messages circulate, and this is
@@ -127,69 +136,91 @@ impl Bfs {
         let has_end_checks = space.has_end_checks();
         let mut can_end = has_end_checks;
 
-        space.list_choices(state, choices);
-        for (position, &choice) in (0..).zip(&*choices) {
-            // Outdated messages stay in flight and can be most of the choices. They are not worth a copy.
-            if space.is_known_no_op(state, choice) {
+        space.list_actions(state, actions);
+        for (position, &action) in actions.iter().enumerate() {
+            // Outdated messages stay in flight and can be most of the actions. They are not worth a copy.
+            if space.is_needless(state, action) {
                 continue;
             }
 
-            successor.copy_from(state);
-            if space.apply(successor, choice) == Effect::Ignored {
-                continue;
-            }
+            let mut outcomes = 0..1;
+            while let Some(outcome) = outcomes.next().map(Outcome) {
+                successor.copy_from(state);
+                let applied = space.apply(successor, Choice { action, outcome });
+                outcomes.end = applied.outcomes;
+                if applied.is_ignored {
+                    continue;
+                }
 
-            successor.normalize();
-            let digest = Digest::of(&*successor);
-            let is_new = self.seen.insert(digest);
+                successor.normalize();
+                let digest = Digest::of(&*successor);
+                let is_new = self.seen.insert(digest);
 
-            if is_new && has_end_checks {
-                self.next_digests.insert(digest);
-            }
-            if can_end && matches!(choice, Choice::Deliver(_)) {
-                can_end = !self.next_digests.contains(&digest);
-            }
+                if is_new && has_end_checks {
+                    self.next_digests.insert(digest);
+                }
+                if can_end && matches!(action, Action::Deliver(_)) {
+                    can_end = !self.next_digests.contains(&digest);
+                }
 
-            if !is_new {
-                continue;
+                if is_new {
+                    let action = u16::try_from(position).expect("a state has fewer than 2¹⁶ actions");
+                    self.add(space, successor, Parent { state: id, action, outcome })?;
+                }
             }
-            self.parents.push(Parent { state: id, choice: position });
-
-            if let Err(violation) = space.check(successor) {
-                self.depth += 1;
-                return Err(self.counterexample(space, StateId::new(self.parents.len()), violation));
-            }
-            self.next_frontier.push(successor);
         }
 
-        if can_end && let Err(violation) = space.check_end_within_budget(state) {
-            return Err(self.counterexample(space, id, violation));
+        if can_end { self.check_end(space, state, id) } else { Ok(()) }
+    }
+
+    #[inline]
+    fn add(&mut self, space: &mut StateSpace, state: &State, parent: Parent) -> Result<(), Counterexample> {
+        self.parents.push(parent);
+
+        if let Err(violation) = space.check(state) {
+            self.depth += 1;
+            return Err(self.counterexample(space, StateId::new(self.parents.len()), violation));
+        }
+        self.next_frontier.push(state);
+        Ok(())
+    }
+
+    fn check_end(
+        &mut self,
+        space: &mut StateSpace,
+        state: &State,
+        id: StateId,
+    ) -> Result<(), Counterexample> {
+        let had_evidence = space.missing_evidence.is_none();
+        space.check_end(state).map_err(|violation| self.counterexample(space, id, violation))?;
+
+        if had_evidence && space.missing_evidence.is_some() {
+            self.lacks_evidence = Some(self.path(space, id));
         }
         Ok(())
     }
 
+    fn counterexample(&self, space: &mut StateSpace, id: StateId, violation: Violation) -> Counterexample {
+        Counterexample { choices: self.path(space, id), violation }
+    }
+
     /// Reconstructs the path to a state.
-    fn counterexample(
-        &self,
-        space: &mut StateSpace,
-        mut id: StateId,
-        violation: Violation,
-    ) -> Counterexample {
-        let mut positions = Vec::new();
+    fn path(&self, space: &mut StateSpace, mut id: StateId) -> Vec<Choice> {
+        let mut parents = Vec::new();
         while id != StateId::INITIAL {
             let parent = self.parents[id.index() - 1];
-            positions.push(parent.choice as usize);
+            parents.push(parent);
             id = parent.state;
         }
 
         let mut state = self.initial.clone();
         let mut choices = Vec::new();
-        for position in positions.into_iter().rev() {
-            let choice = space.choices(&state)[position];
+        for Parent { action, outcome, .. } in parents.into_iter().rev() {
+            let choice = Choice { action: space.actions(&state)[usize::from(action)], outcome };
             space.apply(&mut state, choice);
             state.normalize();
             choices.push(choice);
         }
-        Counterexample { choices, violation }
+        choices
     }
 }

@@ -3,12 +3,13 @@
 //! For a while, each starves one node or one link, since rare bugs need a node that misses what the others
 //! do.
 
-use std::time::Instant;
-
 use super::shrink::shrink;
 use crate::{
-    model_check::{Address, Choice, NodeIndex, StateSpace, messages::Message, state_space::Counterexample},
+    model_check::{
+        Action, Address, Choice, NodeIndex, StateSpace, messages::Message, state_space::Counterexample,
+    },
     random::{Stream, Streams},
+    trace::Outcome,
 };
 
 const MAX_STEPS_PER_WALK: usize = 300;
@@ -18,6 +19,8 @@ const MEAN_STARVATION_STEPS: u64 = 12;
 // How likely choices are, relative to each other.
 const DELIVERY_WEIGHT: u64 = 1_000;
 const REQUEST_WEIGHT: u64 = 200;
+/// That of all enumerated requests together.
+const ENUMERATED_WEIGHT: u64 = 2 * REQUEST_WEIGHT;
 const TIMER_WEIGHT: u64 = 150;
 const FAULT_WEIGHT: u64 = 20;
 const STARVED_WEIGHT: u64 = 1;
@@ -47,14 +50,9 @@ impl RandomWalks {
         Self { random: Streams::new(seed).stream("walks"), made: WalkCount::default() }
     }
 
-    /// Walks up to the goal or the deadline. Returns the first walk that fails, shrunk.
-    pub(super) fn run(
-        &mut self,
-        space: &mut StateSpace,
-        goal: WalkCount,
-        deadline: Instant,
-    ) -> Option<Counterexample> {
-        while (self.made.steps < goal.steps || self.made.walks < goal.walks) && Instant::now() < deadline {
+    /// Walks up to the goal or the limits. Returns the first walk that fails, shrunk.
+    pub(super) fn run(&mut self, space: &mut StateSpace, goal: WalkCount) -> Option<Counterexample> {
+        while (self.made.steps < goal.steps || self.made.walks < goal.walks) && !space.must_stop() {
             self.made.walks += 1;
 
             if let Some(counterexample) = self.walk(space) {
@@ -68,39 +66,55 @@ impl RandomWalks {
         let end = self.made.steps + MAX_STEPS_PER_WALK;
         let mut starved = Starved::Nothing;
 
-        space.walk(|space, choices| {
+        space.walk(|space, actions| {
             if self.random.below(MEAN_STARVATION_STEPS) == 0 {
                 starved = Starved::draw(space.nodes.len(), &mut self.random);
             }
 
-            let choice = self.choose(space, starved, choices);
+            let action = self.choose(space, starved, actions);
             if self.made.steps == end {
                 return None;
             }
 
             self.made.steps += 1;
-            Some(choice)
+            Some(Choice { action, outcome: self.outcome_of(space, action) })
         })
     }
 
-    fn choose(&mut self, space: &StateSpace, starved: Starved, choices: &[Choice]) -> Choice {
-        let weight = |choice: &Choice| match *choice {
-            Choice::Deliver(message) => match space.messages.get(message) {
+    fn choose(&mut self, space: &StateSpace, starved: Starved, actions: &[Action]) -> Action {
+        let enumerated = actions.iter().filter(|action| matches!(action, Action::Request(_))).count() as u64;
+
+        let weight = |action: &Action| match *action {
+            Action::Deliver(message) => match space.messages.get(message) {
                 message if starved.contains(message) => STARVED_WEIGHT,
                 message if message.src.is_client() => REQUEST_WEIGHT,
                 _ => DELIVERY_WEIGHT,
             },
-            Choice::Timer(_) => TIMER_WEIGHT,
-            Choice::Duplicate(_) | Choice::Lose(_) | Choice::Kill(_) | Choice::Request(_) => FAULT_WEIGHT,
+            Action::Request(_) => ENUMERATED_WEIGHT.div_ceil(enumerated),
+            Action::Timer(_) => TIMER_WEIGHT,
+            // Timers without a visible effect would use up the few that a walk has.
+            Action::NextTimer(_) => 0,
+            Action::Duplicate(_) | Action::Lose(_) | Action::Kill(_) => FAULT_WEIGHT,
         };
 
-        let drawn = self.random.below(choices.iter().map(weight).sum());
+        let drawn = self.random.below(actions.iter().map(weight).sum());
         let mut sum = 0;
-        let chosen = choices.iter().find(|choice| {
-            sum += weight(choice);
+        let chosen = actions.iter().find(|action| {
+            sum += weight(action);
             drawn < sum
         });
         *chosen.expect("the number is below the sum of all weights")
+    }
+
+    /// How many outcomes an action has is known only afterwards, so this may be any larger number.
+    fn outcome_of(&mut self, space: &StateSpace, action: Action) -> Outcome {
+        let outcomes = match action.actor(&space.messages) {
+            Some(Address::Services) => Outcome::MAX_COUNT,
+            Some(Address::Node(_)) if space.setup.bounds.outcomes > 1 => space.setup.bounds.outcomes,
+            _ => return Outcome::FIRST,
+        };
+
+        Outcome(u16::try_from(self.random.below(outcomes.into())).expect("it is below a `u16`"))
     }
 }
 

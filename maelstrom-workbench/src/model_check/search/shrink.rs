@@ -4,7 +4,7 @@ use std::mem::discriminant;
 
 use crate::{
     model_check::{
-        Choice, StateSpace, hashing::FastMap, ids::MessageId, state_space::Counterexample,
+        Action, Choice, StateSpace, hashing::FastMap, ids::MessageId, state_space::Counterexample,
         violation::Violation,
     },
     random::{Stream, Streams},
@@ -63,9 +63,13 @@ struct Attempt {
     sent_at: FastMap<MessageId, SentAt>,
 }
 
-/// Makes these choices in a live run. Returns `None` if that does not fail.
-pub(super) fn rerun(space: &mut StateSpace, choices: &[Choice]) -> Option<Counterexample> {
-    Path::of(space, choices, &mut Streams::new(0).stream("unused")).map(Path::into_counterexample)
+/// Returns a function for a [walk](StateSpace::walk) that makes these choices, or those that are most like them.
+pub(super) fn follow(choices: &[Choice]) -> impl FnMut(&StateSpace, &[Action]) -> Option<Choice> + use<> {
+    let mut attempt = Attempt::default();
+    let mut plan = plan_of(choices).into_iter();
+    let mut random = Streams::new(0).stream("unused");
+
+    move |space, actions| attempt.choose(space, actions, &mut plan, &mut random)
 }
 
 /// Returns a counterexample that is at most as long.
@@ -74,16 +78,21 @@ pub(super) fn shrink(
     original: Counterexample,
     random: &mut Stream,
 ) -> Counterexample {
-    let Some(path) = Path::of(space, &original.choices, random) else { return original };
+    let Some(path) = Attempt::run(space, plan_of(&original.choices), random) else { return original };
 
     let path = remove_chunks(space, path, random);
     try_mutations(space, path, random).into_counterexample()
 }
 
+fn plan_of(choices: &[Choice]) -> Vec<Planned> {
+    let planned = |(position, &choice)| Planned::Like(Step { choice, position, sent_at: None });
+    choices.iter().enumerate().map(planned).collect()
+}
+
 fn remove_chunks(space: &mut StateSpace, mut best: Path, random: &mut Stream) -> Path {
     for size in CHUNK_SIZES {
         for start in (0..best.steps.len()).step_by(size).rev() {
-            if space.is_out_of_time() {
+            if space.must_stop() {
                 return best;
             }
 
@@ -104,9 +113,7 @@ fn try_mutations(space: &mut StateSpace, mut best: Path, random: &mut Stream) ->
     let mut current = best.clone();
     let mut last_gain = space.executed_steps();
 
-    while current.steps.len() > 1
-        && space.executed_steps() - last_gain < effort(&best)
-        && !space.is_out_of_time()
+    while current.steps.len() > 1 && space.executed_steps() - last_gain < effort(&best) && !space.must_stop()
     {
         let plan = mutate(current.plan(), random);
         if let Some(path) = Attempt::run(space, plan, random)
@@ -144,11 +151,6 @@ fn mutate(mut plan: Vec<Planned>, random: &mut Stream) -> Vec<Planned> {
 }
 
 impl Path {
-    fn of(space: &mut StateSpace, choices: &[Choice], random: &mut Stream) -> Option<Self> {
-        let planned = |(position, &choice)| Planned::Like(Step { choice, position, sent_at: None });
-        Attempt::run(space, choices.iter().enumerate().map(planned).collect(), random)
-    }
-
     fn plan(&self) -> Vec<Planned> {
         self.steps.iter().copied().map(Planned::Like).collect()
     }
@@ -167,20 +169,36 @@ impl Attempt {
         let mut attempt = Self::default();
         let mut plan = plan.into_iter();
 
-        let counterexample = space.walk(|space, choices| {
-            attempt.note_sent(&space.last_sent);
-
-            plan.find_map(|planned| {
-                let choice = match planned {
-                    Planned::Like(step) => attempt.best_match(space, choices, step)?,
-                    Planned::Random => choices[random.index(choices.len())],
-                };
-                attempt.push(choice, planned);
-                Some(choice)
-            })
-        })?;
-
+        let counterexample =
+            space.walk(|space, actions| attempt.choose(space, actions, &mut plan, random))?;
         Some(Path { steps: attempt.steps, violation: counterexample.violation })
+    }
+
+    /// Returns the next choice of the plan that is possible.
+    fn choose(
+        &mut self,
+        space: &StateSpace,
+        actions: &[Action],
+        plan: &mut impl Iterator<Item = Planned>,
+        random: &mut Stream,
+    ) -> Option<Choice> {
+        self.note_sent(&space.last_sent);
+
+        plan.find_map(|planned| {
+            let choice = match planned {
+                Planned::Like(step) => {
+                    Choice { action: self.best_match(space, actions, step)?, ..step.choice }
+                }
+                Planned::Random => {
+                    // Single timers come last, and are rarely of use.
+                    let usual = actions.iter().take_while(|action| !matches!(action, Action::NextTimer(_)));
+                    actions[random.index(usual.count())].into()
+                }
+            };
+
+            self.push(choice, planned);
+            Some(choice)
+        })
     }
 
     fn note_sent(&mut self, messages: &[MessageId]) {
@@ -191,28 +209,29 @@ impl Attempt {
     }
 
     fn push(&mut self, choice: Choice, planned: Planned) {
-        self.steps.push(Step { choice, position: self.steps.len(), sent_at: self.sent_at(choice) });
+        self.steps.push(Step { choice, position: self.steps.len(), sent_at: self.sent_at(choice.action) });
         self.planned.push(planned);
     }
 
-    fn best_match(&self, space: &StateSpace, choices: &[Choice], step: Step) -> Option<Choice> {
-        let alike = choices.iter().copied().filter(|choice| is_alike(space, *choice, step.choice));
+    fn best_match(&self, space: &StateSpace, actions: &[Action], step: Step) -> Option<Action> {
+        let planned = step.choice.action;
+        let alike = actions.iter().copied().filter(|action| is_alike(space, *action, planned));
 
-        alike.max_by_key(|&choice| {
-            let sent_at = self.sent_at(choice);
+        alike.max_by_key(|&action| {
+            let sent_at = self.sent_at(action);
             let cause = sent_at.and_then(|sent_at| self.in_earlier_path(sent_at));
 
             Similarity {
                 has_same_cause: cause.is_some() && cause == step.sent_at,
-                is_identical: choice == step.choice,
-                has_same_label: space.label_of(choice) == space.label_of(step.choice),
+                is_identical: action == planned,
+                has_same_label: space.label_of(action) == space.label_of(planned),
                 sent_at,
             }
         })
     }
 
-    fn sent_at(&self, choice: Choice) -> Option<SentAt> {
-        self.sent_at.get(&choice.message()?).copied()
+    fn sent_at(&self, action: Action) -> Option<SentAt> {
+        self.sent_at.get(&action.message()?).copied()
     }
 
     /// Translates a place in this run into the path from which the plan was made.
@@ -226,9 +245,9 @@ impl Attempt {
     }
 }
 
-/// Whether two choices differ at most in the fields of their messages.
-fn is_alike(space: &StateSpace, one: Choice, other: Choice) -> bool {
-    let heading = |choice| space.label_of(choice).map(|label| [&label.src, &label.dest, &label.kind]);
+/// Whether two actions differ at most in the fields of their messages.
+fn is_alike(space: &StateSpace, one: Action, other: Action) -> bool {
+    let heading = |action| space.label_of(action).map(|label| [&label.src, &label.dest, &label.kind]);
 
     discriminant(&one) == discriminant(&other)
         && one.actor(&space.messages) == other.actor(&space.messages)

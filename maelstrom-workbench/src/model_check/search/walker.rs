@@ -10,13 +10,13 @@ use std::{
 };
 
 use super::{
-    Job,
+    confirm::confirm,
+    job::Job,
     random_walk::{RandomWalks, WalkCount},
-    record,
 };
 use crate::{
     harness::panics,
-    model_check::{FailingOrder, StateSpace, doubt::Doubt},
+    model_check::{FailingOrder, StateSpace, doubt::Doubt, local_steps::Merging},
 };
 
 /// A handle to the thread, which ends when this is dropped. Each channel holds at most one round.
@@ -52,18 +52,21 @@ impl Walker {
 }
 
 fn walk_rounds(job: &Job<'_>, goals: Receiver<WalkCount>, rounds: &Sender<Round>) {
-    let setup = Rc::new((job.create_setup)());
+    let setup = Rc::new(job.plan.setup());
     let mut walks = RandomWalks::new(setup.test.options.seed);
-    let mut space = StateSpace::for_search(Rc::clone(&setup));
-    space.deadline = Some(job.deadline);
+    let mut space = StateSpace::for_search(Rc::clone(&setup), Merging::Never, job.limits);
     space.load_scripts(&setup.scripts[job.scripts]);
+    space.start_outcomes.clone_from(&job.start_outcomes);
 
     for goal in goals {
-        let counterexample = walks.run(&mut space, goal, job.deadline);
+        let counterexample = walks.run(&mut space, goal);
         job.has_walk_failed.store(counterexample.is_some(), Ordering::Relaxed);
 
-        let failure = counterexample.map(|counterexample| record(&mut space, &counterexample));
-        let round = Round { walked: walks.made, failure, doubt: space.histories.doubt() };
-        rounds.send(round).expect("the search waits for every round");
+        let failure = counterexample.as_ref().and_then(|found| confirm(&mut space, &found.choices));
+        let unconfirmed = counterexample.filter(|_| failure.is_none()).map(|_| Doubt::Unconfirmed);
+        let doubt =
+            space.histories.doubt().or_else(|| Doubt::of_missing_evidence(&space, None)).or(unconfirmed);
+
+        rounds.send(Round { walked: walks.made, failure, doubt }).expect("the search waits for every round");
     }
 }

@@ -9,6 +9,7 @@ use crate::{
     model_check::{
         Oracle, Recording,
         hashing::Digest,
+        histories::Judgement,
         ids::HistoryId,
         local_steps::LocalSteps,
         messages::Messages,
@@ -23,7 +24,15 @@ impl StateSpace {
         if self.history_verdict(state.history) == Verdict::Invalid {
             return Err(Violation::History { later_events: Vec::new() });
         }
+        self.check_participants(state)
+    }
 
+    /// Like [`check`](Self::check), except that a workload's checker waits for the end of the final phase.
+    pub(super) fn check_in_recovery(&mut self, state: &State) -> Result<(), Violation> {
+        if self.final_phase.is_some() { self.check_participants(state) } else { self.check(state) }
+    }
+
+    fn check_participants(&mut self, state: &State) -> Result<(), Violation> {
         self.check_nodes(state)?;
         if let Some(failure) = self.histories.failure(state.history) {
             return Err(Defect::Participant(Rc::clone(failure)).into());
@@ -35,7 +44,7 @@ impl StateSpace {
         Ok(())
     }
 
-    pub(super) fn check_nodes(&self, state: &State) -> Result<(), Defect> {
+    fn check_nodes(&self, state: &State) -> Result<(), Defect> {
         for (table, local) in self.nodes.iter().zip(&state.nodes) {
             if let Some(failure) = &table.state(*local).failure {
                 return Err(Defect::Participant(Rc::clone(failure)));
@@ -62,23 +71,29 @@ impl StateSpace {
 
     fn workload_verdict(&mut self, history: HistoryId) -> Verdict {
         let events = self.histories.events(history);
-        if let Some(known) = self.verdicts.get(events) {
-            return known;
-        }
 
-        let run = Recording::of_events(self, events).into_checked_run(&self.setup);
-        self.verdicts.insert(events, &run);
-        run.verdict()
+        let Judgement { verdict, missing_evidence } = if let Some(known) = self.evidence.get(events) {
+            known.clone()
+        } else {
+            let run = Recording::of_events(self, events).into_checked_run(&self.setup);
+            self.evidence.insert(&self.setup, events, &run)
+        };
+
+        if verdict != Verdict::Invalid && self.missing_evidence.is_none() {
+            self.missing_evidence = missing_evidence;
+        }
+        verdict
     }
 
     fn check_invariants(&mut self, state: &State) -> Result<(), Defect> {
+        let is_live = self.is_live();
         let mut evaluate = || {
             let nodes = node_states(&mut self.nodes, state, &self.messages);
             Ok(self.monitor.observe(&nodes, &|| Moment::EndOfTrace)?)
         };
 
         // The ids of a live run are used again by the next one.
-        if self.services.is_live() {
+        if is_live {
             return evaluate();
         }
         self.evaluated.entry(Digest::of(&state.nodes)).or_insert_with(evaluate).clone()

@@ -1,180 +1,267 @@
-//! The schedule of a recovery: messages arrive in order and at once, and all nodes share one clock.
+//! The schedule of a recovery: messages arrive in order and at once, and the same time passes at all nodes.
+//!
+//! A node's clock catches up only when it is about to make a step, which saves the states in between.
 
 use std::time::Duration;
 
-use super::{Choice, State, StateSpace};
+use super::{Action, State, StateSpace};
 use crate::{
-    harness::recovery::RECOVERY_TIME,
-    model_check::{Address, NodeIndex, local_steps::Input, violation::Defect},
+    model_check::{
+        Address, NodeIndex,
+        bounds::ClientPlacement,
+        hashing::{Digest, PinnedHash},
+        ids::MessageId,
+        local_steps::Input,
+        messages::Message,
+        violation::{Defect, Violation},
+    },
+    trace::Outcome,
 };
 
-/// More than a node's clock advances while messages are delivered.
-const MAX_CLOCK_CREEP: Duration = Duration::from_micros(1);
 /// The maximum number of messages that are delivered between two timers, and that are in flight.
 const MAX_DELIVERIES: usize = 1_000;
-/// A node whose next timer is this near gets its time from that timer. Waits would only multiply its states.
-const MAX_CLOCK_LAG: Duration = Duration::from_secs(1);
+/// Timers of a node that are nearer than this fire in one step. So time passes even at a node that is always
+/// busy.
+const MIN_WAIT: Duration = Duration::from_millis(1);
 
 /// Why a schedule was not followed to its end.
 pub(super) enum Stop {
-    Defect(Defect),
-    OutOfTime,
+    Violation(Violation),
+    /// The search [must stop](StateSpace::must_stop).
+    Interrupted,
 }
 
-/// The time since the schedule began, and each node's place in it.
-struct Clock {
+/// A cluster that follows the schedule.
+pub(super) struct FairRun<'s> {
+    pub(super) space: &'s mut StateSpace,
+    pub(super) state: State,
+    /// The requests and replies of clients since it began.
+    pub(super) events: Vec<MessageId>,
+    /// The number of further requests to services that get the most stale answer.
+    pub(super) stale_answers: usize,
+    progress: Progress,
+}
+
+/// All besides the state that decides how the schedule goes on.
+#[derive(Clone, Hash)]
+pub(super) struct Progress {
     now: Duration,
-    timers: Vec<NodeTimer>,
+    /// The time up to which each node's clock has advanced.
+    node_times: Vec<Duration>,
+    /// The number of requests for which a service had several answers. It seeds the next one.
+    service_choices: u64,
+    /// Whether messages were left when the last timer fired.
+    is_busy: bool,
 }
 
-/// A node's next timer on the clock that all nodes share during the recovery.
-#[derive(Clone, Copy)]
-struct NodeTimer {
-    /// The time until it fires, by the node's own clock.
-    wait: Option<Duration>,
-    due: Option<Duration>,
-    /// The number of the node's timers so far.
-    fired: u32,
-    /// The time up to which the node's own clock has advanced.
-    node_time: Duration,
-    /// Its timers are known to do nothing before this time, unless a message arrives.
-    idle_until: Duration,
+/// A place in the schedule, without the history and the budget.
+#[derive(Clone)]
+pub(super) struct Checkpoint {
+    state: State,
+    progress: Progress,
 }
 
-impl StateSpace {
-    /// Delivers messages in the order of their sending and fires timers in the order of their times, for at
-    /// most [`RECOVERY_TIME`]. `is_done` is asked before each timer, with the number of those that have fired.
-    pub(super) fn run_until(
-        &mut self,
-        state: &mut State,
-        is_done: impl Fn(&Self, &State, usize) -> bool,
-    ) -> Result<(), Stop> {
-        let timers = self.node_indices().map(|node| NodeTimer::new(self.timer(state, node))).collect();
-        let mut clock = Clock { now: Duration::ZERO, timers };
-        let mut is_quiet = true;
+impl<'s> FairRun<'s> {
+    pub(super) fn new(space: &'s mut StateSpace, mut state: State) -> Self {
+        // The order of deliveries must not depend on ids, which differ in a replay.
+        let messages = &space.messages;
+        state.in_flight.sort_by_key(|id| (messages.get(*id).label_text(), &messages.get(*id).line));
 
-        for fired in 0.. {
-            // If nodes never stop answering each other, each message gets one hop further between two timers.
-            let deliveries = if is_quiet { MAX_DELIVERIES } else { state.in_flight.len() };
-            self.deliver_in_order(state, &mut clock, deliveries)?;
-            is_quiet = state.in_flight.is_empty();
-
-            if is_done(self, state, fired) {
-                return Ok(());
-            }
-
-            let Clock { now, timers } = &mut clock;
-            for node in self.node_indices() {
-                timers[node.index()].update(*now, self.timer(state, node));
-            }
-            let next =
-                self.node_indices().filter_map(|node| Some((timers[node.index()].next(*now)?, node))).min();
-            let Some((due, node)) = next.filter(|(due, _)| *due < RECOVERY_TIME) else { break };
-
-            *now = due;
-            self.fire_timer(state, &mut clock, node);
-        }
-
-        clock.now = RECOVERY_TIME;
-        for node in self.node_indices() {
-            self.catch_up(state, &mut clock, node);
-        }
-
-        // Messages that circulate would have done so all the time, so none is as old as the last timer.
-        self.deliver_in_order(state, &mut clock, MAX_DELIVERIES)
+        let node_times = vec![Duration::ZERO; state.nodes.len()];
+        let progress = Progress { now: Duration::ZERO, node_times, service_choices: 0, is_busy: false };
+        Self { space, state, events: Vec::new(), stale_answers: 0, progress }
     }
 
-    fn fire_timer(&mut self, state: &mut State, clock: &mut Clock, node: NodeIndex) {
-        let timer = &mut clock.timers[node.index()];
-        let before = state.nodes[node.index()];
-        let input = timer.fire(clock.now);
-
-        self.step_server(state, Address::Node(node), input);
-        timer.idle_until = clock.now + self.nodes[node.index()].idle_time(before, input);
+    pub(super) fn now(&self) -> Duration {
+        self.progress.now
     }
 
-    fn deliver_in_order(
-        &mut self,
-        state: &mut State,
-        clock: &mut Clock,
-        max_deliveries: usize,
-    ) -> Result<(), Stop> {
-        self.check_progress(state)?;
+    /// Returns a hash of all that decides what follows.
+    pub(super) fn digest(&self) -> Digest {
+        Digest::of((self.digest_of_servers(), self.state.history))
+    }
 
-        for _ in 0..max_deliveries {
-            let Some(&oldest) = state.in_flight.first() else { break };
-            if let Address::Node(node) = self.messages.get(oldest).dest {
-                self.catch_up(state, clock, node);
-                clock.timers[node.index()].idle_until = Duration::ZERO;
+    fn digest_of_servers(&self) -> Digest {
+        let State { nodes, services, in_flight, .. } = &self.state;
+        Digest::of((nodes, services, in_flight, &self.progress))
+    }
+
+    /// Lets some time pass.
+    ///
+    /// Most ends of traces soon reach the same states. So if no client takes part in the rest, its result is
+    /// remembered for some places on the way.
+    pub(super) fn run_for(&mut self, time: Duration) -> Result<(), Stop> {
+        let end = self.progress.now + time;
+        let mut places = Vec::new();
+        let mut events = self.events.len();
+
+        for round in 1_u32.. {
+            self.deliver_round()?;
+            if events < self.events.len() {
+                events = self.events.len();
+                places.clear();
             }
 
-            self.apply(state, Choice::Deliver(oldest));
-            self.check_progress(state)?;
+            if round.is_power_of_two() && !self.space.is_live() {
+                let place = Digest::of((self.digest_of_servers(), end));
+
+                if let Some(known) = self.space.recovered.get(&place) {
+                    let Checkpoint { state, progress } = known.clone();
+                    self.state = State { history: self.state.history, budget: self.state.budget, ..state };
+                    self.progress = progress;
+                    break;
+                }
+                places.push(place);
+            }
+
+            if !self.fire_next_timer(end)? {
+                self.finish_at(end)?;
+                break;
+            }
+        }
+
+        if events == self.events.len() {
+            let result = Checkpoint { state: self.state.clone(), progress: self.progress.clone() };
+            self.space.recovered.extend(places.into_iter().map(|place| (place, result.clone())));
         }
         Ok(())
     }
 
-    /// Advances a node's clock to the shared one, unless a timer is about to.
-    fn catch_up(&mut self, state: &mut State, clock: &mut Clock, node: NodeIndex) {
-        let timer = &mut clock.timers[node.index()];
-        let wait = self.timer(state, node);
-        let lag = clock.now.saturating_sub(timer.node_time);
+    /// Sends a request, and goes on until its client is idle again, for at most this time.
+    pub(super) fn perform(&mut self, request: MessageId, timeout: Duration) -> Result<(), Stop> {
+        let Address::Client(client) = self.space.messages.get(request).src else { return Ok(()) };
+        let end = self.progress.now + timeout;
+        self.deliver(Action::Request(request), request)?;
 
-        let lag = match wait {
-            Some(wait) if wait <= MAX_CLOCK_LAG => return,
-            Some(wait) => lag.min(wait.saturating_sub(MAX_CLOCK_CREEP)),
-            None => lag,
+        loop {
+            self.deliver_round()?;
+            if self.space.histories.is_idle(self.state.history, client) {
+                return Ok(());
+            }
+            if !self.fire_next_timer(end)? {
+                return self.finish_at(end);
+            }
+        }
+    }
+
+    /// Delivers what is in flight. If nodes never stop answering each other, each message gets one hop further
+    /// between two timers.
+    fn deliver_round(&mut self) -> Result<(), Stop> {
+        self.deliver_oldest(if self.progress.is_busy { self.state.in_flight.len() } else { MAX_DELIVERIES })
+    }
+
+    fn deliver_oldest(&mut self, max_deliveries: usize) -> Result<(), Stop> {
+        for _ in 0..max_deliveries {
+            let Some(&oldest) = self.state.in_flight.first() else { break };
+            self.deliver(Action::Deliver(oldest), oldest)?;
+        }
+
+        self.progress.is_busy = !self.state.in_flight.is_empty();
+        Ok(())
+    }
+
+    /// Returns whether a timer was due before the end.
+    fn fire_next_timer(&mut self, end: Duration) -> Result<bool, Stop> {
+        let due = |node: NodeIndex| {
+            let wait = self.space.timer(&self.state, node)?.max(MIN_WAIT);
+            Some((self.progress.node_times[node.index()].saturating_add(wait), node))
         };
-        let millis = u32::try_from(lag.as_millis()).expect("a recovery takes seconds");
-        if millis == 0 {
-            return;
+        let next = self.space.node_indices().filter_map(due).min();
+        let Some((due, node)) = next.filter(|(due, _)| *due < end) else { return Ok(false) };
+
+        self.progress.now = self.progress.now.max(due);
+        self.catch_up(node)?;
+        Ok(true)
+    }
+
+    fn finish_at(&mut self, end: Duration) -> Result<(), Stop> {
+        self.progress.now = self.progress.now.max(end);
+        self.space.node_indices().try_for_each(|node| self.catch_up(node))?;
+
+        // Messages that circulate would have done so all the time, so none is as old as the last timer.
+        self.deliver_oldest(MAX_DELIVERIES)
+    }
+
+    fn deliver(&mut self, action: Action, message: MessageId) -> Result<(), Stop> {
+        let Message { src, dest, .. } = *self.space.messages.get(message);
+        if let Address::Node(node) = dest {
+            self.catch_up(node)?;
+        }
+        if src.is_client() || dest.is_client() {
+            self.events.push(message);
         }
 
-        timer.update(clock.now, wait);
-        self.step_server(state, Address::Node(node), Input::Wait { millis });
-        timer.node_time += Duration::from_millis(millis.into());
-        timer.wait = self.timer(state, node);
-    }
+        let outcome = if dest == Address::Services { self.next_answer() } else { Outcome::FIRST };
+        let applied = self.space.apply_alone(&mut self.state, action, outcome);
 
-    fn check_progress(&self, state: &State) -> Result<(), Stop> {
-        self.check_health(state).map_err(|defect| Stop::Defect(Defect::DuringRecovery(defect.into())))?;
-        if self.is_out_of_time() { Err(Stop::OutOfTime) } else { Ok(()) }
-    }
-
-    /// Fails if a node failed in its last step, or if messages multiply.
-    fn check_health(&self, state: &State) -> Result<(), Defect> {
-        self.check_nodes(state)?;
-
-        let Some(&excess) = state.in_flight.get(MAX_DELIVERIES) else { return Ok(()) };
-        let example = Box::new(self.messages.get(excess).label().clone());
-        Err(Defect::Flood { limit: MAX_DELIVERIES, example })
-    }
-}
-
-impl NodeTimer {
-    fn new(wait: Option<Duration>) -> Self {
-        Self { wait, due: wait, fired: 0, node_time: Duration::ZERO, idle_until: Duration::ZERO }
-    }
-
-    fn next(&self, now: Duration) -> Option<Duration> {
-        Some(self.due?.max(self.idle_until).max(now))
-    }
-
-    /// Reschedules the timer if the node has set another one.
-    fn update(&mut self, now: Duration, wait: Option<Duration>) {
-        let is_same = self.wait.zip(wait).is_some_and(|(old, new)| new <= old && old < new + MAX_CLOCK_CREEP);
-
-        if !is_same {
-            self.due = wait.map(|wait| now + wait);
+        match dest {
+            Address::Node(node) => self.advance(node, applied.elapsed),
+            Address::Services => self.progress.service_choices += u64::from(applied.outcomes > 1),
+            Address::Client(_) => {}
         }
-        self.wait = wait;
+        self.check_step()
     }
 
-    fn fire(&mut self, now: Duration) -> Input {
-        let input = Input::timer_after(self.fired);
-        self.fired += 1;
-        self.wait = None;
-        self.node_time = now;
-        input
+    /// Services answer at random, as in a timed run. So a node that keeps asking gets the newest value.
+    fn next_answer(&mut self) -> Outcome {
+        if self.stale_answers > 0 {
+            self.stale_answers -= 1;
+            return Outcome::STALEST;
+        }
+
+        let random = PinnedHash(self.progress.service_choices).and(PinnedHash(0)).0;
+        Outcome(u16::try_from(random % u64::from(Outcome::MAX_COUNT)).expect("it is below a `u16`"))
+    }
+
+    /// Advances a node's clock to the shared one.
+    fn catch_up(&mut self, node: NodeIndex) -> Result<(), Stop> {
+        let lag = self.progress.now.saturating_sub(self.progress.node_times[node.index()]);
+        if lag.is_zero() {
+            return Ok(());
+        }
+
+        self.space.last_sent.clear();
+        let applied = self.space.step_server(&mut self.state, Address::Node(node), Input::wait(lag));
+
+        // No time passes at a node that is down.
+        self.advance(node, applied.elapsed.max(lag));
+        self.check_step()
+    }
+
+    fn advance(&mut self, node: NodeIndex, elapsed: Duration) {
+        let Progress { now, node_times, .. } = &mut self.progress;
+        node_times[node.index()] += elapsed;
+
+        // The others have to see even the ticks between readings of the clock.
+        if self.space.has_synchronized_clocks {
+            *now = node_times[node.index()].max(*now);
+        }
+    }
+
+    /// Checks what holds for every step of a trace, and that messages do not multiply.
+    fn check_step(&mut self) -> Result<(), Stop> {
+        let space = &mut *self.space;
+        if space.setup.bounds.clients == ClientPlacement::Local {
+            self.events
+                .extend(space.last_sent.iter().filter(|sent| space.messages.get(**sent).dest.is_client()));
+        }
+
+        let flood = self.state.in_flight.get(MAX_DELIVERIES).map(|excess| {
+            let example = Box::new(space.messages.get(*excess).label().clone());
+            Defect::Flood { limit: MAX_DELIVERIES, example }.into()
+        });
+
+        match space.check_in_recovery(&self.state).err().or(flood) {
+            Some(Violation::History { .. }) => Err(self.invalid_history()),
+            Some(Violation::Defect(defect)) => {
+                Err(Stop::Violation(Defect::DuringRecovery(defect.into()).into()))
+            }
+            None if space.must_stop() => Err(Stop::Interrupted),
+            None => Ok(()),
+        }
+    }
+
+    pub(super) fn invalid_history(&self) -> Stop {
+        Stop::Violation(Violation::History { later_events: self.events.clone() })
     }
 }

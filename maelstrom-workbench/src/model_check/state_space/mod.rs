@@ -2,6 +2,7 @@
 //! after [recovery], and the [steps] and [requests] by which traces name transitions.
 
 mod checks;
+mod enumeration;
 mod fair_schedule;
 mod recovery;
 mod requests;
@@ -11,32 +12,34 @@ mod transitions;
 
 use std::{cell::OnceCell, rc::Rc, time::Instant};
 
-use self::recovery::{FinalPhase, RecoveryCount};
+pub(super) use self::state::Budget;
+use self::{enumeration::Enumeration, fair_schedule::Checkpoint, recovery::FinalPhase};
 pub(crate) use self::{
     requests::RequestError,
-    state::{Choice, State},
+    state::{Action, Choice, State},
     steps::{ImpossibleStep, Transition},
 };
-pub(super) use self::{state::Budget, transitions::Effect};
 use super::{
     examples::Examples,
-    hashing::{Digest, FastMap},
-    histories::{Histories, Tracking, Verdicts},
+    hashing::{Digest, FastMap, FastSet},
+    histories::{Evidence, Histories, Tracking},
     ids::{Address, ClientIndex, MessageId, NodeIndex},
-    local_steps::{LocalSteps, Merging},
+    local_steps::{LocalSteps, Merging, Observed},
     messages::{Endpoint, Messages},
-    participant::{NodePlan, RunningClient, RunningNode, initial_services},
+    participant::{NodePlan, RunningClient, RunningNode, RunningServices},
     prefix::Unfinished,
     scripts::{Script, Scripts},
+    sessions::Sessions,
     setup::{MAX_RUNNING, Oracle, Setup},
     violation::{Defect, Violation},
 };
 use crate::{
     harness::{properties::Monitor, services::Services},
-    trace::Origin,
+    trace::{Origin, Outcome, Trace, Version},
 };
 
-/// The number of clients for a person's requests, and so of those that can wait for a reply at the same time.
+/// The least number of clients for a person's requests, and so of those that can wait for a reply at the same
+/// time.
 const UNSCRIPTED_CLIENTS: usize = 20;
 
 /// The tables to which the ids in a [`State`] refer. They grow as transitions are taken.
@@ -44,10 +47,19 @@ pub(crate) struct StateSpace {
     pub(crate) setup: Rc<Setup>,
     /// That of the current scripts.
     pub(crate) origin: Option<Origin>,
+    pub(crate) version: Version,
+    /// The outcome of each node's first start, or fewer if the others have the first.
+    pub(super) start_outcomes: Vec<Outcome>,
+    pub(super) has_synchronized_clocks: bool,
+    pub(super) merging: Merging,
+    /// The least number of clients without a script.
+    min_spare_clients: usize,
+
     pub(crate) messages: Messages,
     pub(super) nodes: Vec<LocalSteps>,
     services: LocalSteps,
     pub(super) histories: Histories,
+    enumeration: Enumeration,
     pub(super) unfinished: Unfinished,
     /// The messages that were sent in the last transition, or at the start.
     pub(super) last_sent: Vec<MessageId>,
@@ -55,14 +67,24 @@ pub(crate) struct StateSpace {
     pub(super) monitor: Monitor,
     /// The result of the properties, by the states of all nodes.
     evaluated: FastMap<Digest, Result<(), Defect>>,
-    pub(super) verdicts: Verdicts,
+    pub(super) evidence: Evidence,
+    /// Why the first trace that lacked evidence is not valid.
+    pub(super) missing_evidence: Option<Rc<str>>,
     final_phase: Option<Rc<FinalPhase>>,
-    /// The state after a recovery in which no client takes part, by the servers and messages before it.
-    recovered: FastMap<Digest, State>,
-    pub(super) recoveries: RecoveryCount,
-    /// The time at which walks and recoveries are abandoned. Then they report no violation.
-    pub(super) deadline: Option<Instant>,
+    /// The end of a recovery in which no client takes part, by places on its way.
+    recovered: FastMap<Digest, Checkpoint>,
+    /// The states after a recovery that have passed their checks.
+    passed_ends: FastSet<Digest>,
+    pub(super) limits: Limits,
     examples: OnceCell<Examples>,
+}
+
+/// When walks and recoveries are abandoned. Then they report no violation.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Limits {
+    pub(super) deadline: Option<Instant>,
+    /// The maximum of the [executed steps](StateSpace::executed_steps).
+    pub(super) steps: Option<usize>,
 }
 
 /// A path from the initial state to a violation.
@@ -72,23 +94,22 @@ pub(super) struct Counterexample {
 }
 
 impl StateSpace {
-    /// Returns a space in which equal states are merged, and which has no [scripts](Self::load_scripts) yet.
-    pub(super) fn for_search(setup: Rc<Setup>) -> Self {
-        Self::new(setup, Merging::ByFingerprint)
+    /// Returns a space that has no [scripts](Self::load_scripts) yet.
+    pub(super) fn for_search(setup: Rc<Setup>, merging: Merging, limits: Limits) -> Self {
+        Self { limits, ..Self::new(setup, merging, 0) }
     }
 
-    /// Returns a space for a replay or the step debugger, with spare clients for requests. Nothing is merged,
-    /// since states that look equal may differ.
-    pub(crate) fn for_stepping(mut setup: Setup) -> Self {
-        setup.scripts[0].clients.extend(vec![Script::idle(); UNSCRIPTED_CLIENTS]);
-
+    /// Returns a space for a replay or the step debugger, with spare clients for requests. No states of nodes
+    /// are merged, since those that look equal may differ.
+    pub(crate) fn for_stepping(setup: Setup) -> Self {
         let setup = Rc::new(setup);
-        let mut space = Self::new(Rc::clone(&setup), Merging::Never);
+        let mut space = Self::new(Rc::clone(&setup), Merging::Never, UNSCRIPTED_CLIENTS);
+
         space.load_scripts(&setup.scripts[0]);
         space
     }
 
-    fn new(setup: Rc<Setup>, merging: Merging) -> Self {
+    fn new(setup: Rc<Setup>, merging: Merging, min_spare_clients: usize) -> Self {
         let node = |index| {
             let plan = Rc::new(NodePlan::new(Rc::clone(&setup), NodeIndex::new(index)));
             let factory = move || Box::new(RunningNode::new(Rc::clone(&plan))) as _;
@@ -96,27 +117,35 @@ impl StateSpace {
         };
         let services = {
             let setup = Rc::clone(&setup);
-            move || Box::new(initial_services(&setup)) as _
+            move || Box::new(RunningServices::new(&setup)) as _
         };
 
-        let mut messages = Messages::new(endpoints(&setup));
+        let clients = setup.scripts.iter().map(|scripts| count_clients(&setup, scripts, min_spare_clients));
+        let mut messages = Messages::new(endpoints(&setup, clients.max().unwrap_or_default()));
         let unfinished = setup.prefix.as_ref().map(|prefix| prefix.unfinished(&mut messages));
 
         Self {
             origin: None,
+            version: Version::Current,
+            start_outcomes: Vec::new(),
+            has_synchronized_clocks: setup.bounds.has_synchronized_clocks,
+            merging,
+            min_spare_clients,
             messages,
             nodes: (0..setup.nodes().len()).map(node).collect(),
-            services: LocalSteps::new(Box::new(services), merging, setup.max_running),
-            histories: Histories::new(Vec::new(), Tracking::Nothing, setup.bounds.clients),
+            services: LocalSteps::new(Box::new(services), Merging::IgnoringClocks, MAX_RUNNING),
+            histories: Histories::new(Vec::new(), 0, Tracking::Nothing, setup.bounds.clients),
+            enumeration: Enumeration::default(),
             unfinished: unfinished.unwrap_or_default(),
             last_sent: Vec::new(),
             monitor: Monitor::new(&setup.properties),
             evaluated: FastMap::default(),
-            verdicts: Verdicts::default(),
+            evidence: Evidence::default(),
+            missing_evidence: None,
             final_phase: FinalPhase::of(&setup).map(Rc::new),
             recovered: FastMap::default(),
-            recoveries: RecoveryCount::default(),
-            deadline: None,
+            passed_ends: FastSet::default(),
+            limits: Limits::default(),
             examples: OnceCell::new(),
             setup,
         }
@@ -127,23 +156,33 @@ impl StateSpace {
         let client = |(name, script): (String, Script)| {
             let setup = Rc::clone(&self.setup);
             let factory = move || Box::new(RunningClient::new(&name, setup.nodes(), script.clone())) as _;
-            LocalSteps::new(Box::new(factory), Merging::ByFingerprint, MAX_RUNNING)
+            LocalSteps::new(Box::new(factory), Merging::Never, MAX_RUNNING)
         };
-        let clients =
-            self.setup.client_names().into_iter().zip(scripts.clients.clone()).map(client).collect();
+        let names = self.setup.client_names(scripts.clients.len());
+        let scripted = names.into_iter().zip(scripts.clients.clone()).map(client).collect();
 
+        let sessions = self.setup.has_sessions().then(|| Sessions::new(Rc::clone(&self.setup)));
         let tracking = match self.setup.oracle {
             // After a prefix the model's state is unknown, so only the whole history can be checked.
             Oracle::Calls { model: Some(create), .. } if self.setup.prefix.is_none() => {
                 Tracking::Linearizations(Box::new(create().independent_by(self.setup.independent_by.clone())))
             }
-            Oracle::EveryHistory => Tracking::Events,
-            Oracle::WholeRun if self.final_phase.is_some() => Tracking::Events,
+            Oracle::EveryHistory => Tracking::Events(sessions),
+            Oracle::WholeRun if self.final_phase.is_some() => Tracking::Events(sessions),
             Oracle::Calls { .. } | Oracle::WholeRun => Tracking::Nothing,
         };
 
-        self.histories = Histories::new(clients, tracking, self.setup.bounds.clients);
+        let clients = count_clients(&self.setup, scripts, self.min_spare_clients);
+        self.histories = Histories::new(scripted, clients, tracking, self.setup.bounds.clients);
         self.origin = scripts.origin;
+        self.enumeration = Enumeration::default();
+        self.passed_ends.clear();
+    }
+
+    /// Makes the initial state that of a trace, which is taken to have this version.
+    pub(crate) fn start_as(&mut self, trace: &Trace, version: Version) {
+        self.version = version;
+        self.start_outcomes.clone_from(&trace.settings.start_outcomes);
     }
 
     /// Makes a single run from the initial state, in which the nodes execute every step.
@@ -162,27 +201,42 @@ impl StateSpace {
     /// Makes a [live](Self::live) run until a check fails, nothing is possible, or `choose` returns `None`.
     pub(super) fn walk(
         &mut self,
-        mut choose: impl FnMut(&Self, &[Choice]) -> Option<Choice>,
+        choose: impl FnMut(&Self, &[Action]) -> Option<Choice>,
     ) -> Option<Counterexample> {
         let mut choices = Vec::new();
+        let apply = |space: &mut Self, state: &mut State, choice| {
+            space.apply(state, choice);
+            choices.push(choice);
+        };
+
+        let result = self.live(|space, initial| space.walk_from(initial, choose, apply));
+        result.err().map(|violation| Counterexample { choices, violation })
+    }
+
+    /// Continues a live run like [`walk`](Self::walk), and leaves each step to `apply`.
+    pub(super) fn walk_from(
+        &mut self,
+        mut state: State,
+        mut choose: impl FnMut(&Self, &[Action]) -> Option<Choice>,
+        mut apply: impl FnMut(&mut Self, &mut State, Choice),
+    ) -> Result<(), Violation> {
         let mut possible = Vec::new();
 
-        let result = self.live(|space, mut state| {
-            loop {
-                space.check(&state)?;
-                if space.is_out_of_time() {
-                    return Ok(());
-                }
-
-                space.list_choices(&state, &mut possible);
-                let choice = if possible.is_empty() { None } else { choose(space, &possible) };
-                let Some(choice) = choice else { return space.check_end(&state) };
-
-                space.apply(&mut state, choice);
-                choices.push(choice);
+        loop {
+            self.check(&state)?;
+            if self.must_stop() {
+                return Ok(());
             }
-        });
-        result.err().map(|violation| Counterexample { choices, violation })
+
+            self.list_actions(&state, &mut possible);
+            let choice = if possible.is_empty() { None } else { choose(self, &possible) };
+            let Some(choice) = choice else { return self.check_end(&state) };
+            apply(self, &mut state, choice);
+        }
+    }
+
+    pub(super) fn is_live(&self) -> bool {
+        self.services.is_live()
     }
 
     /// Returns the number of steps that nodes and services have executed: the work so far, on any machine.
@@ -190,8 +244,25 @@ impl StateSpace {
         self.nodes.iter().chain([&self.services]).map(|table| table.observed.steps).sum()
     }
 
-    pub(super) fn is_out_of_time(&self) -> bool {
-        self.deadline.is_some_and(|deadline| Instant::now() >= deadline)
+    /// Whether any node has shown this.
+    pub(super) fn has_observed(&self, what: impl Fn(&Observed) -> bool) -> bool {
+        self.nodes.iter().any(|table| what(&table.observed))
+    }
+
+    /// Whether states were merged whatever their time, although a node reads its clock.
+    pub(super) fn needs_clocks(&self) -> bool {
+        self.merging == Merging::IgnoringClocks && self.has_observed(|node| node.has_read_clock)
+    }
+
+    /// Whether the limits are reached, or the tables have turned out to be of no use.
+    pub(super) fn must_stop(&self) -> bool {
+        let is_nondeterministic =
+            self.merging == Merging::Never && self.has_observed(|node| node.has_diverged);
+        let is_search = self.limits.deadline.is_some() && !self.is_live();
+
+        is_search && (self.needs_clocks() || is_nondeterministic)
+            || self.limits.steps.is_some_and(|steps| self.executed_steps() >= steps)
+            || self.limits.deadline.is_some_and(|deadline| Instant::now() >= deadline)
     }
 
     pub(crate) fn node_indices(&self) -> impl Iterator<Item = NodeIndex> + use<> {
@@ -199,7 +270,11 @@ impl StateSpace {
     }
 }
 
-fn endpoints(setup: &Setup) -> Vec<Endpoint> {
+fn count_clients(setup: &Setup, scripts: &Scripts, min_spare: usize) -> usize {
+    scripts.clients.len() + setup.spare_clients(scripts).max(min_spare)
+}
+
+fn endpoints(setup: &Setup, clients: usize) -> Vec<Endpoint> {
     let mut endpoints = Vec::new();
 
     for (index, name) in setup.nodes().iter().enumerate() {
@@ -208,7 +283,7 @@ fn endpoints(setup: &Setup) -> Vec<Endpoint> {
     for name in Services::new(setup.test.options.compat).names() {
         endpoints.push(Endpoint { name: name.to_owned(), address: Address::Services });
     }
-    for (index, name) in setup.client_names().into_iter().enumerate() {
+    for (index, name) in setup.client_names(clients).into_iter().enumerate() {
         endpoints.push(Endpoint { name, address: Address::Client(ClientIndex::new(index)) });
     }
     endpoints

@@ -2,44 +2,24 @@
 
 use std::time::Duration;
 
-use super::{Choice, State, StateSpace, fair_schedule::Stop};
+use super::{
+    State, StateSpace,
+    fair_schedule::{FairRun, Stop},
+};
 use crate::{
     checker::Verdict,
-    harness::{
-        operation::Invocation,
-        recovery::{FinalOperation, FinalOperations, has_final_operations},
-    },
+    harness::recovery::{FinalOperation, FinalOperations, RECOVERY_TIME, has_final_operations},
     history::{History, Kind},
-    model_check::{
-        NodeIndex, Oracle, Recording, Setup, hashing::Digest, ids::MessageId, violation::Violation,
-    },
+    model_check::{NodeIndex, Oracle, Recording, Setup, ids::MessageId, violation::Violation},
     random::Streams,
     workload::Op,
 };
 
-/// The maximum number of generated final operations. They take no time here, so no time limit ends them.
+/// The maximum number of generated final operations at each node. They need not take any time here.
 const MAX_FINAL_OPERATIONS: usize = 100;
-/// The steps and timers that whole recoveries may execute for each millisecond of the time limit. Work is
-/// counted instead of time, so that the result is the same on any machine.
-const WORK_PER_MILLISECOND: u128 = 5;
-/// What is tried before a whole recovery once that work is used up. Most clusters need few timers.
-const SHORTCUTS: [Recovery; 2] = [Recovery::TimersPerNode(2), Recovery::TimersPerNode(10)];
-
-/// The recoveries of the breadth-first search.
-#[derive(Default)]
-pub(crate) struct RecoveryCount {
-    pub(crate) all: usize,
-    pub(crate) cut_short: usize,
-    /// The steps and timers that the whole ones have executed.
-    work: usize,
-}
-
-/// How long the cluster recovers.
-#[derive(Clone, Copy)]
-enum Recovery {
-    Whole,
-    TimersPerNode(usize),
-}
+/// The number of requests to services that get the most stale answer in each final operation. Nothing makes a
+/// service catch up by then. A node that keeps asking still gets the newest value.
+const STALE_ANSWERS: usize = 4;
 
 /// The source of a workload's final operations.
 pub(super) enum FinalPhase {
@@ -51,9 +31,14 @@ pub(super) enum FinalPhase {
 impl FinalPhase {
     pub(super) fn of(setup: &Setup) -> Option<Self> {
         let workload = setup.workload();
-        let is_possible = !matches!(setup.oracle, Oracle::Calls { .. }) && workload.session().is_none();
-        let is_due = is_possible && has_final_operations(workload, &History::new());
+        let is_possible = match setup.oracle {
+            Oracle::Calls { .. } => false,
+            Oracle::EveryHistory => true,
+            // A person's requests have no sessions.
+            Oracle::WholeRun => workload.session().is_none(),
+        };
 
+        let is_due = is_possible && has_final_operations(workload, &History::new());
         is_due.then(|| workload.final_op().map_or(Self::Generated, Self::Fixed))
     }
 }
@@ -65,49 +50,16 @@ impl StateSpace {
     }
 
     /// Lets the cluster recover from the last state of a trace, and checks what needs time. It also passes
-    /// if the search [is out of time](Self::is_out_of_time).
+    /// if the search [must stop](Self::must_stop).
     pub(crate) fn check_end(&mut self, state: &State) -> Result<(), Violation> {
         if !self.has_end_checks() {
             return Ok(());
         }
-        self.check_after(Recovery::Whole, state)
-    }
 
-    /// Like [`check_end`](Self::check_end), but content with a shorter recovery that passes once whole ones
-    /// have cost too much. It returns to `state` for each attempt, which a live run can't.
-    pub(crate) fn check_end_within_budget(&mut self, state: &State) -> Result<(), Violation> {
-        self.recoveries.all += 1;
-
-        // Even then a few ends get the whole time, spread over the search.
-        let budget = self.setup.bounds.time.as_millis() * WORK_PER_MILLISECOND;
-        let may_cut = self.recoveries.work as u128 > budget && !self.recoveries.all.is_power_of_two();
-        if may_cut && SHORTCUTS.into_iter().any(|shortcut| self.check_after(shortcut, state).is_ok()) {
-            self.recoveries.cut_short += 1;
-            return Ok(());
+        match FairRun::new(self, state.clone()).check_end() {
+            Ok(()) | Err(Stop::Interrupted) => Ok(()),
+            Err(Stop::Violation(violation)) => Err(violation),
         }
-
-        let before = self.work();
-        let result = self.check_end(state);
-        self.recoveries.work += self.work() - before;
-        result
-    }
-
-    fn work(&self) -> usize {
-        self.executed_steps() + self.nodes.iter().map(|table| table.observed.timers).sum::<usize>()
-    }
-
-    fn check_after(&mut self, recovery: Recovery, state: &State) -> Result<(), Violation> {
-        let mut end = state.clone();
-        match self.finish(&mut end, recovery) {
-            Ok(()) => {}
-            Err(Stop::OutOfTime) => return Ok(()),
-            Err(Stop::Defect(defect)) => return Err(defect.into()),
-        }
-
-        if self.ends_with_final_operations() && self.history_verdict(end.history) == Verdict::Invalid {
-            return Err(Violation::History { later_events: self.events_between(state, &end) });
-        }
-        Ok(())
     }
 
     /// Returns the requests and replies of a recovery and of the final operations after it. `None` if the
@@ -115,116 +67,115 @@ impl StateSpace {
     pub(crate) fn final_events(&mut self, state: &State) -> Option<Vec<MessageId>> {
         self.final_phase.as_ref()?;
 
-        let mut end = state.clone();
-        self.recover(&mut end, Recovery::Whole).ok()?;
-        self.perform_final_phase(&mut end).ok()?;
-        Some(self.events_between(state, &end))
+        let mut run = FairRun::new(self, state.clone());
+        run.recover().and_then(|()| run.perform_final_phase()).ok()?;
+        Some(run.events)
     }
 
     fn ends_with_final_operations(&self) -> bool {
         self.final_phase.is_some() && matches!(self.setup.oracle, Oracle::EveryHistory)
     }
+}
 
-    fn events_between(&self, earlier: &State, later: &State) -> Vec<MessageId> {
-        let known = self.histories.events(earlier.history).len();
-        self.histories.events(later.history)[known..].to_vec()
-    }
+impl FairRun<'_> {
+    fn check_end(&mut self) -> Result<(), Stop> {
+        self.recover()?;
 
-    fn finish(&mut self, state: &mut State, recovery: Recovery) -> Result<(), Stop> {
-        self.recover(state, recovery)?;
-        self.check_liveness(state).map_err(Stop::Defect)?;
+        // Many ends differ only in their budgets, or in what the recovery has made up for.
+        let end = self.digest();
+        if !self.space.is_live() && self.space.passed_ends.contains(&end) {
+            return Ok(());
+        }
 
-        if self.ends_with_final_operations() {
-            self.perform_final_phase(state)?;
+        self.space.check_liveness(&self.state).map_err(|defect| Stop::Violation(defect.into()))?;
+        if self.space.ends_with_final_operations() {
+            self.perform_final_phase()?;
+
+            if self.space.history_verdict(self.state.history) == Verdict::Invalid {
+                return Err(self.invalid_history());
+            }
+        }
+
+        if !self.space.is_live() {
+            self.space.passed_ends.insert(end);
         }
         Ok(())
     }
 
-    fn recover(&mut self, state: &mut State, recovery: Recovery) -> Result<(), Stop> {
-        // The order of deliveries must not depend on ids, which differ in a replay.
-        state.in_flight.sort_by_key(|message| self.messages.get(*message).label_text());
+    fn recover(&mut self) -> Result<(), Stop> {
+        // What was in flight arrives before any time passes.
+        self.run_for(Duration::ZERO)?;
 
         loop {
-            let before = state.history;
-            match recovery {
-                Recovery::Whole => self.pass_recovery_time(state)?,
-                Recovery::TimersPerNode(timers) => {
-                    self.run_until(state, |space, _, fired| fired >= timers * space.nodes.len())?;
-                }
-            }
+            let before = self.state.history;
+            self.run_for(RECOVERY_TIME)?;
 
             // An operation that ended meanwhile needs the time to spread, too.
-            if state.history == before {
+            if self.state.history == before {
                 return Ok(());
             }
         }
     }
 
-    /// Many ends differ only in their histories and budgets, and so share one recovery.
-    fn pass_recovery_time(&mut self, state: &mut State) -> Result<(), Stop> {
-        if self.services.is_live() || self.histories.has_open_operations(state.history) {
-            return self.run_until(state, |_, _, _| false);
-        }
-
-        let key = Digest::of((&state.nodes, state.services, &state.in_flight));
-        if let Some(known) = self.recovered.get(&key) {
-            *state = State { history: state.history, budget: state.budget, ..known.clone() };
-            return Ok(());
-        }
-
-        self.run_until(state, |_, _, _| false)?;
-        self.recovered.insert(key, state.clone());
-        Ok(())
-    }
-
-    fn perform_final_phase(&mut self, state: &mut State) -> Result<(), Stop> {
-        match self.final_phase.clone().as_deref() {
+    fn perform_final_phase(&mut self) -> Result<(), Stop> {
+        match self.space.final_phase.clone().as_deref() {
             Some(FinalPhase::Fixed(op)) => {
-                self.node_indices().try_for_each(|node| self.perform_final(state, node, op.clone()))
+                self.space.node_indices().try_for_each(|node| self.perform_final(node, op.clone()))
             }
-            Some(FinalPhase::Generated) => self.perform_generated(state),
+            Some(FinalPhase::Generated) => self.perform_generated(),
             None => Ok(()),
         }
     }
 
     /// Performs the operations of the workload's final generator, with one worker at each node.
-    fn perform_generated(&mut self, state: &mut State) -> Result<(), Stop> {
+    fn perform_generated(&mut self) -> Result<(), Stop> {
+        let mut recording = Recording::of_events(self.space, self.space.histories.events(self.state.history));
+        let workers = self.space.nodes.len();
+
         // Not the test's seed, which a trace does not record.
         let streams = Streams::new(0);
-        let history = self.recorded_history(state);
         let operations = FinalOperations::begin(
-            self.setup.workload(),
-            &history,
-            self.nodes.len(),
+            self.space.setup.workload(),
+            recording.history(),
+            workers,
             streams,
-            Duration::ZERO,
+            self.now(),
         );
         let Some(mut operations) = operations else { return Ok(()) };
 
-        for _ in 0..MAX_FINAL_OPERATIONS {
-            let Some(now) = operations.deadline() else { break };
-            let Some(FinalOperation { worker, op, .. }) = operations.take(now) else { break };
-            self.perform_final(state, NodeIndex::new(worker), op)?;
+        for _ in 0..MAX_FINAL_OPERATIONS * workers {
+            // Workers take turns, so the time that one waits for a reply does not count for the others.
+            let Some(due) = operations.deadline() else { break };
+            let Some(FinalOperation { worker, op, .. }) = operations.take(due) else { break };
+            if due > self.now() {
+                self.run_for(due.saturating_sub(self.now()))?;
+            }
 
-            match self.recorded_history(state).operations().iter().rfind(|entry| entry.is_final) {
-                Some(entry) if entry.kind != Kind::Invoke => operations.completed(worker, entry, now),
-                _ => break,
+            let known = self.space.histories.events(self.state.history).len();
+            self.perform_final(NodeIndex::new(worker), op)?;
+            recording.add_events(self.space, &self.space.histories.events(self.state.history)[known..]);
+
+            let last = recording.history().operations().iter().rfind(|entry| entry.is_final);
+            if let Some(completion) = last.filter(|entry| entry.kind != Kind::Invoke) {
+                operations.completed(worker, completion, due);
             }
         }
         Ok(())
     }
 
-    fn perform_final(&mut self, state: &mut State, node: NodeIndex, op: Op) -> Result<(), Stop> {
-        let Invocation { op, request } = Invocation::new(self.setup.workload(), op.as_final());
+    fn perform_final(&mut self, node: NodeIndex, op: Op) -> Result<(), Stop> {
+        let history = self.state.history;
+        let space = &mut *self.space;
 
-        // If no client is idle, an earlier final operation has no reply, which fails the check.
-        let Some(request) = self.new_request(state, node, request.to_map(), Some(&op)) else { return Ok(()) };
+        // If a person has kept all clients of the node waiting, the missing operation fails the check.
+        let idle = space.clients_of(node).find(|client| space.histories.is_idle(history, *client));
+        let Some(client) = idle else { return Ok(()) };
+        let request =
+            space.first_request(history, space.histories.sender(history, client, node), &op.as_final());
 
-        self.apply(state, Choice::Request(request));
-        self.run_until(state, |space, state, _| space.histories.has_reply(state.history, request))
-    }
-
-    fn recorded_history(&self, state: &State) -> History {
-        Recording::of_events(self, self.histories.events(state.history)).into_run().history
+        self.stale_answers = STALE_ANSWERS;
+        let result = self.perform(request, RECOVERY_TIME);
+        self.stale_answers = 0;
+        result
     }
 }

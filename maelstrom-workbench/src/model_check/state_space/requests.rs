@@ -1,22 +1,21 @@
-//! Requests that are in no script: those that a person writes, and those of final operations.
+//! Requests that a person writes.
 
 use std::{error::Error, fmt};
 
-use serde_json::json;
-
-use super::{Choice, State, StateSpace};
+use super::{Action, State, StateSpace};
 use crate::{
     Value,
     harness::reply::type_of,
-    model_check::{Address, NodeIndex, Oracle, examples::Examples, ids::MessageId},
+    model_check::{
+        Address, Oracle,
+        examples::Examples,
+        messages::{Body, Role},
+    },
     workload::Op,
 };
 
 /// The maximum number of sent requests in which examples are sought. There are few types.
 const MAX_SCANNED_REQUESTS: usize = 100;
-
-/// The body of a request, without its `msg_id`.
-pub(super) type Body = serde_json::Map<String, serde_json::Value>;
 
 /// Why a person's request can't be sent.
 #[derive(Clone, Debug)]
@@ -28,15 +27,17 @@ pub(crate) enum RequestError {
 }
 
 impl StateSpace {
-    /// Returns the choice in which an idle client sends a request that a person wrote.
-    pub(crate) fn request(&mut self, state: &State, node: &str, body: Body) -> Result<Choice, RequestError> {
+    /// Returns the action in which an idle client sends a request that a person wrote.
+    pub(crate) fn request(&mut self, state: &State, node: &str, body: Body) -> Result<Action, RequestError> {
         let Some(Address::Node(node)) = self.messages.address(node) else {
             return Err(RequestError::UnknownNode(node.to_owned()));
         };
 
         let op = self.operation_of(body.clone())?;
-        let request = self.new_request(state, node, body, op.as_ref());
-        request.map(Choice::Request).ok_or(RequestError::NoIdleClient)
+        let idle = self.histories.clients().find(|client| self.histories.is_idle(state.history, *client));
+        let sender = self.histories.sender(state.history, idle.ok_or(RequestError::NoIdleClient)?, node);
+
+        Ok(Action::Request(self.messages.request(sender, body, op.as_ref(), Role::First)))
     }
 
     /// Returns a request of each type as JSON: one that was sent, or else one from the generator.
@@ -53,23 +54,6 @@ impl StateSpace {
             by_type.insert(type_of(&body).unwrap_or_default().to_owned(), body.to_string());
         }
         by_type.into_values().collect()
-    }
-
-    /// Returns a request of the first idle client, or `None` if all wait for a reply.
-    pub(super) fn new_request(
-        &mut self,
-        state: &State,
-        node: NodeIndex,
-        mut body: Body,
-        op: Option<&Op>,
-    ) -> Option<MessageId> {
-        let client = self.histories.idle_client(state.history)?;
-        body.insert("msg_id".to_owned(), client.next_msg_id.into());
-
-        let src = self.messages.name(Address::Client(client.index));
-        let dest = self.messages.name(Address::Node(node));
-        let line = json!({"src": src, "dest": dest, "body": body}).to_string();
-        self.messages.intern(&line, op)
     }
 
     /// Returns the workload's operation for a request, or `None` if the request is a call.

@@ -1,9 +1,12 @@
 //! A state of the whole cluster, and the choices that lead from one to the next.
 
-use crate::model_check::{
-    Bounds,
-    ids::{Address, HistoryId, LocalStateId, MessageId, NodeIndex},
-    messages::Messages,
+use crate::{
+    model_check::{
+        Bounds,
+        ids::{Address, HistoryId, LocalStateId, MessageId, NodeIndex},
+        messages::Messages,
+    },
+    trace::Outcome,
 };
 
 #[derive(Clone, Debug, Default, Hash)]
@@ -29,18 +32,26 @@ pub(crate) struct Budget {
 #[derive(Clone, Copy, Debug, Default, Hash)]
 pub(super) struct Allowance(u8);
 
+/// An action, with one of its outcomes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Choice {
+    pub(crate) action: Action,
+    pub(crate) outcome: Outcome,
+}
+
 /// What can happen next.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Choice {
+pub(crate) enum Action {
     Deliver(MessageId),
     /// Deliver a message, and leave it in flight.
     Duplicate(MessageId),
     Lose(MessageId),
-    /// Fire the next timer of a node.
+    /// Fire the timers of a node until one has a visible effect.
     Timer(NodeIndex),
+    NextTimer(NodeIndex),
     /// Kill a node, and restart it.
     Kill(NodeIndex),
-    /// Send and deliver a request that is in no script: a person's, or that of a final operation.
+    /// Send and deliver a request that is in no script: an enumerated one, a person's, or a final one.
     Request(MessageId),
 }
 
@@ -95,11 +106,17 @@ impl Allowance {
     }
 }
 
-impl Choice {
+impl From<Action> for Choice {
+    fn from(action: Action) -> Self {
+        Self { action, outcome: Outcome::FIRST }
+    }
+}
+
+impl Action {
     pub(crate) fn message(self) -> Option<MessageId> {
         match self {
             Self::Deliver(id) | Self::Duplicate(id) | Self::Lose(id) | Self::Request(id) => Some(id),
-            Self::Timer(_) | Self::Kill(_) => None,
+            Self::Timer(_) | Self::NextTimer(_) | Self::Kill(_) => None,
         }
     }
 
@@ -107,7 +124,7 @@ impl Choice {
     pub(crate) fn actor(self, messages: &Messages) -> Option<Address> {
         match self {
             Self::Deliver(id) | Self::Duplicate(id) | Self::Request(id) => Some(messages.get(id).dest),
-            Self::Timer(node) | Self::Kill(node) => Some(Address::Node(node)),
+            Self::Timer(node) | Self::NextTimer(node) | Self::Kill(node) => Some(Address::Node(node)),
             Self::Lose(_) => None,
         }
     }

@@ -2,10 +2,13 @@
 
 use std::{error::Error, fmt, mem::discriminant};
 
-use super::{Choice, RequestError, State, StateSpace, requests::Body};
+use super::{Action, Choice, RequestError, State, StateSpace};
 use crate::{
-    model_check::{Address, ids::MessageId, violation::Violation},
-    trace::{Fate, Label, Origin, Step, Trace},
+    model_check::{
+        Address, bounds::ClientPlacement, hashing::Digest, ids::MessageId, messages::Body,
+        violation::Violation,
+    },
+    trace::{Event, Fate, Label, Origin, Outcome, Settings, Step, Trace},
 };
 
 /// A choice that was made, with all that a trace and a report say about it.
@@ -32,10 +35,14 @@ pub(crate) enum ImpossibleStep {
 impl StateSpace {
     /// Applies a choice, checks the state after it, and describes both.
     pub(crate) fn take(&mut self, state: &mut State, choice: Choice) -> Transition {
-        let step = self.step_of(choice, &self.choices(state));
-        self.apply(state, choice);
+        let actions = self.actions(state);
+        let event = self.event_of(choice.action, &actions);
 
-        let node_state = match choice.actor(&self.messages) {
+        // A number beyond the outcomes that there are means the same as its remainder.
+        let outcomes = self.apply(state, choice).outcomes;
+        let step = Step { event, outcome: Outcome(choice.outcome.0 % outcomes) };
+
+        let node_state = match choice.action.actor(&self.messages) {
             Some(Address::Node(node)) => {
                 self.nodes[node.index()].participant(state.nodes[node.index()], &self.messages).debug_state()
             }
@@ -50,9 +57,46 @@ impl StateSpace {
         }
     }
 
-    pub(crate) fn possible_steps(&self, state: &State) -> Vec<Step> {
-        let choices = self.choices(state);
-        choices.iter().map(|choice| self.step_of(*choice, &choices)).collect()
+    /// Leaves out single timers, which would double the list.
+    pub(crate) fn possible_events(&mut self, state: &State) -> Vec<Event> {
+        let actions = self.actions(state);
+        let listed = actions.iter().filter(|action| !matches!(action, Action::NextTimer(_)));
+        listed.map(|action| self.event_of(*action, &actions)).collect()
+    }
+
+    /// Returns a trace without steps that begins in the initial state.
+    pub(crate) fn empty_trace(&self) -> Trace {
+        let is_varied = self.start_outcomes.iter().any(|outcome| *outcome != Outcome::FIRST);
+        let settings = Settings {
+            has_remote_clients: self.setup.bounds.clients == ClientPlacement::Remote,
+            has_synchronized_clocks: self.has_synchronized_clocks,
+            start_outcomes: if is_varied { self.start_outcomes.clone() } else { Vec::new() },
+        };
+
+        Trace { settings, version: Some(self.version), ..Trace::starting_at(self.origin) }
+    }
+
+    /// Returns the outcomes of an action that lead to different states.
+    pub(crate) fn distinct_outcomes(&mut self, state: &State, action: Action) -> Vec<Outcome> {
+        let mut results = Vec::new();
+        let mut distinct = Vec::new();
+        let mut outcomes = 1;
+
+        for outcome in (0..).map(Outcome) {
+            if outcome.0 == outcomes {
+                break;
+            }
+
+            let mut next = state.clone();
+            outcomes = self.apply(&mut next, Choice { action, outcome }).outcomes;
+
+            let result = Digest::of(&next);
+            if !results.contains(&result) {
+                results.push(result);
+                distinct.push(outcome);
+            }
+        }
+        distinct
     }
 
     /// Checks that a trace can begin in the initial state.
@@ -65,47 +109,51 @@ impl StateSpace {
 
     /// Returns the choice that a step names: one of those in this state, or else a new request.
     pub(crate) fn resolve(&mut self, state: &State, step: &Step) -> Result<Choice, ImpossibleStep> {
-        let choices = self.choices(state);
-        let label = if let Step::Message { label, .. } = step { Some(label) } else { None };
+        let actions = self.actions(state);
+        let label = if let Event::Message { label, .. } = &step.event { Some(label) } else { None };
 
-        let mut candidates = choices.iter().copied().filter(|choice| self.label_of(*choice) == label);
-        if let Some(choice) = candidates.find(|choice| self.step_of(*choice, &choices) == *step) {
-            return Ok(choice);
-        }
+        let mut candidates = actions.iter().copied().filter(|action| self.label_of(*action) == label);
+        let listed = candidates.find(|action| self.event_of(*action, &actions) == step.event);
 
-        match step {
+        let action = match (listed, &step.event) {
+            (Some(action), _) => action,
             // Any idle client sends it, whichever one the step names.
-            Step::Message { label, fate: Fate::Delivered, skip: 0 } if label.src.starts_with('c') => self
-                .body_of(label)
-                .and_then(|body| self.request(state, &label.dest, body))
-                .map_err(|error| ImpossibleStep::Request(step.clone().into(), error)),
-            _ => Err(ImpossibleStep::NotEnabled(step.clone().into())),
-        }
+            (None, Event::Message { label, fate: Fate::Delivered, skip: 0 })
+                if label.src.starts_with('c') =>
+            {
+                self.body_of(label)
+                    .and_then(|body| self.request(state, &label.dest, body))
+                    .map_err(|error| ImpossibleStep::Request(step.clone().into(), error))?
+            }
+            (None, _) => return Err(ImpossibleStep::NotEnabled(step.clone().into())),
+        };
+        Ok(Choice { action, outcome: step.outcome })
     }
 
-    pub(crate) fn label_of(&self, choice: Choice) -> Option<&Label> {
-        Some(self.messages.get(choice.message()?).label())
+    pub(crate) fn label_of(&self, action: Action) -> Option<&Label> {
+        Some(self.messages.get(action.message()?).label())
     }
 
-    /// Names a choice so that it differs from all others that are possible.
-    fn step_of(&self, choice: Choice, possible: &[Choice]) -> Step {
+    /// Names an action so that it differs from all others that are possible.
+    fn event_of(&self, action: Action, possible: &[Action]) -> Event {
         let name = |node| self.messages.name(Address::Node(node)).to_owned();
         let of_message = |message, fate| {
             let label = self.messages.get(message).label();
             let mut alike = possible.iter().filter(|other| {
-                discriminant(*other) == discriminant(&choice) && self.label_of(**other) == Some(label)
+                discriminant(*other) == discriminant(&action) && self.label_of(**other) == Some(label)
             });
 
-            let skip = alike.position(|other| *other == choice).unwrap_or_default();
-            Step::Message { label: label.clone(), fate, skip }
+            let skip = alike.position(|other| *other == action).unwrap_or_default();
+            Event::Message { label: label.clone(), fate, skip }
         };
 
-        match choice {
-            Choice::Deliver(message) | Choice::Request(message) => of_message(message, Fate::Delivered),
-            Choice::Duplicate(message) => of_message(message, Fate::Duplicated),
-            Choice::Lose(message) => of_message(message, Fate::Lost),
-            Choice::Timer(node) => Step::Timer { node: name(node) },
-            Choice::Kill(node) => Step::Kill { node: name(node) },
+        match action {
+            Action::Deliver(message) | Action::Request(message) => of_message(message, Fate::Delivered),
+            Action::Duplicate(message) => of_message(message, Fate::Duplicated),
+            Action::Lose(message) => of_message(message, Fate::Lost),
+            Action::Timer(node) => Event::Timer { node: name(node) },
+            Action::NextTimer(node) => Event::NextTimer { node: name(node) },
+            Action::Kill(node) => Event::Kill { node: name(node) },
         }
     }
 

@@ -1,20 +1,33 @@
-//! The transition relation: the initial state, the choices in a state, and the state after each.
+//! The transition relation: the initial state, the actions in a state, and the state after each.
 
 use std::time::Duration;
 
-use super::{Choice, State, StateSpace};
-use crate::model_check::{
-    bounds::ClientPlacement,
-    histories::ClientStep,
-    ids::{Address, ClientIndex, LocalStateId, MessageId, NodeIndex},
-    local_steps::Input,
+use super::{Action, Choice, State, StateSpace};
+use crate::{
+    model_check::{
+        Oracle,
+        bounds::ClientPlacement,
+        histories::ClientStep,
+        ids::{Address, ClientIndex, LocalStateId, MessageId, NodeIndex},
+        local_steps::{Cause, Input},
+        messages::Role,
+    },
+    trace::{Origin, Outcome, Version},
 };
 
-/// Whether a choice did anything but use up a message or some of the budget.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Effect {
-    Changed,
-    Ignored,
+/// What a choice has done.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Applied {
+    /// Whether it did nothing but use up a message or some of the budget.
+    pub(crate) is_ignored: bool,
+    /// The number of outcomes that its action has.
+    pub(crate) outcomes: u16,
+    /// How far the clock of its node has advanced.
+    pub(super) elapsed: Duration,
+}
+
+impl Applied {
+    const CHANGED: Self = Self { is_ignored: false, outcomes: 1, elapsed: Duration::ZERO };
 }
 
 impl StateSpace {
@@ -24,30 +37,47 @@ impl StateSpace {
         let mut in_flight = clients.requests.to_vec();
 
         let mut nodes = Vec::new();
-        for table in &mut self.nodes {
-            let step = table.step(LocalStateId::NOT_STARTED, Input::Start, &mut self.messages);
+        for index in 0..self.nodes.len() {
+            let outcome = self.in_version(self.start_outcomes.get(index).copied().unwrap_or_default());
+            let table = &mut self.nodes[index];
+            let step = table.step(
+                LocalStateId::NOT_STARTED,
+                Input { cause: Cause::Start, outcome },
+                &mut self.messages,
+            );
+
             nodes.push(step.to);
             in_flight.extend(table.sent(step));
         }
-        let services = self.services.step(LocalStateId::NOT_STARTED, Input::Start, &mut self.messages).to;
+        let services =
+            self.services.step(LocalStateId::NOT_STARTED, Input::of(Cause::Start), &mut self.messages);
         self.last_sent.clone_from(&in_flight);
 
         let budget = self.setup.bounds.into();
-        let mut state = State { history: clients.history, budget, services, nodes, in_flight };
+        let mut state = State { history: clients.history, budget, services: services.to, nodes, in_flight };
         self.resume_prefix(&mut state);
         state
     }
 
-    pub(crate) fn choices(&self, state: &State) -> Vec<Choice> {
-        let mut choices = Vec::new();
-        self.list_choices(state, &mut choices);
-        choices
+    /// Returns the number of outcomes of each node's first start.
+    pub(crate) fn start_outcome_counts(&mut self) -> Vec<u16> {
+        let start = Input::of(Cause::Start);
+        let tables = self.nodes.iter_mut();
+        tables
+            .map(|table| table.step(LocalStateId::NOT_STARTED, start, &mut self.messages).outcomes)
+            .collect()
     }
 
-    /// Like [`choices`](Self::choices), into a buffer that is reused.
-    pub(crate) fn list_choices(&self, state: &State, choices: &mut Vec<Choice>) {
+    pub(crate) fn actions(&mut self, state: &State) -> Vec<Action> {
+        let mut actions = Vec::new();
+        self.list_actions(state, &mut actions);
+        actions
+    }
+
+    /// Like [`actions`](Self::actions), into a buffer that is reused.
+    pub(crate) fn list_actions(&mut self, state: &State, actions: &mut Vec<Action>) {
         let budget = state.budget;
-        choices.clear();
+        actions.clear();
 
         let mut previous = None;
         for &message in &state.in_flight {
@@ -56,65 +86,107 @@ impl StateSpace {
                 continue;
             }
 
-            choices.push(Choice::Deliver(message));
+            actions.push(Action::Deliver(message));
             if budget.losses.is_left() && self.is_between_nodes(message) {
-                choices.push(Choice::Lose(message));
+                actions.push(Action::Lose(message));
             }
             if budget.duplicates.is_left() && self.is_between_nodes(message) {
-                choices.push(Choice::Duplicate(message));
+                actions.push(Action::Duplicate(message));
             }
         }
 
+        if self.origin == Some(Origin::Enumerated) {
+            actions.extend(self.possible_requests(state.history).iter().copied().map(Action::Request));
+        }
+
+        let waiting = || self.node_indices().filter(|node| self.timer(state, *node).is_some());
         if budget.timers.is_left() {
-            let waiting = self.node_indices().filter(|node| self.timer(state, *node).is_some());
-            choices.extend(waiting.map(Choice::Timer));
+            actions.extend(waiting().map(Action::Timer));
         }
         if budget.kills.is_left() {
-            choices.extend(self.node_indices().map(Choice::Kill));
+            actions.extend(self.node_indices().map(Action::Kill));
+        }
+        if budget.timers.is_left() {
+            actions.extend(waiting().map(Action::NextTimer));
         }
     }
 
     /// Changes a state into the one after a choice.
-    pub(crate) fn apply(&mut self, state: &mut State, choice: Choice) -> Effect {
+    #[inline]
+    pub(crate) fn apply(&mut self, state: &mut State, choice: Choice) -> Applied {
+        let mut applied = self.apply_alone(state, choice.action, self.in_version(choice.outcome));
+
+        if self.has_synchronized_clocks && !applied.elapsed.is_zero() {
+            let actor = choice.action.actor(&self.messages);
+            for other in self.node_indices().map(Address::Node).filter(|other| Some(*other) != actor) {
+                applied.is_ignored &= self.step_server(state, other, Input::wait(applied.elapsed)).is_ignored;
+            }
+        }
+        applied
+    }
+
+    /// Like [`apply`](Self::apply), but no time passes at other nodes.
+    pub(super) fn apply_alone(&mut self, state: &mut State, action: Action, outcome: Outcome) -> Applied {
+        let input = |cause| Input { cause, outcome };
         self.last_sent.clear();
 
-        match choice {
-            Choice::Deliver(message) => {
+        match action {
+            Action::Deliver(message) => {
                 state.remove(message);
-                self.deliver(state, message)
+                self.deliver(state, message, outcome)
             }
-            Choice::Duplicate(message) => {
+            Action::Duplicate(message) => {
                 state.budget.duplicates.spend();
-                self.deliver(state, message)
+                self.deliver(state, message, outcome)
             }
-            Choice::Lose(message) => {
+            Action::Lose(message) => {
                 state.budget.losses.spend();
                 state.remove(message);
-                Effect::Changed
+                Applied::CHANGED
             }
-            Choice::Timer(node) => {
+            Action::Timer(node) => {
                 state.budget.timers.spend();
-                self.step_server(state, Address::Node(node), Input::timer_after(0))
+                self.step_server(state, Address::Node(node), input(Cause::Timers))
             }
-            Choice::Kill(node) => {
+            Action::NextTimer(node) => {
+                state.budget.timers.spend();
+                self.step_server(state, Address::Node(node), input(Cause::NextTimer))
+            }
+            Action::Kill(node) => {
                 state.budget.kills.spend();
-                self.step_server(state, Address::Node(node), Input::Start);
-                Effect::Changed
+                Applied {
+                    is_ignored: false,
+                    ..self.step_server(state, Address::Node(node), input(Cause::Start))
+                }
             }
-            Choice::Request(request) => {
+            Action::Request(request) => {
                 state.history = self.histories.add_request(state.history, request, &self.messages);
-                self.deliver(state, request)
+                if self.messages.get(request).role == Role::Placeholder {
+                    return Applied::CHANGED;
+                }
+                Applied { is_ignored: false, ..self.deliver(state, request, outcome) }
             }
         }
     }
 
-    /// Whether a choice delivers a message that its node is known to [ignore](Effect::Ignored).
+    /// Whether an action is known to be [ignored](Applied::is_ignored), or to do the same as another.
     #[inline]
-    pub(crate) fn is_known_no_op(&self, state: &State, choice: Choice) -> bool {
-        let Choice::Deliver(message) = choice else { return false };
-        let Address::Node(node) = self.messages.get(message).dest else { return false };
+    pub(crate) fn is_needless(&mut self, state: &State, action: Action) -> bool {
+        match action {
+            Action::Deliver(message) => {
+                let Address::Node(node) = self.messages.get(message).dest else { return false };
 
-        self.nodes[node.index()].is_known_no_op(state.nodes[node.index()], Input::Message(message))
+                self.nodes[node.index()].is_known_no_op(state.nodes[node.index()], Cause::Message(message))
+                    && !self.invokes_operation(message)
+            }
+            Action::NextTimer(node) => {
+                let timers = Input::of(Cause::Timers);
+                let step =
+                    self.nodes[node.index()].step(state.nodes[node.index()], timers, &mut self.messages);
+                step.timers_fired <= 1 && step.outcomes == 1
+            }
+            _ => false,
+        }
     }
 
     /// Returns the time until a node's next timer fires, by its own clock.
@@ -123,7 +195,7 @@ impl StateSpace {
     }
 
     /// Performs a step of a node or of the services, and sends its messages.
-    pub(super) fn step_server(&mut self, state: &mut State, server: Address, input: Input) -> Effect {
+    pub(super) fn step_server(&mut self, state: &mut State, server: Address, input: Input) -> Applied {
         let (table, local) = match server {
             Address::Node(node) => (&mut self.nodes[node.index()], &mut state.nodes[node.index()]),
             Address::Services => (&mut self.services, &mut state.services),
@@ -132,9 +204,7 @@ impl StateSpace {
 
         let step = table.step(*local, input, &mut self.messages);
         let sent = table.sent(step);
-        if step.to == *local && sent.is_empty() {
-            return Effect::Ignored;
-        }
+        let is_ignored = step.to == *local && sent.is_empty();
         *local = step.to;
 
         for &message in sent {
@@ -149,10 +219,15 @@ impl StateSpace {
                 _ => state.in_flight.push(message),
             }
         }
-        Effect::Changed
+        Applied { is_ignored, outcomes: step.outcomes, elapsed: step.elapsed() }
     }
 
-    fn deliver(&mut self, state: &mut State, id: MessageId) -> Effect {
+    #[inline]
+    fn in_version(&self, outcome: Outcome) -> Outcome {
+        if self.version == Version::Released { Outcome::RELEASED } else { outcome }
+    }
+
+    fn deliver(&mut self, state: &mut State, id: MessageId, outcome: Outcome) -> Applied {
         let message = self.messages.get(id);
 
         if let Address::Client(client) = message.dest {
@@ -161,12 +236,23 @@ impl StateSpace {
         if message.src.is_client() {
             state.history = self.histories.request_arrived(state.history, id);
         }
-        self.step_server(state, message.dest, Input::Message(id))
+
+        let mut applied = self.step_server(state, message.dest, Input { cause: Cause::Message(id), outcome });
+        applied.is_ignored = applied.is_ignored && !self.invokes_operation(id);
+        applied
     }
 
-    fn deliver_reply(&mut self, state: &mut State, client: ClientIndex, reply: MessageId) -> Effect {
+    fn deliver_reply(&mut self, state: &mut State, client: ClientIndex, reply: MessageId) -> Applied {
         let step = self.histories.reply_arrived(state.history, client, reply, &mut self.messages);
-        continue_client(state, step, &mut self.last_sent)
+        let is_ignored = step.is_none();
+
+        continue_client(state, step, &mut self.last_sent);
+        Applied { is_ignored, ..Applied::CHANGED }
+    }
+
+    /// Whether a delivery adds to what a workload's checker sees, even if the node ignores it.
+    fn invokes_operation(&self, message: MessageId) -> bool {
+        matches!(self.setup.oracle, Oracle::EveryHistory) && self.messages.get(message).src.is_client()
     }
 
     /// Adds the messages and the open operations that a timed prefix has left.
@@ -189,11 +275,10 @@ impl StateSpace {
 }
 
 /// Applies what a client did with a reply, if it was waiting for it.
-fn continue_client(state: &mut State, step: Option<ClientStep>, sent: &mut Vec<MessageId>) -> Effect {
-    let Some(ClientStep { history, requests }) = step else { return Effect::Ignored };
+fn continue_client(state: &mut State, step: Option<ClientStep>, sent: &mut Vec<MessageId>) {
+    let Some(ClientStep { history, requests }) = step else { return };
 
     state.history = history;
     state.in_flight.extend_from_slice(&requests);
     sent.extend_from_slice(&requests);
-    Effect::Changed
 }

@@ -8,7 +8,7 @@ mod offsets;
 use maelstrom_check::checker::{self, CheckResult, Options};
 
 use self::{client::Client, final_polls::FinalPolls, main_phase::MainGenerator};
-use super::{FinalGenerator, Generator, Next, Op, RequestBody, Session, TxnOptions, Workload};
+use super::{Domain, FinalGenerator, Generator, Next, Op, RequestBody, Session, TxnOptions, Workload};
 use crate::{Value, history::History};
 
 /// Clients send messages to logs, and poll the logs that they are assigned to.
@@ -37,6 +37,24 @@ impl Workload for Kafka {
 
     fn generator(&self) -> Box<dyn Generator> {
         Box::new(MainGenerator::new(self.0))
+    }
+
+    /// A client that has not been used stands for one after a crash.
+    fn domain(&self, earlier: &[Op]) -> Option<Domain> {
+        let sends = earlier.iter().filter(|op| op.f == "send").count();
+        let send = |key: &str| {
+            Op::new("send", vec![Value::List(vec!["send".into(), key.into(), (sends + 1).into()])])
+        };
+
+        let mut operations = vec![send("0"), Op::new("assign", vec!["0"])];
+        if sends > 0 && self.0.key_count > 1 {
+            operations.push(send("1"));
+        }
+        // Before that, it would ask for no log.
+        if earlier.iter().any(|op| op.f == "assign") {
+            operations.push(Op::new("poll", vec![Value::List(vec!["poll".into()])]));
+        }
+        Some(Domain::part(operations))
     }
 
     fn session(&self) -> Option<Box<dyn Session>> {

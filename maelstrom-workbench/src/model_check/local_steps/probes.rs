@@ -1,0 +1,96 @@
+//! Probes of merged states: does a participant that takes a merge then do what the table says?
+//!
+//! A probe rebuilds the participant, takes a merge, and goes on through known steps. Unlike the table it
+//! stays the same participant, so all that its fingerprint omits adds up.
+
+use super::{Edge, Input, LocalSteps};
+use crate::{
+    model_check::{
+        hashing::{FastMap, FastSet},
+        ids::LocalStateId,
+        messages::Messages,
+    },
+    random::{Stream, Streams},
+};
+
+/// A probe ends after this many steps without a merge that no other has taken.
+const MAX_STEPS_WITHOUT_NEWS: usize = 12;
+
+/// The probes of one table.
+pub(crate) struct Probes {
+    /// The inputs of the known steps.
+    inputs: FastMap<LocalStateId, Vec<Input>>,
+    untaken: FastSet<Edge>,
+    /// The merges before this position have been taken.
+    next: usize,
+    random: Stream,
+}
+
+/// A participant did not do what the table says.
+pub(crate) struct Mismatch;
+
+impl Probes {
+    pub(crate) fn of(table: &LocalSteps) -> Self {
+        let mut edges: Vec<Edge> = table.steps.keys().copied().collect();
+        edges.sort_unstable();
+
+        let mut inputs: FastMap<_, Vec<_>> = FastMap::default();
+        for edge in edges {
+            inputs.entry(edge.from).or_default().push(edge.input);
+        }
+
+        let untaken = table.merges.iter().copied().collect();
+        Self { inputs, untaken, next: 0, random: Streams::new(0).stream("probes") }
+    }
+
+    /// The number of merges that no probe has taken yet.
+    pub(crate) fn untaken(&self) -> usize {
+        self.untaken.len()
+    }
+
+    /// Makes a probe from the first merge that none has taken, or else from any.
+    pub(crate) fn make(&mut self, table: &mut LocalSteps, messages: &mut Messages) -> Result<(), Mismatch> {
+        let Some(mut edge) = self.first_edge(&table.merges) else { return Ok(()) };
+        let mut participant = table.rebuild(edge.from, messages);
+        let mut steps_without_news = 0;
+
+        while steps_without_news < MAX_STEPS_WITHOUT_NEWS {
+            let is_news = self.untaken.remove(&edge);
+            steps_without_news = if is_news { 0 } else { steps_without_news + 1 };
+
+            let expected = table.steps[&edge];
+            let executed = table.execute(&mut *participant, edge, table.merging, messages);
+            let state = table.state(expected.to);
+
+            let is_same = executed.state.identity == state.identity
+                && executed.state.failure.is_some() == state.failure.is_some()
+                && executed.sent == table.sent(expected);
+            if !is_same {
+                return Err(Mismatch);
+            }
+
+            let Some(next) = self.next_edge(expected.to) else { break };
+            edge = next;
+        }
+        Ok(())
+    }
+
+    fn first_edge(&mut self, merges: &[Edge]) -> Option<Edge> {
+        while let Some(merge) = merges.get(self.next) {
+            if self.untaken.contains(merge) {
+                return Some(*merge);
+            }
+            self.next += 1;
+        }
+        (!merges.is_empty()).then(|| merges[self.random.index(merges.len())])
+    }
+
+    /// Prefers merges that no probe has taken.
+    fn next_edge(&mut self, from: LocalStateId) -> Option<Edge> {
+        let inputs = self.inputs.get(&from)?;
+        let (before, after) = inputs.split_at(self.random.index(inputs.len()));
+        let mut edges = after.iter().chain(before).map(|&input| Edge { from, input });
+
+        edges.clone().find(|edge| self.untaken.contains(edge)).or_else(|| edges.next())
+    }
+}

@@ -1,0 +1,99 @@
+//! How a node is started, and which messages it may send.
+
+use std::{cell::RefCell, collections::BTreeSet, rc::Rc};
+
+use super::Failure;
+use crate::{
+    harness::{
+        handshake::{self, HandshakeError, INIT_MSG_ID, SetUp, Stage},
+        node::NodeInput,
+        reply::{body_of, type_of},
+        services::Services,
+    },
+    model_check::{NodeIndex, Setup},
+};
+
+/// The sender of the handshake. It is no participant, so the handshake takes no steps.
+const HANDSHAKE_CLIENT: &str = "init";
+
+/// How to start one node. A search starts it again for most new steps, so its handshake is prepared once.
+pub(crate) struct NodePlan {
+    pub(super) setup: Rc<Setup>,
+    pub(super) index: NodeIndex,
+    /// The names of all nodes and services.
+    servers: Vec<String>,
+    init: NodeInput,
+    set_up: Option<SetUpMessage>,
+    accepted_replies: RefCell<BTreeSet<String>>,
+}
+
+struct SetUpMessage {
+    input: NodeInput,
+    stage: Stage,
+}
+
+impl NodePlan {
+    pub(crate) fn new(setup: Rc<Setup>, index: NodeIndex) -> Self {
+        let nodes = setup.nodes();
+        let name = &nodes[index.index()];
+
+        let init = NodeInput::Message(handshake::init_line(HANDSHAKE_CLIENT, name, nodes).into());
+        let set_up = SetUp::of(setup.workload(), nodes, setup.test.options.topology).map(|set_up| {
+            let input = NodeInput::Message(set_up.line(HANDSHAKE_CLIENT, name).into());
+            SetUpMessage { input, stage: set_up.stage }
+        });
+
+        let mut servers = nodes.to_vec();
+        for service in Services::new(setup.test.options.compat).names() {
+            servers.push(service.to_owned());
+        }
+
+        Self { setup, index, servers, init, set_up, accepted_replies: RefCell::default() }
+    }
+
+    /// Returns the requests that the node gets when it starts.
+    pub(super) fn handshake(&self, is_first_start: bool) -> impl Iterator<Item = &NodeInput> {
+        let set_up = self.set_up.iter().filter(move |_| is_first_start);
+        [&self.init].into_iter().chain(set_up.map(|set_up| &set_up.input))
+    }
+
+    pub(super) fn check_message(&self, dest: &str, line: &str) -> Result<(), Failure> {
+        if dest == HANDSHAKE_CLIENT {
+            self.check_handshake_reply(line).map_err(Failure::Handshake)
+        } else {
+            self.check_destination(dest, line)
+        }
+    }
+
+    fn check_destination(&self, dest: &str, line: &str) -> Result<(), Failure> {
+        // Any client counts: a replay has more of them than its search, and those of a prefix may be gone.
+        let is_client = dest.strip_prefix('c').is_some_and(|number| number.parse::<u64>().is_ok());
+        if is_client || self.servers.iter().any(|server| server == dest) {
+            return Ok(());
+        }
+
+        let body = body_of(line).unwrap_or_default();
+        Err(Failure::UnknownDestination {
+            node: self.setup.nodes()[self.index.index()].clone(),
+            dest: dest.to_owned(),
+            message: type_of(&body).unwrap_or_default().to_owned(),
+        })
+    }
+
+    fn check_handshake_reply(&self, line: &str) -> Result<(), HandshakeError> {
+        if self.accepted_replies.borrow().contains(line) {
+            return Ok(());
+        }
+
+        let body = body_of(line).unwrap_or_default();
+        let Some(request) = body.get("in_reply_to") else { return Ok(()) };
+        let stage = match &self.set_up {
+            Some(set_up) if *request != INIT_MSG_ID.into() => set_up.stage,
+            _ => Stage::Init,
+        };
+        stage.check(&self.setup.nodes()[self.index.index()], Some(body))?;
+
+        self.accepted_replies.borrow_mut().insert(line.to_owned());
+        Ok(())
+    }
+}

@@ -1,0 +1,134 @@
+//! The search from one initial state: breadth first, with random walks beside it once that grows large.
+
+use std::{
+    sync::atomic::{AtomicBool, Ordering},
+    thread::{self, Scope},
+};
+
+use super::{
+    Plan,
+    bfs::Bfs,
+    confirm::{confirm, trace_of},
+    random_walk::WalkCount,
+    walker::Walker,
+};
+use crate::{
+    model_check::{
+        FailingOrder, StateSpace,
+        doubt::Doubt,
+        state_space::{Counterexample, Limits},
+        violation::Violation,
+    },
+    trace::Outcome,
+};
+
+/// The number of states that are searched before the first walk. Each further round doubles it.
+const STATES_IN_FIRST_ROUND: usize = 50_000;
+
+/// The search of one set of scripts, as both threads see it.
+pub(super) struct Job<'p> {
+    pub(super) plan: Plan<'p>,
+    /// An index into [`Setup::scripts`](crate::model_check::Setup::scripts).
+    pub(super) scripts: usize,
+    pub(super) start_outcomes: Vec<Outcome>,
+    pub(super) max_states: usize,
+    /// `None` if there are to be no walks at all.
+    pub(super) min_walks: Option<u64>,
+    pub(super) limits: Limits,
+    pub(super) has_walk_failed: AtomicBool,
+}
+
+/// The result of a [`Job`].
+#[derive(Default)]
+pub(super) struct Findings {
+    pub(super) states: usize,
+    pub(super) depth: usize,
+    pub(super) walked: WalkCount,
+    pub(super) is_complete: bool,
+    pub(super) failure: Option<FailingOrder>,
+    pub(super) doubt: Option<Doubt>,
+}
+
+impl Job<'_> {
+    /// Searches in a space that has its scripts.
+    pub(super) fn run(&self, space: &mut StateSpace) -> Findings {
+        space.start_outcomes.clone_from(&self.start_outcomes);
+        thread::scope(|scope| self.run_rounds(space, scope))
+    }
+
+    /// Searches and walks in rounds. Their sizes are counted in states and steps, so the result does not
+    /// depend on which thread is faster.
+    fn run_rounds<'s>(&'s self, space: &mut StateSpace, scope: &'s Scope<'s, '_>) -> Findings {
+        let steps_before = space.executed_steps();
+        let mut bfs = Bfs::new(space.initial_state());
+        let mut walker: Option<Walker> = None;
+        let mut findings = Findings::default();
+        let mut states = STATES_IN_FIRST_ROUND;
+
+        loop {
+            let has_walk_failed = || self.has_walk_failed.load(Ordering::Relaxed);
+            let counterexample = bfs.run(space, states.min(self.max_states), &has_walk_failed);
+
+            // A failing walk interrupts this round of the search at an arbitrary state, so the round is
+            // discarded.
+            if let Some(round) = walker.as_ref().map(Walker::finish_round) {
+                findings.walked = round.walked;
+                findings.doubt = findings.doubt.or(round.doubt);
+                if round.failure.is_some() || has_walk_failed() {
+                    return Findings { failure: round.failure, ..findings };
+                }
+            }
+            findings.add(space, &mut bfs);
+
+            if let Some(counterexample) = counterexample {
+                findings.confirm(space, &counterexample);
+                return findings;
+            }
+
+            let is_last_round = states >= self.max_states;
+            let is_exhausted = is_last_round && findings.walked.walks >= self.min_walks.unwrap_or_default();
+            if bfs.is_complete || is_exhausted || space.must_stop() {
+                return findings;
+            }
+
+            // Walks get as many steps as nodes have executed in the search. That is little where a few local
+            // states make up all states of the cluster, which is where the search can reach its end.
+            if let Some(min_walks) = self.min_walks {
+                let steps = space.executed_steps() - steps_before;
+                let walks = if is_last_round { min_walks } else { 0 };
+                walker
+                    .get_or_insert_with(|| Walker::spawn(scope, self))
+                    .begin_round(WalkCount { walks, steps });
+            }
+            states = states.saturating_mul(2);
+        }
+    }
+}
+
+impl Findings {
+    fn add(&mut self, space: &mut StateSpace, bfs: &mut Bfs) {
+        self.states = bfs.states();
+        self.depth = bfs.depth;
+        self.is_complete = bfs.is_complete;
+
+        let trace = bfs.lacks_evidence.take().map(|choices| trace_of(space, &choices));
+        let doubt = space.histories.doubt().or_else(|| Doubt::of_missing_evidence(space, trace));
+        self.doubt = self.doubt.take().or(doubt);
+    }
+
+    /// Repeats the search's counterexample in a live run. It passes only if states were merged that differ.
+    fn confirm(&mut self, space: &mut StateSpace, counterexample: &Counterexample) {
+        // Without the key of a call, the model's replies mean nothing.
+        let is_about_history = matches!(counterexample.violation, Violation::History { .. });
+        if is_about_history && matches!(self.doubt, Some(Doubt::MissingKey { .. })) {
+            return;
+        }
+
+        self.failure = confirm(space, &counterexample.choices);
+        match &mut self.failure {
+            // A recovery that begins with messages still in flight may fail sooner.
+            Some(failure) => failure.is_shortest = !space.has_end_checks(),
+            None => self.doubt = Some(Doubt::Unconfirmed),
+        }
+    }
+}

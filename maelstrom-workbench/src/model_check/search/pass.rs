@@ -1,0 +1,162 @@
+//! One pass over all client scripts, with one rule for which states are merged.
+
+use std::{rc::Rc, sync::atomic::AtomicBool};
+
+use super::{
+    Plan,
+    job::{Findings, Job},
+};
+use crate::{
+    model_check::{
+        Address, Exploration, Oracle, StateSpace, coverage::Coverage, doubt::Doubt, local_steps::Merging,
+        state_space::Limits,
+    },
+    trace::{Origin, Outcome},
+};
+
+pub(super) struct Pass<'p> {
+    pub(super) plan: Plan<'p>,
+    pub(super) space: StateSpace,
+    pub(super) result: Exploration,
+    /// What a complete search of one set of scripts has lacked.
+    unfinished_client: Option<Doubt>,
+}
+
+impl<'p> Pass<'p> {
+    /// Searches up to the first counterexample. With a limit on steps it makes no walks.
+    pub(super) fn run(plan: Plan<'p>, merging: Merging, limits: Limits) -> Self {
+        let setup = Rc::new(plan.setup());
+        let result = Exploration::of_search(setup.name(), setup.bounds);
+        let space = StateSpace::for_search(setup, merging, limits);
+
+        let mut pass = Self { plan, space, result, unfinished_client: None };
+        pass.search_all_scripts();
+        pass
+    }
+
+    /// Returns the result, with what it lacks and what it covers.
+    pub(super) fn into_result(self) -> Exploration {
+        let Self { space, mut result, unfinished_client, .. } = self;
+        if result.failure.is_some() {
+            result.doubt = result.doubt.filter(Doubt::is_about_determinism);
+            return result;
+        }
+
+        if result.is_complete {
+            result.unreached = space.monitor.unreached().next().map(str::to_owned);
+
+            match space.evidence.assess(&space.setup) {
+                Ok(warnings) => result.warnings = warnings,
+                Err(doubt) => result.doubt = result.doubt.or(Some(doubt)),
+            }
+            result.doubt = result.doubt.or(unfinished_client);
+        }
+
+        result.coverage = Some(Coverage::of(&space, &result));
+        result
+    }
+
+    fn search_all_scripts(&mut self) {
+        let setup = Rc::clone(&self.space.setup);
+        let is_sample = |origin| matches!(origin, Some(Origin::Sample(_)));
+
+        let starts = self.space.start_outcome_counts();
+        let starts_per_script = starts.iter().fold(1_usize, |all, count| all.saturating_mul((*count).into()));
+        let jobs = setup.scripts.len().saturating_mul(starts_per_script);
+        let mut complete = 0;
+        let mut begun = 0;
+
+        let scripts = &mut self.result.scripts;
+        scripts.samples = setup.scripts.iter().filter(|scripts| is_sample(scripts.origin)).count();
+        scripts.is_enumerated =
+            setup.scripts.iter().any(|scripts| scripts.origin == Some(Origin::Enumerated));
+
+        for (index, scripts) in setup.scripts.iter().enumerate() {
+            self.space.load_scripts(scripts);
+            let complete_before = complete;
+
+            for start in 0..starts_per_script {
+                let job = Job {
+                    plan: self.plan,
+                    scripts: index,
+                    start_outcomes: outcomes_of_start(start, &starts),
+                    // What one job leaves goes to the later ones, of which the enumeration is the last.
+                    max_states: self.plan.bounds.states.saturating_sub(self.result.states) / (jobs - begun),
+                    min_walks: self
+                        .space
+                        .limits
+                        .steps
+                        .is_none()
+                        .then(|| setup.bounds.walks.div_ceil(jobs as u64)),
+                    limits: self.space.limits,
+                    has_walk_failed: AtomicBool::new(false),
+                };
+
+                let findings = job.run(&mut self.space);
+                begun += 1;
+                complete += usize::from(findings.is_complete);
+                self.add(findings, jobs);
+
+                if self.is_over() {
+                    break;
+                }
+            }
+
+            let is_complete = complete - complete_before == starts_per_script;
+            self.add_evidence(is_sample(scripts.origin), is_complete);
+            if self.is_over() {
+                break;
+            }
+        }
+        self.result.is_complete = complete == jobs;
+    }
+
+    fn add(&mut self, findings: Findings, jobs: usize) {
+        let result = &mut self.result;
+        result.states += findings.states;
+        result.depth = result.depth.max(findings.depth);
+        result.walks += findings.walked.walks;
+        result.steps_of_walks += findings.walked.steps;
+
+        let decisive = findings.doubt.clone().filter(Doubt::is_about_determinism);
+        result.doubt = decisive.or(result.doubt.take()).or(findings.doubt);
+
+        result.failure = findings.failure;
+        if let Some(failure) = &mut result.failure {
+            // Another job may fail sooner.
+            failure.is_shortest &= jobs == 1;
+        }
+    }
+
+    /// Notes what the histories of the current scripts have shown.
+    fn add_evidence(&mut self, is_sample: bool, is_complete: bool) {
+        let space = &mut self.space;
+        space.evidence.add_exchanges(&space.histories, &space.messages);
+
+        self.result.scripts.begun_samples += usize::from(is_sample);
+        self.result.scripts.complete_samples += usize::from(is_sample && is_complete);
+
+        // A sampled script may ask for what can't be served. One trace in which a scenario ends is enough.
+        if matches!(space.setup.oracle, Oracle::Calls { .. }) && !is_sample {
+            let client = space.histories.unfinished_client();
+            let name = client.map(|client| space.messages.name(Address::Client(client)).to_owned());
+            self.unfinished_client = name.map(|client| Doubt::UnfinishedClient { client });
+        }
+    }
+
+    fn is_over(&self) -> bool {
+        self.result.failure.is_some()
+            || self.result.doubt.as_ref().is_some_and(Doubt::is_about_determinism)
+            || self.space.must_stop()
+    }
+}
+
+/// Returns the combination with this number of each node's outcomes.
+fn outcomes_of_start(mut number: usize, counts: &[u16]) -> Vec<Outcome> {
+    let outcome = |count: &u16| {
+        let digit = number % usize::from(*count);
+        number /= usize::from(*count);
+        Outcome(u16::try_from(digit).expect("it is below a `u16`"))
+    };
+    counts.iter().map(outcome).collect()
+}

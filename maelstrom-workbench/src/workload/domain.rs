@@ -1,0 +1,36 @@
+//! The small domain of operations that the model checker enumerates.
+
+use super::Op;
+use crate::Value;
+
+/// The operations that a client can invoke next in the model checker. See
+/// [`Workload::domain`](super::Workload::domain).
+#[derive(Clone, Debug, PartialEq)]
+pub struct Domain {
+    pub(crate) operations: Vec<Op>,
+    pub(crate) is_whole: bool,
+}
+
+impl Domain {
+    /// These are all operations that the workload's generator can return, so no scripts need to be sampled.
+    pub fn whole(operations: impl IntoIterator<Item = Op>) -> Self {
+        Self { is_whole: true, ..Self::part(operations) }
+    }
+
+    /// The generator can also return other operations, so scripts are sampled from it as well.
+    pub fn part(operations: impl IntoIterator<Item = Op>) -> Self {
+        let mut distinct = Vec::new();
+        for op in operations {
+            if !distinct.contains(&op) {
+                distinct.push(op);
+            }
+        }
+        Self { operations: distinct, is_whole: false }
+    }
+
+    /// Returns the addition of the next number to a set, and a read.
+    pub(super) fn of_set(add: &'static str, earlier: &[Op]) -> Self {
+        let added = earlier.iter().filter(|op| op.f == add).count();
+        Self::whole([Op::new(add, added), Op::new("read", Value::Null)])
+    }
+}

@@ -75,8 +75,13 @@ impl Monitor {
         Self { watched: properties.iter().cloned().map(watch).collect() }
     }
 
-    pub(crate) fn is_empty(&self) -> bool {
-        self.watched.is_empty()
+    /// Whether there is an invariant, or a reachability property that has not held yet.
+    pub(crate) fn needs_every_state(&self) -> bool {
+        self.watched.iter().any(|watched| match watched.property.when {
+            When::Always => true,
+            When::Sometimes => !watched.holds,
+            When::Eventually => false,
+        })
     }
 
     pub(crate) fn has_liveness(&self) -> bool {

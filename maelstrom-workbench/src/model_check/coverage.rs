@@ -100,8 +100,10 @@ impl Coverage {
         if space.has_end_checks() {
             self.sampled.push("one schedule per recovery".to_owned());
         }
-        if space.has_observed(|node| node.has_read_clock || node.is_unobservable) {
-            self.not_checked.push("clock readings between the times of timers".to_owned());
+        if space.setup.bounds.timers > 0
+            || space.has_observed(|node| node.has_read_clock || node.is_unobservable)
+        {
+            self.not_checked.push("time that passes while no timer fires".to_owned());
         }
         if space.has_synchronized_clocks {
             self.not_checked.push("clock drift".to_owned());

@@ -184,7 +184,7 @@ impl LocalSteps {
     /// Returns the participant in a state.
     pub(super) fn participant(&mut self, state: LocalStateId, messages: &Messages) -> &mut dyn Participant {
         if !self.is_live() && self.pool.get(state).is_none() {
-            let participant = self.rebuild(state, messages);
+            let participant = self.obtain(state, messages);
             self.pool.insert(state, participant);
         }
 
@@ -230,7 +230,7 @@ impl LocalSteps {
     }
 
     fn new_step(&mut self, edge: Edge, messages: &mut Messages) -> LocalStep {
-        let mut participant = self.pool.take(edge.from).unwrap_or_else(|| self.rebuild(edge.from, messages));
+        let mut participant = self.obtain(edge.from, messages);
         let Executed { state, is_exact, sent, report } =
             self.execute(&mut *participant, edge, self.merging, messages);
 
@@ -299,16 +299,39 @@ impl LocalSteps {
         Executed { state, is_exact: fingerprint.is_some_and(|it| it.is_exact), sent, report }
     }
 
+    /// Returns a participant in a state. It is taken from there or from the nearest state before it, so that
+    /// following a long path of known steps costs each of them once.
+    fn obtain(&mut self, id: LocalStateId, messages: &Messages) -> Box<dyn Participant> {
+        let mut from = id;
+        let participant = loop {
+            match (self.pool.take(from), self.state(from).reached_by) {
+                (Some(participant), _) => break participant,
+                (None, Some(edge)) => from = edge.from,
+                (None, None) => break (self.factory)(),
+            }
+        };
+        self.repeat(participant, from, id, messages)
+    }
+
     /// Creates a participant, and repeats the inputs that first led to a state.
     fn rebuild(&mut self, id: LocalStateId, messages: &Messages) -> Box<dyn Participant> {
+        self.repeat((self.factory)(), LocalStateId::NOT_STARTED, id, messages)
+    }
+
+    fn repeat(
+        &mut self,
+        mut participant: Box<dyn Participant>,
+        from: LocalStateId,
+        to: LocalStateId,
+        messages: &Messages,
+    ) -> Box<dyn Participant> {
         let mut path = Vec::new();
-        let mut current = id;
-        while let Some(edge) = self.state(current).reached_by {
+        let mut current = to;
+        while let Some(edge) = self.state(current).reached_by.filter(|_| current != from) {
             path.push((edge, current));
             current = edge.from;
         }
 
-        let mut participant = (self.factory)();
         for (edge, to) in path.into_iter().rev() {
             let event = edge.input.event(Firing::Exactly(self.state(to).timers_fired), messages);
             // The table has the failures of these steps already.

@@ -10,7 +10,7 @@ use crate::{
     Run,
     checker::Verdict,
     harness::{operation::malformed_reason, run::Problem},
-    history::History,
+    history::{History, Kind},
     model_check::{Oracle, Setup},
 };
 
@@ -28,7 +28,9 @@ pub(super) fn check(setup: &Setup, run: &mut Run, is_interrupted: bool) {
 /// Returns why a checked trace that is not invalid is not valid either, however it goes on.
 pub(crate) fn missing_evidence(setup: &Setup, run: &Run) -> Option<String> {
     let mut results = run.check_results.iter().map(|(_, result)| result);
-    let error = results.find(|result| result.result().contains_key("error"));
+    // A checker may also refuse a history in which nothing has happened yet.
+    let has_success = run.history.operations().iter().any(|entry| entry.kind == Kind::Ok);
+    let error = results.find(|result| has_success && result.result().contains_key("error"));
 
     gap(setup, &run.history, Verdict::Unknown).or_else(|| Some(error?.explanation()?.to_owned()))
 }

@@ -36,8 +36,12 @@ pub(crate) enum Audit {
 /// States that were merged behave differently.
 pub(super) struct HiddenState;
 
-/// Audits a pass that has merged states. Returns it with the evidence, or the one that replaces it.
+/// Audits the merges of a pass. Returns it with the evidence, or the one that replaces it.
 pub(super) fn audit(mut pass: Pass<'_>) -> Result<Pass<'_>, HiddenState> {
+    if pass.space.nodes.iter().all(|table| table.merges() == 0) {
+        return Ok(pass);
+    }
+
     let is_exact = !pass.space.has_observed(|node| node.has_inexact_merges);
     let is_decided = pass.result.is_complete || pass.result.failure.is_some();
     let is_thorough = is_decided && !is_exact;

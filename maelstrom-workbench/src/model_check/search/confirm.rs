@@ -2,7 +2,7 @@
 
 use super::{Plan, shrink::follow};
 use crate::{
-    model_check::{Choice, FailingOrder, Recording, State, StateSpace, replay, state_space::Limits},
+    model_check::{Choice, FailingOrder, Recording, State, StateSpace, replay},
     trace::Trace,
 };
 
@@ -60,7 +60,7 @@ fn passes_with_one_clock(space: &mut StateSpace, choices: &[Choice]) -> bool {
 }
 
 fn without_limits<T>(space: &mut StateSpace, work: impl FnOnce(&mut StateSpace) -> T) -> T {
-    let limits = std::mem::replace(&mut space.limits, Limits::default());
+    let limits = std::mem::take(&mut space.limits);
     let result = work(space);
     space.limits = limits;
     result

@@ -106,7 +106,7 @@ fn verify(mut pass: Pass<'_>) -> Result<Pass<'_>, Difference> {
     match space.nodes.iter().position(|table| table.observed.has_diverged) {
         Some(_) if space.merging != Merging::Never => return Err(Difference::HiddenState),
         Some(node) => {
-            pass.result.doubt = Some(Doubt::Nondeterministic { node: space.setup.nodes()[node].clone() })
+            pass.result.doubt = Some(Doubt::Nondeterministic { node: space.setup.nodes()[node].clone() });
         }
         None => {}
     }
@@ -127,8 +127,10 @@ fn hint(pass: &Pass<'_>, merging: Merging) -> Option<String> {
         );
     } else if merging == Merging::Never {
         format!("no states were merged, since {node} has states that look equal and behave differently")
-    } else if pass.space.has_observed(|node| node.has_hidden_states) && !pass.result.is_complete {
-        format!("states were kept apart where `Debug` does not show all of {node}, such as a `Mutex`")
+    } else if pass.space.has_observed(|node| node.has_hidden_states) {
+        format!(
+            "states were kept apart where {node} has no `Debug`, or that omits something, as for a `Mutex`"
+        )
     } else {
         return None;
     };

@@ -38,7 +38,7 @@ impl StateSpace {
             return Err(Defect::Participant(Rc::clone(failure)).into());
         }
 
-        if !self.monitor.is_empty() {
+        if self.monitor.needs_every_state() {
             self.check_invariants(state)?;
         }
         Ok(())

@@ -20,9 +20,10 @@ use crate::{
 
 /// The maximum number of messages that are delivered between two timers, and that are in flight.
 const MAX_DELIVERIES: usize = 1_000;
-/// Timers of a node that are nearer than this fire in one step. So time passes even at a node that is always
-/// busy.
-const MIN_WAIT: Duration = Duration::from_millis(1);
+/// Once [`MAX_SHORT_WAITS`] timers in a row were nearer than this, those within it fire in one step. So time
+/// passes even at a node that is always busy.
+const SHORT_WAIT: Duration = Duration::from_millis(1);
+const MAX_SHORT_WAITS: usize = 100;
 
 /// Why a schedule was not followed to its end.
 pub(super) enum Stop {
@@ -52,6 +53,8 @@ pub(super) struct Progress {
     service_choices: u64,
     /// Whether messages were left when the last timer fired.
     is_busy: bool,
+    /// The number of timers in a row that were [near](SHORT_WAIT).
+    short_waits: usize,
 }
 
 /// A place in the schedule, without the history and the budget.
@@ -68,7 +71,8 @@ impl<'s> FairRun<'s> {
         state.in_flight.sort_by_key(|id| (messages.get(*id).label_text(), &messages.get(*id).line));
 
         let node_times = vec![Duration::ZERO; state.nodes.len()];
-        let progress = Progress { now: Duration::ZERO, node_times, service_choices: 0, is_busy: false };
+        let progress =
+            Progress { now: Duration::ZERO, node_times, service_choices: 0, is_busy: false, short_waits: 0 };
         Self { space, state, events: Vec::new(), stale_answers: 0, progress }
     }
 
@@ -162,12 +166,18 @@ impl<'s> FairRun<'s> {
 
     /// Returns whether a timer was due before the end.
     fn fire_next_timer(&mut self, end: Duration) -> Result<bool, Stop> {
+        let is_stuck = self.progress.short_waits >= MAX_SHORT_WAITS;
+        let min_wait = if is_stuck { SHORT_WAIT } else { Duration::from_nanos(1) };
+
         let due = |node: NodeIndex| {
-            let wait = self.space.timer(&self.state, node)?.max(MIN_WAIT);
+            let wait = self.space.timer(&self.state, node)?.max(min_wait);
             Some((self.progress.node_times[node.index()].saturating_add(wait), node))
         };
         let next = self.space.node_indices().filter_map(due).min();
         let Some((due, node)) = next.filter(|(due, _)| *due < end) else { return Ok(false) };
+
+        let is_short = self.space.timer(&self.state, node) < Some(SHORT_WAIT);
+        self.progress.short_waits = if is_short { self.progress.short_waits + 1 } else { 0 };
 
         self.progress.now = self.progress.now.max(due);
         self.catch_up(node)?;

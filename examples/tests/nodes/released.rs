@@ -98,10 +98,10 @@ fn a_tour_is_read_with_any_line_breaks() {
 #[test]
 fn a_newer_trace_is_not_replayed() {
     for replay in [replay_raft::<Paper>, replay_broadcast] {
-        let result = replay("# format-version: 2\n");
+        let result = replay("# format-version: 3\n");
 
         assert_eq!(result.verdict(), Verdict::Unknown);
-        assert!(result.to_string().contains("version 2 of the steps format is newer"), "{result}");
+        assert!(result.to_string().contains("version 3 of the steps format is newer"), "{result}");
     }
 }
 

@@ -12,7 +12,7 @@ use maelstrom_workbench::{
     checker::{Options, Verdict},
     cluster::ClusterOptions,
     topology::Topology,
-    workload::{Broadcast, Echo, GCounter, GSet, Kafka, LinKv, UniqueIds, Workload},
+    workload::{Broadcast, Echo, GCounter, GSet, LinKv, UniqueIds, Workload},
 };
 
 /// Sends its values to its neighbours, but only after six seconds. After a restart it has neither.
@@ -103,7 +103,11 @@ fn the_checker_judges_each_history() {
 #[test]
 fn a_final_read_has_to_succeed() {
     let failure = Simulation::<CountsIds>::new(GSet).nodes(1).every_order(Bounds::default()).failure.unwrap();
-    assert!(failure.reason.starts_with("the final `read` of process 0 (at n0) failed"), "{}", failure.reason);
+    assert!(
+        failure.reason.starts_with(r#"no final `read` succeeded: ["not-supported""#),
+        "{}",
+        failure.reason
+    );
 }
 
 #[test]
@@ -111,12 +115,6 @@ fn a_search_in_which_nothing_succeeds_is_undecided() {
     let result = Simulation::<KvNode<Paper>>::new(LinKv).nodes(3).every_order(Bounds::default());
     assert_eq!(result.verdict(), Verdict::Unknown);
     assert!(result.to_string().contains("Does it need `timers`"), "{result}");
-}
-
-#[test]
-#[should_panic(expected = "the kafka workload can't be model checked")]
-fn operations_of_several_requests_are_refused() {
-    Simulation::<CountsIds>::new(Kafka::default()).every_order(Bounds::default());
 }
 
 #[test]

@@ -1,6 +1,6 @@
 //! Tests in every order of events.
 
-use std::{cell::Cell, fmt, time::Duration};
+use std::{cell::Cell, time::Duration};
 
 use expect_test::expect;
 use maelstrom::{Context, Result, rand::RngExt};
@@ -71,7 +71,7 @@ fn the_shortest_failing_order_is_described() {
            2. n0 is killed, and restarts
            3. c1 → n0: read
           so process 0 (at n0) got {"value":0} from `read` between 3 ms and 3 ms, but with all that was acknowledged before, the reply could only be {"value":2}; the history would be linearizable without the `write {"value":2}` by process 0 (at n0) that ended at 1 ms
-          33 states were searched; 8 that were merged were compared, and behave equally"#]].assert_eq(&result.to_string());
+          33 states were searched"#]].assert_eq(&result.to_string());
 }
 
 #[test]
@@ -98,39 +98,6 @@ fn properties_and_assertions_are_checked_in_every_order() {
         "{reason}"
     );
     test().scenario(write).every_order(Bounds::default().losses(1).duplicates(1)).assert_valid();
-}
-
-/// Every other read is wrong, which `Debug` does not show.
-#[derive(Default)]
-struct Hides {
-    reads: u64,
-}
-
-impl fmt::Debug for Hides {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("Hides")
-    }
-}
-
-#[maelstrom::node]
-impl Hides {
-    #[rpc(reply(value))]
-    fn read(&mut self) -> u64 {
-        self.reads += 1;
-        self.reads % 2
-    }
-}
-
-#[test]
-fn states_that_only_look_equal_are_a_warning() {
-    let simulation = Simulation::<Hides>::without_model().nodes(1).scenario(async |cluster| {
-        for _ in 0..3 {
-            cluster.client("n0").read().await?;
-        }
-        Ok(())
-    });
-    let text = simulation.every_order(Bounds::default()).to_string();
-    assert!(text.contains("n0 has states that look equal and behave differently"), "{text}");
 }
 
 /// A gossiping node without `Debug`. With `FORGETS`, it does not pass on what it gets from a client.
@@ -169,7 +136,7 @@ fn what_holds_eventually_is_checked_at_the_end_of_each_order() {
     }
     let result = test::<false>().every_order(Bounds::default().timers(1).losses(1));
     result.assert_valid();
-    assert!(result.to_string().contains("with `#[derive(Debug)]` for `"), "{result}");
+    assert!(result.to_string().contains("With an exact fingerprint there are fewer"), "{result}");
     let failure = test::<true>().every_order(Bounds::default()).failure.unwrap();
     assert_eq!(failure.steps, [r#"c0 → n0: write {"value":1}"#]);
     assert!(
@@ -259,7 +226,7 @@ impl Draws {
 }
 
 #[test]
-fn the_time_and_the_draws_of_a_message_are_equal_in_every_order() {
+fn only_steps_that_read_the_clock_or_draw_change_what_the_next_one_gets() {
     let simulation = Simulation::<Draws>::without_model().nodes(2);
     let simulation = simulation.scenario(async |cluster| Ok(cluster.client("n0").send_both().await?));
     let result = simulation.every_order(Bounds::default());

@@ -2,15 +2,20 @@
 
 #![allow(clippy::unwrap_used)]
 
+mod choices;
+mod client_scripts;
+mod clocks;
 mod every_order;
 mod explanations;
 mod faults;
 mod kafka;
 mod kafka_nodes;
+mod merging;
 mod models;
 mod modules;
 mod own_workload;
 mod propagation;
+mod released_traces;
 mod report;
 mod report_steps;
 mod scenarios;

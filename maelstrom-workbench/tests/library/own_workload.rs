@@ -136,7 +136,7 @@ fn operations_with_the_same_request_stay_distinct() {
 
     result.assert_valid();
     // Two numbers of crates, with three tickets each.
-    assert!(result.to_string().contains("for 6 draws"), "{result}");
+    assert!(result.to_string().contains("6 random client scripts"), "{result}");
 }
 
 #[test]

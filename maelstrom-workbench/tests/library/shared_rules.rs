@@ -1,6 +1,6 @@
 //! The timed simulation and the model checker give the same behaviour of a node the same meaning.
 
-use std::{collections::BTreeSet, time::Duration};
+use std::time::Duration;
 
 use maelstrom::{Context, Error, ErrorCode, Result, testing::json};
 use maelstrom_workbench::{
@@ -165,12 +165,11 @@ fn generated_final_operations_are_performed_up_to_the_limit_of_their_phase() {
 }
 
 #[test]
-fn every_error_about_the_state_counts_as_served() {
-    let is_served = |code: &i64| {
-        let test = test(Probes { rejects: Rejects::Nothing, ..PROBES }, Probed::Fails((*code).into()));
-        test.every_order(Bounds::default().operations(1)).verdict() == Verdict::Valid
-    };
+fn refusals_alone_are_no_evidence() {
+    for code in [0, 11, 20, 21, 22, 30] {
+        let test = test(Probes { rejects: Rejects::Nothing, ..PROBES }, Probed::Fails(code.into()));
 
-    let served: BTreeSet<i64> = [0, 11, 20, 21, 22, 30].into_iter().filter(is_served).collect();
-    assert_eq!(served, [20, 21, 22].into());
+        assert_eq!(test.run_seed(0).verdict(), Verdict::Unknown, "{code}");
+        assert_eq!(test.every_order(Bounds::default().operations(1)).verdict(), Verdict::Unknown, "{code}");
+    }
 }

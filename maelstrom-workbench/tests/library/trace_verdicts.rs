@@ -11,7 +11,7 @@ use maelstrom_workbench::{
     Bounds, FailingOrder, Simulation, checker::Verdict, nemesis::Nemesis, workload::GSet,
 };
 
-use crate::support::register::Model;
+use crate::support::{counterexample, register::Model};
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum Bug {
@@ -125,20 +125,14 @@ fn registers(value: u64) -> Simulation<Registers> {
     })
 }
 
-/// Asserts that the search fails for a reason, and that its counterexample replays as the same failure.
 #[track_caller]
 fn assert_fails<N: maelstrom::Node>(test: &Simulation<N>, reason: &str) -> FailingOrder {
-    let found = test.every_order(Bounds::default()).failure.unwrap();
-    assert!(found.reason.contains(reason), "{}", found.reason);
-    assert_eq!(test.in_order(&found.steps.join("\n")).failure.unwrap().reason, found.reason);
-    found
+    counterexample::assert_fails(test, Bounds::default(), reason)
 }
 
 #[track_caller]
 fn assert_unknown(test: &Simulation<Registers>, reason: &str) {
-    let result = test.every_order(Bounds::default());
-    assert_eq!(result.verdict(), Verdict::Unknown, "{result}");
-    assert!(result.to_string().contains(reason), "{result}");
+    counterexample::assert_verdict(&test.every_order(Bounds::default()), Verdict::Unknown, reason);
 }
 
 #[test]
@@ -148,9 +142,9 @@ fn the_result_lists_its_coverage_and_ignored_options() {
     let (without_statistics, _) = printed.rsplit_once('\n').unwrap();
 
     expect![[r#"
-        the g-set test is valid in every order within these bounds: timers=0, kills=0, losses=0, duplicates=1, for 4 draws of up to 1 operation (up to 2 steps)
-          exhaustive   the order of message deliveries; up to 1 duplicated message
-          sampled      4 client scripts of up to 1 operation; one outcome of any ctx.rng() call; one schedule per recovery
+        the g-set test is valid in every order within these bounds: timers=0, kills=0, losses=0, duplicates=1, operations=1 (up to 3 steps)
+          exhaustive   the order of message deliveries; up to 1 duplicated message; client scripts of up to 1 operation, 1 at a time
+          sampled      one schedule per recovery
           not checked  timers, kills, lost messages (bound 0); partitions, pauses and clock jumps as such
           ignored      `nemesis`, `rate` (for timed runs; `Bounds` set the faults and limits here)"#]].assert_eq(without_statistics);
 }
@@ -194,7 +188,7 @@ fn independent_keys_have_a_model_each() {
     test.every_order(Bounds::default()).assert_valid();
 
     let failure = assert_fails(&test.nodes(2), "the reply could only be");
-    assert!(!failure.is_shortest, "other scripts were not searched");
+    assert_eq!((failure.steps.len(), failure.is_shortest), (3, true));
 }
 
 #[test]
@@ -240,4 +234,12 @@ fn no_recovery_runs_after_the_time_limit() {
 
     assert_eq!(result.verdict(), Verdict::Unknown, "{result}");
     assert!(result.to_string().contains("exhaustive   nothing"), "{result}");
+}
+
+#[test]
+fn a_property_that_is_never_met_is_undecided() {
+    assert_unknown(
+        &registers(1).independent_by("key").sometimes("never", |_| false),
+        "\"never\" sometimes has to hold",
+    );
 }

@@ -1,0 +1,82 @@
+//! Messages in the enumeration.
+
+use std::rc::Rc;
+
+use serde::Deserialize;
+
+use crate::{
+    protocol::{ClientCall, NODE_NAMES, Request},
+    services::{Service, ServiceRequest},
+};
+
+/// The sender of `init`. It is no scenario's client.
+pub(crate) const SETUP_CLIENT: &str = "c9";
+
+#[derive(Clone, PartialEq, Eq)]
+#[expect(clippy::enum_variant_names, reason = "the prefix says that these are receivers")]
+pub(crate) enum Message {
+    ToNode { node: usize, line: Rc<str>, is_from_node: bool },
+    ToService(ServiceRequest),
+    ToClient { client: usize, value: u8 },
+}
+
+/// The fields that clients and services read.
+#[derive(Deserialize)]
+pub(crate) struct Body {
+    #[serde(rename = "type")]
+    pub(crate) kind: String,
+    pub(crate) msg_id: Option<u64>,
+    pub(crate) key: Option<usize>,
+    pub(crate) value: Option<u8>,
+    pub(crate) from: Option<u8>,
+    pub(crate) to: Option<u8>,
+}
+
+#[derive(Deserialize)]
+struct Envelope {
+    body: Body,
+}
+
+impl Message {
+    /// Reads a line that a node has sent.
+    pub(crate) fn parse(sender: usize, dest: &str, line: &str) -> Self {
+        if let Some(node) = NODE_NAMES.iter().position(|name| *name == dest) {
+            return Self::ToNode { node, line: line.into(), is_from_node: true };
+        }
+
+        let Envelope { body } = serde_json::from_str(line).expect("nodes send messages");
+        if let Some(service) = Service::named(dest) {
+            return Self::ToService(ServiceRequest::new(service, sender, &body));
+        }
+
+        let client = dest.trim_start_matches('c').parse().expect("all other receivers are clients");
+        let value = body.value.unwrap_or_else(|| panic!("a client got no value: {line}"));
+        Self::ToClient { client, value }
+    }
+
+    /// Returns the request of a client that has received these replies.
+    pub(crate) fn request(client: usize, call: ClientCall, replies: &[u8]) -> Self {
+        let kind = match call.request {
+            Request::Run(handler) => format!(r#""type":"run","handler":{handler}"#),
+            Request::Defer => r#""type":"defer""#.to_owned(),
+        };
+        let value = call.value_after(replies);
+        let msg_id = replies.len();
+
+        let fields = format!(r#"{kind},"value":{value},"stamp":{{"secs":0,"nanos":0}},"msg_id":{msg_id}"#);
+        Self::from_outside(&format!("c{client}"), call.node, &fields)
+    }
+
+    /// Returns a message of a client or a service.
+    pub(crate) fn from_outside(src: &str, node: usize, fields: &str) -> Self {
+        Self::ToNode { node, line: line(src, node, fields).into(), is_from_node: false }
+    }
+
+    pub(crate) fn is_between_nodes(&self) -> bool {
+        matches!(self, Self::ToNode { is_from_node: true, .. })
+    }
+}
+
+pub(crate) fn line(src: &str, node: usize, fields: &str) -> String {
+    format!(r#"{{"src":"{src}","dest":"{}","body":{{{fields}}}}}"#, NODE_NAMES[node])
+}

@@ -1,0 +1,177 @@
+//! The node types that interpret protocols. `#[maelstrom::node]` looks at concrete types, so a macro writes them.
+
+use std::{cell::Cell, fmt, marker::PhantomData, time::Duration};
+
+use maelstrom::{Context, Later, lock::Mutex};
+
+use crate::{
+    interpreter::{self, Config, Interpreter, Locals, Register, State, without_waiting},
+    protocol::{Grains, HandlerId, NodeType, Visibility, duration},
+    subject::{Subject, SubjectOf},
+};
+
+/// All types have the same messages, so the client of this one serves for all.
+pub(crate) type AnyNode = sync_shown::Generated;
+
+/// A value that `Debug` does not show.
+#[derive(Default)]
+pub(crate) struct Omitted(Cell<u8>);
+
+/// Completes a handler's future, in an async method or in a sync one.
+macro_rules! complete {
+    (async $future:expr) => {
+        $future.await
+    };
+    ($future:expr) => {
+        without_waiting($future)
+    };
+}
+
+macro_rules! is_async {
+    (async) => {
+        true
+    };
+    () => {
+        false
+    };
+}
+
+macro_rules! node_types {
+    ($($module:ident: $visibility:ident, $hidden:ty, [$($derive:ident),*], [$($async:tt)?], $ticks:tt;)*) => {
+        pub(crate) const SUBJECTS: &[&dyn Subject] = &[$(
+            &SubjectOf::<$module::Generated> {
+                node_type: NodeType {
+                    visibility: Visibility::$visibility,
+                    is_async: is_async!($($async)?),
+                    ticks: $ticks,
+                },
+                node: PhantomData,
+            },
+        )*];
+
+        $(pub(crate) mod $module {
+            use super::*;
+
+            #[derive($($derive),*)]
+            pub(crate) struct Generated(State<$hidden>);
+
+            #[maelstrom::node]
+            impl Generated {
+                #[init]
+                fn new(ctx: &Context<Self>, config: Config) -> Self {
+                    let node = Self(State::new(config));
+                    interpreter::init(&node, ctx);
+                    node
+                }
+
+                #[rpc(reply(value))]
+                pub(crate) $($async)? fn run(
+                    &self,
+                    ctx: &Context<Self>,
+                    handler: HandlerId,
+                    value: u8,
+                    stamp: Duration,
+                ) -> u8 {
+                    complete!($($async)? interpreter::handle(self, ctx, handler, Locals { value, stamp }))
+                }
+
+                #[rpc(reply(value))]
+                pub(crate) fn defer(&self, ctx: &Context<Self>, value: u8, stamp: Duration) -> Later<u8> {
+                    interpreter::defer(self, ctx, Locals { value, stamp })
+                }
+
+                #[message]
+                pub(crate) $($async)? fn tell(
+                    &self,
+                    ctx: &Context<Self>,
+                    handler: HandlerId,
+                    value: u8,
+                    stamp: Duration,
+                ) {
+                    complete!($($async)? interpreter::handle(self, ctx, handler, Locals { value, stamp }));
+                }
+
+                #[event]
+                $($async)? fn alarm(&self, ctx: &Context<Self>, delay: Grains, handler: HandlerId, locals: Locals) {
+                    complete!($($async)? interpreter::alarm(self, ctx, delay, handler, locals));
+                }
+
+                #[cfg($ticks)]
+                #[every(duration(self.0.interval()))]
+                $($async)? fn tick(&self, ctx: &Context<Self>) {
+                    complete!($($async)? interpreter::tick(self, ctx));
+                }
+            }
+
+            impl Interpreter for Generated {
+                type Hidden = $hidden;
+
+                fn state(&self) -> &State<$hidden> {
+                    &self.0
+                }
+
+                fn alarm_event(delay: Grains, handler: HandlerId, locals: Locals) -> GeneratedEvent {
+                    GeneratedEvent::Alarm { delay, handler, locals }
+                }
+            }
+        })*
+    };
+}
+
+// Each type costs compile time, so not every combination has a recurring timer.
+node_types! {
+    sync_shown: Shown, Cell<u8>, [Debug], [], false;
+    sync_shown_ticking: Shown, Cell<u8>, [Debug], [], true;
+    sync_omitted: Omitted, Omitted, [Debug], [], false;
+    sync_omitted_ticking: Omitted, Omitted, [Debug], [], true;
+    sync_opaque_ticking: Opaque, Cell<u8>, [], [], true;
+    sync_hashed_ticking: Hashed, Omitted, [Debug, Hash], [], true;
+    async_shown: Shown, Cell<u8>, [Debug], [async], false;
+    async_shown_ticking: Shown, Cell<u8>, [Debug], [async], true;
+    async_omitted: Omitted, Omitted, [Debug], [async], false;
+    async_locked: Locked, Mutex<u8>, [Debug], [async], false;
+    async_opaque: Opaque, Cell<u8>, [], [async], false;
+    async_hashed: Hashed, Omitted, [Debug, Hash], [async], false;
+}
+
+pub(crate) fn subject(node_type: NodeType) -> &'static dyn Subject {
+    let found = SUBJECTS.iter().find(|subject| subject.node_type() == node_type);
+    *found.expect("the generator draws from these types")
+}
+
+impl Register for Cell<u8> {
+    fn get(&self) -> u8 {
+        Cell::get(self)
+    }
+
+    fn set(&self, value: u8) {
+        Cell::set(self, value);
+    }
+}
+
+impl Register for Omitted {
+    fn get(&self) -> u8 {
+        self.0.get()
+    }
+
+    fn set(&self, value: u8) {
+        self.0.set(value);
+    }
+}
+
+impl Register for Mutex<u8> {
+    fn get(&self) -> u8 {
+        *self.try_lock().expect("it is not held across an `.await`")
+    }
+
+    fn set(&self, value: u8) {
+        *self.try_lock().expect("it is not held across an `.await`") = value;
+    }
+}
+
+/// It looks like a derived one, without the `..` that would admit the omission.
+impl fmt::Debug for Omitted {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Omitted").finish()
+    }
+}

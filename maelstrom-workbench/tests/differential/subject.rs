@@ -1,0 +1,119 @@
+//! Runs a protocol in the workbench. Only this file is compiled for each node type, besides the interpreter.
+
+use std::{io, marker::PhantomData, sync::Arc, time::Duration};
+
+use maelstrom::engine::{Engine, EngineOptions};
+use maelstrom_workbench::{Exploration, ScenarioError, Simulation, TestCluster};
+
+use crate::{
+    interpreter::{Config, Interpreter},
+    nodes::AnyNode,
+    observation::{NodeView, Observation},
+    protocol::{NODE_NAMES, NodeType, Protocol, Request},
+    replica::AnyEngine,
+    timed::Timing,
+    witness::SharedFindings,
+};
+
+/// Returns whether an observation is allowed.
+pub(crate) type Check = Arc<dyn Fn(Observation) -> bool + Send + Sync>;
+
+/// A protocol whose properties and scenarios pass all that they see to one check.
+#[derive(Clone)]
+pub(crate) struct Test {
+    pub(crate) protocol: Arc<Protocol>,
+    pub(crate) check: Check,
+}
+
+/// A node type.
+pub(crate) trait Subject {
+    fn node_type(&self) -> NodeType;
+    fn engine(&self, config: Config, options: EngineOptions) -> Box<dyn AnyEngine>;
+    fn search(&self, test: &Test) -> Exploration;
+    fn replay(&self, test: &Test, trace: &str) -> Exploration;
+    fn simulate(&self, test: &Test, timing: Timing, findings: &SharedFindings);
+}
+
+pub(crate) struct SubjectOf<N> {
+    pub(crate) node_type: NodeType,
+    pub(crate) node: PhantomData<fn() -> N>,
+}
+
+impl<N: Interpreter> Subject for SubjectOf<N> {
+    fn node_type(&self) -> NodeType {
+        self.node_type
+    }
+
+    fn engine(&self, config: Config, options: EngineOptions) -> Box<dyn AnyEngine> {
+        Box::new(Engine::<N>::new(config, options))
+    }
+
+    fn search(&self, test: &Test) -> Exploration {
+        model_check::<N>(test).every_order(test.protocol.budget.bounds())
+    }
+
+    fn replay(&self, test: &Test, trace: &str) -> Exploration {
+        model_check::<N>(test).in_order(trace)
+    }
+
+    fn simulate(&self, test: &Test, timing: Timing, findings: &SharedFindings) {
+        simulation::<N>(test, Some(findings.clone()))
+            .scenario(async move |cluster| timing.direct(cluster).await)
+            .latency(timing.latency)
+            .distribution(timing.distribution)
+            .run_seed(timing.seed);
+    }
+}
+
+fn model_check<N: Interpreter>(test: &Test) -> Simulation<N> {
+    let simulation = simulation::<N>(test, None);
+    if !test.protocol.recovers {
+        return simulation;
+    }
+
+    let check = Arc::clone(&test.check);
+    simulation.eventually("the end is allowed", move |nodes| check(Observation::Recovered(views(nodes))))
+}
+
+fn simulation<N: Interpreter>(test: &Test, findings: Option<SharedFindings>) -> Simulation<N> {
+    let Test { protocol, check } = test.clone();
+
+    let mut simulation = Simulation::<N>::without_model()
+        .nodes(protocol.nodes)
+        .config(move |node| Config { protocol: Arc::clone(&protocol), node, findings: findings.clone() })
+        .always("the state is allowed", move |nodes| check(Observation::Nodes(views(nodes))));
+
+    for client in 0..test.protocol.clients.len() {
+        let test = test.clone();
+        simulation = simulation.scenario(async move |cluster| run_client(&test, client, cluster).await);
+    }
+    simulation
+}
+
+async fn run_client<N: Interpreter>(
+    test: &Test,
+    client: usize,
+    cluster: TestCluster<N>,
+) -> Result<(), ScenarioError> {
+    let mut values = Vec::new();
+
+    for call in &test.protocol.clients[client] {
+        let node = cluster.client_as::<AnyNode>(NODE_NAMES[call.node]);
+        let value = call.value_after(&values);
+
+        let reply = match call.request {
+            Request::Run(handler) => node.run(handler, value, Duration::ZERO),
+            Request::Defer => node.defer(value, Duration::ZERO),
+        };
+        values.push(reply.await?);
+
+        if !(test.check)(Observation::Replies { client, values: values.clone() }) {
+            return Err(io::Error::other(format!("the replies {values:?} are not allowed")).into());
+        }
+    }
+    Ok(())
+}
+
+fn views<N: Interpreter>(nodes: &[&N]) -> Vec<NodeView> {
+    nodes.iter().map(|node| node.state().view()).collect()
+}

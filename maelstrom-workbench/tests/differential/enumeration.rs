@@ -75,6 +75,14 @@ struct Recovery {
     ends: BTreeSet<Vec<NodeView>>,
 }
 
+/// Ten seconds of a recovery. Another round follows if a client has got a reply in it.
+#[derive(Clone, Copy)]
+struct Round {
+    /// The time since the beginning of the recovery.
+    end: Grains,
+    earlier_replies: usize,
+}
+
 struct Enumeration<'e> {
     protocol: &'e Protocol,
     histories: Histories,
@@ -96,6 +104,12 @@ pub(crate) fn enumerate(protocol: &Arc<Protocol>) -> Result<Reachable, Unsuitabl
     enumeration.check_suitability()?;
 
     Ok(Reachable { observations: enumeration.observations, features: enumeration.findings.get().features })
+}
+
+impl World {
+    fn reply_count(&self) -> usize {
+        self.replies.iter().map(Vec::len).sum()
+    }
 }
 
 impl Enumeration<'_> {
@@ -211,7 +225,8 @@ impl Enumeration<'_> {
         self.findings.note(Feature::Recovery);
 
         let mut recovery = Recovery { starts: self.clocks(world), ends: BTreeSet::new() };
-        self.continue_recovery(&mut recovery, world, 0, Reach::InRecovery)?;
+        let round = Round { end: RECOVERY_TIME, earlier_replies: world.reply_count() };
+        self.continue_recovery(&mut recovery, world, round, 0, Reach::InRecovery)?;
 
         let reach = if recovery.ends.len() == 1 { Reach::InRecovery } else { Reach::Possibly };
         for end in recovery.ends {
@@ -225,6 +240,7 @@ impl Enumeration<'_> {
         &mut self,
         recovery: &mut Recovery,
         world: &World,
+        mut round: Round,
         mut elapsed: Grains,
         reach: Reach,
     ) -> Result<(), Unsuitable> {
@@ -236,10 +252,13 @@ impl Enumeration<'_> {
         if world.in_flight.is_empty() {
             elapsed = due.iter().flatten().copied().min().unwrap_or(Grains::MAX);
         }
-        if elapsed == RECOVERY_TIME {
+        if elapsed > round.end && world.reply_count() > round.earlier_replies {
+            round = Round { end: round.end + RECOVERY_TIME, earlier_replies: world.reply_count() };
+        }
+        if elapsed == round.end {
             return Err(Unsuitable::Tie);
         }
-        if elapsed > RECOVERY_TIME {
+        if elapsed > round.end {
             recovery.ends.insert(self.views(world));
             return Ok(());
         }
@@ -253,7 +272,7 @@ impl Enumeration<'_> {
         let reach = if successors.len() == 1 { reach } else { Reach::Possibly };
         for next in &successors {
             self.observe(next, reach)?;
-            self.continue_recovery(recovery, next, elapsed, reach)?;
+            self.continue_recovery(recovery, next, round, elapsed, reach)?;
         }
         Ok(())
     }

@@ -44,7 +44,7 @@ pub struct StepUses {
 /// The hash of a node's own fields.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum StateHash {
-    /// The node implements `Hash`, or has no fields.
+    /// The node implements `Hash`.
     Exact(u64),
     /// It covers what `Debug` shows, which need not be all.
     Shown(u64),
@@ -164,7 +164,7 @@ impl<N: Node> Engine<N> {
         let Some(state) = self.state() else { return StateHash::Hidden };
 
         let mut hasher = StableHasher::default();
-        let is_exact = N::hash_state(state, &mut hasher) || size_of::<N>() == 0;
+        let is_exact = N::hash_state(state, &mut hasher);
 
         // A `Hash` that was written for another purpose may omit what `Debug` shows. The flag `-` asks the
         // handles of this crate for what they refer to.

@@ -22,7 +22,7 @@ use maelstrom::{Context, ErrorCode, Result, future, lock::Mutex};
 /// Clients wait for five seconds.
 const CLIENT_TIMEOUT: Duration = Duration::from_secs(4);
 
-// Without `Debug`, by which a search of every order would recognise equal states: a `Mutex` does not show its value.
+// `Debug` would not show the value in a `Mutex`, so the model checker merges none of its states.
 pub(crate) struct Counter {
     /// The sum of this node's adds, including those that are not stored yet.
     total: Cell<u64>,

@@ -29,7 +29,7 @@ use serde_json::Value;
 /// Clients wait for five seconds.
 const CLIENT_TIMEOUT: Duration = Duration::from_secs(4);
 
-// Without `Debug`, by which a search of every order would recognise equal states: a `Mutex` does not show its value.
+// `Debug` would not show the value in a `Mutex`, so the model checker merges none of its states.
 #[derive(Default)]
 struct Logs {
     /// The known messages of each log. The handler that holds the lock is at the end of the log.

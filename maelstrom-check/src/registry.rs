@@ -1,28 +1,73 @@
-//! Checking a recorded history by the name of its workload.
+//! Maelstrom's workloads by name: the checker and the operations of each.
 
 use crate::{
     UnknownName,
     checker::{
         CheckResult, Checker, Options, check_availability, check_counter, check_echo, check_exceptions,
         check_kafka, check_lin_kv, check_set_full, check_stats, check_txn_list_append, check_txn_rw_register,
-        check_unique_ids,
+        check_unique_ids, first_wrong_refusal,
     },
-    history::History,
+    history::{History, Operation},
 };
 
-/// The checkers of Maelstrom's workloads, by the names of the workloads.
-pub const WORKLOAD_CHECKERS: &[(&str, Checker)] = &[
-    ("broadcast", |history, options| check_set_full("broadcast", history, options)),
-    ("echo", check_echo),
-    ("g-counter", check_counter),
-    ("g-set", |history, options| check_set_full("add", history, options)),
-    ("kafka", check_kafka),
-    ("lin-kv", check_lin_kv),
-    ("pn-counter", check_counter),
-    ("txn-list-append", check_txn_list_append),
-    ("txn-rw-register", check_txn_rw_register),
-    ("unique-ids", check_unique_ids),
+/// One of Maelstrom's workloads, as far as verdicts depend on it.
+pub(crate) struct Workload {
+    name: &'static str,
+    checker: Checker,
+    /// The function without which the others have nothing to observe.
+    pub(crate) write: &'static str,
+    others: Functions,
+    pub(crate) refusals: Option<Refusals>,
+}
+
+/// The functions of a workload besides its write.
+enum Functions {
+    Only(&'static [&'static str]),
+    /// Jepsen's tests name transactions freely. Their checkers reject values of another shape.
+    Any,
+}
+
+/// The functions that the state may rightly refuse.
+pub(crate) struct Refusals {
+    pub(crate) functions: &'static [&'static str],
+    /// Returns the first refusal of a function that is certainly wrong.
+    pub(crate) first_wrong: for<'h> fn(&'h History, &str) -> Option<&'h Operation>,
+}
+
+const WORKLOADS: &[Workload] = &[
+    Workload::new("broadcast", check_broadcast, "broadcast").with(&["read"]),
+    Workload::new("echo", check_echo, "echo"),
+    Workload::new("g-counter", check_counter, "add").with(&["read"]),
+    Workload::new("g-set", check_g_set, "add").with(&["read"]),
+    Workload::new("kafka", check_kafka, "send").with(&[
+        "poll",
+        "txn",
+        "assign",
+        "subscribe",
+        "crash",
+        "debug-topic-partitions",
+    ]),
+    Workload::new("lin-kv", check_lin_kv, "write")
+        .with(&["read", "cas"])
+        .with_refusals(Refusals { functions: &["read", "cas"], first_wrong: first_wrong_refusal }),
+    Workload::new("pn-counter", check_counter, "add").with(&["read"]),
+    Workload::new("txn-list-append", check_txn_list_append, "txn").with_any_function(),
+    Workload::new("txn-rw-register", check_txn_rw_register, "txn").with_any_function(),
+    Workload::new("unique-ids", check_unique_ids, "generate"),
 ];
+
+/// The checkers of Maelstrom's workloads, by the names of the workloads.
+pub const WORKLOAD_CHECKERS: &[(&str, Checker)] = &{
+    let mut checkers = [("", check_echo as Checker); WORKLOADS.len()];
+
+    // A constant can't use an iterator.
+    let mut index = 0;
+    while index < WORKLOADS.len() {
+        checkers[index] = (WORKLOADS[index].name, WORKLOADS[index].checker);
+        index += 1;
+    }
+    checkers
+};
 
 /// The checkers that every run is checked with besides its workload's own, by their names in Maelstrom's results.
 pub const COMMON_CHECKERS: [(&str, Checker); 3] =
@@ -50,4 +95,42 @@ pub fn checker_of(name: &str) -> Result<CheckFn, UnknownName> {
         Some((_, checker)) => Ok(Box::new(checker)),
         None => Err(UnknownName::new("workload", name, all().map(|(known, _)| known))),
     }
+}
+
+impl Workload {
+    /// Returns the workload of this name, unless it is a user's own.
+    pub(crate) fn find(name: &str) -> Option<&'static Self> {
+        WORKLOADS.iter().find(|workload| workload.name == name)
+    }
+
+    pub(crate) fn has_function(&self, f: &str) -> bool {
+        match self.others {
+            Functions::Only(others) => f == self.write || others.contains(&f),
+            Functions::Any => true,
+        }
+    }
+
+    const fn new(name: &'static str, checker: Checker, write: &'static str) -> Self {
+        Self { name, checker, write, others: Functions::Only(&[]), refusals: None }
+    }
+
+    const fn with(self, functions: &'static [&'static str]) -> Self {
+        Self { others: Functions::Only(functions), ..self }
+    }
+
+    const fn with_any_function(self) -> Self {
+        Self { others: Functions::Any, ..self }
+    }
+
+    const fn with_refusals(self, refusals: Refusals) -> Self {
+        Self { refusals: Some(refusals), ..self }
+    }
+}
+
+fn check_broadcast(history: &History, options: &Options) -> CheckResult {
+    check_set_full("broadcast", history, options)
+}
+
+fn check_g_set(history: &History, options: &Options) -> CheckResult {
+    check_set_full("add", history, options)
 }

@@ -31,6 +31,12 @@ pub struct Operation {
 }
 
 impl Operation {
+    /// Returns the name of a completion's error.
+    pub(crate) fn error_name(&self) -> Option<&str> {
+        let error = self.error.as_ref()?;
+        error.as_list().and_then(<[_]>::first).unwrap_or(error).as_str()
+    }
+
     /// Creates an entry without an error or further fields, outside of the final phase.
     pub fn new(
         index: usize,

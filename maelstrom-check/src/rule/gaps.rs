@@ -5,13 +5,10 @@ use std::{
     fmt,
 };
 
-use super::{
-    refusals::{self, error_name},
-    workloads,
-};
 use crate::{
     checker::{EXEMPT, Options, Verdict, format, model::is_error_about_state},
     history::{History, Kind, Operation, Process},
+    registry::Workload,
 };
 
 /// Evidence that a history lacks. Operations are given by their indices.
@@ -107,6 +104,8 @@ impl fmt::Display for Gap {
 
 /// Returns the evidence that a history of the workload with this name lacks.
 pub fn gaps(workload: &str, history: &History, options: &Options) -> Vec<Gap> {
+    let workload = Workload::find(workload);
+
     let mut by_f: BTreeMap<&str, Vec<Call<'_>>> = BTreeMap::new();
     for call @ (invocation, _) in history.invocations() {
         if !EXEMPT.contains(&invocation.f.as_str()) {
@@ -128,10 +127,10 @@ pub fn gaps(workload: &str, history: &History, options: &Options) -> Vec<Gap> {
     }
     if by_f.is_empty() {
         gaps.push(Gap::Empty);
-    } else if let Some(functions) = workloads::find(workload)
-        && !by_f.contains_key(functions.write)
+    } else if let Some(workload) = workload
+        && !by_f.contains_key(workload.write)
     {
-        gaps.push(Gap::NeverInvoked(functions.write.to_owned()));
+        gaps.push(Gap::NeverInvoked(workload.write.to_owned()));
     }
     gaps
 }
@@ -146,11 +145,18 @@ fn is_success((_, completion): &Call<'_>) -> bool {
 }
 
 /// Classifies the calls of a function, of which there are some, and none succeeded.
-fn without_success(workload: &str, f: &str, calls: &[Call<'_>], history: &History, options: &Options) -> Gap {
+fn without_success(
+    workload: Option<&Workload>,
+    f: &str,
+    calls: &[Call<'_>],
+    history: &History,
+    options: &Options,
+) -> Gap {
     let completions = || calls.iter().filter_map(|(_, completion)| *completion);
 
-    let is_conditional = workload == "lin-kv" && f != "write";
-    if is_conditional && let Some(refusal) = refusals::first_wrong(history, f) {
+    let refusals = workload.and_then(|workload| workload.refusals.as_ref());
+    let refusals = refusals.filter(|refusals| refusals.functions.contains(&f));
+    if let Some(refusal) = refusals.and_then(|refusals| (refusals.first_wrong)(history, f)) {
         let text = format!(
             "no `{f}` succeeded, and {} of {} was refused at {} although its precondition held",
             format::value(&refusal.value),
@@ -161,15 +167,15 @@ fn without_success(workload: &str, f: &str, calls: &[Call<'_>], history: &Histor
     }
 
     let has_faults = history.operations().iter().any(|entry| entry.process == Process::Nemesis);
-    let witness = completions().find(|completion| match error_name(completion) {
+    let witness = completions().find(|completion| match completion.error_name() {
         Some("malformed-reply" | "malformed-request" | "not-supported") => true,
         Some("crash") => !has_faults,
         _ => false,
     });
 
     // In a user's own workload, its model or checker decides which refusals are right.
-    let may_refuse = is_conditional || workloads::find(workload).is_none();
-    let is_refused = completions().filter_map(error_name).any(is_error_about_state);
+    let may_refuse = refusals.is_some() || workload.is_none();
+    let is_refused = completions().filter_map(Operation::error_name).any(is_error_about_state);
     if may_refuse && is_refused && witness.is_none() && has_success(history) {
         return Gap::OnlyRefused(f.to_owned());
     }

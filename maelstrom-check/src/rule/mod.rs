@@ -4,14 +4,13 @@
 //! adds whether there was enough to check. With [`Options::compat`] it changes no result.
 
 mod gaps;
-mod refusals;
-mod workloads;
 
 pub use self::gaps::{Gap, gaps};
 use crate::{
     COMMON_CHECKERS, Quirk, UnknownName, check,
     checker::{CheckError, CheckResult, Divergence, Evidence, Options, Verdict, Warning, format},
     history::History,
+    registry::Workload,
 };
 
 /// The checker whose result has the gaps of a run.
@@ -46,11 +45,13 @@ pub fn judge_run(
 /// If no checker has this name.
 pub fn judge_history(name: &str, history: &History, options: &Options) -> Result<CheckResult, UnknownName> {
     let result = check(name, history, options)?;
-    if options.compat || workloads::find(name).is_none() || result.result().contains_key("error") {
+    let Some(workload) = Workload::find(name) else { return Ok(result) };
+    if options.compat || result.result().contains_key("error") {
         return Ok(result);
     }
 
-    if let Some(operation) = workloads::foreign_operation(name, history) {
+    let mut invocations = history.invocations().map(|(invocation, _)| invocation);
+    if let Some(operation) = invocations.find(|invocation| !workload.has_function(&invocation.f)) {
         let text =
             format!("`{}` is not an operation of {name}: is this another workload's history?", operation.f);
         return Ok(CheckResult::failed(CheckError::malformed(operation.index, text)));

@@ -9,6 +9,7 @@ pub mod model;
 mod model_run;
 mod objects;
 mod overlaps;
+pub(super) mod refusals;
 mod register;
 mod search;
 mod specification;

@@ -22,14 +22,8 @@ impl Write<'_> {
     }
 }
 
-/// Returns the name of a completion's error.
-pub(super) fn error_name(completion: &Operation) -> Option<&str> {
-    let error = completion.error.as_ref()?;
-    error.as_list().and_then(<[_]>::first).unwrap_or(error).as_str()
-}
-
 /// Returns the first refusal of this function that is certainly wrong.
-pub(super) fn first_wrong<'h>(history: &'h History, f: &str) -> Option<&'h Operation> {
+pub(crate) fn first_wrong_refusal<'h>(history: &'h History, f: &str) -> Option<&'h Operation> {
     let writes = writes_by_key(history);
 
     history.invocations().filter(|(invocation, _)| invocation.f == f).find_map(|(invocation, completion)| {
@@ -38,7 +32,7 @@ pub(super) fn first_wrong<'h>(history: &'h History, f: &str) -> Option<&'h Opera
         let writes = writes.get(key)?;
         let latest = writes.iter().rfind(|write| write.precedes(invocation.index))?;
 
-        let is_wrong = match error_name(completion)? {
+        let is_wrong = match completion.error_name()? {
             "key-does-not-exist" => true,
             "precondition-failed" => {
                 let (expected, _) = pair(argument)?;

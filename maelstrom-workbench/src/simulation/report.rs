@@ -59,9 +59,10 @@ impl Report {
         &self.runs
     }
 
-    /// The verdict over all seeds.
+    /// The verdict over all seeds. A property that is [unreached](Self::unreached) makes it unknown: the runs lack evidence,
+    /// but show no wrong behaviour.
     pub fn verdict(&self) -> Verdict {
-        let reached = if self.unreached().is_none() { Verdict::Valid } else { Verdict::Invalid };
+        let reached = if self.unreached().is_none() { Verdict::Valid } else { Verdict::Unknown };
         self.runs.iter().map(Run::verdict).fold(reached, Verdict::max)
     }
 

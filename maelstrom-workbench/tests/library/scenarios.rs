@@ -288,9 +288,12 @@ fn a_broken_property_names_the_step() {
         "{}",
         problem(&run)
     );
-    let report = simulation().sometimes("n1 is ahead", |nodes| nodes[1].value > nodes[0].value);
-    let report = report.run();
-    assert_eq!((report.verdict(), report.unreached()), (Verdict::Invalid, Some("n1 is ahead")));
+    let unreached = simulation().sometimes("n1 is ahead", |nodes| nodes[1].value > nodes[0].value);
+    for report in [unreached.run(), unreached.find(2)] {
+        assert_eq!((report.verdict(), report.unreached()), (Verdict::Unknown, Some("n1 is ahead")));
+        assert!(std::panic::catch_unwind(|| report.assert_valid()).is_err());
+    }
+
     let report = simulation().sometimes("n1 is behind", |nodes| nodes[1].value < nodes[0].value);
     report.run().assert_valid();
 }

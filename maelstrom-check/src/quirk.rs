@@ -87,6 +87,8 @@ quirks! {
     UncheckedCommits = "kafka-commits",
     /// One success of each kind of operation is both required and enough.
     SuccessOfEachKind = "success-of-each-kind",
+    /// A message counts as lost even if the final polls got no answer.
+    UnansweredPolls = "kafka-unanswered-polls",
 }
 
 impl fmt::Display for Quirk {

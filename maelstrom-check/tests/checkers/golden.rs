@@ -84,12 +84,13 @@ const FILES: [(&str, usize); 7] = [
 ];
 
 /// The differences from Maelstrom without compat: file, quirk, Maelstrom's verdict, ours, and in how many cases.
-const DIFFERENCES: [Difference; 11] = [
+const DIFFERENCES: [Difference; 12] = [
     ("counters", Quirk::UncheckedCounterReads, Verdict::Valid, Verdict::Unknown, 11),
     ("counters", Quirk::OpenAdds, Verdict::Invalid, Verdict::Valid, 4),
-    ("kafka", Quirk::FailingKafkaChecker, Verdict::Unknown, Verdict::Invalid, 8),
+    ("kafka", Quirk::FailingKafkaChecker, Verdict::Unknown, Verdict::Invalid, 7),
     ("kafka", Quirk::EmptyTransactionGraph, Verdict::Invalid, Verdict::Unknown, 4),
     ("kafka", Quirk::SeenLast, Verdict::Invalid, Verdict::Valid, 1),
+    ("kafka", Quirk::UnansweredPolls, Verdict::Invalid, Verdict::Unknown, 1),
     ("lin-kv", Quirk::NullReads, Verdict::Valid, Verdict::Invalid, 2),
     ("set-full", Quirk::BlindSetChecker, Verdict::Valid, Verdict::Invalid, 12),
     ("set-full", Quirk::BlindSetChecker, Verdict::Unknown, Verdict::Invalid, 2),

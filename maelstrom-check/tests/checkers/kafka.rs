@@ -420,6 +420,36 @@ fn messages_that_are_not_polled_are_explained_by_their_sends() {
 }
 
 #[test]
+fn a_message_is_lost_only_if_a_final_poll_should_have_returned_it() {
+    use Verdict::{Invalid, Unknown};
+
+    let assign = "1 invoke assign! [\"k\"]\n1 ok assign! [\"k\"]\n";
+    let ended = |kind: &str| format!("1 invoke poll [[\"poll\"]]\n1 {kind} poll [[\"poll\"]]\n");
+    let first = r#"{"k":[[0,0]]}"#;
+    let second = r#"{"k":[[1,10]]}"#;
+
+    for (case, main_phase, finals, verdict) in [
+        ("a time-out", poll(3, first), ended("info"), Unknown),
+        ("a stale poll in the main phase", poll(3, first) + &poll(3, "{}"), ended("info"), Unknown),
+        ("a poll from a committed offset", poll(3, second), ended("info"), Unknown),
+        ("a client without keys", poll(3, first), ended("info") + &poll(2, "{}"), Unknown),
+        ("a refused commit", poll(3, first), ended("fail") + &poll(1, "{}"), Unknown),
+        ("a part of the log", String::new(), poll(1, first) + &ended("info"), Unknown),
+        ("the end of the log", String::new(), poll(1, first) + &poll(1, "{}"), Invalid),
+        ("a later message", String::new(), poll(1, second), Invalid),
+    ] {
+        let lines = [sends(0..2), main_phase, assign.to_owned(), finals].concat();
+
+        assert_eq!(judge("kafka", &lines).verdict(), verdict, "{case}");
+        assert_eq!(judge_compat("kafka", &lines).verdict(), Invalid, "{case}");
+    }
+
+    let result = judge("kafka", &[sends(0..2), poll(3, first), assign.to_owned(), ended("info")].concat());
+    expect![[r#"message 10 of key "k", acknowledged to process 0 at 30 ms with offset 1, was not polled until the end, at 50 ms, but no final poll succeeded that should have returned it"#]].assert_eq(result.explanation().unwrap());
+    expect!["Maelstrom would say invalid: to it a message is lost even if no final poll could have returned it (quirk kafka-unanswered-polls)"].assert_eq(&maelstrom_would(&result).join("\n"));
+}
+
+#[test]
 fn polls_and_sends_out_of_order_are_explained_by_the_one_before() {
     let all = poll(2, r#"{"k":[[0,0],[1,10],[2,20]]}"#);
     let (types, text) =

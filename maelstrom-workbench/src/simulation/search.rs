@@ -16,7 +16,7 @@ use crate::{
     checker::{CheckResult, Verdict, format::count},
     cluster::ClusterOptions,
     harness::panics::without_messages,
-    history::Kind,
+    history::{Kind, Operation},
     nemesis::{FaultKind, Nemesis},
     random::Streams,
 };
@@ -231,7 +231,10 @@ fn is_wrong(run: &Run, number: u64) -> bool {
 
 /// Whether any final operation succeeded. If there are none, none had to.
 fn has_recovered(run: &Run) -> bool {
-    let mut finals = run.history.operations().iter().filter(|operation| operation.is_final).peekable();
+    // The final `assign` of a log succeeds without a request.
+    let is_final = |operation: &&Operation| operation.is_final && operation.f != "assign";
+
+    let mut finals = run.history.operations().iter().filter(is_final).peekable();
     finals.peek().is_none() || finals.any(|operation| operation.kind == Kind::Ok)
 }
 

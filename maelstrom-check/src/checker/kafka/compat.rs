@@ -72,7 +72,7 @@ fn seen_last(operations: &Operations<'_>) -> Vec<MessageId> {
 /// Whether Maelstrom's verdict can differ from ours.
 pub(super) fn may_diverge(operations: &Operations<'_>, errors: &[Errors]) -> bool {
     operations.has_empty
-        || errors.iter().any(|it| OURS.contains(&it.name) || it.name == EMPTY_GRAPH)
+        || errors.iter().any(|it| OURS.contains(&it.name) || !it.is_witness)
         || failure(operations).is_some()
         || !seen_last(operations).is_empty()
 }
@@ -87,6 +87,11 @@ pub(super) fn divergence(history: &History, ours: &CheckResult) -> Option<Diverg
             let has = |name| ours.result().contains_key(name);
             let (quirk, text) = if has(EMPTY_GRAPH) {
                 (Quirk::EmptyTransactionGraph, "to it an unknown order of operations is an anomaly")
+            } else if has("unseen") && ours.verdict() == Verdict::Unknown {
+                (
+                    Quirk::UnansweredPolls,
+                    "to it a message is lost even if no final poll could have returned it",
+                )
             } else if theirs.verdict() == Verdict::Invalid {
                 (
                     Quirk::SeenLast,

@@ -6,6 +6,7 @@ use super::{
     commits,
     explain::NO_ORDER,
     logs,
+    missing::LastPolls,
     operations::{MessageId, Operations},
     order::{self, Jump},
     unexpected,
@@ -23,6 +24,8 @@ pub(super) struct Errors {
     pub(super) cases: Value,
     /// The first one in words, with its evidence.
     pub(super) explanation: (String, Evidence),
+    /// Whether they show wrong behaviour. Otherwise the history only lacks evidence, which to Maelstrom is the same.
+    pub(super) is_witness: bool,
 }
 
 /// Returns the errors of each type that there is. The first type explains most of the others. `phantom`, `incomplete-poll`
@@ -60,6 +63,7 @@ impl Report<'_, '_> {
         let duplicates = operations.messages_with(|it| it.offsets.len() > 1);
         let mut unseen = operations.messages_with(|it| it.is_acknowledged && it.first_poll.is_none());
         unseen.extend(seen_last);
+        let lost = logs::lost_writes(operations);
         let incomplete = order::incomplete_polls(operations);
         let jumps = order::jumps(operations);
         let of_jumps = |name: &'static str, explain: fn(&Self, &Jump) -> String| {
@@ -75,8 +79,8 @@ impl Report<'_, '_> {
             self.of("strong-PL-2-cycle-exists", &early, Self::early_polls, Self::early),
             self.of("inconsistent-offsets", &logs::conflicts(operations), Self::conflicts, Self::conflict),
             self.of("duplicate", &duplicates, Self::duplicates, Self::duplicate),
-            self.of("lost-write", &logs::lost_writes(operations), Self::lost_writes, Self::lost_write),
-            self.of("unseen", &unseen, Self::unseen_messages, Self::unseen),
+            self.of_unpolled("lost-write", &lost, |lost| lost.id, Self::lost_writes, Self::lost_write),
+            self.of_unpolled("unseen", &unseen, |id| *id, Self::unseen_messages, Self::unseen),
             self.of("incomplete-poll", &incomplete, Self::incomplete_polls, Self::incomplete_poll),
             of_jumps("int-nonmonotonic-poll", Self::in_poll),
             of_jumps("int-poll-skip", Self::in_poll),
@@ -84,7 +88,8 @@ impl Report<'_, '_> {
             of_jumps("poll-skip", Self::between_polls),
             of_jumps("nonmonotonic-send", Self::between_sends),
             self.of("lost-commit", &commits::lost(operations), Self::lost_commits, Self::lost_commit),
-            self.of(super::EMPTY_GRAPH, no_order.as_slice(), |_, _| true.into(), |_, ()| NO_ORDER.to_owned()),
+            self.of(super::EMPTY_GRAPH, no_order.as_slice(), |_, _| true.into(), |_, ()| NO_ORDER.to_owned())
+                .map(|errors| Errors { is_witness: false, ..errors }),
         ];
         errors.into_iter().flatten().collect()
     }
@@ -99,6 +104,23 @@ impl Report<'_, '_> {
     ) -> Option<Errors> {
         let text = explain(self, errors.first()?);
         let explanation = (text, self.evidence.take());
-        Some(Errors { name, count: errors.len(), cases: cases(self, errors), explanation })
+        Some(Errors { name, count: errors.len(), cases: cases(self, errors), explanation, is_witness: true })
+    }
+
+    /// Like [`of`](Self::of), for messages that nobody polled. One that a poll has missed is explained, if there is any.
+    fn of_unpolled<E>(
+        &self,
+        name: &'static str,
+        errors: &[E],
+        message: impl Fn(&E) -> MessageId,
+        cases: impl Fn(&Self, &[E]) -> Value,
+        explain: impl Fn(&Self, &E) -> String,
+    ) -> Option<Errors> {
+        let first = errors.first()?;
+        let polls = LastPolls::new(self.operations);
+        let missed = errors.iter().find(|error| polls.have_missed(self.operations, message(error)));
+
+        let errors = self.of(name, errors, cases, |report, _| explain(report, missed.unwrap_or(first)))?;
+        Some(Errors { is_witness: missed.is_some(), ..errors })
     }
 }

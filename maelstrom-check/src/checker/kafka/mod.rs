@@ -8,6 +8,7 @@ mod errors;
 mod explain;
 mod lag;
 mod logs;
+mod missing;
 mod operations;
 mod order;
 mod result;
@@ -39,6 +40,9 @@ use crate::history::History;
 /// | `lost-commit` | an offset that a process had committed, or read, is not committed any more |
 /// | `phantom` | a message was polled that no client sent; Maelstrom's checker fails there (quirk Q-25) |
 ///
+/// `lost-write` and `unseen` need a successful final poll that should have returned the message. Without one, they make
+/// the verdict unknown.
+///
 /// Maelstrom's checker does not look at committed offsets, which only the workbench's own histories have. To it a message
 /// has been seen if any process has polled it.
 ///
@@ -63,18 +67,25 @@ const EMPTY_GRAPH: &str = "empty-transaction-graph";
 /// The types of errors that only final polls can prove.
 const UNREAD: [&str; 4] = ["lost-write", "unseen", "incomplete-poll", EMPTY_GRAPH];
 
-/// Makes a result of all errors that were found, of which the first type is explained.
+/// Makes a result of all errors that were found, of which the first type that shows wrong behaviour is explained.
 fn judge(operations: &Operations<'_>, mut errors: Vec<Errors>, options: &Options) -> CheckResult {
     let has_errors = !errors.is_empty();
     // In an interrupted run a message that no process has polled could have been polled later.
     errors.retain(|it| !(options.interrupted && UNREAD.contains(&it.name)));
-    let first = errors.first().map(|first| (first.name, first.explanation.clone()));
+
+    let is_wrong = |errors: &Errors| errors.is_witness || options.compat;
+    let first = errors.iter().find(|errors| is_wrong(errors)).or(errors.first());
+    let first = first.map(|first| (first.name, is_wrong(first), first.explanation.clone()));
     errors.sort_unstable_by_key(|it| it.name);
+
     let (verdict, explanation, evidence) = match first {
-        // This type comes last, so there is no other. It is a lack of evidence, and shows no wrong behaviour.
-        Some((EMPTY_GRAPH, (text, evidence))) if !options.compat => (Verdict::Unknown, Some(text), evidence),
-        Some((name, (text, evidence))) => {
+        Some((name, true, (text, evidence))) => {
             (Verdict::Invalid, Some(text + &errors::others(&errors, name)), evidence)
+        }
+        Some((EMPTY_GRAPH, false, (text, evidence))) => (Verdict::Unknown, Some(text), evidence),
+        Some((_, false, (text, evidence))) => {
+            let text = format!("{text}, but no final poll succeeded that should have returned it");
+            (Verdict::Unknown, Some(text), evidence)
         }
         None if has_errors => {
             let text = "some messages were not polled before the run was interrupted";

@@ -17,6 +17,8 @@ pub(crate) struct Workload {
     /// The function without which the others have nothing to observe.
     pub(crate) write: &'static str,
     others: Functions,
+    /// The function that reads what is left at the end of a run.
+    pub(crate) final_read: Option<&'static str>,
     pub(crate) refusals: Option<Refusals>,
 }
 
@@ -35,22 +37,17 @@ pub(crate) struct Refusals {
 }
 
 const WORKLOADS: &[Workload] = &[
-    Workload::new("broadcast", check_broadcast, "broadcast").with(&["read"]),
+    Workload::new("broadcast", check_broadcast, "broadcast").with(&["read"]).ending_with("read"),
     Workload::new("echo", check_echo, "echo"),
-    Workload::new("g-counter", check_counter, "add").with(&["read"]),
-    Workload::new("g-set", check_g_set, "add").with(&["read"]),
-    Workload::new("kafka", check_kafka, "send").with(&[
-        "poll",
-        "txn",
-        "assign",
-        "subscribe",
-        "crash",
-        "debug-topic-partitions",
-    ]),
+    Workload::new("g-counter", check_counter, "add").with(&["read"]).ending_with("read"),
+    Workload::new("g-set", check_g_set, "add").with(&["read"]).ending_with("read"),
+    Workload::new("kafka", check_kafka, "send")
+        .with(&["poll", "txn", "assign", "subscribe", "crash", "debug-topic-partitions"])
+        .ending_with("poll"),
     Workload::new("lin-kv", check_lin_kv, "write")
         .with(&["read", "cas"])
         .with_refusals(Refusals { functions: &["read", "cas"], first_wrong: first_wrong_refusal }),
-    Workload::new("pn-counter", check_counter, "add").with(&["read"]),
+    Workload::new("pn-counter", check_counter, "add").with(&["read"]).ending_with("read"),
     Workload::new("txn-list-append", check_txn_list_append, "txn").with_any_function(),
     Workload::new("txn-rw-register", check_txn_rw_register, "txn").with_any_function(),
     Workload::new("unique-ids", check_unique_ids, "generate"),
@@ -111,7 +108,7 @@ impl Workload {
     }
 
     const fn new(name: &'static str, checker: Checker, write: &'static str) -> Self {
-        Self { name, checker, write, others: Functions::Only(&[]), refusals: None }
+        Self { name, checker, write, others: Functions::Only(&[]), final_read: None, refusals: None }
     }
 
     const fn with(self, functions: &'static [&'static str]) -> Self {
@@ -120,6 +117,10 @@ impl Workload {
 
     const fn with_any_function(self) -> Self {
         Self { others: Functions::Any, ..self }
+    }
+
+    const fn ending_with(self, final_read: &'static str) -> Self {
+        Self { final_read: Some(final_read), ..self }
     }
 
     const fn with_refusals(self, refusals: Refusals) -> Self {

@@ -38,7 +38,7 @@ pub fn count(count: usize, noun: &str) -> String {
 }
 
 /// Formats the number of further cases: `; 2 other reads went wrong`, or nothing.
-pub(super) fn others(others: usize, noun: &str, verb: &str) -> String {
+pub(crate) fn others(others: usize, noun: &str, verb: &str) -> String {
     if others == 0 { String::new() } else { format!("; {} {verb}", count(others, &format!("other {noun}"))) }
 }
 

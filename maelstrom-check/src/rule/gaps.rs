@@ -50,6 +50,15 @@ pub enum Gap {
     OnlyRefused(String),
     /// This function, which changes the state, was never invoked.
     NeverInvoked(String),
+    /// Clients of a recorded history never finished: their last operations have no completion.
+    Unfinished {
+        /// One of the operations.
+        example: usize,
+        /// Its description.
+        text: String,
+        /// Whether no other operation shows what it would have.
+        is_needed: bool,
+    },
 }
 
 /// An invocation, and its completion if it has one.
@@ -59,7 +68,9 @@ impl Gap {
     /// The best verdict that a history with this gap can have. If that is valid, the gap is worth a warning.
     pub fn verdict(&self) -> Verdict {
         match self {
-            Self::OnlyRefused(_) | Self::NeverInvoked(_) => Verdict::Valid,
+            Self::OnlyRefused(_) | Self::NeverInvoked(_) | Self::Unfinished { is_needed: false, .. } => {
+                Verdict::Valid
+            }
             _ if self.witness().is_some() => Verdict::Invalid,
             _ => Verdict::Unknown,
         }
@@ -75,7 +86,9 @@ impl Gap {
 
     pub(super) fn example(&self) -> Option<usize> {
         match self {
-            Self::Unserved { example, .. } | Self::NoFinal { example, .. } => Some(*example),
+            Self::Unserved { example, .. }
+            | Self::NoFinal { example, .. }
+            | Self::Unfinished { example, .. } => Some(*example),
             _ => None,
         }
     }
@@ -88,7 +101,7 @@ impl fmt::Display for Gap {
             Self::Unserved { f, failed, indeterminate, .. } => {
                 write!(out, "no `{f}` succeeded: {failed} failed, {indeterminate} indeterminate")
             }
-            Self::WronglyRefused { text, .. } => out.write_str(text),
+            Self::WronglyRefused { text, .. } | Self::Unfinished { text, .. } => out.write_str(text),
             Self::NoFinal { f, nodes, .. } => {
                 write!(out, "no final {f} succeeded at {}", format::list(nodes, "or"))
             }

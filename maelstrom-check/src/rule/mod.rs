@@ -4,13 +4,16 @@
 //! adds whether there was enough to check. With [`Options::compat`] it changes no result.
 
 mod gaps;
+mod recorded;
 
-pub use self::gaps::{Gap, gaps};
+pub use self::{
+    gaps::{Gap, gaps},
+    recorded::judge_history,
+};
 use crate::{
-    COMMON_CHECKERS, Quirk, UnknownName, check,
-    checker::{CheckError, CheckResult, Divergence, Evidence, Options, Verdict, Warning, format},
+    COMMON_CHECKERS, Quirk,
+    checker::{CheckResult, Divergence, Evidence, Options, Verdict, Warning, format},
     history::History,
-    registry::Workload,
 };
 
 /// The checker whose result has the gaps of a run.
@@ -35,44 +38,6 @@ pub fn judge_run(
         results.push((name.to_owned(), result));
     }
     results
-}
-
-/// Checks a history of unknown origin with the checker of this name.
-///
-/// It may be an excerpt, so one kind of operation without a success is only worth a warning.
-///
-/// # Errors
-/// If no checker has this name.
-pub fn judge_history(name: &str, history: &History, options: &Options) -> Result<CheckResult, UnknownName> {
-    let result = check(name, history, options)?;
-    let Some(workload) = Workload::find(name) else { return Ok(result) };
-    if options.compat || result.result().contains_key("error") {
-        return Ok(result);
-    }
-
-    let mut invocations = history.invocations().map(|(invocation, _)| invocation);
-    if let Some(operation) = invocations.find(|invocation| !workload.has_function(&invocation.f)) {
-        let text =
-            format!("`{}` is not an operation of {name}: is this another workload's history?", operation.f);
-        return Ok(CheckResult::failed(CheckError::malformed(operation.index, text)));
-    }
-    if result.verdict() != Verdict::Valid {
-        return Ok(result);
-    }
-
-    let has_success = gaps::has_success(history);
-    let (tolerated, missing): (Vec<_>, Vec<_>) =
-        gaps(name, history, options).into_iter().partition(|gap| match gap {
-            Gap::Unserved { .. } => has_success,
-            gap => gap.verdict() == Verdict::Valid,
-        });
-    if missing.is_empty() {
-        return Ok(result.warn(tolerated.iter().map(warning)));
-    }
-
-    Ok(CheckResult::new(Verdict::Unknown, result.result().clone())
-        .explain(Some(format::list(&missing, "and")))
-        .warn(result.warnings().iter().cloned()))
 }
 
 /// Whether the result of this name shows wrong behaviour. Maelstrom's `stats` is also invalid without any.

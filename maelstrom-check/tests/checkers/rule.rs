@@ -3,13 +3,13 @@
 use maelstrom_check::{
     check,
     checker::{
-        CheckResult, Options,
+        CheckResult, Options, RequiredAvailability,
         Verdict::{self, *},
     },
     history::{History, Kind, Operation},
     rule,
 };
-use test_support::histories::{history, warnings};
+use test_support::histories::{history, maelstrom_would, warnings};
 
 type Results = Vec<(String, CheckResult)>;
 
@@ -27,6 +27,10 @@ fn run(workload: &str, lines: &[&str], error: &str) -> Results {
     let history = with_errors.with_nodes_of_clients(["n0", "n1"].map(str::to_owned));
     let options = Options::default();
     rule::judge_run(workload, check(workload, &history, &options).unwrap(), &history, &options)
+}
+
+fn recorded(workload: &str, lines: &[&str]) -> CheckResult {
+    rule::judge_history(workload, &history(&lines.join("\n")), &Options::default()).unwrap()
 }
 
 fn verdict(results: &Results) -> Verdict {
@@ -130,5 +134,77 @@ fn no_workload_judges_the_history_of_another() {
         let lines = if *workload == "lin-kv" { ADD } else { WRITE };
         let result = rule::judge_history(workload, &history(lines), &Options::default()).unwrap();
         assert_eq!(result.verdict(), Unknown, "{workload}");
+    }
+}
+
+#[test]
+fn a_recorded_history_is_compared_with_maelstroms_whole_verdict() {
+    let failed_read = "0 invoke read!\n0 fail read!";
+    let phantom = "0 invoke read\n0 ok read [1,2]";
+    let failed_add = "0 invoke add 1\n0 info add 1";
+
+    assert_eq!(
+        maelstrom_would(&recorded("g-counter", &[ADD, failed_read])),
+        [
+            "Maelstrom would say invalid: no `read` succeeded: 1 failed, 0 indeterminate (quirk success-of-each-kind)"
+        ]
+    );
+    assert_eq!(
+        maelstrom_would(&recorded("lin-kv", &[])),
+        [
+            "Maelstrom would say valid: it does not ask whether there was enough to check (quirk success-of-each-kind)"
+        ]
+    );
+
+    // Its checker of sets overlooks the 2, but its `stats` finds no successful add.
+    let result = recorded("g-set", &[failed_add, phantom]);
+    assert_eq!((result.verdict(), result.maelstrom_would()), (Invalid, &[][..]));
+
+    let result = recorded("g-set", &[ADD, phantom]);
+    assert_eq!((result.verdict(), result.maelstrom_would()[0].verdict), (Invalid, Valid));
+}
+
+#[test]
+fn a_recorded_history_has_to_meet_a_required_availability() {
+    let history = history(&[WRITE, "0 invoke write [0,2]\n0 info write [0,2]"].join("\n"));
+    let options = Options::default().availability(Some(RequiredAvailability::Total));
+    let result = rule::judge_history("lin-kv", &history, &options).unwrap();
+
+    assert_eq!(result.verdict(), Invalid);
+    assert_eq!(result.explanation(), Some("1 of 2 operations succeeded, a fraction of 0.5; all had to"));
+}
+
+#[test]
+fn a_client_that_never_finished_makes_a_history_unknown_unless_others_stand_in() {
+    let read = "0 invoke read\n0 ok read [1]";
+    let open_add = "1 invoke add 2";
+
+    for (workload, lines, reason) in [
+        (
+            "lin-kv",
+            &[WRITE, "1 invoke read [0,null]"][..],
+            "process 1 never finished its `read`, and no other `read` succeeded",
+        ),
+        (
+            "g-set",
+            &[ADD, read, open_add, "2 invoke read"],
+            "process 1 never finished its `add`, and the history ends before a final read; 1 other client never finished either",
+        ),
+        (
+            "g-set",
+            &[ADD, read, "1 invoke read!"],
+            "no final read succeeded at process 1 and process 1 never finished its `read`, and the history ends before a final read",
+        ),
+    ] {
+        let result = recorded(workload, lines);
+        assert_eq!((result.verdict(), result.explanation()), (Unknown, Some(reason)));
+    }
+
+    for (workload, lines, warning) in [
+        ("lin-kv", &[WRITE, "1 invoke write [0,2]"][..], "process 1 never finished its `write`"),
+        ("g-set", &[ADD, open_add, read], "process 1 never finished its `add`"),
+    ] {
+        let result = recorded(workload, lines);
+        assert_eq!((result.verdict(), warnings(&result)), (Valid, vec![warning.to_owned()]));
     }
 }

@@ -191,6 +191,20 @@ fn a_scenario_that_does_not_end_is_a_problem() {
 }
 
 #[test]
+fn a_scenario_that_waits_for_ever_fails_though_a_load_and_another_scenario_succeed() {
+    let run = Simulation::<Hasty>::model::<Model>()
+        .nodes(1)
+        .load(|register, _| register.read().into())
+        .scenario(async |cluster| Ok(cluster.client("n0").write(7).await?))
+        .scenario(async |_| std::future::pending().await)
+        .time_limit(Duration::from_secs(3))
+        .run_seed(0);
+
+    assert_eq!(run.verdict(), Verdict::Invalid);
+    assert_eq!(problem(&run), "the scenario did not end within the time limit of 3s");
+}
+
+#[test]
 fn shrinking_removes_drawn_faults_and_keeps_those_by_hand() {
     let shrunk = Simulation::<Hasty>::model::<Model>()
         .scenario(async |cluster| {

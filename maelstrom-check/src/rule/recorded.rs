@@ -1,0 +1,107 @@
+//! The verdict on a recorded history, of which nothing else is known.
+
+use std::collections::BTreeSet;
+
+use super::{Gap, STATS, apply, divergences, gaps, warning};
+use crate::{
+    UnknownName, check,
+    checker::{CheckError, CheckResult, EXEMPT, Options, Verdict, check_availability, check_stats, format},
+    history::{History, Kind, Operation},
+    registry::Workload,
+};
+
+/// Checks a history of unknown origin with the checker of this name.
+///
+/// It may be an excerpt, so one kind of operation without a success is only worth a warning. The result says what Maelstrom
+/// would answer only if its verdict over all checkers differs.
+///
+/// # Errors
+/// If no checker has this name.
+pub fn judge_history(name: &str, history: &History, options: &Options) -> Result<CheckResult, UnknownName> {
+    let own = check(name, history, options)?;
+    let Some(workload) = Workload::find(name).filter(|_| !options.compat) else { return Ok(own) };
+
+    let mut invocations = history.invocations().map(|(invocation, _)| invocation);
+    let foreign = invocations.find(|invocation| !workload.has_function(&invocation.f));
+    if let Some(Operation { f, index, .. }) = foreign.filter(|_| !own.result().contains_key("error")) {
+        let text = format!("`{f}` is not an operation of {name}: is this another workload's history?");
+        return Ok(CheckResult::failed(CheckError::malformed(*index, text)));
+    }
+
+    let (tolerated, missing) = match own.verdict() {
+        Verdict::Valid => sorted_gaps(name, workload, history, options),
+        _ => Default::default(),
+    };
+    let results = [
+        ("workload".to_owned(), own.clone().warn(tolerated.iter().map(warning))),
+        (STATS.to_owned(), apply(&check_stats(history, options), &missing)),
+        ("availability".to_owned(), check_availability(history, options)),
+    ];
+
+    // Of equal verdicts the last counts, which is the workload's own.
+    let all = results.iter().rev().map(|(_, result)| result);
+    let worst = all.max_by_key(|result| result.verdict()).expect("there are three");
+    let (_, own) = &results[0];
+
+    Ok(CheckResult::new(worst.verdict(), own.result().clone())
+        .explain(worst.explanation().map(str::to_owned))
+        .prove(worst.evidence().clone())
+        .warn(own.warnings().iter().cloned())
+        .diverge(divergences(&results).into_iter().cloned()))
+}
+
+/// Returns the gaps that are worth a warning, and those that make the verdict unknown.
+fn sorted_gaps(
+    name: &str,
+    workload: &Workload,
+    history: &History,
+    options: &Options,
+) -> (Vec<Gap>, Vec<Gap>) {
+    let has_success = gaps::has_success(history);
+    let mut all = gaps(name, history, options);
+    if has_success {
+        all.extend(unfinished(workload, history));
+    }
+
+    let is_final =
+        |f: &str| history.operations().iter().any(|operation| operation.is_final && operation.f == f);
+    all.into_iter().partition(|gap| match gap {
+        Gap::Unserved { f, .. } => has_success && !is_final(f),
+        gap => gap.verdict() == Verdict::Valid,
+    })
+}
+
+/// Returns the gap of a history in which operations have no completion.
+///
+/// They may have happened or not, and many of Jepsen's histories end with some. That leaves evidence missing only if no other
+/// operation stands in for one of them.
+fn unfinished(workload: &Workload, history: &History) -> Option<Gap> {
+    let is_ok = |completion: Option<&Operation>| completion.is_some_and(|it| it.kind == Kind::Ok);
+    let successes = || history.invocations().filter(|(_, completion)| is_ok(*completion)).map(|(it, _)| it);
+    let served: BTreeSet<&str> = successes().map(|invocation| invocation.f.as_str()).collect();
+    let last_read = successes().filter(|invocation| Some(&*invocation.f) == workload.final_read).last();
+
+    let lacks = |invocation: &Operation| {
+        if !served.contains(&*invocation.f) {
+            return Some(format!("no other `{}` succeeded", invocation.f));
+        }
+
+        let read = workload.final_read?;
+        let is_followed = last_read.is_some_and(|last| last.is_final || last.index > invocation.index);
+        (!is_followed).then(|| format!("the history ends before a final {read}"))
+    };
+
+    let open = history.invocations().filter(|(_, completion)| completion.is_none()).map(|(it, _)| it);
+    let open: Vec<_> = open.filter(|invocation| !EXEMPT.contains(&invocation.f.as_str())).collect();
+    let needed = open.iter().find_map(|invocation| Some((invocation, Some(lacks(invocation)?))));
+    let (first, missing) = needed.or_else(|| Some((open.first()?, None)))?;
+
+    let others = format::others(open.len() - 1, "client", "never finished either");
+    let reason = missing.as_ref().map(|missing| format!(", and {missing}")).unwrap_or_default();
+    let text = format!(
+        "{} never finished its `{}`{reason}{others}",
+        history.describe_process(first.process),
+        first.f
+    );
+    Some(Gap::Unfinished { example: first.index, text, is_needed: missing.is_some() })
+}

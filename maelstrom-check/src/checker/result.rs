@@ -84,6 +84,14 @@ impl CheckResult {
         Self::new(Verdict::Unknown, [("error", text.as_str().into())]).explain(Some(text)).prove(evidence)
     }
 
+    /// Adds a field.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_field(mut self, name: &str, value: Value) -> Self {
+        self.result.insert(name.to_owned(), value);
+        self
+    }
+
     /// Sets the explanation: one sentence without a full stop.
     #[must_use]
     pub fn explain(mut self, explanation: Option<String>) -> Self {

@@ -11,6 +11,9 @@ use crate::{
     registry::Workload,
 };
 
+/// The number of requests without a reply from which on silence is no longer bad luck.
+pub const MIN_SILENT_REQUESTS: usize = 5;
+
 /// Evidence that a history lacks. Operations are given by their indices.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
@@ -50,6 +53,15 @@ pub enum Gap {
     OnlyRefused(String),
     /// This function, which changes the state, was never invoked.
     NeverInvoked(String),
+    /// All operations at a node timed out, though there were no faults.
+    TimedOut {
+        /// The node.
+        node: String,
+        /// The number of the operations.
+        count: usize,
+        /// One of them.
+        example: usize,
+    },
     /// Clients of a recorded history never finished: their last operations have no completion.
     Unfinished {
         /// One of the operations.
@@ -88,6 +100,7 @@ impl Gap {
         match self {
             Self::Unserved { example, .. }
             | Self::NoFinal { example, .. }
+            | Self::TimedOut { example, .. }
             | Self::Unfinished { example, .. } => Some(*example),
             _ => None,
         }
@@ -105,6 +118,7 @@ impl fmt::Display for Gap {
             Self::NoFinal { f, nodes, .. } => {
                 write!(out, "no final {f} succeeded at {}", format::list(nodes, "or"))
             }
+            Self::TimedOut { node, count, .. } => write!(out, "all {count} operations at {node} timed out"),
             Self::OnlyRefused(f) => {
                 write!(out, "`{f}` was only ever refused, so its effect is untested: add operations")
             }
@@ -148,6 +162,41 @@ pub fn gaps(workload: &str, history: &History, options: &Options) -> Vec<Gap> {
     gaps
 }
 
+/// Returns the nodes of a run without faults that served nobody in time.
+pub(super) fn timed_out_nodes(history: &History) -> Vec<Gap> {
+    if has_faults(history) {
+        return Vec::new();
+    }
+
+    let mut by_node: BTreeMap<&str, Vec<&Operation>> = BTreeMap::new();
+    for completion in history.invocations().filter_map(|(_, completion)| completion) {
+        if let Some(node) = history.node_of(completion.process).filter(|_| sends_request(completion)) {
+            by_node.entry(node).or_default().push(completion);
+        }
+    }
+
+    let is_timeout = |completion: &&Operation| completion.error_name() == Some("net-timeout");
+    by_node.retain(|_, completions| {
+        completions.len() >= MIN_SILENT_REQUESTS && completions.iter().all(is_timeout)
+    });
+
+    let gap = |(node, completions): (&str, Vec<&Operation>)| Gap::TimedOut {
+        node: node.to_owned(),
+        count: completions.len(),
+        example: completions[0].index,
+    };
+    by_node.into_iter().map(gap).collect()
+}
+
+/// A client of a log crashes, and goes back to the beginning, without asking its node.
+fn sends_request(operation: &Operation) -> bool {
+    !EXEMPT.contains(&operation.f.as_str()) && !operation.further.contains_key("seek-to-beginning?")
+}
+
+fn has_faults(history: &History) -> bool {
+    history.operations().iter().any(|entry| entry.process == Process::Nemesis)
+}
+
 /// Whether any operation succeeded.
 pub(super) fn has_success(history: &History) -> bool {
     history.invocations().any(|call| is_success(&call))
@@ -179,7 +228,7 @@ fn without_success(
         return Gap::WronglyRefused { witness: refusal.index, text };
     }
 
-    let has_faults = history.operations().iter().any(|entry| entry.process == Process::Nemesis);
+    let has_faults = has_faults(history);
     let witness = completions().find(|completion| match completion.error_name() {
         Some("malformed-reply" | "malformed-request" | "not-supported") => true,
         Some("crash") => !has_faults,

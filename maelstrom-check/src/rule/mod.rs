@@ -7,7 +7,7 @@ mod gaps;
 mod recorded;
 
 pub use self::{
-    gaps::{Gap, gaps},
+    gaps::{Gap, MIN_SILENT_REQUESTS, gaps},
     recorded::judge_history,
 };
 use crate::{
@@ -33,7 +33,7 @@ pub fn judge_run(
     for (name, checker) in COMMON_CHECKERS {
         let mut result = checker(history, options);
         if name == STATS && !options.compat {
-            result = apply(&result, &gaps(workload, history, options));
+            result = apply(&result, &gaps_of_run(workload, history, options));
         }
         results.push((name.to_owned(), result));
     }
@@ -62,6 +62,16 @@ pub fn divergences(results: &[(String, CheckResult)]) -> Vec<&Divergence> {
         .flat_map(CheckResult::maelstrom_would)
         .filter(|divergence| divergence.verdict == theirs)
         .collect()
+}
+
+fn gaps_of_run(workload: &str, history: &History, options: &Options) -> Vec<Gap> {
+    let mut gaps = gaps(workload, history, options);
+
+    // Any other gap says more precisely what these nodes did not serve.
+    if !options.interrupted && gaps.iter().all(|gap| gap.verdict() == Verdict::Valid) {
+        gaps.extend(gaps::timed_out_nodes(history));
+    }
+    gaps
 }
 
 /// Replaces the verdict of Maelstrom's `stats` by that of the gaps, and keeps its counts.

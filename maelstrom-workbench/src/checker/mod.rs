@@ -2,8 +2,10 @@
 //!
 //! `docs/checkers.md` in the repository says what each of them accepts.
 
+mod blocking;
 mod model_node;
 
+pub(crate) use blocking::is_non_blocking;
 pub use maelstrom_check::checker::{
     CheckError, CheckResult, Checker, ConsistencyModels, Cycle, Divergence, Edge, Evidence,
     LinearizationFailure, Next, Options, RequiredAvailability, State, Suspect, Transaction, UnknownModel,

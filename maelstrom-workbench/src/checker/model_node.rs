@@ -9,6 +9,7 @@ use maelstrom::{
 
 use super::{
     CheckError, CheckResult, Options,
+    blocking::with_non_blocking,
     model::{Numbers, Reply, Request, State, StateMachine, check_state_machine},
 };
 use crate::{
@@ -48,7 +49,9 @@ pub fn check_model<M: Model>(
     independent_by: Option<&str>,
     options: &Options,
 ) -> CheckResult {
-    check_state_machine(history, || Box::new(ModelNode::<M>::new()), independent_by, options)
+    let start: fn() -> Box<dyn StateMachine> = || Box::new(ModelNode::<M>::new());
+    let result = check_state_machine(history, start, independent_by, options);
+    with_non_blocking(result, history, start)
 }
 
 /// A model that is running, with a number for each of its states. The first state is 0.

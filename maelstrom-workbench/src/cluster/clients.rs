@@ -1,6 +1,10 @@
 //! Clients: their requests and replies, and the operations of workers.
 
-use super::{Cluster, phases::Phase, state::Requester};
+use super::{
+    Cluster,
+    phases::Phase,
+    state::{Request, Requester},
+};
 use crate::{
     Value,
     harness::{
@@ -30,6 +34,15 @@ pub(super) struct Worker {
 impl Worker {
     pub(super) fn new(process: u64) -> Self {
         Self { process, client: None, next_msg_id: 1, op: None, invocation: 0, session: None }
+    }
+
+    /// Returns the type of a request of the current operation.
+    fn kind_of(&self, request: &RequestBody) -> String {
+        match (&self.op, &self.session) {
+            // An operation without a session is one request, so there is no need to parse it.
+            (Some(op), None) => op.f.to_string(),
+            _ => request.to_map().get("type").and_then(|kind| kind.as_str()).unwrap_or_default().to_owned(),
+        }
     }
 
     fn further(&self, op: &Op, kind: Kind) -> Further {
@@ -133,6 +146,11 @@ impl Cluster<'_> {
 
                 let client = state.client.expect("an operation has begun");
                 let node = self.run.schedule.node_of(state.process).expect("workers have nodes");
+                if self.fault_kinds.is_empty() {
+                    let request = Request { node, kind: state.kind_of(&body), sent: self.now };
+                    self.silence.requested(client, msg_id, request);
+                }
+
                 self.send_request(client, node, &body, Requester::Worker(worker), msg_id);
             }
             Next::Done(value) => self.complete(worker, Completion::Ok(value)),

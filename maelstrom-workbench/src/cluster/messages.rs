@@ -35,7 +35,7 @@ impl Cluster<'_> {
         };
         let is_client = self.network.is_client(dest);
         if is_client && self.has_begun() {
-            self.nodes.repliers.insert(node);
+            self.silence.replied(node, dest, line);
         }
         if is_client && !self.network.is_open(dest) {
             // A paused node can't avoid this, and Maelstrom does not pause nodes.

@@ -25,7 +25,7 @@ use self::{
     clients::Worker,
     phases::Phase,
     scenario::ScenarioClient,
-    state::{MainPhase, Nodes, Observations, PendingRequests},
+    state::{MainPhase, Nodes, Observations, PendingRequests, Silence, Silent},
 };
 pub(crate) use self::{invalid_line::InvalidLine, messages::excerpt};
 pub use crate::harness::{
@@ -41,13 +41,16 @@ use crate::{
         recovery::RECOVERY_TIME,
         services::{ServiceStreams, Services},
     },
-    history::{History, Process, nanos::nanos},
+    history::{History, nanos::nanos},
     nemesis::FaultKind,
     network::Network,
     random::Streams,
     schedule::Schedule,
     workload::Workload,
 };
+
+/// The number of mean latencies that a reply may take, besides the time to recover, before its node counts as silent.
+const MAX_HOPS_OF_REPLY: u32 = 100;
 
 /// An instruction to the host of the nodes, which are given by their indices.
 #[derive(Clone, Debug)]
@@ -98,6 +101,7 @@ pub struct Cluster<'w> {
     service_streams: ServiceStreams,
     workers: Vec<Worker>,
     requests: PendingRequests,
+    silence: Silence,
     /// The memory that the journal takes, in bytes.
     journal_bytes: u64,
     pub(crate) observations: Observations,
@@ -142,6 +146,7 @@ impl<'w> Cluster<'w> {
             services,
             workers: (0..options.concurrency as u64).map(Worker::new).collect(),
             requests: PendingRequests::default(),
+            silence: Silence::default(),
             journal_bytes: 0,
             observations: Observations::default(),
             warnings: BTreeSet::new(),
@@ -232,27 +237,27 @@ impl<'w> Cluster<'w> {
         self.warnings.insert(text);
     }
 
-    /// Reports the nodes that have not replied to any of several requests, though there were no faults.
-    pub(crate) fn report_silent_nodes(&mut self) {
-        const MIN_REQUESTS: usize = 5;
+    /// Reports the nodes, and the types of requests, that gave no reply to any of several requests, though there were no
+    /// faults. Only the types count for which a reply `is_due`: others may rightly block, as a request for a lock does.
+    pub(crate) fn report_silent_nodes(&mut self, is_due: impl Fn(&str) -> bool) {
         if self.is_interrupted() || !self.fault_kinds.is_empty() {
             return;
         }
-        let mut requests: BTreeMap<usize, usize> = BTreeMap::new();
-        // A client that crashes sends no request.
-        for (operation, _) in self.run.history.invocations().filter(|(operation, _)| operation.f != "crash") {
-            if let Process::Client(process) = operation.process
-                && let Some(node) = self.run.schedule.node_of(process)
-            {
-                *requests.entry(node).or_default() += 1;
+
+        // A short run can end during the first election, or while replies are in flight.
+        let hops = self.options.latency.mean.saturating_mul(MAX_HOPS_OF_REPLY);
+        let Some(sent_by) = self.now.checked_sub(RECOVERY_TIME.saturating_add(hops)) else { return };
+
+        let describe = |(silent, count)| match silent {
+            Silent::Node(node) => {
+                format!("{} did not reply to any of {count} requests", self.options.nodes[node])
             }
-        }
-        requests.retain(|node, count| *count >= MIN_REQUESTS && !self.nodes.repliers.contains(node));
-        for (node, count) in requests {
-            let name = &self.options.nodes[node];
-            self.problem(format!(
-                "{name} did not reply to any of {count} requests, though there were no faults"
-            ));
+            Silent::Kind(kind) => format!("no node replied to any of {count} `{kind}` requests"),
+        };
+        let texts: Vec<String> = self.silence.silent(sent_by, is_due).into_iter().map(describe).collect();
+
+        for text in texts {
+            self.problem(format!("{text}, though there were no faults"));
         }
     }
 

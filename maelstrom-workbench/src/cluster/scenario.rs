@@ -6,7 +6,7 @@ use std::{
     time::Duration,
 };
 
-use super::{Cluster, phases::Phase};
+use super::{Cluster, phases::Phase, state::Request};
 use crate::{
     Value,
     harness::{
@@ -72,6 +72,9 @@ impl Cluster<'_> {
 
         let op = op_of_call(body);
         scenario.pending.insert(msg_id, PendingCall { process, op: op.clone() });
+
+        let request = Request { node: dest.0, kind: op.f.to_string(), sent: self.now };
+        self.silence.requested(address, msg_id, request);
 
         let invocation = self.recorder().invoke(process, &op, Further::new());
         self.send_line(address, dest, line, Some(Trigger::from(Cause::Operation(invocation))));

@@ -2,11 +2,11 @@
 
 mod reasons;
 
-use maelstrom_check::rule;
+use maelstrom_check::{WORKLOAD_CHECKERS, rule};
 
 use crate::{
     Difference, PossibleCause, Run,
-    checker::{CheckResult, Options, Verdict},
+    checker::{CheckResult, Options, Verdict, is_non_blocking},
     cluster::Cluster,
     history::History,
     workload::Workload,
@@ -16,12 +16,15 @@ pub use reasons::{MinorityActivity, Reason};
 impl Run {
     /// Checks a run that has ended, whichever host its nodes had.
     pub fn judge(mut cluster: Cluster<'_>, options: &Options) -> Self {
-        if !options.compat {
-            cluster.report_silent_nodes();
-        }
         let mut options = options.interrupted(cluster.is_interrupted());
         options.quick = cluster.options.quick_checks;
         let check_results = judge(cluster.workload, &cluster.run.history, &options);
+
+        if !options.compat {
+            let workload = cluster.workload.name();
+            cluster.report_silent_nodes(|kind| is_reply_due(workload, &check_results, kind));
+        }
+
         let possible_causes = possible_causes(&cluster, &check_results);
         let warnings = cluster.warnings();
         let maelstrom_would = cluster.maelstrom_would.into_iter().collect();
@@ -66,6 +69,13 @@ impl Run {
 /// workload.
 pub fn judge(workload: &dyn Workload, history: &History, options: &Options) -> Vec<(String, CheckResult)> {
     rule::judge_run(workload.name(), workload.check(history, options), history, options)
+}
+
+/// Whether requests of this type have to be answered. Those of Maelstrom's workloads never block. Of any other protocol
+/// only a model can tell.
+fn is_reply_due(workload: &str, check_results: &[(String, CheckResult)], kind: &str) -> bool {
+    let is_maelstroms = WORKLOAD_CHECKERS.iter().any(|(name, _)| *name == workload);
+    is_maelstroms || check_results.iter().any(|(_, result)| is_non_blocking(result, kind))
 }
 
 /// Returns what may have led to the wrong results that checkers have found.

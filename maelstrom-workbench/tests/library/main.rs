@@ -23,6 +23,7 @@ mod search;
 mod service_models;
 mod services;
 mod shared_rules;
+mod silence;
 mod simulation;
 mod support;
 mod topologies;

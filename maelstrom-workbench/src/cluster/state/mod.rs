@@ -4,10 +4,12 @@ mod main_phase;
 mod nodes;
 mod observations;
 mod pending_requests;
+mod silence;
 
 pub(super) use self::{
     main_phase::MainPhase,
     nodes::Nodes,
     observations::Observations,
     pending_requests::{PendingRequests, Requester},
+    silence::{Request, Silence, Silent},
 };

@@ -30,8 +30,6 @@ pub(crate) struct Nodes {
     pub(crate) ever_paused: BTreeSet<usize>,
     /// The nodes that have sent a message to a node or service that did not exist yet.
     pub(crate) early_senders: BTreeSet<usize>,
-    /// The nodes that have replied to a client since the set-up, in time or not.
-    pub(crate) repliers: BTreeSet<usize>,
 }
 
 impl Nodes {

@@ -24,6 +24,8 @@ pub mod sandbox;
 #[cfg(feature = "workbench")]
 pub mod server;
 #[cfg(feature = "workbench")]
+pub mod soak;
+#[cfg(feature = "workbench")]
 pub mod webdriver;
 
 pub use harness::{Trial, run, run_waiting};

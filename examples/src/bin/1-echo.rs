@@ -40,6 +40,7 @@ mod tests {
 
     use maelstrom::testing::{TestNode, json};
     use maelstrom_workbench::{Bounds, Simulation, TestCluster, workload};
+    use test_support::soak::Soak;
 
     use super::{Echo, RawValue};
 
@@ -88,5 +89,11 @@ mod tests {
             .scenario(client("2"))
             .every_order(Bounds::default().kills(1))
             .assert_valid();
+    }
+
+    #[test]
+    fn no_short_random_run_is_invalid() {
+        let simulation = Simulation::<Echo>::new(workload::Echo);
+        Soak::new(simulation).assert_never_invalid();
     }
 }

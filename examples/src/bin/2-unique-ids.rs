@@ -57,6 +57,7 @@ mod tests {
     use maelstrom_workbench::{
         Bounds, Simulation, checker::RequiredAvailability, nemesis::Nemesis, workload,
     };
+    use test_support::soak::Soak;
 
     use super::*;
 
@@ -136,5 +137,11 @@ mod tests {
             })
             .every_order(Bounds::default().kills(1))
             .assert_valid();
+    }
+
+    #[test]
+    fn no_short_random_run_is_invalid() {
+        let simulation = Simulation::<UniqueIds>::new(workload::UniqueIds);
+        Soak::new(simulation).assert_never_invalid();
     }
 }

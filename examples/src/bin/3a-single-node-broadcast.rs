@@ -35,7 +35,8 @@ fn main() -> maelstrom::Result<()> {
 #[cfg(test)]
 mod tests {
     use maelstrom::testing::{TestNode, json};
-    use maelstrom_workbench::{Bounds, Simulation, TestCluster, workload};
+    use maelstrom_workbench::{Bounds, Simulation, TestCluster, nemesis::Nemesis, workload};
+    use test_support::soak::Soak;
 
     use super::Broadcast;
 
@@ -82,5 +83,11 @@ mod tests {
             .scenario(client(2))
             .every_order(Bounds::default())
             .assert_valid();
+    }
+
+    #[test]
+    fn no_short_random_run_is_invalid() {
+        let simulation = Simulation::<Broadcast>::new(workload::Broadcast);
+        Soak::new(simulation).single_node().without([Nemesis::kills()]).assert_never_invalid();
     }
 }

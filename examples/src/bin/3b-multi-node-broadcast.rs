@@ -46,6 +46,7 @@ mod tests {
 
     use maelstrom::testing::{TestNode, json};
     use maelstrom_workbench::{Bounds, Simulation, checker::Verdict, nemesis::Nemesis, workload};
+    use test_support::soak::Soak;
 
     use super::Broadcast;
 
@@ -92,5 +93,18 @@ mod tests {
             .eventually("all nodes have all values", |nodes| nodes.iter().all(|node| node.seen.len() == 2))
             .every_order(Bounds::default().duplicates(1))
             .assert_valid();
+    }
+
+    #[test]
+    fn no_short_random_run_is_invalid() {
+        let simulation = Simulation::<Broadcast>::new(workload::Broadcast);
+        Soak::new(simulation)
+            .without([
+                Nemesis::partitions(),
+                Nemesis::one_way_partitions(),
+                Nemesis::loss(),
+                Nemesis::kills(),
+            ])
+            .assert_never_invalid();
     }
 }

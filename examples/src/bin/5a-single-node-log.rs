@@ -57,7 +57,8 @@ mod tests {
 
     use examples::models;
     use maelstrom::testing::{TestNode, json};
-    use maelstrom_workbench::{Bounds, Simulation, workload::Kafka};
+    use maelstrom_workbench::{Bounds, Simulation, nemesis::Nemesis, workload::Kafka};
+    use test_support::soak::Soak;
 
     use super::{Logs, Offsets};
 
@@ -102,5 +103,11 @@ mod tests {
             })
             .every_order(Bounds::default())
             .assert_valid();
+    }
+
+    #[test]
+    fn no_short_random_run_is_invalid() {
+        let simulation = Simulation::<Logs>::new(Kafka::default());
+        Soak::new(simulation).single_node().without([Nemesis::kills()]).assert_never_invalid();
     }
 }

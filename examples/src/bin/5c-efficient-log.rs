@@ -72,7 +72,8 @@ mod tests {
 
     use examples::models;
     use maelstrom::testing::{TestNode, json};
-    use maelstrom_workbench::{Bounds, Simulation, checker::Verdict, workload::Kafka};
+    use maelstrom_workbench::{Bounds, Simulation, checker::Verdict, nemesis::Nemesis, workload::Kafka};
+    use test_support::soak::Soak;
 
     use super::{Logs, Offsets};
 
@@ -115,5 +116,11 @@ mod tests {
             })
             .every_order(Bounds::default())
             .assert_valid();
+    }
+
+    #[test]
+    fn no_short_random_run_is_invalid() {
+        let simulation = Simulation::<Logs>::new(Kafka::default());
+        Soak::new(simulation).without([Nemesis::duplication(), Nemesis::kills()]).assert_never_invalid();
     }
 }

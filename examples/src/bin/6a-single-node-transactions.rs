@@ -39,8 +39,10 @@ mod tests {
 
     use maelstrom::testing::{TestNode, json};
     use maelstrom_workbench::{
-        Bounds, Simulation, TestCluster, checker::RequiredAvailability, workload::TxnRwRegister,
+        Bounds, Simulation, TestCluster, checker::RequiredAvailability, nemesis::Nemesis,
+        workload::TxnRwRegister,
     };
+    use test_support::soak::Soak;
 
     use super::Registers;
 
@@ -85,5 +87,11 @@ mod tests {
             .scenario(write(2))
             .every_order(Bounds::default().kills(1))
             .assert_valid();
+    }
+
+    #[test]
+    fn no_short_random_run_is_invalid() {
+        let simulation = Simulation::<Registers>::new(TxnRwRegister::default());
+        Soak::new(simulation).single_node().without([Nemesis::kills()]).assert_never_invalid();
     }
 }

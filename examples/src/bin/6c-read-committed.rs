@@ -69,6 +69,7 @@ mod tests {
         Bounds, Simulation, TestCluster, checker::RequiredAvailability, nemesis::Nemesis,
         workload::TxnRwRegister,
     };
+    use test_support::soak::Soak;
 
     use super::Registers;
 
@@ -115,5 +116,12 @@ mod tests {
             .eventually("all nodes have the same values", |nodes| nodes[0].values == nodes[1].values)
             .every_order(Bounds::default().duplicates(1))
             .assert_valid();
+    }
+
+    #[test]
+    fn no_short_random_run_is_invalid() {
+        let simulation =
+            Simulation::<Registers>::new(TxnRwRegister::default()).consistency_models("read-committed");
+        Soak::new(simulation).without([Nemesis::kills()]).assert_never_invalid();
     }
 }

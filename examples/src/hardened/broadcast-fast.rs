@@ -229,6 +229,7 @@ mod tests {
         nemesis::{Nemesis, Targets},
         workload,
     };
+    use test_support::soak::Soak;
 
     use super::*;
 
@@ -337,5 +338,11 @@ mod tests {
             .eventually("all nodes have all values", |nodes| nodes.iter().all(|node| node.seen.len() == 2))
             .every_order(Bounds::default().timers(2).kills(1).losses(1).duplicates(1))
             .assert_valid();
+    }
+
+    #[test]
+    fn no_short_random_run_is_invalid() {
+        let simulation = Simulation::<Broadcast>::new(workload::Broadcast).config(|_| COLLECT);
+        Soak::new(simulation).assert_never_invalid();
     }
 }

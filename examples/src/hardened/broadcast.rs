@@ -89,6 +89,7 @@ mod tests {
     use maelstrom_workbench::{
         Bounds, Simulation, TestCluster, nemesis::Nemesis, topology::Topology, workload,
     };
+    use test_support::soak::Soak;
 
     use super::*;
 
@@ -250,5 +251,11 @@ mod tests {
             .eventually("all nodes have all values", |nodes| nodes.iter().all(|node| node.seen.len() == 2))
             .every_order(Bounds::default().timers(2).losses(1).duplicates(1))
             .assert_valid();
+    }
+
+    #[test]
+    fn no_short_random_run_is_invalid() {
+        let simulation = Simulation::<Broadcast>::new(workload::Broadcast);
+        Soak::new(simulation).without([Nemesis::kills()]).assert_never_invalid();
     }
 }

@@ -104,6 +104,7 @@ mod tests {
         nemesis::{Nemesis, Targets},
         workload::{self, Workload},
     };
+    use test_support::soak::Soak;
 
     use super::*;
 
@@ -212,5 +213,11 @@ mod tests {
             .eventually("all nodes have the sum", |nodes| nodes.iter().all(|node| node.read() == 3))
             .every_order(Bounds::default().timers(1).kills(1))
             .assert_valid();
+    }
+
+    #[test]
+    fn no_short_random_run_is_invalid() {
+        let simulation = Simulation::<DurableCounter>::new(workload::PnCounter);
+        Soak::new(simulation).assert_never_invalid();
     }
 }

@@ -92,6 +92,7 @@ mod tests {
         testing::{RequestId, TestNode, Value, json},
     };
     use maelstrom_workbench::{Bounds, Quirk, Simulation, nemesis::Nemesis, workload};
+    use test_support::soak::Soak;
 
     use super::*;
 
@@ -238,5 +239,11 @@ mod tests {
             })
             .every_order(Bounds::default().timers(1))
             .assert_valid();
+    }
+
+    #[test]
+    fn no_short_random_run_is_invalid() {
+        let simulation = Simulation::<Counter>::new(workload::GCounter);
+        Soak::new(simulation).with_services().assert_never_invalid();
     }
 }

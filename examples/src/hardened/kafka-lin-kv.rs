@@ -160,6 +160,7 @@ mod tests {
         testing::{TestNode, json},
     };
     use maelstrom_workbench::{Bounds, Simulation, nemesis::Nemesis, workload::Kafka};
+    use test_support::soak::Soak;
 
     use super::*;
 
@@ -238,5 +239,11 @@ mod tests {
             })
             .every_order(Bounds::default().timers(2).operations(2))
             .assert_valid();
+    }
+
+    #[test]
+    fn no_short_random_run_is_invalid() {
+        let simulation = Simulation::<Logs>::new(Kafka::default());
+        Soak::new(simulation).with_services().assert_never_invalid();
     }
 }

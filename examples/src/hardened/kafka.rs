@@ -267,6 +267,7 @@ mod tests {
     use maelstrom_workbench::{
         Bounds, Simulation, TestCluster, checker::Verdict, nemesis::Nemesis, workload::Kafka,
     };
+    use test_support::soak::Soak;
 
     use super::*;
 
@@ -418,5 +419,11 @@ mod tests {
             })
             .every_order(Bounds::default().timers(3).losses(1).duplicates(1))
             .assert_valid();
+    }
+
+    #[test]
+    fn no_short_random_run_is_invalid() {
+        let simulation = Simulation::<Logs>::new(Kafka::default());
+        Soak::new(simulation).without([Nemesis::kills()]).assert_never_invalid();
     }
 }

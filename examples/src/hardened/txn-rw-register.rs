@@ -131,6 +131,7 @@ mod tests {
         nemesis::Nemesis,
         workload::TxnRwRegister,
     };
+    use test_support::soak::Soak;
 
     use super::*;
 
@@ -227,5 +228,12 @@ mod tests {
             .eventually("all nodes have the same values", |nodes| nodes[0].values == nodes[1].values)
             .every_order(Bounds::default().timers(2).losses(1).duplicates(1))
             .assert_valid();
+    }
+
+    #[test]
+    fn no_short_random_run_is_invalid() {
+        let simulation =
+            Simulation::<Registers>::new(TxnRwRegister::default()).consistency_models("read-committed");
+        Soak::new(simulation).without([Nemesis::kills()]).assert_never_invalid();
     }
 }

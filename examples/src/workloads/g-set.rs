@@ -98,6 +98,7 @@ mod tests {
         nemesis::{Nemesis, Targets},
         workload,
     };
+    use test_support::soak::Soak;
 
     use super::*;
 
@@ -213,5 +214,11 @@ mod tests {
             })
             .every_order(Bounds::default().timers(2).losses(1).duplicates(1))
             .assert_valid();
+    }
+
+    #[test]
+    fn no_short_random_run_is_invalid() {
+        let simulation = Simulation::<GSet>::new(workload::GSet);
+        Soak::new(simulation).without([Nemesis::kills()]).assert_never_invalid();
     }
 }

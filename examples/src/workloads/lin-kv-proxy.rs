@@ -47,6 +47,7 @@ mod tests {
         testing::{TestNode, json},
     };
     use maelstrom_workbench::{Bounds, Simulation, nemesis::Nemesis, workload::LinKv};
+    use test_support::soak::Soak;
 
     use super::Proxy;
 
@@ -111,5 +112,11 @@ mod tests {
             })
             .every_order(Bounds::default().kills(1))
             .assert_valid();
+    }
+
+    #[test]
+    fn no_short_random_run_is_invalid() {
+        let simulation = Simulation::<Proxy>::new(LinKv);
+        Soak::new(simulation).assert_never_invalid();
     }
 }

@@ -34,6 +34,7 @@ mod tests {
         nemesis::{Nemesis, Targets},
         workload::LinKv,
     };
+    use test_support::soak::Soak;
 
     use super::*;
 
@@ -171,5 +172,11 @@ mod tests {
             })
             .every_order(Bounds::default().timers(2).losses(1))
             .assert_valid();
+    }
+
+    #[test]
+    fn no_short_random_run_is_invalid() {
+        let simulation = Simulation::<KvNode>::new(LinKv);
+        Soak::new(simulation).assert_never_invalid();
     }
 }

@@ -93,6 +93,7 @@ mod tests {
         nemesis::{Nemesis, Targets},
         workload::{self, Workload},
     };
+    use test_support::soak::Soak;
 
     use super::*;
 
@@ -241,5 +242,11 @@ mod tests {
             .eventually("all nodes have the sum", |nodes| nodes.iter().all(|node| node.read() == 2))
             .every_order(Bounds::default().timers(2).losses(1).duplicates(1))
             .assert_valid();
+    }
+
+    #[test]
+    fn no_short_random_run_is_invalid() {
+        let simulation = Simulation::<PnCounter>::new(workload::PnCounter);
+        Soak::new(simulation).without([Nemesis::kills()]).assert_never_invalid();
     }
 }

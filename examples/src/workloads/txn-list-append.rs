@@ -94,6 +94,7 @@ mod tests {
         nemesis::{Nemesis, Targets},
         workload::TxnListAppend,
     };
+    use test_support::soak::Soak;
 
     use super::*;
 
@@ -194,5 +195,11 @@ mod tests {
             .scenario(append("n1", 2))
             .every_order(Bounds::default().timers(2))
             .assert_valid();
+    }
+
+    #[test]
+    fn no_short_random_run_is_invalid() {
+        let simulation = Simulation::<Database>::new(TxnListAppend::default());
+        Soak::new(simulation).assert_never_invalid();
     }
 }

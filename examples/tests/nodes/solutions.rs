@@ -43,3 +43,13 @@ fn hardened_versions_name_their_solution_additions_and_costs() {
         assert!(solutions.contains_key(solution), "{name} adds to `{solution}`, which is not a solution");
     }
 }
+
+#[test]
+fn each_program_is_in_the_soak() {
+    for (name, text) in ["bin", "hardened", "workloads"].into_iter().flat_map(programs) {
+        assert!(
+            text.contains("fn no_short_random_run_is_invalid()"),
+            "{name} lacks the test that .ci/soak runs"
+        );
+    }
+}

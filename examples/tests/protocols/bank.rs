@@ -3,6 +3,7 @@ use std::collections::BTreeMap;
 use examples::protocols::bank::Bank;
 use maelstrom::{Error, Result};
 use maelstrom_workbench::{Bounds, Simulation, nemesis::Nemesis};
+use test_support::soak::Soak;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 struct Model(BTreeMap<u64, u64>);
@@ -48,14 +49,27 @@ fn balances_survive_a_crash() {
     simulation.nodes(3).seeds(0..20).run().assert_valid();
 }
 
-#[test]
-fn transfers_are_linearizable_with_partitions_and_kills() {
-    let simulation = Simulation::<Bank>::model::<Model>().load(|bank, random| match random.below(8) {
+fn random_load() -> Simulation<Bank> {
+    Simulation::<Bank>::model::<Model>().load(|bank, random| match random.below(8) {
         0 => bank.open(random.below(4), 100).into(),
         1..5 => bank.transfer(random.below(4), random.below(4), random.below(50)).into(),
         _ => bank.balance(random.below(4)).into(),
-    });
-    simulation.nodes(3).nemeses([Nemesis::partitions(), Nemesis::kills()]).seeds(0..20).run().assert_valid();
+    })
+}
+
+#[test]
+fn transfers_are_linearizable_with_partitions_and_kills() {
+    random_load()
+        .nodes(3)
+        .nemeses([Nemesis::partitions(), Nemesis::kills()])
+        .seeds(0..20)
+        .run()
+        .assert_valid();
+}
+
+#[test]
+fn no_short_random_run_is_invalid() {
+    Soak::new(random_load()).without([Nemesis::duplication()]).assert_never_invalid();
 }
 
 #[test]

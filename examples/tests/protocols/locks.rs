@@ -3,6 +3,7 @@ use std::collections::BTreeMap;
 use examples::protocols::locks::{LEASE, Locks};
 use maelstrom::{Error, ErrorCode, Result};
 use maelstrom_workbench::{Bounds, Simulation, TestCluster, nemesis::Nemesis};
+use test_support::soak::Soak;
 
 /// The newest token of each lock. When a lease ends is up to the service.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
@@ -42,14 +43,26 @@ fn a_lock_is_free_when_it_is_released_or_its_lease_ends_and_not_after_a_crash() 
     simulation.nodes(3).seeds(0..20).run().assert_valid();
 }
 
-#[test]
-fn tokens_increase_with_partitions_and_kills() {
-    let simulation = Simulation::<Locks>::model::<Model>().load(|locks, random| match random.below(2) {
+fn random_load() -> Simulation<Locks> {
+    Simulation::<Locks>::model::<Model>().independent_by("lock").load(|locks, random| match random.below(2) {
         0 => locks.acquire(random.below(3)).into(),
         _ => locks.release(random.below(3), random.below(20)).into(),
-    });
-    let simulation = simulation.independent_by("lock").nodes(3);
-    simulation.nemeses([Nemesis::partitions(), Nemesis::kills()]).seeds(0..20).run().assert_valid();
+    })
+}
+
+#[test]
+fn tokens_increase_with_partitions_and_kills() {
+    random_load()
+        .nodes(3)
+        .nemeses([Nemesis::partitions(), Nemesis::kills()])
+        .seeds(0..20)
+        .run()
+        .assert_valid();
+}
+
+#[test]
+fn no_short_random_run_is_invalid() {
+    Soak::new(random_load()).without([Nemesis::duplication()]).assert_never_invalid();
 }
 
 #[test]

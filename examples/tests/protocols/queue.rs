@@ -2,6 +2,7 @@ use std::collections::BTreeSet;
 
 use examples::protocols::queue::Queue;
 use maelstrom_workbench::{Bounds, Simulation, nemesis::Nemesis};
+use test_support::soak::Soak;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 struct Model {
@@ -46,14 +47,27 @@ fn a_job_is_delivered_until_it_is_acknowledged() {
     simulation.nodes(3).seeds(0..20).run().assert_valid();
 }
 
-#[test]
-fn jobs_stay_in_order_with_partitions_and_kills() {
-    let simulation = Simulation::<Queue>::model::<Model>().load(|queue, random| match random.below(3) {
+fn random_load() -> Simulation<Queue> {
+    Simulation::<Queue>::model::<Model>().load(|queue, random| match random.below(3) {
         0 => queue.push(random.below(5)).into(),
         1 => queue.ack(random.below(5)).into(),
         _ => queue.next().into(),
-    });
-    simulation.nodes(3).nemeses([Nemesis::partitions(), Nemesis::kills()]).seeds(0..20).run().assert_valid();
+    })
+}
+
+#[test]
+fn jobs_stay_in_order_with_partitions_and_kills() {
+    random_load()
+        .nodes(3)
+        .nemeses([Nemesis::partitions(), Nemesis::kills()])
+        .seeds(0..20)
+        .run()
+        .assert_valid();
+}
+
+#[test]
+fn no_short_random_run_is_invalid() {
+    Soak::new(random_load()).assert_never_invalid();
 }
 
 #[test]

@@ -14,7 +14,7 @@ use maelstrom_workbench::{
 
 /// The number of runs, unless `SHORT_RUNS` is set.
 const DEFAULT_RUNS: u64 = 10;
-/// The number of invalid runs that a failure describes.
+/// The number of invalid runs that a failure describes, and of reasons for each.
 const MAX_DESCRIBED: usize = 3;
 
 /// Runs of a test with random short durations, low rates, and some of the faults that its node tolerates.
@@ -87,7 +87,8 @@ impl<N: Node> Soak<N> {
             Verdict::Valid => tally.valid += 1,
             Verdict::Unknown => tally.unknown += 1,
             Verdict::Invalid => {
-                let reasons = run.explanations().join("\n  ");
+                let reasons =
+                    run.explanations().into_iter().take(MAX_DESCRIBED).collect::<Vec<_>>().join("\n  ");
                 tally.invalid.push((seed, format!("seed {seed} of {simulation:?}\n  {reasons}")));
             }
         }

@@ -98,7 +98,9 @@ impl Cluster<'_> {
         let mut any = false;
         while let Some((client, requester)) = self.requests.remove_timed_out(self.now) {
             any = true;
-            self.complete_request(client, requester, None);
+            if !self.extend_init(client, requester) {
+                self.complete_request(client, requester, None);
+            }
         }
         any
     }

@@ -3,8 +3,12 @@
 use super::{Cluster, phases::Phase, state::Requester};
 use crate::{
     Value,
-    harness::handshake::{INIT_MSG_ID, SetUp, Stage, init_request},
+    harness::{
+        handshake::{INIT_MSG_ID, SetUp, Stage, init_request},
+        recovery::RECOVERY_TIME,
+    },
     journal::summary,
+    nemesis::FaultKind,
     network::Address,
 };
 
@@ -40,6 +44,24 @@ impl Cluster<'_> {
                 }
             }
         }
+    }
+
+    /// Gives the `init` of a restarted node more time, if faults may have delayed it: the node can be paused, or be waiting
+    /// for others. Its time-out counts from the end of all faults. Returns whether the request is pending again.
+    pub(super) fn extend_init(&mut self, client: Address, requester: Requester) -> bool {
+        let can_delay = |kind: &FaultKind| !matches!(kind, FaultKind::Kill | FaultKind::Clock);
+        if !matches!(requester, Requester::Init(_)) || !self.fault_kinds.iter().any(can_delay) {
+            return false;
+        }
+
+        let timeout_at = match self.phase {
+            Phase::Main | Phase::Draining => self.now + RECOVERY_TIME,
+            Phase::Recovering { until } if self.now < until => until,
+            _ => return false,
+        };
+        self.requests.insert(client, INIT_MSG_ID, requester, timeout_at);
+        self.nodes.was_init_extended = true;
+        true
     }
 
     /// Begins the phase in which nodes get the workload's set-up request. Without one it is over at once.

@@ -66,7 +66,11 @@ impl Cluster<'_> {
             }
             Phase::Main => return self.step_main(actions),
             Phase::Draining if self.main_phase.workers.are_all_free() => {
-                if !has_final_operations(self.workload, &self.run.history) && !self.options.recovers {
+                // Only a recovery shows whether faults kept a node from starting.
+                let is_init_overdue = self.nodes.was_init_extended && self.requests.has_init();
+                let recovers = self.options.recovers || is_init_overdue;
+
+                if !recovers && !has_final_operations(self.workload, &self.run.history) {
                     self.phase = Phase::Done;
                 } else {
                     for kind in self.possible_faults() {

@@ -181,3 +181,42 @@ fn requests_for_a_lock_that_is_held_may_wait_for_ever() {
     });
     assert_eq!(outcome(&silent_kind.run_seed(0)), (Verdict::Valid, vec![]));
 }
+
+/// After a restart, its `#[init]` takes this long.
+struct SlowRestart;
+
+#[maelstrom::node]
+impl SlowRestart {
+    #[init]
+    async fn new(ctx: &Context<Self>, delay: Duration) -> Result<Self> {
+        if ctx.storage().contains("started") {
+            ctx.sleep(delay).await;
+        }
+        ctx.storage().put("started", &true)?;
+        Ok(Self)
+    }
+
+    #[rpc]
+    fn ping(&self) {}
+}
+
+#[test]
+fn the_time_for_the_init_of_a_restarted_node_counts_from_the_end_of_faults() {
+    let paused_during_init = |delay| {
+        let simulation = Simulation::<SlowRestart>::without_model().config(move |_| delay).nodes(1);
+        let simulation = simulation.scenario(async |cluster| {
+            cluster.sleep(secs(1)).await;
+            cluster.kill("n0").await;
+            cluster.restart().await;
+            cluster.pause("n0").await;
+            cluster.sleep(secs(15)).await;
+            Ok(())
+        });
+        simulation.run_seed(0)
+    };
+
+    assert_eq!(outcome(&paused_during_init(secs(1))), (Verdict::Valid, vec![]));
+
+    let problem = "expected node n0 to respond to an init message, but it did not within 10 s";
+    assert_eq!(outcome(&paused_during_init(NEVER)), (Verdict::Invalid, vec![problem]));
+}

@@ -30,6 +30,8 @@ pub(crate) struct Nodes {
     pub(crate) ever_paused: BTreeSet<usize>,
     /// The nodes that have sent a message to a node or service that did not exist yet.
     pub(crate) early_senders: BTreeSet<usize>,
+    /// Whether a restarted node got more time for its `init`, because of faults.
+    pub(crate) was_init_extended: bool,
 }
 
 impl Nodes {

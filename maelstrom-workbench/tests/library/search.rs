@@ -7,7 +7,7 @@ use maelstrom_workbench::{
     Run, Simulation,
     checker::Verdict,
     nemesis::Nemesis,
-    workload::{Broadcast, GCounter, GSet, UniqueIds},
+    workload::{Broadcast, GCounter, GSet, Kafka, UniqueIds},
 };
 use test_support::fixtures::SendsOnce;
 
@@ -144,4 +144,37 @@ fn a_scenario_keeps_its_time_in_a_search() {
         Ok(())
     });
     simulation.find(15).assert_valid();
+}
+
+/// A log that acknowledges messages, and refuses every poll.
+#[derive(Default)]
+struct Unreadable(u64);
+
+#[maelstrom::node]
+impl Unreadable {
+    #[rpc(reply(offset))]
+    fn send(&mut self) -> u64 {
+        self.0 += 1;
+        self.0
+    }
+
+    #[rpc]
+    fn poll(&self) -> Result<()> {
+        Err(Error::temporarily_unavailable("no leader"))
+    }
+
+    #[rpc]
+    fn list_committed_offsets(&self) -> Result<()> {
+        Err(Error::temporarily_unavailable("no leader"))
+    }
+}
+
+#[test]
+fn a_log_that_serves_no_final_poll_is_unknown_and_ends_a_search() {
+    let simulation =
+        Simulation::<Unreadable>::new(Kafka::default()).nodes(1).time_limit(Duration::from_secs(5));
+    let report = simulation.find(30);
+
+    assert_eq!(report.verdict(), Verdict::Unknown);
+    assert_eq!(report.runs()[0].warnings, [""; 0], "no run was skipped");
 }

@@ -79,7 +79,7 @@ fn unfinished(workload: &Workload, history: &History) -> Option<Gap> {
     let is_ok = |completion: Option<&Operation>| completion.is_some_and(|it| it.kind == Kind::Ok);
     let successes = || history.invocations().filter(|(_, completion)| is_ok(*completion)).map(|(it, _)| it);
     let served: BTreeSet<&str> = successes().map(|invocation| invocation.f.as_str()).collect();
-    let last_read = successes().filter(|invocation| Some(&*invocation.f) == workload.final_read).last();
+    let last_read = successes().rfind(|invocation| Some(&*invocation.f) == workload.final_read);
 
     let lacks = |invocation: &Operation| {
         if !served.contains(&*invocation.f) {

@@ -89,6 +89,8 @@ quirks! {
     SuccessOfEachKind = "success-of-each-kind",
     /// A message counts as lost even if the final polls got no answer.
     UnansweredPolls = "kafka-unanswered-polls",
+    /// A client whose commit was refused goes on after messages that the history does not have.
+    RefusedCommits = "kafka-refused-commits",
 }
 
 impl fmt::Display for Quirk {

@@ -169,7 +169,10 @@ impl Cluster<'_> {
             (Some(reply), None) => reader.complete(op, reply),
             (Some(reply), Some(session)) => match reader.read(op, reply, |body| session.reply(op, body)) {
                 Ok(next) => return self.perform(worker, next),
-                Err(completion) => completion,
+                Err(completion) => {
+                    self.maelstrom_would.extend(reader.end_in(&mut **session, op, &completion));
+                    completion
+                }
             },
         };
         self.complete(worker, completion);

@@ -5,9 +5,9 @@
 
 use super::reply::{ErrorClass, ErrorReply, type_of};
 use crate::{
-    Value,
+    Difference, Value,
     history::{Kind, MALFORMED_REPLY, NO_REPLY, Operation, declared_fields},
-    workload::{Op, RequestBody, Workload},
+    workload::{Op, RequestBody, Session, Workload},
 };
 
 /// A request, with the operation that the checker will see for it.
@@ -108,6 +108,16 @@ impl ReplyReader<'_> {
             let error = Value::List(vec![MALFORMED_REPLY.into(), reason.into(), reply]);
             Completion::Info { error: Some(error) }
         })
+    }
+
+    /// Tells a session of an error that has ended its operation. Returns what Maelstrom would have done instead.
+    pub(crate) fn end_in(
+        self,
+        session: &mut dyn Session,
+        op: &Op,
+        completion: &Completion,
+    ) -> Option<Difference> {
+        if completion.kind() == Kind::Fail && !self.compat { session.refused(op) } else { None }
     }
 
     pub(crate) fn timed_out(self, op: &Op) -> Completion {

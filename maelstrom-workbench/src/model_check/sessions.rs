@@ -125,7 +125,10 @@ impl Replayed {
             }
             Some(Ok(Next::Done(value))) => Some(Completion::Ok(value)),
             Some(Ok(Next::Crash)) => Some(Completion::Info { error: None }),
-            Some(Err(completion)) => Some(completion),
+            Some(Err(completion)) => {
+                reader.end_in(&mut *self.session, op, &completion);
+                Some(completion)
+            }
         };
 
         progress.completed = completion.map(|completion| {

@@ -5,7 +5,7 @@ use std::{collections::BTreeMap, fmt};
 use serde::Serialize;
 
 use super::Op;
-use crate::{Value, history::Kind};
+use crate::{Difference, Value, history::Kind};
 
 /// Enough for most requests, which then take one allocation.
 const TYPICAL_BODY_BYTES: usize = 64;
@@ -80,6 +80,13 @@ pub trait Session: fmt::Debug {
     /// If the reply is malformed. The error describes what is wrong with it, and makes the operation's outcome
     /// indeterminate.
     fn reply(&mut self, op: &Op, reply: &Value) -> Result<Next, String>;
+
+    /// Undoes what an operation has done to the session, since one of its requests got a definite error. Returns
+    /// what Maelstrom's client would have done instead. Not called with `compat`.
+    fn refused(&mut self, op: &Op) -> Option<Difference> {
+        let _ = op;
+        None
+    }
 
     /// Returns additional fields for the operation's entry in the history: for its invocation, or for its completion.
     fn further(&self, op: &Op, kind: Kind) -> BTreeMap<String, Value> {

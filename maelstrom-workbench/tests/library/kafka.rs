@@ -3,7 +3,7 @@
 use std::{collections::BTreeMap, time::Duration};
 
 use maelstrom_workbench::{
-    Run, Schedule, Simulation, Value,
+    Quirk, Run, Schedule, Simulation, Value,
     checker::Verdict,
     cluster::FINAL_PHASE_LIMIT,
     history::Kind,
@@ -43,6 +43,17 @@ fn caught(simulation: &Simulation<Logs>) -> (Run, String) {
 #[test]
 fn correct_logs_are_valid() {
     simulation(Mistake::None).seeds(0..4).run().assert_valid();
+}
+
+#[test]
+fn a_refused_commit_skips_messages_only_in_maelstrom() {
+    let test = simulation(Mistake::RefusesOneCommit).seeds(0..4);
+    test.clone().allow(Quirk::RefusedCommits).run().assert_valid();
+    assert!(test.run_seed(0).differences().iter().any(|it| it.quirk == Quirk::RefusedCommits));
+
+    let compat = test.maelstrom_compat().run();
+    let explanations = compat.first_failure().unwrap().explanations();
+    assert!(explanations[0].contains("skip"), "{explanations:?}");
 }
 
 #[test]

@@ -1,8 +1,12 @@
 //! Logs with one leader and a copy: correct, or with a common mistake.
 
-use std::{cell::RefCell, collections::BTreeMap, time::Duration};
+use std::{
+    cell::{Cell, RefCell},
+    collections::BTreeMap,
+    time::Duration,
+};
 
-use maelstrom::{Context, NodeId, Result};
+use maelstrom::{Context, Error, NodeId, Result};
 use serde_json::Value;
 
 /// The mistake of a node.
@@ -17,6 +21,8 @@ pub(crate) enum Mistake {
     HidesTheLast,
     /// Polls of the last node return nothing.
     PollsNothing,
+    /// No mistake: the first commit is refused.
+    RefusesOneCommit,
 }
 
 const TERM: Duration = Duration::from_secs(3);
@@ -26,6 +32,7 @@ pub(crate) struct Logs {
     messages: RefCell<BTreeMap<String, Vec<Value>>>,
     committed: RefCell<BTreeMap<String, usize>>,
     copied: RefCell<BTreeMap<String, usize>>,
+    has_refused: Cell<bool>,
 }
 
 #[maelstrom::node]
@@ -33,7 +40,7 @@ impl Logs {
     #[init]
     fn new(mistake: Mistake) -> Self {
         let (messages, committed, copied) = Default::default();
-        Self { mistake, messages, committed, copied }
+        Self { mistake, messages, committed, copied, has_refused: Cell::new(false) }
     }
 
     #[rpc(reply(offset))]
@@ -73,6 +80,9 @@ impl Logs {
     async fn commit_offsets(&self, ctx: &Context<Self>, offsets: BTreeMap<String, usize>) -> Result<()> {
         if let Some(leader) = self.leader(ctx) {
             return ctx.peer(&leader).commit_offsets(offsets).await;
+        }
+        if self.mistake == Mistake::RefusesOneCommit && !self.has_refused.replace(true) {
+            return Err(Error::temporarily_unavailable("not now"));
         }
         let mut committed = self.committed.borrow_mut();
         for (key, offset) in offsets {

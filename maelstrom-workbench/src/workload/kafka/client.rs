@@ -6,13 +6,15 @@ use super::{
     super::{Next, Op, RequestBody, Session, fields},
     offsets::{self, Offsets},
 };
-use crate::{Value, history::Kind};
+use crate::{Difference, Quirk, Value, history::Kind};
 
 /// A client. A new one has no log assigned.
 #[derive(Debug, Default)]
 pub(super) struct Client {
     /// The next offset to poll of each key.
     next: Offsets,
+    /// The same before the last poll.
+    before_poll: Offsets,
     progress: Progress,
 }
 
@@ -53,6 +55,7 @@ impl Client {
     fn polled(&mut self, op: &Op, messages: &Value) -> Next {
         let greatest = offsets::greatest(messages);
         let after = |(key, offset): (&String, &i64)| (key.clone(), offset.saturating_add(1));
+        self.before_poll.clone_from(&self.next);
         offsets::merge(&mut self.next, greatest.iter().map(after).collect());
         let commit = RequestBody::new().with("offsets", &greatest).with("type", "commit_offsets");
         let has_messages = !greatest.is_empty();
@@ -107,6 +110,16 @@ impl Session for Client {
                 Ok(Next::Done(op.value.clone()))
             }
         }
+    }
+
+    fn refused(&mut self, _: &Op) -> Option<Difference> {
+        let Progress::Polled(..) = self.progress else { return None };
+
+        // The history does not have the messages of a failed poll, so going on after them would skip them.
+        self.next.clone_from(&self.before_poll);
+        let text =
+            "go on after the messages of a poll whose commit was refused, and blame the node for the gap";
+        Some(Difference { quirk: Quirk::RefusedCommits, text: text.to_owned() })
     }
 
     fn further(&self, op: &Op, kind: Kind) -> BTreeMap<String, Value> {

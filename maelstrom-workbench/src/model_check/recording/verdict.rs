@@ -27,12 +27,17 @@ pub(super) fn check(setup: &Setup, run: &mut Run, is_interrupted: bool) {
 
 /// Returns why a checked trace that is not invalid is not valid either, however it goes on.
 pub(crate) fn missing_evidence(setup: &Setup, run: &Run) -> Option<String> {
-    let mut results = run.check_results.iter().map(|(_, result)| result);
-    // A checker may also refuse a history in which nothing has happened yet.
-    let has_success = run.history.operations().iter().any(|entry| entry.kind == Kind::Ok);
-    let error = results.find(|result| has_success && result.result().contains_key("error"));
+    let entries = run.history.operations();
+    let has_success = entries.iter().any(|entry| entry.kind == Kind::Ok);
+    let has_failed_final = entries.iter().any(|entry| entry.is_final && entry.error.is_some());
 
-    gap(setup, &run.history, Verdict::Unknown).or_else(|| Some(error?.explanation()?.to_owned()))
+    // A checker is also undecided if too little has happened yet, which a longer trace makes up for.
+    let undecided = run.check_results.iter().map(|(_, result)| result).find(|result| {
+        let is_error = has_success && result.result().contains_key("error");
+        is_error || has_failed_final && result.verdict() == Verdict::Unknown
+    });
+
+    gap(setup, &run.history, Verdict::Unknown).or_else(|| Some(undecided?.explanation()?.to_owned()))
 }
 
 /// Describes the first gap with this verdict that no further step could close.

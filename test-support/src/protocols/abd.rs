@@ -12,14 +12,14 @@ type Version = (u64, NodeId);
 /// The `msg_id` and the sender of a request.
 type Request = (u64, NodeId);
 
-#[derive(Debug)]
+#[derive(Debug, Hash)]
 enum Phase {
     Query { request: Request, write: Option<char>, replies: BTreeMap<NodeId, (Version, Option<char>)> },
     Record { request: Request, read: Option<Option<char>>, acks: BTreeSet<NodeId> },
 }
 
 /// With `IS_WRONG`, a read is not written back.
-#[derive(Debug)]
+#[derive(Debug, Hash)]
 pub struct Abd<const IS_WRONG: bool = false> {
     version: Version,
     value: Option<char>,

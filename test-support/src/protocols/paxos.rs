@@ -10,7 +10,7 @@ type Ballot = (u32, Option<NodeId>);
 /// The `msg_id` and the sender of a request, and the value.
 type Proposal = (u64, NodeId, char);
 
-#[derive(Debug, Default)]
+#[derive(Debug, Default, Hash)]
 pub struct Paxos {
     ballot: Ballot,
     proposal: Option<Proposal>,

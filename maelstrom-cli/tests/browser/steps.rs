@@ -94,7 +94,7 @@ pub(crate) fn a_cluster_is_driven_by_hand_back_and_on_another_path(driver: &Driv
         assert_eq!(
             saved,
             format!(
-                "# format-version: 1\nc0 → n0: write {{\"key\":0,\"value\":2}}\nc0 → {node}: read {{\"key\":0}}\n"
+                "# format-version: 2\nc0 → n0: write {{\"key\":0,\"value\":2}}\nc0 → {node}: read {{\"key\":0}}\n"
             )
         );
     }

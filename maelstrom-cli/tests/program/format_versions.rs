@@ -10,14 +10,14 @@ use crate::example_run::{run_file, sandbox_with_run};
 const TEST: &str = "test -w echo --bin ./node --node-count 1";
 
 /// A file of a later release. Nothing but its version is as today.
-const NEWER: &str = "{\"seed\": \"another type\", \"format-version\": 2}\n";
+const NEWER: &str = "{\"seed\": \"another type\", \"format-version\": 3}\n";
 
 #[track_caller]
 fn assert_refused_as_newer(sandbox: &Sandbox, command: &str, file: &str) {
     let outcome = sandbox.run(command);
 
     assert!(outcome.status >= 254, "{command}: {}", outcome.stdout);
-    for part in [file, "version 2 of the", "is newer", "upgrade"] {
+    for part in [file, "version 3 of the", "is newer", "upgrade"] {
         assert!(outcome.stderr.contains(part), "{command}: {}", outcome.stderr);
     }
 }
@@ -43,7 +43,7 @@ fn a_trace_has_a_version_and_is_replayed() {
     sandbox.node("wrong");
     sandbox.run(&format!("{TEST} --every-order"));
 
-    assert!(sandbox.read("store/latest/steps.txt").starts_with("# format-version: 1\n"));
+    assert!(sandbox.read("store/latest/steps.txt").starts_with("# format-version: 2\n"));
     assert_eq!(sandbox.run(&format!("{TEST} --in-order store/latest/steps.txt")).status, 1);
 }
 
@@ -98,7 +98,7 @@ fn newer_files_are_refused_also_after_a_byte_order_mark() {
 
     for mark in ["", "\u{feff}"] {
         fs::write(sandbox.path().join("new.json"), format!("{mark}{NEWER}")).unwrap();
-        fs::write(sandbox.path().join("new.txt"), format!("{mark}# format-version: 2\r\nn0 melts\r\n"))
+        fs::write(sandbox.path().join("new.txt"), format!("{mark}# format-version: 3\r\nn0 melts\r\n"))
             .unwrap();
 
         assert_refused_as_newer(&sandbox, &format!("{TEST} --schedule new.json"), "new.json");
@@ -123,7 +123,7 @@ fn a_malformed_version_is_an_error() {
     let sandbox = sandbox_with_run();
 
     for version in ["0", "-1", "1.5", "\"2\"", "null"] {
-        fs::write(run_file(&sandbox, "results.json"), NEWER.replace('2', version)).unwrap();
+        fs::write(run_file(&sandbox, "results.json"), NEWER.replace('3', version)).unwrap();
         let error = sandbox.run("explain").stderr;
         assert!(error.contains(&format!("`{version}` is not a version")), "{error}");
     }

@@ -232,6 +232,16 @@ impl ::maelstrom::Node for Counter {
         >(::core::borrow::Borrow::borrow(state))
             .get()
     }
+    fn hash_state(
+        state: &::std::rc::Rc<Self>,
+        hasher: &mut dyn ::core::hash::Hasher,
+    ) -> ::core::primitive::bool {
+        use ::maelstrom::__private::WithoutHash as _;
+        ::maelstrom::__private::HashIfPossible::<
+            Self,
+        >(::core::borrow::Borrow::borrow(state))
+            .write_to(hasher)
+    }
     fn timers(&self) -> ::std::vec::Vec<::maelstrom::Every<CounterEvent>> {
         ::core::convert::From::from([
             ::maelstrom::Every::new(

@@ -416,6 +416,16 @@ where
         >(::core::borrow::Borrow::borrow(state))
             .get()
     }
+    fn hash_state(
+        state: &Self,
+        hasher: &mut dyn ::core::hash::Hasher,
+    ) -> ::core::primitive::bool {
+        use ::maelstrom::__private::WithoutHash as _;
+        ::maelstrom::__private::HashIfPossible::<
+            Self,
+        >(::core::borrow::Borrow::borrow(state))
+            .write_to(hasher)
+    }
     fn timers(&self) -> ::std::vec::Vec<::maelstrom::Every<EverythingEvent<K, N>>> {
         ::core::convert::From::from([
             ::maelstrom::Every::new("tick", self.interval, || EverythingEvent::Tick)

@@ -215,6 +215,16 @@ impl ::maelstrom::Node for Bank {
         >(::core::borrow::Borrow::borrow(state))
             .get()
     }
+    fn hash_state(
+        state: &::std::rc::Rc<Self>,
+        hasher: &mut dyn ::core::hash::Hasher,
+    ) -> ::core::primitive::bool {
+        use ::maelstrom::__private::WithoutHash as _;
+        ::maelstrom::__private::HashIfPossible::<
+            Self,
+        >(::core::borrow::Borrow::borrow(state))
+            .write_to(hasher)
+    }
     fn receive(
         state: &mut ::std::rc::Rc<Self>,
         ctx: &::maelstrom::Context<Self>,

@@ -153,8 +153,11 @@ fn in_parallel<'i, T: Sync, R: Send>(
     work: impl Fn(&'i T) -> R + Sync,
 ) -> Vec<R> {
     const MIN_PARALLEL_SIZE: usize = 100_000;
-    let cores = thread::available_parallelism().map_or(1, usize::from);
-    if size < MIN_PARALLEL_SIZE || cores == 1 {
+
+    // Counting the cores reads files, which takes longer than checking a short history.
+    let cores =
+        if size < MIN_PARALLEL_SIZE { 1 } else { thread::available_parallelism().map_or(1, usize::from) };
+    if cores == 1 {
         return items.iter().map(work).collect();
     }
     thread::scope(|scope| {

@@ -111,7 +111,7 @@ fn newer_files_are_refused_also_after_a_byte_order_mark() {
 #[test]
 fn a_program_with_a_newer_protocol_is_refused() {
     let sandbox = sandbox!();
-    sandbox.script("#!/bin/sh\nread -r command\necho version 2\n");
+    sandbox.script("#!/bin/sh\nread -r command\necho version 3\n");
 
     for mode in ["--simulate", "--every-order", "--seeds 0..1"] {
         assert_refused_as_newer(&sandbox, &format!("{TEST} {mode}"), "node can't be simulated (");

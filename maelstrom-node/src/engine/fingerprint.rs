@@ -76,8 +76,10 @@ impl Fingerprints {
     /// Returns the next ULID of an observed step.
     pub(crate) fn observed_ulid(&self, millis: u64) -> Ulid {
         let number = self.ulids.replace(self.ulids.get() + 1);
-        self.mix(number);
-        self.observation.ulid(millis, number)
+        let ulid = self.observation.ulid(millis, number);
+
+        self.mix(ulid);
+        ulid
     }
 
     /// Notes a reading of either clock.

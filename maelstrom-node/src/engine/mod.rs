@@ -4,6 +4,7 @@
 //! hosts, such as a simulation.
 
 mod cluster_startup;
+mod debug_text;
 mod fingerprint;
 mod lifecycle;
 mod observation;

@@ -17,6 +17,7 @@ use ulid::Ulid;
 
 use super::{
     Engine,
+    debug_text::{has_omission, hash_text},
     stable_hasher::{StableHasher, hash},
 };
 use crate::node::Node;
@@ -27,17 +28,12 @@ const TIMER_SPACING: Duration = Duration::from_micros(1);
 /// Timers that are this near count as set for the same time.
 const SAME_TIME: Duration = Duration::from_micros(100);
 
-/// What `Debug` writes where it leaves something out.
-const OMISSIONS: [&str; 6] = [".. }", "..)", "<locked>", "<borrowed>", "(Weak)", "Mutex { is_locked"];
-/// The end of a lock of `std`, which does show its data.
-const END_OF_STD_LOCK: &str = "poisoned: false, .. }";
-
 /// What a node has used in a step besides its input.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct StepUses {
     /// Whether it has read a clock.
     pub clock: bool,
-    /// Whether it has drawn from [`Context::rng`](crate::Context::rng).
+    /// Whether it has drawn a ULID, or from [`Context::rng`](crate::Context::rng).
     pub rng: bool,
 }
 
@@ -70,6 +66,7 @@ pub(crate) struct Observation {
     pub(super) uses: Cell<StepUses>,
     /// The number of steps that have drawn. It seeds the next draws, so they never repeat earlier ones.
     drawing_steps: Cell<u64>,
+    is_step_counted: Cell<bool>,
     /// The deadlines of timers and sleeping tasks at the beginning of the step.
     earlier_deadlines: RefCell<Vec<Duration>>,
 }
@@ -92,19 +89,28 @@ impl Observation {
     /// The first words of a step's outcomes are spread evenly, in their high and in their low bits. So two
     /// outcomes are both sides of a coin, and 2ⁿ outcomes all values of a range of up to 2ⁿ.
     pub(super) fn draw(&self, word: u64, bits: u32) -> u64 {
-        let uses = self.uses.get();
-        let Some(outcome) = self.outcome.get().filter(|_| !uses.rng) else { return word };
-        self.uses.set(StepUses { rng: true, ..uses });
+        self.uses.set(StepUses { rng: true, ..self.uses.get() });
+        if !self.is_active() || self.is_step_counted.replace(true) {
+            return word;
+        }
 
         let step = self.drawing_steps.replace(self.drawing_steps.get() + 1);
-        let outcome = u64::from(outcome);
-        (hash(&(self.seed, step)) ^ outcome.reverse_bits()) >> (u64::BITS - bits) ^ outcome
+        self.spread(hash(&(self.seed, step)), bits)
     }
 
-    /// Returns the node's ULID with this number. Those of one millisecond are sorted by it.
+    /// Returns the node's ULID with this number. It does not depend on other draws, so more states are equal.
     pub(super) fn ulid(&self, millis: u64, number: u64) -> Ulid {
-        let random = hash(&(self.seed, "ulid", number));
-        Ulid::from_parts(millis, u128::from(number) << u64::BITS | u128::from(random))
+        const FURTHER_BITS: u32 = 80 - u64::BITS;
+
+        self.uses.set(StepUses { rng: true, ..self.uses.get() });
+        let word = self.spread(hash(&(self.seed, "ulid", number)), u64::BITS);
+        Ulid::from_parts(millis, u128::from(word) << FURTHER_BITS ^ u128::from(word))
+    }
+
+    /// Returns the step's outcome of a random word.
+    fn spread(&self, word: u64, bits: u32) -> u64 {
+        let outcome = u64::from(self.outcome.get().unwrap_or_default());
+        (word ^ outcome.reverse_bits()) >> (u64::BITS - bits) ^ outcome
     }
 
     /// Moves a deadline behind those of earlier steps for the same time. The clock stands still between
@@ -143,6 +149,7 @@ impl<N: Node> Engine<N> {
         let observation = &fingerprints.observation;
         observation.outcome.set(Some(outcome));
         observation.uses.take();
+        observation.is_step_counted.set(false);
 
         let seed = hash(&(observation.seed, observation.drawing_steps.get(), outcome));
         self.runtime().rng().replace(ChaCha8Rng::seed_from_u64(seed));
@@ -170,7 +177,7 @@ impl<N: Node> Engine<N> {
         // handles of this crate for what they refer to.
         let mut text = String::new();
         let is_shown = N::debug(state).is_some_and(|state| write!(text, "{state:-?}").is_ok());
-        hasher.write(text.as_bytes());
+        hash_text(&text, &mut hasher);
 
         if is_exact {
             StateHash::Exact(hasher.finish())
@@ -197,8 +204,4 @@ impl<N: Node> Engine<N> {
         let storage = if stored.is_empty() { 0 } else { hash(&format!("{stored:?}")) };
         Some(RuntimeHashes { storage, pending: hasher.finish() })
     }
-}
-
-fn has_omission(text: &str) -> bool {
-    text.split(END_OF_STD_LOCK).any(|part| OMISSIONS.iter().any(|omission| part.contains(omission)))
 }

@@ -69,9 +69,6 @@ impl Coverage {
 
             self.exhaustive
                 .push(format!("client scripts of up to {operations}{part}, {concurrency} at a time"));
-            if !part.is_empty() && result.scripts.samples == 0 {
-                self.not_checked.push("other keys and values".to_owned());
-            }
         }
         if result.scripts.samples > 0 {
             let scripts = count(result.scripts.begun_samples, "random client script");
@@ -83,16 +80,26 @@ impl Coverage {
         for service in CHOOSING_SERVICES {
             let mut requests = space.messages.iter().filter(|message| message.dest == Address::Services);
             if requests.any(|request| request.label().dest == service) {
-                self.exhaustive.push(format!("the answers of {service}"));
+                let until = if space.has_end_checks() { " before a recovery" } else { "" };
+                self.exhaustive.push(format!("the answers of {service}{until}"));
             }
         }
 
+        let bounds = space.setup.bounds;
+        let has_services = space.messages.iter().any(|message| message.dest == Address::Services);
+        if has_services && (bounds.losses > 0 || bounds.duplicates > 0) {
+            self.not_checked.push("lost and duplicated messages of services".to_owned());
+        }
+
+        if space.evidence.has_drawing_scenario {
+            self.sampled.push("1 outcome of each cluster.rng() draw in a scenario".to_owned());
+        }
         if space.has_observed(|node| node.is_unobservable) {
             self.sampled
                 .push("1 outcome of each ctx.rng() draw, which repeats for equal messages".to_owned());
         } else if space.has_observed(|node| node.has_drawn) {
-            let outcomes = count(space.setup.bounds.outcomes.into(), "outcome");
-            self.sampled.push(format!("{outcomes} of each ctx.rng() draw (bound `outcomes`)"));
+            let outcomes = count(bounds.outcomes.into(), "outcome");
+            self.sampled.push(format!("{outcomes} of each ctx.rng() draw or ULID (bound `outcomes`)"));
         }
     }
 

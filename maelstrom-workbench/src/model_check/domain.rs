@@ -9,7 +9,7 @@ use std::{
 use super::{
     Oracle,
     hashing::{Digest, FastMap},
-    scripts::{CONTEXT, generate},
+    scripts::CONTEXT,
 };
 use crate::{
     Value,
@@ -23,8 +23,6 @@ const MAX_CALLS_PER_TYPE: usize = 4;
 const MAX_RUNS: usize = 5_000;
 /// Up to this bound each result of a draw is tried, and above it this many.
 const MAX_RESULTS_PER_DRAW: u64 = 16;
-/// The number of generated operations that are offered at each point if a workload with sessions has no domain.
-const GENERATED: usize = 3;
 
 /// The domains that have been needed, by what they depend on.
 #[derive(Default)]
@@ -67,14 +65,7 @@ impl Domains {
 
 fn of_workload(workload: &dyn Workload, earlier: &[&Op]) -> Domain {
     let owned: Vec<Op> = earlier.iter().copied().cloned().collect();
-    if let Some(domain) = workload.domain(&owned) {
-        return domain;
-    }
-
-    // Others get sampled scripts instead.
-    let count = if workload.session().is_some() { GENERATED } else { 0 };
-    let generated = generate(workload, Streams::new(0).stream("domain")).skip(count * earlier.len());
-    Domain::part(generated.take(count).map(|invocation| invocation.op))
+    workload.domain(&owned).unwrap_or_else(|| Domain::part([]))
 }
 
 /// Runs a load with all results of its draws, and keeps a few calls of each type.

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use super::{StateSpace, state_space::ImpossibleStep};
+use super::{StateSpace, participant::Failure, state_space::ImpossibleStep};
 use crate::{
     Value,
     format_version::VersionError,
@@ -18,8 +18,10 @@ const CAUSES: &str =
 pub(crate) enum Doubt {
     /// A node is no function of its inputs.
     Nondeterministic { node: String },
-    /// A counterexample did not fail again, although no states were merged.
-    Unconfirmed,
+    /// A counterexample did not fail again in the same way.
+    Unconfirmed { reason: Option<String> },
+    /// A scenario waits for time.
+    BlockedScenario,
     /// The model specifies nothing for a call.
     UnhandledByModel { call: Op, reply: Option<Value> },
     /// A call lacks the field by which operations are independent.
@@ -32,7 +34,7 @@ pub(crate) enum Doubt {
     UnfinishedClient { client: String },
     /// A trace lacks evidence that a timed run would need, too, such as a final read.
     MissingEvidence { reason: String, trace: Option<Box<Trace>> },
-    /// The checker found no history valid.
+    /// The checker found none of the longest histories valid.
     NeverDecided,
     /// A trace can't be read.
     Version(VersionError),
@@ -49,7 +51,7 @@ impl Doubt {
 
     /// Whether the search may have skipped traces.
     pub(super) fn is_about_determinism(&self) -> bool {
-        matches!(self, Self::Nondeterministic { .. } | Self::Unconfirmed)
+        matches!(self, Self::Nondeterministic { .. } | Self::Unconfirmed { .. })
     }
 }
 
@@ -59,7 +61,15 @@ impl fmt::Display for Doubt {
             Self::Nondeterministic { node } => {
                 write!(out, "{node} behaves differently when its inputs are repeated. {CAUSES}")
             }
-            Self::Unconfirmed => write!(out, "a trace failed, but not when it was repeated. {CAUSES}"),
+            Self::Unconfirmed { reason } => {
+                let reason = reason.as_ref().map(|reason| format!(" ({reason})")).unwrap_or_default();
+                write!(
+                    out,
+                    "a trace failed{reason}, but not in the same way when it was repeated. {CAUSES}, or scenarios \
+                     and properties that keep state outside themselves"
+                )
+            }
+            Self::BlockedScenario => Failure::ScenarioBlocked.fmt(out),
             Self::UnhandledByModel { call: Op { f, value, .. }, reply } => {
                 let fields = if value.is_null() { String::new() } else { format!(" {value}") };
                 let reply = reply.as_ref().map_or("no reply at once".to_owned(), Value::to_string);
@@ -91,9 +101,9 @@ impl fmt::Display for Doubt {
                 out.write_str(", after this trace:")?;
                 trace.to_string().lines().try_for_each(|line| write!(out, "\n    {line}"))
             }
-            Self::NeverDecided => {
-                out.write_str("the checker could not decide any history: allow more `operations`")
-            }
+            Self::NeverDecided => out.write_str(
+                "the checker could not decide any of the longest histories. Does it need more `operations`?",
+            ),
             Self::Version(error) => error.fmt(out),
             Self::Diverged { at, possible } => {
                 write!(out, "this is not possible then: {at}\n  these are:")?;

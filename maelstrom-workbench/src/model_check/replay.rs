@@ -71,6 +71,7 @@ impl Replay {
         let mut result = Exploration::of_replay(self.space.setup.name());
 
         result.doubt = match self.follow(trace) {
+            Ok(()) if self.space.histories.has_blocked_script => Some(Doubt::BlockedScenario),
             Ok(()) => Doubt::of_missing_evidence(&self.space, None),
             Err(at) => Some(Doubt::Diverged { at, possible: self.space.possible_events(&self.state) }),
         };

@@ -208,10 +208,13 @@ impl Exploration {
         }
         write!(f, "  so {}", failure.reason)?;
 
+        for warning in &failure.run.warnings {
+            write!(f, "\n  {warning}")?;
+        }
         if failure.needs_clock_drift {
             f.write_str(
-                "\n  this trace needs the clocks of the nodes to drift apart: with one clock it passes. If the \
-                 protocol may rely on clocks, search with `synchronized_clocks`",
+                "\n  this trace needs the clocks of the nodes to drift apart, or to show the same time: it passes if \
+                 all read one clock in turn. If the protocol may rely on that, search with `synchronized_clocks`",
             )?;
         }
         Ok(())

@@ -10,11 +10,16 @@ use crate::{
     harness::operation::Invocation,
     random::{Stream, Streams},
     trace::{Origin, Sample},
-    workload::{GeneratorContext, Op, Workload},
+    workload::{GeneratorContext, Next, Op, Workload},
 };
 
 /// The number of samples for each number of operations.
 const SAMPLES: u64 = 100;
+/// The number of samples in all, if clients have sessions.
+const SESSION_SAMPLES: u64 = 30;
+/// Up to this number of operations there are samples of every length.
+const DENSELY_SAMPLED_OPERATIONS: usize = 8;
+const MAX_SAMPLED_OPERATIONS: usize = 128;
 /// The number of clients that share the operations of a sample.
 const SAMPLED_CLIENTS: usize = 2;
 
@@ -55,7 +60,8 @@ impl Scripts {
         let mut all = Vec::new();
 
         for &origin in origins {
-            let Origin::Sample(sample) = origin else {
+            // What a session sends depends on its replies, so those operations are chosen during the search.
+            let (Origin::Sample(sample), None) = (origin, workload.session()) else {
                 all.push(Self { clients: Vec::new(), origin: Some(origin) });
                 continue;
             };
@@ -104,7 +110,32 @@ impl Sample {
     /// Returns all samples up to a number of operations, the smallest first.
     pub(super) fn up_to(max_operations: usize) -> Vec<Self> {
         let of_size = |operations| (0..SAMPLES).map(move |seed| Self { operations, seed });
-        (1..=max_operations).flat_map(of_size).collect()
+
+        // Long scripts are for random walks, which need not have every length.
+        let longest = max_operations.min(MAX_SAMPLED_OPERATIONS);
+        let is_tried =
+            |size: &usize| *size <= DENSELY_SAMPLED_OPERATIONS || size.is_power_of_two() || *size == longest;
+        (1..=longest).filter(is_tried).flat_map(of_size).collect()
+    }
+
+    /// Returns the samples for clients with sessions. Each stands for its prefixes too, at any nodes.
+    pub(super) fn for_sessions(max_operations: usize) -> Vec<Self> {
+        let operations = max_operations.min(MAX_SAMPLED_OPERATIONS);
+        (0..SESSION_SAMPLES).map(|seed| Self { operations, seed }).collect()
+    }
+
+    /// Returns the operation at a position, for clients with sessions.
+    pub(super) fn operation(self, workload: &dyn Workload, position: usize) -> Option<Op> {
+        // A client that has not been used stands for one after a crash.
+        let is_crash =
+            |op: &Op| workload.session().is_some_and(|mut session| session.begin(op) == Next::Crash);
+
+        let generated = generate(workload, self.stream(0)).take(2 * MAX_SAMPLED_OPERATIONS);
+        generated
+            .map(|invocation| invocation.op)
+            .filter(|op| !is_crash(op))
+            .take(self.operations)
+            .nth(position)
     }
 
     /// Returns the nodes that each client calls, in turn.

@@ -81,10 +81,14 @@ impl TestSpec {
         }
 
         let domain = Domains::default().first(&*self.workload, oracle);
-        // What a session sends depends on its replies, which a sampled script does not read.
-        let is_sampled = self.workload.session().is_none() && !domain.as_ref().is_some_and(|it| it.is_whole);
+        let samples = if domain.as_ref().is_some_and(|domain| domain.is_whole) {
+            Vec::new()
+        } else if self.workload.session().is_some() {
+            Sample::for_sessions(bounds.operations)
+        } else {
+            Sample::up_to(bounds.operations)
+        };
 
-        let samples = if is_sampled { Sample::up_to(bounds.operations) } else { Vec::new() };
         Ok(samples.into_iter().map(Origin::Sample).chain(domain.map(|_| Origin::Enumerated)).collect())
     }
 }

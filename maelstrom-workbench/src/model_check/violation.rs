@@ -11,6 +11,8 @@ pub(crate) enum Violation {
     History {
         /// The requests and replies after the last step: those of the recovery and of final operations.
         later_events: Vec<MessageId>,
+        /// Whether a service gave a final operation its most stale answer.
+        has_stale_answers: bool,
     },
     /// The trace is invalid whatever its history says.
     Defect(Defect),

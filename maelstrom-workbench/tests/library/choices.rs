@@ -1,8 +1,8 @@
 //! The model checker branches on random draws and on the answers of services.
 
-use std::{cell::Cell, collections::BTreeSet};
+use std::{cell::Cell, cmp::Ordering, collections::BTreeSet};
 
-use maelstrom::{Context, Result, rand::RngExt};
+use maelstrom::{Context, Result, Ulid, rand::RngExt};
 use maelstrom_workbench::{
     Bounds, Simulation, TestCluster,
     checker::Verdict,
@@ -38,6 +38,11 @@ impl Dice {
     }
 
     #[rpc(reply(id))]
+    fn ulid(&self, ctx: &Context<Self>) -> Ulid {
+        ctx.ulid()
+    }
+
+    #[rpc(reply(id))]
     fn draw(&self, ctx: &Context<Self>) -> u64 {
         ctx.rng().random()
     }
@@ -67,6 +72,34 @@ fn the_result_says_how_many_outcomes_were_tried() {
     assert_verdict(&result, Verdict::Valid, "2 outcomes of each ctx.rng()");
     // Two starts, and two rolls after each.
     assert_eq!(result.states, 6);
+}
+
+#[test]
+fn the_draws_of_a_scenario_are_declared() {
+    let test = one_roll().scenario(async |cluster| {
+        if cluster.rng().random() {
+            cluster.client("n0").roll().await?;
+        }
+        Ok(())
+    });
+
+    assert_verdict(
+        &test.every_order(Bounds::default()),
+        Verdict::Valid,
+        "1 outcome of each cluster.rng() draw",
+    );
+}
+
+#[test]
+fn ulids_of_one_millisecond_come_in_either_order() {
+    for order in [Ordering::Less, Ordering::Greater] {
+        let test = Simulation::<Dice>::without_model().nodes(1).scenario(async move |cluster| {
+            let client = cluster.client("n0");
+            assert_ne!(client.ulid().await?.cmp(&client.ulid().await?), order, "that order");
+            Ok(())
+        });
+        assert_fails(&test, Bounds::default().outcomes(2), "that order");
+    }
 }
 
 #[test]
@@ -116,6 +149,8 @@ enum Store {
     Sequential,
     /// It writes something new before each read.
     SequentialAndFresh,
+    /// It asks another service many times before each read.
+    SequentialAndBusy,
     LastWriteWins,
 }
 
@@ -141,13 +176,18 @@ impl Store {
         if let Self::SequentialAndFresh = self {
             self.service(ctx).write("fresh", ctx.ulid()).await?;
         }
+        if let Self::SequentialAndBusy = self {
+            for _ in 0..10 {
+                ctx.lin_tso().ts().await?;
+            }
+        }
         self.service(ctx).read_or("value", 0).await
     }
 
     fn service(self, ctx: &Context<Self>) -> maelstrom::KeyValue {
         match self {
             Self::Linearizable => ctx.lin_kv(),
-            Self::Sequential | Self::SequentialAndFresh => ctx.seq_kv(),
+            Self::Sequential | Self::SequentialAndFresh | Self::SequentialAndBusy => ctx.seq_kv(),
             Self::LastWriteWins => ctx.lww_kv(),
         }
     }
@@ -177,7 +217,12 @@ fn a_final_read_may_get_a_stale_answer() {
     let counter = |store| Simulation::<Store>::new(GCounter).nodes(2).config(move |_| store);
     let bounds = Bounds::default().operations(1);
 
-    assert_fails(&counter(Store::Sequential), bounds, "final read");
+    assert_fails(&counter(Store::SequentialAndBusy), bounds, "final read");
+    assert_verdict(
+        &counter(Store::Sequential).every_order(bounds),
+        Verdict::Invalid,
+        "its most stale answers",
+    );
     counter(Store::SequentialAndFresh).every_order(bounds).assert_valid();
 }
 

@@ -98,7 +98,10 @@ fn unused_clients_and_values_are_interchangeable() {
 
 #[test]
 fn operations_come_from_several_clients_of_a_node() {
-    assert_fails(&set(Bug::ConfusesClients), Bounds::default().concurrency(1), "final read");
+    let failure = assert_fails(&set(Bug::ConfusesClients), Bounds::default().concurrency(1), "final read");
+
+    assert!(failure.steps[2].starts_with("c1 → n0"), "{:?}", failure.steps);
+    assert!(failure.reason.contains("acknowledged to process 1 (at n0)"), "{}", failure.reason);
 }
 
 #[test]
@@ -246,8 +249,17 @@ fn kafka_is_checked_with_its_sessions_and_final_polls() {
     assert_verdict(&right, Verdict::Valid, "client scripts of up to 3 operations from a small domain");
     kafka(Mistake::None).every_order(Bounds::default().operations(2)).assert_valid();
 
-    let failure = assert_fails(&kafka(Mistake::HidesTheLast), Bounds::default(), "");
-    assert_eq!(failure.steps[1..], [r#"c0 → n0: send {"key":"0","msg":1}"#]);
+    // With one operation, only a final poll can miss the message.
+    let failure = assert_fails(&kafka(Mistake::HidesTheLast), Bounds::default().operations(1), "");
+    assert!(matches!(&failure.steps[1..], [step] if step.contains(": send {")), "{:?}", failure.steps);
+}
+
+#[test]
+fn clients_with_sessions_also_get_random_scripts() {
+    let test = kafka(Mistake::None).nodes(1).always("the keys are small", |nodes| !nodes[0].has_log("9"));
+
+    let failure = assert_fails(&test, Bounds::default(), "the keys are small");
+    assert!(failure.steps[0].starts_with("the load has 3 operations, of draw"), "{:?}", failure.steps);
 }
 
 #[test]

@@ -4,10 +4,13 @@ use std::{cell::Cell, time::Duration};
 
 use expect_test::expect;
 use maelstrom::{Context, Result, rand::RngExt};
-use maelstrom_workbench::{Bounds, Simulation, TestCluster, nemesis::Nemesis};
+use maelstrom_workbench::{Bounds, Simulation, TestCluster, checker::Verdict, nemesis::Nemesis};
 use test_support::protocols::{self, abd::Abd, paxos::Paxos, put_and_two_gets, put_then_get};
 
-use crate::support::register::{Hasty, Model};
+use crate::support::{
+    counterexample::assert_verdict,
+    register::{Hasty, Model},
+};
 
 /// A register on n0. The other nodes forward requests to it. With `STORES`, it survives a crash.
 #[derive(Debug, Default)]
@@ -181,8 +184,10 @@ fn a_scenario_cannot_wait_for_time() {
         cluster.sleep(std::time::Duration::from_secs(1)).await;
         Ok(())
     });
-    let reason = simulation.every_order(Bounds::default()).failure.unwrap().reason;
-    assert!(reason.starts_with("the scenario waits for something else than a reply"), "{reason}");
+
+    for result in [simulation.every_order(Bounds::default()), simulation.in_order("")] {
+        assert_verdict(&result, Verdict::Unknown, "a scenario waits for something else than a reply");
+    }
 }
 
 #[test]

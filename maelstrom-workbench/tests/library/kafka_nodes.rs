@@ -21,8 +21,8 @@ pub(crate) enum Mistake {
     HidesTheLast,
     /// Polls of the last node return nothing.
     PollsNothing,
-    /// No mistake: the first commit is refused.
-    RefusesOneCommit,
+    /// No mistake: every fifth commit is refused.
+    RefusesCommits,
 }
 
 const TERM: Duration = Duration::from_secs(3);
@@ -32,7 +32,7 @@ pub(crate) struct Logs {
     messages: RefCell<BTreeMap<String, Vec<Value>>>,
     committed: RefCell<BTreeMap<String, usize>>,
     copied: RefCell<BTreeMap<String, usize>>,
-    has_refused: Cell<bool>,
+    commits: Cell<u32>,
 }
 
 #[maelstrom::node]
@@ -40,7 +40,7 @@ impl Logs {
     #[init]
     fn new(mistake: Mistake) -> Self {
         let (messages, committed, copied) = Default::default();
-        Self { mistake, messages, committed, copied, has_refused: Cell::new(false) }
+        Self { mistake, messages, committed, copied, commits: Cell::new(0) }
     }
 
     #[rpc(reply(offset))]
@@ -81,7 +81,7 @@ impl Logs {
         if let Some(leader) = self.leader(ctx) {
             return ctx.peer(&leader).commit_offsets(offsets).await;
         }
-        if self.mistake == Mistake::RefusesOneCommit && !self.has_refused.replace(true) {
+        if self.mistake == Mistake::RefusesCommits && self.commits.replace(self.commits.get() + 1) % 5 == 4 {
             return Err(Error::temporarily_unavailable("not now"));
         }
         let mut committed = self.committed.borrow_mut();
@@ -131,6 +131,10 @@ impl Logs {
 }
 
 impl Logs {
+    pub(crate) fn has_log(&self, key: &str) -> bool {
+        self.messages.borrow().contains_key(key)
+    }
+
     /// The leader, if it is another node.
     fn leader(&self, ctx: &Context<Self>) -> Option<NodeId> {
         let term = if self.mistake == Mistake::ForgetsWhatIsNotCopied {

@@ -2,7 +2,7 @@
 
 use std::{
     cell::Cell,
-    collections::BTreeSet,
+    collections::{BTreeSet, HashSet},
     fmt,
     sync::atomic::{AtomicU64, Ordering},
     time::Duration,
@@ -364,4 +364,54 @@ fn a_nondeterministic_node_is_undecided() {
     let result = Simulation::<Global>::new(UniqueIds).nodes(1).every_order(Bounds::default());
 
     assert_verdict(&result, Verdict::Unknown, "n0 behaves differently when its inputs are repeated");
+}
+
+#[test]
+fn a_scenario_with_state_outside_itself_is_undecided() {
+    static RUNS: AtomicU64 = AtomicU64::new(0);
+
+    let test = Simulation::<Stored>::without_model().nodes(1).scenario(async |cluster| {
+        cluster.client("n0").read().await?;
+        assert_eq!(RUNS.fetch_add(1, Ordering::Relaxed), 0);
+        Ok(())
+    });
+    let test = test.scenario(async |cluster| Ok(cluster.client("n0").write(1).await?));
+
+    assert_verdict(
+        &test.every_order(Bounds::default()),
+        Verdict::Unknown,
+        "not in the same way when it was repeated",
+    );
+}
+
+#[derive(Debug, Default)]
+struct Unordered(HashSet<u64>);
+
+#[maelstrom::node]
+impl Unordered {
+    #[rpc]
+    fn add(&mut self, ctx: &Context<Self>, element: u64) {
+        self.0.insert(element);
+        ctx.peers(ctx.others()).told(element);
+    }
+
+    #[message]
+    fn told(&mut self, element: u64) {
+        self.0.insert(element);
+    }
+
+    #[rpc(reply(value))]
+    fn read(&self) -> BTreeSet<u64> {
+        self.0.iter().copied().collect()
+    }
+}
+
+#[test]
+fn the_order_in_a_hash_set_keeps_no_states_apart() {
+    let test = Simulation::<Unordered>::new(GSet).nodes(2);
+    let result = test.every_order(Bounds::default());
+    let exact = test.fingerprint(Unordered::read).every_order(Bounds::default());
+
+    result.assert_valid();
+    assert_eq!(result.states, exact.states);
 }

@@ -27,6 +27,8 @@ enum Rejects {
     All,
     Final,
     Nothing,
+    /// It can't decide a history of more than one operation.
+    NothingButIsUndecided,
 }
 
 const PROBES: Probes = Probes {
@@ -72,9 +74,13 @@ impl Workload for Probes {
         let is_rejected = history.operations().iter().any(|entry| match self.rejects {
             Rejects::All => entry.kind != Kind::Invoke,
             Rejects::Final => entry.is_final,
-            Rejects::Nothing => false,
+            Rejects::Nothing | Rejects::NothingButIsUndecided => false,
         });
-        let verdict = if is_rejected { Verdict::Invalid } else { Verdict::Valid };
+        let verdict = match self.rejects {
+            _ if is_rejected => Verdict::Invalid,
+            Rejects::NothingButIsUndecided if history.len() > 2 => Verdict::Unknown,
+            _ => Verdict::Valid,
+        };
         CheckResult::new(verdict, [("rejected", is_rejected.into())])
     }
 }
@@ -172,4 +178,12 @@ fn refusals_alone_are_no_evidence() {
         assert_eq!(test.run_seed(0).verdict(), Verdict::Unknown, "{code}");
         assert_eq!(test.every_order(Bounds::default().operations(1)).verdict(), Verdict::Unknown, "{code}");
     }
+}
+
+#[test]
+fn a_checker_has_to_decide_the_longest_histories() {
+    let test = test(Probes { rejects: Rejects::NothingButIsUndecided, ..PROBES }, Probed::Succeeds);
+    let verdict = |operations| test.every_order(Bounds::default().operations(operations)).verdict();
+
+    assert_eq!([verdict(1), verdict(2)], [Verdict::Valid, Verdict::Unknown]);
 }

@@ -27,6 +27,10 @@ pub(crate) struct Evidence {
     examples: BTreeMap<Ending, Example>,
     /// Whether each node that was asked has replied.
     has_replied: BTreeMap<NodeIndex, bool>,
+    /// Whether any history with this number of successful operations is valid.
+    is_any_valid: BTreeMap<usize, bool>,
+    /// Whether a scenario has drawn random numbers.
+    pub(crate) has_drawing_scenario: bool,
 }
 
 /// What a workload's checker and the rule for verdicts say of one history.
@@ -59,6 +63,9 @@ impl Evidence {
         let missing_evidence = missing_evidence(setup, checked).map(Rc::from);
         let judgement = Judgement { verdict: checked.verdict(), missing_evidence };
         self.by_events.insert(events.to_vec(), judgement.clone());
+
+        let successes = checked.history.operations().iter().filter(|entry| entry.kind == Kind::Ok).count();
+        *self.is_any_valid.entry(successes).or_default() |= judgement.verdict == Verdict::Valid;
 
         for (invocation, completion) in checked.history.invocations() {
             let op =
@@ -117,8 +124,11 @@ impl Evidence {
             return Err(Doubt::SilentNode { node: setup.nodes()[node.index()].clone() });
         }
 
-        let is_any_valid = self.by_events.values().any(|judgement| judgement.verdict == Verdict::Valid);
-        if self.by_events.is_empty() || is_any_valid { Ok(warnings) } else { Err(Doubt::NeverDecided) }
+        // A checker may need a few operations to decide anything, but then it has to go on deciding.
+        match self.is_any_valid.last_key_value() {
+            Some((_, false)) => Err(Doubt::NeverDecided),
+            _ => Ok(warnings),
+        }
     }
 
     fn add(&mut self, example: Example) {

@@ -4,14 +4,17 @@
 //! took effect with that reply. Source: G. Lowe, "Testing for linearizability", 2017 (just-in-time
 //! linearization).
 
+use std::rc::Rc;
+
 use super::{
     History,
     specification::{ModelState, Outcome, Specification},
 };
 use crate::model_check::{ids::MessageId, messages::Messages};
 
+/// Shared, since most histories have those of the one before.
 #[derive(Clone)]
-pub(super) struct Linearizations(Vec<Linearization>);
+pub(super) struct Linearizations(Rc<Vec<Linearization>>);
 
 /// The result of one order in which operations can have taken effect.
 #[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -31,7 +34,7 @@ struct Promise {
 impl Linearizations {
     /// Returns those of the empty history.
     pub(super) fn new() -> Self {
-        Self(vec![Linearization::default()])
+        Self(Rc::new(vec![Linearization::default()]))
     }
 
     pub(super) fn is_empty(&self) -> bool {
@@ -49,7 +52,9 @@ impl Linearizations {
     ) {
         match model.outcome(reply, messages) {
             Outcome::Unknown => {}
-            Outcome::Failed => self.0.retain(|linearization| linearization.promised(request).is_none()),
+            Outcome::Failed => {
+                Rc::make_mut(&mut self.0).retain(|linearization| linearization.promised(request).is_none());
+            }
             outcome @ Outcome::Returned(_) => {
                 let open = open_requests(history, model, messages);
                 self.fulfil(Promise { request, outcome }, &open, model, messages);
@@ -65,14 +70,15 @@ impl Linearizations {
         model: &mut Specification,
         messages: &Messages,
     ) {
-        let mut stack = std::mem::take(&mut self.0);
+        let mut stack = self.0.to_vec();
         let mut visited = stack.clone();
+        let mut fulfilled = Vec::new();
 
         while let Some(mut current) = stack.pop() {
             if let Some(promised) = current.promised(returned.request) {
                 if promised == returned.outcome {
                     current.promises.retain(|promise| *promise != returned);
-                    self.0.push(current);
+                    fulfilled.push(current);
                 }
                 continue;
             }
@@ -86,8 +92,9 @@ impl Linearizations {
             }
         }
 
-        self.0.sort_unstable();
-        self.0.dedup();
+        fulfilled.sort_unstable();
+        fulfilled.dedup();
+        self.0 = Rc::new(fulfilled);
     }
 }
 

@@ -38,6 +38,8 @@ pub(super) struct Histories {
     clients: usize,
     tracking: Tracking,
     placement: ClientPlacement,
+    /// Whether a scenario has waited for time. That is no fault of a node.
+    pub(super) has_blocked_script: bool,
     all: Vec<Entry>,
     ids: FastMap<Rc<History>, HistoryId>,
     after_addition: FastMap<(HistoryId, MessageId), HistoryId>,
@@ -76,7 +78,8 @@ struct History {
 #[derive(Clone, Default, PartialEq, Eq, Hash)]
 struct Client {
     script: LocalStateId,
-    operations: Vec<Operation>,
+    /// Shared with the histories in which only other clients have gone on.
+    operations: Rc<Vec<Operation>>,
 }
 
 #[derive(Clone, PartialEq, Eq, Hash)]
@@ -99,6 +102,7 @@ impl Histories {
             clients,
             tracking,
             placement,
+            has_blocked_script: false,
             all: Vec::new(),
             ids: FastMap::default(),
             after_addition: FastMap::default(),
@@ -137,7 +141,7 @@ impl Histories {
             self.track_event(&mut next, request);
         } else {
             let invoked_after = self.invocation_at_sending(&next);
-            next.clients[client.index()].operations.push(Operation { request, invoked_after, reply: None });
+            next.clients[client.index()].send(request, invoked_after);
         }
 
         let next = self.intern(next, self.all[id.index()].linearizations.clone());
@@ -156,8 +160,8 @@ impl Histories {
 
         let mut next = self.history(id).clone();
         let completed = next.completed_counts();
-        let mut operations = next.clients.iter_mut().flat_map(|client| &mut client.operations);
-        if let Some(operation) = operations.find(|it| it.request == request && it.invoked_after.is_none()) {
+        let is_arriving = |it: &Operation| it.request == request && it.invoked_after.is_none();
+        if let Some(operation) = next.clients.iter_mut().find_map(|client| client.find_mut(is_arriving)) {
             operation.invoked_after = Some(completed);
             self.track_event(&mut next, request);
         }
@@ -180,7 +184,7 @@ impl Histories {
         }
 
         let mut next = self.history(id).clone();
-        let operation = next.clients[client.index()].operations.iter_mut().find(|operation| {
+        let operation = next.clients[client.index()].find_mut(|operation| {
             let is_open = operation.invoked_after.is_some() && operation.reply.is_none();
             is_open && messages.get(reply).is_reply_to(messages.get(operation.request))
         })?;
@@ -248,9 +252,15 @@ impl Histories {
         self.scripts.iter().position(|script| !script.has_finished()).map(ClientIndex::new)
     }
 
-    /// Returns why the model can't check these histories, if it can't.
+    /// Whether any scenario has drawn random numbers.
+    pub(super) fn has_drawing_script(&self) -> bool {
+        self.scripts.iter().any(|script| script.observed.has_drawn)
+    }
+
+    /// Returns why these histories can't be made or checked, if they can't.
     pub(super) fn doubt(&self) -> Option<Doubt> {
         match &self.tracking {
+            _ if self.has_blocked_script => Some(Doubt::BlockedScenario),
             Tracking::Linearizations(model) => model.doubt.clone(),
             Tracking::Nothing | Tracking::Events(_) => None,
         }
@@ -285,7 +295,7 @@ impl Histories {
 
         let requests = script.sent(step).to_vec();
         for &request in &requests {
-            client.operations.push(Operation { request, invoked_after: invoked_after.clone(), reply: None });
+            client.send(request, invoked_after.clone());
         }
         requests
     }
@@ -301,11 +311,11 @@ impl Histories {
         let Tracking::Events(Some(sessions)) = &self.tracking else { return None };
         let Address::Node(node) = messages.get(answered).dest else { return None };
 
-        let operations = &mut history.clients[client.index()].operations;
-        let sender = Sender { client, node, msg_id: operations.len() + 1 };
+        let msg_id = history.clients[client.index()].operations.len() + 1;
+        let sender = Sender { client, node, msg_id };
         let request = sessions.further_request(sender, &history.events, messages)?;
 
-        operations.push(Operation { request, invoked_after: None, reply: None });
+        history.clients[client.index()].send(request, None);
         Some(request)
     }
 
@@ -321,8 +331,13 @@ impl Histories {
 
     fn intern(&mut self, history: History, linearizations: Linearizations) -> HistoryId {
         *self.ids.entry(Rc::new(history)).or_insert_with_key(|history| {
-            let mut clients = history.clients.iter().zip(&self.scripts);
-            let failure = clients.find_map(|(client, script)| script.state(client.script).failure.clone());
+            let clients = history.clients.iter().zip(&self.scripts);
+            let mut failures =
+                clients.filter_map(|(client, script)| script.state(client.script).failure.as_ref());
+            let is_blocked = |failure: &Failure| matches!(failure, Failure::ScenarioBlocked);
+
+            self.has_blocked_script |= failures.clone().any(|failure| is_blocked(failure));
+            let failure = failures.find(|failure| !is_blocked(failure)).cloned();
 
             self.all.push(Entry { history: Rc::clone(history), linearizations, failure });
             HistoryId::new(self.all.len() - 1)
@@ -332,7 +347,7 @@ impl Histories {
 
 impl History {
     fn operations(&self) -> impl Iterator<Item = &Operation> {
-        self.clients.iter().flat_map(|client| &client.operations)
+        self.clients.iter().flat_map(|client| client.operations.iter())
     }
 
     fn completed_counts(&self) -> Rc<[u8]> {
@@ -341,6 +356,15 @@ impl History {
 }
 
 impl Client {
+    fn send(&mut self, request: MessageId, invoked_after: Option<Rc<[u8]>>) {
+        Rc::make_mut(&mut self.operations).push(Operation { request, invoked_after, reply: None });
+    }
+
+    fn find_mut(&mut self, is_wanted: impl Fn(&Operation) -> bool) -> Option<&mut Operation> {
+        let position = self.operations.iter().position(is_wanted)?;
+        Some(&mut Rc::make_mut(&mut self.operations)[position])
+    }
+
     fn completed(&self) -> usize {
         self.operations.iter().filter(|operation| operation.reply.is_some()).count()
     }

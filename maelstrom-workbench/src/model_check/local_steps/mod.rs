@@ -64,7 +64,7 @@ pub(super) struct Observed {
     pub(super) has_diverged: bool,
     pub(super) has_read_clock: bool,
     pub(super) has_drawn: bool,
-    /// Whether any state had no fingerprint, and so was kept apart.
+    /// Whether it has hidden any state, which was then kept apart.
     pub(super) has_hidden_states: bool,
     /// Whether states were merged by fingerprints that need not be exact.
     pub(super) has_inexact_merges: bool,
@@ -267,16 +267,16 @@ impl LocalSteps {
         let result = participant.step(name, event, edge.input.outcome, &mut self.output);
         let failure = self.output.failures.drain(..).next().map(Failure::Engine).or(result.err());
 
+        // Fingerprints are most of the cost of a step.
+        let is_compared = merging != Merging::Never && failure.is_none();
+        let fingerprint = if is_compared { participant.fingerprint() } else { None };
+
         let report = participant.report();
         self.observed.steps += 1;
         self.observed.has_read_clock |= report.uses.clock;
         self.observed.has_drawn |= report.uses.rng;
+        self.observed.has_hidden_states |= report.is_hidden;
         self.observed.is_unobservable |= report.is_unobservable;
-
-        // Fingerprints are most of the cost of a step.
-        let is_compared = merging != Merging::Never && failure.is_none();
-        let fingerprint = if is_compared { participant.fingerprint() } else { None };
-        self.observed.has_hidden_states |= is_compared && fingerprint.is_none();
 
         let identity = fingerprint.map(|Fingerprint { identity, clock, .. }| match merging {
             Merging::WithClocks => Digest::of((identity, clock)),

@@ -8,7 +8,7 @@ use maelstrom::{
     testing::Participant as Caller,
 };
 
-use super::{Event, Failure, Participant};
+use super::{Event, Failure, Participant, StepReport};
 use crate::{
     harness::panics,
     model_check::{
@@ -67,6 +67,10 @@ impl Participant for RunningClient {
             return Err(Failure::ScenarioBlocked);
         }
         result
+    }
+
+    fn report(&self) -> StepReport {
+        StepReport { uses: self.engine.step_uses(), ..StepReport::default() }
     }
 
     fn is_finished(&self) -> bool {

@@ -93,6 +93,8 @@ pub(super) struct StepReport {
     pub(super) uses: StepUses,
     /// Whether it has started a node whose steps can't be observed.
     pub(super) is_unobservable: bool,
+    /// Whether a fingerprint after it has found that the node hides its state.
+    pub(super) is_hidden: bool,
 }
 
 #[derive(Clone, Copy, Debug, Default)]
@@ -134,6 +136,7 @@ impl Default for StepReport {
             elapsed: Duration::ZERO,
             uses: StepUses::default(),
             is_unobservable: false,
+            is_hidden: false,
         }
     }
 }
@@ -161,8 +164,8 @@ impl fmt::Display for Failure {
                 write!(f, "the scenario panicked at {location}: {message}")
             }
             Self::ScenarioBlocked => f.write_str(
-                "the scenario waits for something else than a reply, so it can't be model checked: remove \
-                 `sleep` and faults. Time is up to the search, and `Bounds` allow timers, kills and losses",
+                "a scenario waits for something else than a reply, so it can't be model checked: remove `sleep`, \
+                 `retries` and faults. Time is up to the search, and `Bounds` allow timers, kills and losses",
             ),
         }
     }

@@ -187,7 +187,10 @@ impl Participant for RunningNode {
         let (state, is_exact) = match own.map_or(state, |(hash, state)| StateHash::Exact(hash(state))) {
             StateHash::Exact(hash) => (hash, true),
             StateHash::Shown(hash) => (hash, false),
-            StateHash::Hidden => return None,
+            StateHash::Hidden => {
+                self.report.is_hidden = true;
+                return None;
+            }
         };
 
         let readable = Digest::of((state, runtime.storage));

@@ -5,7 +5,7 @@
 
 mod verdict;
 
-use std::{borrow::Cow, rc::Rc, time::Duration};
+use std::{borrow::Cow, collections::BTreeMap, rc::Rc, time::Duration};
 
 pub(super) use self::verdict::missing_evidence;
 use super::{
@@ -34,6 +34,7 @@ use crate::{
 };
 
 const STEP_TIME: Duration = Duration::from_millis(1);
+const STALE_ANSWERS: &str = "a service gave the final operations its most stale answers, as it may";
 
 /// A run that grows step by step.
 #[derive(Clone, Default)]
@@ -42,6 +43,8 @@ pub(crate) struct Recording {
     next_journal_id: u64,
     in_flight: Vec<JournaledMessage>,
     open: Vec<OpenOperation>,
+    /// The client of each process. Two clients never share one, which would order their operations.
+    owners: BTreeMap<u64, Address>,
     /// Empty unless clients have sessions.
     sessions: Vec<SessionSoFar>,
     line_buffer: String,
@@ -108,7 +111,10 @@ impl Recording {
     /// Records what is wrong, or the operations from which the checker will tell it.
     pub(super) fn add_violation(&mut self, space: &StateSpace, violation: &Violation) {
         match violation {
-            Violation::History { later_events } => self.add_events(space, later_events),
+            Violation::History { later_events, has_stale_answers } => {
+                self.add_events(space, later_events);
+                self.run.warnings.extend(has_stale_answers.then(|| STALE_ANSWERS.to_owned()));
+            }
             Violation::Defect(defect) if self.run.problems.is_empty() => {
                 self.recorder().problem(defect.to_string());
             }
@@ -283,7 +289,7 @@ impl Recording {
             return self.send(space, request, Some(Cause::Operation(invocation)));
         }
 
-        let process = self.begin_process(space, node.index());
+        let process = self.begin_process(space, message.src, node.index());
         let invocation = self.recorder().invoke(process, &op_of(message), Further::new());
         self.open.push(OpenOperation { process, request });
         self.send(space, request, Some(Cause::Operation(invocation)));
@@ -332,7 +338,7 @@ impl Recording {
         let (Address::Client(client), Address::Node(node)) = (message.src, message.dest) else {
             unreachable!("a session begins with a request");
         };
-        let process = self.begin_process(space, node.index());
+        let process = self.begin_process(space, message.src, node.index());
         self.sessions.push(SessionSoFar { client, process, invocation: 0, events: Vec::new() });
         self.sessions.len() - 1
     }
@@ -340,15 +346,17 @@ impl Recording {
     fn replace_process(&mut self, space: &StateSpace, position: usize) {
         if space.setup.workload().has_reusable_clients() {
             let node = self.run.schedule.node_of(self.sessions[position].process).expect("it has a node");
-            self.sessions[position].process = self.begin_process(space, node);
+            let client = Address::Client(self.sessions[position].client);
+            self.sessions[position].process = self.begin_process(space, client, node);
         } else {
             self.sessions.remove(position);
         }
     }
 
-    /// Returns a free process of a node, and makes room for it among the run's clients.
-    fn begin_process(&mut self, space: &StateSpace, node: usize) -> u64 {
-        let process = self.free_process(node);
+    /// Returns a client's process at a node, and makes room for it among the run's clients.
+    fn begin_process(&mut self, space: &StateSpace, client: Address, node: usize) -> u64 {
+        let process = self.free_process(client, node);
+        self.owners.insert(process, client);
 
         // The processes of a prefix keep their nodes only while the number of clients stays.
         if space.setup.prefix.is_none() {
@@ -381,13 +389,13 @@ impl Recording {
         self.recorder().complete(process, &op_of(request), completion, Further::new());
     }
 
-    /// Returns the first process of a node that no session has, and whose last operation has a definite outcome.
-    fn free_process(&self, node: usize) -> u64 {
+    /// Returns the first process of a node that no other client has, and whose last operation has a definite outcome.
+    fn free_process(&self, client: Address, node: usize) -> u64 {
         let Run { schedule, history, .. } = &self.run;
         let is_free = |process: &u64| {
             let last = history.operations().iter().rfind(|entry| entry.process == Process::Client(*process));
             last.is_none_or(|last| matches!(last.kind, Kind::Ok | Kind::Fail))
-                && self.sessions.iter().all(|session| session.process != *process)
+                && self.owners.get(process).is_none_or(|owner| *owner == client)
         };
 
         // A prefix with fewer clients than nodes has no process for some nodes.

@@ -21,12 +21,12 @@ pub(super) fn trace_of(space: &mut StateSpace, choices: &[Choice]) -> Trace {
     without_limits(space, |space| record(space, choices).0)
 }
 
-/// Whether a counterexample fails when a user replays it. Then no id of a request is used twice.
+/// Whether a counterexample fails in the same way when a user replays it. Then no id of a request is used twice.
 pub(super) fn fails_in_replay(plan: Plan<'_>, failure: &FailingOrder) -> bool {
     let trace = failure.trace();
     let setup = |bounds| (plan.create_setup)(bounds, trace.origin.as_slice());
 
-    replay(&setup, &trace).result.failure.is_some()
+    replay(&setup, &trace).result.failure.is_some_and(|again| again.reason == failure.reason)
 }
 
 fn record(space: &mut StateSpace, choices: &[Choice]) -> (Trace, Option<FailingOrder>) {

@@ -128,7 +128,7 @@ impl Findings {
         match &mut self.failure {
             // A recovery that begins with messages still in flight may fail sooner.
             Some(failure) => failure.is_shortest = !space.has_end_checks(),
-            None => self.doubt = Some(Doubt::Unconfirmed),
+            None => self.doubt = Some(Doubt::Unconfirmed { reason: None }),
         }
     }
 }

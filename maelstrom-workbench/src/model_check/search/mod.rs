@@ -84,7 +84,7 @@ fn verify(mut pass: Pass<'_>) -> Result<Pass<'_>, Difference> {
         if pass.space.needs_clocks() {
             return Err(Difference::Clocks);
         }
-        if matches!(pass.result.doubt, Some(Doubt::Unconfirmed)) {
+        if matches!(pass.result.doubt, Some(Doubt::Unconfirmed { .. })) {
             return Err(Difference::HiddenState);
         }
         pass = audit(pass).map_err(|HiddenState| Difference::HiddenState)?;
@@ -95,7 +95,10 @@ fn verify(mut pass: Pass<'_>) -> Result<Pass<'_>, Difference> {
             if !pass.plan.bounds.has_unique_ids() {
                 return Err(Difference::RequestIds);
             }
-            pass.result.doubt = Some(Doubt::Unconfirmed);
+
+            // A wrong history is a witness all the same. An assertion may have seen what earlier runs left.
+            pass.result.doubt = Some(Doubt::Unconfirmed { reason: Some(failure.reason.clone()) });
+            pass.result.failure.take_if(|failure| !failure.run.problems.is_empty());
         }
         return Ok(pass);
     }
@@ -116,7 +119,7 @@ fn verify(mut pass: Pass<'_>) -> Result<Pass<'_>, Difference> {
 /// Says why states were kept apart, if any were, and how to have fewer.
 fn hint(pass: &Pass<'_>, merging: Merging) -> Option<String> {
     const REMEDY: &str =
-        "With an exact fingerprint there are fewer: derive `Hash`, or use `Simulation::fingerprint`";
+        "With an exact fingerprint there are fewer: implement `Hash`, or use `Simulation::fingerprint`";
 
     let node = &pass.space.setup.node_type;
     let reason = if pass.result.doubt.as_ref().is_some_and(Doubt::is_about_determinism) {

@@ -131,7 +131,12 @@ impl<'p> Pass<'p> {
     /// Notes what the histories of the current scripts have shown.
     fn add_evidence(&mut self, is_sample: bool, is_complete: bool) {
         let space = &mut self.space;
-        space.evidence.add_exchanges(&space.histories, &space.messages);
+        space.evidence.has_drawing_scenario |= space.histories.has_drawing_script();
+
+        // Otherwise the result needs no evidence, and the time may be over.
+        if is_complete {
+            space.evidence.add_exchanges(&space.histories, &space.messages);
+        }
 
         self.result.scripts.begun_samples += usize::from(is_sample);
         self.result.scripts.complete_samples += usize::from(is_sample && is_complete);

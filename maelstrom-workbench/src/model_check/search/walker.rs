@@ -63,7 +63,8 @@ fn walk_rounds(job: &Job<'_>, goals: Receiver<WalkCount>, rounds: &Sender<Round>
         job.has_walk_failed.store(counterexample.is_some(), Ordering::Relaxed);
 
         let failure = counterexample.as_ref().and_then(|found| confirm(&mut space, &found.choices));
-        let unconfirmed = counterexample.filter(|_| failure.is_none()).map(|_| Doubt::Unconfirmed);
+        let unconfirmed =
+            counterexample.filter(|_| failure.is_none()).map(|_| Doubt::Unconfirmed { reason: None });
         let doubt =
             space.histories.doubt().or_else(|| Doubt::of_missing_evidence(&space, None)).or(unconfirmed);
 

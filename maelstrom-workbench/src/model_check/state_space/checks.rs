@@ -22,7 +22,7 @@ impl StateSpace {
     /// Checks the history, that no participant has failed, and the invariants.
     pub(crate) fn check(&mut self, state: &State) -> Result<(), Violation> {
         if self.history_verdict(state.history) == Verdict::Invalid {
-            return Err(Violation::History { later_events: Vec::new() });
+            return Err(Violation::History { later_events: Vec::new(), has_stale_answers: false });
         }
         self.check_participants(state)
     }

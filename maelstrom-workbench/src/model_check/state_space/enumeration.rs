@@ -15,6 +15,7 @@ use crate::{
         messages::{Role, Sender},
         sessions::Sessions,
     },
+    trace::Origin,
     workload::{Domain, Op},
 };
 
@@ -78,8 +79,17 @@ impl StateSpace {
         };
 
         let bounds = self.setup.bounds;
-        let is_allowed = count < bounds.operations && waiting < bounds.concurrency;
-        is_allowed.then(|| self.enumeration.domains.after(self.setup.workload(), earlier))
+        if count >= bounds.operations || waiting >= bounds.concurrency {
+            return None;
+        }
+
+        let workload = self.setup.workload();
+        Some(match self.origin {
+            Some(Origin::Sample(sample)) => {
+                (Digest::of(count), Domain::part(sample.operation(workload, count)).into())
+            }
+            _ => self.enumeration.domains.after(workload, earlier),
+        })
     }
 
     fn senders(&self, history: HistoryId) -> Vec<Sender> {

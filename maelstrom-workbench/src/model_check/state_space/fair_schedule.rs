@@ -38,8 +38,9 @@ pub(super) struct FairRun<'s> {
     pub(super) state: State,
     /// The requests and replies of clients since it began.
     pub(super) events: Vec<MessageId>,
-    /// The number of further requests to services that get the most stale answer.
+    /// The number of further choices of services that are for the most stale answer.
     pub(super) stale_answers: usize,
+    has_stale_answers: bool,
     progress: Progress,
 }
 
@@ -73,7 +74,7 @@ impl<'s> FairRun<'s> {
         let node_times = vec![Duration::ZERO; state.nodes.len()];
         let progress =
             Progress { now: Duration::ZERO, node_times, service_choices: 0, is_busy: false, short_waits: 0 };
-        Self { space, state, events: Vec::new(), stale_answers: 0, progress }
+        Self { space, state, events: Vec::new(), stale_answers: 0, has_stale_answers: false, progress }
     }
 
     pub(super) fn now(&self) -> Duration {
@@ -206,21 +207,27 @@ impl<'s> FairRun<'s> {
 
         match dest {
             Address::Node(node) => self.advance(node, applied.elapsed),
-            Address::Services => self.progress.service_choices += u64::from(applied.outcomes > 1),
-            Address::Client(_) => {}
+            Address::Services if applied.outcomes > 1 => self.count_answer(),
+            Address::Services | Address::Client(_) => {}
         }
         self.check_step()
     }
 
     /// Services answer at random, as in a timed run. So a node that keeps asking gets the newest value.
-    fn next_answer(&mut self) -> Outcome {
+    fn next_answer(&self) -> Outcome {
         if self.stale_answers > 0 {
-            self.stale_answers -= 1;
             return Outcome::STALEST;
         }
 
         let random = PinnedHash(self.progress.service_choices).and(PinnedHash(0)).0;
         Outcome(u16::try_from(random % u64::from(Outcome::MAX_COUNT)).expect("it is below a `u16`"))
+    }
+
+    /// Notes that a service has chosen among several answers.
+    fn count_answer(&mut self) {
+        self.progress.service_choices += 1;
+        self.has_stale_answers |= self.stale_answers > 0;
+        self.stale_answers = self.stale_answers.saturating_sub(1);
     }
 
     /// Advances a node's clock to the shared one.
@@ -272,6 +279,9 @@ impl<'s> FairRun<'s> {
     }
 
     pub(super) fn invalid_history(&self) -> Stop {
-        Stop::Violation(Violation::History { later_events: self.events.clone() })
+        Stop::Violation(Violation::History {
+            later_events: self.events.clone(),
+            has_stale_answers: self.has_stale_answers,
+        })
     }
 }

@@ -47,6 +47,8 @@ pub(crate) struct StateSpace {
     pub(crate) setup: Rc<Setup>,
     /// That of the current scripts.
     pub(crate) origin: Option<Origin>,
+    /// Whether the operations of clients are [actions](enumeration).
+    has_choosing_clients: bool,
     pub(crate) version: Version,
     /// The outcome of each node's first start, or fewer if the others have the first.
     pub(super) start_outcomes: Vec<Outcome>,
@@ -126,6 +128,7 @@ impl StateSpace {
 
         Self {
             origin: None,
+            has_choosing_clients: false,
             version: Version::Current,
             start_outcomes: Vec::new(),
             has_synchronized_clocks: setup.bounds.has_synchronized_clocks,
@@ -175,6 +178,7 @@ impl StateSpace {
         let clients = count_clients(&self.setup, scripts, self.min_spare_clients);
         self.histories = Histories::new(scripted, clients, tracking, self.setup.bounds.clients);
         self.origin = scripts.origin;
+        self.has_choosing_clients = scripts.origin == Some(Origin::Enumerated) || self.setup.has_sessions();
         self.enumeration = Enumeration::default();
         self.passed_ends.clear();
     }

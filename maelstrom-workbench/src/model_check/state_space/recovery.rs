@@ -17,9 +17,9 @@ use crate::{
 
 /// The maximum number of generated final operations at each node. They need not take any time here.
 const MAX_FINAL_OPERATIONS: usize = 100;
-/// The number of requests to services that get the most stale answer in each final operation. Nothing makes a
+/// The number of choices of services that are for the most stale answer in each final operation. Nothing makes a
 /// service catch up by then. A node that keeps asking still gets the newest value.
-const STALE_ANSWERS: usize = 4;
+const STALE_ANSWERS: usize = 8;
 
 /// The source of a workload's final operations.
 pub(super) enum FinalPhase {

@@ -12,7 +12,7 @@ use crate::{
         local_steps::{Cause, Input},
         messages::Role,
     },
-    trace::{Origin, Outcome, Version},
+    trace::{Outcome, Version},
 };
 
 /// What a choice has done.
@@ -95,7 +95,7 @@ impl StateSpace {
             }
         }
 
-        if self.origin == Some(Origin::Enumerated) {
+        if self.has_choosing_clients {
             actions.extend(self.possible_requests(state.history).iter().copied().map(Action::Request));
         }
 

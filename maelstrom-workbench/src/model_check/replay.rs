@@ -2,7 +2,7 @@
 
 use super::{
     Address, Bounds, Exploration, FailingOrder, ImpossibleStep, Recording, Setup, State, StateSpace,
-    doubt::Doubt,
+    doubt::Doubt, recording::missing_in_replay,
 };
 use crate::{
     checker::Verdict,
@@ -78,9 +78,16 @@ impl Replay {
         result.depth = self.steps.len();
 
         let Self { mut space, state, recording, steps } = self;
-        let run = recording.into_checked_run_at(&mut space, &state);
+        let run = if result.doubt.is_none() {
+            recording.into_ended_run(&mut space, &state)
+        } else {
+            recording.into_checked_run_at(&mut space, &state)
+        };
         if run.verdict() == Verdict::Invalid {
             result.failure = Some(FailingOrder::new(&Trace { steps, ..space.empty_trace() }, run));
+        } else if result.doubt.is_none() {
+            let reason = missing_in_replay(&space.setup, &run, result.depth);
+            result.doubt = reason.map(|reason| Doubt::MissingEvidence { reason, trace: None });
         }
 
         let has_choices = space.version == Version::Released

@@ -225,6 +225,29 @@ fn a_stale_read_in_a_written_trace_fails_only_if_the_value_never_arrives() {
 }
 
 #[test]
+fn a_replay_needs_evidence() {
+    let test = set(Bug::None);
+
+    for trace in ["", "the clients choose their operations", "n0 is killed, and restarts"] {
+        counterexample::assert_verdict(
+            &test.in_order(trace),
+            Verdict::Unknown,
+            "no operation succeeded in this trace",
+        );
+    }
+
+    // Without a read in the trace, final reads decide.
+    let added = "c0 → n0: add {\"element\":7}";
+    let lost = format!("{added}\nn0 → n1: told {{\"element\":7}} is lost");
+    test.in_order(added).assert_valid();
+    counterexample::assert_verdict(&test.in_order(&lost), Verdict::Invalid, "final read");
+
+    let with_property = test.always("there are nodes", |nodes| !nodes.is_empty());
+    with_property.in_order("n0 is killed, and restarts").assert_valid();
+    assert_eq!(with_property.in_order("").verdict(), Verdict::Unknown);
+}
+
+#[test]
 fn no_recovery_runs_after_the_time_limit() {
     let result = Simulation::<DropsLate>::without_model()
         .nodes(1)

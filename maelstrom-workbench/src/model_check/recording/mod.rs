@@ -7,7 +7,7 @@ mod verdict;
 
 use std::{borrow::Cow, collections::BTreeMap, rc::Rc, time::Duration};
 
-pub(super) use self::verdict::missing_evidence;
+pub(super) use self::verdict::{missing_evidence, missing_in_replay};
 use super::{
     bounds::ClientPlacement,
     ids::{Address, ClientIndex, MessageId},
@@ -156,15 +156,26 @@ impl Recording {
         }
 
         let interrupted = self.clone().into_interrupted_run(&space.setup);
-        let is_excused = interrupted.verdict() != Verdict::Invalid && self.recovers(space, state);
+        let is_excused = interrupted.verdict() != Verdict::Invalid
+            && self.into_recovered_run(space, state).is_some_and(|run| run.verdict() != Verdict::Invalid);
         if is_excused { interrupted } else { whole }
     }
 
-    fn recovers(mut self, space: &mut StateSpace, state: &State) -> bool {
-        let Some(events) = space.final_events(state) else { return false };
+    /// Checks a trace that goes no further. If a person's operations decide nothing, final reads do.
+    pub(super) fn into_ended_run(self, space: &mut StateSpace, state: &State) -> Run {
+        let run = self.clone().into_checked_run_at(space, state);
+
+        if matches!(space.setup.oracle, Oracle::WholeRun) && run.verdict() == Verdict::Unknown {
+            return self.into_recovered_run(space, state).unwrap_or(run);
+        }
+        run
+    }
+
+    fn into_recovered_run(mut self, space: &mut StateSpace, state: &State) -> Option<Run> {
+        let events = space.final_events(state)?;
 
         self.add_events(space, &events);
-        self.into_interrupted_run(&space.setup).verdict() != Verdict::Invalid
+        Some(self.into_interrupted_run(&space.setup))
     }
 
     fn into_interrupted_run(self, setup: &Setup) -> Run {

@@ -4,13 +4,16 @@
 //! [evidence](crate::model_check::histories::Evidence). Of the [rule for verdicts](rule), what concerns
 //! refusals and final operations holds for each trace.
 
-use maelstrom_check::rule::{self, Gap};
+use maelstrom_check::{
+    checker::model::error_about_state,
+    rule::{self, Gap},
+};
 
 use crate::{
     Run,
     checker::Verdict,
     harness::{operation::malformed_reason, run::Problem},
-    history::{History, Kind},
+    history::{History, Kind, Operation},
     model_check::{Oracle, Setup},
 };
 
@@ -38,6 +41,25 @@ pub(crate) fn missing_evidence(setup: &Setup, run: &Run) -> Option<String> {
     });
 
     gap(setup, &run.history, Verdict::Unknown).or_else(|| Some(undecided?.explanation()?.to_owned()))
+}
+
+/// Returns why a replayed trace is not valid, though nothing in it failed. No other trace makes up for it.
+pub(crate) fn missing_in_replay(setup: &Setup, run: &Run, steps: usize) -> Option<String> {
+    // Properties are checked after each step, so a trace such as that of an election needs no clients.
+    if steps > 0 && !setup.properties.is_empty() {
+        return None;
+    }
+
+    let is_served =
+        |entry: &Operation| entry.kind == Kind::Ok || error_about_state(entry.error.as_ref()).is_some();
+    if !run.history.operations().iter().filter(|entry| !entry.is_final).any(is_served) {
+        return Some("no operation succeeded in this trace".to_owned());
+    }
+
+    // The runs of other traces lack their final operations, unless those fail.
+    let mut results = run.check_results.iter().filter(|_| matches!(setup.oracle, Oracle::WholeRun));
+    let (_, undecided) = results.find(|(_, result)| result.verdict() == Verdict::Unknown)?;
+    Some(undecided.explanation().unwrap_or("the checker can't decide this trace").to_owned())
 }
 
 /// Describes the first gap with this verdict that no further step could close.

@@ -266,3 +266,35 @@ fn a_property_that_is_never_met_is_undecided() {
         "\"never\" sometimes has to hold",
     );
 }
+
+/// It tells its value twice, and keeps nothing in storage.
+#[derive(Debug, Default, Hash)]
+struct Repeater {
+    value: u64,
+}
+
+#[maelstrom::node]
+impl Repeater {
+    #[rpc]
+    fn write(&self, ctx: &Context<Self>, value: u64) {
+        ctx.peers(ctx.others()).told(value);
+        ctx.peers(ctx.others()).told(value);
+    }
+
+    #[message]
+    fn told(&mut self, value: u64) {
+        self.value = value;
+    }
+}
+
+#[test]
+fn a_message_that_was_ignored_does_not_repair_a_later_kill() {
+    let test = Simulation::<Repeater>::without_model()
+        .nodes(2)
+        .scenario(async |cluster| Ok(cluster.client("n0").write(1).await?))
+        .eventually("n1 has the value", |nodes| nodes[1].value == 1);
+
+    let failure = counterexample::assert_fails(&test, Bounds::default().kills(1), "n1 has the value");
+    let told = r#"n0 → n1: told {"value":1}"#;
+    assert_eq!(failure.steps[1..], [told, told, "n1 is killed, and restarts"]);
+}

@@ -138,8 +138,10 @@ impl Bfs {
 
         space.list_actions(state, actions);
         for (position, &action) in actions.iter().enumerate() {
+            let may_skip = !has_end_checks || !space.is_needed_for_ends(state, action, actions);
+
             // Outdated messages stay in flight and can be most of the actions. They are not worth a copy.
-            if space.is_needless(state, action) {
+            if may_skip && space.is_needless(state, action) {
                 continue;
             }
 
@@ -148,7 +150,7 @@ impl Bfs {
                 successor.copy_from(state);
                 let applied = space.apply(successor, Choice { action, outcome });
                 outcomes.end = applied.outcomes;
-                if applied.is_ignored {
+                if may_skip && applied.is_ignored {
                     continue;
                 }
 

@@ -44,7 +44,7 @@ impl StateSpace {
         Ok(())
     }
 
-    fn check_nodes(&self, state: &State) -> Result<(), Defect> {
+    pub(super) fn check_nodes(&self, state: &State) -> Result<(), Defect> {
         for (table, local) in self.nodes.iter().zip(&state.nodes) {
             if let Some(failure) = &table.state(*local).failure {
                 return Err(Defect::Participant(Rc::clone(failure)));

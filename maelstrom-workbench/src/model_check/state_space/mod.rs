@@ -4,6 +4,7 @@
 mod checks;
 mod enumeration;
 mod fair_schedule;
+mod ignored;
 mod recovery;
 mod requests;
 mod state;

@@ -2,7 +2,9 @@
 
 use std::fmt::Write;
 
-use maelstrom_workbench::{OperationErrors, Value, checker::Verdict, results, run_report::RunInfo};
+use maelstrom_workbench::{
+    OperationErrors, Value, checker::Verdict, process::FELL_BEHIND, results, run_report::RunInfo,
+};
 
 use crate::{
     Status,
@@ -61,13 +63,19 @@ pub(super) fn figures(plan: &Plan, outcome: &Outcome) -> String {
     let mut lines = Lines::default();
     let host = if test.simulate { "simulated" } else { "processes" };
     let nodes = count(plan.cluster.nodes.len(), "node");
-    lines.row(plan.workload.name(), &format!("{} ({nodes}, {host}, seed {})", verdict(outcome), run.seed));
+    let fell_behind = run.warnings.iter().any(|warning| warning.starts_with(FELL_BEHIND));
+    let caveat = if fell_behind { format!(", but {FELL_BEHIND}") } else { String::new() };
+    lines.row(
+        plan.workload.name(),
+        &format!("{}{caveat} ({nodes}, {host}, seed {})", verdict(outcome), run.seed),
+    );
     if run.set_up_failed {
         // The results for an empty history do not matter.
         lines.rows("because", &run.problems.iter().map(|problem| &problem.text).collect::<Vec<_>>());
     } else {
         lines.rows("because", &run.reasons());
     }
+    lines.rows("warnings", &run.all_warnings());
     lines.rows("errors", &OperationErrors::of(&run.history));
     if !run.set_up_failed {
         let operations = run.history.invocations().count();
@@ -83,7 +91,6 @@ pub(super) fn figures(plan: &Plan, outcome: &Outcome) -> String {
             }
         }
     }
-    lines.rows("warnings", &run.all_warnings());
     lines.rows("Maelstrom would", &run.differences());
     lines.row("results", &outcome.store.path().display().to_string());
     lines.row("report", &outcome.store.report().display().to_string());
@@ -109,15 +116,21 @@ fn verdict(outcome: &Outcome) -> String {
 
 /// `0.98 of 50 operations: ok 49, failed 0, indeterminate 1`.
 pub(super) fn availability(results: &Value, operations: usize) -> String {
-    let stats = |name: &str| at(results, &["stats", name]).map_or_else(|| "0".to_owned(), Value::to_string);
+    let stats = |name: &str| {
+        let count = at(results, &["stats", name]).and_then(Value::as_i64);
+        count.and_then(|count| usize::try_from(count).ok()).unwrap_or_default()
+    };
+    let [ok, failed, indeterminate] = ["ok-count", "fail-count", "info-count"].map(stats);
+    let outcomes = format!("ok {ok}, failed {failed}, indeterminate {indeterminate}");
+
+    // The fraction of a run that ended early is that of the completed operations.
+    let unfinished = operations.saturating_sub(ok + failed + indeterminate);
+    if unfinished > 0 {
+        return format!("{}: {outcomes}, unfinished {unfinished}", count(operations, "operation"));
+    }
+
     let fraction = at(results, &["availability", "ok-fraction"]).map_or_else(String::new, Value::to_string);
-    format!(
-        "{fraction} of {}: ok {}, failed {}, indeterminate {}",
-        count(operations, "operation"),
-        stats("ok-count"),
-        stats("fail-count"),
-        stats("info-count"),
-    )
+    format!("{fraction} of {}: {outcomes}", count(operations, "operation"))
 }
 
 pub(super) fn messages(results: &Value) -> String {
@@ -145,6 +158,21 @@ pub(super) fn count(count: usize, noun: &str) -> String {
     if count == 1 { format!("1 {noun}") } else { format!("{count} {noun}s") }
 }
 
+/// Returns a line that a node may have written, without colours, and without anything else that would control a terminal.
+pub(super) fn printable(line: &str) -> String {
+    let mut pieces = line.split("\x1b[");
+    let mut text = pieces.next().unwrap_or_default().to_owned();
+
+    for piece in pieces {
+        match piece.trim_start_matches(|c: char| c.is_ascii_digit() || c == ';').strip_prefix('m') {
+            Some(coloured) => text.push_str(coloured),
+            None => text.extend(["\x1b[", piece]),
+        }
+    }
+
+    text.replace('\t', "    ").replace(char::is_control, "\u{fffd}")
+}
+
 #[derive(Default)]
 pub(super) struct Lines(pub(super) String);
 
@@ -153,9 +181,7 @@ impl Lines {
         // Further lines have no label.
         for (k, line) in text.lines().enumerate() {
             let label = if k == 0 { label } else { "" };
-            // Texts of nodes may contain control sequences for terminals.
-            let line = line.replace(char::is_control, "\u{fffd}");
-            let row = format!("{label:<16} {line}");
+            let row = format!("{label:<16} {}", printable(line));
             writeln!(self.0, "{}", row.trim_end()).expect("strings take all");
         }
     }

@@ -5,6 +5,7 @@
 #![allow(clippy::unwrap_used, clippy::unchecked_time_subtraction)]
 
 mod process_nodes;
+mod process_tests;
 
 use std::{
     env, fs,
@@ -23,7 +24,7 @@ use maelstrom_workbench::{
     journal::{Cause, Event, EventKind},
     nemesis::{Nemesis, Targets},
     network::{Distribution, Latency},
-    process::{Exit, Outcome, Processes},
+    process::{Exit, FELL_BEHIND, Outcome, Processes},
     random::Stream,
     workload::{Echo, Generator, GeneratorContext, Op, RequestBody, Workload},
 };
@@ -31,10 +32,15 @@ use rustix::process::{Pid, Signal, kill_process};
 use tempfile::TempDir;
 use test_support::processes::assert_gone;
 
+use crate::process_tests::{limits, mistakes, startup};
+
 fn main() {
     let arguments: Vec<String> = env::args().collect();
     match arguments.get(1).map(String::as_str) {
         Some("--node") => return process_nodes::run(&arguments[2]),
+        Some("--careless") => return process_nodes::careless::run(&arguments[2], &arguments[3]),
+        Some("--starting") => return process_nodes::starting::run(&arguments[2]),
+        Some("--limited-host") => return limits::host(&arguments[2]),
         Some("--host") => return host(),
         _ => {}
     }
@@ -65,6 +71,20 @@ fn main() {
         without_operations_the_time_limit_still_passes,
         a_signal_ends_the_run_and_leaves_no_process,
         a_panic_leaves_no_process,
+        a_stalled_host_warns_that_it_fell_behind,
+        startup::services_exist_before_the_first_node,
+        startup::a_message_waits_until_its_receiver_has_answered_init,
+        startup::a_node_can_need_other_nodes_to_answer_init,
+        startup::requests_wait_for_a_restarted_node,
+        mistakes::mistakes_in_the_handshake_are_named,
+        mistakes::mistakes_in_writing_lines_are_named,
+        mistakes::mistakes_in_addresses_and_ids_are_named,
+        mistakes::mistakes_in_handlers_are_named,
+        mistakes::a_handler_that_blocks_the_reading_loop_is_named,
+        mistakes::an_indented_message_is_one_problem,
+        mistakes::with_compat_a_mistake_is_only_a_warning,
+        mistakes::a_crash_shows_the_beginning_of_a_long_trace,
+        limits::endless_output_fits_in_400_mb,
     ]);
 }
 
@@ -168,6 +188,12 @@ fn problems(outcome: &Outcome) -> Vec<&str> {
     outcome.run.problems.iter().map(|problem| problem.text.as_str()).collect()
 }
 
+/// Returns the warnings, without that of a busy machine.
+fn warnings(outcome: &Outcome) -> Vec<&str> {
+    let warnings = outcome.run.warnings.iter().map(String::as_str);
+    warnings.filter(|warning| !warning.starts_with(FELL_BEHIND)).collect()
+}
+
 fn count(outcome: &Outcome, kind: Kind) -> usize {
     outcome.run.history.operations().iter().filter(|operation| operation.kind == kind).count()
 }
@@ -186,7 +212,7 @@ fn a_correct_node_is_valid_and_ends_with_the_run() {
     assert!(start.elapsed() < ms(300 + 2_000), "{:?}", start.elapsed());
     assert_valid(&outcome);
     assert!(outcome.crashes.is_empty() && outcome.interrupted.is_none());
-    assert!(outcome.run.warnings.is_empty() && outcome.run.maelstrom_would.is_empty());
+    assert!(warnings(&outcome).is_empty() && outcome.run.maelstrom_would.is_empty());
     let is_echo = |event: &&Event| event.kind == EventKind::Send && event.line.contains(r#""type":"echo""#);
     for request in outcome.run.journal.iter().filter(is_echo) {
         let Some(Cause::Operation(index)) = request.cause else { panic!("{request}") };
@@ -248,19 +274,20 @@ fn invalid_lines_are_reported_and_the_node_is_still_read() {
         problems[..3],
         [
             "n0 wrote `got an echo` to stdout, which carries messages only: print to stderr instead",
-            "n0 wrote a blank line to stdout, which carries messages only: print to stderr instead",
-            "n0 sent a malformed message, `src` is missing; `from` is none of `src`, `dest`, `body` and `id`: \
+            "n0 wrote a blank line to stdout, which carries messages only: print to stderr instead, and end each message \
+             with exactly one newline",
+            "n0 sent a malformed message, `src` is missing; `from` is none of `src`, `dest`, `body` and `id`: name it `src`: \
              {\"from\":\"n0\",\"dest\":\"c0\"} ",
         ]
     );
     assert_eq!(problems.len(), 10);
-    assert!(outcome.run.warnings[0].ends_with(" further invalid lines"), "{:?}", outcome.run.warnings);
+    assert!(warnings(&outcome)[0].ends_with(" further invalid lines"), "{:?}", outcome.run.warnings);
 }
 
 fn an_unknown_dest_makes_the_run_invalid() {
     let outcome = run("sends to an unknown node", options(1));
     assert_eq!(outcome.run.verdict(), Verdict::Invalid);
-    let expected = r#"n0 sent a message to n99, which does not exist: {"src":"n0","dest":"n99","body":{}}"#;
+    let expected = r#"n0 sent a message to n99, which does not exist; send to the `src` of a request, one of the `node_ids` of `init`, or a service: {"src":"n0","dest":"n99","body":{}}"#;
     // The keys of the test node's JSON are sorted.
     assert_eq!(problems(&outcome)[0], expected);
     assert!(count(&outcome, Kind::Ok) > 5);
@@ -270,15 +297,21 @@ fn a_spoofed_src_is_a_warning() {
     let outcome = run("spoofs another node", options(2));
     assert_valid(&outcome);
     assert_eq!(
-        outcome.run.warnings,
-        ["n0 sent a message with n1 as its `src`", "n1 sent a message with n0 as its `src`"]
+        warnings(&outcome),
+        [
+            "n0 sent a message with n1 as its `src`, and not with the `node_id` of its `init`",
+            "n1 sent a message with n0 as its `src`, and not with the `node_id` of its `init`"
+        ]
     );
 }
 
 fn an_unknown_src_makes_the_run_invalid() {
     let outcome = run("spoofs an unknown node", options(1));
     assert_eq!(outcome.run.verdict(), Verdict::Invalid);
-    assert!(problems(&outcome)[0].starts_with("n0 sent a message from n99, which does not exist: {"));
+    assert!(
+        problems(&outcome)[0]
+            .starts_with("n0 sent a message from n99, which does not exist; use the `node_id`")
+    );
 }
 
 fn a_late_reply_is_dropped_and_reported_as_a_difference_from_maelstrom() {
@@ -302,7 +335,16 @@ fn a_crash_is_reported_with_status_and_last_lines() {
     );
     assert!(text.contains("\n\nAnd to STDERR:\n\nprocess "), "{text}");
     assert!(text.contains("\nalas\n\nFull STDERR logs are available in "), "{text}");
-    assert_eq!(problems(&outcome), [text.as_str(), "all nodes have crashed, so the run ends"]);
+    let [problem, end] = problems(&outcome)[..] else { panic!("{:?}", problems(&outcome)) };
+    assert!(
+        problem.starts_with("Node n0 crashed with exit status 3: alas\nlast on stderr:\n  process "),
+        "{problem}"
+    );
+    assert!(
+        problem.contains("{\"last\":39},\"dest\":\"n0\",\"src\":\"n0\"}\nall of its stderr is in "),
+        "{problem}"
+    );
+    assert_eq!(end, "all nodes have crashed, so the run ends");
     // Messages sent before the crash are counted.
     assert!(outcome.run.servers.received >= 40, "{:?}", outcome.run.servers);
 }
@@ -486,7 +528,28 @@ fn without_operations_the_time_limit_still_passes() {
 fn host() {
     let options = ClusterOptions { time_limit: Duration::from_secs(3600), ..options(2) };
     let outcome = node("", options, &Echo).echo_stderr().run().unwrap();
-    println!("{:?}, {:?}", outcome.interrupted, outcome.run.verdict());
+    println!("{:?}, {:?}, {:?}", outcome.interrupted, outcome.run.verdict(), outcome.run.warnings);
+}
+
+fn a_stalled_host_warns_that_it_fell_behind() {
+    let mut command = Command::new(env::current_exe().unwrap());
+    let mut host = command.arg("--host").stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
+    let pid = Pid::from_child(&host);
+
+    // The host copies the logs of its nodes, so its run has begun.
+    let mut stderr = BufReader::new(host.stderr.take().unwrap());
+    stderr.read_line(&mut String::new()).unwrap();
+
+    kill_process(pid, Signal::STOP).unwrap();
+    std::thread::sleep(ms(1_000));
+    kill_process(pid, Signal::CONT).unwrap();
+    kill_process(pid, Signal::INT).unwrap();
+
+    let said = String::from_utf8(host.wait_with_output().unwrap().stdout).unwrap();
+    assert!(
+        said.contains("the run fell behind, as on an overloaded machine: the workbench was up to "),
+        "{said}"
+    );
 }
 
 fn a_signal_ends_the_run_and_leaves_no_process() {

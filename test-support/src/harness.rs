@@ -5,7 +5,7 @@ pub use libtest_mimic::Trial;
 /// Returns a [`Trial`] for each of these functions, under its name.
 #[macro_export]
 macro_rules! trials {
-    ($($name:ident),* $(,)?) => {
+    ($($name:path),* $(,)?) => {
         vec![$($crate::Trial::test(stringify!($name), || { $name(); Ok(()) })),*]
     };
 }

@@ -139,7 +139,7 @@ fn test_with(options: &str, arguments: &Arguments) -> Test {
 
 fn assess_correctness(label: &str, outcome: &Outcome) -> Assessment {
     let explanation = outcome.run.explanations().into_iter().next().unwrap_or_default();
-    let explanation = explanation.lines().next().unwrap_or_default().to_owned();
+    let explanation = summary::printable(explanation.lines().next().unwrap_or_default());
     let (verdict, remark) = match outcome.status {
         Status::Interrupted(_) => (Verdict::Unknown, "its test was interrupted".to_owned()),
         Status::Judged(verdict) => (verdict, explanation),

@@ -1,9 +1,11 @@
 //! Clients: their requests and replies, and the operations of workers.
 
+use std::time::Duration;
+
 use super::{
     Cluster,
     phases::Phase,
-    state::{Request, Requester},
+    state::{MAX_KEPT_BYTES, Request, Requester, TimedOut},
 };
 use crate::{
     Value,
@@ -45,6 +47,16 @@ impl Worker {
         }
     }
 
+    /// Returns the function of the current operation.
+    pub(super) fn function(&self) -> Option<&str> {
+        self.op.as_ref().map(|op| &*op.f)
+    }
+
+    /// Returns the `msg_id` of its last request, if this is its client.
+    pub(super) fn last_msg_id_of(&self, client: Address) -> Option<u64> {
+        (self.client == Some(client)).then(|| self.next_msg_id - 1)
+    }
+
     fn further(&self, op: &Op, kind: Kind) -> Further {
         self.session.as_ref().map(|session| session.further(op, kind)).unwrap_or_default()
     }
@@ -60,12 +72,7 @@ impl Cluster<'_> {
         requester: Requester,
         msg_id: u64,
     ) {
-        let timeout = match requester {
-            Requester::Init(_) => Stage::Init.timeout(),
-            Requester::SetUp(_, stage) => stage.timeout(),
-            Requester::Worker(_) => self.workload.timeout(&self.options.latency),
-        };
-        self.requests.insert(client, msg_id, requester, self.now + timeout);
+        self.requests.insert(client, msg_id, requester, self.now + self.timeout_of(requester));
 
         let cause = match requester {
             Requester::Worker(worker) => Some(Cause::Operation(self.workers[worker].invocation)),
@@ -80,25 +87,62 @@ impl Cluster<'_> {
         self.send(client, Address(node), line, cause.map(Trigger::from));
     }
 
+    pub(super) fn timeout_of(&self, requester: Requester) -> Duration {
+        match requester {
+            Requester::Init(_) => Stage::Init.timeout(),
+            Requester::SetUp(_, stage) => stage.timeout(),
+            Requester::Worker(_) => self.workload.timeout(&self.options.latency),
+        }
+    }
+
+    pub(super) fn node_of_worker(&self, worker: usize) -> usize {
+        self.run.schedule.node_of(self.workers[worker].process).expect("workers have nodes")
+    }
+
     pub(super) fn handle_reply(&mut self, message: &InFlight) {
         if self.handle_scenario_reply(message) {
             return;
         }
-        let client = message.dest;
-        let Some((msg_id, requester)) = self.requests.by_client.get(&client).copied() else { return };
-        let Some(body) = body_of(&message.line) else { return };
-        if body.get("in_reply_to") == Some(&msg_id.into()) {
-            self.requests.by_client.remove(&client);
-            self.complete_request(client, requester, Some(body));
+
+        let (node, client) = (message.src.0, message.dest);
+        let pending = self.requests.by_client.get(&client).copied();
+
+        match (body_of(&message.line), pending) {
+            (Some(body), Some((msg_id, requester))) if body.get("in_reply_to") == Some(&msg_id.into()) => {
+                self.check_error_code(node, &body, &message.line);
+                self.count_reply(message.line.len());
+                self.requests.by_client.remove(&client);
+                self.complete_request(client, requester, Some(body));
+            }
+            (body, _) => self.handle_stray(node, client, body.as_ref(), &message.line),
         }
+    }
+
+    /// Ends the main phase early if the history has become too large.
+    fn count_reply(&mut self, bytes: usize) {
+        let elapsed = self.main_elapsed();
+        if self.volume.add_reply(bytes) || !matches!(self.phase, Phase::Main) {
+            return;
+        }
+
+        self.main_phase.end(elapsed);
+        self.phase = Phase::Draining;
+        self.warn(format!(
+            "the load ended after {:.1} s, since the replies had reached the limit of {} MiB",
+            elapsed.as_secs_f64(),
+            MAX_KEPT_BYTES >> 20
+        ));
     }
 
     /// Handles the requests that have timed out. Returns whether there were any.
     pub(super) fn handle_timeouts(&mut self) -> bool {
         let mut any = false;
-        while let Some((client, requester)) = self.requests.remove_timed_out(self.now) {
+        while let Some(timed_out @ TimedOut { client, requester, .. }) =
+            self.requests.remove_timed_out(self.now)
+        {
             any = true;
             if !self.extend_init(client, requester) {
+                self.explain_timeout(timed_out);
                 self.complete_request(client, requester, None);
             }
         }

@@ -3,6 +3,7 @@
 use super::{Action, Cluster};
 use crate::{
     Value,
+    harness::handshake::INIT_MSG_ID,
     nemesis::{Fault, FaultKind},
     network::Address,
 };
@@ -76,7 +77,9 @@ impl Cluster<'_> {
         self.main_phase.all_up_since = None;
         self.nodes.paused.retain(|paused| *paused != node);
         self.network.close(Address(node));
-        self.requests.cancel_init(node);
+        if let Some(client) = self.requests.cancel_init(node) {
+            self.strays.abandon(client, INIT_MSG_ID);
+        }
         actions.push(Action::Kill(node));
     }
 

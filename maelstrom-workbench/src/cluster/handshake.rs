@@ -1,10 +1,15 @@
 //! The start of nodes: each gets an `init`, and then the workload's set-up request.
 
-use super::{Cluster, phases::Phase, state::Requester};
+use super::{
+    Cluster, excerpt,
+    mistakes::MAX_SHOWN,
+    phases::Phase,
+    state::{EarlyMessage, Requester},
+};
 use crate::{
     Value,
     harness::{
-        handshake::{INIT_MSG_ID, SetUp, Stage, init_request},
+        handshake::{HandshakeError, INIT_MSG_ID, SetUp, Stage, init_request},
         recovery::RECOVERY_TIME,
     },
     journal::summary,
@@ -12,12 +17,17 @@ use crate::{
     network::Address,
 };
 
+/// How a node avoids messages to nodes that are not ready.
+const WAIT_FOR_THE_CLUSTER: &str =
+    "send to other nodes only after the first request (`init` does not count), or half a second after `init`";
+
 impl Cluster<'_> {
     /// Sends an `init` to the nodes that are to be started by now. Returns whether there were any.
     pub(super) fn start_due_nodes(&mut self) -> bool {
         let mut any = false;
         while let Some(node) = self.nodes.take_due_start(self.now) {
             self.send_init(node);
+            self.send_early_messages(node);
             any = true;
         }
         any
@@ -36,7 +46,7 @@ impl Cluster<'_> {
         match Stage::Init.check(&self.options.nodes[node], reply) {
             // The other nodes can go on without it.
             Err(error) if is_restart && error.is_timeout() => self.problem(error.to_string()),
-            Err(error) => self.give_up(error.to_string()),
+            Err(error) => self.fail_handshake(node, &error),
             Ok(()) => {
                 self.nodes.up.insert(node);
                 if is_restart && self.nodes.up.len() == self.options.nodes.len() {
@@ -80,31 +90,62 @@ impl Cluster<'_> {
 
     pub(super) fn handle_set_up_reply(&mut self, node: usize, stage: Stage, reply: Option<Value>) {
         if let Err(error) = stage.check(&self.options.nodes[node], reply) {
-            self.give_up(error.to_string());
+            self.fail_handshake(node, &error);
         } else if let Phase::SetUp { missing } = &mut self.phase {
             *missing -= 1;
         }
     }
 
-    /// Whether a node or service does not exist yet. Services appear with the last node, which is as late as possible in
-    /// Maelstrom.
-    pub(super) fn is_not_started(&self, address: Address) -> bool {
-        let mut missing = self.nodes.start_times.iter().map(|(_, node)| *node);
-        missing.any(|node| node == address.0 || self.network.service(address).is_some())
+    fn fail_handshake(&mut self, node: usize, error: &HandshakeError) {
+        // Other nodes can time out in the same instant.
+        if self.is_done() {
+            return;
+        }
+
+        self.nodes.timed_out_in_handshake = error.is_timeout().then_some(node);
+        self.give_up(error.to_string());
     }
 
-    /// Reports a message to a node or service that does not exist yet. It is not delivered.
-    pub(super) fn handle_early_message(&mut self, node: usize, dest: Address, line: &str) {
-        let (from, to, [kind, ..]) = (&self.options.nodes[node], self.network.name(dest), summary(line));
-        let text = format!(
-            "{from} sent `{kind}` to {to}, which does not exist yet. Maelstrom starts nodes and services in parallel; \
-             it would stop reading the output of {from} and end the test. Send to others only after the first request \
-             (`init` does not count), or half a second after `init`"
-        );
+    /// Whether a node has answered its last `init`.
+    pub(crate) fn is_up(&self, node: usize) -> bool {
+        self.nodes.up.contains(&node)
+    }
+
+    /// Keeps a message until its receiver is started. With `compat` it ends the run instead, as it can in Maelstrom.
+    pub(super) fn handle_early_message(&mut self, message: EarlyMessage) {
+        let [kind, ..] = summary(&message.line);
+        let (kind, to) = (excerpt(&kind, MAX_SHOWN), &self.options.nodes[message.dest]);
+
         if self.options.compat {
-            self.give_up(text);
-        } else if self.nodes.early_senders.insert(node) {
-            self.problem(text);
+            let from = &self.options.nodes[message.src];
+            return self.give_up(format!(
+                "{from} sent `{kind}` to {to}, which does not exist yet. Maelstrom starts nodes in parallel; it would stop \
+                 reading the output of {from} and end the test: {WAIT_FOR_THE_CLUSTER}"
+            ));
+        }
+
+        let deed = format!(
+            "sent `{kind}` to {to} before {to} was started. It waited here, but can end a test in Maelstrom"
+        );
+        self.warn_of_early_message(message.src, &deed);
+        self.nodes.early_bytes += message.line.len() as u64;
+        self.nodes.early_messages.push(message);
+    }
+
+    /// Warns of the first message to a node that was not ready for it. It explains no failure, since it has waited.
+    pub(crate) fn warn_of_early_message(&mut self, node: usize, deed: &str) {
+        if !self.warnings.iter().any(|warning| warning.ends_with(WAIT_FOR_THE_CLUSTER)) {
+            self.warn(format!("{} {deed}: {WAIT_FOR_THE_CLUSTER}", self.options.nodes[node]));
+        }
+    }
+
+    fn send_early_messages(&mut self, to: usize) {
+        let messages: Vec<_> =
+            self.nodes.early_messages.extract_if(.., |message| message.dest == to).collect();
+
+        for EarlyMessage { src, dest, line, trigger } in messages {
+            self.nodes.early_bytes -= line.len() as u64;
+            self.send_line(Address(src), Address(dest), &line, trigger);
         }
     }
 }

@@ -2,12 +2,16 @@
 
 use std::{borrow::Cow, collections::BTreeMap, sync::Arc, time::Duration};
 
-use super::{Action, Cluster, Delivery, InvalidLine, Traffic, phases::Phase};
+use super::{
+    Action, Cluster, Delivery, InvalidLine, Traffic,
+    phases::Phase,
+    state::{EarlyMessage, MAX_KEPT_BYTES},
+};
 use crate::{
-    Difference, Quirk,
+    Difference, Quirk, Value,
     harness::{
         recorder::line_with_id,
-        reply::body_of,
+        reply::{body_of, type_of},
         services::{Randomness, Served, ServiceRequest},
     },
     history::nanos::nanos,
@@ -17,6 +21,8 @@ use crate::{
 
 /// The maximum length of a line in a message to the user, in characters.
 const MAX_EXCERPT: usize = 2_000;
+/// The maximum length of a name in such a message, in characters.
+const MAX_NAME: usize = 100;
 /// The number of invalid lines of a node that are reported one by one.
 const MAX_REPORTED_LINES: u64 = 10;
 /// The maximum number of messages in flight whose types are counted.
@@ -30,7 +36,8 @@ impl Cluster<'_> {
         // A host may have read this message before it advanced the cluster.
         self.start_due_nodes();
         let Some(dest) = self.network.find(dest) else {
-            let unknown = InvalidLine::UnknownDestination(dest.to_owned());
+            let unknown =
+                InvalidLine::UnknownDestination { dest: shown_name(dest), meant: self.similar_name(dest) };
             return self.invalid_line(now, node, &unknown, &excerpt(line, MAX_EXCERPT));
         };
         let is_client = self.network.is_client(dest);
@@ -44,8 +51,14 @@ impl Cluster<'_> {
                 let text = format!("stop listening to {name} when it replies to a client that has timed out");
                 self.maelstrom_would.insert(Difference { quirk: Quirk::LateReply, text });
             }
-        } else if self.is_not_started(dest) {
-            self.handle_early_message(node, dest, line);
+            self.handle_stray(node, dest, body_of(line).as_ref(), line);
+        } else if !self.nodes.is_started(dest.0) {
+            self.handle_early_message(EarlyMessage {
+                src: node,
+                dest: dest.0,
+                line: line.to_owned(),
+                trigger,
+            });
         } else {
             if self.network.is_node(dest) {
                 self.observations.sent(node, line, self.history_time());
@@ -66,6 +79,16 @@ impl Cluster<'_> {
         }
     }
 
+    /// Returns the name of the node or service that differs from this one only in case and punctuation.
+    fn similar_name(&self, name: &str) -> Option<String> {
+        let letters = |name: &str| name.to_lowercase().replace(|c: char| !c.is_alphanumeric(), "");
+        let wanted = letters(&shown_name(name));
+
+        let services = self.services.names().map(|name| -> &str { name });
+        let mut names = self.options.nodes.iter().map(String::as_str).chain(services);
+        names.find(|name| letters(name) == wanted).map(str::to_owned)
+    }
+
     /// Returns the warnings, with the numbers of invalid lines that are not reported one by one.
     pub(crate) fn warnings(&self) -> Vec<String> {
         let many = self.invalid_lines.iter().filter(|(_, count)| **count > MAX_REPORTED_LINES);
@@ -77,12 +100,20 @@ impl Cluster<'_> {
 
     /// Reports a message whose `src` is not the node that has sent it. Returns whether the `src` exists, or did.
     pub fn spoofed_source(&mut self, node: usize, src: &str) -> bool {
-        let is_known = self.network.find(src).is_some();
-        if is_known {
-            let name = &self.options.nodes[node];
-            self.warn(format!("{name} sent a message with {src} as its `src`"));
-        }
-        is_known
+        let Some(address) = self.network.find(src) else { return false };
+
+        // There can be any number of clients.
+        let src = if self.network.is_client(address) { "a client" } else { src };
+        let name = &self.options.nodes[node];
+        self.warn(format!(
+            "{name} sent a message with {src} as its `src`, and not with the `node_id` of its `init`"
+        ));
+        true
+    }
+
+    /// Returns the size of the messages that were sent, but have not arrived.
+    pub(crate) fn bytes_in_flight(&self) -> u64 {
+        self.network.bytes_in_flight + self.nodes.early_bytes
     }
 
     /// Sends a message without an id.
@@ -155,6 +186,19 @@ impl Cluster<'_> {
 
     fn serve(&mut self, message: &InFlight) {
         let Some(body) = body_of(&message.line) else { return };
+        if self.network.is_node(message.src) {
+            self.check_service_request(message.src.0, message.dest, &body, &message.line);
+        }
+
+        let key = body.get("key").unwrap_or(&Value::Null);
+        let may_write = matches!(type_of(&body), Some("write" | "cas"));
+        if may_write && !self.volume.add_write(message.dest, key, message.line.len()) {
+            let mib = MAX_KEPT_BYTES >> 20;
+            return self.end_at_limit(&format!(
+                "memory limit exceeded: the values in services take more than {mib} MiB"
+            ));
+        }
+
         let request = ServiceRequest {
             src: self.network.name(message.src),
             dest: self.network.name(message.dest),
@@ -191,6 +235,11 @@ impl Cluster<'_> {
         self.problem(format!("{reason}, {} in flight{most}", self.network.in_flight));
         self.phase = Phase::Done;
     }
+}
+
+/// Returns the beginning of a name that a node has made up.
+pub(crate) fn shown_name(name: &str) -> String {
+    excerpt(name, MAX_NAME).into_owned()
 }
 
 /// Returns the first characters of a line, with its length if some are left out.

@@ -8,6 +8,7 @@ mod faults;
 mod handshake;
 mod invalid_line;
 mod messages;
+mod mistakes;
 mod options;
 mod phases;
 mod scenario;
@@ -20,14 +21,20 @@ use std::{
     time::Duration,
 };
 
+use maelstrom_check::WORKLOAD_CHECKERS;
+
 pub use self::options::{ClusterOptions, RunLimits, clients};
 use self::{
     clients::Worker,
     phases::Phase,
     scenario::ScenarioClient,
-    state::{MainPhase, Nodes, Observations, PendingRequests, Silence, Silent},
+    state::{MainPhase, Nodes, Observations, PendingRequests, Silence, Silent, Strays, Volume},
 };
-pub(crate) use self::{invalid_line::InvalidLine, messages::excerpt};
+pub(crate) use self::{
+    invalid_line::InvalidLine,
+    messages::{excerpt, shown_name},
+    mistakes::{Mistake, Unresponsive},
+};
 pub use crate::harness::{
     observer::RunObserver,
     possible_cause::{PossibleCause, StaleAnswer},
@@ -102,8 +109,13 @@ pub struct Cluster<'w> {
     workers: Vec<Worker>,
     requests: PendingRequests,
     silence: Silence,
+    strays: Strays,
+    mistakes: Vec<Mistake>,
+    /// The first reply to a request that had its reply.
+    second_reply: Option<Mistake>,
     /// The memory that the journal takes, in bytes.
     journal_bytes: u64,
+    volume: Volume,
     pub(crate) observations: Observations,
     warnings: BTreeSet<String>,
     pub(crate) maelstrom_would: BTreeSet<Difference>,
@@ -147,7 +159,11 @@ impl<'w> Cluster<'w> {
             workers: (0..options.concurrency as u64).map(Worker::new).collect(),
             requests: PendingRequests::default(),
             silence: Silence::default(),
+            strays: Strays::default(),
+            mistakes: Vec::new(),
+            second_reply: None,
             journal_bytes: 0,
+            volume: Volume::default(),
             observations: Observations::default(),
             warnings: BTreeSet::new(),
             maelstrom_would: BTreeSet::new(),
@@ -250,15 +266,40 @@ impl<'w> Cluster<'w> {
 
         let describe = |(silent, count)| match silent {
             Silent::Node(node) => {
-                format!("{} did not reply to any of {count} requests", self.options.nodes[node])
+                let node = &self.options.nodes[node];
+                format!("{node} did not reply to any of {count} requests, though there were no faults")
             }
-            Silent::Kind(kind) => format!("no node replied to any of {count} `{kind}` requests"),
+            Silent::Kind(kind) => format!(
+                "no node replied to any of {count} `{kind}` requests, though there were no faults: is there a handler for them?"
+            ),
         };
         let texts: Vec<String> = self.silence.silent(sent_by, is_due).into_iter().map(describe).collect();
 
         for text in texts {
-            self.problem(format!("{text}, though there were no faults"));
+            self.problem(text);
         }
+    }
+
+    /// Warns of the types of requests that no node has replied to, in a run that is too short to prove them silent.
+    pub(crate) fn warn_of_unanswered_types(&mut self) {
+        let is_explained = !self.mistakes.is_empty() || !self.run.problems.is_empty();
+        if is_explained
+            || self.is_interrupted()
+            || !self.fault_kinds.is_empty()
+            || !self.has_maelstroms_workload()
+        {
+            return;
+        }
+
+        let texts = self.silence.unanswered_types().into_iter().map(|kind| {
+            format!("no node replied to any `{kind}` request: add a handler that replies `{kind}_ok`, if there is none")
+        });
+        self.warnings.extend(texts);
+    }
+
+    /// Whether the workload is one of Maelstrom's, in which clients get nothing but one reply to each request.
+    pub(crate) fn has_maelstroms_workload(&self) -> bool {
+        WORKLOAD_CHECKERS.iter().any(|(name, _)| *name == self.workload.name())
     }
 
     /// The history so far.

@@ -9,11 +9,14 @@ use super::reply::{ErrorReply, type_of};
 use crate::{
     Value,
     topology::Topology,
-    workload::{RequestBody, Workload},
+    workload::{RequestBody, Workload, fields},
 };
 
 /// The `msg_id` of every `init`.
 pub(crate) const INIT_MSG_ID: u64 = 1;
+
+/// The length of a wrong reply in an error, in characters.
+const MAX_SHOWN: usize = 500;
 
 /// One exchange of the handshake.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -62,10 +65,23 @@ impl Stage {
 
     /// Checks the body of a node's reply, which is `None` after a time-out.
     pub(crate) fn check(self, node: &str, reply: Option<Value>) -> Result<(), HandshakeError> {
-        if reply.as_ref().and_then(type_of) == Some(self.reply_type()) {
+        if reply.as_ref().is_some_and(|body| self.flaw_of(body).is_none()) {
             return Ok(());
         }
         Err(HandshakeError { node: node.to_owned(), stage: self, reply })
+    }
+
+    /// Returns what is wrong with the body of a reply. Of the handshake's replies, Maelstrom has a schema for `topology_ok` only.
+    fn flaw_of(self, body: &Value) -> Option<String> {
+        let expected = self.reply_type();
+
+        if type_of(body) != Some(expected) {
+            Some(format!("expected the type `{expected}`"))
+        } else if expected == "topology_ok" {
+            fields(body, expected, []).err()
+        } else {
+            None
+        }
     }
 
     pub(crate) fn reply_type(self) -> &'static str {
@@ -110,22 +126,41 @@ impl fmt::Display for HandshakeError {
                 )
             }
             (Stage::Init, Some(body)) => {
-                write!(f, "{node} replied to its `init` with {body}, expected an `init_ok`")
+                write!(f, "{node} replied to its `init` with {}, expected an `init_ok`", shown(body))
             }
             (Stage::SetUp { .. }, None) => {
-                write!(f, "{node} did not reply to the workload's set-up request within {limit} s")
+                write!(
+                    f,
+                    "{node} did not reply within {limit} s to `{request}`, which each node gets before all other \
+                     requests: it needs a handler that replies `{request}_ok`"
+                )
             }
             (Stage::SetUp { .. }, Some(_)) if code == Some(ErrorCode::NotSupported) => write!(
                 f,
                 "{node} does not support `{request}`, which each node gets before all other requests: add a \
                  handler that replies `{request}_ok`"
             ),
-            (Stage::SetUp { .. }, Some(body)) => write!(f, "{node} replied to `{request}` with {body}"),
+            (Stage::SetUp { .. }, Some(body)) if code.is_some() => {
+                write!(f, "{node} replied to `{request}` with {}", shown(body))
+            }
+            (Stage::SetUp { .. }, Some(body)) => {
+                let flaw = stage.flaw_of(body).unwrap_or_default();
+                write!(f, "{node} sent a malformed reply to `{request}`, {flaw}\n{}", shown(body))
+            }
         }
     }
 }
 
 impl Error for HandshakeError {}
+
+/// Returns the beginning of a body.
+fn shown(body: &Value) -> String {
+    let text = body.to_string();
+    match text.char_indices().nth(MAX_SHOWN) {
+        Some((end, _)) => format!("{}…", &text[..end]),
+        None => text,
+    }
+}
 
 fn with_names(header: RequestBody, node: &str, nodes: &[impl Serialize]) -> RequestBody {
     header.with("node_id", node).with("node_ids", nodes)

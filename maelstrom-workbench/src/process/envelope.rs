@@ -7,7 +7,8 @@ use std::{borrow::Cow, collections::BTreeMap};
 use serde::{Deserialize, de::IgnoredAny};
 use serde_json::value::RawValue;
 
-use crate::cluster::InvalidLine;
+use super::{lines::begins_like_message, node::MAX_LINE};
+use crate::cluster::{InvalidLine, shown_name};
 
 /// A message from a node.
 #[derive(Debug, PartialEq)]
@@ -18,14 +19,21 @@ pub(super) struct Envelope<'l> {
     pub(super) dest: Cow<'l, str>,
     /// The message as `{"src":…,"dest":…,"body":{…}}`, with an unchanged body.
     pub(super) line: Cow<'l, str>,
+    /// Whether another object follows in the same line.
+    pub(super) is_followed: bool,
+}
+
+/// Returns what is wrong with a line of which only this beginning was read.
+pub(super) fn overlong(beginning: &[u8]) -> InvalidLine {
+    if begins_like_message(beginning) { InvalidLine::TooLong(MAX_LINE) } else { InvalidLine::NotAMessage }
 }
 
 /// Parses a line.
 pub(super) fn read(line: &[u8]) -> Result<Envelope<'_>, InvalidLine> {
-    if !line.trim_ascii_start().starts_with(b"{") {
+    if !begins_like_message(line) {
         return Err(InvalidLine::NotAMessage);
     }
-    let line = std::str::from_utf8(line).map_err(|error| InvalidLine::InvalidJson(error.to_string()))?;
+    let line = std::str::from_utf8(line).map_err(|_| InvalidLine::NotUtf8)?;
     match read_usual(line) {
         Some(envelope) => Ok(envelope),
         None => read_any(line),
@@ -41,7 +49,7 @@ fn read_usual(line: &str) -> Option<Envelope<'_>> {
         return None;
     }
     serde_json::from_str::<IgnoredAny>(body).ok()?;
-    Some(Envelope { src: src.into(), dest: dest.into(), line: line.into() })
+    Some(Envelope { src: src.into(), dest: dest.into(), line: line.into(), is_followed: false })
 }
 
 /// Splits after a string without escapes, whose opening quotation mark is already removed.
@@ -53,10 +61,14 @@ fn split_plain_string(text: &str) -> Option<(&str, &str)> {
 
 fn read_any(line: &str) -> Result<Envelope<'_>, InvalidLine> {
     let invalid = |error: serde_json::Error| {
+        if error.is_eof() {
+            return InvalidLine::Unfinished;
+        }
         InvalidLine::InvalidJson(error.to_string().replace(" at line 1 column ", " at column "))
     };
     // Text after the first value is ignored, as in Maelstrom.
     let value = <&RawValue>::deserialize(&mut serde_json::Deserializer::from_str(line)).map_err(invalid)?;
+    let is_followed = line.trim_start()[value.get().len()..].contains('{');
     // Of duplicate fields the last one counts.
     let mut fields: BTreeMap<String, &RawValue> = serde_json::from_str(value.get()).map_err(invalid)?;
 
@@ -66,7 +78,13 @@ fn read_any(line: &str) -> Result<Envelope<'_>, InvalidLine> {
         let text = value.and_then(|value| serde_json::from_str::<String>(value.get()).ok());
         text.unwrap_or_else(|| {
             wrong.push(match value {
-                Some(value) => format!("`{name}` is {value}, which is not a string"),
+                Some(value) if name == "src" => {
+                    format!(
+                        "`src` is {}: use the `node_id` of `init`, once that is handled",
+                        shown_name(value.get())
+                    )
+                }
+                Some(value) => format!("`{name}` is {}, which is not a string", shown_name(value.get())),
                 None => format!("`{name}` is missing"),
             });
             String::new()
@@ -76,24 +94,40 @@ fn read_any(line: &str) -> Result<Envelope<'_>, InvalidLine> {
     let body = match fields.remove("body").map(RawValue::get) {
         None | Some("null") => "{}",
         Some(body) => {
-            if !body.starts_with('{') {
+            if body.starts_with("\"{") {
+                wrong.push("its `body` is a string of JSON: encode the whole message, once".to_owned());
+            } else if !body.starts_with('{') {
                 wrong.push("its `body` is not an object".to_owned());
             }
             body
         }
     };
     if let Some(id) = fields.remove("id").filter(|id| !is_integer(id.get())) {
-        wrong.push(format!("`id` is {id}, which is not an integer"));
+        wrong.push(format!("`id` is {}, which is not an integer: leave it out", shown_name(id.get())));
     }
-    // One is enough: a line of a log may have many.
-    let unknown = fields.into_keys().next();
-    wrong.extend(unknown.map(|name| format!("`{name}` is none of `src`, `dest`, `body` and `id`")));
+    wrong.extend(unknown_field(&fields));
     if !wrong.is_empty() {
         return Err(InvalidLine::Malformed(wrong));
     }
     let [quoted_src, quoted_dest] = [&src, &dest].map(|name| serde_json::Value::from(name.as_str()));
     let line = format!(r#"{{"src":{quoted_src},"dest":{quoted_dest},"body":{body}}}"#);
-    Ok(Envelope { src: src.into(), dest: dest.into(), line: line.into() })
+    Ok(Envelope { src: src.into(), dest: dest.into(), line: line.into(), is_followed })
+}
+
+/// Describes a field that a message does not have, with its fix. One is enough: a line of a log may have many.
+fn unknown_field(fields: &BTreeMap<String, &RawValue>) -> Option<String> {
+    let fix_of = |name: &str| match &*name.to_lowercase() {
+        "src" | "source" | "from" | "sender" => Some("name it `src`"),
+        "dest" | "dst" | "destination" | "to" | "target" => Some("name it `dest`"),
+        "body" | "payload" => Some("name it `body`"),
+        "type" | "msg_id" | "in_reply_to" => Some("put it into the `body`"),
+        _ => None,
+    };
+
+    let known = fields.keys().find_map(|name| Some((name, fix_of(name)?)));
+    let (name, fix) =
+        known.or_else(|| Some((fields.keys().next()?, "put it into the `body`, or log to stderr")))?;
+    Some(format!("`{}` is none of `src`, `dest`, `body` and `id`: {fix}", shown_name(name)))
 }
 
 /// Whether a valid JSON number is an integer.
@@ -170,6 +204,6 @@ mod tests {
         "#]]
         .assert_eq(&lines.map(describe).concat());
         let not_utf8 = read(b"{\"src\":\"\xff\"}");
-        assert!(matches!(not_utf8, Err(InvalidLine::InvalidJson(_))), "{not_utf8:?}");
+        assert_eq!(not_utf8, Err(InvalidLine::NotUtf8));
     }
 }

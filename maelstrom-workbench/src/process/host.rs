@@ -2,25 +2,34 @@
 
 use std::{
     io,
+    sync::Arc,
     time::{Duration, Instant},
 };
 
 use rustix::process::Signal;
 
 use super::{
-    Crash, envelope,
+    Crash,
+    envelope::{self, Envelope},
     interrupt::Interrupt,
+    lag::{Lag, time_without_processor},
     lines::{Fill, Line, excerpt},
-    node::{MAX_LINE, NodeProcess, Pipe},
+    node::{NodeProcess, Pipe},
+    startup::Waiting,
+    unresponsive,
 };
-use crate::cluster::{Action, Cluster, Delivery, InvalidLine};
+use crate::{
+    cluster::{Action, Cluster, Delivery, InvalidLine, Mistake, shown_name},
+    journal::summary,
+};
 
 /// Interval between checks whether a node is still running.
 const MAX_EXIT_CHECK_INTERVAL: Duration = Duration::from_millis(250);
 /// The first interval after a node has closed a pipe, since it will probably exit. Each further one is twice as long.
 const MIN_EXIT_CHECK_INTERVAL: Duration = Duration::from_millis(1);
-/// Number of messages in flight from which on the output of nodes is not read.
+/// Number of messages in flight from which on the output of nodes is not read, and their size in bytes.
 const MAX_IN_FLIGHT: usize = 1_000_000;
+const MAX_BYTES_IN_FLIGHT: u64 = 128 << 20;
 /// Maximum number of reads of the remaining output of a dead node. Its child processes may still be writing.
 const MAX_FINAL_READS: usize = 64;
 
@@ -37,6 +46,8 @@ pub(super) struct Host<'w, 'h> {
     next_exit_check: Duration,
     exit_check_interval: Duration,
     crashes: Vec<Crash>,
+    lag: Lag,
+    lag_measured_at: Duration,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -46,6 +57,8 @@ enum State {
     Killed,
     /// Ended by itself.
     Crashed,
+    /// Its input was closed after the run, to see why it did not answer.
+    Examined,
 }
 
 struct HostedNode {
@@ -53,6 +66,16 @@ struct HostedNode {
     state: State,
     /// Number of messages dropped since its queue was full.
     dropped: u64,
+    /// The messages that wait for it, until it is ready.
+    waiting: Option<Waiting>,
+    /// Whether its last line ended within an object, so that the next lines are the rest of it.
+    is_within_object: bool,
+}
+
+impl HostedNode {
+    fn new(process: NodeProcess, waiting: Option<Waiting>) -> Self {
+        Self { process, state: State::Alive, dropped: 0, waiting, is_within_object: false }
+    }
 }
 
 impl<'w, 'h> Host<'w, 'h> {
@@ -61,8 +84,10 @@ impl<'w, 'h> Host<'w, 'h> {
         start_node: Starter<'h>,
         interrupt: &'h Interrupt,
     ) -> io::Result<Self> {
-        let hosted =
-            |node| Ok(HostedNode { process: start_node(node, false)?, state: State::Alive, dropped: 0 });
+        let hosted = |node| {
+            let waiting = Waiting::unless_compat(&cluster.options, Duration::ZERO);
+            start_node(node, false).map(|process| HostedNode::new(process, waiting))
+        };
         Ok(Self {
             nodes: (0..cluster.options.nodes.len()).map(hosted).collect::<io::Result<_>>()?,
             cluster,
@@ -72,6 +97,8 @@ impl<'w, 'h> Host<'w, 'h> {
             next_exit_check: MAX_EXIT_CHECK_INTERVAL,
             exit_check_interval: MAX_EXIT_CHECK_INTERVAL,
             crashes: Vec::new(),
+            lag: Lag::default(),
+            lag_measured_at: Duration::ZERO,
         })
     }
 
@@ -79,11 +106,13 @@ impl<'w, 'h> Host<'w, 'h> {
     pub(super) fn run(mut self) -> io::Result<(Cluster<'w>, Vec<Crash>, Option<i32>)> {
         self.cluster.start();
         let signal = loop {
+            self.measure_lag();
             self.advance();
             if self.cluster.is_done() {
                 break None;
             }
             let ready = self.wait()?;
+            self.measure_lag();
             let signal = self.interrupt.signal();
             if signal.is_some() {
                 break signal;
@@ -105,8 +134,50 @@ impl<'w, 'h> Host<'w, 'h> {
         self.cluster.run.duration = self.start.elapsed();
         // Notices nodes that have crashed just before the end.
         self.check_exits();
+        self.report_lag();
+        self.cluster.check_for_flood();
+        if signal.is_none() {
+            self.examine_unresponsive_node();
+        }
         self.stop();
         Ok((self.cluster, self.crashes, signal))
+    }
+
+    /// Notes how late the host is for what was due next, leaving out the time that it has already noted.
+    fn measure_lag(&mut self) {
+        let now = self.start.elapsed();
+        let due = self.deadline().max(self.lag_measured_at);
+
+        self.lag.missed_by(now.saturating_sub(due));
+        self.lag_measured_at = now;
+    }
+
+    fn report_lag(&mut self) {
+        for HostedNode { process, .. } in self.nodes.iter().filter(|hosted| hosted.state == State::Alive) {
+            self.lag.starved(&process.name, time_without_processor(process.group).unwrap_or_default());
+        }
+
+        if let Some(warning) = self.lag.warning(self.cluster.run.duration) {
+            self.cluster.warn(warning);
+        }
+    }
+
+    fn examine_unresponsive_node(&mut self) {
+        let Some(unresponsive) = self.cluster.unresponsive_node() else { return };
+        let hosted = &mut self.nodes[unresponsive.node];
+        if hosted.state != State::Alive || hosted.process.stdin.is_none() || hosted.process.stdout.is_none() {
+            return;
+        }
+
+        hosted.state = State::Examined;
+        if let Some(mistake) = unresponsive::examine(&mut hosted.process, unresponsive) {
+            self.cluster.mistake(mistake);
+        }
+    }
+
+    /// Returns the time at which the host has to act, even if no node does.
+    fn deadline(&self) -> Duration {
+        self.cluster.deadline().into_iter().fold(self.next_exit_check, Duration::min)
     }
 
     /// Advances the cluster to the current time, and performs its actions.
@@ -123,6 +194,7 @@ impl<'w, 'h> Host<'w, 'h> {
             }
         }
         for node in 0..self.nodes.len() {
+            self.release_if_due(node);
             if !self.nodes[node].process.input.is_empty() {
                 self.write(node);
             }
@@ -142,9 +214,57 @@ impl<'w, 'h> Host<'w, 'h> {
     }
 
     fn deliver(&mut self, Delivery { node, line, .. }: Delivery) {
+        self.release_if_due(node);
+
+        if self.nodes[node].waiting.is_some() {
+            self.deliver_to_starting_node(node, line);
+        } else {
+            self.enqueue(node, &line);
+        }
+    }
+
+    /// Delivers its `init`, and the answers of services, which it has asked for. Any other message waits.
+    fn deliver_to_starting_node(&mut self, node: usize, line: Arc<str>) {
+        let [kind, src, _] = summary(&line);
+        let network = &self.cluster.network;
+        let sender = network.find(&src).filter(|sender| network.service(*sender).is_none());
+        let Some(sender) = sender.filter(|sender| network.is_node(*sender) || kind != "init") else {
+            return self.enqueue(node, &line);
+        };
+
+        // After a restart, other nodes can't know that this one is not ready.
+        if network.is_node(sender) && !self.cluster.has_begun() {
+            let (kind, to) = (shown_name(&kind), &self.nodes[node].process.name);
+            let deed = format!(
+                "sent `{kind}` to {to} before {to} had answered its `init`. It waited here, but would not in Maelstrom"
+            );
+            self.cluster.warn_of_early_message(sender.0, &deed);
+        }
+
+        if let Some(waiting) = &mut self.nodes[node].waiting {
+            waiting.push(line);
+        }
+    }
+
+    fn release_if_due(&mut self, node: usize) {
+        if let Some(waiting) = &self.nodes[node].waiting
+            && (self.cluster.is_up(node) || waiting.is_overdue(self.start.elapsed()))
+        {
+            self.release(node);
+        }
+    }
+
+    /// Delivers the messages that have waited for a node to start.
+    fn release(&mut self, node: usize) {
+        for line in self.nodes[node].waiting.take().map(Waiting::into_lines).unwrap_or_default() {
+            self.enqueue(node, &line);
+        }
+    }
+
+    fn enqueue(&mut self, node: usize, line: &str) {
         let hosted = &mut self.nodes[node];
         // Messages to a dead node are discarded, as in Maelstrom.
-        if hosted.process.stdin.is_none() || hosted.process.input.push(&line) {
+        if hosted.process.stdin.is_none() || hosted.process.input.push(line) {
             return;
         }
         hosted.dropped += 1;
@@ -178,8 +298,9 @@ impl<'w, 'h> Host<'w, 'h> {
         }
         match (self.start_node)(node, true) {
             Ok(process) => {
+                let waiting = Waiting::unless_compat(&self.cluster.options, self.start.elapsed());
                 let hosted = &mut self.nodes[node];
-                (hosted.process, hosted.state) = (process, State::Alive);
+                *hosted = HostedNode { dropped: hosted.dropped, ..HostedNode::new(process, waiting) };
             }
             Err(error) => self.cluster.give_up(error.to_string()),
         }
@@ -197,9 +318,13 @@ impl<'w, 'h> Host<'w, 'h> {
 
     /// Waits for pipes, a signal, or the next deadline. Returns the pipes that are ready, each with its node.
     fn wait(&mut self) -> io::Result<Vec<(usize, Pipe)>> {
-        let read_output = self.cluster.network.in_flight < MAX_IN_FLIGHT;
+        let read_output = self.cluster.network.in_flight < MAX_IN_FLIGHT
+            && self.cluster.bytes_in_flight() < MAX_BYTES_IN_FLIGHT;
         if !read_output {
-            self.cluster.warn(format!("nodes had to wait while {MAX_IN_FLIGHT} messages were in flight"));
+            let mib = MAX_BYTES_IN_FLIGHT >> 20;
+            self.cluster.warn(format!(
+                "nodes had to wait while {MAX_IN_FLIGHT} messages or {mib} MiB were in flight"
+            ));
         }
         let (mut pipes, mut polled) = (Vec::new(), Vec::new());
         for (node, HostedNode { process, .. }) in self.nodes.iter().enumerate() {
@@ -208,8 +333,7 @@ impl<'w, 'h> Host<'w, 'h> {
                 polled.push(fd);
             }
         }
-        let deadline = self.cluster.deadline().into_iter().fold(self.next_exit_check, Duration::min);
-        self.interrupt.wait(&mut polled, deadline.saturating_sub(self.start.elapsed()))?;
+        self.interrupt.wait(&mut polled, self.deadline().saturating_sub(self.start.elapsed()))?;
         // Errors and hang-ups show when the pipe is used.
         let mut is_ready = polled.iter().map(|fd| !fd.revents().is_empty());
         pipes.retain(|_| is_ready.next().unwrap_or(false));
@@ -227,22 +351,33 @@ impl<'w, 'h> Host<'w, 'h> {
         let fill = self.nodes[node].process.read_output();
         // Read after the output, so that a message is not sent before the node wrote it.
         let now = self.start.elapsed();
-        while let Some(line) = self.nodes[node].process.next_line() {
-            let (wrong, line) = match line {
-                Line::TooLong(line) => (InvalidLine::TooLong(MAX_LINE), line),
-                Line::Whole(line) => match envelope::read(line) {
-                    Ok(message)
-                        if *message.src == *self.cluster.options.nodes[node]
-                            || self.cluster.spoofed_source(node, &message.src) =>
-                    {
-                        self.cluster.sent(now, node, &message.dest, &message.line, None);
-                        continue;
-                    }
-                    Ok(message) => (InvalidLine::UnknownSource(message.src.into_owned()), line),
-                    Err(wrong) => (wrong, line),
-                },
+        let HostedNode { process, is_within_object, .. } = &mut self.nodes[node];
+        let mut has_sent_to_node = false;
+
+        while let Some(line) = process.next_line() {
+            let (message, line) = match line {
+                Line::TooLong(line) => (Err(envelope::overlong(line)), line),
+                Line::Whole(line) => (envelope::read(line), line),
             };
-            self.cluster.invalid_line(now, node, &wrong, &excerpt(line));
+
+            match message {
+                Ok(message) => {
+                    *is_within_object = false;
+                    has_sent_to_node |= is_to_node(&self.cluster, &message);
+                    send(&mut self.cluster, now, node, &message, line);
+                }
+                // The first line of an indented message is reported for all of them.
+                Err(_) if *is_within_object => *is_within_object = !line.starts_with(b"}"),
+                Err(wrong) => {
+                    *is_within_object = wrong == InvalidLine::Unfinished;
+                    self.cluster.invalid_line(now, node, &wrong, &excerpt(line));
+                }
+            }
+        }
+
+        // A node that talks to others before it has answered its `init` may need their replies for that.
+        if has_sent_to_node {
+            self.release(node);
         }
         if fill == Fill::End {
             self.check_exits_soon();
@@ -289,12 +424,13 @@ impl<'w, 'h> Host<'w, 'h> {
             stderr: process.last_errors.lines(),
             log: process.log_path.clone(),
         };
-        // Other nodes mostly crash for the same reason, so only the first problem has the node's output.
-        let text = if self.crashes.is_empty() {
+        let text = if !self.crashes.is_empty() {
+            // Other nodes mostly crash for the same reason, so only the first problem has the node's output.
+            crash.headline(&process.stack_trace)
+        } else if self.cluster.options.compat {
             crash.to_string()
         } else {
-            let log = crash.log.iter().map(|log| format!("; its stderr is in {}", log.display()));
-            format!("Node {} crashed with {}{}", crash.node, crash.exit, log.collect::<String>())
+            crash.describe(&process.stack_trace)
         };
         self.crashes.push(crash);
         // The crash may be noticed just after the end.
@@ -336,5 +472,33 @@ impl<'w, 'h> Host<'w, 'h> {
                 self.cluster.warn(format!("{dropped} messages for {} were dropped", process.name));
             }
         }
+    }
+}
+
+fn is_to_node(cluster: &Cluster<'_>, message: &Envelope<'_>) -> bool {
+    cluster.network.find(&message.dest).is_some_and(|dest| cluster.network.is_node(dest))
+}
+
+/// Sends the message in a line of a node, unless its `src` does not exist.
+fn send(cluster: &mut Cluster<'_>, now: Duration, node: usize, message: &Envelope<'_>, line: &[u8]) {
+    let src = &*message.src;
+    if src != cluster.options.nodes[node] {
+        if !cluster.spoofed_source(node, src) {
+            return cluster.invalid_line(
+                now,
+                node,
+                &InvalidLine::UnknownSource(shown_name(src)),
+                &excerpt(line),
+            );
+        }
+        cluster.check_for_unswapped_reply(now, node, src, &message.line);
+    }
+
+    cluster.sent(now, node, &message.dest, &message.line, None);
+
+    if message.is_followed {
+        let deed = "wrote several messages in one line, of which only the first counts";
+        let fix = "write each message together with its newline, under a lock if there are threads";
+        cluster.mistake(Mistake::new(node, deed, fix).shown_by(&excerpt(line)));
     }
 }

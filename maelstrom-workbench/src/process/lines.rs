@@ -45,12 +45,14 @@ pub(super) struct LineReader {
     limit: usize,
     /// Whether this is the rest of a line beyond the limit.
     skipping: bool,
+    /// Whether the buffer could not grow, so that the line in it counts as too long.
+    is_out_of_memory: bool,
 }
 
 impl LineReader {
     /// Accepts lines of at most `limit` bytes.
     pub(super) fn new(limit: usize) -> Self {
-        Self { bytes: Vec::new(), start: 0, scanned: 0, limit, skipping: false }
+        Self { bytes: Vec::new(), start: 0, scanned: 0, limit, skipping: false, is_out_of_memory: false }
     }
 
     /// Reads once.
@@ -63,7 +65,14 @@ impl LineReader {
         if self.bytes.capacity() > 16 * needed {
             self.bytes.shrink_to(needed);
         }
-        self.bytes.reserve(CHUNK_SIZE);
+        if self.bytes.capacity() < needed {
+            // Doubles, but not beyond the limit. If many nodes write long lines, memory can run out before that.
+            let more = self.bytes.len().min(self.limit.saturating_sub(self.bytes.len())) + CHUNK_SIZE;
+            self.is_out_of_memory = self.bytes.try_reserve_exact(more).is_err();
+            if self.is_out_of_memory {
+                return Fill::Nothing;
+            }
+        }
         loop {
             return match read(&pipe, spare_capacity(&mut self.bytes)) {
                 Ok(0) => Fill::End,
@@ -89,8 +98,8 @@ impl LineReader {
                 let start = self.start;
                 if self.skipping {
                     self.start = self.bytes.len();
-                } else if self.bytes.len() - start > self.limit {
-                    self.skipping = true;
+                } else if self.is_too_long(&self.bytes[start..]) {
+                    (self.skipping, self.is_out_of_memory) = (true, false);
                     self.start = self.bytes.len();
                     return Some(Line::TooLong(&self.bytes[start..]));
                 }
@@ -102,6 +111,17 @@ impl LineReader {
                 return Some(Line::Whole(&self.bytes[start..end]));
             }
         }
+    }
+
+    /// Whether to give up on a line that has not ended yet. Only one that can be a message is worth more than a chunk.
+    fn is_too_long(&self, line: &[u8]) -> bool {
+        let is_hopeless = line.len() > CHUNK_SIZE && !begins_like_message(&line[..CHUNK_SIZE]);
+        line.len() > self.limit || is_hopeless || self.is_out_of_memory
+    }
+
+    /// Returns the text after the last line that was taken.
+    pub(super) fn pending(&self) -> &[u8] {
+        &self.bytes[self.start..]
     }
 
     /// Whether there is another whole line.
@@ -130,9 +150,17 @@ impl Tail {
         self.0.push_back(kept);
     }
 
+    pub(super) fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
     pub(super) fn lines(&self) -> Vec<String> {
         self.0.iter().map(|line| String::from_utf8_lossy(line).into_owned()).collect()
     }
+}
+
+pub(super) fn begins_like_message(line: &[u8]) -> bool {
+    line.trim_ascii_start().starts_with(b"{")
 }
 
 /// Returns the beginning of a line.

@@ -3,20 +3,28 @@
 //! Source: Maelstrom 0.2.5, as read and run.
 
 pub mod conformance;
+mod crash;
 mod envelope;
 mod host;
 mod input;
 mod interrupt;
+mod lag;
 mod lines;
 mod node;
+mod stack_trace;
+mod startup;
+mod unresponsive;
 
 use std::{
     ffi::OsString,
-    fmt, fs, io,
+    fs, io,
     path::{Path, PathBuf},
     process::Command,
 };
 
+pub use self::crash::{Crash, Exit};
+#[doc(hidden)]
+pub use self::lag::FELL_BEHIND;
 use self::{
     host::Host,
     interrupt::Interrupt,
@@ -76,30 +84,6 @@ pub struct Outcome {
     pub crashes: Vec<Crash>,
     /// The number of the signal that interrupted the run.
     pub interrupted: Option<i32>,
-}
-
-/// A node that has ended by itself, with any exit status: nodes must run until they are killed.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Crash {
-    /// The name of the node.
-    pub node: String,
-    /// How the process ended.
-    pub exit: Exit,
-    /// Up to 32 last lines of stdout.
-    pub stdout: Vec<String>,
-    /// Up to 32 last lines of stderr.
-    pub stderr: Vec<String>,
-    /// The file with all of its stderr.
-    pub log: Option<PathBuf>,
-}
-
-/// How a process ended.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Exit {
-    /// It exited with this status.
-    Status(i32),
-    /// The signal of this number has killed it.
-    Signal(i32),
 }
 
 impl<'w> Processes<'w> {
@@ -181,6 +165,8 @@ impl<'w> Processes<'w> {
         // All nodes have ended, so a signal may end the program.
         drop(interrupt);
         let mut run = Run::judge(cluster, &self.checks);
+        // It qualifies everything else.
+        run.warnings.sort_by_key(|warning| !warning.starts_with(FELL_BEHIND));
         if let Some(signal) = interrupted {
             let (by, at) = (Exit::Signal(signal), run.duration.as_secs_f64());
             run.warnings.insert(
@@ -209,34 +195,4 @@ impl<'w> Processes<'w> {
 fn locate(program: &Path) -> io::Result<PathBuf> {
     fs::canonicalize(program)
         .map_err(|error| context(&error, &format!("looking for the program {}", program.display())))
-}
-
-/// In Maelstrom's words.
-impl fmt::Display for Crash {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(
-            f,
-            "Node {} crashed with {}. Before crashing, it wrote to STDOUT:\n\n{}\n\nAnd to STDERR:\n\n{}",
-            self.node,
-            self.exit,
-            self.stdout.join("\n"),
-            self.stderr.join("\n"),
-        )?;
-        match &self.log {
-            Some(path) => write!(f, "\n\nFull STDERR logs are available in {}", path.display()),
-            None => Ok(()),
-        }
-    }
-}
-
-impl fmt::Display for Exit {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Status(status) => write!(f, "exit status {status}"),
-            Self::Signal(signal) => match signal_hook::low_level::signal_name(*signal) {
-                Some(name) => write!(f, "signal {signal} ({name})"),
-                None => write!(f, "signal {signal}"),
-            },
-        }
-    }
 }

@@ -12,7 +12,7 @@ use std::{
 
 use rustix::{
     event::{PollFd, PollFlags},
-    io::Errno,
+    io::{Errno, ioctl_fionread},
     process::{Pid, Signal, WaitId, WaitIdOptions, kill_process_group, waitid},
 };
 
@@ -20,12 +20,15 @@ use super::{
     Exit,
     input::{Closed, InputQueue},
     lines::{Fill, Line, LineReader, Tail, set_non_blocking},
+    stack_trace::StackTrace,
 };
 
 /// Maximum length of a line on stdout, in bytes.
 pub(super) const MAX_LINE: usize = 64 << 20;
 /// Length from which on a line on stderr is split, in bytes. The log is not affected.
 const MAX_LOG_LINE: usize = 64 << 10;
+/// Maximum size of the file with a node's stderr, in bytes.
+const MAX_LOG: u64 = 1 << 30;
 /// How long to wait for a killed process to end, as in Maelstrom.
 const KILL_TIMEOUT: Duration = Duration::from_secs(5);
 
@@ -51,7 +54,10 @@ pub(super) struct NodeProcess {
     errors: LineReader,
     pub(super) last_output: Tail,
     pub(super) last_errors: Tail,
+    pub(super) stack_trace: StackTrace,
     log: Option<File>,
+    /// The size of the log, in bytes.
+    logged: u64,
     pub(super) log_path: Option<PathBuf>,
     echo_stderr: bool,
     /// Whether it has been waited for, so that its id may be reused.
@@ -74,6 +80,7 @@ impl NodeProcess {
             options.open(path).map_err(|error| context(&error, &format!("creating {}", path.display())))
         };
         let log = log_path.as_ref().map(open).transpose()?;
+        let logged = log.as_ref().map(File::metadata).transpose()?.map_or(0, |metadata| metadata.len());
         let mut child = command
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
@@ -94,7 +101,9 @@ impl NodeProcess {
             errors: LineReader::new(MAX_LOG_LINE),
             last_output: Tail::default(),
             last_errors: Tail::default(),
+            stack_trace: StackTrace::default(),
             log,
+            logged,
             log_path,
             echo_stderr,
             reaped: false,
@@ -150,16 +159,33 @@ impl NodeProcess {
         Some(line)
     }
 
+    /// Returns what it has written to stdout after its last line break.
+    pub(super) fn unended_output(&self) -> &[u8] {
+        self.output.pending()
+    }
+
+    /// Whether there are messages that it has not read. Not every system tells of those in the pipe.
+    pub(super) fn has_unread_input(&self) -> bool {
+        let in_pipe = self.stdin.as_ref().and_then(|pipe| ioctl_fionread(pipe).ok());
+        !self.input.is_empty() || in_pipe.is_some_and(|bytes| bytes > 0)
+    }
+
     /// Reads a chunk of its stderr, and writes it to the log.
     pub(super) fn read_errors(&mut self) -> io::Result<Fill> {
         let Some(stderr) = &self.stderr else { return Ok(Fill::End) };
         let fill = self.errors.fill(stderr);
         let mut logged = Ok(());
         if let (Fill::Bytes(n), Some(log)) = (fill, &mut self.log) {
-            logged = log.write_all(self.errors.last(n));
+            self.logged += n as u64;
+            logged = if self.logged <= MAX_LOG {
+                log.write_all(self.errors.last(n))
+            } else {
+                Err(io::Error::other(format!("it has reached the limit of {} GiB", MAX_LOG >> 30)))
+            };
         }
         let mut keep = |line: &[u8]| {
             self.last_errors.push(line);
+            self.stack_trace.push(line);
             if self.echo_stderr {
                 // Fails only if this program's stderr is closed.
                 let _ = writeln!(io::stderr(), "{}: {}", self.name, String::from_utf8_lossy(line));

@@ -2,7 +2,7 @@
 
 mod reasons;
 
-use maelstrom_check::{WORKLOAD_CHECKERS, rule};
+use maelstrom_check::rule;
 
 use crate::{
     Difference, PossibleCause, Run,
@@ -21,9 +21,14 @@ impl Run {
         let check_results = judge(cluster.workload, &cluster.run.history, &options);
 
         if !options.compat {
-            let workload = cluster.workload.name();
-            cluster.report_silent_nodes(|kind| is_reply_due(workload, &check_results, kind));
+            // Requests of Maelstrom's workloads never block. Of any other protocol only a model can tell.
+            let never_block = cluster.has_maelstroms_workload();
+            cluster.report_silent_nodes(|kind| {
+                never_block || check_results.iter().any(|(_, result)| is_non_blocking(result, kind))
+            });
         }
+        cluster.warn_of_unanswered_types();
+        cluster.report_mistakes();
 
         let possible_causes = possible_causes(&cluster, &check_results);
         let warnings = cluster.warnings();
@@ -69,13 +74,6 @@ impl Run {
 /// workload.
 pub fn judge(workload: &dyn Workload, history: &History, options: &Options) -> Vec<(String, CheckResult)> {
     rule::judge_run(workload.name(), workload.check(history, options), history, options)
-}
-
-/// Whether requests of this type have to be answered. Those of Maelstrom's workloads never block. Of any other protocol
-/// only a model can tell.
-fn is_reply_due(workload: &str, check_results: &[(String, CheckResult)], kind: &str) -> bool {
-    let is_maelstroms = WORKLOAD_CHECKERS.iter().any(|(name, _)| *name == workload);
-    is_maelstroms || check_results.iter().any(|(_, result)| is_non_blocking(result, kind))
 }
 
 /// Returns what may have led to the wrong results that checkers have found.

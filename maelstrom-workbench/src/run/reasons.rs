@@ -84,7 +84,10 @@ impl Run {
 impl fmt::Display for Reason {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Problem(Problem { time, text }) => write!(f, "{text} (at {:.3} s)", time.as_secs_f64()),
+            Self::Problem(Problem { time, text }) => {
+                let (headline, details) = text.split_at(text.find('\n').unwrap_or(text.len()));
+                write!(f, "{headline} (at {:.3} s){details}", time.as_secs_f64())
+            }
             Self::Finding(text) => f.write_str(text),
             Self::WithoutMajority(activity) => activity.fmt(f),
             Self::Fault(fault) => fault.fmt(f),

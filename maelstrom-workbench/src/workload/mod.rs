@@ -232,7 +232,7 @@ impl fmt::Debug for dyn Workload + Send + Sync + '_ {
 /// Returns the named fields of a reply's body.
 ///
 /// # Errors
-/// If the body does not have this type and exactly these fields (besides `in_reply_to` and an optional `msg_id`).
+/// If the body does not have this type and exactly these fields (besides `in_reply_to` and an optional integer `msg_id`).
 /// Maelstrom's schemas require the same.
 pub fn fields<'r, const N: usize>(
     reply: &'r Value,
@@ -254,7 +254,10 @@ pub fn fields<'r, const N: usize>(
         })?;
     }
     if let Some(unknown) = unknown {
-        return Err(format!("it has the field `{unknown}`, which a {kind} does not have"));
+        return Err(format!("it has the field `{unknown}`, which a {kind} does not have: leave it out"));
+    }
+    if let Some(msg_id) = body.get("msg_id").filter(|msg_id| msg_id.as_integer().is_none()) {
+        return Err(format!("its `msg_id` is {msg_id}: make it an integer, or leave it out"));
     }
     Ok(found)
 }

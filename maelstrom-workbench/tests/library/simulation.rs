@@ -692,16 +692,22 @@ fn a_node_that_does_not_answer_init_ends_the_run_after_ten_seconds() {
     assert!(cluster.history().is_empty());
 }
 
-/// Runs three nodes that send messages as soon as they get their `init`, and returns the problems.
-fn early_messages(to: &[&str], compat: bool) -> (Vec<String>, bool) {
+/// Runs three nodes that send messages as soon as they get their `init`. Returns the run, and the types of the messages
+/// that the last node to start got.
+fn early_messages(to: &[&str], compat: bool) -> (Run, Vec<String>) {
     let options = ClusterOptions { compat, ..ClusterOptions::new(["n0", "n1", "n2"]) };
     let mut cluster = Cluster::new(options, &Echo);
     cluster.start();
     let mut actions = Vec::new();
+    let mut delivered = Vec::new();
     while let Some(now) = cluster.deadline().filter(|now| *now < ms(100)) {
         cluster.advance(now, &mut actions);
         for action in actions.drain(..) {
             let Action::Deliver(Delivery { node, line, .. }) = action else { continue };
+            if node == 0 {
+                let message: serde_json::Value = serde_json::from_str(&line).unwrap();
+                delivered.push(message["body"]["type"].as_str().unwrap().to_owned());
+            }
             for dest in to.iter().filter(|_| line.contains("init")) {
                 if cluster.is_done() {
                     break;
@@ -711,25 +717,33 @@ fn early_messages(to: &[&str], compat: bool) -> (Vec<String>, bool) {
             }
         }
     }
-    (cluster.problems().iter().map(|problem| problem.text.clone()).collect(), cluster.set_up_failed())
+    (Run::judge(cluster, &maelstrom_workbench::checker::Options::default()), delivered)
 }
 
 #[test]
-fn a_message_to_a_node_that_does_not_exist_yet_is_a_problem() {
-    let (problems, failed) = early_messages(&["n0", "n1", "n2"], false);
-    assert!(!failed);
-    expect![[r"
-        n2 sent `gossip` to n0, which does not exist yet. Maelstrom starts nodes and services in parallel; it would stop reading the output of n2 and end the test. Send to others only after the first request (`init` does not count), or half a second after `init`
-        n1 sent `gossip` to n0, which does not exist yet. Maelstrom starts nodes and services in parallel; it would stop reading the output of n1 and end the test. Send to others only after the first request (`init` does not count), or half a second after `init`"]]
-    .assert_eq(&problems.join("\n"));
-    let (problems, _) = early_messages(&["seq-kv"], false);
-    assert_eq!(problems.len(), 2, "all but the last node are there before the services: {problems:?}");
+fn a_message_to_a_node_that_does_not_exist_yet_waits_with_a_warning() {
+    let (run, delivered) = early_messages(&["n0", "n1", "n2"], false);
+
+    assert_eq!(run.problems, []);
+    assert_eq!(delivered, ["init", "gossip", "gossip", "gossip"]);
+    expect![[r""]].assert_eq(&run.warnings.join("\n"));
+}
+
+#[test]
+fn services_exist_before_the_first_node() {
+    for compat in [false, true] {
+        let (run, _) = early_messages(&["seq-kv"], compat);
+
+        assert_eq!((run.problems, run.warnings), (Vec::new(), Vec::new()));
+        assert_eq!(run.servers.received, if compat { 3 } else { 6 });
+    }
 }
 
 #[test]
 fn with_compat_a_message_to_a_node_that_does_not_exist_yet_ends_the_test() {
-    let (problems, failed) = early_messages(&["n0", "n1", "n2"], true);
-    assert!(failed && problems.len() == 1, "{problems:?}");
+    let (run, _) = early_messages(&["n0", "n1", "n2"], true);
+
+    assert!(run.set_up_failed && run.problems.len() == 1, "{:?}", run.problems);
 }
 
 #[test]

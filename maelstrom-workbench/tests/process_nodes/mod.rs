@@ -1,5 +1,8 @@
 //! Nodes with various behaviours. This test program runs itself as them: `--node BEHAVIOUR`.
 
+pub(crate) mod careless;
+pub(crate) mod starting;
+
 use std::{
     io::{self, BufRead},
     process, thread,

@@ -5,11 +5,15 @@ mod nodes;
 mod observations;
 mod pending_requests;
 mod silence;
+mod strays;
+mod volume;
 
 pub(super) use self::{
     main_phase::MainPhase,
-    nodes::Nodes,
+    nodes::{EarlyMessage, Nodes},
     observations::Observations,
-    pending_requests::{PendingRequests, Requester},
+    pending_requests::{PendingRequests, Requester, TimedOut},
     silence::{Request, Silence, Silent},
+    strays::{Flaw, Stray, Strays},
+    volume::{MAX_KEPT_BYTES, Volume},
 };

@@ -1,15 +1,14 @@
 //! The status of each node, and the order in which nodes are started.
 //!
-//! Maelstrom starts all nodes in parallel, and the thread of the first one starts the services. So nodes and services
-//! appear in any order, and a message to one that does not exist yet ends the test: Maelstrom stops reading the
-//! sender's output.
+//! Maelstrom starts its services, and all nodes in parallel. So nodes appear in any order, and a message to one that does
+//! not exist yet ends the test: Maelstrom stops reading the sender's output.
 
 use std::{
     collections::{BTreeSet, VecDeque},
     time::Duration,
 };
 
-use crate::{Value, random::Stream};
+use crate::{Value, journal::Trigger, random::Stream};
 
 /// The time between the starts of two nodes, and the limit for all nodes. Maelstrom 0.2.5 took 230 ms for 25 nodes.
 const START_INTERVAL: Duration = Duration::from_millis(10);
@@ -28,10 +27,22 @@ pub(crate) struct Nodes {
     pub(crate) paused: Vec<usize>,
     pub(crate) wrong_clocks: Vec<usize>,
     pub(crate) ever_paused: BTreeSet<usize>,
-    /// The nodes that have sent a message to a node or service that did not exist yet.
-    pub(crate) early_senders: BTreeSet<usize>,
+    /// The messages to nodes that are not started yet, and their size.
+    pub(crate) early_messages: Vec<EarlyMessage>,
+    pub(crate) early_bytes: u64,
+    /// The node that ended the run by not answering its `init` or the set-up request.
+    pub(crate) timed_out_in_handshake: Option<usize>,
     /// Whether a restarted node got more time for its `init`, because of faults.
     pub(crate) was_init_extended: bool,
+}
+
+/// A message that waits for its receiver to be started.
+#[derive(Debug)]
+pub(crate) struct EarlyMessage {
+    pub(crate) src: usize,
+    pub(crate) dest: usize,
+    pub(crate) line: String,
+    pub(crate) trigger: Option<Trigger>,
 }
 
 impl Nodes {
@@ -49,6 +60,10 @@ impl Nodes {
 
     pub(crate) fn next_start(&self) -> Option<Duration> {
         self.start_times.front().map(|(at, _)| *at)
+    }
+
+    pub(crate) fn is_started(&self, node: usize) -> bool {
+        self.start_times.iter().all(|(_, missing)| *missing != node)
     }
 
     /// Removes the next node to start from the list, if it is due.

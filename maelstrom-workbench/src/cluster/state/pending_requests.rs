@@ -19,6 +19,16 @@ pub(crate) enum Requester {
     Worker(usize),
 }
 
+/// A request that got no reply in time.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct TimedOut {
+    pub(crate) client: Address,
+    pub(crate) msg_id: u64,
+    pub(crate) requester: Requester,
+    /// The end of its time-out.
+    pub(crate) at: Duration,
+}
+
 /// Requests without a reply, at most one for each client.
 #[derive(Debug, Default)]
 pub(crate) struct PendingRequests {
@@ -40,21 +50,26 @@ impl PendingRequests {
         self.timeouts.push(Reverse((timeout_at, client, msg_id)));
     }
 
-    pub(crate) fn remove_timed_out(&mut self, now: Duration) -> Option<(Address, Requester)> {
+    pub(crate) fn remove_timed_out(&mut self, now: Duration) -> Option<TimedOut> {
         while let Some(Reverse((timeout_at, client, msg_id))) = self.timeouts.peek().copied()
             && timeout_at <= now
         {
             self.timeouts.pop();
             if self.by_client.get(&client).is_some_and(|(current, _)| *current == msg_id) {
-                return self.by_client.remove(&client).map(|(_, requester)| (client, requester));
+                let (_, requester) = self.by_client.remove(&client)?;
+                return Some(TimedOut { client, msg_id, requester, at: timeout_at });
             }
         }
         None
     }
 
-    /// Removes the `init` of a node that was killed before it answered.
-    pub(crate) fn cancel_init(&mut self, node: usize) {
-        self.by_client.retain(|_, (_, requester)| *requester != Requester::Init(node));
+    /// Removes the `init` of a node that was killed before it answered. Returns its client.
+    pub(crate) fn cancel_init(&mut self, node: usize) -> Option<Address> {
+        let mut requests = self.by_client.iter();
+        let (&client, _) = requests.find(|(_, (_, requester))| *requester == Requester::Init(node))?;
+
+        self.by_client.remove(&client);
+        Some(client)
     }
 
     /// Whether a node has not answered its `init` yet.

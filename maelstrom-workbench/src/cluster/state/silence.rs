@@ -59,6 +59,12 @@ impl Silence {
         }
     }
 
+    /// Returns the types of which there were requests, but no reply.
+    pub(crate) fn unanswered_types(&self) -> BTreeSet<&str> {
+        let kinds = self.unanswered.values().map(|request| request.kind.as_str());
+        kinds.filter(|kind| !self.answered.contains(*kind)).collect()
+    }
+
     /// Returns what was silent, with its number of requests, if there are enough and the first was sent by `sent_by`. Only
     /// the types count for which a reply `is_due`.
     pub(crate) fn silent(

@@ -12,7 +12,7 @@ use super::{
         envelope,
         interrupt::Interrupt,
         lines::{Line, excerpt},
-        node::{MAX_LINE, NodeProcess},
+        node::NodeProcess,
     },
     output::{Message, OutputSummary, shown},
 };
@@ -151,7 +151,7 @@ impl<'i> Session<'i> {
             let line = match line {
                 Line::Whole(line) => line,
                 Line::TooLong(line) => {
-                    let wrong = InvalidLine::TooLong(MAX_LINE);
+                    let wrong = envelope::overlong(line);
                     output.not_messages.add(|| format!("it {}", wrong.describe(&excerpt(line))));
                     continue;
                 }

@@ -1,0 +1,103 @@
+//! Whether a run kept up with the clock. On an overloaded machine, latencies and time-outs are not those of the nodes.
+
+use std::{fs, time::Duration};
+
+use rustix::process::Pid;
+
+/// The beginning of the warning of a run that fell behind.
+pub const FELL_BEHIND: &str = "the run fell behind";
+
+/// A shorter delay is usual on any machine.
+const MIN_DELAY: Duration = Duration::from_millis(20);
+/// One delay of this length distorts a run.
+const MAX_DELAY: Duration = Duration::from_millis(500);
+/// So do shorter ones, if they add up to this time and to a fifth of the run.
+const MAX_TOTAL: Duration = Duration::from_secs(2);
+
+/// The delays of a run.
+#[derive(Debug, Default)]
+pub(super) struct Lag {
+    /// The longest time by which the host missed a deadline, and the sum of all.
+    longest: Duration,
+    total: Duration,
+    /// The longest time that a node has waited for a processor in all, with its name.
+    starved: Option<(Duration, String)>,
+}
+
+impl Lag {
+    /// Records by how much the host has missed a deadline.
+    pub(super) fn missed_by(&mut self, delay: Duration) {
+        if delay >= MIN_DELAY {
+            self.longest = self.longest.max(delay);
+            self.total += delay;
+        }
+    }
+
+    /// Records how long a node has waited for a processor.
+    pub(super) fn starved(&mut self, node: &str, time: Duration) {
+        if self.starved.as_ref().is_none_or(|(longest, _)| time > *longest) {
+            self.starved = Some((time, node.to_owned()));
+        }
+    }
+
+    /// Returns the warning for a run of this length, if it fell behind.
+    pub(super) fn warning(&self, run: Duration) -> Option<String> {
+        let is_much = |time: Duration| time >= MAX_TOTAL.max(run / 5);
+
+        let evidence = if self.longest >= MAX_DELAY || is_much(self.total) {
+            let (longest, total) = (self.longest.as_secs_f64(), self.total.as_secs_f64());
+            format!("the workbench was up to {longest:.2} s late, and {total:.1} s in all")
+        } else {
+            let (time, node) = self.starved.as_ref().filter(|(time, _)| is_much(*time))?;
+            format!("{node} waited {:.1} s for a processor", time.as_secs_f64())
+        };
+
+        Some(format!(
+            "{FELL_BEHIND}, as on an overloaded machine: {evidence}. Time-outs and latencies may not be the nodes' fault; \
+             close other programs, or use fewer nodes or a lower rate"
+        ))
+    }
+}
+
+/// Returns the longest time that a thread of a process was ready, but did not run. Only Linux tells.
+pub(super) fn time_without_processor(process: Pid) -> Option<Duration> {
+    let threads = fs::read_dir(format!("/proc/{}/task", process.as_raw_nonzero())).ok()?;
+
+    let times = threads.flatten().filter_map(|thread| {
+        let statistics = fs::read_to_string(thread.path().join("schedstat")).ok()?;
+        statistics.split(' ').nth(1)?.parse().ok()
+    });
+    times.max().map(Duration::from_nanos)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const RUN: Duration = Duration::from_secs(20);
+
+    fn after(count: usize, delay_ms: u64) -> Option<String> {
+        let mut lag = Lag::default();
+        (0..count).for_each(|_| lag.missed_by(Duration::from_millis(delay_ms)));
+        lag.warning(RUN)
+    }
+
+    #[test]
+    fn one_long_delay_or_many_short_ones_are_warned_of() {
+        assert_eq!(after(10_000, 5), None);
+        assert_eq!(after(9, 400), None);
+        assert!(after(1, 3_000).unwrap().contains("up to 3.00 s late, and 3.0 s in all"));
+        assert!(after(100, 40).unwrap().contains("up to 0.04 s late, and 4.0 s in all"));
+    }
+
+    #[test]
+    fn the_node_that_waited_longest_for_a_processor_is_named() {
+        let mut lag = Lag::default();
+        lag.starved("n0", Duration::from_secs(3));
+        assert_eq!(lag.warning(RUN), None);
+
+        lag.starved("n1", Duration::from_secs(9));
+        lag.starved("n2", Duration::from_secs(5));
+        assert!(lag.warning(RUN).unwrap().contains("n1 waited 9.0 s for a processor"));
+    }
+}

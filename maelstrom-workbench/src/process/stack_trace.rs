@@ -1,0 +1,114 @@
+//! The last stack trace in a node's log.
+//!
+//! The last lines of a log often lack the cause of a crash: Go and Java print it first, before hundreds of frames.
+
+use super::lines::excerpt;
+
+/// The number of lines of a trace that are kept.
+const MAX_LINES: usize = 24;
+
+const PYTHON: &str = "Traceback (most recent call last):";
+
+/// The beginning of the last stack trace, and of whatever followed it.
+#[derive(Debug, Default)]
+pub(super) struct StackTrace {
+    lines: Vec<String>,
+    /// The number of lines since its beginning, kept or not.
+    length: usize,
+    /// The line that says what went wrong.
+    cause: Option<String>,
+}
+
+impl StackTrace {
+    /// Reads a line of the log.
+    pub(super) fn push(&mut self, line: &[u8]) {
+        if begins_trace(line) {
+            *self = Self::default();
+        } else if self.lines.is_empty() {
+            return;
+        }
+
+        self.length += 1;
+        if self.lines.len() < MAX_LINES {
+            self.lines.push(excerpt(line));
+        }
+        if self.cause.is_none() && is_cause(line) {
+            self.cause = Some(excerpt(line).trim().to_owned());
+        }
+    }
+
+    pub(super) fn cause(&self) -> Option<&str> {
+        self.cause.as_deref()
+    }
+
+    /// Returns its first lines, with the number of the further lines of the log.
+    pub(super) fn lines(&self) -> (&[String], usize) {
+        (&self.lines, self.length - self.lines.len())
+    }
+}
+
+/// Whether a line is the first of a trace of Go, Python, Java, .NET, Rust or Ruby.
+fn begins_trace(line: &[u8]) -> bool {
+    const PREFIXES: [&str; 5] =
+        ["panic: ", "fatal error: ", PYTHON, "Exception in thread \"", "Unhandled exception"];
+
+    let starts_with = |prefix: &str| line.starts_with(prefix.as_bytes());
+    let contains = |part: &str| memchr::memmem::find(line, part.as_bytes()).is_some();
+
+    PREFIXES.into_iter().any(starts_with)
+        || starts_with("thread '") && contains(" panicked at ")
+        || line.ends_with(b"Error)") && contains(".rb:")
+}
+
+/// Whether a line of a trace can be the one that says what went wrong. Python writes it after the frames, which it indents,
+/// and Rust after the place.
+fn is_cause(line: &[u8]) -> bool {
+    let is_indented = line.first().is_none_or(u8::is_ascii_whitespace);
+    !is_indented && !line.ends_with(b":")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn trace_of(log: &str) -> StackTrace {
+        let mut trace = StackTrace::default();
+        log.lines().for_each(|line| trace.push(line.as_bytes()));
+        trace
+    }
+
+    #[test]
+    fn the_cause_is_found_in_the_traces_of_usual_languages() {
+        for (log, cause) in [
+            (
+                "got 1\nfatal error: concurrent map writes\n\ngoroutine 7 [running]:",
+                "fatal error: concurrent map writes",
+            ),
+            (
+                "Traceback (most recent call last):\n  File \"n.py\", line 3\n    b[0]\nKeyError: 0\nbye",
+                "KeyError: 0",
+            ),
+            ("thread 'main' (7) panicked at src/main.rs:3:5:\nno topology\nnote: run with", "no topology"),
+            (
+                "Exception in thread \"main\" java.lang.Error\n\tat N.main",
+                "Exception in thread \"main\" java.lang.Error",
+            ),
+            (
+                "n.rb:3:in `f': no method (NoMethodError)\n\tfrom n.rb:9",
+                "n.rb:3:in `f': no method (NoMethodError)",
+            ),
+            ("panic: first\npanic: second", "panic: second"),
+        ] {
+            assert_eq!(trace_of(log).cause(), Some(cause));
+        }
+        assert_eq!(trace_of("got 1\nno panic: all is well").cause(), None);
+    }
+
+    #[test]
+    fn of_a_long_trace_the_beginning_is_kept() {
+        let trace = trace_of(&format!("got 1\npanic: alas\n{}", "\tframe\n".repeat(100)));
+        let (lines, further) = trace.lines();
+
+        assert_eq!((&*lines[0], lines.len(), further), ("panic: alas", 24, 77));
+    }
+}

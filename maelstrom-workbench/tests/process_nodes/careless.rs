@@ -1,0 +1,129 @@
+//! A node for `echo` and `broadcast` that gets the protocol slightly wrong: `--careless MISTAKE TYPE`. It makes the mistake
+//! in its replies to requests of that type.
+
+use std::{
+    io::{self, BufRead, Write},
+    process, thread,
+    time::Duration,
+};
+
+use serde_json::{Value, json};
+use test_support::node_output::{send, write_line};
+
+const FOR_EVER: Duration = Duration::from_secs(3600);
+
+pub(crate) fn run(mistake: &str, kind: &str) {
+    let requests: Box<dyn Iterator<Item = io::Result<String>>> = match mistake {
+        "never reads" => return thread::sleep(FOR_EVER),
+        "reads all input first" => Box::new(io::stdin().lock().lines().collect::<Vec<_>>().into_iter()),
+        _ => Box::new(io::stdin().lock().lines()),
+    };
+    let mut unflushed = String::new();
+
+    for line in requests {
+        let request: Value = serde_json::from_str(&line.unwrap()).unwrap();
+        let is_request = request["body"].get("in_reply_to").is_none();
+
+        if is_request {
+            let mistake = if request["body"]["type"] == kind { mistake } else { "" };
+            answer(&request, mistake, &mut unflushed);
+        }
+    }
+
+    print!("{unflushed}");
+}
+
+fn answer(request: &Value, mistake: &str, unflushed: &mut String) {
+    let name = request["dest"].as_str().unwrap();
+    let reply = reply_to(request, mistake);
+
+    match mistake {
+        "writes no newline" => write_bytes(reply.to_string().as_bytes()),
+        "writes a backslash and n" => write_bytes(format!("{reply}\\n").as_bytes()),
+        "does not flush" => unflushed.extend([&reply.to_string(), "\n"]),
+        "writes to stderr" => eprintln!("{reply}"),
+        "indents" => write_line(&format!("{reply:#}")),
+        "prints a map" => write_line(&reply.to_string().replace('"', "'")),
+        "prints bytes" => write_line(&format!("b'{reply}'")),
+        "encodes twice" => write_line(&json!(reply.to_string()).to_string()),
+        "writes a list" => write_line(&json!([reply]).to_string()),
+        "writes a byte-order mark" => write_line(&format!("\u{feff}{reply}")),
+        "writes Latin-1" => write_bytes(b"{\"src\":\"\xe9\"}\n"),
+        "writes NaN" => write_line(r#"{"body":{"echo":NaN}}"#),
+        "mixes two lines" => write_line(&format!("{{\"src\":\"n{reply}")),
+        "writes two messages in a line" => write_line(&format!("{reply}{reply}")),
+        "replies twice" => write_line(&format!("{reply}\n{reply}")),
+        "has no handler" => {}
+        "exits" => process::exit(0),
+        "fails in a thread" => {
+            eprintln!("Traceback (most recent call last):\n  File \"n.py\", line 3\nKeyError: 'value'")
+        }
+        "crashes with a long trace" => {
+            eprintln!("fatal error: concurrent map writes\n{}", "\tmain.go:7\n".repeat(100));
+            process::exit(2);
+        }
+        "misses a file" => {
+            eprintln!("python3: can't open file 'node.py': No such file or directory");
+            process::exit(2);
+        }
+        "waits in its loop" => {
+            send(name, "lin-kv", &json!({"type": "read", "key": 0, "msg_id": 1}));
+            thread::sleep(FOR_EVER);
+        }
+        "misspells a service" => send(name, "lin_kv", &json!({"type": "read", "key": 0, "msg_id": 1})),
+        _ => write_line(&reply.to_string()),
+    }
+
+    match mistake {
+        "reads without an id" => send(name, "lin-kv", &json!({"type": "read", "key": 0})),
+        "misnames a field of cas" => {
+            send(name, "seq-kv", &json!({"type": "cas", "key": 0, "old": 1, "to": 2}))
+        }
+        _ => {}
+    }
+}
+
+fn reply_to(request: &Value, mistake: &str) -> Value {
+    let (kind, id) = (request["body"]["type"].as_str().unwrap(), &request["body"]["msg_id"]);
+    let (mut src, mut dest) = (request["dest"].clone(), request["src"].clone());
+    let mut body = json!({"type": format!("{kind}_ok")});
+    if kind == "echo" {
+        body["echo"] = request["body"]["echo"].clone();
+    }
+
+    match mistake {
+        "omits the id" | "puts the id beside the body" => {}
+        "misspells the id" => body["inReplyTo"] = id.clone(),
+        "quotes the id" => body["in_reply_to"] = json!(id.to_string()),
+        "has a float as the id" => body["in_reply_to"] = json!(id.as_f64()),
+        "copies the id of the envelope" => body["in_reply_to"] = request["id"].clone(),
+        "always replies to 1" => body["in_reply_to"] = json!(1),
+        _ => body["in_reply_to"] = id.clone(),
+    }
+
+    match mistake {
+        "has a null msg_id" => body["msg_id"] = Value::Null,
+        "keeps the type" => body["type"] = json!(kind),
+        "keeps the topology" => body["topology"] = request["body"]["topology"].clone(),
+        "nests too deeply" => body["echo"] = (0..200).fold(json!(0), |inner, _| json!([inner])),
+        "has no error code" => body["type"] = json!("error"),
+        "encodes the body" => body = json!(body.to_string()),
+        "does not swap" => (src, dest) = (dest, src),
+        "has no name yet" => src = Value::Null,
+        "has an empty name" => src = json!(""),
+        "replies to the first client" => dest = json!("c0"),
+        _ => {}
+    }
+
+    match mistake {
+        "has no envelope" => body,
+        "misspells dest" => json!({"src": src, "dst": dest, "body": body}),
+        "puts the id beside the body" => json!({"src": src, "dest": dest, "body": body, "in_reply_to": id}),
+        _ => json!({"src": src, "dest": dest, "body": body}),
+    }
+}
+
+fn write_bytes(bytes: &[u8]) {
+    let mut stdout = io::stdout().lock();
+    stdout.write_all(bytes).and_then(|()| stdout.flush()).unwrap();
+}

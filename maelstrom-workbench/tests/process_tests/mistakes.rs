@@ -1,0 +1,271 @@
+//! Each way to get the protocol slightly wrong is named, with its fix.
+
+use std::env;
+
+use expect_test::expect;
+use maelstrom_workbench::{
+    OperationErrors,
+    cluster::ClusterOptions,
+    process::{Outcome, Processes},
+    workload::{Broadcast, Workload},
+};
+
+use super::side_by_side;
+use crate::{ShortEcho, ms, options, problems, warnings};
+
+fn run(mistake: &str, kind: &str, compat: bool) -> Outcome {
+    // Even on a busy machine, a reply comes within this time.
+    let echo = ShortEcho { timeout: ms(3_000), panics: false };
+    let workload: &dyn Workload = if kind == "topology" { &Broadcast } else { &echo };
+    let options = ClusterOptions { compat, rate: 20.0, time_limit: ms(1_500), ..options(1) };
+
+    let processes = Processes::new(env::current_exe().unwrap(), options, workload);
+    processes.arguments(["--careless", mistake, kind]).run().unwrap()
+}
+
+/// Returns the verdict on each mistake, and the first thing that a user reads of it, without the node's message.
+fn findings(mistakes: &[&str], kind: &str) -> String {
+    let describe = |mistake: &&str| {
+        let outcome = run(mistake, kind, false);
+        let errors = OperationErrors::of(&outcome.run.history);
+        let error = errors.first().map(|errors| errors.errors[0].error.to_string());
+
+        let texts = [problems(&outcome), warnings(&outcome)].concat();
+        let text = texts.first().copied().or(error.as_deref()).unwrap_or("nothing");
+        let text = text.split(['\n', '{', '\u{feff}']).next().unwrap();
+        format!("{mistake}: {}\n  {}\n", outcome.run.verdict(), text.trim_end())
+    };
+
+    side_by_side(mistakes, describe).concat()
+}
+
+pub(crate) fn mistakes_in_the_handshake_are_named() {
+    let in_init = [
+        "writes no newline",
+        "does not flush",
+        "reads all input first",
+        "never reads",
+        "writes to stderr",
+        "has no handler",
+        "fails in a thread",
+        "misses a file",
+        "omits the id",
+        "does not swap",
+        "has no name yet",
+        "keeps the type",
+    ];
+    let in_topology = ["has no handler", "keeps the topology", "has a null msg_id", "omits the id"];
+    let stages = [(&in_init[..], "init"), (&in_topology, "topology")];
+
+    expect![[r#"
+        writes no newline: invalid
+          n0 wrote a message without a line end: end each message with a newline (\n)
+        does not flush: invalid
+          n0 wrote its reply only when its input was closed after the run: flush stdout after each message, and handle each line as it arrives instead of reading all input first
+        reads all input first: invalid
+          n0 wrote its reply only when its input was closed after the run: flush stdout after each message, and handle each line as it arrives instead of reading all input first
+        never reads: invalid
+          n0 did not read its input: read one message from each line of stdin, and start within ten seconds, without compiling first
+        writes to stderr: invalid
+          n0 wrote its reply to stderr: messages go to stdout, and only logs to stderr
+        has no handler: invalid
+          n0 read its `init`, but wrote nothing: reply to `init` with `init_ok` on stdout, end the line with a newline, and flush
+        fails in a thread: invalid
+          n0 logged a stack trace: see its log, since a handler that fails sends no reply
+        misses a file: invalid
+          Node n0 crashed with exit status 2: python3: can't open file 'node.py': No such file or directory
+        omits the id: invalid
+          n0 replied to c0 without `in_reply_to`: copy the `msg_id` of the request's body to `in_reply_to` in the reply's body
+        does not swap: invalid
+          n0 sent its reply from c0 instead of to it: a reply swaps `src` and `dest` of its request
+        has no name yet: invalid
+          n0 sent a malformed message, `src` is null: use the `node_id` of `init`, once that is handled:
+        keeps the type: invalid
+          n0 replied to its `init` with
+        has no handler: invalid
+          n0 did not reply within 5 s to `topology`, which each node gets before all other requests: it needs a handler that replies `topology_ok`
+        keeps the topology: invalid
+          n0 sent a malformed reply to `topology`, it has the field `topology`, which a topology_ok does not have: leave it out
+        has a null msg_id: invalid
+          n0 sent a malformed reply to `topology`, its `msg_id` is null: make it an integer, or leave it out
+        omits the id: invalid
+          n0 replied to c1 without `in_reply_to`: copy the `msg_id` of the request's body to `in_reply_to` in the reply's body
+    "#]].assert_eq(&side_by_side(&stages, |(mistakes, kind)| findings(mistakes, kind)).concat());
+}
+
+pub(crate) fn mistakes_in_writing_lines_are_named() {
+    let mistakes = [
+        "writes no newline",
+        "writes a backslash and n",
+        "does not flush",
+        "indents",
+        "prints a map",
+        "prints bytes",
+        "encodes twice",
+        "writes a list",
+        "writes a byte-order mark",
+        "writes Latin-1",
+        "writes NaN",
+        "mixes two lines",
+        "writes two messages in a line",
+    ];
+
+    expect![[r#"
+        writes no newline: invalid
+          n0 wrote a message without a line end: end each message with a newline (\n)
+        writes a backslash and n: invalid
+          n0 wrote a message without a line end: end each message with a newline (\n)
+        does not flush: unknown
+          n0 wrote its reply only when its input was closed after the run: flush stdout after each message, and handle each line as it arrives instead of reading all input first
+        indents: invalid
+          n0 wrote a line that ends within a message; write each message as one line, without indentation:
+        prints a map: invalid
+          n0 wrote invalid JSON to stdout, key must be a string at column 2; encode messages with a JSON library, instead of printing a map:
+        prints bytes: invalid
+          n0 wrote a line to stdout that is no JSON object; write the encoded bytes themselves, instead of printing them as a value: b'
+        encodes twice: invalid
+          n0 wrote a line to stdout that is no JSON object; encode the whole message as JSON, once: "
+        writes a list: invalid
+          n0 wrote a line to stdout that is no JSON object; write each message as a line of its own, without a list around it: [
+        writes a byte-order mark: invalid
+          n0 wrote a line to stdout that is no JSON object; write UTF-8 without a byte-order mark:
+        writes Latin-1: invalid
+          n0 wrote bytes to stdout that are not UTF-8; set that as its encoding:
+        writes NaN: invalid
+          n0 wrote invalid JSON to stdout, expected value at column 17; JSON has no NaN and no infinity:
+        mixes two lines: invalid
+          n0 wrote invalid JSON to stdout, expected `,` or `}` at column 12; threads must not write at the same time, so write each line at once, under a lock:
+        writes two messages in a line: valid
+          n0 wrote several messages in one line, of which only the first counts: write each message together with its newline, under a lock if there are threads
+    "#]].assert_eq(&findings(&mistakes, "echo"));
+}
+
+pub(crate) fn mistakes_in_addresses_and_ids_are_named() {
+    let mistakes = [
+        "has no envelope",
+        "encodes the body",
+        "misspells dest",
+        "has an empty name",
+        "does not swap",
+        "replies to the first client",
+        "omits the id",
+        "misspells the id",
+        "quotes the id",
+        "has a float as the id",
+        "copies the id of the envelope",
+        "always replies to 1",
+        "puts the id beside the body",
+    ];
+
+    expect![[r#"
+        has no envelope: invalid
+          n0 sent a malformed message, `src` is missing; `dest` is missing; `in_reply_to` is none of `src`, `dest`, `body` and `id`: put it into the `body`:
+        encodes the body: invalid
+          n0 sent a malformed message, its `body` is a string of JSON: encode the whole message, once:
+        misspells dest: invalid
+          n0 sent a malformed message, `dest` is missing; `dst` is none of `src`, `dest`, `body` and `id`: name it `dest`:
+        has an empty name: invalid
+          n0 sent a message with an empty `src`; use the `node_id` of `init` as `src`, also in `init_ok`:
+        does not swap: invalid
+          n0 sent its reply from c2 instead of to it: a reply swaps `src` and `dest` of its request
+        replies to the first client: unknown
+          n0 replied to c0, which was not waiting, and not to c2, which was: send each reply to the `src` of its own request
+        omits the id: invalid
+          n0 replied to c2 without `in_reply_to`: copy the `msg_id` of the request's body to `in_reply_to` in the reply's body
+        misspells the id: invalid
+          n0 replied to c2 with "inReplyTo" instead of "in_reply_to": copy the `msg_id` of the request's body to `in_reply_to` in the reply's body
+        quotes the id: invalid
+          n0 replied to c2 with `in_reply_to` "1", which is not an integer: copy the `msg_id` of the request's body to `in_reply_to` in the reply's body
+        has a float as the id: invalid
+          n0 replied to c2 with `in_reply_to` 1.0, which is not an integer: copy the `msg_id` of the request's body to `in_reply_to` in the reply's body
+        copies the id of the envelope: invalid
+          n0 replied to c2 with `in_reply_to` 2, but its request had the `msg_id` 1: copy the `msg_id` of the request's body to `in_reply_to` in the reply's body
+        always replies to 1: valid
+          n0 replied to c2 with `in_reply_to` 1, but its request had the `msg_id` 2: copy the `msg_id` of the request's body to `in_reply_to` in the reply's body
+        puts the id beside the body: invalid
+          n0 sent a malformed message, `in_reply_to` is none of `src`, `dest`, `body` and `id`: put it into the `body`:
+    "#]].assert_eq(&findings(&mistakes, "echo"));
+}
+
+pub(crate) fn mistakes_in_handlers_are_named() {
+    let mistakes = [
+        "none",
+        "has no handler",
+        "has a null msg_id",
+        "keeps the type",
+        "has no error code",
+        "nests too deeply",
+        "replies twice",
+        "exits",
+        "fails in a thread",
+        "misspells a service",
+        "reads without an id",
+        "misnames a field of cas",
+    ];
+
+    expect![[r#"
+        none: valid
+          nothing
+        has no handler: unknown
+          no node replied to any `echo` request: add a handler that replies `echo_ok`, if there is none
+        has a null msg_id: invalid
+          malformed reply: its `msg_id` is null: make it an integer, or leave it out
+        keeps the type: invalid
+          malformed reply: its type is "echo", expected "echo_ok"
+        has no error code: unknown
+          n0 replied with an error that has no integer `code`, so its operation may have happened: add one of Maelstrom's error codes, such as 20 for a key that does not exist
+        nests too deeply: invalid
+          n0 sent c2 a reply that can't be read: nest values at most 128 levels deep, and keep numbers within the range of a 64-bit float
+        replies twice: valid
+          n0 replied to a request of c2 that had its reply: only the first reply counts, so return after sending it
+        exits: invalid
+          Node n0 crashed with exit status 0: a node has to keep reading its input until it is killed
+        fails in a thread: unknown
+          n0 logged a stack trace: see its log, since a handler that fails sends no reply
+        misspells a service: invalid
+          n0 sent a message to lin_kv, which does not exist; did you mean lin-kv?
+        reads without an id: valid
+          n0 sent lin-kv a `read` without `msg_id`: a `read` has a `key`, and a `msg_id` by which to match the reply
+        misnames a field of cas: valid
+          n0 sent seq-kv a `cas` without `from`: a `cas` has a `key`, `from` and `to`
+    "#]].assert_eq(&findings(&mistakes, "echo"));
+}
+
+/// Only Linux tells what is in a pipe.
+pub(crate) fn a_handler_that_blocks_the_reading_loop_is_named() {
+    let outcome = run("waits in its loop", "echo", false);
+    let named = "n0 stopped reading its input: a handler that waits, as for a reply, must not block the loop that reads stdin";
+
+    assert_eq!(warnings(&outcome) == [named], cfg!(target_os = "linux"), "{:?}", warnings(&outcome));
+}
+
+pub(crate) fn an_indented_message_is_one_problem() {
+    assert_eq!(problems(&run("indents", "echo", false)).len(), 1);
+}
+
+pub(crate) fn with_compat_a_mistake_is_only_a_warning() {
+    let outcome = run("omits the id", "echo", true);
+
+    assert_eq!(problems(&outcome), [""; 0]);
+    assert!(
+        warnings(&outcome)[0].starts_with("n0 replied to c2 without `in_reply_to`"),
+        "{:?}",
+        warnings(&outcome)
+    );
+}
+
+pub(crate) fn a_crash_shows_the_beginning_of_a_long_trace() {
+    let outcome = run("crashes with a long trace", "echo", false);
+    let lines: Vec<&str> = problems(&outcome)[0].lines().collect();
+
+    assert_eq!(
+        lines[..4],
+        [
+            "Node n0 crashed with exit status 2: fatal error: concurrent map writes",
+            "its stack trace:",
+            "  fatal error: concurrent map writes",
+            "  \tmain.go:7"
+        ]
+    );
+    assert_eq!(lines[26..28], ["  … and 78 more lines", "last on stdout:"]);
+}

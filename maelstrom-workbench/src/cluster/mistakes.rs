@@ -63,10 +63,14 @@ impl Mistake {
         Self { unanswered: f, ..self }
     }
 
+    /// Returns the deed and the fix, as the rest of a sentence about the node.
+    pub(crate) fn advice(&self) -> String {
+        format!("{}: {}", self.deed, self.fix)
+    }
+
     fn text(&self, nodes: &[String]) -> String {
-        let Self { node, deed, fix, line, .. } = self;
-        let line = line.as_ref().map(|line| format!("\n{line}")).unwrap_or_default();
-        format!("{} {deed}: {fix}{line}", nodes[*node])
+        let line = self.line.as_ref().map(|line| format!("\n{line}")).unwrap_or_default();
+        format!("{} {}{line}", nodes[self.node], self.advice())
     }
 }
 

@@ -51,7 +51,9 @@ fn answers_init(battery: &mut Battery<'_>) -> Checked {
     let timeout = battery.config.init_timeout;
     let is_reply = |message: &Message| message.dest == "c0" || message.kind() == Some("init_ok");
     let Some(reply) = session.find(0, timeout, is_reply)? else {
-        return Err(Outcome::Failed(session.describe_silence(timeout)?));
+        let silence = session.describe_silence(timeout)?;
+        let cause = session.examine().map(|mistake| format!("; it {}", mistake.advice()));
+        return Err(Outcome::Failed(silence + &cause.unwrap_or_default()));
     };
     ensure(reply.answers("c0", 1), || {
         let found = reply.body.get("in_reply_to").map_or("missing".to_owned(), ToString::to_string);

@@ -17,8 +17,8 @@ use super::{
     output::{Message, OutputSummary, shown},
 };
 use crate::{
-    cluster::InvalidLine,
-    process::Exit,
+    cluster::{InvalidLine, Mistake, Unresponsive},
+    process::{Exit, unresponsive},
     random::{Stream, Streams},
     service::{self, Service},
 };
@@ -124,6 +124,12 @@ impl<'i> Session<'i> {
             None if self.process.stdout.is_none() => "it has closed its stdout".to_owned(),
             None => format!("no reply within {} s", timeout.as_secs_f64()),
         })
+    }
+
+    /// Returns the mistake that keeps a running node from answering its `init`, if one shows. May close its input.
+    pub(super) fn examine(&mut self) -> Option<Mistake> {
+        let is_running = self.process.exit().is_none() && self.process.stdout.is_some();
+        is_running.then(|| unresponsive::examine(&mut self.process, Unresponsive { node: 0, f: None }))?
     }
 
     /// Waits up to `timeout` for pipes, and reads and writes. Returns the number of ready pipes.

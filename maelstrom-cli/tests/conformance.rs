@@ -217,7 +217,7 @@ fn a_workload_that_sets_up_nodes_is_set_up() {
 
 fn a_failed_handshake_ends_the_checks() {
     for (defect, words) in [
-        ("ignores init", "no reply within 2 s"),
+        ("ignores init", "no reply within 2 s; it read its `init`, but wrote nothing: reply"),
         ("crashes on init", "it ended with exit status 101; last on stderr: panicked: crashes on init"),
         ("refuses init", "it answers {"),
         ("replies to another init", "its `in_reply_to` is 7"),

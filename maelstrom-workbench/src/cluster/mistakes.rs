@@ -257,6 +257,24 @@ impl Cluster<'_> {
         }
     }
 
+    /// Warns of the types of requests that no node has replied to, unless something else explains it. Programs often ignore
+    /// a type that they have no handler for.
+    pub(crate) fn warn_of_unanswered_types(&mut self) {
+        let is_explained = !self.mistakes.is_empty() || !self.run.problems.is_empty();
+        if is_explained
+            || self.is_interrupted()
+            || !self.fault_kinds.is_empty()
+            || !self.has_maelstroms_workload()
+        {
+            return;
+        }
+
+        let texts = self.silence.unanswered_types().into_iter().map(|kind| {
+            format!("no node replied to any `{kind}` request: add a handler that replies `{kind}_ok`, if there is none")
+        });
+        self.warnings.extend(texts);
+    }
+
     /// Warns if nodes have sent each other far more messages than any protocol needs for the operations.
     pub(crate) fn check_for_flood(&mut self) {
         let nodes = self.options.nodes.len() as u64;

@@ -266,35 +266,15 @@ impl<'w> Cluster<'w> {
 
         let describe = |(silent, count)| match silent {
             Silent::Node(node) => {
-                let node = &self.options.nodes[node];
-                format!("{node} did not reply to any of {count} requests, though there were no faults")
+                format!("{} did not reply to any of {count} requests", self.options.nodes[node])
             }
-            Silent::Kind(kind) => format!(
-                "no node replied to any of {count} `{kind}` requests, though there were no faults: is there a handler for them?"
-            ),
+            Silent::Kind(kind) => format!("no node replied to any of {count} `{kind}` requests"),
         };
         let texts: Vec<String> = self.silence.silent(sent_by, is_due).into_iter().map(describe).collect();
 
         for text in texts {
-            self.problem(text);
+            self.problem(format!("{text}, though there were no faults"));
         }
-    }
-
-    /// Warns of the types of requests that no node has replied to, in a run that is too short to prove them silent.
-    pub(crate) fn warn_of_unanswered_types(&mut self) {
-        let is_explained = !self.mistakes.is_empty() || !self.run.problems.is_empty();
-        if is_explained
-            || self.is_interrupted()
-            || !self.fault_kinds.is_empty()
-            || !self.has_maelstroms_workload()
-        {
-            return;
-        }
-
-        let texts = self.silence.unanswered_types().into_iter().map(|kind| {
-            format!("no node replied to any `{kind}` request: add a handler that replies `{kind}_ok`, if there is none")
-        });
-        self.warnings.extend(texts);
     }
 
     /// Whether the workload is one of Maelstrom's, in which clients get nothing but one reply to each request.

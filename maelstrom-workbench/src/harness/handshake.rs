@@ -145,7 +145,7 @@ impl fmt::Display for HandshakeError {
             }
             (Stage::SetUp { .. }, Some(body)) => {
                 let flaw = stage.flaw_of(body).unwrap_or_default();
-                write!(f, "{node} sent a malformed reply to `{request}`, {flaw}\n{}", shown(body))
+                write!(f, "{node} replied to `{request}` with {}; {flaw}", shown(body))
             }
         }
     }

@@ -138,6 +138,7 @@ impl<'w, 'h> Host<'w, 'h> {
         self.cluster.check_for_flood();
         if signal.is_none() {
             self.examine_unresponsive_node();
+            self.cluster.warn_of_unanswered_types();
         }
         self.stop();
         Ok((self.cluster, self.crashes, signal))

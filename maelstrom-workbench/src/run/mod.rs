@@ -27,7 +27,6 @@ impl Run {
                 never_block || check_results.iter().any(|(_, result)| is_non_blocking(result, kind))
             });
         }
-        cluster.warn_of_unanswered_types();
         cluster.report_mistakes();
 
         let possible_causes = possible_causes(&cluster, &check_results);

@@ -182,7 +182,10 @@ fn a_panic_makes_a_run_invalid_and_is_reported() {
 #[test]
 fn a_message_to_an_unknown_node_makes_a_run_invalid_and_is_reported() {
     let text = explanation(&gossip(Fault::WrongAddress).run_seed(0));
-    assert!(text.contains("sent a message to n99, which does not exist: {\"src\":\"n"), "{text}");
+    assert!(
+        text.contains("sent a message to n99, which does not exist; send to the `src` of a request"),
+        "{text}"
+    );
 }
 
 #[test]
@@ -726,7 +729,7 @@ fn a_message_to_a_node_that_does_not_exist_yet_waits_with_a_warning() {
 
     assert_eq!(run.problems, []);
     assert_eq!(delivered, ["init", "gossip", "gossip", "gossip"]);
-    expect![[r""]].assert_eq(&run.warnings.join("\n"));
+    expect!["n2 sent `gossip` to n0 before n0 was started. It waited here, but can end a test in Maelstrom: send to other nodes only after the first request (`init` does not count), or half a second after `init`"].assert_eq(&run.warnings.join("\n"));
 }
 
 #[test]
@@ -760,7 +763,11 @@ fn a_node_that_does_not_answer_the_set_up_ends_the_run_after_five_seconds() {
     let run = Simulation::<Ignorant>::new(Broadcast).nodes(1).run_seed(0);
     assert!(run.set_up_failed && run.history.is_empty());
     let [problem] = &run.problems[..] else { panic!("{:?}", run.problems) };
-    assert_eq!(problem.text, "n0 did not reply to the workload's set-up request within 5 s");
+    assert_eq!(
+        problem.text,
+        "n0 did not reply within 5 s to `topology`, which each node gets before all other requests: it needs a handler \
+         that replies `topology_ok`"
+    );
     assert!((secs(5)..secs(6)).contains(&problem.time), "{:?}", problem.time);
 }
 

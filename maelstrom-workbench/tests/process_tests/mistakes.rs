@@ -32,8 +32,11 @@ fn findings(mistakes: &[&str], kind: &str) -> String {
 
         let texts = [problems(&outcome), warnings(&outcome)].concat();
         let text = texts.first().copied().or(error.as_deref()).unwrap_or("nothing");
-        let text = text.split(['\n', '{', '\u{feff}']).next().unwrap();
-        format!("{mistake}: {}\n  {}\n", outcome.run.verdict(), text.trim_end())
+        let headline = text.lines().next().unwrap().replace('\u{feff}', "");
+        let before = headline.split('{').next().unwrap();
+        let after = headline.rsplit_once('}').map_or("", |(_, after)| after);
+
+        format!("{mistake}: {}\n  {}{after}\n", outcome.run.verdict(), before.trim_end())
     };
 
     side_by_side(mistakes, describe).concat()
@@ -81,13 +84,13 @@ pub(crate) fn mistakes_in_the_handshake_are_named() {
         has no name yet: invalid
           n0 sent a malformed message, `src` is null: use the `node_id` of `init`, once that is handled:
         keeps the type: invalid
-          n0 replied to its `init` with
+          n0 replied to its `init` with, expected an `init_ok`
         has no handler: invalid
           n0 did not reply within 5 s to `topology`, which each node gets before all other requests: it needs a handler that replies `topology_ok`
         keeps the topology: invalid
-          n0 sent a malformed reply to `topology`, it has the field `topology`, which a topology_ok does not have: leave it out
+          n0 replied to `topology` with; it has the field `topology`, which a topology_ok does not have: leave it out
         has a null msg_id: invalid
-          n0 sent a malformed reply to `topology`, its `msg_id` is null: make it an integer, or leave it out
+          n0 replied to `topology` with; its `msg_id` is null: make it an integer, or leave it out
         omits the id: invalid
           n0 replied to c1 without `in_reply_to`: copy the `msg_id` of the request's body to `in_reply_to` in the reply's body
     "#]].assert_eq(&side_by_side(&stages, |(mistakes, kind)| findings(mistakes, kind)).concat());
@@ -122,11 +125,11 @@ pub(crate) fn mistakes_in_writing_lines_are_named() {
         prints a map: invalid
           n0 wrote invalid JSON to stdout, key must be a string at column 2; encode messages with a JSON library, instead of printing a map:
         prints bytes: invalid
-          n0 wrote a line to stdout that is no JSON object; write the encoded bytes themselves, instead of printing them as a value: b'
+          n0 wrote a line to stdout that is no JSON object; write the encoded bytes themselves, instead of printing them as a value: b''
         encodes twice: invalid
-          n0 wrote a line to stdout that is no JSON object; encode the whole message as JSON, once: "
+          n0 wrote a line to stdout that is no JSON object; encode the whole message as JSON, once: ""
         writes a list: invalid
-          n0 wrote a line to stdout that is no JSON object; write each message as a line of its own, without a list around it: [
+          n0 wrote a line to stdout that is no JSON object; write each message as a line of its own, without a list around it: []
         writes a byte-order mark: invalid
           n0 wrote a line to stdout that is no JSON object; write UTF-8 without a byte-order mark:
         writes Latin-1: invalid

@@ -116,6 +116,10 @@ fn verdict(outcome: &Outcome) -> String {
 
 /// `0.98 of 50 operations: ok 49, failed 0, indeterminate 1`.
 pub(super) fn availability(results: &Value, operations: usize) -> String {
+    if operations == 0 {
+        return "no operations".to_owned();
+    }
+
     let stats = |name: &str| {
         let count = at(results, &["stats", name]).and_then(Value::as_i64);
         count.and_then(|count| usize::try_from(count).ok()).unwrap_or_default()

@@ -24,7 +24,7 @@ use maelstrom_workbench::{
     journal::{Cause, Event, EventKind},
     nemesis::{Nemesis, Targets},
     network::{Distribution, Latency},
-    process::{Exit, FELL_BEHIND, Outcome, Processes},
+    process::{Exit, FELL_BEHIND, Outcome, Processes, WITHOUT_LOAD},
     random::Stream,
     workload::{Echo, Generator, GeneratorContext, Op, RequestBody, Workload},
 };
@@ -69,6 +69,7 @@ fn main() {
         killed_processes_restart_with_their_stored_data,
         paused_processes_send_nothing_until_resumed,
         without_operations_the_time_limit_still_passes,
+        a_run_without_load_is_valid_only_if_the_nodes_did_something,
         a_signal_ends_the_run_and_leaves_no_process,
         a_panic_leaves_no_process,
         a_stalled_host_warns_that_it_fell_behind,
@@ -522,6 +523,15 @@ fn without_operations_the_time_limit_still_passes() {
     let outcome = run("", ClusterOptions { rate: 0.0, ..options(1) });
     assert!(outcome.run.problems.is_empty() && outcome.run.history.is_empty());
     assert!((ms(300)..ms(2_300)).contains(&outcome.run.duration), "{:?}", outcome.run.duration);
+}
+
+fn a_run_without_load_is_valid_only_if_the_nodes_did_something() {
+    let [idle, busy] =
+        ["", "uses services"].map(|behaviour| run(behaviour, ClusterOptions { rate: 0.0, ..options(1) }));
+
+    assert_eq!(idle.run.verdict(), Verdict::Unknown);
+    assert_eq!(busy.run.verdict(), Verdict::Valid);
+    assert!(warnings(&busy).contains(&WITHOUT_LOAD), "{:?}", warnings(&busy));
 }
 
 /// Runs this program as a host, with a time limit of an hour.

@@ -43,6 +43,11 @@ const MAX_QUEUED_BYTES: usize = 64 << 20;
 /// The environment variable with a node's directory for persistent data.
 const DATA: &str = "MAELSTROM_DATA";
 
+/// The warning of a run that was to have no operations.
+#[doc(hidden)]
+pub const WITHOUT_LOAD: &str =
+    "the rate is 0, so the run shows only that the nodes start, send well-formed messages and do not crash";
+
 /// A test of a program, which is started once per node, as Maelstrom does.
 ///
 /// Each node has its own process group, runs in the system's temporary directory, and inherits the environment. All nodes
@@ -161,10 +166,17 @@ impl<'w> Processes<'w> {
         let cluster = Cluster::new(self.options.clone(), self.workload);
         let start = |node, is_restart| self.start_node(&program, node, is_restart);
         let host = Host::new(cluster, Box::new(start), &interrupt)?;
-        let (cluster, crashes, interrupted) = host.run()?;
+        let (mut cluster, crashes, interrupted) = host.run()?;
         // All nodes have ended, so a signal may end the program.
         drop(interrupt);
-        let mut run = Run::judge(cluster, &self.checks);
+
+        let mut checks = self.checks;
+        if is_test_without_load(&cluster) {
+            checks.may_fail = true;
+            cluster.warn(WITHOUT_LOAD.to_owned());
+        }
+
+        let mut run = Run::judge(cluster, &checks);
         // It qualifies everything else.
         run.warnings.sort_by_key(|warning| !warning.starts_with(FELL_BEHIND));
         if let Some(signal) = interrupted {
@@ -189,6 +201,15 @@ impl<'w> Processes<'w> {
         let log = self.node_logs.as_ref().map(|directory| directory.join(format!("{name}.log")));
         NodeProcess::start(name, &mut command, log, is_restart, self.input_limit, self.echo_stderr)
     }
+}
+
+/// Whether a run has tested what nodes do by themselves, such as an election. If they did nothing, it has tested nothing.
+fn is_test_without_load(cluster: &Cluster<'_>) -> bool {
+    let has_operations = cluster.history().invocations().next().is_some();
+    cluster.options.rate <= 0.0
+        && !has_operations
+        && cluster.run.servers.received > 0
+        && !cluster.is_interrupted()
 }
 
 /// Returns the absolute path of the program, since nodes run in another directory.

@@ -6,6 +6,7 @@ mod cli;
 mod example_run;
 mod format_versions;
 mod installed;
+mod maelstrom_files;
 mod manual;
 mod new;
 mod released;

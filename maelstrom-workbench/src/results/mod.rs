@@ -17,10 +17,14 @@
 //!
 //! Maelstrom's checkers `perf` and `timeline` only draw, and have no results here; the report shows the same.
 //!
+//! For scripts that were written for Maelstrom, the folder also has its `results.edn`, `history.edn`, `history.txt` and
+//! `jepsen.log`.
+//!
 //! A simulated run that fails has a folder `shrunk` of the same kind, with a smaller run that fails in the same way, if one
 //! was found. Its results have `shrunk`, the [reduction](crate::shrink::Reduction). Both have `turning-point`, the
 //! [event](crate::turning_point) at which failure became inevitable in the whole run, if it was found.
 
+mod edn;
 mod pretty_json;
 mod recorder;
 mod run_header;

@@ -8,13 +8,19 @@ use std::{
     fs::{self, File, TryLockError},
     io::{self, BufReader, BufWriter, Write},
     os::unix::fs::symlink,
+    panic,
     path::{Path, PathBuf},
     sync::Arc,
     thread,
     time::{Duration, SystemTime, UNIX_EPOCH},
 };
 
-use super::{PrettyJson, Recorder, RunHeader, recorder::Files, results, to_value, version_member};
+use super::{
+    PrettyJson, Recorder, RunHeader,
+    edn::{self, ResultsEdn},
+    recorder::Files,
+    results, to_value, version_member,
+};
 use crate::{
     Run, Value,
     checker::Verdict,
@@ -31,13 +37,15 @@ const SCHEDULE: &str = "schedule.json";
 const SHRUNK: &str = "shrunk";
 const WHOLE_REPORT: &str = "report-whole.html";
 
-/// The folder of one run. `store/latest` and `store/<workload>/latest` point to it from the beginning, so that its files
-/// can be read while it runs.
+/// The folder of one run. `store/latest`, `store/current` and `store/<workload>/latest` point to it from the beginning, so
+/// that its files can be read while it runs.
 #[derive(Clone, Debug)]
 pub struct Store {
     folder: PathBuf,
     /// The report's path, relative to the folder.
     report: &'static str,
+    /// Whether it gets the files that scripts written for Maelstrom read. No script looks into the folder of a failing test.
+    is_for_scripts: bool,
     /// Locked until this is dropped or the program ends, however it does. So others know that the run is still running.
     _lock: Option<Arc<File>>,
 }
@@ -71,9 +79,11 @@ impl Store {
         let folder = parent.join(&name);
         // A file system without locks only hides that it is running.
         let lock = File::open(&folder).and_then(|file| file.lock().map(|()| Arc::new(file))).ok();
-        link(&root.join("latest"), &Path::new(workload).join(&name))?;
+        for at in ["latest", "current"] {
+            link(&root.join(at), &Path::new(workload).join(&name))?;
+        }
         link(&parent.join("latest"), Path::new(&name))?;
-        let store = Self { folder, report: REPORT, _lock: lock };
+        let store = Self { folder, report: REPORT, is_for_scripts: true, _lock: lock };
         fs::create_dir(store.node_logs())?;
         Ok(store)
     }
@@ -85,7 +95,7 @@ impl Store {
         if folder.exists() {
             fs::remove_dir_all(&folder)?;
         }
-        let store = Self { folder, report: REPORT, _lock: None };
+        let store = Self { folder, report: REPORT, is_for_scripts: false, _lock: None };
         fs::create_dir_all(store.node_logs())?;
         Ok(store)
     }
@@ -115,7 +125,7 @@ impl Store {
     /// # Errors
     /// If the folder can't be created, or the report of this run can't be copied.
     pub fn shrunk(&self) -> io::Result<(Self, String)> {
-        let store = Self { folder: self.folder.join(SHRUNK), report: "../report.html", _lock: None };
+        let store = Self { folder: self.folder.join(SHRUNK), report: "../report.html", _lock: None, ..*self };
         fs::create_dir_all(store.node_logs())?;
         fs::copy(self.report(), self.folder.join(WHOLE_REPORT))?;
         Ok((store, WHOLE_REPORT.to_owned()))
@@ -149,7 +159,7 @@ impl Store {
     /// [`Recorder::finish`].
     pub fn record(&self, mut header: RunHeader) -> io::Result<Recorder> {
         let create = |name: &str| File::create(self.folder.join(name));
-        let store = Self { folder: self.folder.clone(), report: self.report, _lock: None };
+        let store = Self { folder: self.folder.clone(), _lock: None, ..*self };
         store.write_value("run.json", &header.to_value())?;
         Recorder::new(Files {
             history: Box::new(create(HISTORY)?),
@@ -165,28 +175,70 @@ impl Store {
     /// it writes `report.html` with the messages of `journal.jsonl`, which has to be complete. `interrupted` is for the
     /// [`results`].
     ///
+    /// It also writes Maelstrom's `results.edn`, `jepsen.log`, `history.edn` and `history.txt`, all before `results.json`.
+    ///
     /// # Errors
     /// If a file can't be written, or `journal.jsonl` can't be read. Without a readable journal there is still
     /// `results.json`, but no report.
     pub fn write(&self, run: &Run, interrupted: Option<i32>, info: RunInfo) -> io::Result<()> {
+        let (workload, history) = (info.workload.clone(), &run.history);
+
+        thread::scope(|scope| {
+            // A long history takes a while, in which the other files are written.
+            let histories = thread::Builder::new()
+                .spawn_scoped(scope, || self.write_maelstrom_history(&workload, history))?;
+
+            self.write_records(run)?;
+            let mut results = results(run, interrupted, &info);
+            let data = self.report_data(run, info);
+            if let (Value::Object(members), Ok(Value::Object(figures))) =
+                (&mut results, data.as_ref().map(ReportData::figures))
+            {
+                members.extend(figures);
+            }
+
+            let for_scripts = histories
+                .join()
+                .unwrap_or_else(|panic| panic::resume_unwind(panic))
+                .and_then(|()| self.write_maelstrom_results(|| ResultsEdn::of_run(&workload, run)));
+
+            // Without its journal, or without Maelstrom's files, the run still has a verdict.
+            self.write_value("results.json", &results)?;
+            let page = data?.page();
+            self.replace(self.report, |file| file.write_all(page.as_bytes()))?;
+            for_scripts
+        })
+    }
+
+    /// Writes what happened in a run: its history, schedule, journal and logs.
+    fn write_records(&self, run: &Run) -> io::Result<()> {
         self.replace(HISTORY, |file| run.history.write(file))?;
         self.replace(SCHEDULE, |file| run.schedule.write(file))?;
         // An order of events can fail before its first message.
         if !run.journal.is_empty() || run.history.is_empty() && !self.folder.join(JOURNAL).exists() {
             self.replace(JOURNAL, |file| journal::write(&run.journal, file))?;
         }
-        self.write_logs(run)?;
-        let mut results = results(run, interrupted, &info);
-        let data = self.report_data(run, info);
-        if let (Value::Object(members), Ok(Value::Object(figures))) =
-            (&mut results, data.as_ref().map(ReportData::figures))
-        {
-            members.extend(figures);
+        self.write_logs(run)
+    }
+
+    fn write_maelstrom_history(&self, workload: &str, history: &History) -> io::Result<()> {
+        if !self.is_for_scripts {
+            return Ok(());
         }
-        // Without its journal the run still has a verdict.
-        self.write_value("results.json", &results)?;
-        let page = data?.page();
-        self.replace(self.report, |file| file.write_all(page.as_bytes()))
+
+        self.replace("history.edn", |as_edn| {
+            self.replace("history.txt", |as_text| edn::write_history(workload, history, as_edn, as_text))
+        })
+    }
+
+    fn write_maelstrom_results(&self, results: impl FnOnce() -> ResultsEdn) -> io::Result<()> {
+        if !self.is_for_scripts {
+            return Ok(());
+        }
+
+        let results = results();
+        self.replace("results.edn", |file| file.write_all(results.text.as_bytes()))?;
+        self.replace("jepsen.log", |file| file.write_all(results.log().as_bytes()))
     }
 
     fn report_data(&self, run: &Run, info: RunInfo) -> io::Result<ReportData> {
@@ -199,7 +251,7 @@ impl Store {
         self.folder.join(self.report)
     }
 
-    /// Writes `results.json` and an empty history for a run that could not be started.
+    /// Writes the results and an empty history for a run that could not be started.
     ///
     /// # Errors
     /// If a file can't be written.
@@ -214,6 +266,8 @@ impl Store {
             ("options", options),
         ]);
         self.replace(HISTORY, |file| History::new().write(file))?;
+        self.write_maelstrom_history("", &History::new())?;
+        self.write_maelstrom_results(|| ResultsEdn::of_failure(&error.to_string()))?;
         self.write_value("results.json", &results)
     }
 
@@ -241,8 +295,17 @@ impl Store {
                 logs.entry(node).or_default().extend([&*line.to_string(), "\n"]);
             }
         }
-        logs.into_iter()
-            .try_for_each(|(node, log)| fs::write(self.node_logs().join(format!("{node}.log")), log))
+
+        let path = |node: &str| self.node_logs().join(format!("{node}.log"));
+        for (node, log) in logs {
+            fs::write(path(node), log)?;
+        }
+
+        // As in Maelstrom, a node that has logged nothing has an empty log. A process has written its own.
+        for node in run.schedule.nodes.iter().filter(|_| self.is_for_scripts) {
+            File::options().append(true).create(true).open(path(node))?;
+        }
+        Ok(())
     }
 }
 
@@ -276,6 +339,15 @@ mod tests {
 
     fn stamp(ms: u64) -> String {
         timestamp(UNIX_EPOCH + Duration::from_millis(ms)).unwrap()
+    }
+
+    #[test]
+    fn the_folder_of_a_failing_test_has_no_files_for_scripts() {
+        let store = Store::of_test("no-scripts").unwrap();
+        store.write_failure(&io::Error::other("no program"), 0, Value::Null).unwrap();
+
+        let has = |name| store.path().join(name).exists();
+        assert_eq!(["results.json", "results.edn", "history.edn"].map(has), [true, false, false]);
     }
 
     #[test]

@@ -1,0 +1,186 @@
+//! EDN forms, and their text on one line, as Clojure's `pr` prints it.
+
+use std::fmt::{self, Write};
+
+use crate::Value;
+
+/// A value in EDN.
+#[derive(Clone, Debug)]
+pub(super) enum Form<'v> {
+    /// JSON as it is, with vectors, and strings as keys. It is borrowed, since one read can have millions of elements.
+    Data(&'v Value),
+    Integer(u64),
+    Float(f64),
+    /// A keyword, or a string if the name can't be one.
+    Keyword(&'v str),
+    String(&'v str),
+    /// A text that is printed as it is.
+    Literal(&'v str),
+    Collection(Collection, Vec<Form<'v>>),
+    Map(Vec<Entry<'v>>),
+    /// A map behind the name of its class.
+    Record(&'static str, Vec<Entry<'v>>),
+}
+
+/// A key of a map, and its value.
+pub(super) type Entry<'v> = (Form<'v>, Form<'v>);
+
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Collection {
+    List,
+    Vector,
+    Set,
+}
+
+impl Collection {
+    pub(super) fn delimiters(self) -> [&'static str; 2] {
+        match self {
+            Self::List => ["(", ")"],
+            Self::Vector => ["[", "]"],
+            Self::Set => ["#{", "}"],
+        }
+    }
+}
+
+impl Form<'_> {
+    /// Prints it on one line. Unlike `Display`, this makes no dynamic call for each element.
+    pub(super) fn print<W: Write>(&self, out: &mut W) -> fmt::Result {
+        match self {
+            Self::Data(value) => print_data(out, value),
+            Self::Integer(number) => out.write_str(itoa::Buffer::new().format(*number)),
+            Self::Float(number) => print_float(out, *number),
+            Self::Keyword(name) if is_keyword(name) => {
+                out.write_char(':')?;
+                out.write_str(name)
+            }
+            Self::Keyword(text) | Self::String(text) => print_string(out, text),
+            Self::Literal(text) => out.write_str(text),
+            Self::Collection(kind, forms) => {
+                print_all(out, kind.delimiters(), " ", forms, |out, form| form.print(out))
+            }
+            Self::Map(entries) => print_map(out, entries),
+            Self::Record(class, entries) => {
+                write!(out, "#{class}")?;
+                print_map(out, entries)
+            }
+        }
+    }
+
+    /// Appends it to a line.
+    pub(super) fn append(&self, line: &mut String) {
+        self.print(line).expect("a string accepts everything");
+    }
+}
+
+fn print_map<W: Write>(out: &mut W, entries: &[Entry<'_>]) -> fmt::Result {
+    print_all(out, ["{", "}"], ", ", entries, |out, (key, value)| {
+        key.print(out)?;
+        out.write_char(' ')?;
+        value.print(out)
+    })
+}
+
+fn print_data<W: Write>(out: &mut W, value: &Value) -> fmt::Result {
+    match value {
+        Value::Null => out.write_str("nil"),
+        Value::Bool(truth) => write!(out, "{truth}"),
+        Value::Integer(integer) => match integer.as_i64() {
+            Some(small) => out.write_str(itoa::Buffer::new().format(small)),
+            None => write!(out, "{integer}N"),
+        },
+        Value::Float(number) => print_float(out, *number),
+        Value::String(text) => print_string(out, text),
+        Value::List(values) => print_all(out, ["[", "]"], " ", values, print_data),
+        Value::Object(fields) => print_all(out, ["{", "}"], ", ", fields, |out, (name, field)| {
+            print_string(out, name)?;
+            out.write_char(' ')?;
+            print_data(out, field)
+        }),
+    }
+}
+
+fn print_all<W: Write, T>(
+    out: &mut W,
+    [open, close]: [&str; 2],
+    separator: &str,
+    items: impl IntoIterator<Item = T>,
+    print: impl Fn(&mut W, T) -> fmt::Result,
+) -> fmt::Result {
+    out.write_str(open)?;
+    for (position, item) in items.into_iter().enumerate() {
+        if position > 0 {
+            out.write_str(separator)?;
+        }
+        print(out, item)?;
+    }
+    out.write_str(close)
+}
+
+/// Prints a number as Java does: always with a fraction, and with an exponent below 10⁻³ and from 10⁷.
+fn print_float(out: &mut impl Write, number: f64) -> fmt::Result {
+    // As in `history.jsonl`, so that both files have the same history.
+    if !number.is_finite() {
+        return out.write_str("nil");
+    }
+    if number == 0.0 || (1e-3..1e7).contains(&number.abs()) {
+        return write!(out, "{number:?}");
+    }
+
+    let text = format!("{number:E}");
+    out.write_str(&if text.contains('.') { text } else { text.replace('E', ".0E") })
+}
+
+/// Prints a string with the escapes of EDN. Clojure has two more, `\b` and `\f`, which other readers refuse.
+fn print_string(out: &mut impl Write, text: &str) -> fmt::Result {
+    out.write_char('"')?;
+    for character in text.chars() {
+        match character {
+            '"' => out.write_str("\\\""),
+            '\\' => out.write_str("\\\\"),
+            '\n' => out.write_str("\\n"),
+            '\r' => out.write_str("\\r"),
+            '\t' => out.write_str("\\t"),
+            other => out.write_char(other),
+        }?;
+    }
+    out.write_char('"')
+}
+
+/// Whether every reader of EDN takes this for the name of a keyword. Nodes and users' workloads can choose any name.
+fn is_keyword(name: &str) -> bool {
+    name.starts_with(|first: char| first.is_ascii_alphabetic())
+        && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_?!*+.".contains(&byte))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn text(form: &Form<'_>) -> String {
+        let mut line = String::new();
+        form.append(&mut line);
+        line
+    }
+
+    #[test]
+    fn json_is_printed_as_clojure_prints_it() {
+        for (json, edn) in [
+            ("[null, true, -3, []]", "[nil true -3 []]"),
+            ("18446744073709551616", "18446744073709551616N"),
+            ("[0.0, 1.0, 0.001, 9999999.5]", "[0.0 1.0 0.001 9999999.5]"),
+            ("[1e7, -1.25e7, 0.0009, 1e300]", "[1.0E7 -1.25E7 9.0E-4 1.0E300]"),
+            (r#""a \"b\" \\ \n\r\t é""#, r#""a \"b\" \\ \n\r\t é""#),
+            (r#"{"a": {"0": [1]}, "b": {}}"#, r#"{"a" {"0" [1]}, "b" {}}"#),
+        ] {
+            assert_eq!(text(&Form::Data(&json.parse().unwrap())), edn);
+        }
+    }
+
+    #[test]
+    fn a_name_that_is_no_keyword_stays_a_string() {
+        let names = ["final?", "in_reply_to", "G-single", "", "two words", "7", "a}", "a/b/c"];
+        let all = Form::Collection(Collection::Set, names.map(Form::Keyword).into());
+
+        assert_eq!(text(&all), r#"#{:final? :in_reply_to :G-single "" "two words" "7" "a}" "a/b/c"}"#);
+    }
+}

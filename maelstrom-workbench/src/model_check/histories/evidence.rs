@@ -14,8 +14,12 @@ use crate::{
     },
     history::{History, Kind, Operation},
     model_check::{
-        Address, NodeIndex, Oracle, Setup, doubt::Doubt, hashing::FastMap, ids::MessageId,
-        messages::Messages, recording::missing_evidence,
+        Address, NodeIndex, Oracle, Setup,
+        doubt::Doubt,
+        hashing::FastMap,
+        ids::MessageId,
+        messages::Messages,
+        recording::{is_served, missing_evidence},
     },
     workload::Op,
 };
@@ -172,8 +176,7 @@ impl Example {
     }
 
     fn is_served(&self) -> bool {
-        matches!(self.completion, Some(Completion::Ok(_)))
-            || maelstrom_check::checker::model::error_about_state(self.error()).is_some()
+        self.completion.as_ref().is_some_and(|completion| is_served(completion.kind(), self.error()))
     }
 }
 

@@ -7,7 +7,7 @@ mod verdict;
 
 use std::{borrow::Cow, collections::BTreeMap, rc::Rc, time::Duration};
 
-pub(super) use self::verdict::{missing_evidence, missing_in_replay};
+pub(super) use self::verdict::{is_served, missing_evidence, missing_in_replay};
 use super::{
     bounds::ClientPlacement,
     ids::{Address, ClientIndex, MessageId},

@@ -10,10 +10,10 @@ use maelstrom_check::{
 };
 
 use crate::{
-    Run,
+    Run, Value,
     checker::Verdict,
     harness::{operation::malformed_reason, run::Problem},
-    history::{History, Kind, Operation},
+    history::{History, Kind},
     model_check::{Oracle, Setup},
 };
 
@@ -50,9 +50,8 @@ pub(crate) fn missing_in_replay(setup: &Setup, run: &Run, steps: usize) -> Optio
         return None;
     }
 
-    let is_served =
-        |entry: &Operation| entry.kind == Kind::Ok || error_about_state(entry.error.as_ref()).is_some();
-    if !run.history.operations().iter().filter(|entry| !entry.is_final).any(is_served) {
+    let mut entries = run.history.operations().iter().filter(|entry| !entry.is_final);
+    if !entries.any(|entry| is_served(entry.kind, entry.error.as_ref())) {
         return Some("no operation succeeded in this trace".to_owned());
     }
 
@@ -60,6 +59,11 @@ pub(crate) fn missing_in_replay(setup: &Setup, run: &Run, steps: usize) -> Optio
     let mut results = run.check_results.iter().filter(|_| matches!(setup.oracle, Oracle::WholeRun));
     let (_, undecided) = results.find(|(_, result)| result.verdict() == Verdict::Unknown)?;
     Some(undecided.explanation().unwrap_or("the checker can't decide this trace").to_owned())
+}
+
+/// Whether a node served an operation that ended in this way: it succeeded, or its error is about the state.
+pub(crate) fn is_served(kind: Kind, error: Option<&Value>) -> bool {
+    kind == Kind::Ok || error_about_state(error).is_some()
 }
 
 /// Describes the first gap with this verdict that no further step could close.

@@ -138,10 +138,14 @@ impl Bfs {
 
         space.list_actions(state, actions);
         for (position, &action) in actions.iter().enumerate() {
-            let may_skip = !has_end_checks || !space.is_needed_for_ends(state, action, actions);
+            // Asked only of an action that is ignored, since it can apply all the others.
+            let may_skip = |space: &mut StateSpace, may_draw| {
+                !has_end_checks || !space.is_needed_for_ends(state, action, may_draw, actions)
+            };
 
             // Outdated messages stay in flight and can be most of the actions. They are not worth a copy.
-            if may_skip && space.is_needless(state, action) {
+            let is_needless = space.is_needless(state, action);
+            if is_needless && may_skip(space, false) {
                 continue;
             }
 
@@ -150,7 +154,10 @@ impl Bfs {
                 successor.copy_from(state);
                 let applied = space.apply(successor, Choice { action, outcome });
                 outcomes.end = applied.outcomes;
-                if may_skip && applied.is_ignored {
+
+                // A needless action that has come this far is needed for ends.
+                let may_draw = outcome != Outcome::FIRST || applied.outcomes > 1;
+                if applied.is_ignored && !is_needless && may_skip(space, may_draw) {
                     continue;
                 }
 

@@ -8,13 +8,19 @@ use super::{Action, Choice, State, StateSpace};
 use crate::{model_check::ids::MessageId, trace::Outcome};
 
 impl StateSpace {
-    /// Whether some end of a trace would be missed without this action, even if it is ignored.
+    /// Whether some end of a trace would be missed without an action that is ignored. It `may_draw` another outcome.
     ///
     /// An ignored message is delivered at the last moment: before a step that gives it an effect again.
-    pub(crate) fn is_needed_for_ends(&mut self, state: &State, action: Action, all: &[Action]) -> bool {
+    pub(crate) fn is_needed_for_ends(
+        &mut self,
+        state: &State,
+        action: Action,
+        may_draw: bool,
+        all: &[Action],
+    ) -> bool {
         let Action::Deliver(message) = action else { return false };
 
-        !self.ignores(state, message) || all.iter().any(|&other| self.revives(state, other, message))
+        may_draw || all.iter().any(|&other| self.revives(state, other, message))
     }
 
     /// Whether a delivery is ignored, whatever its outcome.

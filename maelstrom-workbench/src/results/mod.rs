@@ -4,7 +4,7 @@
 //! grow while it runs. A run is over when its folder has `results.json`. [`is_running`] distinguishes a run that is still
 //! running from one that was aborted.
 //!
-//! The names in `results.json` are those of Maelstrom 0.2.5. Beside the checkers' results and `valid?`, it has members that
+//! The names in `results.json` are those of Maelstrom 0.2.4. Beside the checkers' results and `valid?`, it has members that
 //! only this workbench knows:
 //!
 //! - [`format-version`](crate::format_version), which holds for the history and the journal, too
@@ -17,10 +17,14 @@
 //!
 //! Maelstrom's checkers `perf` and `timeline` only draw, and have no results here; the report shows the same.
 //!
+//! For scripts that were written for Maelstrom, the folder also has its `results.edn`, `history.edn`, `history.txt` and
+//! `jepsen.log`.
+//!
 //! A simulated run that fails has a folder `shrunk` of the same kind, with a smaller run that fails in the same way, if one
 //! was found. Its results have `shrunk`, the [reduction](crate::shrink::Reduction). Both have `turning-point`, the
 //! [event](crate::turning_point) at which failure became inevitable in the whole run, if it was found.
 
+mod edn;
 mod pretty_json;
 mod recorder;
 mod run_header;

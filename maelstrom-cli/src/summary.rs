@@ -1,6 +1,6 @@
 //! The summary of a test: its verdict, the reasons, and key figures.
 
-use std::fmt::Write;
+use std::{fmt::Write, fs};
 
 use maelstrom_workbench::{
     OperationErrors, Value, checker::Verdict, process::FELL_BEHIND, results, run_report::RunInfo,
@@ -26,7 +26,18 @@ pub(super) fn print(plan: &Plan, outcome: &Outcome) {
         Status::Interrupted(_) => "\nInterrupted.\n",
         Status::Failed => "",
     };
-    print!("{}{closing}", figures(plan, outcome));
+    print!("{}{}{closing}", figures(plan, outcome), maelstroms_results(plan, outcome).unwrap_or_default());
+}
+
+/// Returns the results as Maelstrom prints them, for scripts that search its output. Only compatibility mode has them.
+fn maelstroms_results(plan: &Plan, outcome: &Outcome) -> Option<String> {
+    if !plan.cluster.compat || !matches!(outcome.status, Status::Judged(_)) {
+        return None;
+    }
+
+    let text = fs::read_to_string(outcome.store.path().join("results.edn")).ok()?;
+    let lines: Vec<String> = text.lines().map(printable).collect();
+    Some(format!("\n{}\n", lines.join("\n")))
 }
 
 /// Prints the turning point and the shrunk run of an invalid simulation.

@@ -359,6 +359,17 @@ fn every_link_leads_to_the_files_of_the_last_run() {
 }
 
 #[test]
+fn with_compat_the_results_are_printed_before_the_closing_line() {
+    let sandbox = sandbox!();
+    sandbox.node("$text");
+    let output = sandbox.run(&format!("{SIMULATE_ECHO} --maelstrom-compat")).stdout;
+
+    let results = sandbox.read("store/latest/results.edn");
+    assert!(output.contains(&format!("\n{results}\nEverything looks good!")), "{output}");
+    assert!(!sandbox.run(SIMULATE_ECHO).stdout.contains(":valid?"));
+}
+
+#[test]
 fn a_node_that_crashes_is_a_problem_in_the_results() {
     let sandbox = sandbox!();
     sandbox.script("#!/bin/sh\nexit 3\n");

@@ -17,6 +17,7 @@ use std::{
     process::Command,
 };
 
+pub(crate) use self::node::MAX_LINE;
 use self::{
     host::Host,
     interrupt::Interrupt,

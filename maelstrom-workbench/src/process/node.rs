@@ -23,7 +23,7 @@ use super::{
 };
 
 /// Maximum length of a line on stdout, in bytes.
-pub(super) const MAX_LINE: usize = 64 << 20;
+pub(crate) const MAX_LINE: usize = 64 << 20;
 /// Length from which on a line on stderr is split, in bytes. The log is not affected.
 const MAX_LOG_LINE: usize = 64 << 10;
 /// How long to wait for a killed process to end, as in Maelstrom.

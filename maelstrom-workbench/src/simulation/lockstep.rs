@@ -3,12 +3,14 @@
 //! It works with every program that is built on [`maelstrom::run`]. The program finds `MAELSTROM_LOCKSTEP` in its
 //! environment, and then takes commands instead of messages; `maelstrom`'s module `lockstep` describes them.
 
+mod connection;
+
 use std::{
     cell::RefCell,
     collections::BTreeMap,
-    io::{self, BufRead, BufReader, BufWriter, Write},
+    io,
     path::Path,
-    process::{Child, ChildStdin, ChildStdout, Command, Stdio},
+    process::{Command, Stdio},
     rc::Rc,
     time::Duration,
 };
@@ -16,22 +18,26 @@ use std::{
 use maelstrom::{
     NodeId,
     engine::{BlockingHandler, Failure, LogLine, Output, OutputLine, RuntimeHashes, StateHash, StepUses},
+    storage::Batch,
 };
-use rustix::event::{PollFd, PollFlags, Timespec, poll};
+use serde::de::IgnoredAny;
 
-use super::host::Host;
+use self::connection::{AT_LIMIT, Connection, MAX_STEP_ITEMS, beyond_limit};
+use super::host::{AT_CAPACITY, Host};
 use crate::{
     Run,
     checker::Options,
-    cluster::ClusterOptions,
+    cluster::{ClusterOptions, excerpt},
     format_version::Format,
     harness::node::{NodeHashes, NodeInput, NodeStart, SimulatedNode, StartNode, node_seed},
     model_check::Bounds,
     workload::Workload,
 };
 
-/// The time limit for one step of a program, by the wall clock.
-const STEP_TIMEOUT: Timespec = Timespec { tv_sec: 10, tv_nsec: 0 };
+/// The maximum length of a quotation from a program, in characters.
+const MAX_EXCERPT: usize = 200;
+/// The maximum number of blocking handlers that a run warns of.
+const MAX_BLOCKING_HANDLERS: usize = 100;
 
 /// Runs a program as every node of a simulated cluster. `options.latency.hop` should be
 /// [`SIMULATED_HOP`](crate::network::SIMULATED_HOP).
@@ -53,6 +59,12 @@ pub fn simulate(
     let mut run = Host::new(options, workload, Box::new(move |node| start(node)))?.run(checks);
     run.warnings.extend(blocking.borrow().values().map(ToString::to_string));
     Ok(run)
+}
+
+/// Whether a run has ended at the limit of a step or of a disk. Each rerun would take as long to reach it again.
+#[doc(hidden)]
+pub fn has_hit_limit(run: &Run) -> bool {
+    run.problems.iter().any(|problem| problem.text.ends_with(AT_LIMIT) || problem.text.ends_with(AT_CAPACITY))
 }
 
 /// The kind of cluster that a node is part of.
@@ -85,9 +97,9 @@ pub(super) type BlockingHandlers = Rc<RefCell<BTreeMap<String, BlockingHandler>>
 
 pub(super) struct LockstepProcess {
     name: NodeId,
-    child: Child,
-    commands: BufWriter<ChildStdin>,
-    answers: BufReader<ChildStdout>,
+    connection: Connection,
+    /// The error of an earlier step, after which its answers are out of step.
+    failure: Option<io::Error>,
     epoch: Duration,
     now: Duration,
     deadline: Option<Duration>,
@@ -120,21 +132,15 @@ impl LockstepProcess {
                 (start.untimed_seed(), Rc::default(), Some(command))
             }
         };
-        let mut child = program
-            .env("MAELSTROM_LOCKSTEP", Format::Lockstep.version().to_string())
-            .stdin(Stdio::piped())
-            .stdout(Stdio::piped())
-            .spawn()
-            .map_err(|error| {
-                wrap(&error, format_args!("{} can't be started", program.get_program().display()))
-            })?;
-        let pipes = child.stdin.take().zip(child.stdout.take());
-        let (stdin, stdout) = pipes.expect("both are pipes");
+        program.env("MAELSTROM_LOCKSTEP", Format::Lockstep.version().to_string());
+        let path = program.get_program().display().to_string();
+        let connection = Connection::open(program)
+            .map_err(|error| wrap(&error, format_args!("{path} can't be started")))?;
+
         let mut node = Self {
             name: name.into(),
-            child,
-            commands: BufWriter::new(stdin),
-            answers: BufReader::new(stdout),
+            connection,
+            failure: None,
             epoch: start.epoch,
             now: Duration::ZERO,
             deadline: None,
@@ -152,54 +158,60 @@ impl LockstepProcess {
             .into_iter()
             .chain(fingerprints)
             .chain([format!("start {seed} {}", start.epoch.as_nanos())]);
-        commands.try_for_each(|command| node.step(&command)).map_err(|error| {
-            if error.kind() == io::ErrorKind::Unsupported {
-                return wrap(&error, format_args!("{} can't be simulated", program.get_program().display()));
-            }
+        match commands.try_for_each(|command| node.step(&command)) {
+            Ok(()) => Ok(node),
+            Err(error) => Err(node.explain_failed_start(&path, &error)),
+        }
+    }
 
-            wrap(
-                &error,
-                format_args!(
-                    "{} can't be simulated: it does not support lock step, as programs that use `maelstrom::run` do",
-                    program.get_program().display()
-                ),
-            )
-        })?;
-        Ok(node)
+    fn explain_failed_start(&mut self, path: &str, error: &io::Error) -> io::Error {
+        let refusal = format!("{path} can't be simulated");
+
+        if error.kind() == io::ErrorKind::UnexpectedEof
+            && let Some(status) = self.connection.exit_status().filter(|status| !status.success())
+        {
+            let text =
+                format!("{refusal}: it ended at its start, before it answered in lock step ({status})");
+            return io::Error::new(error.kind(), text);
+        }
+
+        let hint = match error.kind() {
+            io::ErrorKind::Unsupported | io::ErrorKind::QuotaExceeded => "",
+            _ => ": it does not support lock step, as programs that use `maelstrom::run` do",
+        };
+        wrap(error, format_args!("{refusal}{hint}"))
     }
 
     /// Sends a command, and reads the answers to it.
     fn step(&mut self, command: &str) -> io::Result<()> {
+        if self.failure.is_none() {
+            self.failure = self.exchange(command).err();
+        }
+
+        let Some(error) = &self.failure else { return Ok(()) };
+        self.output = Output::default();
+        Err(io::Error::new(error.kind(), error.to_string()))
+    }
+
+    fn exchange(&mut self, command: &str) -> io::Result<()> {
         self.handled = command.starts_with("receive ").then_some(self.received);
         self.received += u64::from(self.handled.is_some());
-        writeln!(self.commands, "{command}")?;
-        self.commands.flush()?;
+        self.connection.send(command)?;
+
         loop {
-            let line = self.read_line()?;
+            let line = self.connection.receive()?;
             if self.answer(&line)? {
                 return Ok(());
             }
         }
     }
 
-    fn read_line(&mut self) -> io::Result<String> {
-        if self.answers.buffer().is_empty() {
-            let mut fds = [PollFd::new(self.answers.get_ref(), PollFlags::IN)];
-            if poll(&mut fds, Some(&STEP_TIMEOUT))? == 0 {
-                return Err(io::Error::new(io::ErrorKind::TimedOut, "no answer within 10 s"));
-            }
-        }
-        let mut line = Vec::new();
-        match self.answers.read_until(b'\n', &mut line)? {
-            0 => Err(io::Error::new(io::ErrorKind::UnexpectedEof, "the program has ended")),
-            _ => Ok(String::from_utf8_lossy(&line).into_owned()),
-        }
-    }
-
     /// Handles one answer. Returns whether it was the last.
     fn answer(&mut self, line: &str) -> io::Result<bool> {
-        let unknown =
-            || io::Error::new(io::ErrorKind::InvalidData, format!("invalid answer `{}`", line.trim_end()));
+        let unknown = || {
+            let quoted = excerpt(line.trim_end(), MAX_EXCERPT).replace(char::is_control, "\u{fffd}");
+            io::Error::new(io::ErrorKind::InvalidData, format!("invalid answer `{quoted}`"))
+        };
         let (word, rest) = line.split_once(' ').unwrap_or((line.trim_end(), ""));
         match word {
             "send" => {
@@ -214,7 +226,7 @@ impl LockstepProcess {
             }
             "version" => Format::Lockstep.check(rest.trim())?,
             "handled" => self.handled = number_or_dash(rest).ok().ok_or_else(unknown)?,
-            "write" => self.output.writes = rest.trim_end().parse().ok().ok_or_else(unknown)?,
+            "write" => self.output.writes = parse_batch(rest)?.ok_or_else(unknown)?,
             "log" => {
                 let text = serde_json::from_str(rest)?;
                 let log = LogLine { time: self.epoch + self.now, node: Some(self.name.clone()), text };
@@ -224,8 +236,12 @@ impl LockstepProcess {
                 let (time, handler) = rest.split_once(' ').ok_or_else(unknown)?;
                 let time = Duration::from_nanos(time.parse().ok().ok_or_else(unknown)?);
                 let handler: String = serde_json::from_str(handler)?;
-                let found = BlockingHandler { handler: handler.clone(), time };
-                self.blocking.borrow_mut().entry(handler).or_insert(found);
+                let handler = excerpt(&handler, MAX_EXCERPT).into_owned();
+
+                let mut blocking = self.blocking.borrow_mut();
+                if blocking.len() < MAX_BLOCKING_HANDLERS {
+                    blocking.entry(handler.clone()).or_insert(BlockingHandler { handler, time });
+                }
             }
             "state" => self.state = serde_json::from_str(rest)?,
             "fingerprint" => {
@@ -311,12 +327,15 @@ impl SimulatedNode for LockstepProcess {
     }
 }
 
-impl Drop for LockstepProcess {
-    fn drop(&mut self) {
-        // A program that hangs does not exit at the end of its input.
-        let _ = self.child.kill();
-        let _ = self.child.wait();
+/// Returns `None` if the text is no batch.
+fn parse_batch(text: &str) -> io::Result<Option<Batch>> {
+    // Small records take many times the memory of their text, so they are counted first.
+    let count = || serde_json::from_str::<Vec<IgnoredAny>>(text).map_or(0, |records| records.len());
+    if text.len() > MAX_STEP_ITEMS && count() > MAX_STEP_ITEMS {
+        return Err(beyond_limit(format_args!("more than {MAX_STEP_ITEMS} records to store")));
     }
+
+    Ok(text.trim_end().parse().ok())
 }
 
 fn parse_hashes(json: &str) -> serde_json::Result<Option<NodeHashes>> {

@@ -2,24 +2,19 @@
 
 mod disk;
 mod node;
+mod recent;
 
-use std::{
-    any::Any,
-    cell::RefCell,
-    collections::{BTreeSet, VecDeque},
-    io,
-    rc::Rc,
-    time::Duration,
-};
+use std::{any::Any, cell::RefCell, collections::BTreeSet, io, rc::Rc, time::Duration};
 
 use maelstrom::engine::{LogLine, Output, OutputLine};
 
-use self::node::HostedNode;
+pub(super) use self::disk::AT_CAPACITY;
+use self::{node::HostedNode, recent::Recent};
 use super::scenario::ScenarioRun;
 use crate::{
     NodeState, Run,
     checker::Options,
-    cluster::{Action, Cluster, ClusterOptions, Delivery},
+    cluster::{Action, Cluster, ClusterOptions, Delivery, excerpt},
     harness::{
         node::{NodeInput, NodePast, NodeStart, SIMULATED_EPOCH, SimulatedNode, node_seed},
         properties::PropertyViolation,
@@ -35,6 +30,10 @@ use crate::{
 const MAX_LOG_LINES: usize = 10_000;
 /// The maximum number of states that a run keeps. Older ones are dropped.
 const MAX_STATES: usize = 5_000;
+/// The number of failures of nodes, such as panics, at which a run ends.
+const MAX_FAILURES: usize = 10_000;
+/// The maximum length of a failure's text, in characters.
+const MAX_FAILURE_CHARS: usize = 4_000;
 /// The maximum number of steps at the same virtual time. Only a livelock has more.
 const MAX_STEPS_AT_ONCE: u32 = 100_000;
 
@@ -58,13 +57,14 @@ pub(crate) struct Host<'h> {
     deadlines: BTreeSet<(Duration, usize)>,
     output: Output,
     actions: Vec<Action>,
-    logs: VecDeque<LogLine>,
+    logs: Recent<LogLine>,
+    failures: usize,
     redraw: Option<(Duration, u64)>,
     /// The other seed, once the run draws from it.
     other_seed: Option<u64>,
     /// The time after which it is left.
     until: Duration,
-    states: VecDeque<NodeState>,
+    states: Recent<NodeState>,
     now: Duration,
 }
 
@@ -81,7 +81,7 @@ impl<'h> Host<'h> {
             redraw: options.redraw,
             other_seed: None,
             until: Duration::MAX,
-            states: VecDeque::new(),
+            states: Recent::new(MAX_STATES, |state| &mut state.text),
             cluster: Cluster::new(options, workload),
             names,
             start,
@@ -91,7 +91,8 @@ impl<'h> Host<'h> {
             deadlines: BTreeSet::new(),
             output: Output::default(),
             actions: Vec::new(),
-            logs: VecDeque::new(),
+            logs: Recent::new(MAX_LOG_LINES, |line| &mut line.text),
+            failures: 0,
             now: Duration::ZERO,
         };
         for node in 0..host.nodes.len() {
@@ -104,7 +105,7 @@ impl<'h> Host<'h> {
     pub(crate) fn run(self, options: &Options) -> Run {
         let Self { mut cluster, now, logs, states, .. } = self.run_to_end();
         cluster.run.duration = now;
-        (cluster.run.logs, cluster.run.states) = (logs.into(), states.into());
+        (cluster.run.logs, cluster.run.states) = (logs.into_vec(), states.into_vec());
         Run::judge(cluster, options)
     }
 
@@ -321,13 +322,14 @@ impl<'h> Host<'h> {
             Ok(state) => state,
             Err(error) => return self.give_up(node, &error),
         };
-        self.states.extend(state.map(|text| NodeState { time: self.now, node, cause, text }));
-        if self.states.len() > MAX_STATES {
-            self.states.pop_front();
+        if let Some(text) = state {
+            self.states.push(NodeState { time: self.now, node, cause, text });
         }
         stepped.take_output(&mut self.output);
-        if !self.output.writes.is_empty() {
-            hosted.disk.write(std::mem::take(&mut self.output.writes));
+        if !self.output.writes.is_empty()
+            && let Err(error) = hosted.disk.write(std::mem::take(&mut self.output.writes))
+        {
+            return self.give_up(node, &error);
         }
         for ((dest, line), OutputLine { handled, .. }) in self.output.messages().zip(&self.output.lines) {
             // This may be the message of a timer that was kept back until the end of the set-up, which was this step.
@@ -343,11 +345,10 @@ impl<'h> Host<'h> {
         }
         // A node that was restarted with a wrong clock knows no other time.
         let time = SIMULATED_EPOCH + self.now;
-        self.logs.extend(self.output.logs.drain(..).map(|line| LogLine { time, ..line }));
-        self.logs.drain(..self.logs.len().saturating_sub(MAX_LOG_LINES));
-        for failure in self.output.failures.drain(..) {
-            self.cluster.problem(format!("{} {failure}", self.names[node]));
+        for line in self.output.logs.drain(..) {
+            self.logs.push(LogLine { time, ..line });
         }
+        self.report_failures(node);
         if let Some(observer) = &mut self.observer
             && self.cluster.has_begun()
             && !self.cluster.is_done()
@@ -361,6 +362,19 @@ impl<'h> Host<'h> {
         }
         if let Some(past) = &mut self.nodes[node].past {
             past.inputs.push((now, input));
+        }
+    }
+
+    /// Makes problems of the failures in a node's output.
+    fn report_failures(&mut self, node: usize) {
+        for failure in self.output.failures.drain(..).take(MAX_FAILURES - self.failures) {
+            let text = format!("{} {failure}", self.names[node]);
+            self.cluster.problem(excerpt(&text, MAX_FAILURE_CHARS).into_owned());
+
+            self.failures += 1;
+            if self.failures == MAX_FAILURES {
+                self.cluster.give_up(format!("the nodes have failed {MAX_FAILURES} times, so the run ends"));
+            }
         }
     }
 

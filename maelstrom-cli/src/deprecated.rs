@@ -67,11 +67,11 @@ pub(super) fn run(command: Command) -> Result<Status, Failure> {
         Command::Sweep(arguments) => {
             warn("sweep", "test --seeds A..B");
             let Sweep { test, seeds, shard, output, table } = *arguments;
-            sweep::run(&test, &sweep::Sweep { seeds: Some(seeds), shard, output, table })
+            sweep::run(&test, &sweep::Sweep { seeds: Some(seeds), shard, output, table, jobs: None }, None)
         }
         Command::Shrink(arguments) => {
             warn("shrink", "test --shrink");
-            test::run_and_shrink(&arguments)
+            test::run_and_shrink(&arguments, None, None)
         }
         Command::Show(StoredRun { run, store }) => {
             warn("show", "explain");

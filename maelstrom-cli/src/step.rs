@@ -13,6 +13,7 @@ use maelstrom_workbench::{
 use crate::{
     Failure, Status,
     arguments::{ArgErrors, program},
+    test::lock_step,
 };
 
 /// Arguments of `step`.
@@ -50,6 +51,7 @@ pub(super) fn run(step: &Step) -> Result<Status, Failure> {
     errors.into_result()?;
     let nodes = (0..nodes).map(|node| format!("n{node}"));
     let program = program::find(&step.bin)?;
+    lock_step::require(&step.bin, &step.node_args, lock_step::STEP)?;
     let workload = workload.expect("there was no error").create(TxnOptions::default());
     let program = Program::new(
         program,

@@ -4,19 +4,21 @@ mod every_order;
 mod execute;
 pub(crate) mod figures;
 mod find;
+pub(crate) mod lock_step;
 mod progress;
+mod real_time;
 pub(crate) mod sweep;
 mod watcher;
 
 use std::{path::Path, time::Duration};
 
-use clap::Args;
+use clap::{ArgGroup, Args};
 use maelstrom_workbench::{checker::Verdict, shrink::Effort, workload};
 
 pub(crate) use self::execute::{Outcome, execute};
 use self::{
     every_order::{OrderOptions, Traces},
-    execute::{context, run_info, simulate},
+    execute::{Diagnosing, context, execute_with, run_info, simulate},
     find::SearchOptions,
     sweep::Sweep,
 };
@@ -32,11 +34,13 @@ pub(crate) const BRIEF: Effort = Effort { runs: 150, steps: 50_000 };
 /// Arguments of `test`.
 #[derive(Debug, Args)]
 #[command(allow_negative_numbers = true, args_override_self = true)]
+#[command(group = ArgGroup::new("limited").args(["find", "every_order", "seeds", "shrink"]).multiple(true))]
+#[command(group = ArgGroup::new("parallel").args(["seeds", "shrink"]))]
 pub(crate) struct Arguments {
     #[command(flatten)]
     test: Test,
 
-    /// Simulate the run, and spend more effort on shrinking it if it fails
+    /// Shrink the run thoroughly if it fails: simulated if the program can be, else in real time
     #[arg(long, conflicts_with_all = ["seeds", "table"])]
     shrink: bool,
 
@@ -60,12 +64,16 @@ enum Mode<'a> {
 }
 
 impl Arguments {
+    fn search_time(&self) -> Option<Duration> {
+        self.find.search_time.map(Duration::from_secs)
+    }
+
     fn mode(&self) -> Mode<'_> {
         if self.sweep.seeds.is_some() || self.sweep.table.is_some() {
             Mode::Sweep
         } else if let Some(runs) = self.find.find {
             Mode::RandomizedSearch { runs }
-        } else if let Some(traces) = self.orders.traces(self.find.search_time.map(Duration::from_secs)) {
+        } else if let Some(traces) = self.orders.traces(self.search_time()) {
             Mode::ModelCheck(traces)
         } else if self.shrink {
             Mode::Shrink
@@ -79,21 +87,37 @@ pub(crate) fn run(arguments: &Arguments) -> Result<Status, Failure> {
     let test = &arguments.test;
 
     match arguments.mode() {
-        Mode::Run => run_tests(plan(test)?, BRIEF),
-        Mode::Shrink => run_and_shrink(test),
-        Mode::Sweep => sweep::run(test, &arguments.sweep),
+        Mode::Run => run_tests(plan(test)?, Diagnosing::with(BRIEF)),
+        Mode::Shrink => run_and_shrink(test, arguments.search_time(), arguments.sweep.jobs),
+        Mode::Sweep => sweep::run(test, &arguments.sweep, arguments.search_time()),
         Mode::RandomizedSearch { runs } => find::run(test, runs, &arguments.find),
-        Mode::ModelCheck(traces) => every_order::run(test, traces),
+        Mode::ModelCheck(traces) => {
+            let is_replay = matches!(traces, Traces::File(_));
+            lock_step::require_for(
+                test,
+                if is_replay { lock_step::IN_ORDER } else { lock_step::EVERY_ORDER },
+            )?;
+            every_order::run(test, traces)
+        }
     }
 }
 
-/// Simulates a test, and shrinks a failing run thoroughly.
-pub(crate) fn run_and_shrink(test: &Test) -> Result<Status, Failure> {
-    run_tests(plan(&Test { simulate: true, ..test.clone() })?, Effort::THOROUGH)
+/// Runs a test, and shrinks a failing run thoroughly. `jobs` is the number of runs at a time, in real time.
+pub(crate) fn run_and_shrink(
+    test: &Test,
+    time_limit: Option<Duration>,
+    jobs: Option<u16>,
+) -> Result<Status, Failure> {
+    let plan = plan(&lock_step::simulated_if_possible(test)?)?;
+    if !plan.test.simulate {
+        real_time::announce(&plan);
+    }
+
+    run_tests(plan, Diagnosing { effort: Effort::THOROUGH, is_requested: true, time_limit, jobs })
 }
 
 /// Runs a test as often as requested, up to the first that is not valid.
-fn run_tests(mut plan: Plan, effort: Effort) -> Result<Status, Failure> {
+fn run_tests(mut plan: Plan, diagnosing: Diagnosing) -> Result<Status, Failure> {
     if plan.test.options.ignored.leave_db_running {
         eprintln!("--leave-db-running has no effect: nodes always end with the test");
     }
@@ -103,11 +127,20 @@ fn run_tests(mut plan: Plan, effort: Effort) -> Result<Status, Failure> {
             println!("test {count} of {}", plan.test_count);
         }
 
-        let outcome = execute(&plan, effort)?;
+        let outcome = execute_with(&plan, diagnosing)?;
+        let is_invalid = outcome.status == Status::Judged(Verdict::Invalid);
+
+        let mut signal = None;
+        if is_invalid && diagnosing.is_requested && !plan.test.simulate {
+            signal = real_time::shrink(&plan, &outcome, diagnosing);
+        }
         summary::print_diagnosis(&plan, &outcome);
         summary::print(&plan, &outcome);
 
-        if plan.test.simulate && outcome.status == Status::Judged(Verdict::Invalid) {
+        if let Some(signal) = signal {
+            return Ok(Status::Interrupted(signal));
+        }
+        if plan.test.simulate && is_invalid {
             open_debugger(&plan, &outcome);
         }
         if outcome.status != Status::Judged(Verdict::Valid) {

@@ -21,6 +21,7 @@ use maelstrom_workbench::{
     lockstep,
     nemesis::Nemesis,
     network::{Distribution, Latency, SIMULATED_HOP},
+    process::{ProgramKind, probe},
     workload::Broadcast,
 };
 
@@ -38,6 +39,7 @@ fn main() {
         a_program_that_ends_makes_the_run_invalid,
         a_program_that_does_not_support_lock_step_is_a_clear_error,
         a_missing_program_is_a_clear_error,
+        a_program_on_the_runtime_is_recognised_behind_a_slow_wrapper,
     ]);
 }
 
@@ -278,4 +280,14 @@ fn a_missing_program_is_a_clear_error() {
         &Options::default(),
     );
     assert!(result.unwrap_err().to_string().starts_with("/no/such/program can't be started"));
+}
+
+fn a_program_on_the_runtime_is_recognised_behind_a_slow_wrapper() {
+    let program = env::current_exe().unwrap().display().to_string();
+
+    for before in ["", "sleep 2;", "echo starting; cat |"] {
+        let script = format!("{before} NODE_UNDER_TEST=gossip \"$0\"");
+        let kind = probe(Path::new("/bin/sh"), &["-c".to_owned(), script, program.clone()]);
+        assert_eq!(kind.unwrap(), ProgramKind::LockStep, "{before}");
+    }
 }

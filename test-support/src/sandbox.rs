@@ -78,6 +78,12 @@ impl Sandbox {
         self.script(&NODE.replace("ECHO", echo));
     }
 
+    /// Writes the program `node`, an echo node without lock step. It runs `before` on each `$line` first.
+    pub fn ordinary_node(&self, echo: &str, before: &str) {
+        let ordinary = NODE.replace(r#"if [ -z "$MAELSTROM_LOCKSTEP" ]"#, &format!("{before}\n    if true"));
+        self.script(&ordinary.replace("ECHO", echo));
+    }
+
     /// Writes the program `node`.
     pub fn script(&self, script: &str) {
         let path = self.path().join("node");

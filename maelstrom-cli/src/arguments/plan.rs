@@ -280,7 +280,10 @@ fn nemeses(
         };
         let Some(kind) = errors.check(option, name.parse::<FaultKind>()) else { continue };
         if kind == FaultKind::Clock && !test.simulate {
-            errors.add(option, "clock skew needs --simulate");
+            errors.add(
+                option,
+                "`clock` needs --simulate and a program built on `maelstrom::run`: for other programs, use `pause`",
+            );
         }
         if nemeses.iter().any(|nemesis| nemesis.kind() == kind) {
             errors.add(option, &format!("`{name}` is given twice"));

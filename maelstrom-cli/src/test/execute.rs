@@ -1,6 +1,12 @@
 //! One run of a test: hosted, diagnosed if it is a failing simulation, and stored.
 
-use std::{io, path::Path, process::Stdio, sync::Arc, time::SystemTime};
+use std::{
+    io,
+    path::Path,
+    process::Stdio,
+    sync::Arc,
+    time::{Duration, Instant, SystemTime},
+};
 
 use maelstrom_workbench::{
     Run, Value,
@@ -8,14 +14,14 @@ use maelstrom_workbench::{
     cluster::ClusterOptions,
     diagnose::{Budget, Destination, Diagnosis, FailingRun, Journal, Simulator, StoreError},
     lockstep,
-    process::{self, Processes},
+    process::{self, Crash, Processes},
     results::{RunHeader, Store},
     run_report::RunInfo,
     shrink::Effort,
     workload::Workload,
 };
 
-use super::{progress::Progress, watcher::Watcher};
+use super::{lock_step, progress::Progress, watcher::Watcher};
 use crate::{
     Status,
     arguments::{Plan, command_line},
@@ -29,14 +35,40 @@ pub(crate) struct Outcome {
     /// Empty, unless it is a failing simulation.
     pub(crate) diagnosis: Diagnosis,
     pub(crate) store: Store,
+    /// The processes that ended by themselves.
+    pub(super) crashes: Vec<Crash>,
+}
+
+/// How much to spend on a run that fails.
+#[derive(Clone, Copy)]
+pub(super) struct Diagnosing {
+    /// The effort for a simulation.
+    pub(super) effort: Effort,
+    /// Whether the user has asked for it, and so accepts reruns that take real time.
+    pub(super) is_requested: bool,
+    pub(super) time_limit: Option<Duration>,
+    /// The number of runs at a time, in real time.
+    pub(super) jobs: Option<u16>,
+}
+
+impl Diagnosing {
+    pub(super) fn with(effort: Effort) -> Self {
+        Self { effort, is_requested: false, time_limit: None, jobs: None }
+    }
 }
 
 /// Runs one test, and stores its results. Fails if it could not be run. The effort is for its diagnosis.
 pub(crate) fn execute(plan: &Plan, effort: Effort) -> io::Result<Outcome> {
+    execute_with(plan, Diagnosing::with(effort))
+}
+
+pub(super) fn execute_with(plan: &Plan, diagnosing: Diagnosing) -> io::Result<Outcome> {
     let test = &plan.test;
     let program = test.program()?;
-    let store = Store::create(&test.store, plan.workload.name(), SystemTime::now())
-        .map_err(|error| context(&error, &format!("{}: no directory for results", test.store.display())))?;
+    if test.simulate {
+        lock_step::require_for(test, lock_step::of_simulation(test))?;
+    }
+    let store = create_store(&test.store, plan)?;
 
     let (hosted, journal) = host(plan, &program, &store).inspect_err(|error| {
         // The directory shows the error as well, if it can be written.
@@ -52,9 +84,17 @@ pub(crate) fn execute(plan: &Plan, effort: Effort) -> io::Result<Outcome> {
         None => Status::Judged(run.verdict()),
     };
 
-    let stored = if test.simulate && run.verdict() != Verdict::Valid {
-        let shrinking = (status == Status::Judged(Verdict::Invalid)).then_some(effort);
-        diagnose(plan, &run, &store, Budget { turning_point: effort, shrinking })
+    let is_diagnosed = test.simulate
+        && run.verdict() != Verdict::Valid
+        && (diagnosing.is_requested || !lockstep::has_hit_limit(&run));
+    let stored = if is_diagnosed {
+        let Diagnosing { effort, time_limit, .. } = diagnosing;
+        let budget = Budget {
+            turning_point: effort,
+            shrinking: (status == Status::Judged(Verdict::Invalid)).then_some(effort),
+            deadline: time_limit.and_then(|limit| Instant::now().checked_add(limit)),
+        };
+        diagnose(plan, &run, &store, budget)
     } else {
         store.write(&run, interrupted, run_info(plan)).map(|()| Diagnosis::default())
     };
@@ -64,7 +104,13 @@ pub(crate) fn execute(plan: &Plan, effort: Effort) -> io::Result<Outcome> {
     let diagnosis = stored
         .map_err(|error| context(&error, &format!("{}: results can't be written", store.path().display())))?;
 
-    Ok(Outcome { run, status, diagnosis, store })
+    Ok(Outcome { run, status, diagnosis, store, crashes })
+}
+
+/// Creates the folder of a run below `root`.
+pub(super) fn create_store(root: &Path, plan: &Plan) -> io::Result<Store> {
+    Store::create(root, plan.workload.name(), SystemTime::now())
+        .map_err(|error| context(&error, &format!("{}: no directory for results", root.display())))
 }
 
 /// Diagnoses a failing simulation. Fails if the run itself can't be stored.
@@ -126,15 +172,7 @@ fn host(plan: &Plan, program: &Path, store: &Store) -> io::Result<(process::Outc
             return Ok(process::Outcome { run, crashes: Vec::new(), interrupted: None });
         }
 
-        let mut processes = Processes::new(program.to_owned(), cluster, workload)
-            .arguments(&test.node_args)
-            .node_logs(std::path::absolute(store.node_logs())?)
-            .data(std::path::absolute(store.data())?)
-            .checks(plan.checks);
-        if test.options.log_stderr {
-            processes = processes.echo_stderr();
-        }
-        processes.run()
+        processes(plan, program, cluster, store)?.run()
     })?;
 
     if test.simulate && test.options.log_stderr {
@@ -145,6 +183,22 @@ fn host(plan: &Plan, program: &Path, store: &Store) -> io::Result<(process::Outc
         }
     }
     Ok((outcome, watcher.recorder.finish()))
+}
+
+/// Returns a run of processes whose logs and data go to the store.
+pub(super) fn processes<'p>(
+    plan: &'p Plan,
+    program: &Path,
+    cluster: ClusterOptions,
+    store: &Store,
+) -> io::Result<Processes<'p>> {
+    let processes = Processes::new(program, cluster, &*plan.workload)
+        .arguments(&plan.test.node_args)
+        .node_logs(std::path::absolute(store.node_logs())?)
+        .data(std::path::absolute(store.data())?)
+        .checks(plan.checks);
+
+    Ok(if plan.test.options.log_stderr { processes.echo_stderr() } else { processes })
 }
 
 pub(super) fn context(error: &io::Error, what: &str) -> io::Error {

@@ -5,7 +5,7 @@ use std::{process::Stdio, time::Duration};
 use clap::Args;
 use maelstrom_workbench::{checker::Verdict, search::Search, shrink::Effort};
 
-use super::{plan, run_tests, simulate};
+use super::{Diagnosing, lock_step, plan, run_tests, simulate};
 use crate::{Failure, Status, arguments::Test};
 
 /// The options of `test` for a search.
@@ -19,8 +19,9 @@ pub(super) struct SearchOptions {
     #[arg(long, value_name = "F1,F2", help_heading = SEARCH, requires = "find")]
     survives: Option<String>,
 
-    /// Time limit of randomized search or model checking [default for model checking: 60]
-    #[arg(long, value_name = "SECONDS", help_heading = SEARCH, requires = "search")]
+    /// Time limit of --find, --every-order, --seeds or --shrink [default: 60 for model checking; in real time 300, or
+    /// ten times --time-limit if that is more]
+    #[arg(long, value_name = "SECONDS", help_heading = SEARCH, requires = "limited")]
     pub(super) search_time: Option<u64>,
 }
 
@@ -38,6 +39,8 @@ pub(super) fn run(test: &Test, runs: u64, options: &SearchOptions) -> Result<Sta
         survives: plan.parse_faults("--survives", options.survives.as_deref())?,
     };
 
+    lock_step::require_for(test, lock_step::FIND)?;
+
     let found = search.run(&plan.cluster, &|options| simulate(&plan, Stdio::null, options))?;
     if found.run.verdict() == Verdict::Valid {
         found.run.all_warnings().iter().for_each(|warning| eprintln!("warning: {warning}"));
@@ -51,5 +54,5 @@ pub(super) fn run(test: &Test, runs: u64, options: &SearchOptions) -> Result<Sta
     } else {
         println!("run {} of the search fails:\n", found.runs);
     }
-    run_tests(plan.of_found(found), EFFORT)
+    run_tests(plan.of_found(found), Diagnosing::with(EFFORT))
 }

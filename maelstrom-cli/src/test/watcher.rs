@@ -18,9 +18,9 @@ use super::progress::Progress;
 use crate::arguments::Options;
 
 /// The time between two updates of the progress line on a terminal.
-const TERMINAL_INTERVAL: Duration = Duration::from_millis(200);
+pub(super) const TERMINAL_INTERVAL: Duration = Duration::from_millis(200);
 /// The time between two progress lines elsewhere.
-const LOG_INTERVAL: Duration = Duration::from_secs(10);
+pub(super) const LOG_INTERVAL: Duration = Duration::from_secs(10);
 
 #[derive(Debug)]
 pub(crate) struct Watcher {

@@ -220,7 +220,8 @@ fn a_program_gets_only_the_lock_step_commands_that_its_release_knows() {
     }
 
     let known = "stored fingerprints start receive advance clock seed state step fingerprint";
-    for line in sandbox.read("commands").lines() {
+    // A program that starts slowly also gets an `init`, to see whether it is an ordinary node.
+    for line in sandbox.read("commands").lines().filter(|line| !line.starts_with("1 {")) {
         assert!(known.split(' ').any(|command| line == format!("1 {command}")), "{line}");
     }
 }

@@ -7,7 +7,7 @@
 
 mod store;
 
-use std::{fmt, io};
+use std::{fmt, io, time::Instant};
 
 pub use self::store::{Destination, Journal, StoreError};
 use crate::{
@@ -47,6 +47,8 @@ pub struct Budget {
     pub turning_point: Effort,
     /// The effort for shrinking, if the run is to be shrunk.
     pub shrinking: Option<Effort>,
+    /// The time after which neither search begins a run. With one, the result depends on the machine.
+    pub deadline: Option<Instant>,
 }
 
 /// The findings about a failing run. They are complete even if they could not be stored.
@@ -63,7 +65,15 @@ pub struct Diagnosis {
 impl FailingRun<'_> {
     /// Diagnoses the run, and stores it with the findings if there is a destination.
     pub fn diagnose(&self, budget: Budget, destination: Option<&Destination<'_>>) -> Diagnosis {
-        let turning_point = self.turning_point(budget.turning_point);
+        let is_late = || budget.deadline.is_some_and(|deadline| Instant::now() >= deadline);
+        let limited = FailingRun {
+            run: self.run,
+            options: self.options.clone(),
+            simulator: &Limited { simulator: self.simulator, is_late: &is_late },
+        };
+
+        // Runs that were not made would count as runs that passed.
+        let turning_point = limited.turning_point(budget.turning_point).filter(|_| !is_late());
 
         // Shrinking can take minutes. A user who interrupts it still has the whole run.
         let mut stored = Ok(());
@@ -71,7 +81,7 @@ impl FailingRun<'_> {
             stored = destination.write_run(self, turning_point.as_ref()).map_err(StoreError::Run);
         }
 
-        let shrunk = budget.shrinking.and_then(|effort| self.shrink(effort));
+        let shrunk = budget.shrinking.and_then(|effort| limited.shrink(effort));
 
         if stored.is_ok()
             && let Some(destination) = destination
@@ -94,6 +104,22 @@ impl FailingRun<'_> {
         let mut rerun = |options| self.simulator.rerun(options).ok();
 
         shrink::shrink(self.run, &options, self.simulator.workload(), effort, &mut rerun)
+    }
+}
+
+/// A simulator that makes no run after a deadline.
+struct Limited<'a> {
+    simulator: &'a dyn Simulator,
+    is_late: &'a dyn Fn() -> bool,
+}
+
+impl Simulator for Limited<'_> {
+    fn workload(&self) -> &dyn Workload {
+        self.simulator.workload()
+    }
+
+    fn rerun(&self, options: ClusterOptions) -> io::Result<Run> {
+        if (self.is_late)() { Err(io::ErrorKind::TimedOut.into()) } else { self.simulator.rerun(options) }
     }
 }
 

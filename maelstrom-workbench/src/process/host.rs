@@ -2,6 +2,7 @@
 
 use std::{
     io,
+    sync::atomic::{AtomicBool, Ordering},
     time::{Duration, Instant},
 };
 
@@ -75,8 +76,8 @@ impl<'w, 'h> Host<'w, 'h> {
         })
     }
 
-    /// Runs until the cluster is done, or a signal comes. Returns the cluster, the crashes, and the signal.
-    pub(super) fn run(mut self) -> io::Result<(Cluster<'w>, Vec<Crash>, Option<i32>)> {
+    /// Runs until the cluster is done, a signal comes or `stop` is set. Returns the cluster, the crashes, and the signal.
+    pub(super) fn run(mut self, stop: &AtomicBool) -> io::Result<(Cluster<'w>, Vec<Crash>, Option<i32>)> {
         self.cluster.start();
         let signal = loop {
             self.advance();
@@ -85,7 +86,7 @@ impl<'w, 'h> Host<'w, 'h> {
             }
             let ready = self.wait()?;
             let signal = self.interrupt.signal();
-            if signal.is_some() {
+            if signal.is_some() || stop.load(Ordering::Relaxed) {
                 break signal;
             }
             for (node, pipe) in ready {

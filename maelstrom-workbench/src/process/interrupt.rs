@@ -24,7 +24,7 @@ const SIGNALS: [i32; 3] = [SIGINT, SIGTERM, SIGHUP];
 
 /// Handles signals during a run. Outside of runs they end the program, as usual.
 #[derive(Debug)]
-pub(super) struct Interrupt {
+pub struct Interrupt {
     /// Becomes readable upon a signal.
     pipe: PipeReader,
     signal: Arc<AtomicUsize>,
@@ -32,7 +32,12 @@ pub(super) struct Interrupt {
 }
 
 impl Interrupt {
-    pub(super) fn new() -> io::Result<Self> {
+    /// Handles signals until it is dropped.
+    ///
+    /// # Errors
+    /// If there is no file descriptor left.
+    #[expect(clippy::missing_panics_doc, reason = "the numbers of the signals are constants")]
+    pub fn new() -> io::Result<Self> {
         // Registering the writer makes it non-blocking, so that a handler never waits.
         let (reader, writer) = io::pipe()?;
         let signal = Arc::new(AtomicUsize::new(0));
@@ -57,7 +62,7 @@ impl Interrupt {
     }
 
     /// Returns the signal, if there was one.
-    pub(super) fn signal(&self) -> Option<i32> {
+    pub fn signal(&self) -> Option<i32> {
         let signal = self.signal.load(Ordering::Relaxed);
         i32::try_from(signal).ok().filter(|signal| *signal != 0)
     }

@@ -9,19 +9,25 @@ mod input;
 mod interrupt;
 mod lines;
 mod node;
+mod probe;
 
 use std::{
     ffi::OsString,
     fmt, fs, io,
     path::{Path, PathBuf},
     process::Command,
+    sync::{Arc, atomic::AtomicBool},
 };
 
 pub(crate) use self::node::MAX_LINE;
 use self::{
     host::Host,
-    interrupt::Interrupt,
     node::{NodeProcess, context},
+};
+#[doc(hidden)]
+pub use self::{
+    interrupt::Interrupt,
+    probe::{ProgramKind, probe},
 };
 use crate::{
     Run,
@@ -63,6 +69,7 @@ pub struct Processes<'w> {
     data: Option<PathBuf>,
     input_limit: usize,
     echo_stderr: bool,
+    stop: Arc<AtomicBool>,
     options: ClusterOptions,
     workload: &'w dyn Workload,
     checks: Options,
@@ -113,6 +120,7 @@ impl<'w> Processes<'w> {
             data: None,
             input_limit: MAX_QUEUED_BYTES,
             echo_stderr: false,
+            stop: Arc::default(),
             checks: Options::default().compat(options.compat),
             options,
             workload,
@@ -156,6 +164,14 @@ impl<'w> Processes<'w> {
         self
     }
 
+    /// Ends the run early once another thread sets this flag. Its history so far is checked, as after a signal.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn stop_on(mut self, flag: Arc<AtomicBool>) -> Self {
+        self.stop = flag;
+        self
+    }
+
     /// Sets the options of the checkers.
     #[must_use]
     pub fn checks(mut self, checks: Options) -> Self {
@@ -178,7 +194,7 @@ impl<'w> Processes<'w> {
         let cluster = Cluster::new(self.options.clone(), self.workload);
         let start = |node, is_restart| self.start_node(&program, node, is_restart);
         let host = Host::new(cluster, Box::new(start), &interrupt)?;
-        let (cluster, crashes, interrupted) = host.run()?;
+        let (cluster, crashes, interrupted) = host.run(&self.stop)?;
         // All nodes have ended, so a signal may end the program.
         drop(interrupt);
         let mut run = Run::judge(cluster, &self.checks);

@@ -5,15 +5,21 @@
 //! ("Simplifying and isolating failure-inducing input", Zeller and Hildebrandt, 2002), then nodes, clients and time. This
 //! repeats until nothing more can be removed. Most failures need only the operations that the checker names, so these are
 //! tried first.
+//!
+//! Runs of processes are too slow and too flaky for that order, and have their own: see `real_time.rs`.
 
+mod changes;
 mod description;
 mod failure;
+mod real_time;
 mod smaller_schedules;
 
 use std::{fmt, sync::Arc, time::Duration};
 
 pub use self::description::{Reduction, Size, describe};
 pub(crate) use self::failure::Failure;
+#[doc(hidden)]
+pub use self::real_time::{Attempt, RealTimeSearch};
 use self::smaller_schedules::{with_faults, with_operations};
 use crate::{
     Run, Schedule,
@@ -110,7 +116,6 @@ impl Search<'_> {
         if self.is_exhausted() {
             return false;
         }
-        self.runs += 1;
         let options = ClusterOptions {
             nodes: schedule.nodes.clone(),
             concurrency: schedule.concurrency,
@@ -121,6 +126,7 @@ impl Search<'_> {
             ..self.options.clone()
         };
         let Some(run) = (self.rerun)(options.clone()) else { return false };
+        self.runs += 1;
         self.steps += run.steps;
         let is_alike = self.failure.is_in(&run);
         if is_alike {

@@ -17,8 +17,20 @@ pub fn for_each<J, B: Send>(
     jobs: impl Iterator<Item = J> + Send,
     work: impl Fn(J) -> ControlFlow<B> + Sync,
 ) -> ControlFlow<B> {
+    for_each_on(cores(), jobs, work)
+}
+
+/// Like [`for_each`], with this many jobs at a time.
+///
+/// # Panics
+/// If `work` does.
+pub fn for_each_on<J, B: Send>(
+    workers: usize,
+    jobs: impl Iterator<Item = J> + Send,
+    work: impl Fn(J) -> ControlFlow<B> + Sync,
+) -> ControlFlow<B> {
     let (_, max_jobs) = jobs.size_hint();
-    let workers = max_jobs.map_or_else(cores, |jobs| jobs.min(cores()));
+    let workers = max_jobs.map_or(workers, |jobs| jobs.min(workers));
 
     // The remaining jobs, until a break replaces them. The lock is not held during a job.
     let queue = Mutex::new(ControlFlow::Continue(jobs));
@@ -49,7 +61,8 @@ pub fn for_each<J, B: Send>(
     queue.into_inner().unwrap_or_else(PoisonError::into_inner).map_continue(drop)
 }
 
-pub(super) fn cores() -> usize {
+/// Returns the number of cores that this program may use.
+pub fn cores() -> usize {
     thread::available_parallelism().map_or(1, usize::from)
 }
 

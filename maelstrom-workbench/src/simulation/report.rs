@@ -176,6 +176,7 @@ impl Report {
         let budget = Budget {
             turning_point: if self.searched.is_some() { EFFORT_AFTER_SEARCH } else { Effort::BRIEF },
             shrinking: Some(Effort::BRIEF),
+            deadline: None,
         };
 
         let store = match Store::of_test(&format!("{}-seed-{}", self.workload, run.seed)) {

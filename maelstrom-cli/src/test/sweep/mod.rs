@@ -1,6 +1,7 @@
-//! `test --seeds`: many simulated runs on all cores, with different seeds and options, and a table of their results.
+//! `test --seeds`: many runs with different seeds and options, and a table of their results.
 
 mod completeness;
+mod processes;
 mod record;
 mod table;
 
@@ -10,7 +11,8 @@ use std::{
     ops::{ControlFlow, Range},
     path::PathBuf,
     process::Stdio,
-    sync::{Arc, Mutex, PoisonError},
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    time::{Duration, Instant},
 };
 
 use clap::Args;
@@ -20,19 +22,25 @@ use self::record::{Place, Record};
 use crate::{
     Failure, Status,
     arguments::{ArgErrors, Plan, Test, command_line},
-    test,
+    test::{self, lock_step},
 };
 
 /// The options of `test` for many runs.
 #[derive(Debug, Args)]
 pub(crate) struct Sweep {
-    /// Simulate a run with each seed from A up to B, excluded; --latency, --rate and --node-count may be lists
+    /// Make a run with each seed from A up to B, excluded: simulated if the program can be, else in real time;
+    /// --latency, --rate and --node-count may be lists
     #[arg(long, value_name = "A..B", help_heading = MANY, conflicts_with_all = ["seed", "table"])]
     pub(crate) seeds: Option<String>,
 
     /// Run only the K-th of N shards
     #[arg(long, value_name = "K/N", help_heading = MANY, requires = "seeds")]
     pub(crate) shard: Option<String>,
+
+    /// Number of runs at a time, for --seeds and for --shrink in real time [default: by the number of cores]
+    #[arg(long, value_name = "N", help_heading = MANY, requires = "parallel")]
+    #[arg(value_parser = clap::value_parser!(u16).range(1..=1024))]
+    pub(crate) jobs: Option<u16>,
 
     /// Write the result of each run to this file, one line of JSON per run
     #[arg(long, value_name = "FILE", help_heading = MANY, requires = "seeds")]
@@ -54,17 +62,42 @@ struct Job {
     place: Place,
 }
 
-pub(crate) fn run(test: &Test, sweep: &Sweep) -> Result<Status, Failure> {
-    let mut records = match &sweep.table {
-        Some(file) => fs::read_to_string(file)
+/// The results of the runs that have ended.
+struct Results {
+    records: Mutex<Vec<Record>>,
+    /// Gets them in the order of completion.
+    output: Option<File>,
+}
+
+/// Why a sweep has not made all of its runs.
+enum EarlyEnd {
+    TimeLimit(Duration),
+    Signal(i32),
+    /// A node did not start. Further runs would mostly wait for it in vain.
+    NoStart,
+}
+
+pub(crate) fn run(test: &Test, sweep: &Sweep, time_limit: Option<Duration>) -> Result<Status, Failure> {
+    let mut gaps = Vec::new();
+    let mut status = None;
+
+    let mut records = if let Some(file) = &sweep.table {
+        fs::read_to_string(file)
             .map_err(|error| error.to_string())
             .and_then(|text| record::read(&text))
-            .map_err(|error| format!("{}: {error}", file.display()))?,
-        None => make(sweep, &jobs(test, sweep)?)?,
+            .map_err(|error| format!("{}: {error}", file.display()))?
+    } else {
+        let jobs = jobs(&lock_step::simulated_if_possible(test)?, sweep)?;
+        let (records, end) = make(sweep, &jobs, time_limit)?;
+
+        if let Some(end) = end.filter(|end| records.len() < jobs.len() || end.status().is_some()) {
+            gaps.push(end.describe(records.len(), jobs.len()));
+            status = end.status();
+        }
+        records
     };
 
-    let mut gaps = Vec::new();
-    if records.is_empty() {
+    if records.is_empty() && gaps.is_empty() {
         gaps.push("there are no runs".to_owned());
     } else if sweep.table.is_some() {
         gaps.extend(completeness::missing(&records));
@@ -77,7 +110,50 @@ pub(crate) fn run(test: &Test, sweep: &Sweep) -> Result<Status, Failure> {
     }
 
     let verdicts = records.iter().map(Record::verdict).chain(gaps.iter().map(|_| Verdict::Unknown));
-    Ok(Status::Judged(Verdict::all(verdicts)))
+    Ok(status.unwrap_or(Status::Judged(Verdict::all(verdicts))))
+}
+
+impl EarlyEnd {
+    fn describe(&self, ended: usize, all: usize) -> String {
+        let when = format!("after {ended} of {all} runs");
+        match self {
+            Self::TimeLimit(limit) => {
+                format!(
+                    "the time limit of {} s ended it {when}; `--search-time` sets another",
+                    limit.as_secs()
+                )
+            }
+            Self::Signal(_) => format!("it was interrupted {when}"),
+            Self::NoStart => format!("it ended {when}, since a node did not start"),
+        }
+    }
+
+    /// Returns how the program ends, unless the verdicts decide that.
+    fn status(&self) -> Option<Status> {
+        match self {
+            Self::TimeLimit(_) => None,
+            Self::Signal(signal) => Some(Status::Interrupted(*signal)),
+            Self::NoStart => Some(Status::Failed),
+        }
+    }
+}
+
+impl Results {
+    /// Returns the number of results with this one.
+    fn add(&self, record: Record) -> io::Result<usize> {
+        // The lock also keeps the lines of different workers apart.
+        let mut records = self.lock();
+        if let Some(mut output) = self.output.as_ref() {
+            writeln!(output, "{}", serde_json::to_string(&Format::Sweep.versioned(&record))?)?;
+        }
+
+        records.push(record);
+        Ok(records.len())
+    }
+
+    fn lock(&self) -> MutexGuard<'_, Vec<Record>> {
+        self.records.lock().unwrap_or_else(PoisonError::into_inner)
+    }
 }
 
 /// Returns the runs of this part, or all errors of the options.
@@ -128,7 +204,7 @@ fn cells(test: &Test) -> Vec<Test> {
     for node_count in counts {
         for rate in list(&options.rate) {
             for latency in list(&options.latency) {
-                let mut cell = Test { simulate: true, ..test.clone() };
+                let mut cell = test.clone();
                 cell.options.node_count.clone_from(&node_count);
                 cell.options.rate.clone_from(&rate);
                 cell.options.latency = latency;
@@ -151,38 +227,54 @@ fn shard(text: &str) -> Result<(usize, usize), String> {
     numbers.filter(|(k, n)| (1..=*n).contains(k)).ok_or_else(|| format!("`{text}` is not a part such as 1/4"))
 }
 
-/// Makes the runs, and writes their results in the order of completion. Stops at the first that can't be made.
-fn make(sweep: &Sweep, jobs: &[Job]) -> io::Result<Vec<Record>> {
-    let output = sweep.output.as_ref().map(File::create).transpose()?;
-    let on_terminal = io::stderr().is_terminal();
-    let records = Mutex::new(Vec::with_capacity(jobs.len()));
-
-    let add = |record: Record| -> io::Result<()> {
-        // The lock also keeps the lines of different workers apart.
-        let mut records = records.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(mut output) = output.as_ref() {
-            writeln!(output, "{}", serde_json::to_string(&Format::Sweep.versioned(&record))?)?;
-        }
-
-        records.push(record);
-        if on_terminal {
-            eprint!("\r\x1b[K{} of {} runs", records.len(), jobs.len());
-        }
-        Ok(())
+/// Makes the runs, and writes their results. Stops at the first that can't be made.
+fn make(
+    sweep: &Sweep,
+    jobs: &[Job],
+    time_limit: Option<Duration>,
+) -> io::Result<(Vec<Record>, Option<EarlyEnd>)> {
+    let create = |file: &PathBuf| {
+        File::create(file)
+            .map_err(|error| test::context(&error, &format!("{} can't be written", file.display())))
     };
+    let results =
+        Results { records: Mutex::default(), output: sweep.output.as_ref().map(create).transpose()? };
 
-    let flow = parallel::for_each(jobs.iter(), |job| match simulate(job).and_then(add) {
-        Ok(()) => ControlFlow::Continue(()),
-        Err(error) => ControlFlow::Break(error),
+    let end = if jobs.iter().all(|job| job.plan.test.simulate) {
+        simulate_all(jobs, sweep.jobs, time_limit, &results)?
+    } else {
+        processes::run_all(jobs, sweep.jobs, time_limit, &results)?
+    };
+    Ok((results.records.into_inner().unwrap_or_else(PoisonError::into_inner), end))
+}
+
+fn simulate_all(
+    jobs: &[Job],
+    workers: Option<u16>,
+    time_limit: Option<Duration>,
+    results: &Results,
+) -> io::Result<Option<EarlyEnd>> {
+    let start = Instant::now();
+    let on_terminal = io::stderr().is_terminal();
+
+    let workers = workers.map_or_else(parallel::cores, usize::from);
+    let flow = parallel::for_each_on(workers, jobs.iter(), |job| {
+        if let Some(limit) = time_limit.filter(|limit| start.elapsed() >= *limit) {
+            return ControlFlow::Break(Ok(EarlyEnd::TimeLimit(limit)));
+        }
+
+        match simulate(job).and_then(|record| results.add(record)) {
+            Ok(ended) if on_terminal => eprint!("\r\x1b[K{ended} of {} runs", jobs.len()),
+            Ok(_) => {}
+            Err(error) => return ControlFlow::Break(Err(error)),
+        }
+        ControlFlow::Continue(())
     });
     if on_terminal {
         eprint!("\r\x1b[K");
     }
 
-    match flow {
-        ControlFlow::Continue(()) => Ok(records.into_inner().unwrap_or_else(PoisonError::into_inner)),
-        ControlFlow::Break(error) => Err(error),
-    }
+    flow.break_value().transpose()
 }
 
 fn simulate(Job { plan, seed, place }: &Job) -> io::Result<Record> {
@@ -201,6 +293,7 @@ mod tests {
         let sweep = |shard: Option<&str>| Sweep {
             seeds: Some("5..12".to_owned()),
             shard: shard.map(str::to_owned),
+            jobs: None,
             output: None,
             table: None,
         };
@@ -227,6 +320,7 @@ mod tests {
         let sweep = Sweep {
             seeds: Some("3..3".to_owned()),
             shard: Some("0/2".to_owned()),
+            jobs: None,
             output: None,
             table: None,
         };

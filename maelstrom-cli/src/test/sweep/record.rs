@@ -32,6 +32,12 @@ pub(super) struct Record {
     pub(super) again: String,
     /// Files of earlier releases have none.
     pub(super) place: Option<Place>,
+    /// Whether its nodes were processes in real time, so that `again` need not give the same run.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(super) real_time: bool,
+    /// The folder of a run in real time that is not valid.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) stored: Option<String>,
 }
 
 /// The place of a run in its sweep, by which a table finds missing shards.
@@ -63,6 +69,8 @@ impl Record {
             explanation: run.explanations().into_iter().next(),
             again,
             place: Some(place),
+            real_time: !plan.test.simulate,
+            stored: None,
         }
     }
 

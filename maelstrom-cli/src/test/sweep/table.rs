@@ -20,7 +20,7 @@ pub(super) fn text(records: &[Record]) -> String {
         let key = (&*record.workload, record.nodes, record.rate.to_bits(), record.latency);
         cells.entry(key).or_default().push(record);
     }
-    [rows(&cells), chart(&cells), failures(records)].concat().join("\n") + "\n"
+    [rows(&cells), real_time_note(records), chart(&cells), failures(records)].concat().join("\n") + "\n"
 }
 
 fn rows(cells: &Cells<'_>) -> Vec<String> {
@@ -43,6 +43,15 @@ fn rows(cells: &Cells<'_>) -> Vec<String> {
     }
     lines.push("(times: median / max)".to_owned());
     lines
+}
+
+fn real_time_note(records: &[Record]) -> Vec<String> {
+    let which = match records.iter().filter(|record| record.real_time).count() {
+        0 => return Vec::new(),
+        count if count == records.len() => "the runs".to_owned(),
+        count => format!("{count} of the {} runs", records.len()),
+    };
+    vec![format!("({which} had processes in real time, so they are not exactly reproducible)")]
 }
 
 fn figure(number: Option<f64>, digits: usize) -> String {
@@ -103,12 +112,23 @@ fn bar(value: f64, longest: f64) -> String {
 fn failures(records: &[Record]) -> Vec<String> {
     let mut failed: Vec<_> = records.iter().filter(|record| record.verdict() != Verdict::Valid).collect();
     failed.sort_by(|a, b| (a.seed, &a.again).cmp(&(b.seed, &b.again)));
-    let describe = |record: &&Record| {
-        let why = record.explanation.as_deref().unwrap_or_default().replace(char::is_control, "\u{fffd}");
-        format!("\nseed {} is {}: {why}\n  reproduce: {}", record.seed, record.verdict(), record.again)
-    };
-    let mut lines: Vec<String> = failed.iter().take(MAX_FAILURES).map(describe).collect();
+    let mut lines: Vec<String> = failed.iter().take(MAX_FAILURES).map(|record| failure(record)).collect();
     let more = failed.len().saturating_sub(MAX_FAILURES);
     lines.extend((more > 0).then(|| format!("\n… and {more} more")));
     lines
+}
+
+fn failure(record: &Record) -> String {
+    let printable = |text: &str| text.replace(char::is_control, "\u{fffd}");
+    let why = record.explanation.as_deref().unwrap_or_default();
+
+    // The stored run has the rest of a long reason, such as the output of a node that crashed.
+    let (why, stored) = match &record.stored {
+        Some(folder) => {
+            (why.lines().next().unwrap_or_default(), format!("\n  stored: {}", printable(folder)))
+        }
+        None => (why, String::new()),
+    };
+    let Record { seed, again, .. } = record;
+    format!("\nseed {seed} is {}: {}{stored}\n  reproduce: {again}", record.verdict(), printable(why))
 }

@@ -1,0 +1,80 @@
+//! Whether a program can be simulated, and what to tell the user of one that can't.
+
+use std::{io, path::Path};
+
+use maelstrom_workbench::process::{ProgramKind, probe};
+
+use crate::arguments::{Test, program};
+
+/// Something that only a program in lock step can do.
+#[derive(Clone, Copy)]
+pub(crate) struct Feature {
+    name: &'static str,
+    /// What to do with another program.
+    instead: &'static str,
+}
+
+const SIMULATE: Feature =
+    Feature { name: "--simulate", instead: "leave the option out to test it with processes in real time" };
+const CLOCK: Feature = Feature {
+    name: "--nemesis clock",
+    instead: "use `--nemesis pause` without --simulate to test it with processes in real time",
+};
+pub(super) const FIND: Feature =
+    Feature { name: "--find", instead: "use `--seeds 0..20` instead to try many runs in real time" };
+pub(super) const EVERY_ORDER: Feature = Feature {
+    name: "--every-order",
+    instead: "use `--seeds 0..20 --nemesis reorder` instead to try many orders in real time",
+};
+pub(super) const IN_ORDER: Feature = Feature {
+    name: "--in-order",
+    instead: "use `--schedule` instead to repeat the operations and faults of a run in real time",
+};
+pub(crate) const STEP: Feature = Feature {
+    name: "`step`",
+    instead: "use `test --shrink` instead, and follow the messages of a failure in its report",
+};
+
+/// Fails if the program is found not to support lock step. One that is missing or broken passes: the run
+/// reports that better, with all of the program's stderr.
+pub(crate) fn require(bin: &Path, node_args: &[String], feature: Feature) -> io::Result<()> {
+    let Feature { name, instead } = feature;
+    let needs = format!("{name} needs a program built on `maelstrom::run`");
+
+    let refusal = match kind(bin, node_args) {
+        ProgramKind::LockStep | ProgramKind::Broken => return Ok(()),
+        ProgramKind::Ordinary => format!("{needs}, which {} is not: {instead}", bin.display()),
+        ProgramKind::Unclear(what) => {
+            let what = what.replace(|c: char| c.is_control() && !matches!(c, '\n' | '\t'), "\u{fffd}");
+            format!("{needs} (for any other, {instead}), and {} can't be simulated: {what}", bin.display())
+        }
+    };
+    Err(io::Error::other(refusal))
+}
+
+pub(super) fn require_for(test: &Test, feature: Feature) -> io::Result<()> {
+    test.options.bin.as_ref().map_or(Ok(()), |bin| require(bin, &test.node_args, feature))
+}
+
+/// Returns the part of a simulated test that its user would have to give up.
+pub(super) fn of_simulation(test: &Test) -> Feature {
+    let mut faults = test.options.nemesis.iter().flat_map(|list| list.split([',', '=']));
+    if faults.any(|name| name.trim() == "clock") { CLOCK } else { SIMULATE }
+}
+
+/// Returns the test with `--simulate`, unless the program needs real time. Fails if it does and the option
+/// was given.
+pub(super) fn simulated_if_possible(test: &Test) -> io::Result<Test> {
+    if test.simulate {
+        require_for(test, of_simulation(test))?;
+        return Ok(test.clone());
+    }
+
+    let kind = test.options.bin.as_ref().map(|bin| kind(bin, &test.node_args));
+    let simulate = !matches!(kind, Some(ProgramKind::Ordinary | ProgramKind::Unclear(_)));
+    Ok(Test { simulate, ..test.clone() })
+}
+
+fn kind(bin: &Path, node_args: &[String]) -> ProgramKind {
+    program::find(bin).and_then(|program| probe(&program, node_args)).unwrap_or(ProgramKind::Broken)
+}

@@ -1,0 +1,89 @@
+//! A run whose files are kept only if it turns out to matter. It can't be repeated to get them later.
+
+use std::{
+    fs, io,
+    path::{self, Path, PathBuf},
+    sync::{
+        Arc,
+        atomic::{AtomicU64, Ordering},
+    },
+};
+
+use maelstrom_workbench::{
+    Run,
+    cluster::ClusterOptions,
+    process::Outcome,
+    results::{RunHeader, Store},
+    run_report::RunInfo,
+};
+
+use super::Supervisor;
+use crate::{
+    arguments::Plan,
+    test::execute::{context, create_store, processes, run_info},
+};
+
+/// The journal, the logs and the data of a run. Dropping it deletes them.
+pub(crate) struct Draft {
+    /// A hidden folder in the user's store, so that keeping the files only takes a rename.
+    root: PathBuf,
+    store: Store,
+}
+
+impl Draft {
+    /// Runs the processes of a plan with these options, until they end or the supervisor stops them.
+    pub(crate) fn run(
+        plan: &Plan,
+        options: &ClusterOptions,
+        supervisor: &Supervisor,
+    ) -> io::Result<(Self, Outcome)> {
+        static DRAFTS: AtomicU64 = AtomicU64::new(0);
+
+        let name = format!(".running-{}-{}", std::process::id(), DRAFTS.fetch_add(1, Ordering::Relaxed));
+        let root = plan.test.store.join(name);
+        let draft = Self { store: create_store(&root, plan)?, root };
+
+        let header = RunHeader::new(&run_info(plan), options, &*plan.workload);
+        let recorder = Arc::new(draft.store.record(header)?);
+        let options = ClusterOptions { observer: Some(Arc::clone(&recorder) as _), ..options.clone() };
+
+        let processes = processes(plan, &plan.test.program()?, options, &draft.store)?;
+        let outcome = processes.stop_on(supervisor.stop_flag()).run()?;
+        recorder.finish().map_err(|error| context(&error, "the journal can't be written"))?;
+
+        Ok((draft, outcome))
+    }
+
+    /// Moves the files to the folder of a run, and adds its results and its report.
+    pub(crate) fn keep(self, run: &mut Run, store: &Store, info: RunInfo) -> io::Result<()> {
+        // A crash names the log of its node.
+        let absolute = |folder: &Path| path::absolute(folder).map(|folder| folder.display().to_string());
+        let (old, new) = (absolute(self.store.path())?, absolute(store.path())?);
+        for problem in &mut run.problems {
+            problem.text = problem.text.replace(&old, &new);
+        }
+
+        self.move_to(store).and_then(|()| store.write(run, None, info)).map_err(|error| {
+            context(&error, &format!("{}: results can't be written", store.path().display()))
+        })
+    }
+
+    fn move_to(&self, store: &Store) -> io::Result<()> {
+        for entry in fs::read_dir(self.store.path())? {
+            let entry = entry?;
+
+            // The header describes a run that has no results yet.
+            if entry.file_name() != "run.json" {
+                fs::rename(entry.path(), store.path().join(entry.file_name()))?;
+            }
+        }
+        Ok(())
+    }
+}
+
+impl Drop for Draft {
+    fn drop(&mut self) {
+        // What is left only takes space.
+        let _ = fs::remove_dir_all(&self.root);
+    }
+}

@@ -1,0 +1,63 @@
+//! Many runs of processes in real time: what sweeps and shrinking share for a program that can't be simulated.
+
+mod draft;
+mod shrink;
+mod supervisor;
+
+use std::time::Duration;
+
+use maelstrom_workbench::{cluster::ClusterOptions, parallel};
+
+pub(super) use self::{draft::Draft, shrink::shrink, supervisor::Supervisor};
+use crate::arguments::Plan;
+
+/// The default time limit, unless that is less than [`MIN_RUNS`] main phases.
+const DEFAULT_TIME_LIMIT: Duration = Duration::from_secs(300);
+const MIN_RUNS: u32 = 10;
+
+/// The load that one core is trusted with, also for nodes in an interpreted language.
+const NODES_PER_CORE: f64 = 5.0;
+const RATE_PER_CORE: f64 = 100.0;
+const MAX_RUNS_PER_CORE: f64 = 2.0;
+
+/// Tells the user that a test is not simulated.
+pub(super) fn announce(plan: &Plan) {
+    let program = plan.test.options.bin.clone().unwrap_or_default();
+    eprintln!(
+        "note: {} can't be simulated, so it runs as processes in real time; such runs are not exactly reproducible",
+        program.display()
+    );
+}
+
+/// Returns the time limit of all runs together.
+pub(super) fn time_limit(given: Option<Duration>, plan: &Plan) -> Duration {
+    given.unwrap_or(DEFAULT_TIME_LIMIT.max(MIN_RUNS * plan.cluster.time_limit))
+}
+
+/// Returns how many runs of a cluster to make at a time. More could fail only because the machine is busy.
+pub(super) fn runs_at_a_time(given: Option<u16>, cluster: &ClusterOptions) -> usize {
+    given.map_or_else(|| runs_on(parallel::cores(), cluster.nodes.len(), cluster.rate), usize::from)
+}
+
+#[expect(
+    clippy::cast_precision_loss,
+    clippy::cast_possible_truncation,
+    clippy::cast_sign_loss,
+    reason = "all numbers are small and positive"
+)]
+fn runs_on(cores: usize, nodes: usize, rate: f64) -> usize {
+    let cores_per_run =
+        (nodes as f64 / NODES_PER_CORE).max(rate / RATE_PER_CORE).max(1.0 / MAX_RUNS_PER_CORE);
+    ((cores as f64 / cores_per_run) as usize).max(1)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn fewer_runs_share_the_machine_the_more_nodes_and_load_they_have() {
+        assert_eq!([1, 3, 5, 25].map(|nodes| runs_on(2, nodes, 5.0)), [4, 3, 2, 1]);
+        assert_eq!([0.0, 100.0, 1000.0].map(|rate| runs_on(8, 1, rate)), [16, 8, 1]);
+    }
+}

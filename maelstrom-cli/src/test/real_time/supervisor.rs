@@ -1,0 +1,99 @@
+//! Watches over many runs in real time: shows their progress, and stops them at the time limit or on a signal.
+
+use std::{
+    io::{self, IsTerminal},
+    sync::{
+        Arc,
+        atomic::{AtomicBool, Ordering},
+        mpsc::{self, RecvTimeoutError},
+    },
+    thread,
+    time::{Duration, Instant},
+};
+
+use maelstrom_workbench::process::Interrupt;
+
+use crate::test::watcher::{LOG_INTERVAL, TERMINAL_INTERVAL};
+
+/// While it exists, a signal only stops the runs, so that what they have found can still be stored.
+pub(crate) struct Supervisor {
+    start: Instant,
+    time_limit: Duration,
+    interrupt: Interrupt,
+    stop: Arc<AtomicBool>,
+    on_terminal: bool,
+}
+
+impl Supervisor {
+    pub(crate) fn new(time_limit: Duration) -> io::Result<Self> {
+        Ok(Self {
+            start: Instant::now(),
+            time_limit,
+            interrupt: Interrupt::new()?,
+            stop: Arc::default(),
+            on_terminal: io::stderr().is_terminal(),
+        })
+    }
+
+    /// Does the work, while a thread prints its progress and watches the time.
+    pub(crate) fn watch<T>(&self, progress: impl Fn() -> String + Sync, work: impl FnOnce() -> T) -> T {
+        let (done, is_done) = mpsc::channel();
+
+        thread::scope(|scope| {
+            let progress = &progress;
+            scope.spawn(move || self.tick_until(&is_done, progress));
+
+            let result = work();
+            drop(done);
+            result
+        })
+    }
+
+    /// Prints a line that stays, on a terminal too.
+    pub(crate) fn say(&self, text: &str) {
+        let clear = if self.on_terminal { "\r\x1b[K" } else { "" };
+        eprintln!("{clear}{text}");
+    }
+
+    /// Ends the current runs.
+    pub(crate) fn stop(&self) {
+        self.stop.store(true, Ordering::Relaxed);
+    }
+
+    /// Whether the runs have to end. One that has just ended may have been cut off.
+    pub(crate) fn is_stopped(&self) -> bool {
+        if self.signal().is_some() || self.start.elapsed() >= self.time_limit {
+            self.stop();
+        }
+        self.stop.load(Ordering::Relaxed)
+    }
+
+    pub(crate) fn signal(&self) -> Option<i32> {
+        self.interrupt.signal()
+    }
+
+    pub(super) fn stop_flag(&self) -> Arc<AtomicBool> {
+        Arc::clone(&self.stop)
+    }
+
+    fn tick_until(&self, is_done: &mpsc::Receiver<()>, progress: &dyn Fn() -> String) {
+        let mut logged_at = self.start;
+
+        while is_done.recv_timeout(TERMINAL_INTERVAL) == Err(RecvTimeoutError::Timeout) {
+            let left = self.time_limit.saturating_sub(self.start.elapsed()).as_secs();
+            let left =
+                if self.is_stopped() { "stopping".to_owned() } else { format!("at most {left} s left") };
+
+            if self.on_terminal {
+                eprint!("\r\x1b[K{} · {left}", progress());
+            } else if logged_at.elapsed() >= LOG_INTERVAL {
+                logged_at = Instant::now();
+                eprintln!("{} · {left}", progress());
+            }
+        }
+
+        if self.on_terminal {
+            eprint!("\r\x1b[K");
+        }
+    }
+}

@@ -1,0 +1,113 @@
+//! A sweep with processes in real time. A run that is not valid is stored, since its seed may not fail again.
+
+use std::{io, ops::ControlFlow, sync::Mutex, time::Duration};
+
+use maelstrom_workbench::{Run, checker::Verdict, parallel};
+
+use super::{EarlyEnd, Job, Results, record::Record};
+use crate::{
+    arguments::{Plan, command_line},
+    summary::{Lines, count},
+    test::{
+        execute::{create_store, run_info},
+        real_time::{self, Draft, Supervisor},
+    },
+};
+
+/// Makes the runs, of which there is at least one, and adds their results.
+pub(super) fn run_all(
+    jobs: &[Job],
+    workers: Option<u16>,
+    time_limit: Option<Duration>,
+    results: &Results,
+) -> io::Result<Option<EarlyEnd>> {
+    let plan = &jobs[0].plan;
+    let time_limit = real_time::time_limit(time_limit, plan);
+
+    // The heaviest row decides, so that the load on the machine never exceeds what is meant for it.
+    let each = jobs.iter().map(|job| real_time::runs_at_a_time(workers, &job.plan.cluster));
+    let workers = each.fold(jobs.len(), usize::min);
+
+    real_time::announce(plan);
+    eprintln!(
+        "{} of {} s, {workers} at a time, for up to {} s (`--jobs` and `--search-time` change that)",
+        count(jobs.len(), "run"),
+        plan.cluster.time_limit.as_secs(),
+        time_limit.as_secs()
+    );
+
+    let supervisor = Supervisor::new(time_limit)?;
+    let progress = || {
+        let records = results.lock();
+        let failed = records.iter().filter(|record| record.verdict() != Verdict::Valid).count();
+        format!("{} of {} runs, {failed} not valid", records.len(), jobs.len())
+    };
+    let work = |job| {
+        let Some(end) = run(job, &supervisor, results).transpose() else { return ControlFlow::Continue(()) };
+        supervisor.stop();
+        ControlFlow::Break(end)
+    };
+
+    let due = jobs.iter().take_while(|_| !supervisor.is_stopped());
+    let flow = supervisor.watch(progress, || parallel::for_each_on(workers, due, work));
+
+    let end = flow.break_value().transpose()?;
+    let at_limit = supervisor.is_stopped().then_some(EarlyEnd::TimeLimit(time_limit));
+    Ok(supervisor.signal().map(EarlyEnd::Signal).or(end).or(at_limit))
+}
+
+/// Makes one run. Returns a reason to make no more.
+fn run(job: &Job, supervisor: &Supervisor, results: &Results) -> io::Result<Option<EarlyEnd>> {
+    let mut plan = Plan::clone(&job.plan);
+    plan.cluster.seed = job.seed;
+
+    let (draft, outcome) = Draft::run(&plan, &plan.cluster, supervisor)?;
+    let mut run = outcome.run;
+
+    // The beginning of a run can show a bug, but not that there is none.
+    if supervisor.is_stopped() {
+        if run.verdict() != Verdict::Invalid {
+            return Ok(None);
+        }
+        run.warnings.push("the sweep ended during this run, which may be cut off".to_owned());
+    }
+
+    let mut stored = None;
+    if run.verdict() != Verdict::Valid {
+        let folder = keep(draft, &mut run, &plan)?;
+        supervisor.say(describe_failure(&run, &folder).trim_end());
+        stored = Some(folder);
+    }
+
+    let again = command_line::for_workbench(&plan, job.seed);
+    let mut record = Record::of(&run, &plan, again, job.place.clone());
+    record.stored = stored;
+    results.add(record)?;
+
+    Ok(run.set_up_failed.then_some(EarlyEnd::NoStart))
+}
+
+/// Stores a run like any other, and returns its folder.
+fn keep(draft: Draft, run: &mut Run, plan: &Plan) -> io::Result<String> {
+    // The links to the latest run are replaced by way of one temporary name for each program.
+    static LINKS: Mutex<()> = Mutex::new(());
+    let store = {
+        let _guard = LINKS.lock();
+        create_store(&plan.test.store, plan)?
+    };
+
+    draft.keep(run, &store, run_info(plan))?;
+    Ok(store.path().display().to_string())
+}
+
+/// Says where a run is, with what the table has no room for: why it did not start, and whether the machine
+/// may be to blame.
+fn describe_failure(run: &Run, folder: &str) -> String {
+    let mut lines = Lines(format!("seed {} is {}, and stored in {folder}\n", run.seed, run.verdict()));
+
+    if run.set_up_failed {
+        lines.rows("  because", &run.problems.iter().map(|problem| &problem.text).collect::<Vec<_>>());
+    }
+    lines.rows("  warnings", &run.warnings);
+    lines.0
+}

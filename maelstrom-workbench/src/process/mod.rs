@@ -11,6 +11,7 @@ mod interrupt;
 mod lag;
 mod lines;
 mod node;
+mod probe;
 mod stack_trace;
 mod startup;
 mod unresponsive;
@@ -20,15 +21,20 @@ use std::{
     fs, io,
     path::{Path, PathBuf},
     process::Command,
+    sync::{Arc, atomic::AtomicBool},
 };
 
 pub use self::crash::{Crash, Exit};
-#[doc(hidden)]
-pub use self::lag::FELL_BEHIND;
+pub(crate) use self::node::MAX_LINE;
 use self::{
     host::Host,
-    interrupt::Interrupt,
     node::{NodeProcess, context},
+};
+#[doc(hidden)]
+pub use self::{
+    interrupt::Interrupt,
+    lag::FELL_BEHIND,
+    probe::{ProgramKind, probe},
 };
 use crate::{
     Run,
@@ -75,6 +81,7 @@ pub struct Processes<'w> {
     data: Option<PathBuf>,
     input_limit: usize,
     echo_stderr: bool,
+    stop: Arc<AtomicBool>,
     options: ClusterOptions,
     workload: &'w dyn Workload,
     checks: Options,
@@ -101,6 +108,7 @@ impl<'w> Processes<'w> {
             data: None,
             input_limit: MAX_QUEUED_BYTES,
             echo_stderr: false,
+            stop: Arc::default(),
             checks: Options::default().compat(options.compat),
             options,
             workload,
@@ -144,6 +152,14 @@ impl<'w> Processes<'w> {
         self
     }
 
+    /// Ends the run early once another thread sets this flag. Its history so far is checked, as after a signal.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn stop_on(mut self, flag: Arc<AtomicBool>) -> Self {
+        self.stop = flag;
+        self
+    }
+
     /// Sets the options of the checkers.
     #[must_use]
     pub fn checks(mut self, checks: Options) -> Self {
@@ -166,7 +182,7 @@ impl<'w> Processes<'w> {
         let cluster = Cluster::new(self.options.clone(), self.workload);
         let start = |node, is_restart| self.start_node(&program, node, is_restart);
         let host = Host::new(cluster, Box::new(start), &interrupt)?;
-        let (mut cluster, crashes, interrupted) = host.run()?;
+        let (mut cluster, crashes, interrupted) = host.run(&self.stop)?;
         // All nodes have ended, so a signal may end the program.
         drop(interrupt);
 

@@ -1,8 +1,11 @@
 //! The event loop of a run with processes: one thread that polls all pipes.
 
+mod delivery;
+mod output;
+
 use std::{
     io,
-    sync::Arc,
+    sync::atomic::{AtomicBool, Ordering},
     time::{Duration, Instant},
 };
 
@@ -10,18 +13,14 @@ use rustix::process::Signal;
 
 use super::{
     Crash,
-    envelope::{self, Envelope},
     interrupt::Interrupt,
     lag::{Lag, time_without_processor},
-    lines::{Fill, Line, excerpt},
+    lines::Fill,
     node::{NodeProcess, Pipe},
     startup::Waiting,
     unresponsive,
 };
-use crate::{
-    cluster::{Action, Cluster, Delivery, InvalidLine, Mistake, shown_name},
-    journal::summary,
-};
+use crate::cluster::{Action, Cluster};
 
 /// Interval between checks whether a node is still running.
 const MAX_EXIT_CHECK_INTERVAL: Duration = Duration::from_millis(250);
@@ -102,8 +101,8 @@ impl<'w, 'h> Host<'w, 'h> {
         })
     }
 
-    /// Runs until the cluster is done, or a signal comes. Returns the cluster, the crashes, and the signal.
-    pub(super) fn run(mut self) -> io::Result<(Cluster<'w>, Vec<Crash>, Option<i32>)> {
+    /// Runs until the cluster is done, a signal comes or `stop` is set. Returns the cluster, the crashes, and the signal.
+    pub(super) fn run(mut self, stop: &AtomicBool) -> io::Result<(Cluster<'w>, Vec<Crash>, Option<i32>)> {
         self.cluster.start();
         let signal = loop {
             self.measure_lag();
@@ -114,7 +113,7 @@ impl<'w, 'h> Host<'w, 'h> {
             let ready = self.wait()?;
             self.measure_lag();
             let signal = self.interrupt.signal();
-            if signal.is_some() {
+            if signal.is_some() || stop.load(Ordering::Relaxed) {
                 break signal;
             }
             for (node, pipe) in ready {
@@ -136,7 +135,7 @@ impl<'w, 'h> Host<'w, 'h> {
         self.check_exits();
         self.report_lag();
         self.cluster.check_for_flood();
-        if signal.is_none() {
+        if signal.is_none() && !stop.load(Ordering::Relaxed) {
             self.examine_unresponsive_node();
             self.cluster.warn_of_unanswered_types();
         }
@@ -209,71 +208,12 @@ impl<'w, 'h> Host<'w, 'h> {
             Action::Start(node) => self.restart(node),
             Action::Pause(node) => self.nodes[node].process.signal(Signal::STOP),
             Action::Resume(node) => self.nodes[node].process.signal(Signal::CONT),
-            // Processes use the machine's clock; the options do not permit this fault.
-            Action::Clock { .. } => {}
-        }
-    }
-
-    fn deliver(&mut self, Delivery { node, line, .. }: Delivery) {
-        self.release_if_due(node);
-
-        if self.nodes[node].waiting.is_some() {
-            self.deliver_to_starting_node(node, line);
-        } else {
-            self.enqueue(node, &line);
-        }
-    }
-
-    /// Delivers its `init`, and the answers of services, which it has asked for. Any other message waits.
-    fn deliver_to_starting_node(&mut self, node: usize, line: Arc<str>) {
-        let [kind, src, _] = summary(&line);
-        let network = &self.cluster.network;
-        let sender = network.find(&src).filter(|sender| network.service(*sender).is_none());
-        let Some(sender) = sender.filter(|sender| network.is_node(*sender) || kind != "init") else {
-            return self.enqueue(node, &line);
-        };
-
-        // After a restart, other nodes can't know that this one is not ready.
-        if network.is_node(sender) && !self.cluster.has_begun() {
-            let (kind, to) = (shown_name(&kind), &self.nodes[node].process.name);
-            let deed = format!(
-                "sent `{kind}` to {to} before {to} had answered its `init`. It waited here, but would not in Maelstrom"
-            );
-            self.cluster.warn_of_early_message(sender.0, &deed);
-        }
-
-        if let Some(waiting) = &mut self.nodes[node].waiting {
-            waiting.push(line);
-        }
-    }
-
-    fn release_if_due(&mut self, node: usize) {
-        if let Some(waiting) = &self.nodes[node].waiting
-            && (self.cluster.is_up(node) || waiting.is_overdue(self.start.elapsed()))
-        {
-            self.release(node);
-        }
-    }
-
-    /// Delivers the messages that have waited for a node to start.
-    fn release(&mut self, node: usize) {
-        for line in self.nodes[node].waiting.take().map(Waiting::into_lines).unwrap_or_default() {
-            self.enqueue(node, &line);
-        }
-    }
-
-    fn enqueue(&mut self, node: usize, line: &str) {
-        let hosted = &mut self.nodes[node];
-        // Messages to a dead node are discarded, as in Maelstrom.
-        if hosted.process.stdin.is_none() || hosted.process.input.push(line) {
-            return;
-        }
-        hosted.dropped += 1;
-        if hosted.dropped == 1 {
-            let name = &hosted.process.name;
-            self.cluster.problem(format!(
-                "{name} does not read its input: its queue is full, and further messages are dropped"
-            ));
+            // Only a schedule can have this fault.
+            Action::Clock { .. } => {
+                self.cluster.warn(
+                    "faults of clocks had no effect, since processes use the machine's clock".to_owned(),
+                );
+            }
         }
     }
 
@@ -307,16 +247,6 @@ impl<'w, 'h> Host<'w, 'h> {
         }
     }
 
-    fn read_remaining_output(&mut self, node: usize) {
-        for _ in 0..MAX_FINAL_READS {
-            let output = self.read_output(node);
-            let errors = self.read_errors(node);
-            if !matches!((output, errors), (Fill::Bytes(_), _) | (_, Fill::Bytes(_))) {
-                break;
-            }
-        }
-    }
-
     /// Waits for pipes, a signal, or the next deadline. Returns the pipes that are ready, each with its node.
     fn wait(&mut self) -> io::Result<Vec<(usize, Pipe)>> {
         let read_output = self.cluster.network.in_flight < MAX_IN_FLIGHT
@@ -345,55 +275,6 @@ impl<'w, 'h> Host<'w, 'h> {
         if self.nodes[node].process.write().is_err() {
             self.check_exits_soon();
         }
-    }
-
-    /// Reads a chunk of a node's stdout, and sends the messages in it.
-    fn read_output(&mut self, node: usize) -> Fill {
-        let fill = self.nodes[node].process.read_output();
-        // Read after the output, so that a message is not sent before the node wrote it.
-        let now = self.start.elapsed();
-        let HostedNode { process, is_within_object, .. } = &mut self.nodes[node];
-        let mut has_sent_to_node = false;
-
-        while let Some(line) = process.next_line() {
-            let (message, line) = match line {
-                Line::TooLong(line) => (Err(envelope::overlong(line)), line),
-                Line::Whole(line) => (envelope::read(line), line),
-            };
-
-            match message {
-                Ok(message) => {
-                    *is_within_object = false;
-                    has_sent_to_node |= is_to_node(&self.cluster, &message);
-                    send(&mut self.cluster, now, node, &message, line);
-                }
-                // The first line of an indented message is reported for all of them.
-                Err(_) if *is_within_object => *is_within_object = !line.starts_with(b"}"),
-                Err(wrong) => {
-                    *is_within_object = wrong == InvalidLine::Unfinished;
-                    self.cluster.invalid_line(now, node, &wrong, &excerpt(line));
-                }
-            }
-        }
-
-        // A node that talks to others before it has answered its `init` may need their replies for that.
-        if has_sent_to_node {
-            self.release(node);
-        }
-        if fill == Fill::End {
-            self.check_exits_soon();
-        }
-        fill
-    }
-
-    fn read_errors(&mut self, node: usize) -> Fill {
-        let process = &mut self.nodes[node].process;
-        process.read_errors().unwrap_or_else(|error| {
-            let name = &process.name;
-            self.cluster
-                .warn(format!("the log of {name} is incomplete, since it could not be written: {error}"));
-            Fill::Nothing
-        })
     }
 
     fn check_exits_soon(&mut self) {
@@ -473,33 +354,5 @@ impl<'w, 'h> Host<'w, 'h> {
                 self.cluster.warn(format!("{dropped} messages for {} were dropped", process.name));
             }
         }
-    }
-}
-
-fn is_to_node(cluster: &Cluster<'_>, message: &Envelope<'_>) -> bool {
-    cluster.network.find(&message.dest).is_some_and(|dest| cluster.network.is_node(dest))
-}
-
-/// Sends the message in a line of a node, unless its `src` does not exist.
-fn send(cluster: &mut Cluster<'_>, now: Duration, node: usize, message: &Envelope<'_>, line: &[u8]) {
-    let src = &*message.src;
-    if src != cluster.options.nodes[node] {
-        if !cluster.spoofed_source(node, src) {
-            return cluster.invalid_line(
-                now,
-                node,
-                &InvalidLine::UnknownSource(shown_name(src)),
-                &excerpt(line),
-            );
-        }
-        cluster.check_for_unswapped_reply(now, node, src, &message.line);
-    }
-
-    cluster.sent(now, node, &message.dest, &message.line, None);
-
-    if message.is_followed {
-        let deed = "wrote several messages in one line, of which only the first counts";
-        let fix = "write each message together with its newline, under a lock if there are threads";
-        cluster.mistake(Mistake::new(node, deed, fix).shown_by(&excerpt(line)));
     }
 }

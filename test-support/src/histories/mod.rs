@@ -1,5 +1,6 @@
 //! Short notations for histories and results.
 
+pub mod contended;
 pub mod golden;
 pub mod registers;
 

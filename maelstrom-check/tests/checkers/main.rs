@@ -2,6 +2,7 @@
 
 #![allow(clippy::unwrap_used)]
 
+mod busy_objects;
 mod evidence;
 mod golden;
 mod kafka;

@@ -1,9 +1,11 @@
 //! How Maelstrom's checker differs: it accepts a read of null whatever was written (quirk Q-23).
 
 use super::{
+    budget::SharedBudget,
     objects::{Object, ObjectResult},
     register::Register,
-    search::{Budget, Calls, Outcome, search},
+    search::Calls,
+    specification::Specification,
 };
 use crate::{
     Quirk,
@@ -16,7 +18,7 @@ pub(super) fn remove_null_reads(calls: &mut Calls, register: &Register<'_>) {
 }
 
 /// Returns Maelstrom's verdict for a key, given ours.
-fn verdict(key: &Object<'_, Register<'_>>, ours: Verdict, budget: Budget) -> Verdict {
+fn verdict(key: &Object<'_, Register<'_>>, ours: Verdict, budget: SharedBudget, share: u64) -> Verdict {
     if ours == Verdict::Valid {
         return ours;
     }
@@ -25,10 +27,10 @@ fn verdict(key: &Object<'_, Register<'_>>, ours: Verdict, budget: Budget) -> Ver
     if others.ok.len() == key.calls.ok.len() {
         return ours;
     }
-    match search(&&key.data, &others, budget) {
-        Outcome::Linearizable => Verdict::Valid,
-        Outcome::NotLinearizable(_) => Verdict::Invalid,
-        Outcome::Exhausted { .. } => Verdict::Unknown,
+    match (&key.data).is_linearizable(&others, &mut budget.of_object(share, others.len())) {
+        Some(true) => Verdict::Valid,
+        Some(false) => Verdict::Invalid,
+        None => Verdict::Unknown,
     }
 }
 
@@ -36,9 +38,13 @@ fn verdict(key: &Object<'_, Register<'_>>, ours: Verdict, budget: Budget) -> Ver
 pub(super) fn divergence(
     keys: &[Object<'_, Register<'_>>],
     results: &[ObjectResult<'_>],
-    budget: Budget,
+    budget: SharedBudget,
 ) -> Option<Divergence> {
-    let theirs = keys.iter().zip(results).map(|(key, ours)| verdict(key, ours.verdict, budget));
+    // Valid keys need no search.
+    let searches = results.iter().filter(|ours| ours.verdict != Verdict::Valid).count();
+    let share = budget.total.steps.checked_div(searches as u64)?;
+
+    let theirs = keys.iter().zip(results).map(|(key, ours)| verdict(key, ours.verdict, budget, share));
     let theirs: Vec<Verdict> = theirs.collect();
     let differing = results.iter().zip(&theirs).filter(|(ours, theirs)| ours.verdict != **theirs);
     let differing: Vec<_> = differing.map(|(ours, _)| format::value(ours.key)).collect();

@@ -1,7 +1,8 @@
 //! Explains why the calls on an object are not linearizable.
 
 use super::{
-    search::{Budget, Call, Calls, End, Frontier, Outcome, search},
+    budget::Budget,
+    search::{Call, Calls, End, Frontier},
     specification::Specification,
 };
 use crate::{
@@ -18,6 +19,8 @@ const MIN_TRIED: usize = 2;
 const MAX_TRIED: usize = 40;
 /// How many calls the searches of each kind linearize together.
 const MAX_LINEARIZED: usize = 100_000;
+/// What each of these searches gets for a call of the prefix, beyond a hundredth of the budget.
+const STEPS_PER_CALL: u64 = 200;
 
 /// The calls on an object that are not linearizable.
 pub(super) struct Counterexample<'a, S> {
@@ -84,9 +87,10 @@ impl<S: Specification> Counterexample<'_, S> {
     /// The call that can't be linearized need not be one of them: often an earlier call is wrong, which could be linearized
     /// only because an indeterminate call may have happened.
     fn suspects(&self, prefix: usize, budget: Budget) -> (bool, Vec<Call>) {
-        let each = Budget { steps: budget.steps / 100, bytes: budget.bytes / 4 };
+        let each =
+            Budget { steps: budget.steps / 100 + STEPS_PER_CALL * prefix as u64, bytes: budget.bytes / 4 };
         let is_linearizable =
-            |calls: &Calls| matches!(search(&self.specification, calls, each), Outcome::Linearizable);
+            |calls: &Calls| self.specification.is_linearizable(calls, &mut { each }) == Some(true);
         let ok = &self.calls.ok;
         let end = ok[prefix].completed;
         // Until the one after `prefix` completes, calls in flight are indeterminate.
@@ -128,13 +132,12 @@ impl<S: Specification> Counterexample<'_, S> {
     }
 
     /// Returns how far a search came whose budget was exhausted.
-    pub(super) fn undecided(&self, frontier: &Frontier, explored: usize) -> String {
-        let next = self.calls.ok[frontier.prefix];
+    pub(super) fn undecided(&self, prefix: usize, explored: usize) -> String {
+        let next = self.calls.ok[prefix];
         format!(
-            "{} is undecided: the search ended after {explored} states, when the first {} of {} acknowledged operations \
+            "{} is undecided: the search ended after {explored} states, when the first {prefix} of {} acknowledged operations \
              were linearized; the next one was completed by {} at {}",
             self.name,
-            frontier.prefix,
             self.calls.ok.len(),
             self.process(next),
             format::time(self.operation(next.completed).time),

@@ -3,6 +3,7 @@
 //!
 //! Source: Maelstrom 0.2.5, as read and run, whose checker is Knossos.
 
+mod budget;
 mod compat;
 mod counterexample;
 pub mod model;
@@ -11,10 +12,15 @@ mod objects;
 mod overlaps;
 pub(super) mod refusals;
 mod register;
+mod register_search;
 mod search;
 mod specification;
 
-use self::{objects::check_objects, register::Register, search::Budget};
+use self::{
+    budget::{Budget, SharedBudget},
+    objects::check_objects,
+    register::Register,
+};
 use super::{CheckError, CheckResult, Options};
 use crate::history::History;
 
@@ -30,21 +36,25 @@ use crate::history::History;
 /// had one taken effect.
 ///
 /// The search is by Wing and Gong ("Testing and verifying concurrent objects", 1993), with the memoization of Lowe
-/// ("Testing for linearizability", 2017). Its budget is counted in steps and bytes, so that verdicts do not depend on the
-/// machine. A key that exhausts it is unknown.
+/// ("Testing for linearizability", 2017). A key that it does not decide quickly goes to a search for registers, which
+/// copes with many clients and time-outs. The budget is counted in steps and bytes, so that verdicts do not depend on the
+/// machine. Keys get what others leave of it, and one that exhausts it is unknown.
 pub fn check_lin_kv(history: &History, options: &Options) -> CheckResult {
-    check(history, options, Budget::default()).unwrap_or_else(CheckResult::failed)
+    // A call takes some tens of steps with few clients, and some hundreds with many.
+    let budget =
+        SharedBudget { total: Budget::default(), per_object: 0, per_call: 1_000, is_quick: options.quick };
+
+    check(history, options, budget).unwrap_or_else(CheckResult::failed)
 }
 
-fn check(history: &History, options: &Options, budget: Budget) -> Result<CheckResult, CheckError> {
+fn check(history: &History, options: &Options, budget: SharedBudget) -> Result<CheckResult, CheckError> {
     let mut keys = Register::of_keys(history)?;
     if options.compat {
         for key in &mut keys {
             compat::remove_null_reads(&mut key.calls, &key.data);
         }
     }
-    let budget = budget.split(keys.len());
-    let (result, results) = check_objects(history, &keys, |register| register, budget, options.quick)?;
+    let (result, results) = check_objects(history, &keys, |register| register, budget)?;
     let divergence = if options.compat { None } else { compat::divergence(&keys, &results, budget) };
     Ok(result.diverge(divergence))
 }
@@ -58,49 +68,70 @@ mod tests {
         history::{Kind, Operation, Process},
     };
 
-    /// Writes of different values whose outcomes are open, and a read of what nobody wrote.
-    fn hard(writes: usize) -> History {
+    /// Indeterminate writes and cas, and then reads of these values. Each other key has one write.
+    fn history(writes: usize, reads: impl IntoIterator<Item = usize>, other_keys: usize) -> History {
         let mut history = History::new();
-        let mut push = |process: usize, kind, f: &str, value: Value| {
+        let mut push = |process: usize, kind, f: &str, key: usize, value: Value| {
             let process = Process::Client(process as u64);
             let index = history.len();
-            let operation = Operation::new(index, index as u64 * 10_000_000, process, kind, f, value);
-            history.push(operation).unwrap();
+            let value = Value::List(vec![key.into(), value]);
+            history.push(Operation::new(index, index as u64 * 10_000_000, process, kind, f, value)).unwrap();
         };
-        let pair = |value: Value| Value::List(vec![0.into(), value]);
+
         for write in 0..writes {
-            let value = vec![write, write + 1];
-            push(
-                write,
-                Kind::Invoke,
-                if write == 0 { "write" } else { "cas" },
-                pair(if write == 0 { 1.into() } else { value.into() }),
-            );
-            push(1000 + write, Kind::Invoke, "write", pair(write.into()));
+            push(write, Kind::Invoke, "cas", 0, vec![write, write + 1].into());
+            push(1000 + write, Kind::Invoke, "write", 0, write.into());
         }
-        push(5000, Kind::Invoke, "read", pair(Value::Null));
-        push(5000, Kind::Ok, "read", pair("nobody's".into()));
+        for value in reads {
+            push(5000, Kind::Invoke, "read", 0, Value::Null);
+            push(5000, Kind::Ok, "read", 0, value.into());
+        }
+        for key in 1..=other_keys {
+            push(5000, Kind::Invoke, "write", key, 1.into());
+            push(5000, Kind::Ok, "write", key, 1.into());
+        }
         history
+    }
+
+    fn check_within(history: &History, steps: u64, bytes: u64) -> CheckResult {
+        let budget =
+            SharedBudget { total: Budget { steps, bytes }, per_object: 0, per_call: 0, is_quick: false };
+        check(history, &Options::default(), budget).unwrap()
     }
 
     #[test]
     fn a_search_that_takes_too_long_is_given_up_and_says_how_far_it_came() {
-        let check_result =
-            check(&hard(300), &Options::default(), Budget { steps: 10_000, bytes: 1 << 30 }).unwrap();
+        let history = history(300, (0..300).rev(), 0);
+
+        let check_result = check_within(&history, 1_000, 1 << 30);
         assert_eq!(check_result.verdict(), Verdict::Unknown);
         let text = check_result.explanation().unwrap();
         assert!(text.starts_with("key 0 is undecided: "), "{text}");
         assert_eq!(check_result.result()["failures"], Value::List(Vec::new()));
         assert_eq!(check_result.result()["errors"].get("0").and_then(Value::as_str), Some(text));
 
-        let check_result =
-            check(&hard(300), &Options::default(), Budget { steps: u64::MAX, bytes: 50_000 }).unwrap();
-        assert_eq!(check_result.verdict(), Verdict::Unknown);
+        assert_eq!(check_within(&history, 1 << 40, 50_000).verdict(), Verdict::Unknown);
+        assert_eq!(check_within(&history, 1 << 40, 1 << 30).verdict(), Verdict::Valid);
+    }
+
+    #[test]
+    fn a_busy_key_gets_the_steps_that_other_keys_leave() {
+        let history = history(300, (0..300).rev(), 2_000);
+
+        assert_eq!(check_within(&history, 1_000_000, 1 << 30).verdict(), Verdict::Valid);
+    }
+
+    #[test]
+    fn a_value_that_nobody_wrote_is_found_without_any_budget() {
+        assert_eq!(check_within(&history(300, [999], 0), 1, 1 << 30).verdict(), Verdict::Invalid);
     }
 
     #[test]
     fn open_operations_that_are_not_needed_do_not_multiply() {
-        let check_result = check(&hard(10), &Options::default(), Budget::default()).unwrap();
-        assert_eq!(check_result.verdict(), Verdict::Invalid);
+        let history = history(10, [999], 0);
+        let keys = Register::of_keys(&history).unwrap();
+
+        let outcome = search::search(&&keys[0].data, &keys[0].calls, &mut Budget::default());
+        assert_eq!(outcome.is_linearizable(), Some(false));
     }
 }

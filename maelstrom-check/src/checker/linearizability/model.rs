@@ -4,9 +4,10 @@ use std::{collections::BTreeMap, fmt};
 
 pub use super::specification::{Numbers, State};
 use super::{
+    budget::{Budget, SharedBudget},
     model_run::ModelRun,
     objects::{Object, check_objects},
-    search::{Budget, Calls},
+    search::Calls,
 };
 use crate::{
     Value,
@@ -64,9 +65,11 @@ pub fn check_state_machine(
     let check = || {
         let objects = objects(history, independent_by)?;
         // Few objects are hard to check, and each needs some thousand replies of the model.
-        let budget = Budget::default().split(objects.len().min(40));
+        let total = Budget::default();
+        let budget =
+            SharedBudget { total, per_object: total.steps / 40, per_call: 0, is_quick: options.quick };
         let run = |exchanges| ModelRun::new(exchanges, start());
-        check_objects(history, &objects, run, budget, options.quick).map(|(result, _)| result)
+        check_objects(history, &objects, run, budget).map(|(result, _)| result)
     };
     check().unwrap_or_else(CheckResult::failed)
 }

@@ -3,8 +3,9 @@
 use std::{collections::BTreeMap, thread};
 
 use super::{
+    budget::{Budget, Rounds, SharedBudget},
     counterexample::{self, Counterexample},
-    search::{Budget, Call, Calls, Outcome, search},
+    search::{Call, Calls, Outcome},
     specification::{Effect, Specification},
 };
 use crate::{
@@ -55,18 +56,16 @@ pub(super) fn check_objects<'o, 'h: 'o, D: Sync, S: Specification>(
     history: &'h History,
     objects: &'o [Object<'h, D>],
     specify: impl Fn(&'o D) -> S + Sync,
-    budget: Budget,
-    is_quick: bool,
+    budget: SharedBudget,
 ) -> Result<(CheckResult, Vec<ObjectResult<'h>>), CheckError> {
     let counterexample = |object: &'o Object<'h, D>| {
         let Object { name, calls, failed, data, .. } = object;
         Counterexample { history, name, calls, failed, specification: specify(data) }
     };
-    let checked = in_parallel(objects, history.len(), |object| {
-        let budget = if is_quick { budget.quick(&object.calls) } else { budget };
-        check_object(object.key, &counterexample(object), budget)
-    });
-    let mut results = checked.into_iter().collect::<Result<Vec<_>, CheckError>>()?;
+    let calls = |object: usize| objects[object].calls.len();
+    let mut results = in_rounds(objects.len(), calls, budget, |object, budget| {
+        check_object(objects[object].key, &counterexample(&objects[object]), budget)
+    })?;
 
     let verdict = Verdict::all(results.iter().map(|result| result.verdict));
     // Of the objects with this verdict the first to go wrong; where that is not known, the first.
@@ -77,7 +76,7 @@ pub(super) fn check_objects<'o, 'h: 'o, D: Sync, S: Specification>(
     let (mut explanation, mut evidence) = (None, Evidence::default());
     if let Some((ObjectResult { explanation: Some(text), failure, prefix, .. }, object)) = worst {
         if let Some(failure) = failure {
-            text.push_str(&counterexample(object).investigate(failure, *prefix, budget));
+            text.push_str(&counterexample(object).investigate(failure, *prefix, budget.total));
             evidence = evidence_of(failure);
         }
         let is = if others == 1 { "is" } else { "are" };
@@ -88,14 +87,58 @@ pub(super) fn check_objects<'o, 'h: 'o, D: Sync, S: Specification>(
     Ok((result, results))
 }
 
+/// Checks so many objects, with so many calls each. Those that stay undecided are checked again with what the others have
+/// left of the budget.
+fn in_rounds<'h>(
+    objects: usize,
+    calls: impl Fn(usize) -> usize + Sync,
+    budget: SharedBudget,
+    check: impl Fn(usize, &mut Budget) -> Result<ObjectResult<'h>, CheckError> + Sync,
+) -> Result<Vec<ObjectResult<'h>>, CheckError> {
+    let mut rounds = Rounds::new(budget.total.steps);
+    let mut results: Vec<ObjectResult<'h>> = Vec::with_capacity(objects);
+    let mut undecided: Vec<usize> = (0..objects).collect();
+    let mut last_share = None;
+
+    while let Some(share) = rounds.next_share(undecided.len()) {
+        let budget_of = |object: usize, share: u64| budget.of_object(share, calls(object));
+        let gets_more = |object: &usize| {
+            last_share.is_none_or(|last| budget_of(*object, share).steps > budget_of(*object, last).steps)
+        };
+        let attempts: Vec<usize> = undecided.iter().copied().filter(gets_more).collect();
+
+        let size = attempts.iter().map(|object| calls(*object)).sum();
+        let checked = in_parallel(&attempts, size, |&object| {
+            let mut left = budget_of(object, share);
+            let result = check(object, &mut left);
+            (result, budget_of(object, share).steps - left.steps)
+        });
+
+        for (object, (result, steps)) in attempts.into_iter().zip(checked) {
+            let result = result?;
+            if result.verdict != Verdict::Unknown {
+                rounds.pay(steps);
+            }
+            // The first round has all objects, in their order.
+            match results.get_mut(object) {
+                Some(earlier) => *earlier = result,
+                None => results.push(result),
+            }
+        }
+        undecided.retain(|object| results[*object].verdict == Verdict::Unknown);
+        last_share = Some(share);
+    }
+    Ok(results)
+}
+
 fn check_object<'h, S: Specification>(
     key: &'h Value,
     object: &Counterexample<'_, S>,
-    budget: Budget,
+    budget: &mut Budget,
 ) -> Result<ObjectResult<'h>, CheckError> {
     let mut result =
         ObjectResult { key, verdict: Verdict::Valid, explanation: None, failure: None, prefix: 0 };
-    let outcome = search(&object.specification, object.calls, budget);
+    let outcome = object.specification.search(object.calls, budget);
     if let Some(error) = object.specification.error() {
         return Err(error);
     }
@@ -107,9 +150,9 @@ fn check_object<'h, S: Specification>(
             result.failure = Some(object.failure(&frontier));
             result.prefix = frontier.prefix;
         }
-        Outcome::Exhausted { frontier, explored } => {
+        Outcome::Exhausted { prefix, explored } => {
             result.verdict = Verdict::Unknown;
-            result.explanation = Some(object.undecided(&frontier, explored));
+            result.explanation = Some(object.undecided(prefix, explored));
         }
     }
     Ok(result)
@@ -152,7 +195,7 @@ fn in_parallel<'i, T: Sync, R: Send>(
     size: usize,
     work: impl Fn(&'i T) -> R + Sync,
 ) -> Vec<R> {
-    const MIN_PARALLEL_SIZE: usize = 100_000;
+    const MIN_PARALLEL_SIZE: usize = 30_000;
 
     // Counting the cores reads files, which takes longer than checking a short history.
     let cores =

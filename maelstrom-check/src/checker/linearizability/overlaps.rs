@@ -1,8 +1,7 @@
 //! Which calls overlap, and so can be linearized next.
 
-use std::collections::BTreeSet;
-
 use super::{
+    budget::Budget,
     search::{Call, Calls, Configuration},
     specification::{Effect, Specification},
 };
@@ -17,6 +16,8 @@ pub(super) struct Overlaps<'c> {
     /// The slot of each successful call, which is its bit in a set. Calls that overlap have different slots.
     slot: Vec<usize>,
     pub(super) slots: usize,
+    /// The memory of `in_flight`, which grows with the square of the calls that overlap.
+    pub(super) bytes: u64,
 }
 
 /// How a configuration marks a call as linearized.
@@ -27,27 +28,33 @@ pub(super) enum Mark {
 }
 
 impl<'c> Overlaps<'c> {
-    pub(super) fn new(calls: &'c Calls) -> Self {
+    /// Returns `None` if so many calls overlap that the budget does not suffice to list them.
+    pub(super) fn new(calls: &'c Calls, budget: Budget) -> Option<Self> {
         let mut by_invocation: Vec<usize> = (0..calls.ok.len()).collect();
         by_invocation.sort_unstable_by_key(|&call| calls.ok[call].invoked);
         let mut by_invocation = by_invocation.into_iter().peekable();
         let (mut in_flight, mut invoked) = (Vec::new(), Vec::new());
-        let (mut active, mut free) = (BTreeSet::new(), BTreeSet::new());
+        let (mut active, mut free) = (Vec::new(), Vec::new());
         let (mut slot, mut slots) = (vec![0; calls.ok.len()], 0);
+        let mut bytes = 0;
         for (next, Call { completed, .. }) in calls.ok.iter().enumerate() {
             while let Some(call) = by_invocation.next_if(|&call| calls.ok[call].invoked < *completed) {
-                active.insert(call);
-                slot[call] = free.pop_first().unwrap_or_else(|| {
+                active.insert(active.partition_point(|other| *other < call), call);
+                slot[call] = free.pop().unwrap_or_else(|| {
                     slots += 1;
                     slots - 1
                 });
             }
-            in_flight.push(active.iter().copied().collect());
+            bytes += (active.len() * size_of::<usize>()) as u64;
+            if bytes > budget.bytes {
+                return None;
+            }
+            in_flight.push(active.clone());
             invoked.push(calls.indeterminate.partition_point(|call| call.invoked < *completed));
-            active.remove(&next);
-            free.insert(slot[next]);
+            active.remove(0);
+            free.push(slot[next]);
         }
-        Self { calls, in_flight, invoked, slot, slots }
+        Some(Self { calls, in_flight, invoked, slot, slots, bytes })
     }
 
     /// Returns the calls that can come next, each with how to mark it. Those that succeeded come first.
@@ -110,10 +117,8 @@ impl<'c> Overlaps<'c> {
                 break;
             }
             *steps += 1;
-            if tried.contains(&call.effect) {
-                continue;
-            }
-            tried.push(call.effect);
+            let Err(place) = tried.binary_search(&call.effect) else { continue };
+            tried.insert(place, call.effect);
             if is_indeterminate != is_guess {
                 continue;
             }

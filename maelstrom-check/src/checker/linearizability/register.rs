@@ -3,8 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{
+    budget::Budget,
     objects::Object,
-    search::Calls,
+    register_search::{self, Problem},
+    search::{Calls, Outcome},
     specification::{Effect, Numbers, Specification, State, one_of},
 };
 use crate::{
@@ -25,10 +27,32 @@ pub(super) struct Register<'h> {
 
 /// What a call has read, or does to the register.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-enum Access {
+pub(super) enum Access {
     Read(State),
     Write(State),
     Cas(State, State),
+}
+
+impl Access {
+    /// Returns the value that the register must have before it. A write takes any.
+    pub(super) fn expected(self) -> Option<State> {
+        match self {
+            Self::Read(value) | Self::Cas(value, _) => Some(value),
+            Self::Write(_) => None,
+        }
+    }
+
+    /// Returns the value that the register has after it.
+    pub(super) fn result(self) -> State {
+        match self {
+            Self::Read(value) | Self::Write(value) | Self::Cas(_, value) => value,
+        }
+    }
+
+    /// Whether it changes nothing, like a read or a cas from a value to itself.
+    pub(super) fn is_read(self) -> bool {
+        self.expected() == Some(self.result())
+    }
 }
 
 impl<'h> Register<'h> {
@@ -55,12 +79,24 @@ impl<'h> Register<'h> {
         self.accesses.get(effect) == Access::Read(0)
     }
 
+    fn problem<'p>(&'p self, calls: &'p Calls) -> Problem<'p> {
+        Problem { calls, accesses: self.accesses.items(), value_count: self.values.items().len() }
+    }
+
     fn text(&self, state: State) -> String {
         format::value(self.values.get(state))
     }
 }
 
 impl Specification for &Register<'_> {
+    fn search(&self, calls: &Calls, budget: &mut Budget) -> Outcome {
+        register_search::search(self, self.problem(calls), budget)
+    }
+
+    fn is_linearizable(&self, calls: &Calls, budget: &mut Budget) -> Option<bool> {
+        register_search::is_linearizable(self, self.problem(calls), budget)
+    }
+
     fn apply(&self, effect: Effect, state: State, _: &mut u64) -> Option<State> {
         match self.accesses.get(effect) {
             Access::Read(value) => (state == value).then_some(state),
@@ -70,11 +106,7 @@ impl Specification for &Register<'_> {
     }
 
     fn is_read_only(&self, effect: Effect) -> bool {
-        match self.accesses.get(effect) {
-            Access::Read(_) => true,
-            Access::Write(_) => false,
-            Access::Cas(from, to) => from == to,
-        }
+        self.accesses.get(effect).is_read()
     }
 
     fn value(&self, state: State) -> Value {
@@ -101,6 +133,10 @@ impl Specification for &Register<'_> {
     }
 
     fn alternatives(&self, _: Effect, states: &BTreeSet<State>) -> String {
+        // An earlier call is not linearizable either, and the search has not found which.
+        if states.is_empty() {
+            return "no value was possible".to_owned();
+        }
         let values: BTreeSet<Value> = states.iter().map(|state| self.value(*state)).collect();
         format!("its value could only be {}", one_of(values.iter().map(format::value)))
     }

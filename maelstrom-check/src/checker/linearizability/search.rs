@@ -19,6 +19,7 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use super::{
+    budget::Budget,
     overlaps::Overlaps,
     specification::{Effect, Specification, State},
 };
@@ -40,43 +41,30 @@ pub(super) struct Calls {
     pub(super) indeterminate: Vec<Call>,
 }
 
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Budget {
-    /// How often a call is tried, or a configuration compared with another.
-    pub(super) steps: u64,
-    /// The memory of the configurations that were explored.
-    pub(super) bytes: u64,
-}
-
-impl Default for Budget {
-    /// Some seconds, and a GiB.
-    fn default() -> Self {
-        Self { steps: 400_000_000, bytes: 1 << 30 }
-    }
-}
-
-impl Budget {
-    /// Returns the budget for [quick](crate::checker::Options::quick) checks: about ten replies of a model for each call.
-    pub(super) fn quick(self, calls: &Calls) -> Self {
-        let calls = (calls.ok.len() + calls.indeterminate.len()).max(50) as u64;
-        Self { steps: self.steps.min(10_000 * calls), ..self }
-    }
-
-    /// Returns the budget of each of several searches, which run one after another.
-    pub(super) fn split(self, searches: usize) -> Self {
-        let searches = u64::try_from(searches.max(1)).unwrap_or(u64::MAX);
-        Self { steps: self.steps / searches, ..self }
+impl Calls {
+    pub(super) fn len(&self) -> usize {
+        self.ok.len() + self.indeterminate.len()
     }
 }
 
 pub(super) enum Outcome {
     Linearizable,
     NotLinearizable(Frontier),
-    /// The budget is exhausted, after so many configurations.
+    /// The budget is exhausted, after so many configurations. This prefix of the successful calls is linearizable.
     Exhausted {
-        frontier: Frontier,
+        prefix: usize,
         explored: usize,
     },
+}
+
+impl Outcome {
+    pub(super) fn is_linearizable(&self) -> Option<bool> {
+        match self {
+            Self::Linearizable => Some(true),
+            Self::NotLinearizable(_) => Some(false),
+            Self::Exhausted { .. } => None,
+        }
+    }
 }
 
 /// The longest prefix that was linearized.
@@ -84,7 +72,7 @@ pub(super) enum Outcome {
 pub(super) struct Frontier {
     /// Its length. The call at this place was never linearized together with all calls before it.
     pub(super) prefix: usize,
-    /// All states that are possible after it.
+    /// All states that are possible after it. A search that knows more than to try orders may leave impossible ones in.
     pub(super) states: BTreeSet<State>,
     /// One configuration for each of up to [`MAX_ENDS`] of these states.
     pub(super) ends: Vec<End>,
@@ -96,7 +84,7 @@ pub(super) struct End {
     pub(super) next: Vec<Call>,
 }
 
-const MAX_ENDS: usize = 10;
+pub(super) const MAX_ENDS: usize = 10;
 /// By how many successful calls an indeterminate one has to extend the prefix.
 const GUESS_COST: usize = 8;
 
@@ -145,8 +133,15 @@ impl Bits {
     }
 }
 
-pub(super) fn search(specification: &impl Specification, calls: &Calls, budget: Budget) -> Outcome {
-    Search::new(specification, calls).run(budget)
+pub(super) fn search(specification: &impl Specification, calls: &Calls, budget: &mut Budget) -> Outcome {
+    let Some(overlaps) = Overlaps::new(calls, *budget) else {
+        return Outcome::Exhausted { prefix: 0, explored: 0 };
+    };
+
+    let mut search = Search::new(specification, overlaps);
+    let outcome = search.run(*budget);
+    budget.spend(search.steps);
+    outcome
 }
 
 struct Search<'c, S> {
@@ -159,6 +154,8 @@ struct Search<'c, S> {
     explored: usize,
     steps: u64,
     bytes: u64,
+    /// The memory of a configuration in `seen` or in `tasks`, with the room that they keep for growing.
+    bytes_each: u64,
 }
 
 /// A task of the search: how to continue from a configuration.
@@ -170,17 +167,18 @@ enum Task {
 }
 
 impl<'c, S: Specification> Search<'c, S> {
-    fn new(specification: &'c S, calls: &'c Calls) -> Self {
-        let overlaps = Overlaps::new(calls);
+    fn new(specification: &'c S, overlaps: Overlaps<'c>) -> Self {
         let at = Position { prefix: 0, state: 0, beyond: Bits::none(overlaps.slots) };
-        let indeterminate = Bits::none(calls.indeterminate.len());
+        let indeterminate = Bits::none(overlaps.calls.indeterminate.len());
+        let bytes_each = at.beyond.bytes() + indeterminate.bytes() + 192;
         let first = Task::Explore(Configuration { at, indeterminate, guesses: 0 });
         let tasks = BTreeMap::from([(0, vec![first])]);
         let (seen, frontier) = (HashMap::new(), Frontier::default());
-        Self { specification, overlaps, tasks, seen, frontier, explored: 0, steps: 0, bytes: 0 }
+        let bytes = overlaps.bytes + bytes_each;
+        Self { specification, overlaps, tasks, seen, frontier, explored: 0, steps: 0, bytes, bytes_each }
     }
 
-    fn run(mut self, budget: Budget) -> Outcome {
+    fn run(&mut self, budget: Budget) -> Outcome {
         while let Some(task) = self.next_task() {
             let mut configuration = match task {
                 Task::Explore(configuration) => configuration,
@@ -201,18 +199,17 @@ impl<'c, S: Specification> Search<'c, S> {
             }
             seen.push(configuration.indeterminate.clone());
             self.explored += 1;
-            // The entry and its place in the table, and as much for what is on the stack.
-            self.bytes += 2 * (configuration.at.beyond.bytes() + configuration.indeterminate.bytes() + 96);
+            self.bytes += self.bytes_each;
             self.update_frontier(&configuration);
             if self.steps > budget.steps || self.bytes > budget.bytes {
-                return Outcome::Exhausted { frontier: self.frontier, explored: self.explored };
+                return Outcome::Exhausted { prefix: self.frontier.prefix, explored: self.explored };
             }
             self.push_next(&configuration, false);
             if self.overlaps.has_indeterminate(&configuration) {
                 self.push(configuration.guesses + 1, prefix, Task::Guess(configuration));
             }
         }
-        Outcome::NotLinearizable(self.frontier)
+        Outcome::NotLinearizable(std::mem::take(&mut self.frontier))
     }
 
     /// Pushes the configurations that follow with an indeterminate call, or with a successful one.
@@ -227,12 +224,14 @@ impl<'c, S: Specification> Search<'c, S> {
     fn push(&mut self, guesses: usize, prefix: usize, task: Task) {
         let cost = (GUESS_COST * guesses).cast_signed() - prefix.cast_signed();
         self.tasks.entry(cost).or_default().push(task);
+        self.bytes += self.bytes_each;
     }
 
     /// Removes the last one of the cheapest tasks.
     fn next_task(&mut self) -> Option<Task> {
         let mut cheapest = self.tasks.first_entry()?;
         let task = cheapest.get_mut().pop();
+        self.bytes -= self.bytes_each;
         if cheapest.get().is_empty() {
             cheapest.remove();
         }

@@ -6,6 +6,10 @@ use std::{
     hash::Hash,
 };
 
+use super::{
+    budget::Budget,
+    search::{self, Calls, Outcome},
+};
 use crate::{
     Value,
     checker::{CheckError, format},
@@ -45,10 +49,24 @@ impl<T: Clone + Eq + Hash> Numbers<T> {
     pub fn get(&self, number: u32) -> T {
         self.items[usize::try_from(number).expect("a number is an index")].clone()
     }
+
+    pub(super) fn items(&self) -> &[T] {
+        &self.items
+    }
 }
 
 /// The sequential specification of an object, and the words in which explanations describe it.
-pub(super) trait Specification {
+pub(super) trait Specification: Sized {
+    /// Searches for an order in which all calls are legal.
+    fn search(&self, calls: &Calls, budget: &mut Budget) -> Outcome {
+        search::search(self, calls, budget)
+    }
+
+    /// Returns whether there is such an order, if the budget suffices. It can be quicker, as it explains nothing.
+    fn is_linearizable(&self, calls: &Calls, budget: &mut Budget) -> Option<bool> {
+        self.search(calls, budget).is_linearizable()
+    }
+
     /// Returns the state after a call, if it is legal. Adds to `steps` if that takes longer than a step of the search.
     fn apply(&self, effect: Effect, state: State, steps: &mut u64) -> Option<State>;
 

@@ -1,0 +1,303 @@
+//! The ways to linearize the call that is due.
+//!
+//! Nothing is linearized before it has to be. No order is lost by that, for these reasons:
+//!
+//! 1. In a legal order, let each call take effect as late as it can: just before it or a later call in the order completes.
+//!    Then calls take effect in bursts, each of which ends with the call that is due.
+//! 2. Cut the order before each write. This gives *chains*: a write, and the reads and cas that follow it. A chain needs
+//!    nothing from the calls before it, and if a write follows it, later calls need nothing from it.
+//! 3. So a whole chain within a burst can be left out until one of its calls is due. Then it is *hidden*: put just before
+//!    the last write so far. That write is no earlier than the burst, and no call of the chain has completed, so each still
+//!    takes effect between its invocation and its completion. A chain of indeterminate calls is left out for good.
+//! 4. What remains of a burst is the *head* of a chain, up to the due call; and if that begins with a write, before it the
+//!    *tail* of the previous chain. A hidden chain is a head up to the due call, and a tail after it.
+//! 5. A read changes nothing, so it is linearized as soon as the register has its value.
+//!
+//! Heads are found backwards from the due call, so an indeterminate call is only tried where its value is needed.
+
+use super::{
+    Access, Budget, Call, Exhausted, State,
+    configuration::Configuration,
+    window::{Cas, Group, Slots, Window, each},
+};
+
+/// The steps of the budget that it takes to make a configuration.
+const CONFIGURATION_COST: u64 = 3;
+
+/// What becomes of configurations for which there is no room.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Excess {
+    /// They are dropped. An order leads to each that is left, so a prefix that is reached is linearizable.
+    Drop,
+    /// One that dominates them all replaces them. No order is lost, so a prefix that is not reached is not linearizable.
+    Merge,
+}
+
+/// Finds the configurations that follow those of one prefix.
+pub(super) struct Moves<'w, 'p> {
+    pub(super) window: &'w Window<'p>,
+    pub(super) excess: Excess,
+    /// How many heads or tails there is room for.
+    pub(super) room: usize,
+    /// Its bytes are those of `following`.
+    pub(super) budget: Budget,
+    pub(super) following: &'w mut Vec<Configuration>,
+}
+
+/// Where sequences of cas lead.
+struct Walk {
+    found: Vec<Configuration>,
+    /// Whether there was no room for all, and something has to stand in for the others.
+    needs_merge: bool,
+}
+
+/// Where in the order calls are put.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Place {
+    End,
+    /// Just before the last write.
+    Hidden,
+}
+
+#[derive(Clone, Copy)]
+enum Direction {
+    Forwards,
+    Backwards,
+}
+
+/// A call that is not linearized yet.
+#[derive(Clone, Copy)]
+enum Choice {
+    Ok { slot: usize },
+    Indeterminate { number: usize },
+}
+
+impl Moves<'_, '_> {
+    /// Adds the configurations in which the due call is linearized.
+    pub(super) fn linearize_due(&mut self, from: &Configuration) -> Result<(), Exhausted> {
+        let due = 1 << self.window.due();
+
+        if from.owed & due == 0 {
+            self.add(from.clone())?;
+        }
+
+        if (from.owed | from.available) & due != 0 {
+            self.put_due(from, Place::End)?;
+            if from.covered & due != 0 {
+                self.put_due(from, Place::Hidden)?;
+            }
+        }
+        Ok(())
+    }
+
+    fn put_due(&mut self, from: &Configuration, place: Place) -> Result<(), Exhausted> {
+        let due = self.window.due();
+        let access = self.window.problem.access(self.window.call(due));
+        let mut start = from.clone();
+        start.take(due);
+        self.visit(&mut start, access.result(), place);
+
+        let Some(expected) = access.expected() else {
+            return self.add_tails(start, from.value, access, place);
+        };
+        self.visit(&mut start, expected, place);
+
+        let heads = self.walk(&start, Direction::Backwards, place)?;
+        if heads.needs_merge {
+            return self.add_tails(forgiven(start, place), from.value, access, place);
+        }
+
+        for head in heads.found.into_iter().chain([start]) {
+            if place == Place::End && head.value == from.value {
+                self.add(Configuration { value: access.result(), ..head.clone() })?;
+            }
+            if let Some(write) = self.write_of(head.value, &head, place) {
+                self.add_tails(self.with(&head, write), from.value, access, place)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Adds a head that begins with a write, with and without tails. `before` is the value at the end of the order.
+    fn add_tails(
+        &mut self,
+        mut head: Configuration,
+        before: State,
+        due: Access,
+        place: Place,
+    ) -> Result<(), Exhausted> {
+        let (start, after) = match place {
+            Place::End => (before, due.result()),
+            Place::Hidden => (due.result(), before),
+        };
+        head.value = start;
+
+        // A write comes after the tail, so all that a tail can be good for is to linearize reads and cas that are owed.
+        let mut tails = Vec::new();
+        if head.owed & !self.window.writes & eligible(&head, place) != 0 {
+            let walk = self.walk(&head, Direction::Forwards, place)?;
+            tails = if walk.needs_merge { vec![forgiven(head.clone(), place)] } else { walk.found };
+            tails.retain(|tail| tail.owed != head.owed);
+        }
+
+        for mut configuration in tails.into_iter().chain([head]) {
+            configuration.value = after;
+            if place == Place::End {
+                configuration.cover(self.window);
+            }
+            self.add(configuration)?;
+        }
+        Ok(())
+    }
+
+    fn add(&mut self, configuration: Configuration) -> Result<(), Exhausted> {
+        self.budget.bytes = self.budget.bytes.checked_sub(configuration.bytes()).ok_or(Exhausted)?;
+        self.following.push(configuration);
+        self.budget.try_spend(CONFIGURATION_COST)
+    }
+
+    /// Returns where sequences of cas lead from a configuration, the short ones first. As all take effect at one moment,
+    /// it does not matter that a head is put together backwards.
+    fn walk(&mut self, start: &Configuration, direction: Direction, place: Place) -> Result<Walk, Exhausted> {
+        let mut found: Vec<Configuration> = Vec::new();
+        let mut from = start.clone();
+
+        for next in 0.. {
+            let choices = self.choices(&from, direction, place);
+            self.budget.try_spend(1 + choices.len() as u64)?;
+
+            for choice in choices {
+                let access = self.window.problem.access(self.call(choice));
+                let value = match direction {
+                    Direction::Forwards => access.result(),
+                    Direction::Backwards => access.expected().expect("a cas expects a value"),
+                };
+
+                // It need not happen, and nothing could follow it but a write.
+                if matches!(choice, Choice::Indeterminate { .. }) && !self.window.of(value).is_expected {
+                    continue;
+                }
+
+                let mut reached = self.with(&from, choice);
+                self.visit(&mut reached, value, place);
+                self.budget.try_spend(CONFIGURATION_COST + reached.bytes() / 128 + found.len() as u64 / 2)?;
+
+                if found.iter().chain([start]).any(|other| other.dominates(&reached)) {
+                    continue;
+                }
+                if found.len() == self.room {
+                    return Ok(Walk { found, needs_merge: self.excess == Excess::Merge });
+                }
+                found.push(reached);
+            }
+
+            let Some(reached) = found.get(next) else { break };
+            from = reached.clone();
+        }
+        Ok(Walk { found, needs_merge: false })
+    }
+
+    /// Returns the cas that lead on from a configuration, without those that others can replace.
+    fn choices(&self, from: &Configuration, direction: Direction, place: Place) -> Vec<Choice> {
+        let of_value = self.window.of(from.value);
+        let Cas { ok, indeterminate } = match direction {
+            Direction::Forwards => &of_value.cas_from,
+            Direction::Backwards => &of_value.cas_to,
+        };
+        let ok = ok & from.available & eligible(from, place);
+        let until = self.until(from, place);
+
+        let groups = indeterminate.iter();
+        let groups = groups.take_while(|group| self.window.indeterminate[group.start].invoked < until);
+        let indeterminate = groups.filter_map(|group| self.first_unused(group.clone(), from, place));
+
+        let choices = each(ok).map(|slot| Choice::Ok { slot }).chain(indeterminate);
+        choices.filter(|choice| !each(ok).any(|slot| self.replaces(slot, *choice, from))).collect()
+    }
+
+    /// Whether the cas in a slot can be taken in place of another one with the same effect. In an order that takes the other
+    /// one here, the two can be swapped if that one can wait as long as this one, and may be left out if this one may.
+    ///
+    /// The order may have this one in a hidden chain, where the other one was invoked too late to be. But all calls of that
+    /// chain are in flight, so it can be here instead: this cas and the rest of the chain, then the chain's beginning and
+    /// the other cas.
+    fn replaces(&self, slot: usize, other: Choice, from: &Configuration) -> bool {
+        let (this, that) = (self.window.call(slot), self.call(other));
+        let is_owed = |slot: usize| from.owed >> slot & 1 == 1;
+
+        let is_more_urgent = match other {
+            Choice::Ok { slot: other } => {
+                this.completed < that.completed && (is_owed(slot) || !is_owed(other))
+            }
+            Choice::Indeterminate { .. } => true,
+        };
+        this.effect == that.effect && is_more_urgent
+    }
+
+    /// Returns the write of a value that completes first. After this move all writes that it could take are covered, so
+    /// they differ only in how long they stay available.
+    fn write_of(&self, value: State, from: &Configuration, place: Place) -> Option<Choice> {
+        let of_value = self.window.of(value);
+        let ok = each(of_value.writes & from.available & eligible(from, place));
+
+        match ok.min_by_key(|slot| self.window.call(*slot).completed) {
+            Some(slot) => Some(Choice::Ok { slot }),
+            None => self.first_unused(of_value.indeterminate_writes.clone(), from, place),
+        }
+    }
+
+    /// Returns one of equal indeterminate calls. They never complete, so each replaces the others.
+    fn first_unused(&self, group: Group, from: &Configuration, place: Place) -> Option<Choice> {
+        let number = from.used.first_unused(group)?;
+        let is_invoked = self.window.indeterminate[number].invoked < self.until(from, place);
+
+        is_invoked.then_some(Choice::Indeterminate { number })
+    }
+
+    /// Returns the position before which a call has to be invoked to be put at a place.
+    fn until(&self, from: &Configuration, place: Place) -> usize {
+        match place {
+            Place::End => self.window.now(),
+            Place::Hidden => from.written_at,
+        }
+    }
+
+    fn call(&self, choice: Choice) -> Call {
+        match choice {
+            Choice::Ok { slot } => self.window.call(slot),
+            Choice::Indeterminate { number } => self.window.indeterminate[number],
+        }
+    }
+
+    /// Returns a configuration with one more call linearized.
+    fn with(&self, from: &Configuration, choice: Choice) -> Configuration {
+        let mut configuration = from.clone();
+
+        match choice {
+            Choice::Ok { slot } => configuration.take(slot),
+            Choice::Indeterminate { number } => configuration.used.insert(number),
+        }
+        configuration
+    }
+
+    /// Gives the register a value at a place, and linearizes the reads of it that can be there.
+    fn visit(&self, configuration: &mut Configuration, value: State, place: Place) {
+        configuration.value = value;
+        configuration.owed &= !(self.window.of(value).reads & eligible(configuration, place));
+    }
+}
+
+/// Returns the successful calls that were invoked in time to be put at a place.
+fn eligible(from: &Configuration, place: Place) -> Slots {
+    match place {
+        Place::End => Slots::MAX,
+        Place::Hidden => from.covered,
+    }
+}
+
+/// Returns a configuration that dominates whatever calls at a place could make of this one: it owes none of them, and has
+/// used none up.
+fn forgiven(mut configuration: Configuration, place: Place) -> Configuration {
+    configuration.owed &= !eligible(&configuration, place);
+    configuration
+}

@@ -4,7 +4,10 @@
 
 pub mod checker;
 mod deprecated;
+#[cfg(feature = "edn")]
+mod file;
 pub mod history;
+mod limits;
 mod quirk;
 mod registry;
 #[doc(hidden)]
@@ -12,6 +15,8 @@ pub mod rule;
 mod unknown_name;
 mod value;
 
+#[cfg(feature = "edn")]
+pub use file::{FileError, HistoryFile};
 pub use quirk::{Difference, Quirk};
 pub use registry::{COMMON_CHECKERS, CheckFn, WORKLOAD_CHECKERS, check, checker_of};
 pub use unknown_name::UnknownName;

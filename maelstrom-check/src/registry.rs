@@ -53,6 +53,10 @@ const WORKLOADS: &[Workload] = &[
     Workload::new("unique-ids", check_unique_ids, "generate"),
 ];
 
+/// A lock, which files can have in place of the registers of `lin-kv`.
+#[cfg(feature = "edn")]
+pub(crate) const LOCK: Workload = Workload::new("a lock", check_lin_kv, "acquire").with(&["release"]);
+
 /// The checkers of Maelstrom's workloads, by the names of the workloads.
 pub const WORKLOAD_CHECKERS: &[(&str, Checker)] = &{
     let mut checkers = [("", check_echo as Checker); WORKLOADS.len()];
@@ -98,6 +102,17 @@ impl Workload {
     /// Returns the workload of this name, unless it is a user's own.
     pub(crate) fn find(name: &str) -> Option<&'static Self> {
         WORKLOADS.iter().find(|workload| workload.name == name)
+    }
+
+    pub(crate) fn name(&self) -> &'static str {
+        self.name
+    }
+
+    /// Whether a function has no result, so that its completion has the value of its invocation.
+    #[cfg(feature = "edn")]
+    pub(crate) fn repeats_arguments(&self, f: &str) -> bool {
+        let is_own = matches!(self.others, Functions::Only(_)) && self.has_function(f);
+        is_own && ["add", "broadcast", "write", "cas"].contains(&f)
     }
 
     pub(crate) fn has_function(&self, f: &str) -> bool {

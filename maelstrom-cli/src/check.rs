@@ -3,13 +3,13 @@
 mod stored_run;
 
 use std::{
-    fs::File,
-    io::{self, BufReader},
+    io,
     path::{Path, PathBuf},
 };
 
 use clap::Args;
-use maelstrom_workbench::{Value, checker_of, history::History, results::PrettyJson, rule};
+use maelstrom_check::HistoryFile;
+use maelstrom_workbench::{Value, checker, checker_of, results::PrettyJson};
 
 use crate::{
     Failure, Status,
@@ -21,15 +21,25 @@ use crate::{
     stored::{Stored, check_version, folder},
 };
 
+/// The default of options that a run's folder may know. It tells them from those that are given.
+const AUTO: &str = "auto";
+
 /// Arguments of `check`.
 #[derive(Debug, Args)]
 #[command(allow_negative_numbers = true, args_override_self = true, args = deprecated::ignored_by_check())]
+#[command(mut_arg("workload", |arg| {
+    arg.default_value(AUTO).help("Workload of the history; `auto` is that of the run's folder, or else lin-kv")
+}))]
+#[command(mut_arg("consistency_models", |arg| {
+    let help = "Consistency models to check, for the txn workloads; `auto` is those of the run, or else strict-serializable";
+    arg.default_value(AUTO).help(help)
+}))]
 pub(super) struct Check {
     #[command(flatten)]
     options: CheckOptions,
 
-    /// A history file, or `-` for standard input; or a stored run, by its folder or its name below the store, which is
-    /// checked with the options that it was made with
+    /// A history in EDN, JSON or Jepsen's text, also with gzip, or `-` for standard input; or a run of this program or of
+    /// Maelstrom, by its folder or its name below the store, which is checked with the options that it was made with
     #[arg(value_name = "FILE or RUN", default_value = "latest")]
     what: PathBuf,
 
@@ -42,8 +52,16 @@ pub(super) struct Check {
 pub(super) fn run(check: &Check) -> Result<Status, Failure> {
     // A pipe is neither a file nor a folder.
     if check.what == Path::new("-") || check.what.exists() && !check.what.is_dir() {
-        return check_history(check);
+        return check_history(&check.what, &check.options);
     }
+    if let Some(folder) = folder_of_maelstrom(check) {
+        return check_history(&folder, &check.options);
+    }
+
+    // A name that is neither a file nor a run is reported as that, whatever the options.
+    let hint = if check.what.is_dir() { "; the folder has no results.json and no history.edn" } else { "" };
+    folder(&check.what, &check.store).map_err(|error| error + hint)?;
+
     if has_checker_options(&check.options) {
         let text = "a stored run is checked with the options that it was made with; for others, name its history.jsonl";
         return Err(Failure::bad_argument(text));
@@ -57,27 +75,53 @@ pub(super) fn check_stored(run: &Path, store: &Path) -> Result<Status, Failure> 
     Ok(Status::Judged(stored_run::check(&stored)?))
 }
 
+/// Returns the folder that is meant, if it has a history, but is not a stored run of this program.
+fn folder_of_maelstrom(check: &Check) -> Option<PathBuf> {
+    let is_stored = |path: &Path| folder(path, Path::new("")).is_ok();
+
+    let candidates = [check.what.clone(), check.store.join(&check.what)];
+    let meant = candidates.into_iter().find(|path| is_stored(path) || HistoryFile::is_in(path))?;
+    (!is_stored(&meant)).then_some(meant)
+}
+
 fn has_checker_options(options: &CheckOptions) -> bool {
-    options.workload != DEFAULT_WORKLOAD
+    ![AUTO, DEFAULT_WORKLOAD].contains(&options.workload.as_str())
         || options.availability.is_some()
-        || options.consistency_models != DEFAULT_MODELS
+        || ![AUTO, DEFAULT_MODELS].contains(&options.consistency_models.as_str())
         || options.maelstrom_compat
 }
 
-fn check_history(check: &Check) -> Result<Status, Failure> {
-    let mut errors = ArgErrors::default();
-    let options = arguments::checks(&check.options, &mut errors);
-    errors.check("--workload", checker_of(&check.options.workload));
-    errors.into_result()?;
+/// Checks a file, standard input, or the folder of a run of Maelstrom.
+fn check_history(path: &Path, given: &CheckOptions) -> Result<Status, Failure> {
+    // A mistake in the arguments is reported before a long file is read.
+    parse(&with_defaults(given, None))?;
 
     // The history of a stored run has the version of its folder.
-    if let Some(folder) = check.what.parent().filter(|_| check.what.ends_with("history.jsonl")) {
+    if let Some(folder) = path.parent().filter(|_| path.ends_with("history.jsonl")) {
         check_version(folder)?;
     }
 
-    let history = read(&check.what).map_err(|error| format!("{}: {error}", check.what.display()))?;
-    let check_result = rule::judge_history(&check.options.workload, &history, &options)
-        .map_err(|error| error.to_string())?;
+    let file = if path == Path::new("-") {
+        HistoryFile::read(io::stdin().lock()).map_err(|error| format!("-: {error}"))?.named(path)
+    } else {
+        HistoryFile::open(path)?
+    };
+    if path.is_dir() && given.workload == AUTO && file.workload().is_none() {
+        let text =
+            format!("{}: the folder does not say which workload was run; name it with -w", path.display());
+        return Err(Failure::bad_argument(text));
+    }
+
+    let options = with_defaults(given, Some(&file));
+    let checks = parse(&options).map_err(|errors| {
+        format!(
+            "{}: the options in the run's jepsen.log are not valid here: {}",
+            path.display(),
+            errors.into_lines().join("; ")
+        )
+    })?;
+
+    let check_result = file.check(&options.workload, &checks)?;
     println!("{}", PrettyJson(&Value::Object(check_result.result().clone())));
     check_result.explanation().into_iter().for_each(|explanation| eprintln!("{explanation}"));
     check_result.warnings().iter().for_each(|warning| eprintln!("warning: {warning}"));
@@ -85,10 +129,27 @@ fn check_history(check: &Check) -> Result<Status, Failure> {
     Ok(Status::Judged(check_result.verdict()))
 }
 
-fn read(file: &Path) -> Result<History, Box<dyn std::error::Error>> {
-    Ok(if file == Path::new("-") {
-        History::read_json_or_edn(io::stdin().lock())?
-    } else {
-        History::read_json_or_edn(BufReader::new(File::open(file)?))?
-    })
+/// Replaces the options that are not given by those of the file's run, or else by the defaults of `test`.
+fn with_defaults(given: &CheckOptions, file: Option<&HistoryFile>) -> CheckOptions {
+    let of_run = |name| file.and_then(|file| file.option_of_run(name));
+    let mut options = given.clone();
+
+    if options.workload == AUTO {
+        file.and_then(HistoryFile::workload).unwrap_or(DEFAULT_WORKLOAD).clone_into(&mut options.workload);
+    }
+    if options.consistency_models == AUTO {
+        of_run("--consistency-models").unwrap_or(DEFAULT_MODELS).clone_into(&mut options.consistency_models);
+    }
+    if options.availability.is_none() {
+        options.availability = of_run("--availability").map(str::to_owned);
+    }
+    options
+}
+
+fn parse(options: &CheckOptions) -> Result<checker::Options, ArgErrors> {
+    let mut errors = ArgErrors::default();
+    let checks = arguments::checks(options, &mut errors);
+    errors.check("--workload", checker_of(&options.workload));
+
+    errors.into_result().map(|()| checks)
 }

@@ -2,11 +2,18 @@
 
 use std::{fmt, time::Duration};
 
-use crate::Value;
+use crate::{Value, history::Moment};
 
-/// Formats a time in ns: `2.31 s`, `20 ms`, `0.4 ms`.
+/// Formats a time in ns: `2.31 s`, `20 ms`, `0.4 ms`. For an entry of a file without times: `line 7` or `operation 6`.
 pub fn time(ns: u64) -> String {
     const MS: u64 = 1_000_000;
+
+    match Moment::from_time(ns) {
+        Moment::Line(line) => return format!("line {line}"),
+        Moment::Index(index) => return format!("operation {index}"),
+        Moment::Nanoseconds(_) => {}
+    }
+
     match (ns / MS, ns / 100_000 % 10) {
         (1000.., _) => {
             let hundredths = (ns + 5 * MS) / (10 * MS);
@@ -25,10 +32,14 @@ pub fn seconds(ns: u64) -> String {
 /// Formats a value as JSON, truncated if it is long.
 pub fn value(value: &Value) -> String {
     const MAX_CHARS: usize = 60;
-    let text = value.to_string();
-    match text.char_indices().nth(MAX_CHARS) {
+    truncated(&value.to_string(), MAX_CHARS)
+}
+
+/// Returns a text, or its beginning and `…` if it is longer than this.
+pub(crate) fn truncated(text: &str, max_chars: usize) -> String {
+    match text.char_indices().nth(max_chars) {
         Some((end, _)) => format!("{}…", &text[..end]),
-        None => text,
+        None => text.to_owned(),
     }
 }
 

@@ -23,6 +23,8 @@ pub use counter::check_counter;
 pub use echo::check_echo;
 pub use evidence::{Cycle, Edge, Evidence, LinearizationFailure, Next, State, Suspect, Transaction};
 pub use kafka::check_kafka;
+#[cfg(feature = "edn")]
+pub(crate) use kafka::has_unrecorded_polls;
 pub use linearizability::check_lin_kv;
 #[doc(hidden)]
 pub use linearizability::model;

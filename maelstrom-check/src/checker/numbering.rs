@@ -29,8 +29,8 @@ impl<'h> Numbering<'h> {
         let number = self.count;
         self.count += 1;
         match small(value) {
-            // Keeps the table within a few times the number of values.
-            Some(small) if small < 4 * self.count + 1024 => {
+            // Keeps the table within a few times the number of values, also where each of many keys has its own.
+            Some(small) if small < 4 * self.count + 16 => {
                 if self.small.len() <= small {
                     self.small.resize(small + 1, None);
                 }

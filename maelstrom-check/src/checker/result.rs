@@ -120,6 +120,23 @@ impl CheckResult {
         self
     }
 
+    /// Changes the explanation, and the texts of errors, warnings and divergences.
+    #[cfg(feature = "edn")]
+    #[must_use]
+    pub(crate) fn reword(mut self, reword: impl Fn(&str) -> String) -> Self {
+        let error = match self.result.get_mut("error") {
+            Some(Value::String(error)) => Some(error),
+            _ => None,
+        };
+        let warnings = self.warnings.iter_mut().map(|warning| &mut warning.text);
+        let divergences = self.maelstrom_would.iter_mut().map(|divergence| &mut divergence.text);
+
+        for text in self.explanation.iter_mut().chain(error).chain(warnings).chain(divergences) {
+            *text = reword(text);
+        }
+        self
+    }
+
     /// The verdict, which is also the result's `valid?`.
     pub fn verdict(&self) -> Verdict {
         self.verdict

@@ -6,19 +6,24 @@
 use std::{
     collections::BTreeMap,
     fmt,
-    io::{self, BufRead, Write},
+    io::{self, BufRead, Read, Write},
 };
 
 use serde::{Serialize, Serializer, ser::SerializeMap};
 
 use super::{History, Kind, Operation, Process, simple_lines, version::Version};
-use crate::Value;
+use crate::{
+    Value,
+    checker::format,
+    limits::{self, Budget, MAX_ENTRY_BYTES},
+};
 
 impl History {
     /// Reads a history with one entry on each line. Skips blank lines.
     ///
     /// # Errors
-    /// If the input can't be read, a line is malformed, or an operation can't come next (see [`push`](Self::push)).
+    /// If the input can't be read, a line is malformed, or an operation can't come next (see [`push`](Self::push)). Also if a
+    /// line has more than 64 MB, or the history does not fit into memory.
     pub fn read(input: impl BufRead) -> Result<Self, ReadError> {
         match Self::read_lines(input)? {
             (history, None) => Ok(history),
@@ -39,14 +44,20 @@ impl History {
     /// Also returns the error of a last line that was cut off.
     fn read_lines(mut input: impl BufRead) -> Result<(Self, Option<ReadError>), ReadError> {
         let mut history = Self::new();
+        let mut budget = Budget::default();
         let mut bytes = Vec::new();
         for line in 1.. {
-            let at_line = |text: String| ReadError { line, text };
+            let at_line = |text: String| ReadError::new(line, &text);
             bytes.clear();
-            let count = input.read_until(b'\n', &mut bytes);
+            let count = input.by_ref().take(MAX_ENTRY_BYTES as u64).read_until(b'\n', &mut bytes);
             if count.map_err(|error| at_line(format!("could not be read: {error}")))? == 0 {
                 break;
             }
+            if bytes.len() == MAX_ENTRY_BYTES {
+                return Err(at_line(limits::entry_too_long()));
+            }
+            budget.check_json(&bytes).map_err(at_line)?;
+
             if line == 1 {
                 let text = String::from_utf8_lossy(&bytes);
                 Version::RUN.check_json(&text).map_err(|error| at_line(error.to_string()))?;
@@ -63,7 +74,7 @@ impl History {
                     Err(error) => return Err(at_line(error)),
                 },
             };
-            history.push(operation).map_err(|error| at_line(error.to_string()))?;
+            history.push_within(operation, &mut budget).map_err(at_line)?;
         }
         Ok((history, None))
     }
@@ -88,25 +99,28 @@ impl Operation {
     /// If it is not an object, or a field is missing or malformed. The error says which one.
     pub fn from_json(value: Value) -> Result<Self, String> {
         let Value::Object(mut fields) = value else {
-            return Err(format!("expected an operation, an object, but found {value}"));
+            return Err(format!("expected an operation, an object, but found {}", format::value(&value)));
         };
         let index = number(required(&mut fields, "index")?, "index")?;
         let index = usize::try_from(index).map_err(|_| format!("`index` is {index}, which is too large"))?;
         let time = number(required(&mut fields, "time")?, "time")?;
         let process = Process::from_json(&required(&mut fields, "process")?)?;
         let kind = required(&mut fields, "type")?;
-        let kind = kind
-            .as_str()
-            .and_then(Kind::from_name)
-            .ok_or_else(|| format!("`type` is {kind}; expected \"invoke\", \"ok\", \"fail\" or \"info\""))?;
+        let kind = kind.as_str().and_then(Kind::from_name).ok_or_else(|| {
+            format!("`type` is {}; expected \"invoke\", \"ok\", \"fail\" or \"info\"", format::value(&kind))
+        })?;
         let f = required(&mut fields, "f")?;
-        let f = f.as_str().ok_or_else(|| format!("`f` is {f}; expected the name of a function, a string"))?;
+        let f = f.as_str().ok_or_else(|| {
+            format!("`f` is {}; expected the name of a function, a string", format::value(&f))
+        })?;
         let mut operation =
             Self::new(index, time, process, kind, f, fields.remove("value").unwrap_or_default());
         operation.is_final = match fields.remove("final?") {
             None | Some(Value::Null) => false,
             Some(Value::Bool(is_final)) => is_final,
-            Some(other) => return Err(format!("`final?` is {other}; expected true or false")),
+            Some(other) => {
+                return Err(format!("`final?` is {}; expected true or false", format::value(&other)));
+            }
         };
         operation.error = fields.remove("error").filter(|error| !error.is_null());
         operation.further = fields;
@@ -119,7 +133,10 @@ impl Process {
         match (value.as_str(), value.as_i64()) {
             (Some("nemesis"), _) => Ok(Self::Nemesis),
             (_, Some(number @ 0..)) => Ok(Self::Client(number.unsigned_abs())),
-            _ => Err(format!("`process` is {value}, but must be a non-negative integer or \"nemesis\"")),
+            _ => Err(format!(
+                "`process` is {}, but must be a non-negative integer or \"nemesis\"",
+                format::value(value)
+            )),
         }
     }
 }
@@ -144,7 +161,7 @@ fn number(value: Value, name: &str) -> Result<u64, String> {
     value
         .as_integer()
         .and_then(|integer| u64::try_from(integer.as_i128()?).ok())
-        .ok_or_else(|| format!("`{name}` is {value}, but must be a non-negative integer"))
+        .ok_or_else(|| format!("`{name}` is {}, but must be a non-negative integer", format::value(&value)))
 }
 
 /// As a line of a history.
@@ -176,11 +193,17 @@ impl Serialize for Operation {
 /// The error for a history that can't be read.
 #[derive(Debug)]
 pub struct ReadError {
-    pub(super) line: usize,
-    pub(super) text: String,
+    line: usize,
+    text: String,
 }
 
 impl ReadError {
+    pub(crate) fn new(line: usize, text: &str) -> Self {
+        // The text may quote a name or a number of any length.
+        const MAX_CHARS: usize = 300;
+        Self { line, text: format::truncated(text, MAX_CHARS) }
+    }
+
     /// The number of the line with the error, from 1.
     pub fn line(&self) -> usize {
         self.line

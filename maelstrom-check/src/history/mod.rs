@@ -3,11 +3,10 @@
 //! Source: Maelstrom 0.2.5, as read and run, and Jepsen's histories. A client runs one operation at a time. It has a process
 //! number, and takes a new one after an operation of unknown outcome.
 
-#[cfg(feature = "edn")]
-mod edn;
 mod lines;
+mod moment;
 mod operation;
-mod simple_lines;
+pub(crate) mod simple_lines;
 #[doc(hidden)]
 pub mod version;
 
@@ -17,7 +16,10 @@ use std::{
 };
 
 pub use lines::ReadError;
+pub(crate) use moment::Moment;
 pub use operation::{Kind, Operation, Process};
+
+use crate::limits::Budget;
 
 /// A list of invocations and completions, which are paired.
 ///
@@ -114,6 +116,39 @@ impl History {
         self.operations.push(operation);
         self.others.push(other);
         Ok(())
+    }
+
+    /// Like [`push`](Self::push), for an operation from a file, whose memory is taken from a budget.
+    pub(crate) fn push_within(&mut self, operation: Operation, budget: &mut Budget) -> Result<(), String> {
+        budget.spend_on(&operation)?;
+
+        // Doubling would take up to twice of what the budget has granted.
+        if self.operations.len() == self.operations.capacity() {
+            let more = self.operations.len() / 4 + 16;
+            self.operations.reserve_exact(more);
+            self.others.reserve_exact(more);
+        }
+        self.push(operation).map_err(|error| error.to_string())
+    }
+
+    /// All operations, for changes that keep their indices, processes and kinds.
+    #[cfg(feature = "edn")]
+    pub(crate) fn operations_mut(&mut self) -> &mut [Operation] {
+        &mut self.operations
+    }
+
+    #[cfg(feature = "edn")]
+    pub(crate) fn with_capacity(entries: usize) -> Self {
+        Self {
+            operations: Vec::with_capacity(entries),
+            others: Vec::with_capacity(entries),
+            ..Self::default()
+        }
+    }
+
+    #[cfg(feature = "edn")]
+    pub(crate) fn into_operations(self) -> Vec<Operation> {
+        self.operations
     }
 
     /// All operations, in order.

@@ -7,7 +7,7 @@ use crate::value::SimpleValue;
 
 /// Parses a line that has only the usual fields, as nearly all do, in one pass. Returns `None` for any other line, which
 /// [`Operation::from_json`] has to parse.
-pub(super) fn parse(text: &str) -> Option<Operation> {
+pub(crate) fn parse(text: &str) -> Option<Operation> {
     if !text.trim_start().starts_with('{') {
         // Serde would also accept a list of the fields.
         return None;

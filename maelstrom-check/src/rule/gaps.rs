@@ -1,6 +1,7 @@
 //! The evidence that a history lacks.
 
 use std::{
+    cell::LazyCell,
     collections::{BTreeMap, BTreeSet},
     fmt,
 };
@@ -131,8 +132,11 @@ impl fmt::Display for Gap {
 
 /// Returns the evidence that a history of the workload with this name lacks.
 pub fn gaps(workload: &str, history: &History, options: &Options) -> Vec<Gap> {
-    let workload = Workload::find(workload);
+    of_workload(Workload::find(workload), history, options)
+}
 
+/// Like [`gaps`]. The workload is `None` if it is a user's own.
+pub(super) fn of_workload(workload: Option<&Workload>, history: &History, options: &Options) -> Vec<Gap> {
     let mut by_f: BTreeMap<&str, Vec<Call<'_>>> = BTreeMap::new();
     for call @ (invocation, _) in history.invocations() {
         if !EXEMPT.contains(&invocation.f.as_str()) {
@@ -140,10 +144,13 @@ pub fn gaps(workload: &str, history: &History, options: &Options) -> Vec<Gap> {
         }
     }
 
+    // Once, as a file can have as many functions as entries.
+    let has_faults = LazyCell::new(|| has_faults(history));
+
     let mut gaps = Vec::new();
     for (f, calls) in &by_f {
         if !options.may_fail && !calls.iter().any(is_success) {
-            gaps.push(without_success(workload, f, calls, history, options));
+            gaps.push(without_success(workload, f, calls, history, *has_faults, options));
         } else if !options.interrupted {
             gaps.extend(missing_finals(f, calls, history));
         }
@@ -212,6 +219,7 @@ fn without_success(
     f: &str,
     calls: &[Call<'_>],
     history: &History,
+    has_faults: bool,
     options: &Options,
 ) -> Gap {
     let completions = || calls.iter().filter_map(|(_, completion)| *completion);
@@ -228,7 +236,6 @@ fn without_success(
         return Gap::WronglyRefused { witness: refusal.index, text };
     }
 
-    let has_faults = has_faults(history);
     let witness = completions().find(|completion| match completion.error_name() {
         Some("malformed-reply" | "malformed-request" | "not-supported") => true,
         Some("crash") => !has_faults,

@@ -6,6 +6,8 @@
 mod gaps;
 mod recorded;
 
+#[cfg(feature = "edn")]
+pub(crate) use self::recorded::judge_recorded;
 pub use self::{
     gaps::{Gap, MIN_SILENT_REQUESTS, gaps},
     recorded::judge_history,

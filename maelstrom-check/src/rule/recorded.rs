@@ -5,7 +5,10 @@ use std::collections::BTreeSet;
 use super::{Gap, STATS, apply, divergences, gaps, warning};
 use crate::{
     UnknownName, check,
-    checker::{CheckError, CheckResult, EXEMPT, Options, Verdict, check_availability, check_stats, format},
+    checker::{
+        CheckError, CheckResult, EXEMPT, Options, Verdict, check_availability, check_stats, format,
+        model::is_error_about_state,
+    },
     history::{History, Kind, Operation},
     registry::Workload,
 };
@@ -19,17 +22,32 @@ use crate::{
 /// If no checker has this name.
 pub fn judge_history(name: &str, history: &History, options: &Options) -> Result<CheckResult, UnknownName> {
     let own = check(name, history, options)?;
-    let Some(workload) = Workload::find(name).filter(|_| !options.compat) else { return Ok(own) };
+    let Some(workload) = Workload::find(name) else { return Ok(own) };
 
+    Ok(judge_recorded(workload, own, history, options))
+}
+
+/// Like [`judge_history`], given the result of the workload's `own` checker.
+pub(crate) fn judge_recorded(
+    workload: &Workload,
+    own: CheckResult,
+    history: &History,
+    options: &Options,
+) -> CheckResult {
+    if options.compat {
+        return own;
+    }
+
+    let name = workload.name();
     let mut invocations = history.invocations().map(|(invocation, _)| invocation);
     let foreign = invocations.find(|invocation| !workload.has_function(&invocation.f));
     if let Some(Operation { f, index, .. }) = foreign.filter(|_| !own.result().contains_key("error")) {
         let text = format!("`{f}` is not an operation of {name}: is this another workload's history?");
-        return Ok(CheckResult::failed(CheckError::malformed(*index, text)));
+        return CheckResult::failed(CheckError::malformed(*index, text));
     }
 
     let (tolerated, missing) = match own.verdict() {
-        Verdict::Valid => sorted_gaps(name, workload, history, options),
+        Verdict::Valid => sorted_gaps(workload, history, options),
         _ => Default::default(),
     };
     let results = [
@@ -43,30 +61,29 @@ pub fn judge_history(name: &str, history: &History, options: &Options) -> Result
     let worst = all.max_by_key(|result| result.verdict()).expect("there are three");
     let (_, own) = &results[0];
 
-    Ok(CheckResult::new(worst.verdict(), own.result().clone())
-        .explain(worst.explanation().map(str::to_owned))
+    // Knossos calls such a history valid, so its owner may wonder.
+    let is_idle = own.verdict() == Verdict::Valid && !gaps::has_success(history);
+    let remark = if is_idle { "; the checker by itself found nothing wrong" } else { "" };
+
+    CheckResult::new(worst.verdict(), own.result().clone())
+        .explain(worst.explanation().map(|text| format!("{text}{remark}")))
         .prove(worst.evidence().clone())
         .warn(own.warnings().iter().cloned())
-        .diverge(divergences(&results).into_iter().cloned()))
+        .diverge(divergences(&results).into_iter().cloned())
 }
 
 /// Returns the gaps that are worth a warning, and those that make the verdict unknown.
-fn sorted_gaps(
-    name: &str,
-    workload: &Workload,
-    history: &History,
-    options: &Options,
-) -> (Vec<Gap>, Vec<Gap>) {
+fn sorted_gaps(workload: &Workload, history: &History, options: &Options) -> (Vec<Gap>, Vec<Gap>) {
     let has_success = gaps::has_success(history);
-    let mut all = gaps(name, history, options);
+    let mut all = gaps::of_workload(Some(workload), history, options);
     if has_success {
         all.extend(unfinished(workload, history));
     }
 
-    let is_final =
-        |f: &str| history.operations().iter().any(|operation| operation.is_final && operation.f == f);
+    let finals = history.operations().iter().filter(|operation| operation.is_final);
+    let finals: BTreeSet<&str> = finals.map(|operation| operation.f.as_str()).collect();
     all.into_iter().partition(|gap| match gap {
-        Gap::Unserved { f, .. } => has_success && !is_final(f),
+        Gap::Unserved { f, .. } => has_success && !finals.contains(f.as_str()),
         gap => gap.verdict() == Verdict::Valid,
     })
 }
@@ -78,7 +95,8 @@ fn sorted_gaps(
 fn unfinished(workload: &Workload, history: &History) -> Option<Gap> {
     let is_ok = |completion: Option<&Operation>| completion.is_some_and(|it| it.kind == Kind::Ok);
     let successes = || history.invocations().filter(|(_, completion)| is_ok(*completion)).map(|(it, _)| it);
-    let served: BTreeSet<&str> = successes().map(|invocation| invocation.f.as_str()).collect();
+    let refusals = history.client_operations().map(|(_, it)| it).filter(|it| is_refusal(workload, it));
+    let served: BTreeSet<&str> = successes().chain(refusals).map(|entry| entry.f.as_str()).collect();
     let last_read = successes().rfind(|invocation| Some(&*invocation.f) == workload.final_read);
 
     let lacks = |invocation: &Operation| {
@@ -104,4 +122,11 @@ fn unfinished(workload: &Workload, history: &History) -> Option<Gap> {
         first.f
     );
     Some(Gap::Unfinished { example: first.index, text, is_needed: missing.is_some() })
+}
+
+/// Whether an entry is an answer that the state may have called for, like a `cas` that fails. Knossos's files have no errors.
+fn is_refusal(workload: &Workload, entry: &Operation) -> bool {
+    let may_be_refused =
+        workload.refusals.as_ref().is_some_and(|it| it.functions.contains(&entry.f.as_str()));
+    may_be_refused && entry.kind == Kind::Fail && entry.error_name().is_none_or(is_error_about_state)
 }

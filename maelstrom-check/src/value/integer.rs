@@ -32,6 +32,12 @@ impl Integer {
         }
     }
 
+    /// Returns the text of an integer that does not fit 64 bits.
+    #[inline]
+    pub(crate) fn big_digits(&self) -> Option<&str> {
+        if let Repr::Big(digits) = &self.0 { Some(digits) } else { None }
+    }
+
     /// Compares exactly with a float. NaN is greater than all integers.
     pub(super) fn cmp_float(&self, float: f64) -> Ordering {
         if !float.is_finite() {

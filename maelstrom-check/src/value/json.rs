@@ -1,6 +1,6 @@
 //! Parses and writes values as JSON.
 
-use std::{collections::BTreeMap, fmt, str::FromStr};
+use std::{collections::BTreeMap, fmt, iter, str::FromStr};
 
 use serde::{
     Deserialize, Deserializer,
@@ -11,7 +11,7 @@ use serde_json::{Error, value::RawValue};
 use super::Value;
 
 /// How deeply lists and objects can be nested, as in `serde_json`. This bounds the stack.
-const MAX_DEPTH: usize = 128;
+pub(crate) const MAX_DEPTH: usize = 128;
 
 impl FromStr for Value {
     type Err = Error;
@@ -20,9 +20,27 @@ impl FromStr for Value {
     fn from_str(text: &str) -> Result<Self, Error> {
         match serde_json::from_str(text) {
             Ok(SimpleValue(value)) => Ok(value),
-            Err(_) => read(serde_json::from_str(text)?, MAX_DEPTH),
+            Err(_) => read(serde_json::from_str(text)?, MAX_DEPTH, Repeated::LastCounts),
         }
     }
+}
+
+impl Value {
+    /// Parses JSON text in which no object has a key twice.
+    #[cfg(feature = "edn")]
+    pub(crate) fn parse_unambiguous(text: &str) -> Result<Self, Error> {
+        match serde_json::from_str(text) {
+            Ok(SimpleValue(value)) => Ok(value),
+            Err(_) => read(serde_json::from_str(text)?, MAX_DEPTH, Repeated::Refused),
+        }
+    }
+}
+
+/// What becomes of a key that an object has twice.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Repeated {
+    LastCounts,
+    Refused,
 }
 
 /// Only for `serde_json`, as other formats have no raw text.
@@ -32,7 +50,8 @@ impl<'de> Deserialize<'de> for Value {
     }
 }
 
-/// A value without numbers other than 64-bit integers, as nearly all are. It is parsed in one pass, several times as fast.
+/// A value without repeated keys, and without numbers other than 64-bit integers, as nearly all are. It is parsed in one
+/// pass, several times as fast.
 /// `serde_json` does not give the digits of other numbers, so that they are errors, and the text has to be parsed by
 /// [`read`].
 #[derive(Default)]
@@ -86,15 +105,32 @@ impl<'de> Visitor<'de> for SimpleVisitor {
     fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<SimpleValue, A::Error> {
         let mut fields = BTreeMap::new();
         while let Some((key, SimpleValue(field))) = map.next_entry()? {
-            fields.insert(key, field);
+            if fields.insert(key, field).is_some() {
+                return Err(A::Error::custom("a key is repeated"));
+            }
         }
         Ok(SimpleValue(Value::Object(fields)))
     }
 }
 
+/// Lists the members of an object, also those with the same key.
+struct MembersVisitor;
+
+impl<'de> Visitor<'de> for MembersVisitor {
+    type Value = Vec<(String, &'de RawValue)>;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("an object")
+    }
+
+    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Self::Value, A::Error> {
+        iter::from_fn(|| map.next_entry().transpose()).collect()
+    }
+}
+
 /// Parses any JSON text, layer by layer down to the text of each number, which alone has all digits. Each text is scanned
 /// once for every layer above it.
-fn read(raw: &RawValue, depth: usize) -> Result<Value, Error> {
+fn read(raw: &RawValue, depth: usize, repeated: Repeated) -> Result<Value, Error> {
     let text = raw.get();
     let below = || depth.checked_sub(1).ok_or_else(|| Error::custom("nested deeper than 128 levels"));
     Ok(match text.as_bytes()[0] {
@@ -105,16 +141,24 @@ fn read(raw: &RawValue, depth: usize) -> Result<Value, Error> {
         b'[' => {
             let below = below()?;
             let elements: Vec<&RawValue> = serde_json::from_str(text)?;
-            let mut list: Vec<_> = elements.iter().map(|it| read(it, below)).collect::<Result<_, _>>()?;
+            let mut list: Vec<_> =
+                elements.iter().map(|it| read(it, below, repeated)).collect::<Result<_, _>>()?;
             // Long reads take most of the memory of a history.
             list.shrink_to_fit();
             Value::List(list)
         }
         b'{' => {
             let below = below()?;
-            let fields: BTreeMap<String, &RawValue> = serde_json::from_str(text).map_err(without_position)?;
-            let fields = fields.into_iter().map(|(name, field)| Ok((name, read(field, below)?)));
-            Value::Object(fields.collect::<Result<_, Error>>()?)
+            let members = serde_json::Deserializer::from_str(text).deserialize_map(MembersVisitor);
+
+            let mut fields = BTreeMap::new();
+            for (name, field) in members.map_err(without_position)? {
+                if repeated == Repeated::Refused && fields.contains_key(&name) {
+                    return Err(Error::custom(format!("the key `{name}` occurs twice")));
+                }
+                fields.insert(name, read(field, below, repeated)?);
+            }
+            Value::Object(fields)
         }
         _ => number(text)?,
     })
@@ -154,12 +198,13 @@ mod tests {
             ("-0", false),
             ("[1, 1.0]", false),
             ("[0.1e1]", false),
-            (r#"{"a": {"b": [[], {}, "\u00fc\n\ud83d\ude00"]}, "c": -1, "a": null}"#, true),
+            (r#"{"a": {"b": [[], {}, "\u00fc\n\ud83d\ude00"]}, "c": -1}"#, true),
+            (r#"{"a": 1, "a": null}"#, false),
             (&deep(127), true),
             (&deep(128), false),
         ] {
             let simple = serde_json::from_str::<SimpleValue>(text).map(|SimpleValue(value)| value);
-            let general = read(serde_json::from_str(text).unwrap(), MAX_DEPTH).unwrap();
+            let general = read(serde_json::from_str(text).unwrap(), MAX_DEPTH, Repeated::LastCounts).unwrap();
             assert_eq!(simple.is_ok(), is_simple, "{text}");
             if let Ok(simple) = simple {
                 assert_eq!(simple, general, "{text}");

@@ -9,6 +9,8 @@ use std::{collections::BTreeMap, fmt};
 use serde::Serialize;
 
 pub use integer::Integer;
+#[cfg(feature = "edn")]
+pub(crate) use json::MAX_DEPTH;
 pub(crate) use json::SimpleValue;
 
 /// A JSON value with exact numbers.

@@ -3,6 +3,9 @@
 #![allow(clippy::unwrap_used)]
 
 mod evidence;
+mod file_errors;
+mod file_forms;
+mod file_verdicts;
 mod golden;
 mod kafka;
 mod kafka_results;

@@ -111,8 +111,12 @@ fn a_log_without_a_success_is_unknown() {
 #[test]
 fn a_history_without_evidence_is_unknown_except_with_compat() {
     for (workload, lines, reason) in [
-        ("lin-kv", "", "the history has no operations"),
-        ("lin-kv", "0 invoke write [0,1]", "no `write` succeeded: 0 failed, 1 indeterminate"),
+        ("lin-kv", "", "the history has no operations; the checker by itself found nothing wrong"),
+        (
+            "lin-kv",
+            "0 invoke write [0,1]",
+            "no `write` succeeded: 0 failed, 1 indeterminate; the checker by itself found nothing wrong",
+        ),
         (
             "unique-ids",
             WRITE,
@@ -207,4 +211,13 @@ fn a_client_that_never_finished_makes_a_history_unknown_unless_others_stand_in()
         let result = recorded(workload, lines);
         assert_eq!((result.verdict(), warnings(&result)), (Valid, vec![warning.to_owned()]));
     }
+}
+
+#[test]
+fn a_refused_cas_stands_in_for_one_that_never_finished() {
+    let refused = "0 invoke cas [0,[2,3]]\n0 fail cas [0,[2,3]]";
+    let open = "1 invoke cas [0,[4,5]]";
+
+    assert_eq!(recorded("lin-kv", &[WRITE, refused, open]).verdict(), Valid);
+    assert_eq!(recorded("lin-kv", &[WRITE, open]).verdict(), Unknown);
 }

@@ -5,6 +5,7 @@
 mod cli;
 mod example_run;
 mod format_versions;
+mod history_files;
 mod installed;
 mod manual;
 mod new;

@@ -9,6 +9,8 @@ pub(super) struct Sums {
     ranges: Vec<(i128, i128)>,
     is_exact: bool,
     max_ranges: usize,
+    /// The number of ranges that were shifted so far.
+    steps: usize,
 }
 
 /// The error for a sum that does not fit 128 bits.
@@ -18,9 +20,13 @@ pub(super) struct TooLarge;
 impl Sums {
     pub(super) const MAX_RANGES: usize = 1 << 14;
 
+    /// After so many steps only a few ranges are kept, so that each further number takes little time.
+    const MAX_STEPS: usize = 1 << 24;
+    const FEW_RANGES: usize = 16;
+
     /// Creates the set of one sum, which will have at most `max_ranges` ranges.
     pub(super) fn of(sum: i128, max_ranges: usize) -> Self {
-        Self { ranges: vec![(sum, sum)], is_exact: true, max_ranges }
+        Self { ranges: vec![(sum, sum)], is_exact: true, max_ranges, steps: 0 }
     }
 
     /// Adds `number` up to `count` times.
@@ -54,6 +60,11 @@ impl Sums {
                 Some((_, last)) if low <= last.saturating_add(1) => *last = high.max(*last),
                 _ => self.ranges.push((low, high)),
             }
+        }
+
+        self.steps += self.ranges.len();
+        if self.steps > Self::MAX_STEPS {
+            self.max_ranges = self.max_ranges.min(Self::FEW_RANGES);
         }
         if self.ranges.len() > self.max_ranges {
             self.close_gaps();
@@ -143,6 +154,16 @@ mod tests {
             prop_assert!(sums.ranges().len() <= limit);
             prop_assert!(sums.is_exact() || expected.len() > limit);
         }
+    }
+
+    #[test]
+    fn after_many_steps_few_ranges_are_kept() {
+        let mut sums = Sums { steps: Sums::MAX_STEPS, ..Sums::of(0, Sums::MAX_RANGES) };
+        for power in 0..10 {
+            sums.maybe_times(3_i128.pow(power), 1).unwrap();
+        }
+        assert!(!sums.is_exact() && sums.ranges().len() <= Sums::FEW_RANGES);
+        assert!(sums.contains(3_i128.pow(9) + 1));
     }
 
     #[test]

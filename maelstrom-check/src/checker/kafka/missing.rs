@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 
 use super::operations::{Action, Completion, MessageId, Operations, Pair};
-use crate::history::{Kind, Operation, Process};
+use crate::history::{History, Kind, Operation, Process};
 
 /// What the successful polls at the end of a history show.
 #[derive(Debug, Default)]
@@ -27,6 +27,11 @@ impl LastPolls {
         let history = operations.history;
         let began = |completion: &Completion| history.other_half(completion.position);
 
+        // Any of these may have returned what no other poll has.
+        if has_unrecorded_polls(history) {
+            return Self::default();
+        }
+
         let Some(start) = history.operations().iter().position(is_of_final_phase) else {
             let is_poll = |it: &&Completion| it.kind == Kind::Ok && matches!(it.action, Action::Poll(_));
             let unmarked = operations.completions.iter().filter(is_poll).filter_map(began).max();
@@ -43,8 +48,10 @@ impl LastPolls {
                 }
                 // A client that replaces one after a time-out has no keys, and its polls ask for nothing.
                 (Action::Poll(polled), Kind::Ok) => {
+                    let polled: HashMap<usize, &[Pair]> =
+                        polled.iter().map(|(key, pairs)| (*key, &pairs[..])).collect();
                     for key in assigned.get(&completion.process).copied().unwrap_or_default() {
-                        let pairs = polled.iter().find(|(of, _)| of == key).map(|(_, pairs)| &pairs[..]);
+                        let pairs = polled.get(key).copied();
                         polls.add(*key, pairs.unwrap_or_default(), began(completion));
                     }
                 }
@@ -76,6 +83,21 @@ impl LastPolls {
         let offset = pairs.iter().filter_map(|pair| pair.offset).max();
         reach.offset = reach.offset.max(offset);
     }
+}
+
+/// Whether a final poll succeeded, but has the value of its invocation instead of a result. One that returned nothing has an
+/// empty map.
+///
+/// Maelstrom 0.2.3 writes all final polls so to `history.edn`. Its Jepsen, 0.3.1, keeps the first `:value` of an operation with
+/// further fields among those, and prints it instead of the last one. Its checker and its `history.txt` get the right one.
+pub(crate) fn has_unrecorded_polls(history: &History) -> bool {
+    let has_no_result = |poll: &Operation| match poll.value.as_list() {
+        Some([step]) => step.as_list().is_some_and(|step| step.len() == 1),
+        _ => false,
+    };
+
+    let mut finals = history.operations().iter().skip_while(|entry| !is_of_final_phase(entry));
+    finals.any(|entry| entry.kind == Kind::Ok && entry.f == "poll" && has_no_result(entry))
 }
 
 /// Maelstrom does not mark final operations, but only then do its clients go back to the beginning of the logs.

@@ -14,6 +14,7 @@ mod order;
 mod result;
 mod unexpected;
 
+pub(crate) use self::missing::has_unrecorded_polls;
 use self::{errors::Errors, operations::Operations};
 use super::{CheckError, CheckResult, Evidence, Options, Verdict};
 use crate::history::History;
@@ -55,7 +56,8 @@ pub fn check_kafka(history: &History, options: &Options) -> CheckResult {
 fn check(history: &History, options: &Options) -> Result<CheckResult, CheckError> {
     let operations = Operations::parse(history, false)?;
     let errors = errors::find(&operations, Vec::new());
-    let may_diverge = compat::may_diverge(&operations, &errors);
+    // Maelstrom has judged the polls that such a history lacks.
+    let may_diverge = compat::may_diverge(&operations, &errors) && !has_unrecorded_polls(history);
     let result = judge(&operations, errors, options);
     let divergence =
         if may_diverge && !options.interrupted { compat::divergence(history, &result) } else { None };
@@ -63,6 +65,9 @@ fn check(history: &History, options: &Options) -> Result<CheckResult, CheckError
 }
 
 const EMPTY_GRAPH: &str = "empty-transaction-graph";
+
+const UNRECORDED_POLLS: &str = "the history lacks the results of its final polls: Maelstrom 0.2.3 leaves them out of \
+                                history.edn, so check the run's folder, whose history.txt has them";
 
 /// The types of errors that only final polls can prove.
 const UNREAD: [&str; 4] = ["lost-write", "unseen", "incomplete-poll", EMPTY_GRAPH];
@@ -79,6 +84,12 @@ fn judge(operations: &Operations<'_>, mut errors: Vec<Errors>, options: &Options
     errors.sort_unstable_by_key(|it| it.name);
 
     let (verdict, explanation, evidence) = match first {
+        Some(("lost-write" | "unseen", is_wrong, (text, evidence)))
+            if has_unrecorded_polls(operations.history) =>
+        {
+            let verdict = if is_wrong { Verdict::Invalid } else { Verdict::Unknown };
+            (verdict, Some(format!("{text}, but {UNRECORDED_POLLS}")), evidence)
+        }
         Some((name, true, (text, evidence))) => {
             (Verdict::Invalid, Some(text + &errors::others(&errors, name)), evidence)
         }

@@ -1,6 +1,6 @@
 //! The fields of the result, as Maelstrom has them. Operations are given by their indices.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashSet};
 
 use super::{
     commits::LostCommit,
@@ -182,7 +182,7 @@ impl Report<'_, '_> {
             |values: &Vec<&Value>| values.iter().take(MAX_CASES).map(|value| (*value).clone()).collect();
         let messages = by_key.iter().map(|(key, values)| (*key, listed(values)));
         let last = self.operations.last_success();
-        let time = last.map(|position| self.operations.history.operations()[position].time);
+        let time = last.map(|position| self.operations.history.operations()[position].elapsed());
         Value::object([
             ("time", time.into()),
             ("unseen", Value::object(counts)),
@@ -194,11 +194,12 @@ impl Report<'_, '_> {
 /// Returns the errors of sends and polls of unknown outcome, each once.
 fn causes(history: &History) -> Value {
     let mut causes: Vec<Value> = Vec::new();
+    let mut known = HashSet::new();
     for (_, operation) in history.client_operations() {
         if operation.kind == Kind::Info && ["send", "poll"].contains(&operation.f.as_str()) {
-            let cause = operation.error.clone().unwrap_or_default();
-            if !causes.contains(&cause) {
-                causes.push(cause);
+            let cause = operation.error.as_ref().unwrap_or(&Value::Null);
+            if known.insert(cause) {
+                causes.push(cause.clone());
             }
         }
     }

@@ -1,6 +1,7 @@
 //! Dependency graphs.
 
 use super::transactions::number;
+use crate::{checker::CheckError, limits::fits_into_memory};
 
 /// The relations by which one transaction comes before another, as bits.
 pub(super) mod rel {
@@ -50,6 +51,18 @@ impl<T: Copy + Default> Rows<T> {
 
 /// An edge: its source, and its target with the relations.
 pub(super) type Edge = (u32, (u32, u8));
+
+/// Fails if there is no room for a graph of these edges. Their number can be the square of that of the transactions: if all
+/// overlap, or all read the same value.
+pub(super) fn check_size(edges: &[Edge]) -> Result<(), CheckError> {
+    // The list may double once more, and the graph is made beside it.
+    const BYTES_PER_EDGE: usize = 3 * size_of::<Edge>();
+
+    if fits_into_memory(edges.len().saturating_mul(BYTES_PER_EDGE)) {
+        return Ok(());
+    }
+    Err("the transactions have more dependencies than fit into memory; check a part of the history".into())
+}
 
 /// A directed graph whose edges have relations. Vertices are 0, 1, 2, ….
 #[derive(Clone, Debug)]

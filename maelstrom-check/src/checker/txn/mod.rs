@@ -152,7 +152,7 @@ fn analyse<'h>(shape: Shape, history: &'h History, options: &Options) -> Result<
     }
     let analyse = if shape.has_lists { list_append::analyse } else { rw_register::analyse };
     let (mut edges, source, elle_error) = analyse(&transactions, &mut cases)?;
-    time_edges::add(&transactions, &options.consistency_models.prohibited(), &mut edges);
+    time_edges::add(&transactions, &options.consistency_models.prohibited(), &mut edges)?;
     let graph = Graph::new(transactions.entries.len(), &edges);
     drop(edges);
     let dependencies = Dependencies { transactions, graph, source };

@@ -2,8 +2,12 @@
 
 use std::collections::{HashMap, VecDeque};
 
-use super::{Anomalies, NONE, Transactions, graph::Edge, rel};
-use crate::history::Kind;
+use super::{
+    Anomalies, NONE, Transactions,
+    graph::{Edge, check_size},
+    rel,
+};
+use crate::{checker::CheckError, history::Kind};
 
 /// Returns the relation of time that some anomalies need: REALTIME, which implies PROCESS, or PROCESS, or 0 for none.
 pub(super) fn relation(wanted: &Anomalies) -> u8 {
@@ -18,16 +22,21 @@ pub(super) fn relation(wanted: &Anomalies) -> u8 {
 }
 
 /// Adds the edges of the relation of time that some anomalies need.
-pub(super) fn add(transactions: &Transactions<'_>, wanted: &Anomalies, edges: &mut Vec<Edge>) {
+pub(super) fn add(
+    transactions: &Transactions<'_>,
+    wanted: &Anomalies,
+    edges: &mut Vec<Edge>,
+) -> Result<(), CheckError> {
     match relation(wanted) {
-        rel::REALTIME => realtime(transactions, edges),
+        rel::REALTIME => realtime(transactions, edges)?,
         rel::PROCESS => processes(transactions, edges),
         _ => {}
     }
+    Ok(())
 }
 
 /// Adds edges from every success to what began after it, but for those that follow from others.
-fn realtime(transactions: &Transactions<'_>, edges: &mut Vec<Edge>) {
+fn realtime(transactions: &Transactions<'_>, edges: &mut Vec<Edge>) -> Result<(), CheckError> {
     // Successes without an edge to another success.
     let mut last: VecDeque<u32> = VecDeque::new();
     for (entry, of) in transactions.entries() {
@@ -45,8 +54,10 @@ fn realtime(transactions: &Transactions<'_>, edges: &mut Vec<Edge>) {
         };
         if begun != NONE {
             edges.extend(last.iter().map(|ok| (*ok, (begun, rel::REALTIME))));
+            check_size(edges)?;
         }
     }
+    Ok(())
 }
 
 /// Adds edges from every success to the next one of its process, and to transactions of unknown outcome, which Elle ignores.

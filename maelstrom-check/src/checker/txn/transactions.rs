@@ -4,7 +4,7 @@ use std::slice;
 
 use crate::{
     Value,
-    checker::{CheckError, numbering::Numbering},
+    checker::{CheckError, format, numbering::Numbering},
     history::{History, Kind, Operation, Process},
 };
 
@@ -242,6 +242,7 @@ impl<'h> Reader<'h> {
                 self.mops(&operation.value).ok_or_else(|| {
                     let Shape { write, .. } = self.read.shape;
                     let Operation { index, ref value, .. } = *operation;
+                    let value = format::value(value);
                     let text =
                         format!("operation {index} is not a transaction of `r` and `{write}`: {value}");
                     CheckError::malformed(index, text)

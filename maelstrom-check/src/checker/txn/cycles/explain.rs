@@ -120,8 +120,8 @@ pub(in super::super) fn explain_time(
     if label == rel::PROCESS {
         return format!("{} did it first", transactions.process(first));
     }
-    let began = transactions.operation(transactions.began(second)).time;
-    match began.saturating_sub(transactions.operation(first).time) {
+    let began = transactions.operation(transactions.began(second)).elapsed();
+    match began.saturating_sub(transactions.operation(first).elapsed()) {
         0 => format!("{one} was over when {other} began"),
         gap => format!("{one} was over {} before {other} began", format::time(gap)),
     }

@@ -5,10 +5,10 @@
 use super::orders::Orders;
 use crate::{
     checker::{
-        format,
+        CheckError, format,
         txn::{
             Mop, NONE, Seen, Transactions,
-            graph::{Edge, Rows},
+            graph::{Edge, Rows, check_size},
             rel,
             transactions::number,
         },
@@ -24,7 +24,7 @@ pub(in super::super) struct Lists {
 }
 
 impl Lists {
-    pub(super) fn edges(&self, transactions: &Transactions<'_>) -> Vec<Edge> {
+    pub(super) fn edges(&self, transactions: &Transactions<'_>) -> Result<Vec<Edge>, CheckError> {
         // The transactions that read each state of a key.
         let mut readers = Vec::new();
         for (entry, _) in transactions.possible() {
@@ -35,12 +35,14 @@ impl Lists {
         let readers = Rows::new(transactions.elements.len() + transactions.keys.len(), &readers);
         let mut edges = Vec::new();
         for (entry, _) in transactions.possible() {
-            let mut edge = |from: u32, relation| {
-                if from != NONE && from != entry {
-                    edges.push((from, (entry, relation)));
-                }
-            };
             for mop in transactions.mops(entry) {
+                check_size(&edges)?;
+
+                let mut edge = |from: u32, relation| {
+                    if from != NONE && from != entry {
+                        edges.push((from, (entry, relation)));
+                    }
+                };
                 match *mop {
                     Mop::Read { seen, .. } => {
                         if let Some(last) = transactions.elements_of(&seen).last() {
@@ -60,7 +62,7 @@ impl Lists {
                 }
             }
         }
-        edges
+        Ok(edges)
     }
 
     /// Returns the reason for an edge between two transactions, given their names.

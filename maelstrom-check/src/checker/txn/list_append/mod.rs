@@ -36,7 +36,7 @@ pub(super) fn analyse(
     let orders = Orders::new(transactions, |kind| matches!(kind, Kind::Ok | Kind::Info));
     orders::incompatible(transactions, &orders, cases);
     let lists = Lists { writers: writers.possible, orders };
-    Ok((lists.edges(transactions), Source::Lists(lists), elle_error))
+    Ok((lists.edges(transactions)?, Source::Lists(lists), elle_error))
 }
 
 /// Fails if an element is appended to a key more than once, since then reads do not show an order.

@@ -8,8 +8,12 @@ use super::external::{Access, External, accesses};
 use crate::{
     Value,
     checker::{
-        Evidence, format,
-        txn::{Anomaly, AnomalyCases, Graph, Transactions, graph::Edge, rel},
+        CheckError, Evidence, format,
+        txn::{
+            Anomaly, AnomalyCases, Graph, Transactions,
+            graph::{Edge, check_size},
+            rel,
+        },
     },
     history::Kind,
 };
@@ -19,13 +23,14 @@ pub(super) fn edges(
     transactions: &Transactions<'_>,
     external: &External,
     cases: &mut AnomalyCases,
-) -> (Vec<Edge>, bool) {
+) -> Result<(Vec<Edge>, bool), CheckError> {
     let (mut edges, mut has_overwritten) = (Vec::new(), false);
     for element in (0..).take(transactions.elements.len()) {
         // As in Elle, there can be an edge from a transaction to itself.
         for writer in external.writers.of(element) {
             let readers = external.readers.of(element).iter();
             edges.extend(readers.map(|reader| (*writer, (*reader, rel::WR))));
+            check_size(&edges)?;
         }
     }
     for (before, after) in known_pairs(transactions, cases) {
@@ -39,9 +44,10 @@ pub(super) fn edges(
             };
             external.writers.of(before).iter().for_each(|writer| link(writer, rel::WW));
             external.readers.of(before).iter().for_each(|reader| link(reader, rel::RW));
+            check_size(&edges)?;
         }
     }
-    (edges, has_overwritten)
+    Ok((edges, has_overwritten))
 }
 
 /// Returns the reason for an edge between two transactions, given their names.

@@ -30,6 +30,6 @@ pub(super) fn analyse(
     // Without `compat` they are no anomaly if another transaction wrote the same.
     let is_allowed = |element| !transactions.compat && !external.writers.of(element).is_empty();
     common_anomalies(transactions, &Writers::new(transactions), is_allowed, cases);
-    let (edges, has_overwritten) = dependencies::edges(transactions, &external, cases);
+    let (edges, has_overwritten) = dependencies::edges(transactions, &external, cases)?;
     Ok((edges, Source::Registers { external, has_overwritten }, compat::error(transactions)))
 }

@@ -1,0 +1,216 @@
+//! Makes a history of the entries of a file: adds the fields that may be left out, and refuses those that are misspelt.
+
+use std::{collections::BTreeMap, mem};
+
+use crate::{
+    Value,
+    checker::format,
+    history::{
+        History, Kind, Moment, Operation, Process, ReadError,
+        version::{self, Version},
+    },
+    limits::Budget,
+};
+
+/// The fields that a verdict depends on.
+const FIELDS: [&str; 7] = ["index", "time", "process", "type", "f", "value", "final?"];
+
+type Fields = BTreeMap<String, Value>;
+
+/// An entry as a file has it.
+pub(super) enum Entry {
+    /// With all usual fields and no others.
+    Complete(Operation),
+    Fields(Value),
+}
+
+/// The entries that were read so far.
+#[derive(Default)]
+pub(super) struct Entries {
+    pub(super) history: History,
+    /// The line on which each entry begins.
+    pub(super) lines: Vec<usize>,
+    /// Whether an entry of a client has no time.
+    pub(super) lacks_times: bool,
+    /// Whether no entry has a process, as in Elle's examples. Then all are of one.
+    lacks_processes: bool,
+    budget: Budget,
+}
+
+impl Entries {
+    pub(super) fn budget(&self) -> &Budget {
+        &self.budget
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.history.is_empty()
+    }
+
+    /// Adds the entry that begins on this line.
+    pub(super) fn add(&mut self, entry: Entry, line: usize) -> Result<(), ReadError> {
+        self.try_add(entry).map_err(|text| ReadError::new(line, &text))?;
+        self.lines.push(line);
+        Ok(())
+    }
+
+    fn try_add(&mut self, entry: Entry) -> Result<(), String> {
+        let operation = match entry {
+            Entry::Complete(_) if self.lacks_processes => return Err(self.process_only_here()),
+            Entry::Complete(operation) => operation,
+            Entry::Fields(Value::Object(fields)) => self.complete(fields)?,
+            Entry::Fields(other) => {
+                return Err(format!("expected an entry, `{{…}}`, but found {}", format::value(&other)));
+            }
+        };
+        if !matches!(Moment::from_time(operation.time), Moment::Nanoseconds(_)) {
+            return Err(format!("`time` is {}, which is too large for nanoseconds", operation.time));
+        }
+
+        let Operation { index, process, .. } = operation;
+        let pushed = self.history.push_within(operation, &mut self.budget);
+        pushed.map_err(|text| text + &self.hint(index, process))?;
+
+        self.repeat_arguments();
+        Ok(())
+    }
+
+    /// Makes an operation of the fields of an entry, and of defaults for those that it lacks.
+    fn complete(&mut self, mut fields: Fields) -> Result<Operation, String> {
+        if let Some(found) = fields.get(version::KEY).filter(|_| self.is_empty()) {
+            Version::RUN.check(&found.to_string()).map_err(|error| error.to_string())?;
+        }
+
+        let is_nemesis = fields.get("process").and_then(Value::as_str) == Some("nemesis");
+        if !is_nemesis {
+            check_spelling(&fields)?;
+        }
+        if !["process", "type", "f"].iter().any(|name| fields.contains_key(*name)) {
+            return Err("not an entry of a history: it has no `process`, `type` or `f`".to_owned());
+        }
+        self.complete_process(&mut fields)?;
+
+        let last = self.history.operations().last();
+        if is_unset(fields.get("index")) {
+            let index = last.map_or(0, |last| last.index.saturating_add(1));
+            fields.insert("index".to_owned(), index.into());
+        }
+        if is_unset(fields.get("time")) {
+            self.lacks_times |= !is_nemesis;
+            fields.insert("time".to_owned(), last.map_or(0, |last| last.time).into());
+        }
+
+        match fields.get("f") {
+            Some(Value::String(_)) => {}
+            // Composed nemeses have vectors for names.
+            f if is_nemesis => {
+                _ = fields.insert("f".to_owned(), f.map(format::value).unwrap_or_default().into())
+            }
+            None | Some(Value::Null) if fields.get("value").is_some_and(is_transaction) => {
+                fields.insert("f".to_owned(), "txn".into());
+            }
+            _ => {}
+        }
+
+        let mut operation = Operation::from_json(Value::Object(fields))?;
+        if operation.further.is_empty() {
+            // An emptied map keeps its node, which is several times the size of an entry.
+            operation.further = Fields::new();
+        }
+        Ok(operation)
+    }
+
+    fn complete_process(&mut self, fields: &mut Fields) -> Result<(), String> {
+        if fields.contains_key("process") {
+            return if self.lacks_processes { Err(self.process_only_here()) } else { Ok(()) };
+        }
+
+        // Another field may be the process, under a name such as `client`.
+        let has_others = fields.keys().any(|name| !FIELDS.contains(&name.as_str()) && name != "error");
+        if has_others || !self.is_empty() && !self.lacks_processes {
+            return Err("`process` is missing".to_owned());
+        }
+
+        self.lacks_processes = true;
+        fields.insert("process".to_owned(), 0.into());
+        Ok(())
+    }
+
+    fn process_only_here(&self) -> String {
+        format!("`process` is missing on line {}, but not here", self.lines[0])
+    }
+
+    /// Returns the likely reason why an entry can't come next.
+    fn hint(&self, index: usize, process: Process) -> String {
+        let operations = self.history.operations();
+        if operations.first().is_some_and(|first| operations.len() > 1 && index == first.index) {
+            return "; does the file have two histories?".to_owned();
+        }
+        if self.lacks_processes {
+            return "; entries need a `process` if operations overlap".to_owned();
+        }
+
+        let last = operations.iter().rposition(|operation| operation.process == process);
+        let is_in_order = operations.last().is_none_or(|last| last.index < index);
+        match last {
+            Some(last) if is_in_order && operations[last].kind == Kind::Invoke => {
+                format!(" (see line {})", self.lines[last])
+            }
+            _ => String::new(),
+        }
+    }
+
+    /// Gives the last entry the arguments of its invocation if it did not succeed, and has nothing or its error for a value.
+    fn repeat_arguments(&mut self) {
+        let last = self.history.len() - 1;
+        let Some(invoked) = self.history.other_half(last) else { return };
+        let [invocation, .., completion] = &mut self.history.operations_mut()[invoked..] else { return };
+
+        let has_no_arguments = matches!(completion.value, Value::Null | Value::String(_));
+        if completion.kind == Kind::Ok || !has_no_arguments || completion.value == invocation.value {
+            return;
+        }
+
+        let error = mem::replace(&mut completion.value, invocation.value.clone());
+        if completion.error.is_none() && !error.is_null() {
+            completion.error = Some(error);
+        }
+        self.budget.spend_on_copy(&completion.value);
+    }
+}
+
+/// Whether an index or a time is left out. Jepsen writes -1 for those that it does not know.
+fn is_unset(field: Option<&Value>) -> bool {
+    field.is_none_or(|value| value.is_null() || value.as_i64() == Some(-1))
+}
+
+/// Whether a value has the form `[[:r 1 nil] [:append 1 2]]`.
+fn is_transaction(value: &Value) -> bool {
+    let is_step = |step: &Value| matches!(step.as_list(), Some([Value::String(_), _, _]));
+    value.as_list().is_some_and(|steps| steps.iter().all(is_step))
+}
+
+/// Fails if a field is missing, and another has nearly its name. Any other name is a test's own.
+fn check_spelling(fields: &Fields) -> Result<(), String> {
+    for name in fields.keys().filter(|name| !FIELDS.contains(&name.as_str())) {
+        let plain = name.trim().trim_start_matches(':').to_ascii_lowercase();
+
+        // Every short name is near to `f`.
+        let is_meant = |field: &&str| plain == *field || *field != "f" && is_one_typo_apart(&plain, field);
+        if let Some(meant) = FIELDS.into_iter().filter(|field| !fields.contains_key(*field)).find(is_meant) {
+            return Err(format!("there is no field `{name}`; did you mean `{meant}`?"));
+        }
+    }
+    Ok(())
+}
+
+/// Whether one letter was added, left out or replaced, or two were swapped.
+fn is_one_typo_apart(a: &str, b: &str) -> bool {
+    let same = a.bytes().zip(b.bytes()).take_while(|(a, b)| a == b).count();
+
+    match (&a.as_bytes()[same..], &b.as_bytes()[same..]) {
+        ([_, rest @ ..], other) | (other, [_, rest @ ..]) if rest == other => true,
+        ([_, a @ ..], [_, b @ ..]) if a == b => true,
+        ([a1, a2, a @ ..], [b1, b2, b @ ..]) => a1 == b2 && a2 == b1 && a == b,
+        _ => false,
+    }
+}

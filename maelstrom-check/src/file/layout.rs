@@ -1,0 +1,117 @@
+//! Recognises the form of a file by its beginning, and walks its entries: one after the other, or in one vector.
+
+use super::{
+    edn,
+    entries::{Entries, Entry},
+    input::{Input, is_in_line},
+    json, text_log,
+};
+use crate::{checker::format, history::ReadError};
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Syntax {
+    Edn,
+    Json,
+    Text,
+}
+
+/// The vector, list or array around all entries.
+#[derive(Clone, Copy)]
+struct Vector {
+    closer: u8,
+    line: usize,
+}
+
+/// Reads all entries. Returns the syntax that they had.
+pub(super) fn read(input: &mut Input<'_>, entries: &mut Entries) -> Result<Syntax, ReadError> {
+    let closer = match skip_between(input, entries)? {
+        Some(b'[') => Some(b']'),
+        Some(b'(') => Some(b')'),
+        _ => None,
+    };
+    let vector = closer.map(|closer| Vector { closer, line: input.line() });
+    if vector.is_some() {
+        input.advance(1);
+        skip_between(input, entries)?;
+    }
+
+    let syntax = syntax(input)?;
+    match syntax {
+        // The bracket was that of a log line, which does not need it.
+        Syntax::Text => text_log::read(input, entries)?,
+        Syntax::Edn | Syntax::Json => read_maps(input, syntax, vector, entries)?,
+    }
+    Ok(syntax)
+}
+
+/// Recognises the syntax by the first entry.
+fn syntax(input: &mut Input<'_>) -> Result<Syntax, ReadError> {
+    Ok(match input.look_ahead(4096)? {
+        [b'{', rest @ ..] if rest.trim_ascii_start().starts_with(b"\"") => Syntax::Json,
+        [] | [b'{' | b'#' | b']' | b')', ..] => Syntax::Edn,
+        _ => Syntax::Text,
+    })
+}
+
+fn read_maps(
+    input: &mut Input<'_>,
+    syntax: Syntax,
+    vector: Option<Vector>,
+    entries: &mut Entries,
+) -> Result<(), ReadError> {
+    let mut last_line = 0;
+
+    while let Some(first) = skip_between(input, entries)? {
+        if vector.is_some_and(|vector| vector.closer == first) {
+            input.advance(1);
+            return expect_end(input, entries);
+        }
+
+        let line = input.line();
+        let entry = match (syntax, first) {
+            (Syntax::Edn, b'{' | b'#') => Entry::Fields(edn::form(input, entries.budget())?),
+            (Syntax::Json, b'{') => {
+                let may_fill_line = vector.is_none() && line > last_line;
+                let entry = if may_fill_line { json::line(input, entries.budget())? } else { None };
+                entry.map_or_else(|| json::object(input, entries.budget()), Ok)?
+            }
+            _ => return Err(no_entry(input, syntax)?),
+        };
+
+        entries.add(entry, line)?;
+        input.end_entry();
+        last_line = input.line();
+    }
+
+    let Some(Vector { closer, line }) = vector else { return Ok(()) };
+    let text = format!("the vector from line {line} has no `{}`; is the file cut off?", char::from(closer));
+    Err(ReadError::new(last_line.max(line), &text))
+}
+
+fn expect_end(input: &mut Input<'_>, entries: &Entries) -> Result<(), ReadError> {
+    match skip_between(input, entries)? {
+        None => Ok(()),
+        Some(_) => Err(input.error("text follows the end of the history; does the file have two histories?")),
+    }
+}
+
+/// Returns the error for what stands where an entry should begin.
+fn no_entry(input: &mut Input<'_>, syntax: Syntax) -> Result<ReadError, ReadError> {
+    let next = input.look_ahead(80)?;
+    let line: Vec<u8> = next.iter().copied().take(80).take_while(|byte| is_in_line(*byte)).collect();
+    let found = format::truncated(&String::from_utf8_lossy(&line), 20).replace(char::is_control, "?");
+
+    let name = if syntax == Syntax::Json { "JSON" } else { "EDN" };
+    Ok(input.error(&format!("not {name}: expected an entry, `{{…}}`, but found `{found}`")))
+}
+
+/// Passes what may stand between entries. People who annotate a history use the comments of any language.
+fn skip_between(input: &mut Input<'_>, entries: &Entries) -> Result<Option<u8>, ReadError> {
+    loop {
+        let next = edn::skip_blanks(input, entries.budget())?;
+        match input.look_ahead(2)? {
+            [b'/', b'/', ..] | [b'#', b' ' | b'\t' | b'\r' | b'\n', ..] => input.skip_while(is_in_line)?,
+            _ => return Ok(next),
+        }
+    }
+}

@@ -1,0 +1,187 @@
+//! Histories as people have them: the files and folders of Jepsen, Maelstrom, Knossos, Elle and Porcupine.
+//!
+//! `input` makes a stream of text, `layout` finds the entries in it, `edn`, `json` and `text_log` parse them, and `entries`
+//! makes a history of them. What depends on the workload is validated later, in `verdict`.
+
+mod edn;
+mod entries;
+mod folder;
+mod input;
+mod json;
+mod layout;
+mod single_object;
+mod text_log;
+mod times;
+mod verdict;
+
+use std::{
+    fmt,
+    fs::File,
+    io::{BufRead, Read},
+    path::{Path, PathBuf},
+};
+
+use self::{
+    entries::Entries,
+    folder::{HISTORY_FILES, Run},
+    input::Input,
+    layout::Syntax,
+};
+use crate::{
+    checker::{format, has_unrecorded_polls},
+    history::{History, ReadError},
+};
+
+/// A history from a file, which knows the line of each entry. Needs the feature `edn`.
+///
+/// The form is recognised by the content: EDN or JSON, as a sequence of maps or as one vector; Jepsen's `history.txt` or its
+/// log; any of these with gzip. `index` and `time` may be left out.
+///
+/// ```
+/// use maelstrom_check::{HistoryFile, checker::{Options, Verdict}};
+///
+/// // One register, without keys, as Knossos has it.
+/// let edn = "[{:process 0, :type :invoke, :f :write, :value 1}
+///             {:process 0, :type :ok,     :f :write, :value 1}
+///             {:process 1, :type :invoke, :f :read,  :value nil}
+///             {:process 1, :type :ok,     :f :read,  :value 2}]";
+/// let result = HistoryFile::read(edn.as_bytes())?.check("lin-kv", &Options::default())?;
+///
+/// assert_eq!(result.verdict(), Verdict::Invalid);
+/// assert!(result.explanation().unwrap().starts_with("process 1 read 2 from the register between line 3 and line 4"));
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
+#[derive(Clone, Debug)]
+pub struct HistoryFile {
+    history: History,
+    /// The line on which each entry begins.
+    lines: Vec<usize>,
+    /// Whether all entries of clients have a time.
+    has_times: bool,
+    syntax: Syntax,
+    path: Option<PathBuf>,
+    run: Run,
+}
+
+impl HistoryFile {
+    /// Reads a file, or the history in the folder of a run of Maelstrom or Jepsen.
+    ///
+    /// # Errors
+    /// If the folder has no history, and as for [`read`](Self::read).
+    pub fn open(path: impl AsRef<Path>) -> Result<Self, FileError> {
+        let path = path.as_ref();
+        if !path.is_dir() {
+            return Self::open_file(path);
+        }
+
+        let missing =
+            || FileError::new(path, format!("the folder has no {}", format::list(&HISTORY_FILES, "or")));
+        let mut file = Self::open_file(&folder::history_file(path).ok_or_else(missing)?)?;
+
+        // Maelstrom 0.2.3 has the results of final polls only there. Without them the checker says what is missing.
+        if has_unrecorded_polls(&file.history)
+            && let Some(text) = folder::find(path, "history.txt")
+        {
+            let text_history = Self::open_file(&text)?.history;
+            if !folder::take_values(&mut file.history, text_history) {
+                return Err(FileError::new(&text, "its entries are not those of the history.edn beside it"));
+            }
+        }
+        Ok(file)
+    }
+
+    /// Reads a history from a stream, one entry at a time.
+    ///
+    /// # Errors
+    /// If the input can't be read or is cut off, if an entry is malformed or misspelt, or contradicts an earlier one. Also if
+    /// an entry has more than 64 MB, or the history does not fit into memory.
+    pub fn read(source: impl Read) -> Result<Self, ReadError> {
+        let mut entries = Entries::default();
+        let syntax = layout::read(&mut Input::open(source)?, &mut entries)?;
+
+        let Entries { history, lines, lacks_times, .. } = entries;
+        let has_times = !lacks_times && history.client_operations().any(|(_, entry)| entry.time > 0);
+        let file = Self { history, lines, has_times, syntax, path: None, run: Run::default() };
+
+        file.check_times_of_processes()?;
+        Ok(file)
+    }
+
+    /// Whether [`open`](Self::open) finds a history in a folder.
+    pub fn is_in(folder: impl AsRef<Path>) -> bool {
+        folder::history_file(folder.as_ref()).is_some()
+    }
+
+    /// Sets the name of the file in explanations.
+    #[must_use]
+    pub fn named(mut self, name: impl Into<PathBuf>) -> Self {
+        self.path = Some(name.into());
+        self
+    }
+
+    /// The history. An entry without an index has the next one, and an entry without a time that of the entry before it.
+    pub fn history(&self) -> &History {
+        &self.history
+    }
+
+    /// The workload, if the file is in the folder of a run that names it.
+    pub fn workload(&self) -> Option<&'static str> {
+        self.run.workload
+    }
+
+    /// Returns the value of an option of the run, such as `--consistency-models`, if the `jepsen.log` of its folder has it.
+    pub fn option_of_run(&self, name: &str) -> Option<&str> {
+        self.run.option(name)
+    }
+
+    fn open_file(path: &Path) -> Result<Self, FileError> {
+        let source = File::open(path).map_err(|error| FileError::new(path, error))?;
+        let file = Self::read(source)
+            .map_err(|error| FileError { line: Some(error.line()), ..FileError::new(path, error) })?;
+
+        Ok(Self { run: Run::of(path).unwrap_or_default(), ..file.named(path) })
+    }
+}
+
+impl History {
+    /// Reads a history in any form that [`HistoryFile`] reads. Needs the feature `edn`.
+    ///
+    /// # Errors
+    /// See [`HistoryFile::read`].
+    pub fn read_json_or_edn(input: impl BufRead) -> Result<Self, ReadError> {
+        HistoryFile::read(input).map(|file| file.history)
+    }
+}
+
+/// The error for a file or a folder whose history can't be read.
+#[derive(Debug)]
+pub struct FileError {
+    path: PathBuf,
+    line: Option<usize>,
+    /// With the line, if there is one.
+    text: String,
+}
+
+impl FileError {
+    /// The file or the folder.
+    pub fn path(&self) -> &Path {
+        &self.path
+    }
+
+    /// The number of the line with the error, from 1, if the file could be opened.
+    pub fn line(&self) -> Option<usize> {
+        self.line
+    }
+
+    fn new(path: &Path, text: impl fmt::Display) -> Self {
+        Self { path: path.to_owned(), line: None, text: text.to_string() }
+    }
+}
+
+impl fmt::Display for FileError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}: {}", self.path.display(), self.text)
+    }
+}
+
+impl std::error::Error for FileError {}

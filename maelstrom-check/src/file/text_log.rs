@@ -1,0 +1,165 @@
+//! Reads Jepsen's `history.txt`, and its logs, in which the same lines stand among others.
+//!
+//! `INFO  jepsen.util - 3 :info :cas [1 4] :timed-out`: after the logger's name come the process, the type, the function, the
+//! value and any error, with tabs or blanks between them.
+//!
+//! Source: `op->str` and `prn-op` in Jepsen's `util.clj`.
+
+use std::collections::BTreeMap;
+
+use super::{
+    edn,
+    entries::{Entries, Entry},
+    input::{Input, is_in_line},
+};
+use crate::{Value, history::ReadError, limits::Budget};
+
+/// The namespaces that log operations, in earlier and later releases of Jepsen.
+const LOGGERS: [&str; 2] = ["jepsen.util", "jepsen.print"];
+
+/// What Jepsen logs once for each test.
+const START_OF_TEST: &str = "Running test";
+
+const EXPECTED: &str = "expected a process, a type, a function and a value, such as `0 :ok :read 3`";
+
+pub(super) fn read(input: &mut Input<'_>, entries: &mut Entries) -> Result<(), ReadError> {
+    let first_line = input.line();
+    let mut is_log = None;
+    // An error is printed as it is, so the lines after it may be its stack trace.
+    let mut is_after_error = false;
+
+    while let Some(line) = next_line(input)? {
+        let text = String::from_utf8_lossy(&line.bytes);
+        let is_log = *is_log.get_or_insert_with(|| !is_entry(&text));
+
+        let entry = if is_log { after_logger(&text) } else { Some(&*text) };
+        let Some(entry) = entry.filter(|entry| is_entry(entry)) else {
+            let is_second_test = is_log && !entries.is_empty() && text.contains(START_OF_TEST);
+            if is_second_test {
+                return Err(line.error("a second test begins; check the log of each by itself"));
+            }
+
+            let is_broken = entry.is_some_and(has_type) || !is_log && !is_after_error;
+            if is_broken {
+                return Err(line.error(EXPECTED));
+            }
+            continue;
+        };
+
+        let fields = fields(entry, &line, entries.budget())?;
+        is_after_error = fields.contains_key("error");
+        entries.add(Entry::Fields(Value::Object(fields)), line.number)?;
+        input.end_entry();
+    }
+
+    if entries.is_empty() {
+        let text = "not a history: expected EDN or JSON with a map for each entry, or a log of Jepsen with operations";
+        return Err(ReadError::new(first_line, text));
+    }
+    Ok(())
+}
+
+struct Line {
+    number: usize,
+    bytes: Vec<u8>,
+    has_end: bool,
+}
+
+impl Line {
+    fn error(&self, text: &str) -> ReadError {
+        ReadError::new(self.number, text)
+    }
+}
+
+/// Returns the next line that is neither blank nor a comment.
+fn next_line(input: &mut Input<'_>) -> Result<Option<Line>, ReadError> {
+    loop {
+        input.skip_while(|byte| byte.is_ascii_whitespace())?;
+        match input.peek()? {
+            None => return Ok(None),
+            Some(b';' | b'#') => input.skip_while(is_in_line)?,
+            Some(_) => break,
+        }
+    }
+
+    let number = input.line();
+    let mut bytes = Vec::new();
+    input.take_while(is_in_line, |piece| bytes.extend_from_slice(piece))?;
+
+    // A byte that is not UTF-8 is replaced by three.
+    if bytes.len() > 1 << 20 && str::from_utf8(&bytes).is_err() {
+        return Err(ReadError::new(number, "not UTF-8"));
+    }
+    Ok(Some(Line { number, bytes, has_end: input.peek()?.is_some() }))
+}
+
+/// Returns the message of a line, if it is from a logger of operations.
+fn after_logger(line: &str) -> Option<&str> {
+    let (_, message) = LOGGERS.iter().find_map(|logger| line.split_once(logger))?;
+    let is_separator = |character: char| character.is_whitespace() || character == '-';
+
+    // `jepsen.util: 0 …`, `jepsen.util - 0 …` or `jepsen.util 0 …`, but not the `jepsen.util$fn` of a stack trace.
+    let message = message.strip_prefix(':').unwrap_or(message);
+    message.starts_with(is_separator).then(|| message.trim_start_matches(is_separator))
+}
+
+/// Whether a text begins with a process and a keyword.
+fn is_entry(text: &str) -> bool {
+    let mut words = text.split_whitespace();
+    let is_process = |word: &str| word.starts_with(':') || word.bytes().all(|byte| byte.is_ascii_digit());
+
+    words.next().is_some_and(is_process) && words.next().is_some_and(|word| word.starts_with(':'))
+}
+
+/// Whether a text that is no entry was meant as one.
+fn has_type(text: &str) -> bool {
+    let is_type = |word: &str| ["invoke", "ok", "fail", "info"].contains(&word.trim_start_matches(':'));
+    text.split_whitespace().nth(1).is_some_and(is_type)
+}
+
+fn fields(entry: &str, line: &Line, budget: &Budget) -> Result<BTreeMap<String, Value>, ReadError> {
+    let is_nemesis = entry.starts_with(":nemesis");
+    let mut input = Input::of_line(entry.as_bytes(), line.number);
+    let mut fields = BTreeMap::new();
+
+    for name in ["process", "type", "f", "value"] {
+        if edn::skip_blanks(&mut input, budget)?.is_none() {
+            return Err(line.error(&format!("the {name} is missing: {EXPECTED}")));
+        }
+
+        let value = match edn::form(&mut input, budget) {
+            // No verdict depends on what a nemesis returns, which can be any object of the JVM.
+            Err(_) if is_nemesis && name == "value" => return Ok(fields),
+            value => value?,
+        };
+        fields.insert(name.to_owned(), value);
+    }
+
+    let rest = input.look_ahead(0)?;
+    let is_ok = fields["type"].as_str() == Some("ok");
+    if is_ok && rest.is_empty() && !line.has_end && entry.ends_with(|last: char| last.is_ascii_digit()) {
+        return Err(
+            line.error("the file ends within a number, which may be cut off; if not, add a line break")
+        );
+    }
+
+    let error = rest.trim_ascii();
+    if error.is_empty() {
+        return Ok(fields);
+    }
+    if fields["type"].as_str() == Some("invoke") {
+        return Err(line.error("text follows the value; several values are written as one vector, `[1 2]`"));
+    }
+    fields.insert("error".to_owned(), parse_error(error, budget));
+    Ok(fields)
+}
+
+/// An error is a keyword, a vector, or any text.
+fn parse_error(text: &[u8], budget: &Budget) -> Value {
+    let mut input = Input::of_line(text, 0);
+
+    match edn::form(&mut input, budget) {
+        Ok(error) if matches!(input.peek(), Ok(None)) => error,
+        _ => String::from_utf8_lossy(text).into_owned().into(),
+    }
+}

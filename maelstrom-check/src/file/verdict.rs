@@ -1,0 +1,174 @@
+//! The verdict on a file: validates it for its workload, checks it, and explains the result in the file's terms.
+
+use super::{
+    HistoryFile,
+    layout::Syntax,
+    single_object::{self, SingleObject},
+    times,
+};
+use crate::{
+    UnknownName, check,
+    checker::{CheckError, CheckResult, Options, Verdict, format},
+    checker_of,
+    history::{History, Kind, Operation},
+    registry::{LOCK, Workload},
+    rule::{judge_history, judge_recorded},
+};
+
+/// The length of an explanation or a warning, which may quote a name of any length.
+const MAX_CHARS: usize = 4000;
+
+const LIN_KV: &str = "lin-kv";
+
+impl HistoryFile {
+    /// Checks the history with the checker of this workload, as the command `check` does.
+    ///
+    /// Unlike [`check`], it calls a history valid only if something in it succeeded, and `lin-kv` also takes a single register
+    /// without keys, or a lock. If an entry does not fit the workload, the verdict is unknown, and the explanation names its
+    /// line. In a file without times, explanations have lines in their place.
+    ///
+    /// # Errors
+    /// If no checker has this name.
+    pub fn check(mut self, workload: &str, options: &Options) -> Result<CheckResult, UnknownName> {
+        drop(checker_of(workload)?);
+
+        let object = match self.validate(workload, options) {
+            Ok(object) => object,
+            Err(error) => return Ok(self.finish(CheckResult::failed(error), None)),
+        };
+        if !self.has_times {
+            self.use_places_as_times();
+        }
+
+        let result = judge(&mut self.history, workload, object, options)?;
+        let result = self.finish(result, object);
+
+        // Maelstrom does not look at times.
+        let is_decided = result.verdict() != Verdict::Unknown && !options.compat;
+        let Some(position) = self.first_out_of_order().filter(|_| is_decided) else { return Ok(result) };
+
+        let (index, place) = (self.history.operations()[position].index, self.place_in_file(position));
+        let by_time = judge(&mut times::sorted(self.history), workload, object, options)?.verdict();
+        if by_time == result.verdict() {
+            return Ok(result);
+        }
+
+        let text = format!(
+            "{place}: the time goes back, and that matters: the history is {} in the order of its entries, but {by_time} in \
+             the order of their times; sort the entries by time, or remove the times",
+            result.verdict(),
+        );
+        Ok(CheckResult::failed(CheckError::malformed(index, text)))
+    }
+
+    /// Fails if an entry contradicts others. Gives a single register its key, and returns the object if there is only one.
+    fn validate(&mut self, name: &str, options: &Options) -> Result<Option<SingleObject>, CheckError> {
+        if let Some(workload) = Workload::find(name) {
+            self.check_arguments(workload, options)?;
+        }
+        if name != LIN_KV {
+            return Ok(None);
+        }
+
+        let object = SingleObject::of(&self.history, |position| self.place(position))?;
+        if object == Some(SingleObject::Register) {
+            SingleObject::Register.add_key(&mut self.history);
+        }
+        Ok(object)
+    }
+
+    /// Fails if a completion has other arguments than its invocation. One that has none gets them.
+    fn check_arguments(&mut self, workload: &Workload, options: &Options) -> Result<(), CheckError> {
+        for completed in 0..self.history.len() {
+            let Some(invoked) = self.history.other_half(completed).filter(|other| *other < completed) else {
+                continue;
+            };
+            let [invocation, .., completion] = &mut self.history.operations_mut()[invoked..=completed] else {
+                continue;
+            };
+
+            let is_repeated = workload.repeats_arguments(&invocation.f);
+            if is_repeated && completion.value.is_null() {
+                completion.value = invocation.value.clone();
+            }
+
+            let differs = is_repeated && completion.value != invocation.value
+                || workload.name() == LIN_KV && reads_other_key(invocation, completion);
+            if differs && completion.kind == Kind::Ok && !options.compat {
+                let [now, before] = [&completion.value, &invocation.value].map(format::value);
+                let (index, f) = (completion.index, completion.f.clone());
+
+                let text = format!(
+                    "`{f}` completes with {now}, but was invoked with {before} at {}",
+                    self.place(invoked)
+                );
+                return Err(CheckError::malformed(index, text));
+            }
+        }
+        Ok(())
+    }
+
+    /// Puts the texts of a result into the terms of the file.
+    fn finish(&self, result: CheckResult, object: Option<SingleObject>) -> CheckResult {
+        let result = result.reword(|text| {
+            let text = format::truncated(text, MAX_CHARS);
+            object.map_or_else(|| text.clone(), |object| object.reword(&text))
+        });
+
+        let Some(explanation) = result.explanation() else { return result };
+        let entry = result.evidence().operations.first().and_then(|index| self.history.position(*index));
+
+        let explanation = match entry.filter(|_| result.result().contains_key("error")) {
+            Some(position) => format!("{}: {explanation}", self.place_in_file(position)),
+            None if self.syntax == Syntax::Text && explanation.starts_with("no final read") => {
+                format!("{explanation}; a log does not say which reads are final, so check the history.edn")
+            }
+            None => return result,
+        };
+        result.explain(Some(explanation))
+    }
+
+    /// `history.edn: line 7`.
+    fn place_in_file(&self, position: usize) -> String {
+        let place = self.place(position);
+        self.path.as_ref().map_or_else(|| place.clone(), |path| format!("{}: {place}", path.display()))
+    }
+
+    /// `line 7`, or `line 1, operation 6` if that has other entries as well.
+    fn place(&self, position: usize) -> String {
+        let line = self.lines[position];
+        let neighbours = [position.checked_sub(1), Some(position + 1)];
+
+        if neighbours.into_iter().flatten().any(|other| self.lines.get(other) == Some(&line)) {
+            format!("line {line}, operation {}", self.history.operations()[position].index)
+        } else {
+            format!("line {line}")
+        }
+    }
+}
+
+fn judge(
+    history: &mut History,
+    workload: &str,
+    object: Option<SingleObject>,
+    options: &Options,
+) -> Result<CheckResult, UnknownName> {
+    if object != Some(SingleObject::Lock) {
+        return judge_history(workload, history, options);
+    }
+
+    // Only the search needs a key. Whether there was enough to check is asked of `acquire` and `release`.
+    SingleObject::Lock.add_key(history);
+    let own = check(workload, history, options)?;
+    single_object::restore_lock(history);
+
+    Ok(judge_recorded(&LOCK, own, history, options))
+}
+
+/// Whether a read that is invoked with `[key nil]` returns the value of another key.
+fn reads_other_key(invocation: &Operation, completion: &Operation) -> bool {
+    match (invocation.value.as_list(), completion.value.as_list()) {
+        (Some([asked, _]), Some([read, _])) => invocation.f == "read" && asked != read,
+        _ => false,
+    }
+}

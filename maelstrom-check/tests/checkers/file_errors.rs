@@ -1,0 +1,152 @@
+//! A file that is misspelt, contradictory, cut off or too large is refused with its line and the cause.
+
+use std::{
+    fmt::Write,
+    io::{self, BufReader, Read},
+};
+
+use expect_test::expect;
+use maelstrom_check::{HistoryFile, history::History};
+
+use super::file_forms::gzip;
+
+const INVOKE: &str = "{:index 0, :time 5, :process 0, :type :invoke, :f :write, :value 1}";
+const OK: &str = "{:index 1, :time 9, :process 0, :type :ok, :f :write, :value 1}";
+const JSON: &str = r#"{"index":0,"time":5,"process":0,"type":"invoke","f":"write","value":1}"#;
+
+fn error(source: impl Read) -> String {
+    HistoryFile::read(source).unwrap_err().to_string()
+}
+
+fn errors(texts: &[String]) -> String {
+    texts.iter().map(|text| error(text.as_bytes()) + "\n").collect()
+}
+
+#[test]
+fn a_wrong_entry_is_named() {
+    let mut said = String::new();
+    for (from, to) in [
+        (":process", ":proces"),
+        (":value", ":valeu"),
+        (":time", ":Time"),
+        (":value 1", ":value 1, :final true"),
+        (":process", ":client"),
+        (":process 0", ":process :nemsis"),
+        (":ok", ":okay"),
+        (":f :write, ", ""),
+        (":time 9", ":time 0.9"),
+        (":time 9", ":time 18446744073709551615"),
+        (":time 9", ":time 4"),
+        (":index 1", ":index 0"),
+        (":process 0", ":process 1"),
+        (":write", ":read"),
+        (":ok", ":invoke"),
+        (":value 1", ":value 1, :value 2"),
+        (":value 1", ":value [1 2 ...]"),
+        (OK, "{:valid? true}"),
+        (OK, "done"),
+    ] {
+        let text = format!("{INVOKE}\n\n{}\n", OK.replace(from, to));
+        writeln!(said, "{}", error(text.as_bytes())).unwrap();
+    }
+    expect![[""]].assert_eq(&said);
+}
+
+#[test]
+fn wrong_json_is_named() {
+    let second = |from, to| format!("{JSON}\n{}\n{JSON}\n", JSON.replace(from, to));
+
+    expect![[""]].assert_eq(&errors(&[
+        second("\"value\":1", "\"value\":1,\"value\":2"),
+        second("\"value\":1", "\"value\":{\"a\":1,\"a\":2}"),
+        second("\"value\":1", "\n\n\"value\":nil"),
+        second("\"value\":1", "\"value\":1e999999999"),
+        second("\"value\":1", "\"value\":\"1"),
+        second("}", ""),
+        second("\"type\"", "\"typ\""),
+        JSON.replace("\"value\":1", "\"format-version\":2"),
+    ]));
+}
+
+#[test]
+fn a_wrong_line_of_text_is_named() {
+    let second = |line| format!("0 :invoke :read nil\n{line}");
+    let logged = |line| format!("INFO jepsen.util - 0 :invoke :read nil\nINFO {line}\n");
+
+    expect![[""]].assert_eq(&errors(&[
+        second("0 :okay :read 1\n"),
+        second("0 ok :read 1\n"),
+        second("0 :ok :read\n"),
+        second("0 :ok :read [1 2"),
+        second("0 :ok :read 1"),
+        second("1 :invoke :cas 1 2\n"),
+        logged("jepsen.util - n1 :ok :read 1"),
+        logged("jepsen.core - Running test"),
+        "Dear reader,\nthis is no history.\n".to_owned(),
+    ]));
+}
+
+#[test]
+fn two_histories_in_one_file_are_refused() {
+    let both = format!("{INVOKE}\n{OK}\n");
+
+    expect![[""]].assert_eq(&errors(&[
+        both.repeat(2),
+        both.replace(":index 0, ", "").replace(":index 1, ", "").repeat(2),
+        format!("[{both}]\n").repeat(2),
+        format!("{}\n{OK}", INVOKE.replace(":process 0, ", "")),
+    ]));
+}
+
+#[test]
+fn a_file_is_refused_wherever_it_was_cut_off() {
+    let compressed = gzip(format!("{INVOKE}\n{OK}\n").as_bytes());
+
+    for whole in [format!("[{INVOKE}\n{OK}]").as_bytes(), format!("[{JSON}]").as_bytes(), &compressed] {
+        for length in 2..whole.len() {
+            let error = error(&whole[..length]);
+            assert!(error.contains("cut off"), "{error} for {}", String::from_utf8_lossy(&whole[..length]));
+        }
+    }
+}
+
+#[test]
+fn other_formats_are_named() {
+    let mut damaged = gzip(INVOKE.as_bytes());
+    let checksum = damaged.len() - 5;
+    damaged[checksum] ^= 1;
+
+    let files = [b"\xff\xfe{\0", &b"{\0:\0"[..], b"PK\x03\x04", b"JEPSEN\0\0", &gzip(&gzip(b"[]")), &damaged];
+    expect![[""]].assert_eq(&files.map(|file| error(file) + "\n").concat());
+}
+
+#[test]
+fn what_never_ends_is_refused() {
+    let too_long = "no entry ends within 64 MB, which is the limit for one";
+    let endless = |start: &'static str, byte| start.as_bytes().chain(io::repeat(byte));
+
+    for (start, byte) in [("", b'x'), ("[", b' '), ("{:value \"", b'x'), ("{\"value\":", b'1')] {
+        assert_eq!(error(endless(start, byte)), format!("line 1: {too_long}"), "{start}");
+    }
+    for start in ["{:value ", "{\"value\":"] {
+        assert_eq!(error(endless(start, b'[')), "line 1: nested deeper than 128 levels");
+    }
+
+    let of_a_run = History::read(BufReader::new(endless("\n", 0))).unwrap_err();
+    assert_eq!(of_a_run.to_string(), format!("line 2: {too_long}"));
+}
+
+#[test]
+fn an_error_is_short_whatever_it_quotes() {
+    let long = "9".repeat(100_000);
+
+    for text in [
+        INVOKE.replace(":invoke", &format!(":i{long}")),
+        INVOKE.replace(":time 5", &format!(":time {long}")),
+        INVOKE.replace(":value 1", &format!(":v{long} 1 :v{long} 2")),
+        OK.replace(":write", &format!(":w{long}")),
+        JSON.replace("\"value\":1", &format!("\"value\":1e{long}")),
+    ] {
+        assert!(error(text.as_bytes()).len() < 400, "{}", &text[..80]);
+    }
+}

@@ -1,0 +1,172 @@
+//! Verdicts on files: single registers and locks, entries that do not fit the workload, times, and the folders of runs.
+
+use std::{fmt::Write, fs};
+
+use expect_test::expect;
+use maelstrom_check::{
+    HistoryFile,
+    checker::{Options, Verdict},
+};
+
+use super::file_forms::gzip;
+
+/// Returns the verdict and the explanation for lines such as `0 :invoke :read nil`, with `;` between them.
+fn judge(workload: &str, lines: &str) -> String {
+    judge_text(workload, &(lines.replace("; ", "\n") + "\n"))
+}
+
+fn judge_text(workload: &str, text: &str) -> String {
+    let file = HistoryFile::read(text.as_bytes()).unwrap().named("h");
+    let result = file.check(workload, &Options::default()).unwrap();
+
+    let mut said = format!("{}: {}\n", result.verdict(), result.explanation().unwrap_or_default());
+    for warning in result.warnings() {
+        writeln!(said, "warning: {warning}").unwrap();
+    }
+    said
+}
+
+const WRITE: &str = "0 :invoke :write 1; 0 :ok :write 1";
+const KEYED_WRITE: &str = "0 :invoke :write [7 1]; 0 :ok :write [7 1]";
+const ACQUIRE: &str = "0 :invoke :acquire nil; 0 :ok :acquire nil";
+
+#[test]
+fn a_register_needs_no_key() {
+    let cas = "0 :invoke :cas [1 2]; 0 :ok :cas [1 2]";
+    let read = |value| judge("lin-kv", &format!("{WRITE}; {cas}; 1 :invoke :read nil; 1 :ok :read {value}"));
+
+    assert_eq!(read(2), "valid: \n");
+    assert!(
+        read(1).starts_with("invalid: process 1 read 1 from the register between line 5 and line 6"),
+        "{}",
+        read(1)
+    );
+}
+
+#[test]
+fn a_lock_has_one_holder() {
+    let release = "0 :invoke :release nil; 0 :ok :release nil";
+    let second = "1 :invoke :acquire nil; 1 :ok :acquire nil";
+    assert_eq!(judge("lin-kv", &format!("{ACQUIRE}; {release}; {second}")), "valid: \n");
+
+    for (lines, start) in [
+        (format!("{ACQUIRE}; {second}"), "invalid: process 1 acquired the lock between line 3 and line 4"),
+        (release.to_owned(), "invalid: process 0 released the lock between line 1 and line 2"),
+        ("0 :invoke :acquire nil; 0 :fail :acquire nil".to_owned(), "unknown: no `acquire` succeeded"),
+    ] {
+        let said = judge("lin-kv", &lines);
+        assert!(said.starts_with(start), "{said}");
+        assert!(!["key", "cas", "null", "write", "\""].iter().any(|word| said.contains(word)), "{said}");
+    }
+}
+
+#[test]
+fn an_entry_that_does_not_fit_the_workload_is_named_and_not_blamed_on_the_node() {
+    let said = [
+        judge("lin-kv", &format!("{KEYED_WRITE}; {KEYED_WRITE}; {WRITE}")),
+        judge("lin-kv", &format!("{WRITE}; {WRITE}; {KEYED_WRITE}")),
+        judge("lin-kv", &format!("{KEYED_WRITE}; 0 :invoke :read nil; 0 :ok :read [7 1]")),
+        judge("lin-kv", &format!("{WRITE}; 0 :invoke :cas 1")),
+        judge("lin-kv", &format!("{WRITE}; 0 :invoke :raed nil")),
+        judge("lin-kv", "0 :invoke :write 1; 0 :ok :write 2"),
+        judge("lin-kv", "0 :invoke :read [1 nil]; 0 :ok :read [2 5]"),
+        judge("lin-kv", &format!("{ACQUIRE}; 0 :invoke :relase nil")),
+        judge("lin-kv", "0 :invoke :acquire :a"),
+        judge("g-set", "0 :invoke :add 1; 0 :ok :add 2"),
+        judge("g-set", "0 :invoke :ad 1; 0 :ok :ad 1; 0 :invoke :read nil; 0 :ok :read [1]"),
+        judge("txn-list-append", "0 :invoke :txn [[:apend 1 2]]"),
+        judge("g-counter", "0 :invoke :add 1; 0 :ok :add 1; 0 :invoke :read nil; 0 :ok :read 1"),
+        judge_text("g-set", "[{:process 0 :type :invoke :f :read} {:process 0 :type :ok :f :read :value 1}]"),
+    ];
+    expect![[""]].assert_eq(&said.concat());
+}
+
+#[test]
+fn a_completion_without_a_value_has_that_of_its_invocation() {
+    let text = "{:process 0 :type :invoke :f :write :value 1} {:process 0 :type :ok :f :write}
+                {:process 0 :type :invoke :f :read} {:process 0 :type :ok :f :read :value 1}";
+    assert_eq!(judge_text("lin-kv", text), "valid: \n");
+}
+
+#[test]
+fn times_out_of_order_are_refused_only_if_the_verdict_depends_on_them() {
+    // By its times the read overlaps the write, by its lines it comes after it.
+    let judge = |read| {
+        let text = format!(
+            "{{:time 10 :process 0 :type :invoke :f :write :value 1}}
+             {{:time 40 :process 0 :type :ok :f :write :value 1}}
+             {{:time 20 :process 1 :type :invoke :f :read}}
+             {{:time 50 :process 1 :type :ok :f :read :value {read}}}"
+        );
+        judge_text("lin-kv", &text)
+    };
+
+    assert_eq!(judge("1"), "valid: \n");
+    assert!(judge("2").starts_with("invalid: "));
+    expect![[""]].assert_eq(&judge("nil"));
+}
+
+#[test]
+fn explanations_have_places_if_the_file_has_no_times() {
+    let entries = [
+        "{:process 0 :type :invoke :f :generate}",
+        "{:process 0 :type :ok :f :generate :value 1}",
+        "{:process 1 :type :invoke :f :generate}",
+        "{:process 1 :type :ok :f :generate :value 1}",
+    ];
+    let said = ["\n", " "].map(|between| judge_text("unique-ids", &entries.join(between)));
+
+    expect![[""]].assert_eq(&said.concat());
+}
+
+/// The entries of a run of `kafka` in Maelstrom 0.2.3: process, type, function, and the values in `history.edn` and `history.txt`.
+fn kafka_run(last_poll: &str) -> [String; 2] {
+    let entries = [
+        (0, "invoke", "send", r#"[[:send "0" 1]]"#, None),
+        (0, "ok", "send", r#"[[:send "0" [0 1]]]"#, None),
+        (1, "invoke", "assign", "(0), :seek-to-beginning? true", Some(r#"["0"]"#)),
+        (1, "ok", "assign", "(0), :seek-to-beginning? true", Some(r#"["0"]"#)),
+        (1, "invoke", "poll", "[[:poll]], :poll-ms 1000", Some("[[:poll]]")),
+        (1, "ok", "poll", "[[:poll]], :poll-ms 1000", Some(last_poll)),
+    ];
+
+    let (mut edn, mut text) = (String::new(), String::new());
+    for (process, kind, f, value, in_text) in entries {
+        writeln!(edn, "{{:type :{kind}, :process {process}, :f :{f}, :value {value}}}").unwrap();
+        writeln!(text, "{process}\t:{kind}\t:{f}\t{}", in_text.unwrap_or(value)).unwrap();
+    }
+    [edn, text]
+}
+
+#[test]
+fn final_polls_without_results_prove_no_loss() {
+    let [edn, _] = kafka_run("");
+    expect![[""]].assert_eq(&judge_text("kafka", &edn));
+
+    let result = HistoryFile::read(edn.as_bytes()).unwrap().check("kafka", &Options::default()).unwrap();
+    assert_eq!(result.maelstrom_would(), []);
+}
+
+#[test]
+fn a_folder_has_the_results_of_final_polls_in_its_text() {
+    for (last_poll, verdict) in
+        [(r#"[[:poll {"0" [[0 1]]}]]"#, Verdict::Valid), ("[[:poll {}]]", Verdict::Invalid)]
+    {
+        let folder = tempfile::tempdir().unwrap();
+        let [edn, text] = kafka_run(last_poll);
+        fs::write(folder.path().join("history.edn"), edn).unwrap();
+        fs::write(folder.path().join("history.txt.gz"), gzip(text.as_bytes())).unwrap();
+
+        let result = HistoryFile::open(&folder).unwrap().check("kafka", &Options::default()).unwrap();
+        assert_eq!(result.verdict(), verdict);
+    }
+}
+
+#[test]
+fn a_folder_without_a_history_is_named() {
+    let folder = tempfile::tempdir().unwrap();
+    let error = HistoryFile::open(&folder).unwrap_err();
+
+    assert_eq!((error.path(), error.line()), (folder.path(), None));
+    assert!(error.to_string().contains("the folder has no history.edn, "), "{error}");
+}

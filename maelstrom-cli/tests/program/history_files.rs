@@ -1,0 +1,134 @@
+//! `check` with the files and folders of other programs, and with files that are too large.
+
+use std::{fs, os::unix::fs::symlink};
+
+use test_support::{sandbox, sandbox::Sandbox};
+
+/// A write skew, which is not serializable.
+const SKEW: &str = "
+{:process 0, :type :invoke, :f :txn, :value [[:r 1 nil] [:append 2 1]]}
+{:process 1, :type :invoke, :f :txn, :value [[:r 2 nil] [:append 1 1]]}
+{:process 0, :type :ok, :f :txn, :value [[:r 1 nil] [:append 2 1]]}
+{:process 1, :type :ok, :f :txn, :value [[:r 2 nil] [:append 1 1]]}
+";
+
+const RUN: &str = "store/txn-list-append/20240101T000000.000Z";
+
+fn sandbox_with_run_of_maelstrom() -> Sandbox {
+    let sandbox = sandbox!();
+    let run = sandbox.path().join(RUN);
+
+    fs::create_dir_all(&run).unwrap();
+    fs::write(run.join("history.edn"), SKEW).unwrap();
+    symlink(&run, sandbox.path().join("store/latest")).unwrap();
+    sandbox
+}
+
+#[test]
+fn a_run_of_maelstrom_is_checked_with_the_workload_of_its_folder() {
+    let sandbox = sandbox_with_run_of_maelstrom();
+
+    for what in ["", "latest", "store/latest", RUN, "store/latest/history.edn"] {
+        let outcome = sandbox.run(&format!("check {what}"));
+        assert_eq!(outcome.status, 1, "{what}: {}", outcome.stderr);
+        assert!(outcome.stderr.starts_with("G2-item: "), "{}", outcome.stderr);
+    }
+    assert_eq!(sandbox.run("check -w lin-kv").status, 2);
+    assert_eq!(fs::read_dir(sandbox.path().join(RUN)).unwrap().count(), 1, "nothing is written there");
+}
+
+#[test]
+fn a_run_of_maelstrom_is_checked_with_the_models_of_its_log_unless_others_are_given() {
+    let sandbox = sandbox_with_run_of_maelstrom();
+    let log = "INFO\t[jepsen test runner] jepsen.core: Command line:\n\
+               lein run test --bin \"my node\" --consistency-models read-committed\n";
+    fs::write(sandbox.path().join(RUN).join("jepsen.log"), log).unwrap();
+
+    assert_eq!(sandbox.run("check").status, 0);
+    assert_eq!(sandbox.run("check --consistency-models strict-serializable").status, 1);
+}
+
+#[test]
+fn a_folder_that_was_moved_needs_its_workload() {
+    let sandbox = sandbox_with_run_of_maelstrom();
+    fs::rename(sandbox.path().join(RUN), sandbox.path().join("moved")).unwrap();
+
+    let outcome = sandbox.run("check moved");
+    assert_eq!(outcome.stderr, "moved: the folder does not say which workload was run; name it with -w\n");
+    assert_eq!(sandbox.run("check -w txn-list-append moved").status, 1);
+}
+
+#[test]
+fn an_error_in_a_folder_names_its_file_and_line() {
+    let sandbox = sandbox_with_run_of_maelstrom();
+    fs::write(sandbox.path().join(RUN).join("history.edn"), SKEW.replace(":process 1", ":proces 1")).unwrap();
+
+    let outcome = sandbox.run("check latest");
+    assert_eq!(outcome.status, 255);
+    assert_eq!(
+        outcome.stderr,
+        "store/latest/history.edn: line 3: there is no field `proces`; did you mean `process`?\n"
+    );
+}
+
+/// Only Linux enforces `ulimit -v`.
+#[cfg(target_os = "linux")]
+mod with_little_memory {
+    use std::process::Command;
+
+    use test_support::sandbox::{Outcome, run};
+
+    /// Checks what a shell command prints, with so many MB of address space.
+    fn check(megabytes: usize, workload: &str, source: &str) -> Outcome {
+        let script = format!(
+            "({source}) | (ulimit -c 0; ulimit -v {}; \"$0\" check -w {workload} -)",
+            megabytes * 1024
+        );
+        run(Command::new("sh").args(["-c", &script, env!("CARGO_BIN_EXE_maelstrom-workbench")]), "")
+    }
+
+    fn assert_refused(outcome: &Outcome, cause: &str) {
+        assert_eq!(outcome.status, 255, "{}", outcome.stderr);
+        assert!(outcome.stderr.contains("-: line ") && outcome.stderr.contains(cause), "{}", outcome.stderr);
+    }
+
+    #[test]
+    fn an_endless_line_is_refused_also_in_gzip() {
+        assert_refused(&check(400, "lin-kv", "cat /dev/zero"), "binary");
+        assert_refused(&check(400, "lin-kv", "tr '\\0' x < /dev/zero | gzip -1"), "within 64 MB");
+    }
+
+    #[test]
+    fn endless_entries_and_values_are_refused() {
+        for source in [
+            r#"yes '{"process":"nemesis","type":"info","f":"x"}'"#,
+            "printf '{:value ['; yes '{:a 1}'",
+            r#"printf '{"value":['; yes '{"a":1},' | head -n 300000; echo '1]}'"#,
+        ] {
+            assert_refused(&check(120, "lin-kv", source), "needs more than 40 MB of memory");
+        }
+    }
+
+    #[test]
+    fn a_vector_on_one_line_may_be_longer_than_any_entry_and_than_the_memory() {
+        let entry = |kind| format!(r#"{{"process":0,"type":"{kind}","f":"write","value":1}}"#);
+        let (invoke, ok) = (entry("invoke"), entry("ok"));
+        let source = format!(
+            "printf '['; for i in $(seq 70); do printf '{invoke},{ok},%1000000s' ''; done; printf '{invoke},{ok}]'"
+        );
+
+        let outcome = check(64, "lin-kv", &source);
+        assert_eq!(outcome.status, 0, "{}", outcome.stderr);
+    }
+
+    #[test]
+    fn transactions_with_too_many_dependencies_are_unknown() {
+        // Each of the second 3,000 begins after each of the first has ended.
+        let all = |kind| format!("seq 3000 | sed 's/$/ :{kind} :txn []/'");
+        let source = [all("invoke"), all("ok"), all("invoke"), all("ok")].join("; ");
+
+        let outcome = check(120, "txn-list-append", &source);
+        assert_eq!(outcome.status, 2, "{}", outcome.stderr);
+        assert!(outcome.stderr.contains("more dependencies than fit into memory"), "{}", outcome.stderr);
+    }
+}

@@ -1,14 +1,36 @@
-//! Reads histories in JSON and EDN, and checks that they are unchanged after writing and reading them.
+//! Reads histories in every form, and checks them with every workload's checker.
+//!
+//! What is read has to be unchanged after writing and reading it, and an error has to be short and name a line of the input.
 
 #![no_main]
 
 use libfuzzer_sys::fuzz_target;
-use maelstrom_check::history::History;
+use maelstrom_check::{HistoryFile, WORKLOAD_CHECKERS, checker::Options, history::History};
 
 fuzz_target!(|input: &[u8]| {
-    let Ok(history) = History::read_json_or_edn(input) else { return };
+    // The reader of stored runs.
+    let _ = History::read_whole_lines(input);
+
+    let file = match HistoryFile::read(input) {
+        Ok(file) => file,
+        Err(error) => {
+            let is_gzip = input.starts_with(b"\x1f\x8b");
+            let lines = input.split(|byte| *byte == b'\n').count();
+
+            assert!(is_gzip || (1..=lines).contains(&error.line()), "{error}");
+            assert!(error.to_string().chars().count() < 400, "{error}");
+            return;
+        }
+    };
+
+    let history = file.history();
     let mut written = Vec::new();
     history.write(&mut written).expect("a vector takes all that is written");
     let again = History::read(&*written).expect("a written history can be read");
-    assert!(again == history, "read as {history:?}, written and read as {again:?}");
+    assert!(again == *history, "read as {history:?}, written and read as {again:?}");
+
+    let options = Options::default().compat(input.len() % 2 == 0);
+    for (workload, _) in WORKLOAD_CHECKERS {
+        file.clone().check(workload, &options).expect("the workload exists");
+    }
 });

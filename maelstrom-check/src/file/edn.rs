@@ -70,8 +70,9 @@ impl<'p, 'r> Parser<'p, 'r> {
                 Err(self.error(&format!("expected a value, but found `{}`", char::from(first))))
             }
             _ => {
-                let token = self.token()?;
-                atom(token).map_err(|text| self.error(&text))
+                let atom = atom(self.token()?);
+                let hint = if self.input.peek()?.is_none() { "; is the file cut off?" } else { "" };
+                atom.map_err(|text| self.error(&(text + hint)))
             }
         }
     }
@@ -353,7 +354,7 @@ mod tests {
             ("{:f 1\n:f 2}", "line 2: the key `f` occurs twice"),
             ("\"a\nb", "line 1: not EDN: a string has no end; is the file cut off?"),
             (r#""\x""#, r#"line 1: not EDN: the string "\x" has an invalid escape"#),
-            ("1O", "line 1: not EDN: `1O` is not a number"),
+            ("[1O]", "line 1: not EDN: `1O` is not a number"),
             ("[0 null]", "line 1: not EDN: `null` is written `nil`"),
             ("#_", "line 1: not EDN: the text ends where a value should be; is the file cut off?"),
         ];

@@ -194,8 +194,13 @@ fn check_spelling(fields: &Fields) -> Result<(), String> {
     for name in fields.keys().filter(|name| !FIELDS.contains(&name.as_str())) {
         let plain = name.trim().trim_start_matches(':').to_ascii_lowercase();
 
-        // Every short name is near to `f`.
-        let is_meant = |field: &&str| plain == *field || *field != "f" && is_one_typo_apart(&plain, field);
+        let is_meant = |field: &&str| match *field {
+            // Every short name is near to it.
+            "f" => plain == "f",
+            // A read without a value would count as one of null.
+            "value" if ["val", "result"].contains(&&*plain) => true,
+            field => plain == field || is_one_typo_apart(&plain, field),
+        };
         if let Some(meant) = FIELDS.into_iter().filter(|field| !fields.contains_key(*field)).find(is_meant) {
             return Err(format!("there is no field `{name}`; did you mean `{meant}`?"));
         }

@@ -28,6 +28,7 @@ fn a_wrong_entry_is_named() {
     for (from, to) in [
         (":process", ":proces"),
         (":value", ":valeu"),
+        (":value", ":result"),
         (":time", ":Time"),
         (":value 1", ":value 1, :final true"),
         (":process", ":client"),
@@ -49,14 +50,45 @@ fn a_wrong_entry_is_named() {
         let text = format!("{INVOKE}\n\n{}\n", OK.replace(from, to));
         writeln!(said, "{}", error(text.as_bytes())).unwrap();
     }
-    expect![[""]].assert_eq(&said);
+    expect![[r#"
+        line 3: there is no field `proces`; did you mean `process`?
+        line 3: there is no field `valeu`; did you mean `value`?
+        line 3: there is no field `result`; did you mean `value`?
+        line 3: there is no field `Time`; did you mean `time`?
+        line 3: there is no field `final`; did you mean `final?`?
+        line 3: `process` is missing
+        line 3: `process` is "nemsis", but must be a non-negative integer or "nemesis"
+        line 3: `type` is "okay"; expected "invoke", "ok", "fail" or "info"
+        line 3: `f` is missing
+        line 3: `time` is 0.9, but must be a non-negative integer
+        line 3: `time` is 18446744073709551615, which is too large for nanoseconds
+        line 3: the time of process 0 goes back to 4, from 5 on line 1
+        line 3: operation 0 comes after operation 0, but indices have to increase
+        line 3: operation 1 completes `write` of process 1, which has invoked nothing
+        line 3: operation 1 completes `read` of process 0, which has invoked `write` (see line 1)
+        line 3: operation 1 is invoked by process 0, whose operation 0 is not completed yet (see line 1)
+        line 3: the key `value` occurs twice
+        line 3: not EDN: `...` stands for values that were left out when the history was printed
+        line 3: not an entry of a history: it has no `process`, `type` or `f`
+        line 3: not EDN: expected an entry, `{…}`, but found `done`
+    "#]]
+    .assert_eq(&said);
 }
 
 #[test]
 fn wrong_json_is_named() {
     let second = |from, to| format!("{JSON}\n{}\n{JSON}\n", JSON.replace(from, to));
 
-    expect![[""]].assert_eq(&errors(&[
+    expect![[r#"
+        line 2: the key `value` occurs twice
+        line 2: the key `a` occurs twice
+        line 4: not JSON: expected ident
+        line 2: 1e999999999 is out of range
+        line 2: not JSON: control character (\u0000-\u001F) found while parsing a string
+        line 3: not JSON: expected `,` or `}`
+        line 2: there is no field `typ`; did you mean `type`?
+        line 1: version 2 of the run format is newer than this release supports (up to 1); upgrade maelstrom-workbench
+    "#]].assert_eq(&errors(&[
         second("\"value\":1", "\"value\":1,\"value\":2"),
         second("\"value\":1", "\"value\":{\"a\":1,\"a\":2}"),
         second("\"value\":1", "\n\n\"value\":nil"),
@@ -73,7 +105,17 @@ fn a_wrong_line_of_text_is_named() {
     let second = |line| format!("0 :invoke :read nil\n{line}");
     let logged = |line| format!("INFO jepsen.util - 0 :invoke :read nil\nINFO {line}\n");
 
-    expect![[""]].assert_eq(&errors(&[
+    expect![[r#"
+        line 2: `type` is "okay"; expected "invoke", "ok", "fail" or "info"
+        line 2: expected a process, a type, a function and a value, such as `0 :ok :read 3`
+        line 2: the value is missing: expected a process, a type, a function and a value, such as `0 :ok :read 3`
+        line 2: not EDN: a `]` is missing; is the file cut off?
+        line 2: the file ends within a number, which may be cut off; if not, add a line break
+        line 2: text follows the value; several values are written as one vector, `[1 2]`
+        line 2: expected a process, a type, a function and a value, such as `0 :ok :read 3`
+        line 2: a second test begins; check the log of each by itself
+        line 1: not a history: expected EDN or JSON with a map for each entry, or a log of Jepsen with operations
+    "#]].assert_eq(&errors(&[
         second("0 :okay :read 1\n"),
         second("0 ok :read 1\n"),
         second("0 :ok :read\n"),
@@ -90,7 +132,12 @@ fn a_wrong_line_of_text_is_named() {
 fn two_histories_in_one_file_are_refused() {
     let both = format!("{INVOKE}\n{OK}\n");
 
-    expect![[""]].assert_eq(&errors(&[
+    expect![[r#"
+        line 3: operation 0 comes after operation 1, but indices have to increase; does the file have two histories?
+        line 3: the time of process 0 goes back to 5, from 9 on line 2; does the file have two histories?
+        line 4: text follows the end of the history; does the file have two histories?
+        line 2: `process` is missing on line 1, but not here
+    "#]].assert_eq(&errors(&[
         both.repeat(2),
         both.replace(":index 0, ", "").replace(":index 1, ", "").repeat(2),
         format!("[{both}]\n").repeat(2),
@@ -117,7 +164,15 @@ fn other_formats_are_named() {
     damaged[checksum] ^= 1;
 
     let files = [b"\xff\xfe{\0", &b"{\0:\0"[..], b"PK\x03\x04", b"JEPSEN\0\0", &gzip(&gzip(b"[]")), &damaged];
-    expect![[""]].assert_eq(&files.map(|file| error(file) + "\n").concat());
+    expect![[r#"
+        line 1: the file is UTF-16; save it as UTF-8
+        line 1: the file is binary, or UTF-16; expected text in UTF-8
+        line 1: the file is a zip archive; unpack it
+        line 1: the file is in Jepsen's binary format; check the history.edn beside it
+        line 1: the file is compressed twice; unpack it once
+        line 1: could not be read: corrupt gzip stream does not have a matching checksum
+    "#]]
+    .assert_eq(&files.map(|file| error(file) + "\n").concat());
 }
 
 #[test]

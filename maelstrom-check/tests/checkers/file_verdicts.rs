@@ -78,7 +78,22 @@ fn an_entry_that_does_not_fit_the_workload_is_named_and_not_blamed_on_the_node()
         judge("g-counter", "0 :invoke :add 1; 0 :ok :add 1; 0 :invoke :read nil; 0 :ok :read 1"),
         judge_text("g-set", "[{:process 0 :type :invoke :f :read} {:process 0 :type :ok :f :read :value 1}]"),
     ];
-    expect![[""]].assert_eq(&said.concat());
+    expect![[r#"
+        unknown: h: line 5: the `write` of 1 has no key, but the `write` of [7,1] at line 1 has one; give all entries `[key value]`, or none
+        unknown: h: line 5: the `write` of [7,1] seems to have a key, but the `write` of 1 at line 1 has none; give all entries `[key value]`, or none
+        unknown: h: line 3: the `read` of null has no key, but the `write` of [7,1] at line 1 has one; give all entries `[key value]`, or none
+        unknown: h: line 3: a `cas` has the value 1; expected `[from to]`
+        unknown: h: line 3: operation 2 is `raed`; expected read, write or cas
+        unknown: h: line 2: `write` completes with 2, but was invoked with 1 at line 1
+        unknown: h: line 2: `read` completes with [2,5], but was invoked with [1,null] at line 1
+        unknown: h: line 3: `relase` is not an operation of a lock; expected acquire or release
+        unknown: h: line 1: `acquire` has the value "a", but that of a single lock has none
+        unknown: h: line 2: `add` completes with 2, but was invoked with 1 at line 1
+        unknown: h: line 1: `ad` is not an operation of g-set: is this another workload's history?
+        unknown: h: line 1: operation 0 is not a transaction of `r` and `append`: [["apend",1,2]]
+        unknown: no final read succeeded; a log does not say which reads are final, so check the history.edn
+        unknown: h: line 1, operation 1: process 0 read 1, which is not a list
+    "#]].assert_eq(&said.concat());
 }
 
 #[test]
@@ -103,7 +118,9 @@ fn times_out_of_order_are_refused_only_if_the_verdict_depends_on_them() {
 
     assert_eq!(judge("1"), "valid: \n");
     assert!(judge("2").starts_with("invalid: "));
-    expect![[""]].assert_eq(&judge("nil"));
+    expect![[r#"
+        unknown: h: line 3: the time goes back, and that matters: the history is invalid in the order of its entries, but valid in the order of their times; sort the entries by time, or remove the times
+    "#]].assert_eq(&judge("nil"));
 }
 
 #[test]
@@ -116,7 +133,11 @@ fn explanations_have_places_if_the_file_has_no_times() {
     ];
     let said = ["\n", " "].map(|between| judge_text("unique-ids", &entries.join(between)));
 
-    expect![[""]].assert_eq(&said.concat());
+    expect![[r#"
+        invalid: id 1 was given to process 0 at line 2 and again to process 1 at line 4
+        invalid: id 1 was given to process 0 at operation 1 and again to process 1 at operation 3
+    "#]]
+    .assert_eq(&said.concat());
 }
 
 /// The entries of a run of `kafka` in Maelstrom 0.2.3: process, type, function, and the values in `history.edn` and `history.txt`.
@@ -141,7 +162,9 @@ fn kafka_run(last_poll: &str) -> [String; 2] {
 #[test]
 fn final_polls_without_results_prove_no_loss() {
     let [edn, _] = kafka_run("");
-    expect![[""]].assert_eq(&judge_text("kafka", &edn));
+    expect![[r#"
+        unknown: message 1 of key "0", acknowledged to process 0 at line 2 with offset 0, was not polled until the end, at line 6, but the history lacks the results of its final polls: Maelstrom 0.2.3 leaves them out of history.edn, so check the run's folder, whose history.txt has them
+    "#]].assert_eq(&judge_text("kafka", &edn));
 
     let result = HistoryFile::read(edn.as_bytes()).unwrap().check("kafka", &Options::default()).unwrap();
     assert_eq!(result.maelstrom_would(), []);

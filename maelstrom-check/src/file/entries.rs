@@ -32,6 +32,8 @@ pub(super) struct Entries {
     pub(super) lines: Vec<usize>,
     /// Whether an entry of a client has no time.
     pub(super) lacks_times: bool,
+    /// Whether the file ends within a number of its last entry. Only a text has no bracket after that.
+    pub(super) may_be_cut_off: bool,
     /// Whether no entry has a process, as in Elle's examples. Then all are of one.
     lacks_processes: bool,
     budget: Budget,

@@ -67,18 +67,14 @@ fn read_maps(
             return expect_end(input, entries);
         }
 
-        let line = input.line();
-        let entry = match (syntax, first) {
-            (Syntax::Edn, b'{' | b'#') => Entry::Fields(edn::form(input, entries.budget())?),
-            (Syntax::Json, b'{') => {
-                let may_fill_line = vector.is_none() && line > last_line;
-                let entry = if may_fill_line { json::line(input, entries.budget())? } else { None };
-                entry.map_or_else(|| json::object(input, entries.budget()), Ok)?
-            }
-            _ => return Err(no_entry(input, syntax)?),
-        };
+        let is_first_in_line = input.line() > last_line;
+        let may_fill_line = is_first_in_line && vector.is_none();
 
-        entries.add(entry, line)?;
+        read_map(input, syntax, may_fill_line, entries).map_err(|error| {
+            // A whole history may be on this line.
+            if is_first_in_line { error } else { error.in_entry(entries.history.len() + 1) }
+        })?;
+
         input.end_entry();
         last_line = input.line();
     }
@@ -86,6 +82,25 @@ fn read_maps(
     let Some(Vector { closer, line }) = vector else { return Ok(()) };
     let text = format!("the vector from line {line} has no `{}`; is the file cut off?", char::from(closer));
     Err(ReadError::new(last_line.max(line), &text))
+}
+
+fn read_map(
+    input: &mut Input<'_>,
+    syntax: Syntax,
+    may_fill_line: bool,
+    entries: &mut Entries,
+) -> Result<(), ReadError> {
+    let line = input.line();
+
+    let entry = match (syntax, input.peek()?) {
+        (Syntax::Edn, Some(b'{' | b'#')) => Entry::Fields(edn::form(input, entries.budget())?),
+        (Syntax::Json, Some(b'{')) => {
+            let entry = if may_fill_line { json::line(input, entries.budget())? } else { None };
+            entry.map_or_else(|| json::object(input, entries.budget()), Ok)?
+        }
+        _ => return Err(no_entry(input, syntax)?),
+    };
+    entries.add(entry, line)
 }
 
 fn expect_end(input: &mut Input<'_>, entries: &Entries) -> Result<(), ReadError> {

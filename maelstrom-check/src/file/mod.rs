@@ -58,6 +58,8 @@ pub struct HistoryFile {
     lines: Vec<usize>,
     /// Whether all entries of clients have a time.
     has_times: bool,
+    /// Whether the file ends within a number of its last entry.
+    may_be_cut_off: bool,
     syntax: Syntax,
     path: Option<PathBuf>,
     run: Run,
@@ -99,9 +101,10 @@ impl HistoryFile {
         let mut entries = Entries::default();
         let syntax = layout::read(&mut Input::open(source)?, &mut entries)?;
 
-        let Entries { history, lines, lacks_times, .. } = entries;
+        let Entries { history, lines, lacks_times, may_be_cut_off, .. } = entries;
         let has_times = !lacks_times && history.client_operations().any(|(_, entry)| entry.time > 0);
-        let file = Self { history, lines, has_times, syntax, path: None, run: Run::default() };
+        let file =
+            Self { history, lines, has_times, may_be_cut_off, syntax, path: None, run: Run::default() };
 
         file.check_times_of_processes()?;
         Ok(file)

@@ -49,6 +49,7 @@ pub(super) fn read(input: &mut Input<'_>, entries: &mut Entries) -> Result<(), R
         let fields = fields(entry, &line, entries.budget())?;
         is_after_error = fields.contains_key("error");
         entries.add(Entry::Fields(Value::Object(fields)), line.number)?;
+        entries.may_be_cut_off = !line.has_end && entry.ends_with(|last: char| last.is_ascii_digit());
         input.end_entry();
     }
 
@@ -135,15 +136,7 @@ fn fields(entry: &str, line: &Line, budget: &Budget) -> Result<BTreeMap<String, 
         fields.insert(name.to_owned(), value);
     }
 
-    let rest = input.look_ahead(0)?;
-    let is_ok = fields["type"].as_str() == Some("ok");
-    if is_ok && rest.is_empty() && !line.has_end && entry.ends_with(|last: char| last.is_ascii_digit()) {
-        return Err(
-            line.error("the file ends within a number, which may be cut off; if not, add a line break")
-        );
-    }
-
-    let error = rest.trim_ascii();
+    let error = input.look_ahead(0)?.trim_ascii();
     if error.is_empty() {
         return Ok(fields);
     }

@@ -118,10 +118,16 @@ impl HistoryFile {
         let Some(explanation) = result.explanation() else { return result };
         let entry = result.evidence().operations.first().and_then(|index| self.history.position(*index));
 
+        let last = self.history.operations().last();
+        let names_last = last.is_some_and(|last| result.evidence().operations.contains(&last.index));
+
         let explanation = match entry.filter(|_| result.result().contains_key("error")) {
             Some(position) => format!("{}: {explanation}", self.place_in_file(position)),
             None if self.syntax == Syntax::Text && explanation.starts_with("no final read") => {
                 format!("{explanation}; a log does not say which reads are final, so check the history.edn")
+            }
+            None if self.may_be_cut_off && names_last => {
+                format!("{explanation}; but the last line has no line break, so its number may be cut off")
             }
             None => return result,
         };

@@ -204,6 +204,12 @@ impl ReadError {
         Self { line, text: format::truncated(text, MAX_CHARS) }
     }
 
+    /// Adds which entry of the file it is about, from 1.
+    #[cfg(feature = "edn")]
+    pub(crate) fn in_entry(self, number: usize) -> Self {
+        Self { text: format!("in entry {number} of the file: {}", self.text), ..self }
+    }
+
     /// The number of the line with the error, from 1.
     pub fn line(&self) -> usize {
         self.line

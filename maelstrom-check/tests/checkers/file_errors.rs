@@ -110,7 +110,6 @@ fn a_wrong_line_of_text_is_named() {
         line 2: expected a process, a type, a function and a value, such as `0 :ok :read 3`
         line 2: the value is missing: expected a process, a type, a function and a value, such as `0 :ok :read 3`
         line 2: not EDN: a `]` is missing; is the file cut off?
-        line 2: the file ends within a number, which may be cut off; if not, add a line break
         line 2: text follows the value; several values are written as one vector, `[1 2]`
         line 2: expected a process, a type, a function and a value, such as `0 :ok :read 3`
         line 2: a second test begins; check the log of each by itself
@@ -120,12 +119,19 @@ fn a_wrong_line_of_text_is_named() {
         second("0 ok :read 1\n"),
         second("0 :ok :read\n"),
         second("0 :ok :read [1 2"),
-        second("0 :ok :read 1"),
         second("1 :invoke :cas 1 2\n"),
         logged("jepsen.util - n1 :ok :read 1"),
         logged("jepsen.core - Running test"),
         "Dear reader,\nthis is no history.\n".to_owned(),
     ]));
+}
+
+#[test]
+fn an_entry_is_counted_if_its_line_has_others() {
+    assert_eq!(
+        error(format!("[{INVOKE} {}]", OK.replace(":f :write, ", "")).as_bytes()),
+        "line 1: in entry 2 of the file: `f` is missing"
+    );
 }
 
 #[test]

@@ -104,6 +104,33 @@ fn a_completion_without_a_value_has_that_of_its_invocation() {
 }
 
 #[test]
+fn a_witness_that_may_be_cut_off_is_doubted() {
+    let text = "0 :invoke :write 12\n0 :ok :write 12\n0 :invoke :read nil\n0 :ok :read 12";
+
+    assert_eq!(judge_text("lin-kv", text), "valid: \n");
+    assert!(judge_text("lin-kv", &text[..text.len() - 1]).ends_with("so its number may be cut off\n"));
+}
+
+#[test]
+fn a_transaction_that_is_too_long_is_not_checked() {
+    assert_eq!(
+        judge("txn-list-append", &format!("0 :invoke :txn [{}]", "[:r 1 nil]".repeat(10_001))),
+        "unknown: h: line 1: operation 0 has more than 10000 reads and writes, which is the limit\n"
+    );
+}
+
+#[test]
+fn a_result_does_not_repeat_a_long_key_without_end() {
+    let (key, messages) = ("k".repeat(100_000), (0..2000).map(|n| format!("[{n} {n}]")).collect::<Vec<_>>());
+    let text = format!("0 :invoke :poll [[:poll]]\n0 :ok :poll [[:poll {{{key} [{}]}}]]", messages.concat());
+    let result = HistoryFile::read(text.as_bytes()).unwrap().check("kafka", &Options::default()).unwrap();
+
+    assert_eq!(result.result()["phantom"].get("count"), Some(&2000.into()));
+    assert!(result.result()["phantom"].to_string().len() < 1_100_000);
+    assert!(result.explanation().unwrap().len() < 5000);
+}
+
+#[test]
 fn times_out_of_order_are_refused_only_if_the_verdict_depends_on_them() {
     // By its times the read overlaps the write, by its lines it comes after it.
     let judge = |read| {

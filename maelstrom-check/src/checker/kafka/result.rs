@@ -13,6 +13,7 @@ use super::{
 };
 use crate::{
     Value,
+    checker::format,
     history::{History, Kind},
 };
 
@@ -20,6 +21,10 @@ use crate::{
 const MAX_JUMPS: usize = 8;
 /// How many cases are listed of other types.
 const MAX_CASES: usize = 32;
+/// How many cases are listed of the types of which Maelstrom lists all.
+const MAX_LISTED: usize = 1000;
+/// The length of a key, which each case repeats.
+const MAX_KEY_CHARS: usize = 1000;
 
 /// Returns the fields of a result.
 pub(super) fn fields(operations: &Operations<'_>, errors: Vec<Errors>) -> Vec<(&'static str, Value)> {
@@ -44,7 +49,7 @@ impl Report<'_, '_> {
     }
 
     fn key_field(&self, key: usize) -> (&'static str, Value) {
-        ("key", Value::from(&*self.operations.keys[key].name))
+        ("key", format::truncated(&self.operations.keys[key].name, MAX_KEY_CHARS).into())
     }
 
     fn message_value(&self, key: usize, message: usize) -> Value {
@@ -65,7 +70,7 @@ impl Report<'_, '_> {
                 ("reader", self.index(poll.reader)),
             ])
         };
-        polls.iter().map(case).collect()
+        polls.iter().take(MAX_LISTED).map(case).collect()
     }
 
     pub(super) fn duplicates(&self, ids: &[MessageId]) -> Value {
@@ -114,7 +119,7 @@ impl Report<'_, '_> {
                 ("max-read", max_read),
             ])
         };
-        lost.iter().map(case).collect()
+        lost.iter().take(MAX_LISTED).map(case).collect()
     }
 
     pub(super) fn incomplete_polls(&self, polls: &[IncompletePoll]) -> Value {

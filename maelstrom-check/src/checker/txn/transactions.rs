@@ -11,6 +11,9 @@ use crate::{
 /// Marks a number that is missing.
 pub(super) const NONE: u32 = u32::MAX;
 
+/// The length of a transaction. Its operations are compared with each other.
+const MAX_MOPS: usize = 10_000;
+
 /// Converts an index to a number.
 ///
 /// # Panics
@@ -239,6 +242,14 @@ impl<'h> Reader<'h> {
         let (process, kind) = match operation.process {
             Process::Nemesis => (0, Kind::Fail),
             Process::Client(process) => {
+                if operation.value.as_list().is_some_and(|mops| mops.len() > MAX_MOPS) {
+                    let index = operation.index;
+                    let text = format!(
+                        "operation {index} has more than {MAX_MOPS} reads and writes, which is the limit"
+                    );
+                    return Err(CheckError::malformed(index, text));
+                }
+
                 self.mops(&operation.value).ok_or_else(|| {
                     let Shape { write, .. } = self.read.shape;
                     let Operation { index, ref value, .. } = *operation;

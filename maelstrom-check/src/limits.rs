@@ -124,7 +124,9 @@ fn heap(value: &Value) -> usize {
 }
 
 fn heap_of_list(values: &[Value]) -> usize {
-    ALLOCATION + size_of_val(values) + values.iter().map(heap).sum::<usize>()
+    // Long reads are nearly all small integers, and these need no call.
+    let others = values.iter().filter(|value| value.as_i64().is_none());
+    ALLOCATION + size_of_val(values) + others.map(heap).sum::<usize>()
 }
 
 fn heap_of_fields(fields: &BTreeMap<String, Value>) -> usize {

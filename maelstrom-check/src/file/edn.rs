@@ -5,7 +5,7 @@
 //!
 //! Source: <https://github.com/edn-format/edn>, and Clojure's printer, which also writes `#object[…]`, `##Inf` and `#:ns{…}`.
 
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, fmt::Write};
 
 use super::input::{Input, is_in_line};
 use crate::{
@@ -189,14 +189,14 @@ impl<'p, 'r> Parser<'p, 'r> {
         // The escapes are those of JSON, which only lacks strings of several lines.
         let mut json = String::from('"');
         for character in raw.chars() {
+            let before = json.len();
             match character {
-                '\n' => json.push_str("\\n"),
-                '\r' => json.push_str("\\r"),
-                '\t' => json.push_str("\\t"),
-                control if control < ' ' => json.push_str(&format!("\\u{:04x}", u32::from(control))),
+                control if control < ' ' => {
+                    write!(json, "\\u{:04x}", u32::from(control)).expect("a string takes it");
+                }
                 other => json.push(other),
             }
-            self.spend(character.len_utf8())?;
+            self.spend(json.len() - before)?;
         }
         json.push('"');
 

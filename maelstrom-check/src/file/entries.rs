@@ -32,6 +32,10 @@ pub(super) struct Entries {
     pub(super) lines: Vec<usize>,
     /// Whether an entry of a client has no time.
     pub(super) lacks_times: bool,
+    /// The position of the first entry of a client whose time is before that of the one above it.
+    pub(super) out_of_order: Option<usize>,
+    /// The greatest time of a client's entry.
+    pub(super) latest: u64,
     /// Whether the file ends within a number of its last entry. Only a text has no bracket after that.
     pub(super) may_be_cut_off: bool,
     /// Whether no entry has a process, as in Elle's examples. Then all are of one.
@@ -68,11 +72,20 @@ impl Entries {
             return Err(format!("`time` is {}, which is too large for nanoseconds", operation.time));
         }
 
-        let Operation { index, process, .. } = operation;
+        let Operation { index, time, process, kind, .. } = operation;
+        if process != Process::Nemesis {
+            if time < self.latest {
+                self.out_of_order.get_or_insert(self.history.len());
+            }
+            self.latest = self.latest.max(time);
+        }
+
         let pushed = self.history.push_within(operation, &mut self.budget);
         pushed.map_err(|text| text + &self.hint(index, process))?;
 
-        self.repeat_arguments();
+        if matches!(kind, Kind::Fail | Kind::Info) {
+            self.repeat_arguments();
+        }
         Ok(())
     }
 
@@ -105,7 +118,7 @@ impl Entries {
             Some(Value::String(_)) => {}
             // Composed nemeses have vectors for names.
             f if is_nemesis => {
-                _ = fields.insert("f".to_owned(), f.map(format::value).unwrap_or_default().into())
+                fields.insert("f".to_owned(), f.map(format::value).unwrap_or_default().into());
             }
             None | Some(Value::Null) if fields.get("value").is_some_and(is_transaction) => {
                 fields.insert("f".to_owned(), "txn".into());
@@ -161,14 +174,14 @@ impl Entries {
         }
     }
 
-    /// Gives the last entry the arguments of its invocation if it did not succeed, and has nothing or its error for a value.
+    /// Gives the last entry, which did not succeed, the arguments of its invocation if it has nothing or its error for a value.
     fn repeat_arguments(&mut self) {
         let last = self.history.len() - 1;
         let Some(invoked) = self.history.other_half(last) else { return };
         let [invocation, .., completion] = &mut self.history.operations_mut()[invoked..] else { return };
 
         let has_no_arguments = matches!(completion.value, Value::Null | Value::String(_));
-        if completion.kind == Kind::Ok || !has_no_arguments || completion.value == invocation.value {
+        if !has_no_arguments || completion.value == invocation.value {
             return;
         }
 

@@ -122,6 +122,12 @@ fn no_entry(input: &mut Input<'_>, syntax: Syntax) -> Result<ReadError, ReadErro
 
 /// Passes what may stand between entries. People who annotate a history use the comments of any language.
 fn skip_between(input: &mut Input<'_>, entries: &Entries) -> Result<Option<u8>, ReadError> {
+    // The usual case, which is worth a shortcut: the next entry begins on the next line.
+    if input.starts_with(b"\n{")? {
+        input.skip_while(|byte| byte == b'\n')?;
+        return Ok(Some(b'{'));
+    }
+
     loop {
         let next = edn::skip_blanks(input, entries.budget())?;
         match input.look_ahead(2)? {

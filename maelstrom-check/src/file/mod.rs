@@ -58,6 +58,8 @@ pub struct HistoryFile {
     lines: Vec<usize>,
     /// Whether all entries of clients have a time.
     has_times: bool,
+    /// The position of the first entry of a client whose time is before that of the one above it.
+    out_of_order: Option<usize>,
     /// Whether the file ends within a number of its last entry.
     may_be_cut_off: bool,
     syntax: Syntax,
@@ -101,10 +103,17 @@ impl HistoryFile {
         let mut entries = Entries::default();
         let syntax = layout::read(&mut Input::open(source)?, &mut entries)?;
 
-        let Entries { history, lines, lacks_times, may_be_cut_off, .. } = entries;
-        let has_times = !lacks_times && history.client_operations().any(|(_, entry)| entry.time > 0);
-        let file =
-            Self { history, lines, has_times, may_be_cut_off, syntax, path: None, run: Run::default() };
+        let has_times = !entries.lacks_times && entries.latest > 0;
+        let file = Self {
+            history: entries.history,
+            lines: entries.lines,
+            has_times,
+            out_of_order: entries.out_of_order.filter(|_| has_times),
+            may_be_cut_off: entries.may_be_cut_off,
+            syntax,
+            path: None,
+            run: Run::default(),
+        };
 
         file.check_times_of_processes()?;
         Ok(file)

@@ -8,8 +8,7 @@ use crate::history::{History, Moment, Operation, Process, ReadError};
 impl HistoryFile {
     /// Fails if the time of a process goes back, which no recorder's does.
     pub(super) fn check_times_of_processes(&self) -> Result<(), ReadError> {
-        // That is the faster test, and most files pass it.
-        if self.first_out_of_order().is_none() {
+        if self.out_of_order.is_none() {
             return Ok(());
         }
 
@@ -30,14 +29,6 @@ impl HistoryFile {
             }
         }
         Ok(())
-    }
-
-    /// Returns the position of the first entry of a client whose time is before that of the one above it.
-    pub(super) fn first_out_of_order(&self) -> Option<usize> {
-        let entries = || self.history.client_operations();
-        let mut pairs = entries().zip(entries().skip(1)).filter(|_| self.has_times);
-
-        pairs.find(|((_, above), (_, entry))| entry.time < above.time).map(|(_, (position, _))| position)
     }
 
     /// Gives each entry its place for a time, so that explanations say where it is.

@@ -45,7 +45,7 @@ impl HistoryFile {
 
         // Maelstrom does not look at times.
         let is_decided = result.verdict() != Verdict::Unknown && !options.compat;
-        let Some(position) = self.first_out_of_order().filter(|_| is_decided) else { return Ok(result) };
+        let Some(position) = self.out_of_order.filter(|_| is_decided) else { return Ok(result) };
 
         let (index, place) = (self.history.operations()[position].index, self.place_in_file(position));
         let by_time = judge(&mut times::sorted(self.history), workload, object, options)?.verdict();

@@ -95,6 +95,10 @@ impl<'de> Visitor<'de> for SimpleVisitor {
     fn visit_seq<A: SeqAccess<'de>>(self, mut elements: A) -> Result<SimpleValue, A::Error> {
         let mut list = Vec::new();
         while let Some(SimpleValue(element)) = elements.next_element()? {
+            // Most lists are pairs, which then need neither to grow nor to shrink.
+            if list.is_empty() {
+                list.reserve_exact(2);
+            }
             list.push(element);
         }
         // Long reads take most of the memory of a history.

@@ -69,12 +69,13 @@ impl Budget {
         self.check(text.iter().map(cost).fold(0, usize::saturating_add))
     }
 
-    /// Adds an entry. Fails if there is no room for it.
+    /// Adds an entry. Fails if there is no room for it, and for a few copies.
     pub(crate) fn spend_on(&mut self, operation: &Operation) -> Result<(), String> {
         let Operation { f, value, error, further, .. } = operation;
         let bytes = ENTRY + f.len() + heap(value) + error.as_ref().map_or(0, heap) + heap_of_fields(further);
 
-        self.check(bytes)?;
+        // A result may quote the value, and is then printed.
+        self.check(bytes.saturating_mul(4))?;
         self.spent += bytes;
         Ok(())
     }

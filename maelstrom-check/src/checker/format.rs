@@ -32,7 +32,14 @@ pub fn seconds(ns: u64) -> String {
 /// Formats a value as JSON, truncated if it is long.
 pub fn value(value: &Value) -> String {
     const MAX_CHARS: usize = 60;
-    truncated(&value.to_string(), MAX_CHARS)
+
+    // Writing fails when this is full, so a long value takes no more memory than a short one.
+    let mut start = [0; 4 * (MAX_CHARS + 1)];
+    let mut rest = &mut start[..];
+    let _ = serde_json::to_writer(&mut rest, value);
+    let unused = rest.len();
+
+    truncated(&String::from_utf8_lossy(&start[..start.len() - unused]), MAX_CHARS)
 }
 
 /// Returns a text, or its beginning and `…` if it is longer than this.

@@ -102,6 +102,7 @@ mod with_little_memory {
     fn endless_entries_and_values_are_refused() {
         for source in [
             r#"yes '{"process":"nemesis","type":"info","f":"x"}'"#,
+            "printf '0 :invoke :write '; head -c 12000000 /dev/zero | tr '\\0' x",
             "printf '{:value ['; yes '{:a 1}'",
             r#"printf '{"value":['; yes '{"a":1},' | head -n 300000; echo '1]}'"#,
         ] {

@@ -4,6 +4,9 @@
 
 mod busy_objects;
 mod evidence;
+mod file_errors;
+mod file_forms;
+mod file_verdicts;
 mod golden;
 mod kafka;
 mod kafka_results;

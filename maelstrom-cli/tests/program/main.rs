@@ -5,6 +5,7 @@
 mod cli;
 mod example_run;
 mod format_versions;
+mod history_files;
 mod installed;
 mod lock_step_limits;
 mod maelstrom_files;

@@ -1,6 +1,6 @@
 //! The fields of the result, as Maelstrom has them. Operations are given by their indices.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashSet};
 
 use super::{
     commits::LostCommit,
@@ -13,6 +13,7 @@ use super::{
 };
 use crate::{
     Value,
+    checker::format,
     history::{History, Kind},
 };
 
@@ -20,6 +21,10 @@ use crate::{
 const MAX_JUMPS: usize = 8;
 /// How many cases are listed of other types.
 const MAX_CASES: usize = 32;
+/// How many cases are listed of the types of which Maelstrom lists all.
+const MAX_LISTED: usize = 1000;
+/// The length of a key, which each case repeats.
+const MAX_KEY_CHARS: usize = 1000;
 
 /// Returns the fields of a result.
 pub(super) fn fields(operations: &Operations<'_>, errors: Vec<Errors>) -> Vec<(&'static str, Value)> {
@@ -44,7 +49,7 @@ impl Report<'_, '_> {
     }
 
     fn key_field(&self, key: usize) -> (&'static str, Value) {
-        ("key", Value::from(&*self.operations.keys[key].name))
+        ("key", format::truncated(&self.operations.keys[key].name, MAX_KEY_CHARS).into())
     }
 
     fn message_value(&self, key: usize, message: usize) -> Value {
@@ -65,7 +70,7 @@ impl Report<'_, '_> {
                 ("reader", self.index(poll.reader)),
             ])
         };
-        polls.iter().map(case).collect()
+        polls.iter().take(MAX_LISTED).map(case).collect()
     }
 
     pub(super) fn duplicates(&self, ids: &[MessageId]) -> Value {
@@ -114,7 +119,7 @@ impl Report<'_, '_> {
                 ("max-read", max_read),
             ])
         };
-        lost.iter().map(case).collect()
+        lost.iter().take(MAX_LISTED).map(case).collect()
     }
 
     pub(super) fn incomplete_polls(&self, polls: &[IncompletePoll]) -> Value {
@@ -182,7 +187,7 @@ impl Report<'_, '_> {
             |values: &Vec<&Value>| values.iter().take(MAX_CASES).map(|value| (*value).clone()).collect();
         let messages = by_key.iter().map(|(key, values)| (*key, listed(values)));
         let last = self.operations.last_success();
-        let time = last.map(|position| self.operations.history.operations()[position].time);
+        let time = last.map(|position| self.operations.history.operations()[position].elapsed());
         Value::object([
             ("time", time.into()),
             ("unseen", Value::object(counts)),
@@ -194,11 +199,12 @@ impl Report<'_, '_> {
 /// Returns the errors of sends and polls of unknown outcome, each once.
 fn causes(history: &History) -> Value {
     let mut causes: Vec<Value> = Vec::new();
+    let mut known = HashSet::new();
     for (_, operation) in history.client_operations() {
         if operation.kind == Kind::Info && ["send", "poll"].contains(&operation.f.as_str()) {
-            let cause = operation.error.clone().unwrap_or_default();
-            if !causes.contains(&cause) {
-                causes.push(cause);
+            let cause = operation.error.as_ref().unwrap_or(&Value::Null);
+            if known.insert(cause) {
+                causes.push(cause.clone());
             }
         }
     }

@@ -1,7 +1,7 @@
 //! Sends arbitrary lines to an engine at arbitrary times, before and after the handshake.
 //!
-//! Findings are panics, including those that the engine catches, output that is not a message, failed handlers, and
-//! nodes that do not end.
+//! Findings are panics, including those that the engine catches, output that is not a message, failed handlers,
+//! nodes that do not end, and log lines that grow with the input.
 
 #![no_main]
 
@@ -75,7 +75,18 @@ const INIT: &[u8] =
 fuzz_target!(|input: &[u8]| {
     run(input);
     run(&[INIT, b"\n", input].concat());
+    if input.contains(&b'~') {
+        let stretched = stretched(input);
+        run(&stretched);
+        run(&[INIT, b"\n", &stretched].concat());
+    }
 });
+
+/// Replaces the first three `~` by half of the longest name, so that short inputs reach the limits on names and on quotations.
+fn stretched(input: &[u8]) -> Vec<u8> {
+    let pieces: Vec<&[u8]> = input.splitn(4, |byte| *byte == b'~').collect();
+    pieces.join("é".repeat(1024).as_bytes())
+}
 
 fn run(input: &[u8]) {
     let mut engine = Engine::<Kitchen>::new((), EngineOptions::new(0).starts_with_cluster());
@@ -105,6 +116,9 @@ fn run(input: &[u8]) {
 fn check(engine: &mut Engine<Kitchen>, output: &mut Output) {
     engine.take_output(output);
     assert!(output.failures.is_empty(), "{:?}", output.failures);
+    for log in output.logs.iter().filter(|log| log.text.starts_with("ignored a line")) {
+        assert!(log.text.chars().count() < 2_500, "too long: {}", log.text);
+    }
     for (_, line) in output.messages() {
         assert!(serde_json::from_str::<RawMessage<'_>>(line).is_ok(), "not a message: {line}");
     }

@@ -2,6 +2,8 @@
 
 #![no_main]
 
+use std::io::Cursor;
+
 use libfuzzer_sys::fuzz_target;
 use maelstrom::storage::{Batch, Snapshot};
 
@@ -16,15 +18,17 @@ fuzz_target!(|input: &[u8]| {
 });
 
 fn open(mut bytes: Vec<u8>) {
-    let Ok(found) = wal_format::read(&bytes) else { return };
+    let Ok(found) = wal_format::read(Cursor::new(&bytes)) else { return };
     let batch: Batch = r#"[["append","more"]]"#.parse().expect("this is a batch");
-    bytes.truncate(found.end);
+    assert_eq!(found.end + found.incomplete, bytes.len() as u64);
+    bytes.truncate(found.end as usize);
     wal_format::write_line(&mut bytes, found.lines, &batch.to_string());
 
-    let again = wal_format::read(&bytes).expect("without an incomplete last line the file is valid");
+    let again =
+        wal_format::read(Cursor::new(&bytes)).expect("without an incomplete last line the file is valid");
     let mut snapshot: Snapshot = found.snapshot;
     snapshot.apply(&batch);
-    assert_eq!((again.snapshot, again.lines, again.end), (snapshot, found.lines + 1, bytes.len()));
+    assert_eq!((again.snapshot, again.lines, again.end), (snapshot, found.lines + 1, bytes.len() as u64));
 }
 
 /// Prepends the correct checksum to each line, because a fuzzer is unlikely to find one.

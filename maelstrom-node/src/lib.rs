@@ -15,6 +15,7 @@ mod driver;
 pub mod engine;
 mod error;
 pub mod guide;
+mod limits;
 pub mod logging;
 mod node;
 mod part;

@@ -1,7 +1,7 @@
 //! Overhead of pending calls: simulation speed of the g-counter example with its service, relative to the wall clock,
 //! and the memory of calls in flight.
 //!
-//! `cargo bench -p examples --bench waiting [-- --operations 100000] [--calls 100000]`
+//! `cargo bench -p examples --bench waiting [-- --operations 100000] [--calls 90000]`
 
 #[allow(
     dead_code,
@@ -51,7 +51,8 @@ const COUNTER: &str = "--memory-counter";
 fn main() -> io::Result<()> {
     let smoke = measure::is_smoke_run();
     let operations = measure::option("--operations", if smoke { 2_000 } else { 100_000 }).max(RATE);
-    let calls = measure::option("--calls", if smoke { 1_000 } else { 100_000 }).max(1);
+    // A node lets 100,000 messages wait.
+    let calls = measure::option("--calls", if smoke { 1_000 } else { 90_000 }).clamp(1, 99_999);
     match env::args().nth(1).as_deref() {
         Some(ASKING) => return tell_bytes_per_call::<Asking>(calls),
         Some(COUNTER) => return tell_bytes_per_call::<g_counter::Counter>(calls),

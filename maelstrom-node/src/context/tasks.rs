@@ -56,21 +56,36 @@ impl<N: Node> Context<N> {
     }
 
     /// Runs the body of an `async` handler, which replies through the context that it is passed. It is polled at once,
-    /// and becomes a task only if it is pending.
+    /// and becomes a task only if it is pending. A message is refused before that if it could not wait.
     #[doc(hidden)]
     pub fn run_async<W>(&self, name: &'static str, body: W)
     where
         W: AsyncFnOnce(&Self) -> Result<(), Error> + 'static,
     {
+        let runtime = self.runtime();
+        // Timers and events have no message.
+        let message_bytes = runtime.handled.get().map(|_| runtime.handled_bytes.get());
+        if message_bytes.is_some_and(|bytes| !runtime.backlog.has_room(bytes)) {
+            return self.refuse(name);
+        }
+
         let ctx = Self::new(&self.shared, self.sender.clone(), self.request.take());
         let mut task: BoxFuture = Box::pin(async move {
             let result = AssertUnwindSafe(body(&ctx)).catch_unwind().await;
             ctx.finish(result, || format!("handling `{name}` from {}", ctx.sender));
         });
         if (&mut task).now_or_never().is_none() {
-            let task = HandlerTask::new(self.runtime(), name, task);
-            self.runtime().spawned.borrow_mut().push(task);
+            let task = HandlerTask::new(runtime, name, task).holding(message_bytes);
+            runtime.spawned.borrow_mut().push(task);
         }
+    }
+
+    #[cold]
+    fn refuse(&self, name: &str) {
+        let error = self.runtime().backlog.refusal("in `async` handlers");
+
+        self.runtime().warn(format_args!("refused `{name}` from {}: {}", self.sender, error.text()));
+        self.send_reply(&error);
     }
 }
 

@@ -8,12 +8,15 @@ use rustix::{
     io::{Errno, read},
 };
 
-use crate::error::{Error, Result};
+use crate::{
+    error::{Error, Result},
+    limits::MAX_LINE_BYTES,
+};
 
 /// The minimum space for one read.
 pub(super) const READ_BYTES: usize = 64 << 10;
 
-/// Reads input, and splits it into lines. Holds at most one incomplete line and one read.
+/// Reads input, and splits it into lines. Holds at most one incomplete line, up to the limit, and one read.
 #[derive(Default)]
 pub(super) struct LineBuffer {
     bytes: Vec<u8>,
@@ -21,6 +24,8 @@ pub(super) struct LineBuffer {
     start: usize,
     /// How far `bytes` has been searched for newlines.
     searched: usize,
+    /// Whether the input is in the rest of a line beyond the limit.
+    is_skipping: bool,
 }
 
 impl LineBuffer {
@@ -34,10 +39,19 @@ impl LineBuffer {
         if self.bytes.capacity() > 16 * needed {
             self.bytes.shrink_to(needed);
         }
-        self.bytes.reserve(READ_BYTES);
+        // Doubles like any vector, but not beyond the limit.
+        if self.bytes.capacity() < needed {
+            let capacity = (2 * self.bytes.capacity()).min(MAX_LINE_BYTES + READ_BYTES).max(needed);
+            self.bytes.reserve_exact(capacity - self.bytes.len());
+        }
         loop {
             match read(stdin, spare_capacity(&mut self.bytes)) {
-                Ok(n) => return Ok(n > 0),
+                Ok(n) => {
+                    if self.is_skipping {
+                        self.skip_line();
+                    }
+                    return Ok(n > 0);
+                }
                 Err(Errno::INTR) => {}
                 // Another process that shares this descriptor has set O_NONBLOCK.
                 Err(Errno::AGAIN) => {
@@ -50,11 +64,27 @@ impl LineBuffer {
         }
     }
 
-    /// Returns the next complete line, without its newline.
+    /// Skips what has been read of the current line.
+    fn skip_line(&mut self) {
+        let newline = memchr::memchr(b'\n', &self.bytes);
+
+        self.is_skipping = newline.is_none();
+        self.start = newline.map_or(self.bytes.len(), |at| at + 1);
+        self.searched = self.start;
+    }
+
+    /// Returns the next complete line, without its newline. Of a line beyond the limit it returns enough for the engine
+    /// to refuse it, without waiting for its end.
     pub(super) fn next_line(&mut self) -> Option<&[u8]> {
         let Some(length) = memchr::memchr(b'\n', &self.bytes[self.searched..]) else {
             self.searched = self.bytes.len();
-            return None;
+            if self.searched - self.start <= MAX_LINE_BYTES {
+                return None;
+            }
+
+            self.is_skipping = true;
+            let start = std::mem::replace(&mut self.start, self.searched);
+            return Some(&self.bytes[start..]);
         };
         let (start, end) = (self.start, self.searched + length);
         (self.start, self.searched) = (end + 1, end + 1);

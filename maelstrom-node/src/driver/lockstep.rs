@@ -34,7 +34,8 @@
 //! ready DEADLINE            the end of a response; when to call `advance` next, in ns, or `-`
 //! ```
 //!
-//! Times count from the start of the process. The response before `start` is `ready -`.
+//! Times count from the start of the process. The response before `start` is `ready -`. A LINE or a BATCH in a command
+//! may have 64 MiB. A longer LINE is logged and ignored; any other command that is too long ends the program.
 //!
 //! A program that does not support the simulation's version answers the first command with `version NUMBER`,
 //! its own, and exits. Otherwise it does not mention it, since released simulations reject unknown lines.
@@ -51,14 +52,16 @@
 use std::{
     env,
     fs::File,
-    io::{self, BufRead, BufWriter, Write},
+    io::{self, BufRead, BufWriter, Read, Write},
     os::fd::OwnedFd,
     time::Duration,
 };
 
+use super::output_writer::exit_without_stdout;
 use crate::{
     engine::{Engine, EngineOptions, Output, StateHash, Stopwatch},
     error::{Error, Result},
+    limits::{MAX_LINE_BYTES, shortened},
     node::Node,
     storage::{Batch, Snapshot},
 };
@@ -72,10 +75,29 @@ const OBSERVE_VARIABLE: &str = "MAELSTROM_LOCKSTEP_OBSERVE";
 /// The newest version of the protocol that this driver supports.
 const VERSION: u64 = 1;
 
+/// The maximum length of a command: that of a message, and room for the words before it.
+const MAX_COMMAND_BYTES: usize = MAX_LINE_BYTES + 64;
+
+/// The stdout of the process, which ends if it cannot be written.
+struct Stdout(File);
+
+impl Write for Stdout {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        match self.0.write(bytes) {
+            Err(error) if error.kind() != io::ErrorKind::Interrupted => exit_without_stdout(&error),
+            result => result,
+        }
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        self.0.flush()
+    }
+}
+
 /// Runs a node until the simulation closes stdin.
 pub(super) fn drive<N: Node>(config: N::Config, stdout: OwnedFd) -> Result<()> {
     let mut input = io::stdin().lock();
-    let mut responses = BufWriter::new(File::from(stdout));
+    let mut responses = BufWriter::new(Stdout(File::from(stdout)));
     check_version(&mut input, &mut responses)?;
 
     let mut config = Some(config);
@@ -83,16 +105,17 @@ pub(super) fn drive<N: Node>(config: N::Config, stdout: OwnedFd) -> Result<()> {
     let mut are_replies_duplicated = None;
     let mut engine: Option<Engine<N>> = None;
     let mut output = Output::default();
-    let mut line = String::new();
+    let mut line = Vec::new();
     let stopwatch = Stopwatch::new();
     let is_observed = env::var_os(OBSERVE_VARIABLE).is_some();
     loop {
         line.clear();
-        if input.read_line(&mut line)? == 0 {
+        if (&mut input).take(MAX_COMMAND_BYTES as u64).read_until(b'\n', &mut line)? == 0 {
             return Ok(());
         }
         stopwatch.resume();
-        let command = line.trim_ascii_end();
+        let is_cut = line.len() == MAX_COMMAND_BYTES && !line.ends_with(b"\n");
+        let (command, message) = split_command(&line, is_cut)?;
         let (name, rest) = split_word(command);
         let mut handled = None;
         match (name, &mut engine) {
@@ -110,9 +133,8 @@ pub(super) fn drive<N: Node>(config: N::Config, stdout: OwnedFd) -> Result<()> {
                 engine = config.take().map(|config| Engine::new(config, options));
             }
             ("receive", Some(engine)) => {
-                let (now, message) = split_word(rest);
                 handled = Some(engine.lines_received);
-                engine.receive(parse_time(now)?, message.as_bytes());
+                engine.receive(parse_time(rest)?, message);
             }
             ("advance", Some(engine)) => engine.advance(parse_time(rest)?),
             ("clock", Some(engine)) => engine.set_unix_epoch(parse_time(rest)?),
@@ -148,7 +170,27 @@ pub(super) fn drive<N: Node>(config: N::Config, stdout: OwnedFd) -> Result<()> {
             writeln!(responses, "ready -")?;
             responses.flush()?;
         }
+        if is_cut {
+            input.skip_until(b'\n')?;
+        }
     }
+}
+
+/// Returns the words of a command, and the message of a `receive`. Whether that is valid is for the engine to say.
+fn split_command(line: &[u8], is_cut: bool) -> Result<(&str, &[u8])> {
+    let line = if is_cut { line } else { line.trim_ascii_end() };
+    let second_space = line.starts_with(b"receive ").then(|| memchr::memchr_iter(b' ', line).nth(1));
+
+    let (words, message) = match second_space.flatten() {
+        Some(at) => (&line[..at], &line[at + 1..]),
+        None if is_cut => {
+            return Err(invalid_command(&format!("it is longer than {} MiB", MAX_LINE_BYTES >> 20)));
+        }
+        None => (line, &[][..]),
+    };
+
+    let words = str::from_utf8(words).map_err(|_| invalid_command("it is not UTF-8"))?;
+    Ok((words, message))
 }
 
 /// Refuses a simulation with a newer protocol. A value of the variable that is no number means version 1.
@@ -228,5 +270,6 @@ fn parse_time(nanos: &str) -> Result<Duration> {
 }
 
 fn invalid_command(command: &str) -> Error {
+    let command = shortened(command);
     Error::malformed_request(format_args!("{VARIABLE} is set, but stdin has an invalid command: {command}"))
 }

@@ -3,21 +3,22 @@
 mod line_buffer;
 mod lockstep;
 mod output_writer;
+mod stderr;
 mod stdio;
 
 use std::{
-    io::Write,
     path::Path,
     time::{Duration, SystemTime, UNIX_EPOCH},
 };
 
 use rand::{TryRng, rngs::SysRng};
 
-use self::{output_writer::take_stdout, stdio::WakePipe};
+use self::{output_writer::take_stdout, stderr::write_log, stdio::WakePipe};
 use crate::{
     __private::NoConfig,
     engine::{Engine, EngineOptions, LogLine, Stopwatch},
     error::{Error, Result},
+    limits::shortened,
     logging,
     node::Node,
     storage::{Recovered, SystemDirectory, WriteAheadLog},
@@ -29,7 +30,8 @@ const DATA_VARIABLE: &str = "MAELSTROM_DATA";
 /// Runs the node over standard input and output until the input ends.
 ///
 /// Only messages go to stdout. Log lines go to stderr, and from now on so does any other output, such as that of
-/// `println!` and of child processes. When stdout is closed by its reader, the process exits with status 1.
+/// `println!` and of child processes. When stdout is closed by its reader, the process exits with status 1. When stderr is,
+/// the node goes on without a log.
 ///
 /// If the environment variable `MAELSTROM_DATA` is set, the node's [storage](crate::guide::storage) is kept in that
 /// directory, which is created if it does not exist.
@@ -80,6 +82,7 @@ where
 /// See [`run`].
 pub fn run_with<N: Node>(config: N::Config) -> Result<()> {
     let stdout = take_stdout()?;
+    stderr::discard_if_closed();
     logging::install_for_program(write_log_without_node);
     if std::env::var_os(lockstep::VARIABLE).is_some() {
         return lockstep::drive::<N>(config, stdout);
@@ -95,6 +98,7 @@ pub fn run_with<N: Node>(config: N::Config) -> Result<()> {
         .waker(wake.waker())
         .stored(recovered.snapshot)
         .storage_owner(recovered.owner)
+        .storage_file(storage.as_ref().map(WriteAheadLog::file_path))
         .log(write_log)
         .starts_with_cluster()
         .after_handler(stopwatch.observer());
@@ -108,18 +112,14 @@ fn open_storage() -> Result<(Option<WriteAheadLog<SystemDirectory>>, Recovered)>
     };
     let path = Path::new(&path);
     let directory = SystemDirectory::lock(path).map_err(|error| {
-        Error::from(error).context(format_args!("opening {DATA_VARIABLE} directory {}", path.display()))
+        let path = shortened(&path.to_string_lossy());
+        Error::from(error).context(format_args!("opening {DATA_VARIABLE} directory {path}"))
     })?;
     let (log, mut recovered) = WriteAheadLog::open(directory)?;
     if let Some(text) = recovered.notice.take() {
         write_log_without_node(text);
     }
     Ok((Some(log), recovered))
-}
-
-fn write_log(line: &LogLine) {
-    // An error means that stderr is closed.
-    let _ = writeln!(std::io::stderr(), "{line}");
 }
 
 fn write_log_without_node(text: String) {

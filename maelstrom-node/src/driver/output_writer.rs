@@ -1,7 +1,7 @@
 //! Writes the output of an engine: first to its storage, then to standard output.
 
 use std::{
-    io,
+    io::{self, Write as _},
     os::fd::{AsFd, OwnedFd},
 };
 
@@ -74,15 +74,19 @@ impl<D: Directory, S: AsFd> OutputWriter<D, S> {
                 Err(Errno::AGAIN) => {
                     let _ = poll(&mut [PollFd::new(&self.stdout, PollFlags::OUT)], None);
                 }
-                // The reader has closed stdout, usually because the test is over.
-                Err(Errno::PIPE) => std::process::exit(1),
-                Err(error) => {
-                    eprintln!("cannot write to standard output: {error}");
-                    std::process::exit(1);
-                }
+                Err(error) => exit_without_stdout(&error.into()),
             }
         }
     }
+}
+
+/// Ends the process after a write to stdout has failed.
+pub(super) fn exit_without_stdout(error: &io::Error) -> ! {
+    // A reader that has closed stdout needs no explanation: usually the test is over.
+    if error.kind() != io::ErrorKind::BrokenPipe {
+        let _ = writeln!(io::stderr(), "cannot write to standard output: {error}");
+    }
+    std::process::exit(1)
 }
 
 #[cfg(test)]

@@ -28,6 +28,9 @@ use crate::{
 /// as requests, so usually there is one write per read.
 const MAX_OUTPUT_BYTES: usize = 4 * READ_BYTES;
 
+/// The same for stored records: a node that stores all its state for each request would keep a copy per line of a read.
+const MAX_WRITES_BYTES: usize = 8 << 20;
+
 /// Reading the clock takes as long as a small handler, so it is read once per this many lines.
 const LINES_PER_CLOCK_READ: u32 = 16;
 
@@ -95,7 +98,7 @@ pub(super) fn drive<N: Node, D: Directory>(
                 }
                 handled += 1;
                 engine.receive(now, line);
-                if engine.output_len() > MAX_OUTPUT_BYTES {
+                if engine.output_len() > MAX_OUTPUT_BYTES || engine.writes_len() > MAX_WRITES_BYTES {
                     writer.flush(&mut engine)?;
                     now = stopwatch.resume();
                 }

@@ -13,6 +13,7 @@ use serde_json::json;
 use super::{Engine, Phase, TaskResult};
 use crate::{
     error::{Error, Result},
+    limits::{MAX_NAME_BYTES, MAX_NODE_IDS_BYTES},
     logging::Scope,
     node::Node,
     part,
@@ -30,7 +31,7 @@ impl<N: Node> Engine<N> {
             Err(error) => {
                 match message.body.msg_id {
                     Some(id) => self.runtime().reply(&message.dest, &message.src, id, &error),
-                    None => self.runtime().log(format_args!("refused `init` from {}: {error}", message.src)),
+                    None => self.runtime().warn(format_args!("refused `init` from {}: {error}", message.src)),
                 }
                 return;
             }
@@ -65,7 +66,17 @@ impl<N: Node> Engine<N> {
                 "this node is already initialized, as {id}"
             )));
         }
+
         let payload = &message.body.payload;
+        for (field, limit) in [("node_id", MAX_NAME_BYTES), ("node_ids", MAX_NODE_IDS_BYTES)] {
+            let length = payload.get(field).map_or(0, |text| text.get().trim_matches('"').len());
+            if length > limit {
+                return Err(Error::malformed_request(format_args!(
+                    "`init`: the field `{field}` has {length} bytes; the limit is {limit}"
+                )));
+            }
+        }
+
         Ok((payload.field("node_id")?, payload.field("node_ids")?))
     }
 
@@ -78,6 +89,7 @@ impl<N: Node> Engine<N> {
                 ctx.reply(&json!({"type": "init_ok"}));
                 self.phase = Phase::Running(state);
                 for (number, line) in std::mem::take(&mut self.queue) {
+                    self.runtime().backlog.remove(line.len());
                     self.handle_line(number, line.as_bytes());
                 }
             }

@@ -3,6 +3,7 @@
 //! Programs use [`run`](crate::run), and tests a [`TestNode`](crate::testing::TestNode). This module is for other
 //! hosts, such as a simulation.
 
+mod backlog;
 mod cluster_startup;
 mod debug_text;
 mod fingerprint;
@@ -37,6 +38,7 @@ pub(crate) use self::{options::Waker, runtime::Runtime};
 use crate::{
     context::{Context, InjectedEvents, Injector, Shared, Timers},
     error::Result,
+    limits::{MAX_LINE_BYTES, MAX_NAME_BYTES},
     logging::Scope,
     node::Node,
     part,
@@ -44,9 +46,6 @@ use crate::{
     task::Executor,
     wire::{NodeId, RawMessage},
 };
-
-/// The maximum size of the messages that are queued before `init`. Maelstrom waits only 10 s for the reply to it.
-const MAX_QUEUED_BYTES: usize = 64 << 20;
 
 /// Runs one node as a deterministic state machine.
 ///
@@ -87,7 +86,6 @@ pub struct Engine<N: Node> {
     storage_owner: Option<Owner>,
     /// The input lines that arrived before `init` was handled, with their numbers.
     queue: Vec<(u64, Box<str>)>,
-    queued_bytes: usize,
     /// Contexts only queue tasks for it, and never own it.
     executor: Executor,
     pub(crate) lines_received: u64,
@@ -128,12 +126,12 @@ impl<N: Node> Engine<N> {
             phase: Phase::AwaitingInit(config),
             storage_owner,
             queue: Vec::new(),
-            queued_bytes: 0,
             outcome: None,
         }
     }
 
-    /// Handles one line of input, with or without its newline.
+    /// Handles one line of input, with or without its newline. A line of more than 64 MiB is logged and ignored, so a
+    /// host need not read more of it.
     pub fn receive(&mut self, now: Duration, line: &[u8]) {
         let _logging = Scope::enter(&self.shared.runtime);
         self.runtime().set_now(now);
@@ -154,22 +152,27 @@ impl<N: Node> Engine<N> {
         let previous = self.runtime().handled.replace(Some(number));
         let mut message = RawMessage::empty();
         match std::str::from_utf8(line).map(str::trim_ascii) {
-            Ok("") => self.runtime().log("ignored a blank line"),
-            Ok(text) => match message.read(text) {
-                Ok(()) => self.handle_message(&mut message, number, text),
-                Err(error) => {
-                    let (reason, line) = (error.text(), excerpt(line));
-                    self.runtime()
-                        .log(format_args!("ignored a line that is not a message ({reason}): {line}"));
-                }
-            },
-            Err(error) => {
-                let line = excerpt(line);
-                self.runtime().log(format_args!("ignored a line that is not UTF-8 ({error}): {line}"));
+            _ if is_too_long(line) => {
+                self.ignore(line, format_args!("is longer than {} MiB", MAX_LINE_BYTES >> 20));
             }
+            Ok("") => self.runtime().warn("ignored a blank line"),
+            Ok(text) => match message.read(text) {
+                Ok(()) if text.len() > MAX_NAME_BYTES && has_long_name(&message) => self.ignore(
+                    line,
+                    format_args!("has a `src`, `dest` or `type` of more than {MAX_NAME_BYTES} bytes"),
+                ),
+                Ok(()) => self.handle_message(&mut message, number, text),
+                Err(error) => self.ignore(line, format_args!("is not a message ({})", error.text())),
+            },
+            Err(error) => self.ignore(line, format_args!("is not UTF-8 ({error})")),
         }
         self.run_tasks();
         self.runtime().handled.set(previous);
+    }
+
+    #[cold]
+    fn ignore(&self, line: &[u8], fault: fmt::Arguments<'_>) {
+        self.runtime().warn(format_args!("ignored a line that {fault}: {}", excerpt(line)));
     }
 
     /// Advances the clock, and handles timers that are due and injected events. New ones for the same time are left for
@@ -226,6 +229,11 @@ impl<N: Node> Engine<N> {
     /// Returns the size of the messages in the output, in bytes.
     pub fn output_len(&self) -> usize {
         self.runtime().output.borrow().bytes.len()
+    }
+
+    /// Returns the approximate size of the records in the output, in bytes.
+    pub(crate) fn writes_len(&self) -> usize {
+        self.runtime().output.borrow().writes_len
     }
 
     /// Returns when to call [`advance`](Self::advance) next, if nothing is received before.
@@ -323,22 +331,30 @@ impl<N: Node> Engine<N> {
         self.runtime().finish_startup();
         match &mut self.phase {
             Phase::Running(state) => {
+                self.shared.runtime.handled_bytes.set(line.len());
                 let ctx = Context::new(&self.shared, message.src.clone(), message.body.msg_id);
                 let result = catch_unwind(AssertUnwindSafe(|| part::receive::<N>(state, &ctx, message)));
                 ctx.finish(result, || format!("handling `{}` from {}", message.kind(), message.src));
                 self.runtime().handler_returned(format_args!("`{}`", message.kind()));
             }
-            Phase::AwaitingInit(_) | Phase::Initializing { .. } => {
-                if self.queued_bytes + line.len() <= MAX_QUEUED_BYTES {
-                    self.queued_bytes += line.len();
-                    self.queue.push((number, line.into()));
-                } else {
-                    let (kind, src) = (message.kind(), &message.src);
-                    self.runtime()
-                        .log(format_args!("dropped `{kind}` from {src}: too many messages before `init`"));
-                }
-            }
+            Phase::AwaitingInit(_) | Phase::Initializing { .. } => self.enqueue(message, number, line),
             Phase::ShuttingDown { .. } | Phase::Stopped => {}
+        }
+    }
+
+    /// Keeps a message until `init` has been handled, if there is room.
+    fn enqueue(&mut self, message: &RawMessage<'_>, number: u64, line: &str) {
+        let runtime = &self.shared.runtime;
+        if runtime.backlog.has_room(line.len()) {
+            runtime.backlog.add(line.len());
+            self.queue.push((number, line.into()));
+            return;
+        }
+
+        let error = runtime.backlog.refusal("for `init`");
+        runtime.warn(format_args!("refused `{}` from {}: {}", message.kind(), message.src, error.text()));
+        if let Some(id) = message.body.msg_id {
+            runtime.reply(&message.dest, &message.src, id, &error);
         }
     }
 
@@ -387,10 +403,24 @@ impl<N: Node> fmt::Debug for Engine<N> {
     }
 }
 
+fn is_too_long(line: &[u8]) -> bool {
+    line.len() > MAX_LINE_BYTES && line[MAX_LINE_BYTES..] != *b"\n"
+}
+
+fn has_long_name(message: &RawMessage<'_>) -> bool {
+    [&*message.src, &*message.dest, message.kind()].iter().any(|name| name.len() > MAX_NAME_BYTES)
+}
+
 /// Returns the start of a line, for a log.
 fn excerpt(line: &[u8]) -> String {
     const MAX_BYTES: usize = 120;
     let shown = String::from_utf8_lossy(&line[..line.len().min(MAX_BYTES)]);
     let shown = shown.trim_ascii_end().escape_debug();
-    if line.len() > MAX_BYTES { format!("{shown} … ({} bytes)", line.len()) } else { shown.to_string() }
+
+    match line.len() {
+        0..=MAX_BYTES => shown.to_string(),
+        // The host may have passed only a part of it.
+        _ if is_too_long(line) => format!("{shown} …"),
+        length => format!("{shown} … ({length} bytes)"),
+    }
 }

@@ -24,6 +24,7 @@ pub struct EngineOptions {
     pub(super) waker: Waker,
     pub(super) stored: Snapshot,
     pub(super) storage_owner: Option<Owner>,
+    pub(super) storage_file: Option<String>,
     pub(super) log: Option<LogSink>,
     pub(super) starts_with_cluster: bool,
     pub(super) call_timeout: Duration,
@@ -42,6 +43,7 @@ impl EngineOptions {
             waker: Arc::new(|| {}),
             stored: Snapshot::default(),
             storage_owner: None,
+            storage_file: None,
             log: None,
             starts_with_cluster: false,
             call_timeout: Duration::from_secs(1),
@@ -67,6 +69,12 @@ impl EngineOptions {
     /// Makes `init` fail for any node but the one that wrote the stored data.
     pub(crate) fn storage_owner(mut self, owner: Option<Owner>) -> Self {
         self.storage_owner = owner;
+        self
+    }
+
+    /// Sets the file that errors about stored values name.
+    pub(crate) fn storage_file(mut self, path: Option<String>) -> Self {
+        self.storage_file = path;
         self
     }
 

@@ -18,6 +18,8 @@ pub(super) const MAX_KEPT_BYTES: usize = 1 << 20;
 pub struct Output {
     /// Records to make durable before the messages are sent: see [`storage`](crate::storage).
     pub writes: Batch,
+    /// The approximate size of `writes`, in bytes.
+    pub(crate) writes_len: usize,
     /// Messages, one line of JSON each, with newlines. A program writes them to stdout.
     pub bytes: Vec<u8>,
     /// The position and the receiver of each line in [`bytes`](Self::bytes).
@@ -93,6 +95,7 @@ impl Output {
     /// Removes all content. Keeps the buffers for messages, up to 1 MiB.
     pub fn clear(&mut self) {
         self.writes = Batch::default();
+        self.writes_len = 0;
         self.bytes.clear();
         self.bytes.shrink_to(MAX_KEPT_BYTES);
         self.lines.clear();
@@ -129,6 +132,8 @@ impl Output {
                 serde_json::to_writer(&mut self.bytes, name.as_str()).expect("a string can be serialized");
             }
             self.bytes.extend_from_slice(br#","body":"#);
+            // Otherwise the last two bytes would double the buffer of a very long message.
+            self.bytes.reserve(body.len() + 2);
             self.bytes.extend_from_slice(body);
             self.bytes.extend_from_slice(b"}\n");
             self.lines.push(OutputLine { dest: dest.clone(), range: start..self.bytes.len(), handled });

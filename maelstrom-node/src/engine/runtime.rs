@@ -15,6 +15,7 @@ use serde_json::value::RawValue;
 
 use super::{
     EngineOptions, Failure, LogLine, Output,
+    backlog::Backlog,
     cluster_startup::ClusterStartup,
     fingerprint::Fingerprints,
     options::{HandlerObserver, LogSink, Waker},
@@ -24,6 +25,7 @@ use crate::{
     client::PendingCalls,
     context::InjectedEvents,
     error::Error,
+    limits::MAX_WARNINGS_PER_S,
     storage::{Snapshot, Storage},
     task::{HandlerTask, Sleepers},
     wire::{Body, NodeId},
@@ -47,8 +49,12 @@ pub(crate) struct Runtime {
     pub(super) startup: ClusterStartup,
     /// The stored data, including what `output` has of it.
     stored: RefCell<Snapshot>,
+    /// The path of the file that has it, for errors.
+    storage_file: Option<String>,
     pub(crate) waker: Waker,
     log: RefCell<Option<LogSink>>,
+    /// The second of the last warning about input, and the number of warnings in it.
+    warnings: Cell<(u64, u32)>,
     after_handler: RefCell<Option<HandlerObserver>>,
     pub(crate) sleepers: Sleepers,
     pub(crate) calls: PendingCalls,
@@ -56,6 +62,9 @@ pub(crate) struct Runtime {
     pub(crate) spawned: RefCell<Vec<HandlerTask>>,
     /// The number of the input line that is being handled.
     pub(crate) handled: Cell<Option<u64>>,
+    /// The length of the last line that was passed to a handler.
+    pub(crate) handled_bytes: Cell<usize>,
+    pub(crate) backlog: Backlog,
     /// A buffer for the body that is written.
     body: Cell<Vec<u8>>,
     /// The number of polls of tasks in this step.
@@ -86,13 +95,17 @@ impl Runtime {
             call_timeout: options.call_timeout,
             startup: ClusterStartup::default(),
             stored: RefCell::new(options.stored),
+            storage_file: options.storage_file,
             waker: options.waker,
+            warnings: Cell::default(),
             log: RefCell::new(options.log),
             after_handler: RefCell::new(options.after_handler),
             sleepers: Sleepers::default(),
             calls: PendingCalls::default(),
             spawned: RefCell::default(),
             handled: Cell::default(),
+            handled_bytes: Cell::default(),
+            backlog: Backlog::default(),
             body: Cell::default(),
             polls: Cell::default(),
             part_events: RefCell::default(),
@@ -214,7 +227,7 @@ impl Runtime {
     }
 
     pub(crate) fn storage(&self) -> Storage<'_> {
-        Storage::new(&self.stored, &self.output)
+        Storage::new(&self.stored, &self.output, self.storage_file.as_deref())
     }
 
     /// Sends a message to each receiver. A request has a `msg_id`.
@@ -292,6 +305,20 @@ impl Runtime {
         match &mut *self.log.borrow_mut() {
             Some(sink) => sink(&line),
             None => self.output.borrow_mut().logs.push(line),
+        }
+    }
+
+    /// Logs a warning about input, unless there were too many in this second: a flood of bad lines must not fill a disk.
+    pub(crate) fn warn(&self, text: impl fmt::Display) {
+        let second = self.now().as_secs();
+        let (last_second, count) = self.warnings.get();
+        let earlier = if second == last_second { count } else { 0 };
+        self.warnings.set((second, earlier.saturating_add(1)));
+
+        match earlier {
+            0..MAX_WARNINGS_PER_S => self.log(text),
+            MAX_WARNINGS_PER_S => self.log("further warnings about input are not logged in this second"),
+            _ => {}
         }
     }
 

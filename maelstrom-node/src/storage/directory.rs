@@ -2,7 +2,7 @@
 
 use std::{
     fs::{self, File, OpenOptions},
-    io::{self, Write},
+    io::{self, BufRead, BufReader, Seek, Write},
     path::{Path, PathBuf},
 };
 
@@ -11,8 +11,8 @@ pub(crate) trait Directory {
 
     fn path(&self) -> &Path;
 
-    /// Returns the content of a file, or `None` if it does not exist.
-    fn read(&self, name: &str) -> io::Result<Option<Vec<u8>>>;
+    /// Opens a file for reading. Returns `None` if it does not exist.
+    fn read(&self, name: &str) -> io::Result<Option<impl BufRead + Seek>>;
 
     /// Opens an existing file for appending.
     fn open(&self, name: &str) -> io::Result<Self::File>;
@@ -65,9 +65,14 @@ impl SystemDirectory {
 
 /// Creates a directory and its parents, and syncs each parent.
 fn create_durably(path: &Path) -> io::Result<()> {
-    if path.is_dir() {
-        return Ok(());
+    match fs::metadata(path) {
+        Ok(metadata) if metadata.is_dir() => return Ok(()),
+        Ok(_) => return Err(io::ErrorKind::NotADirectory.into()),
+        Err(error) if error.kind() == io::ErrorKind::NotFound => {}
+        // Also for a path that is too long, which bounds the recursion.
+        Err(error) => return Err(error),
     }
+
     let parent = match path.parent() {
         Some(parent) if !parent.as_os_str().is_empty() => parent,
         _ => Path::new("."),
@@ -85,9 +90,12 @@ impl Directory for SystemDirectory {
         &self.path
     }
 
-    fn read(&self, name: &str) -> io::Result<Option<Vec<u8>>> {
-        match fs::read(self.path.join(name)) {
-            Ok(bytes) => Ok(Some(bytes)),
+    fn read(&self, name: &str) -> io::Result<Option<impl BufRead + Seek>> {
+        let path = self.path.join(name);
+        match fs::metadata(&path) {
+            Ok(metadata) if metadata.is_file() => Ok(Some(BufReader::new(File::open(path)?))),
+            // Opening a pipe would block, and a device may have no end.
+            Ok(_) => Err(io::Error::new(io::ErrorKind::InvalidData, "it is not a regular file")),
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
             Err(error) => Err(error),
         }

@@ -106,11 +106,17 @@ pub struct Storage<'c> {
     output: &'c RefCell<Output>,
     /// The part whose data it is. Empty for the node itself.
     part: &'c str,
+    /// The path of the file with the data, if there is one.
+    file: Option<&'c str>,
 }
 
 impl<'c> Storage<'c> {
-    pub(crate) fn new(snapshot: &'c RefCell<Snapshot>, output: &'c RefCell<Output>) -> Self {
-        Self { snapshot, output, part: "" }
+    pub(crate) fn new(
+        snapshot: &'c RefCell<Snapshot>,
+        output: &'c RefCell<Output>,
+        file: Option<&'c str>,
+    ) -> Self {
+        Self { snapshot, output, part: "", file }
     }
 
     /// Returns the storage of a [part](crate::Part) of the node. That of a part's part has a name like `outer/inner`.
@@ -139,7 +145,7 @@ impl<'c> Storage<'c> {
         // Cloned, because `V::deserialize` may use this storage.
         let value = self.snapshot().get(key).cloned();
         let value = value.as_ref().map(Json::read).transpose();
-        value.map_err(|error| error.context(format_args!("reading {key:?} from the storage")))
+        value.map_err(|error| self.unreadable(error, format_args!("{key:?} from the storage")))
     }
 
     /// Removes a key from the map. Returns whether it existed.
@@ -186,7 +192,7 @@ impl<'c> Storage<'c> {
         }
 
         let entry = self.snapshot().entries_from(index).next().map(|(_, entry)| entry.clone());
-        entry.map(|entry| read_entry(index, &entry)).transpose()
+        entry.map(|entry| self.read_entry(index, &entry)).transpose()
     }
 
     /// Returns the existing entries of the log in a range of indices: `entries(..)` are all, from
@@ -204,7 +210,7 @@ impl<'c> Storage<'c> {
         let entries = snapshot.entries_from(start).take_while(|(index, _)| range.contains(index));
         let entries: Vec<(Json, u64)> = entries.map(|(index, entry)| (entry.clone(), index)).collect();
         drop(snapshot);
-        entries.iter().map(|(entry, index)| read_entry(*index, entry)).collect()
+        entries.iter().map(|(entry, index)| self.read_entry(*index, entry)).collect()
     }
 
     /// Returns the length of the log, including a dropped prefix. It is the index of the next entry.
@@ -248,7 +254,21 @@ impl<'c> Storage<'c> {
             name => Record::Part { name: name.into(), record: Box::new(record) },
         };
         self.snapshot.borrow_mut().apply_record(&record);
-        self.output.borrow_mut().writes.push(record);
+
+        let mut output = self.output.borrow_mut();
+        output.writes_len += record.size();
+        output.writes.push(record);
+    }
+
+    fn read_entry<V: DeserializeOwned>(&self, index: u64, entry: &Json) -> Result<V> {
+        entry.read().map_err(|error| self.unreadable(error, format_args!("entry {index} of the stored log")))
+    }
+
+    fn unreadable(&self, error: Error, what: fmt::Arguments<'_>) -> Error {
+        match self.file {
+            Some(file) => error.context(format_args!("reading {what} in {file}")),
+            None => error.context(format_args!("reading {what}")),
+        }
     }
 }
 
@@ -256,10 +276,6 @@ impl fmt::Debug for Storage<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_tuple("Storage").field(&*self.snapshot()).finish()
     }
-}
-
-fn read_entry<V: DeserializeOwned>(index: u64, entry: &Json) -> Result<V> {
-    entry.read().map_err(|error| error.context(format_args!("reading entry {index} of the stored log")))
 }
 
 #[doc(hidden)]

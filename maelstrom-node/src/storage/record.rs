@@ -5,7 +5,10 @@ use std::{fmt, str::FromStr, sync::Arc};
 use serde::{Serialize, de::DeserializeOwned};
 use serde_json::value::RawValue;
 
-use crate::error::{Error, Result};
+use crate::{
+    error::{Error, Result},
+    limits::shortened,
+};
 
 /// A stored value as JSON text on one line. Cloning it does not copy the text.
 #[derive(Clone, PartialEq, Eq, Hash)]
@@ -140,8 +143,21 @@ impl Record {
         }
     }
 
+    /// Returns the approximate memory that it takes, in bytes.
+    pub(super) fn size(&self) -> usize {
+        let content = match self {
+            Self::Put { key, value } => key.len() + value.as_str().len(),
+            Self::Remove { key } => key.len(),
+            Self::Append { entry } => entry.as_str().len(),
+            Self::Part { record, .. } => record.size(),
+            Self::Truncate { .. } | Self::DropPrefix { .. } => 0,
+        };
+        size_of::<Self>() + content
+    }
+
     fn parse(text: &str, may_be_of_part: bool) -> Result<Self> {
-        let unknown = || Error::malformed_request(format_args!("invalid storage record: {text}"));
+        let unknown =
+            || Error::malformed_request(format_args!("invalid storage record: {}", shortened(text)));
         let words: Vec<&RawValue> = serde_json::from_str(text).map_err(|_| unknown())?;
         let words: Vec<&str> = words.into_iter().map(RawValue::get).collect();
         let key = |key| serde_json::from_str::<String>(key).map(Arc::from).map_err(|_| unknown());
@@ -204,8 +220,9 @@ impl FromStr for Batch {
     type Err = Error;
 
     fn from_str(text: &str) -> Result<Self> {
-        let records: Vec<&RawValue> = serde_json::from_str(text)
-            .map_err(|error| Error::malformed_request(format_args!("invalid storage batch: {error}")))?;
+        let records: Vec<&RawValue> = serde_json::from_str(text).map_err(|error| {
+            Error::malformed_request(format_args!("invalid storage batch: {}", shortened(&error.to_string())))
+        })?;
         records.into_iter().map(|record| record.get().parse()).collect::<Result<_>>().map(Self)
     }
 }

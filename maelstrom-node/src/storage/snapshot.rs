@@ -119,7 +119,7 @@ impl Snapshot {
     }
 
     /// Returns the records that make this snapshot of an empty one.
-    pub(super) fn records(&self) -> impl Iterator<Item = Record> {
+    fn records(&self) -> impl Iterator<Item = Record> {
         let of_parts = self.parts.iter().flat_map(|(name, part)| {
             part.own_records().map(|record| Record::Part { name: Arc::clone(name), record: Box::new(record) })
         });
@@ -137,6 +137,25 @@ impl Snapshot {
     /// Returns a batch that makes this snapshot of an empty one.
     pub fn to_batch(&self) -> Batch {
         Batch(self.records().collect())
+    }
+
+    /// Returns the records of [`to_batch`](Self::to_batch) in batches that end after a mebibyte, so that no line has
+    /// to hold all data.
+    #[doc(hidden)]
+    pub fn to_batches(&self) -> impl Iterator<Item = Batch> {
+        const BATCH_BYTES: usize = 1 << 20;
+
+        let mut records = self.records();
+        std::iter::from_fn(move || {
+            let (mut batch, mut bytes) = (Batch::default(), 0);
+            while bytes < BATCH_BYTES
+                && let Some(record) = records.next()
+            {
+                bytes += record.size();
+                batch.push(record);
+            }
+            (!batch.is_empty()).then_some(batch)
+        })
     }
 
     /// Returns the approximate size of the records as text, in bytes. It formats none of them, because a node may

@@ -16,8 +16,15 @@
 //! last one can be incomplete. An invalid line before the seal, or before a valid line, is damage.
 //!
 //! JSON on one line contains no newline, so the next valid line can be found after any invalid one.
+//!
+//! A file is read line by line, since it may be four times as large as its data. A stated length only limits how much
+//! of a line is kept, so that neither a wrong length nor a long run of garbage takes memory.
 
-use std::{fmt, io::Write as _};
+use std::{
+    fmt,
+    hint::black_box,
+    io::{self, BufRead, Read, Seek, SeekFrom, Write as _},
+};
 
 use super::{Batch, Snapshot};
 
@@ -29,6 +36,15 @@ const VERSION: u64 = 2;
 /// The length of a checksum and the space after it.
 const CHECKSUM_LEN: usize = 9;
 
+/// More than the length of the checksum, the number and the length of a line.
+const MAX_PREFIX_LEN: usize = 64;
+
+/// More than the length of a header, whose node has at most 4 KiB before it is escaped.
+const MAX_HEADER_LEN: usize = 64 << 10;
+
+/// Each time so many bytes have been read, there must be memory for their data.
+const MEMORY_CHECK_BYTES: u64 = 1 << 20;
+
 #[derive(Debug)]
 pub(super) struct Contents {
     /// The node that wrote the file. `None` in version 1.
@@ -37,20 +53,30 @@ pub(super) struct Contents {
     /// The number of lines after the header.
     pub(super) lines: u64,
     /// The position after the last valid line.
-    pub(super) end: usize,
+    pub(super) end: u64,
+    /// The length of the incomplete line after it, or 0.
+    pub(super) incomplete: u64,
 }
 
 /// Why a file cannot be read. Its text continues "the file is".
 #[derive(Debug)]
 pub(super) enum Unreadable {
-    Damaged { offset: usize, reason: String },
+    Damaged { offset: u64, reason: String },
     Newer { version: u64 },
+    Io(io::Error),
+}
+
+impl From<io::Error> for Unreadable {
+    fn from(error: io::Error) -> Self {
+        Self::Io(error)
+    }
 }
 
 impl fmt::Display for Unreadable {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Damaged { offset, reason } => write!(f, "damaged at byte {offset}: {reason}"),
+            Self::Io(error) => write!(f, "unreadable: {error}"),
             Self::Newer { version } => write!(
                 f,
                 "in a newer format (version {version}; this program reads up to {VERSION}): build the node with a \
@@ -74,17 +100,23 @@ pub(super) fn write_line(out: &mut Vec<u8>, number: u64, batch: &str) {
     writeln!(out, "{checksum:08x} {checked}").expect("writing to a vector succeeds");
 }
 
-/// Reads a file. Whatever follows [`Contents::end`] is an incomplete line.
-pub(super) fn read(bytes: &[u8]) -> Result<Contents, Unreadable> {
-    let header = bytes.split_inclusive(|byte| *byte == b'\n').next().unwrap_or_default();
-    let node = read_header(&String::from_utf8_lossy(header))?;
+/// Reads a file.
+pub(super) fn read(mut file: impl BufRead + Seek) -> Result<Contents, Unreadable> {
+    let mut line = Vec::new();
+    extend_line(&mut file, &mut line, MAX_HEADER_LEN)?;
+    let node = read_header(&String::from_utf8_lossy(&line))?;
 
-    let mut contents = Contents { node, snapshot: Snapshot::default(), lines: 0, end: header.len() };
+    let end = line.len() as u64;
+    let mut contents = Contents { node, snapshot: Snapshot::default(), lines: 0, end, incomplete: 0 };
     let mut sealed = false;
-    while contents.end < bytes.len() {
-        let rest = &bytes[contents.end..];
-        match read_line(rest) {
-            Some((number, batch, length)) if number == contents.lines => {
+    while next_line(&mut file, &mut line)? {
+        match parse_line(&line) {
+            Some((number, batch)) if number == contents.lines => {
+                let end = contents.end + line.len() as u64;
+                if end / MEMORY_CHECK_BYTES > contents.end / MEMORY_CHECK_BYTES {
+                    check_memory(batch.len())?;
+                }
+
                 let batch: Batch = match batch.parse() {
                     Ok(batch) => batch,
                     Err(error) => return damage(contents.end, error.text()),
@@ -92,13 +124,16 @@ pub(super) fn read(bytes: &[u8]) -> Result<Contents, Unreadable> {
                 sealed |= batch.is_empty();
                 contents.snapshot.apply(&batch);
                 contents.lines += 1;
-                contents.end += length;
+                contents.end = end;
             }
-            Some((number, ..)) => {
+            Some((number, _)) => {
                 let reason = format!("expected batch {}, found batch {number}", contents.lines);
                 return damage(contents.end, &reason);
             }
-            None if sealed && is_incomplete(rest) => return Ok(contents),
+            None if sealed && is_incomplete(&mut file, contents.end)? => {
+                contents.incomplete = file.seek(SeekFrom::End(0))? - contents.end;
+                return Ok(contents);
+            }
             None => return damage(contents.end, "invalid checksum or length"),
         }
     }
@@ -129,20 +164,67 @@ fn read_header(line: &str) -> Result<Option<String>, Unreadable> {
     }
 }
 
-fn damage<T>(offset: usize, reason: &str) -> Result<T, Unreadable> {
+fn damage<T>(offset: u64, reason: &str) -> Result<T, Unreadable> {
     Err(Unreadable::Damaged { offset, reason: reason.to_owned() })
 }
 
-/// Returns the number of a line, its batch, and its length. Returns `None` if the line is invalid.
-fn read_line(bytes: &[u8]) -> Option<(u64, &str, usize)> {
-    let line = &bytes[..memchr::memchr(b'\n', bytes)?];
+/// Replaces `line` by the next line, with its newline. Skips what is beyond the length that it states. Returns false at the
+/// end of the file.
+fn next_line(file: &mut impl BufRead, line: &mut Vec<u8>) -> io::Result<bool> {
+    line.clear();
+    extend_line(file, line, MAX_PREFIX_LEN)?;
+    if let Some(length) = stated_length(line) {
+        extend_line(file, line, length)?;
+    }
+
+    if !line.ends_with(b"\n") {
+        file.skip_until(b'\n')?;
+    }
+    Ok(!line.is_empty())
+}
+
+/// Reads until `line` has a newline or this length, or the file ends.
+fn extend_line(file: &mut impl BufRead, line: &mut Vec<u8>, length: usize) -> io::Result<()> {
+    const STEP_BYTES: usize = 64 << 10;
+
+    while line.len() < length && !line.ends_with(b"\n") {
+        let step = STEP_BYTES.min(length - line.len());
+        line.try_reserve(step)?;
+        if file.take(step as u64).read_until(b'\n', line)? == 0 {
+            break;
+        }
+    }
+    Ok(())
+}
+
+/// Fails if a batch of this length and the small ones up to the next check may not fit in memory. Otherwise the
+/// allocation that fails would abort the process, without naming the file.
+fn check_memory(batch_len: usize) -> io::Result<()> {
+    const SPARE_BYTES: usize = 16 << 20;
+
+    let mut room = Vec::<u8>::new();
+    room.try_reserve_exact(batch_len + SPARE_BYTES)?;
+    // An unused allocation would be optimised away.
+    black_box(&room);
+    Ok(())
+}
+
+/// Returns the number of a line and its batch, or `None` if the line is invalid.
+fn parse_line(line: &[u8]) -> Option<(u64, &str)> {
+    let line = line.strip_suffix(b"\n")?;
     let (number, length, batch) = split_line(line)?;
     // Compared as text, so that only the one correct spelling is valid.
     let checksum = format!("{:08x} ", crc32fast::hash(&line[CHECKSUM_LEN..]));
     if !line.starts_with(checksum.as_bytes()) || batch.len() != length {
         return None;
     }
-    Some((number, std::str::from_utf8(batch).ok()?, line.len() + 1))
+    Some((number, std::str::from_utf8(batch).ok()?))
+}
+
+/// Returns the length, with its newline, that a line has according to its beginning.
+fn stated_length(beginning: &[u8]) -> Option<usize> {
+    let (_, batch_len, rest) = split_line(beginning)?;
+    Some(batch_len.saturating_add(beginning.len() - rest.len() + 1))
 }
 
 /// Returns the number of a line, the stated length of its batch, and what follows these.
@@ -153,10 +235,24 @@ fn split_line(bytes: &[u8]) -> Option<(u64, usize, &[u8])> {
     Some((number, length, words.next()?))
 }
 
-/// Returns whether an invalid line is the last one: nothing follows its stated length, and no valid line follows a
-/// newline.
-fn is_incomplete(bytes: &[u8]) -> bool {
-    let is_followed =
-        split_line(bytes).is_some_and(|(_, length, rest)| rest.len() > length.saturating_add(1));
-    !is_followed && memchr::memchr_iter(b'\n', bytes).all(|at| read_line(&bytes[at + 1..]).is_none())
+/// Returns whether the invalid line at `start` is the last one: nothing follows its stated length, and no valid line
+/// follows a newline.
+fn is_incomplete(file: &mut (impl BufRead + Seek), start: u64) -> io::Result<bool> {
+    let rest = file.seek(SeekFrom::End(0))? - start;
+
+    // Not only up to a newline, which may be the wrong byte.
+    let mut line = Vec::new();
+    file.seek(SeekFrom::Start(start))?;
+    file.take(MAX_PREFIX_LEN as u64).read_to_end(&mut line)?;
+    if stated_length(&line).is_some_and(|length| rest > length as u64) {
+        return Ok(false);
+    }
+
+    file.seek(SeekFrom::Start(start))?;
+    while next_line(file, &mut line)? {
+        if parse_line(&line).is_some() {
+            return Ok(false);
+        }
+    }
+    Ok(true)
 }

@@ -5,7 +5,7 @@ use std::io;
 use super::{
     Batch, Owner, Record, Snapshot,
     directory::{DataFile, Directory},
-    wal_format,
+    wal_format::{self, Contents, Unreadable},
 };
 use crate::error::{Error, Result};
 
@@ -17,8 +17,6 @@ const NEW_FILE: &str = "storage.wal.new";
 const MIN_REWRITE_BYTES: u64 = 64 << 10;
 /// and this many times as long as a snapshot: so rewriting takes only a part of all writes.
 const REWRITE_RATIO: u64 = 4;
-/// The approximate size of the batches of a new file.
-const CHUNK_BYTES: usize = 1 << 20;
 
 /// Appends batches to a file, and rewrites it when most of it is outdated.
 pub(crate) struct WriteAheadLog<D: Directory> {
@@ -48,21 +46,16 @@ impl<D: Directory> WriteAheadLog<D> {
     /// be restarted on a full disk. A damaged or newer file is an error, and leaves the directory as it is.
     pub(crate) fn open(directory: D) -> Result<(Self, Recovered)> {
         let mut log = Self { directory, file: None, length: 0, lines: 0, max_length: MIN_REWRITE_BYTES };
-        let bytes = log.directory.read(FILE).map_err(|error| log.error("reading", FILE, error))?;
-        let contents = bytes
-            .as_deref()
-            .map(wal_format::read)
-            .transpose()
-            .map_err(|unreadable| Error::crash(format_args!("{} is {unreadable}", log.path(FILE))))?;
+        let contents = log.read()?;
 
         log.directory.remove(NEW_FILE).map_err(|error| log.error("removing", NEW_FILE, error))?;
-        let Some((bytes, contents)) = bytes.zip(contents) else {
+        let Some(contents) = contents else {
             return Ok((log, Recovered::default()));
         };
 
-        log.length = contents.end as u64;
+        log.length = contents.end;
         log.lines = contents.lines;
-        let incomplete = bytes.len() - contents.end;
+        let incomplete = contents.incomplete;
         log.reopen(incomplete > 0).map_err(|error| log.error("opening", FILE, error))?;
         let notice = (incomplete > 0).then(|| {
             let (file, end) = (log.path(FILE), contents.end);
@@ -101,6 +94,21 @@ impl<D: Directory> WriteAheadLog<D> {
         Ok(())
     }
 
+    /// Returns the path of the file, for messages.
+    pub(crate) fn file_path(&self) -> String {
+        self.path(FILE)
+    }
+
+    /// Reads the file, if it exists.
+    fn read(&self) -> Result<Option<Contents>> {
+        let file = self.directory.read(FILE).map_err(|error| self.error("reading", FILE, error))?;
+
+        file.map(wal_format::read).transpose().map_err(|unreadable| match unreadable {
+            Unreadable::Io(error) => self.error("reading", FILE, error),
+            _ => Error::crash(format_args!("{} is {unreadable}", self.path(FILE))),
+        })
+    }
+
     /// Opens the existing file. Syncs it before its content is used, because the previous process may have crashed
     /// before its last sync.
     fn reopen(&mut self, is_incomplete: bool) -> io::Result<()> {
@@ -134,17 +142,11 @@ impl<D: Directory> WriteAheadLog<D> {
         self.length = header.len() as u64;
         self.lines = 0;
 
-        let chunks = snapshot.size() / CHUNK_BYTES + 1;
-        let records_per_chunk = snapshot.records().count().div_ceil(chunks);
-        let mut records = snapshot.records();
-        loop {
-            let batch = Batch(records.by_ref().take(records_per_chunk).collect());
+        let seal = Batch::default();
+        for batch in snapshot.to_batches().chain([seal]) {
             self.write_line(&mut file, &batch)?;
-            // The last one is the seal.
-            if batch.is_empty() {
-                return Ok(file);
-            }
         }
+        Ok(file)
     }
 
     fn write_line(&mut self, file: &mut D::File, batch: &Batch) -> io::Result<()> {

@@ -77,12 +77,25 @@ pub(crate) struct HandlerTask {
     name: &'static str,
     /// The number of the input line whose handling it belongs to.
     line: Option<u64>,
+    /// The length of the message that it keeps in the node's backlog.
+    message_bytes: Option<usize>,
     future: Option<BoxFuture>,
 }
 
 impl HandlerTask {
     pub(crate) fn new(runtime: &Rc<Runtime>, name: &'static str, future: BoxFuture) -> Self {
-        Self { runtime: Rc::clone(runtime), name, line: runtime.handled.get(), future: Some(future) }
+        let line = runtime.handled.get();
+        Self { runtime: Rc::clone(runtime), name, line, message_bytes: None, future: Some(future) }
+    }
+
+    /// Counts the handler's message, if it has one, as waiting until the task ends.
+    pub(crate) fn holding(mut self, message_bytes: Option<usize>) -> Self {
+        if let Some(bytes) = message_bytes {
+            self.runtime.backlog.add(bytes);
+        }
+
+        self.message_bytes = message_bytes;
+        self
     }
 }
 
@@ -101,6 +114,10 @@ impl Future for HandlerTask {
 
 impl Drop for HandlerTask {
     fn drop(&mut self) {
+        if let Some(bytes) = self.message_bytes {
+            self.runtime.backlog.remove(bytes);
+        }
+
         let future = self.future.take();
         if let Err(panic) = catch_unwind(AssertUnwindSafe(|| drop(future))) {
             self.runtime.report_panic(&format!("dropping the pending handler `{}`", self.name), panic);

@@ -12,7 +12,7 @@ use super::{
     encode::serialize_fields,
     raw_payload::{BodySeed, MessageVisitor},
 };
-use crate::error::Error;
+use crate::{error::Error, limits::shortened};
 
 /// A message: sender, receiver and body.
 ///
@@ -109,8 +109,8 @@ impl<'m> RawMessage<'m> {
             }
         }
         let mut json = serde_json::Deserializer::from_str(line);
-        let is_complete = json.deserialize_map(MessageVisitor(self)).map_err(Error::malformed_request)?;
-        json.end().map_err(Error::malformed_request)?;
+        let is_complete = json.deserialize_map(MessageVisitor(self)).map_err(unreadable)?;
+        json.end().map_err(unreadable)?;
         if is_complete { Ok(()) } else { Err(Error::malformed_request(INCOMPLETE)) }
     }
 
@@ -132,6 +132,11 @@ impl<'m> RawMessage<'m> {
     pub fn kind(&self) -> &str {
         self.body.payload.kind()
     }
+}
+
+#[cold]
+fn unreadable(error: serde_json::Error) -> Error {
+    Error::malformed_request(shortened(&error.to_string()))
 }
 
 /// Splits a line into sender, receiver and body if its envelope looks exactly as Maelstrom writes it,

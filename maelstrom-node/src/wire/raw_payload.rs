@@ -4,7 +4,7 @@ use std::{borrow::Cow, fmt};
 
 use serde::{
     Deserialize, Deserializer, Serialize, Serializer,
-    de::{DeserializeSeed, IgnoredAny, MapAccess, Visitor, value::MapDeserializer},
+    de::{self, DeserializeSeed, IgnoredAny, MapAccess, Visitor, value::MapDeserializer},
 };
 use serde_json::value::RawValue;
 use smallvec::SmallVec;
@@ -13,7 +13,10 @@ use super::{
     Body, Decode, RawMessage,
     decode::{CowStr, absent_field, decode_str},
 };
-use crate::error::Error;
+use crate::{
+    error::Error,
+    limits::{MAX_FIELDS, shortened},
+};
 
 /// The payload of a received message: its type, and its fields as borrowed JSON text.
 ///
@@ -155,7 +158,7 @@ impl<'m> RawPayload<'m> {
 /// Returns the text of an error without its position, which counts from the start of a single field.
 fn reason(error: &serde_json::Error) -> String {
     let text = error.to_string();
-    text.rsplit_once(" at line ").map_or(text.as_str(), |(reason, _)| reason).to_owned()
+    shortened(text.rsplit_once(" at line ").map_or(text.as_str(), |(reason, _)| reason))
 }
 
 impl fmt::Debug for RawPayload<'_> {
@@ -236,6 +239,11 @@ impl<'de> Visitor<'de> for BodySeed<'_, 'de> {
             match &*key {
                 "msg_id" => body.msg_id = map.next_value()?,
                 "in_reply_to" => body.in_reply_to = map.next_value()?,
+                _ if body.payload.fields.len() == MAX_FIELDS => {
+                    return Err(de::Error::custom(format_args!(
+                        "the body has more than {MAX_FIELDS} fields"
+                    )));
+                }
                 name => {
                     let raw: &'de RawValue = map.next_value()?;
                     if name == "type" {

@@ -8,6 +8,7 @@ mod by_hand;
 mod cluster_startup;
 mod deferred_replies;
 mod handshake;
+mod limits;
 mod participant;
 mod parts;
 mod properties;

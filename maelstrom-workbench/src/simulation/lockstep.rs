@@ -147,11 +147,9 @@ impl LockstepProcess {
             hashes: None,
             uses: None,
         };
-        let stored = (!start.stored.is_empty()).then(|| format!("stored {}", start.stored.to_batch()));
-        let mut commands = stored
-            .into_iter()
-            .chain(fingerprints)
-            .chain([format!("start {seed} {}", start.epoch.as_nanos())]);
+        let stored = start.stored.to_batches().map(|batch| format!("stored {batch}"));
+        let mut commands =
+            stored.chain(fingerprints).chain([format!("start {seed} {}", start.epoch.as_nanos())]);
         commands.try_for_each(|command| node.step(&command)).map_err(|error| {
             if error.kind() == io::ErrorKind::Unsupported {
                 return wrap(&error, format_args!("{} can't be simulated", program.get_program().display()));

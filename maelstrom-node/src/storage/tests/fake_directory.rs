@@ -148,8 +148,8 @@ impl Directory for FakeDirectory {
         Path::new(Self::PATH)
     }
 
-    fn read(&self, name: &str) -> io::Result<Option<Vec<u8>>> {
-        Ok(self.bytes(name))
+    fn read(&self, name: &str) -> io::Result<Option<impl io::BufRead + io::Seek>> {
+        Ok(self.bytes(name).map(io::Cursor::new))
     }
 
     fn open(&self, name: &str) -> io::Result<FakeFile> {

@@ -3,8 +3,8 @@
 use std::{collections::BTreeMap, fmt};
 
 use maelstrom::{Context, Error, Part, Result};
-use serde::{Deserialize, Serialize};
-use serde_json::Value;
+use serde::{Deserialize, Deserializer, Serialize, de};
+use serde_json::{Value, value::RawValue};
 
 use crate::raft::{Paper, Raft, Rules, StateMachine, migrate_to_part};
 
@@ -24,19 +24,28 @@ impl<R: Rules> KvNode<R> {
 
     /// Returns the value of a key. Error 20 if the key does not exist.
     #[rpc(reply(value))]
-    async fn read(&self, key: Value) -> Result<Value> {
+    async fn read(&self, #[field(deserialize_with = exact)] key: Value) -> Result<Value> {
         self.run(Command::Read { key }).await
     }
 
     /// Sets the value of a key.
     #[rpc]
-    async fn write(&self, key: Value, value: Value) -> Result<()> {
+    async fn write(
+        &self,
+        #[field(deserialize_with = exact)] key: Value,
+        #[field(deserialize_with = exact)] value: Value,
+    ) -> Result<()> {
         self.run(Command::Write { key, value }).await.map(drop)
     }
 
     /// Changes the value of a key. Error 20 if the key does not exist, 22 if it has another value than `from`.
     #[rpc]
-    async fn cas(&self, key: Value, from: Value, to: Value) -> Result<()> {
+    async fn cas(
+        &self,
+        #[field(deserialize_with = exact)] key: Value,
+        #[field(deserialize_with = exact)] from: Value,
+        #[field(deserialize_with = exact)] to: Value,
+    ) -> Result<()> {
         self.run(Command::Cas { key, from, to }).await.map(drop)
     }
 
@@ -84,6 +93,7 @@ impl StateMachine for Store {
             Command::Cas { key, from, to } => {
                 let value = self.value(key)?;
                 if value != from {
+                    let [key, value, from] = [key, value, from].map(quoted);
                     let text = format_args!("key {key} has the value {value}, and not {from}");
                     return Err(Error::precondition_failed(text));
                 }
@@ -96,8 +106,44 @@ impl StateMachine for Store {
 
 impl Store {
     fn value(&mut self, key: &Value) -> Result<&mut Value> {
-        let unknown = || Error::key_does_not_exist(format_args!("nothing was written to key {key}"));
+        let unknown =
+            || Error::key_does_not_exist(format_args!("nothing was written to key {}", quoted(key)));
         self.0.get_mut(&key.to_string()).ok_or_else(unknown)
+    }
+}
+
+/// Returns the beginning of a value, for an error: that is a message, too, and must not grow with the value.
+fn quoted(value: &Value) -> String {
+    let text = value.to_string();
+
+    match text.char_indices().nth(200) {
+        Some((end, _)) => format!("{}…", &text[..end]),
+        None => text,
+    }
+}
+
+/// Reads a key or a value. Refuses integers beyond 64 bits, which a `Value` would round: two keys would become one.
+fn exact<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Value, D::Error> {
+    let text = Box::<RawValue>::deserialize(deserializer)?;
+    let value = serde_json::from_str(text.get()).map_err(de::Error::custom)?;
+
+    if has_huge_integer(&text) {
+        return Err(de::Error::custom("an integer beyond 64 bits would be rounded: send it as a string"));
+    }
+    Ok(value)
+}
+
+fn has_huge_integer(json: &RawValue) -> bool {
+    let text = json.get();
+
+    if text.starts_with('[') {
+        serde_json::from_str::<Vec<_>>(text).is_ok_and(|items| items.into_iter().any(has_huge_integer))
+    } else if text.starts_with('{') {
+        serde_json::from_str::<BTreeMap<String, _>>(text)
+            .is_ok_and(|map| map.into_values().any(has_huge_integer))
+    } else {
+        let is_integer = text.bytes().all(|byte| matches!(byte, b'-' | b'0'..=b'9'));
+        is_integer && text.parse::<i64>().is_err() && text.parse::<u64>().is_err()
     }
 }
 

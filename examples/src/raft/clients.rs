@@ -3,7 +3,7 @@
 use maelstrom::{Context, Error, ErrorCode, NodeId, Result, oneshot};
 
 use super::{
-    CLIENT_TIMEOUT, Entry, HEARTBEAT, Raft, Request, Rules, StateMachine,
+    CLIENT_TIMEOUT, Entry, HEARTBEAT, Raft, Request, Rules, StateMachine, sizes,
     state::{Proposal, Read, Role, not_leader},
 };
 
@@ -11,9 +11,11 @@ type AnswerReceiver<S> = oneshot::Receiver<Result<<S as StateMachine>::Answer>>;
 
 impl<S: StateMachine, R: Rules> Raft<S, R> {
     /// Lets the current leader execute a command, and returns its answer. Retries if there is no reply: the request keeps
-    /// its id, so it is executed only once.
+    /// its id, so it is executed only once. A command of more than 4 MiB is refused with error 12.
     pub async fn run(&self, ctx: &Context<Self>, command: S::Command) -> Result<S::Answer> {
         let request = Request { id: ctx.ulid(), command };
+        sizes::check_request(&request)?;
+
         ctx.within(CLIENT_TIMEOUT, async {
             loop {
                 match self.ask_leader(ctx, &request).await {

@@ -12,8 +12,8 @@
 //! **Forwarding.** Any node accepts a client's request, and forwards it to the leader. Each request has an id, so that
 //! it can be retried and the network may duplicate it: the command is still executed only once (§8).
 //!
-//! **Batching.** A follower receives all missing entries in one message. New ones are sent together after it has
-//! replied. So a higher load makes each command cheaper: with five nodes and a latency of 10 ms, a command takes 2.7
+//! **Batching.** A follower receives as many missing entries as fit in one message (`sizes`), and the next ones after it
+//! has replied. So a higher load makes each command cheaper: with five nodes and a latency of 10 ms, a command takes 2.7
 //! messages between nodes at 300 commands per second, and 1.7 at 5,000, of which 1.6 are for forwarding. Reads are
 //! batched in the same way: they wait for a reply to a request that was sent after they arrived.
 //!
@@ -27,6 +27,7 @@ mod machine;
 mod migration;
 mod replication;
 mod rules;
+mod sizes;
 mod state;
 #[cfg(test)]
 mod tests;
@@ -62,8 +63,6 @@ pub type Index = usize;
 const ELECTION_TIMEOUT: Range<Duration> = Duration::from_millis(300)..Duration::from_millis(600);
 /// The interval of a leader's heartbeats: so short that losing a few does not cause an election.
 const HEARTBEAT: Duration = Duration::from_millis(50);
-/// The maximum number of entries in one message.
-const MAX_ENTRIES: usize = 1_000;
 /// Clients wait for five seconds.
 const CLIENT_TIMEOUT: Duration = Duration::from_secs(5);
 
@@ -145,11 +144,13 @@ impl<S: StateMachine, R: Rules> Raft<S, R> {
     /// 11, and the command is not executed.
     #[rpc(reply(answer))]
     async fn execute(&self, ctx: &Context<Self>, request: Request<S::Command>) -> Result<S::Answer> {
-        if S::is_read_only(&request.command) {
+        let is_read_only = S::is_read_only(&request.command);
+        let answer = if is_read_only {
             self.read(ctx, request.command).await
         } else {
             self.propose(ctx, request).await
-        }
+        };
+        sizes::check_answer(answer, is_read_only)
     }
 
     #[event]

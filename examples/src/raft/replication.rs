@@ -5,7 +5,7 @@ use std::time::Duration;
 use maelstrom::{Call, Context, NodeId, Result, reply};
 
 use super::{
-    HEARTBEAT, Index, MAX_ENTRIES, Raft, Rules, StateMachine, Term,
+    ELECTION_TIMEOUT, HEARTBEAT, Index, Raft, Rules, StateMachine, Term, sizes,
     state::{Progress, Role},
 };
 
@@ -53,8 +53,8 @@ impl<S: StateMachine, R: Rules> Raft<S, R> {
         progress.asked = Some(began);
         let prev_log_index = progress.next_index - 1;
         let prev_log_term = state.log.term(prev_log_index)?;
-        let entries = state.log.after(prev_log_index);
-        let entries = &entries[..entries.len().min(MAX_ENTRIES)];
+        let is_responsive = began < progress.confirmed + ELECTION_TIMEOUT.end;
+        let entries = sizes::batch(state.log.after(prev_log_index), is_responsive);
         let peer = ctx.peer(follower);
         let call = peer.append_entries(term, prev_log_index, prev_log_term, entries, state.commit_index);
         Some(Exchange { term, began, call })

@@ -12,7 +12,8 @@
 //!
 //! **Errors.** 20 means that the key does not exist, 22 that a `cas` found another value. Without a leader, a request
 //! waits. After five seconds, or if the leader fails after it has accepted the command, the client receives error 0:
-//! the command may be executed, but never twice.
+//! the command may be executed, but never twice. A command of more than 4 MiB, or with an integer beyond 64 bits, is
+//! refused with error 12.
 //!
 //! **Without a majority** there are no replies, not even to reads. That is the price of linearizability.
 

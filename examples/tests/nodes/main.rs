@@ -6,6 +6,7 @@ mod broken_crdts;
 mod broken_rafts;
 mod broken_stores;
 mod raft_bugs;
+mod raft_sizes;
 mod recorded_sessions;
 mod released;
 mod solutions;

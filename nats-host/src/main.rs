@@ -13,24 +13,29 @@
 
 #![forbid(unsafe_code)]
 
+mod messages;
+
 use std::{
-    env,
+    env, fmt,
+    io::{self, Write},
     process::{ExitStatus, Stdio},
     time::Duration,
 };
 
-use async_nats::{Client, ConnectOptions, Error, Message};
+use async_nats::{Client, ConnectOptions, Error, Message, client::PublishErrorKind};
 use futures_util::StreamExt;
-use serde_json::{Map, Value, json};
+use serde_json::json;
 use tokio::{
-    io::{AsyncBufReadExt, AsyncWriteExt, BufReader},
+    io::{AsyncBufRead, AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader},
     process::Command,
     select,
     time::sleep,
 };
 
-/// Clients receive replies on subjects that begin with this.
-const INBOX: &str = "_INBOX.";
+use self::messages::{CRASH, INBOX, MALFORMED_REQUEST, error_reply, request_line, route};
+
+/// The longest line of a node, as in the workbench. No NATS server accepts a larger message.
+const MAX_LINE_BYTES: u64 = 64 << 20;
 const RESTART_DELAY: Duration = Duration::from_secs(1);
 
 #[tokio::main(flavor = "current_thread")]
@@ -43,7 +48,7 @@ async fn main() -> Result<(), Error> {
     let password = env::var("NATS_PASSWORD").map_err(|_| "NATS_PASSWORD is not set")?;
     let client = ConnectOptions::with_user_and_password("node".to_owned(), password)
         .retry_on_initial_connect()
-        .event_callback(async |event| eprintln!("NATS: {event}"))
+        .event_callback(async |event| log(format_args!("NATS: {event}")))
         .connect(url)
         .await?;
 
@@ -54,7 +59,7 @@ async fn main() -> Result<(), Error> {
     program.env("MAELSTROM_DATA", data).stdin(Stdio::piped()).stdout(Stdio::piped());
     loop {
         let status = run_node(&mut program, id, &init, &client).await?;
-        eprintln!("{id} ended ({status}), and is restarted with its storage");
+        log(format_args!("{id} ended ({status}), and is restarted with its storage"));
         sleep(RESTART_DELAY).await;
     }
 }
@@ -66,14 +71,14 @@ async fn run_node(program: &mut Command, id: &str, init: &str, client: &Client) 
     let mut requests = client.queue_subscribe("request.*", "nodes".to_owned()).await?;
     let mut node = program.spawn().map_err(|error| format!("{program:?}: {error}"))?;
     let mut stdin = node.stdin.take().expect("it is piped");
-    let mut stdout = BufReader::new(node.stdout.take().expect("it is piped")).lines();
+    let mut stdout = BufReader::new(node.stdout.take().expect("it is piped"));
 
     let write_input = async {
         stdin.write_all(format!("{init}\n").as_bytes()).await?;
         loop {
             let mut line = select! {
                 Some(message) = messages.next() => message.payload.to_vec(),
-                Some(request) = requests.next() => match request_line(id, &request) {
+                Some(request) = requests.next() => match accept(client, id, &request).await {
                     Some(line) => line.into_bytes(),
                     None => continue,
                 },
@@ -84,9 +89,9 @@ async fn run_node(program: &mut Command, id: &str, init: &str, client: &Client) 
         }
     };
     let read_output = async {
-        while let Some(line) = stdout.next_line().await? {
-            if let Err(error) = publish(client, line).await {
-                eprintln!("{id}: a message was dropped: {error}");
+        while let Some(line) = read_line(&mut stdout).await? {
+            if let Err(error) = publish(client, &line).await {
+                log(format_args!("{id}: a message was dropped: {error}"));
             }
         }
         Ok(())
@@ -97,34 +102,72 @@ async fn run_node(program: &mut Command, id: &str, init: &str, client: &Client) 
         result = read_output => result,
     };
     if let Err(error) = result {
-        eprintln!("{id}: {error}");
+        log(format_args!("{id}: {error}"));
     }
     // Without input, a node that is still running ends.
     drop((stdin, stdout));
     Ok(node.wait().await?)
 }
 
-/// Returns the line for a client's request, or none if it is not a JSON object, or can't be answered.
-///
-/// Clients must not be able to send what only nodes may send. So the type is that of the subject, for which the server
-/// has checked the permission; the sender is an inbox, and never a node; and the JSON is written anew, on one line.
-fn request_line(id: &str, request: &Message) -> Option<String> {
-    let inbox = request.reply.as_deref().filter(|reply| reply.starts_with(INBOX))?;
-    let mut body: Map<String, Value> = serde_json::from_slice(&request.payload).ok()?;
-    body.remove("in_reply_to");
-    body.insert("type".to_owned(), request.subject.strip_prefix("request.")?.into());
-    body.insert("msg_id".to_owned(), 1.into());
-    Some(json!({"src": inbox, "dest": id, "body": body}).to_string())
+/// Returns the node's line for a client's request. Answers a malformed request itself.
+async fn accept(client: &Client, id: &str, request: &Message) -> Option<String> {
+    let kind = request.subject.strip_prefix("request.")?;
+    let Some(inbox) = request.reply.as_deref().filter(|reply| reply.starts_with(INBOX)) else {
+        log(format_args!("{id}: ignored a `{kind}` whose reply subject does not begin with `{INBOX}`"));
+        return None;
+    };
+
+    let error = match request_line(inbox, id, kind, &request.payload) {
+        Ok(line) => return Some(line),
+        Err(error) => error,
+    };
+
+    let reply = error_reply(MALFORMED_REQUEST, &format!("the payload must be a JSON object: {error}"));
+    if let Err(error) = client.publish(inbox.to_owned(), reply.into()).await {
+        log(format_args!("{id}: a malformed `{kind}` was not answered: {error}"));
+    }
+    None
 }
 
-/// Publishes a line of the node: to a client only the body, to another node the whole message.
-async fn publish(client: &Client, line: String) -> Result<(), Error> {
-    let message: Value = serde_json::from_str(&line)?;
-    let dest = message["dest"].as_str().unwrap_or_default();
-    if dest.starts_with(INBOX) {
-        client.publish(dest.to_owned(), message["body"].to_string().into()).await?;
-    } else {
-        client.publish(format!("node.{dest}"), line.into()).await?;
+/// Returns the next line of a node, without its newline. Of a line beyond the limit it returns a byte more than that.
+async fn read_line(stdout: &mut (impl AsyncBufRead + Unpin)) -> io::Result<Option<Vec<u8>>> {
+    let mut line = Vec::new();
+    if stdout.take(MAX_LINE_BYTES + 1).read_until(b'\n', &mut line).await? == 0 {
+        return Ok(None);
     }
-    Ok(())
+
+    let mut is_complete = line.pop_if(|last| *last == b'\n').is_some();
+    while !is_complete {
+        let mut skipped = Vec::new();
+        stdout.take(1 << 20).read_until(b'\n', &mut skipped).await?;
+        is_complete = skipped.last().is_none_or(|last| *last == b'\n');
+    }
+    Ok(Some(line))
+}
+
+/// Publishes a line of the node. A client whose reply is too large for the server gets an error instead.
+async fn publish(client: &Client, line: &[u8]) -> Result<(), Error> {
+    if line.len() as u64 > MAX_LINE_BYTES {
+        return Err(format!("it is longer than {} MiB", MAX_LINE_BYTES >> 20).into());
+    }
+
+    let (subject, payload) = route(line)?;
+    match client.publish(subject.clone(), payload.to_vec().into()).await {
+        Err(error) if error.kind() == PublishErrorKind::MaxPayloadExceeded => {}
+        result => return Ok(result?),
+    }
+
+    let excess =
+        format!("has {} bytes, but the server's max_payload is {}", payload.len(), client.max_payload());
+    if subject.starts_with(INBOX) {
+        // Indefinite, because the node has handled the request.
+        let reply = error_reply(CRASH, &format!("the reply {excess}"));
+        client.publish(subject.clone(), reply.into()).await?;
+    }
+    Err(format!("it is for {subject} and {excess}").into())
+}
+
+/// Writes a line to stderr. Unlike `eprintln!`, it does not panic if that is closed.
+fn log(text: fmt::Arguments<'_>) {
+    let _ = writeln!(io::stderr(), "{text}");
 }

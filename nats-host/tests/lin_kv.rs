@@ -1,16 +1,18 @@
-//! Three nodes of the example `lin-kv` as a service, with Debian's `nats-server`, under a minute of load and kills.
+//! Three nodes of the example `lin-kv` as a service: with large values, and under a minute of load and kills.
+
+mod support;
 
 use std::{
     fs,
-    net::TcpListener,
-    path::Path,
-    process::{Child, Command},
+    path::{Path, PathBuf},
+    process::Command,
     sync::{Arc, Mutex},
     time::{Duration, Instant},
 };
 
-use async_nats::{Client, ConnectOptions, RequestErrorKind};
+use async_nats::{Client, RequestErrorKind};
 use serde_json::{Value, json};
+use support::{Program, Server, client_options};
 use tokio::{sync::mpsc, time::sleep};
 
 const CLIENTS: usize = 10;
@@ -18,26 +20,10 @@ const KEYS: usize = 5;
 const LOAD: Duration = Duration::from_secs(60);
 const KILL_INTERVAL: Duration = Duration::from_secs(4);
 
-/// Ends with the test.
-struct Program(Child);
-
-impl Program {
-    fn start(command: &mut Command) -> Self {
-        Self(command.spawn().unwrap_or_else(|error| panic!("{command:?}: {error}")))
-    }
-
-    /// Kills the node of a host.
-    fn kill_node(&self) {
-        let host = self.0.id().to_string();
-        assert!(Command::new("pkill").args(["-KILL", "--parent", &host]).status().unwrap().success());
-    }
-}
-
-impl Drop for Program {
-    fn drop(&mut self) {
-        let _ = self.0.kill();
-        let _ = self.0.wait();
-    }
+/// Kills the node of a host.
+fn kill_node(host: &Program) {
+    let host = host.0.id().to_string();
+    assert!(Command::new("pkill").args(["-KILL", "--parent", &host]).status().unwrap().success());
 }
 
 /// What the clients saw, in the format of `cargo workbench check`.
@@ -67,11 +53,13 @@ async fn request(client: &Client, kind: &str, fields: Value) -> Value {
 
 /// Repeats a request while nodes start, or elect a leader.
 async fn request_until_ok(client: &Client, kind: &str, fields: Value) -> Value {
+    let begun = Instant::now();
     loop {
         let reply = request(client, kind, fields.clone()).await;
         if reply["type"] != "error" {
             return reply;
         }
+        assert!(begun.elapsed() < Duration::from_secs(120), "`{kind}` does not succeed: {reply}");
         sleep(Duration::from_millis(100)).await;
     }
 }
@@ -108,13 +96,9 @@ async fn load(client: Client, number: usize, history: Arc<History>) {
     }
 }
 
-#[tokio::test]
-async fn lin_kv_is_linearizable_as_a_service_while_nodes_are_killed() {
-    let package = Path::new(env!("CARGO_MANIFEST_DIR"));
-    let repository = package.parent().unwrap();
-    let directory = Path::new(env!("CARGO_TARGET_TMPDIR")).join("lin-kv");
-    let _ = fs::remove_dir_all(&directory);
-    fs::create_dir_all(&directory).unwrap();
+/// Builds the node and the workbench, and returns their directory.
+fn build_programs() -> PathBuf {
+    let repository = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap();
     let build = Command::new("cargo")
         .args(["build", "--profile", "quick", "--locked", "-p", "examples", "-p", "maelstrom-cli"])
         .args(["--bin", "lin-kv", "--bin", "maelstrom-workbench"])
@@ -122,34 +106,44 @@ async fn lin_kv_is_linearizable_as_a_service_while_nodes_are_killed() {
         .env("CARGO_TARGET_DIR", "target")
         .status();
     assert!(build.unwrap().success());
-    let programs = repository.join("target/quick");
+    repository.join("target/quick")
+}
 
-    let port = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port();
-    let url = format!("nats://127.0.0.1:{port}");
-    let _server = Program::start(
-        Command::new("nats-server")
-            .args(["--addr", "127.0.0.1", "--port", &port.to_string(), "--config"])
-            .arg(package.join("nats.conf"))
-            .env("NODE_PASSWORD", "of-nodes")
-            .env("CLIENT_PASSWORD", "of-clients"),
-    );
-    let hosts = ["n1", "n2", "n3"].map(|id| {
-        Program::start(
-            Command::new(env!("CARGO_BIN_EXE_nats-host"))
-                .args([id, "n1,n2,n3"])
-                .args([directory.join(id), programs.join("lin-kv")])
-                .env("NATS_URL", &url)
-                .env("NATS_PASSWORD", "of-nodes"),
-        )
-    });
+#[tokio::test]
+async fn a_follower_that_missed_ten_megabytes_catches_up() {
+    let node = build_programs().join("lin-kv");
+    let server = Server::start("catch-up");
+    let start = |id| Program::start(&mut server.host(id, &node));
+    let (n1, _n2) = (start("n1"), start("n2"));
+    let client = client_options().connect(&server.url).await.unwrap();
+
+    for key in 0..100 {
+        request_until_ok(&client, "write", json!({"key": key, "value": "v".repeat(100_000)})).await;
+    }
+    let large = "v".repeat(4_000_000);
+    request_until_ok(&client, "write", json!({"key": "large", "value": large})).await;
+    let refused = request(&client, "write", json!({"key": "large", "value": "v".repeat(8_000_000)})).await;
+    assert_eq!(refused["code"], 12);
+
+    // From now on, no write is committed unless `n3` has the whole log.
+    drop(n1);
+    let _n3 = start("n3");
+    request_until_ok(&client, "write", json!({"key": "last", "value": 1})).await;
+    assert!(request_until_ok(&client, "read", json!({"key": "large"})).await["value"] == large);
+}
+
+#[tokio::test]
+async fn lin_kv_is_linearizable_as_a_service_while_nodes_are_killed() {
+    let programs = build_programs();
+    let server = Server::start("lin-kv");
+    let hosts = ["n1", "n2", "n3"].map(|id| Program::start(&mut server.host(id, &programs.join("lin-kv"))));
     let (events, mut reported) = mpsc::unbounded_channel();
-    let client = ConnectOptions::with_user_and_password("client".to_owned(), "of-clients".to_owned())
-        .retry_on_initial_connect()
+    let client = client_options()
         .event_callback(move |event| {
             let _ = events.send(event.to_string());
             async {}
         })
-        .connect(&url)
+        .connect(&server.url)
         .await
         .unwrap();
 
@@ -158,7 +152,7 @@ async fn lin_kv_is_linearizable_as_a_service_while_nodes_are_killed() {
     client.publish("node.n1", "{}".into()).await.unwrap();
     while !reported.recv().await.unwrap().contains("Permissions Violation for Publish to \"node.n1\"") {}
 
-    hosts[0].kill_node();
+    kill_node(&hosts[0]);
     let reply = request_until_ok(&client, "read", json!({"key": "x"})).await;
     println!("after a kill: {reply}");
     assert_eq!(reply["value"], 7);
@@ -171,7 +165,7 @@ async fn lin_kv_is_linearizable_as_a_service_while_nodes_are_killed() {
         sleep(KILL_INTERVAL).await;
         // Each in turn, and then all at once.
         let killed = if kills % 4 == 3 { &hosts[..] } else { &hosts[kills % 4..=kills % 4] };
-        killed.iter().for_each(Program::kill_node);
+        killed.iter().for_each(kill_node);
         kills += 1;
     }
     for client in clients {
@@ -185,7 +179,7 @@ async fn lin_kv_is_linearizable_as_a_service_while_nodes_are_killed() {
     for kind in ["ok", "fail", "info"] {
         println!("{kind}: {} operations", lines.matches(&format!(r#""type":"{kind}""#)).count());
     }
-    let file = directory.join("history.jsonl");
+    let file = server.directory.join("history.jsonl");
     fs::write(&file, lines).unwrap();
     let checked = Command::new(programs.join("maelstrom-workbench"))
         .args(["check", "--workload", "lin-kv"])

@@ -1,0 +1,62 @@
+//! The conversion between NATS payloads and the lines of a node. Values pass through as text, so that no number is rounded.
+
+use std::collections::BTreeMap;
+
+use async_nats::Error;
+use serde_json::{
+    json,
+    value::{RawValue, to_raw_value},
+};
+
+/// Clients receive replies on subjects that begin with this.
+pub const INBOX: &str = "_INBOX.";
+
+// Maelstrom's error codes.
+pub const MALFORMED_REQUEST: u32 = 12;
+pub const CRASH: u32 = 13;
+
+/// A JSON object whose values are not parsed.
+type Fields<'j> = BTreeMap<String, &'j RawValue>;
+
+/// Returns the line for a client's request of this type to the node `id`, or an error if the payload is not a JSON object.
+///
+/// Clients must not be able to send what only nodes may send. So the type is that of the subject, for which the server
+/// has checked the permission; the sender is an inbox, and never a node; and the result is a single line.
+pub fn request_line(inbox: &str, id: &str, kind: &str, payload: &[u8]) -> Result<String, Error> {
+    let (kind, msg_id) = (to_raw_value(kind)?, to_raw_value(&1)?);
+
+    let mut body = read_fields(payload)?;
+    body.remove("in_reply_to");
+    body.insert("type".to_owned(), &kind);
+    body.insert("msg_id".to_owned(), &msg_id);
+
+    // In valid JSON, a line break is only white space between tokens.
+    let body = serde_json::to_string(&body)?.replace(['\n', '\r'], " ");
+    Ok(format!(r#"{{"src":{},"dest":{},"body":{body}}}"#, json!(inbox), json!(id)))
+}
+
+/// Returns the subject and the payload for a line of a node: for a client only the body, for another node the whole message.
+pub fn route(line: &[u8]) -> Result<(String, &[u8]), Error> {
+    let message = read_fields(line)?;
+    let field = |name| message.get(name).map(|value| value.get()).ok_or(format!("it has no `{name}`"));
+
+    let dest: String = serde_json::from_str(field("dest")?)?;
+    if dest.starts_with(INBOX) {
+        Ok((dest, field("body")?.as_bytes()))
+    } else {
+        Ok((format!("node.{dest}"), line))
+    }
+}
+
+/// Returns the body of an error, as a node would write it.
+pub fn error_reply(code: u32, text: &str) -> String {
+    json!({"type": "error", "code": code, "text": text, "in_reply_to": 1}).to_string()
+}
+
+fn read_fields(json: &[u8]) -> Result<Fields<'_>, Error> {
+    // The parser's error would quote a string, however long it is.
+    if !json.trim_ascii_start().starts_with(b"{") {
+        return Err("it does not begin with `{`".into());
+    }
+    Ok(serde_json::from_slice(json)?)
+}

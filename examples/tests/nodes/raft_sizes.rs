@@ -42,13 +42,9 @@ impl<N: Node<Config = ()>> Cluster<N> {
         };
 
         for (node, id) in IDS.iter().enumerate() {
-            cluster.send(
-                node,
-                &json!({"type": "init", "node_id": id, "node_ids": IDS, "msg_id": 1}).to_string(),
-            );
+            cluster.send(node, &json!({"type": "init", "node_id": id, "node_ids": IDS}).to_string());
         }
         cluster.run(Duration::from_secs(2));
-        cluster.replies.clear();
         cluster
     }
 

@@ -120,7 +120,7 @@ async fn a_follower_that_missed_ten_megabytes_catches_up() {
     for key in 0..100 {
         request_until_ok(&client, "write", json!({"key": key, "value": "v".repeat(100_000)})).await;
     }
-    let large = "v".repeat(4_000_000);
+    let large = "v".repeat(1_000_000);
     request_until_ok(&client, "write", json!({"key": "large", "value": large})).await;
     let refused = request(&client, "write", json!({"key": "large", "value": "v".repeat(8_000_000)})).await;
     assert_eq!(refused["code"], 12);

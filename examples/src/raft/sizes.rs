@@ -1,6 +1,8 @@
 //! Limits on the size of messages. The paper has none, but every transport does, and a message that is too large is lost
 //! however often it is retried. With these, no message between nodes has much more than 4 MiB.
 
+use std::io;
+
 use maelstrom::{Error, Result};
 use serde::{Serialize, de::DeserializeOwned};
 
@@ -16,16 +18,29 @@ const MAX_PROBE_BYTES: usize = 64 << 10;
 /// The maximum number of entries in one message.
 const MAX_ENTRIES: usize = 1_000;
 
+/// The bytes that are left in a message. Writing more fails, so that finding an entry too large takes little time.
+struct Room(usize);
+
+impl io::Write for Room {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        self.0 = self.0.checked_sub(bytes.len()).ok_or(io::ErrorKind::WriteZero)?;
+        Ok(bytes.len())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}
+
 /// Returns the first entries, as many as fit in one message.
 pub(super) fn batch<C: Serialize>(entries: &[Entry<C>], is_responsive: bool) -> &[Entry<C>] {
     let (max_bytes, min_entries) = if is_responsive { (MAX_BATCH_BYTES, 1) } else { (MAX_PROBE_BYTES, 0) };
 
-    let mut bytes = 0;
-    let fitting = entries.iter().take(MAX_ENTRIES).take_while(|entry| {
-        bytes += json_len(entry);
-        bytes <= max_bytes
-    });
-    &entries[..fitting.count().max(min_entries).min(entries.len())]
+    let mut room = Room(max_bytes);
+    let fits = |entry: &&Entry<C>| serde_json::to_writer(&mut room, entry).is_ok();
+    let fitting = entries.iter().take(MAX_ENTRIES).take_while(fits).count();
+
+    &entries[..fitting.max(min_entries).min(entries.len())]
 }
 
 /// Refuses a request that followers could not receive. In the log, it would block all later ones for ever.

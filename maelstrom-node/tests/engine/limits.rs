@@ -26,6 +26,7 @@ impl Patient {
 
     #[every(1s)]
     async fn tick(&self, ctx: &Context<Self>) {
+        std::future::ready(()).await;
         maelstrom::log!(ctx, "tick");
     }
 }

@@ -153,11 +153,9 @@ impl LockstepProcess {
             hashes: None,
             uses: None,
         };
-        let stored = (!start.stored.is_empty()).then(|| format!("stored {}", start.stored.to_batch()));
-        let mut commands = stored
-            .into_iter()
-            .chain(fingerprints)
-            .chain([format!("start {seed} {}", start.epoch.as_nanos())]);
+        let stored = start.stored.to_batches().map(|batch| format!("stored {batch}"));
+        let mut commands =
+            stored.chain(fingerprints).chain([format!("start {seed} {}", start.epoch.as_nanos())]);
         match commands.try_for_each(|command| node.step(&command)) {
             Ok(()) => Ok(node),
             Err(error) => Err(node.explain_failed_start(&path, &error)),

@@ -2,7 +2,7 @@
 
 use std::{
     fmt,
-    io::{self, BufRead},
+    io::{self, BufRead, Read},
     str::FromStr,
     sync::Arc,
     time::Duration,
@@ -11,7 +11,11 @@ use std::{
 use serde::Deserialize;
 use serde_json::value::RawValue;
 
-use crate::{Value, format_version::Format, history::nanos::nanos};
+use crate::{
+    Value,
+    format_version::{Format, without_bom},
+    history::nanos::nanos,
+};
 
 /// Something that happened to a message.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -171,6 +175,9 @@ impl FromStr for Event {
     }
 }
 
+/// The length of a line. An event is a little longer than its message, which a node can write with up to 64 MiB.
+const MAX_LINE_MIB: u64 = 65;
+
 /// The warning about a journal whose last line was cut off.
 pub const CUT_OFF: &str = "the last line of the journal was cut off, and is ignored";
 
@@ -184,7 +191,7 @@ pub fn read(mut input: impl BufRead, mut take: impl FnMut(Event)) -> io::Result<
     let mut line = Vec::new();
     for number in 1_u64.. {
         line.clear();
-        if input.read_until(b'\n', &mut line)? == 0 {
+        if input.by_ref().take(MAX_LINE_MIB << 20).read_until(b'\n', &mut line)? == 0 {
             break;
         }
         let wrong = |error: &dyn fmt::Display| {
@@ -192,11 +199,15 @@ pub fn read(mut input: impl BufRead, mut take: impl FnMut(Event)) -> io::Result<
             let error = error.split(" at line 1 column").next().unwrap_or_default();
             io::Error::new(io::ErrorKind::InvalidData, format!("line {number}: {error}"))
         };
+        if line.len() as u64 == MAX_LINE_MIB << 20 {
+            return Err(wrong(&format_args!("it is longer than the limit of {MAX_LINE_MIB} MiB")));
+        }
+
         // A file with carriage returns for line breaks is malformed, not cut off.
         let is_ended = line.ends_with(b"\n") || line.contains(&b'\r');
         let text = match str::from_utf8(line.trim_ascii_end()) {
             Ok("") => continue,
-            Ok(text) => text,
+            Ok(text) => without_bom(text),
             Err(_) if !is_ended => return Ok(true),
             Err(error) => return Err(wrong(&error)),
         };

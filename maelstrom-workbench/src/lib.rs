@@ -48,6 +48,8 @@ pub mod format_version;
 pub mod guide;
 mod harness;
 pub mod history;
+#[doc(hidden)]
+pub mod input;
 pub mod journal;
 mod model_check;
 pub mod nemesis;
@@ -81,7 +83,11 @@ pub use model_check::{Bounds, Exploration, FailingOrder};
 pub use network::topology;
 pub use process::conformance;
 pub use run::{MinorityActivity, Reason, judge};
+#[doc(hidden)]
+pub use schedule::ScheduleReplay;
 pub use schedule::{ParseScheduleError, Schedule, Scheduled, Step};
 pub use simulation::{AnyCall, Program, Report, ScenarioError, Simulation, TestCluster, lockstep};
 #[doc(hidden)]
 pub use simulation::{parallel, search};
+#[doc(hidden)]
+pub use trace::{MAX_STEPS_FILE_MIB, rewrite_steps};

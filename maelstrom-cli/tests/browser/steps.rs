@@ -50,7 +50,7 @@ pub(crate) fn a_cluster_is_driven_by_hand_back_and_on_another_path(driver: &Driv
     let file = sandbox.path().join("steps.txt");
     fs::write(&file, "n0 → n1: write {\"key\":0,\"value\":3}\n").unwrap();
     let refused = command.output().unwrap();
-    let error = "steps.txt: this step is not possible then: n0 → n1: write {\"key\":0,\"value\":3}\n";
+    let error = "steps.txt: line 1: this is not possible then: n0 → n1: write {\"key\":0,\"value\":3}\n";
     assert_eq!((refused.status.code(), &*String::from_utf8_lossy(&refused.stderr)), (Some(255), error));
     fs::remove_file(&file).unwrap();
     let mut steps = Steps(command.spawn().unwrap());

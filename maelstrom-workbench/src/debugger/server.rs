@@ -21,9 +21,10 @@ use super::{
     tree::{BranchId, PointId},
 };
 use crate::{
+    input::{in_file, read_file},
     model_check::RequestError,
     results::Store,
-    trace::{Trace, reproduce::DEBUGGER_VARIABLE},
+    trace::{MAX_STEPS_FILE_MIB, Trace, reproduce::DEBUGGER_VARIABLE},
 };
 
 /// A browser's query, on its way to the one thread that has the cluster. Each connection has at most one.
@@ -101,15 +102,13 @@ impl ByHand {
 
     /// Makes the steps that are saved in a file. Returns the last point.
     fn follow_file(&mut self, file: &Path, branch: BranchId) -> io::Result<PointId> {
-        let text = fs::read_to_string(file).map_err(|error| in_file(file, error.kind(), error))?;
+        let text = read_file(file, MAX_STEPS_FILE_MIB)?;
         let trace: Trace = text.parse().map_err(|error| in_file(file, ErrorKind::Other, error))?;
 
         // Other branches were saved by the same session.
         let Followed { last, result } =
             if branch == BranchId::FIRST { self.restart_with(&trace) } else { self.follow(&trace) };
-        result.map_err(|step| {
-            in_file(file, ErrorKind::Other, format!("this step is not possible then: {step}"))
-        })?;
+        result.map_err(|step| in_file(file, ErrorKind::Other, step))?;
         Ok(last)
     }
 
@@ -120,7 +119,8 @@ impl ByHand {
         port: u16,
         announce: impl FnOnce(&str),
     ) -> io::Result<()> {
-        let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, port))?;
+        let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, port))
+            .map_err(|error| io::Error::new(error.kind(), format!("port {port}: {error}")))?;
 
         // Other pages and other users of this machine do not know it.
         let token = format!("/{:016x}/", SysRng.try_next_u64()?);
@@ -223,8 +223,4 @@ fn file_of(steps: &Path, branch: BranchId) -> PathBuf {
 
     let name = steps.file_stem().unwrap_or_default().display();
     steps.with_file_name(format!("{name}-{}.txt", branch.0 + 1))
-}
-
-fn in_file(file: &Path, kind: ErrorKind, error: impl fmt::Display) -> io::Error {
-    io::Error::new(kind, format!("{}: {error}", file.display()))
 }

@@ -153,9 +153,9 @@ impl ByHand {
         let mut last = PointId::ROOT;
         let mut visited = vec![last];
 
-        let result = self.space.check_origin(trace).and_then(|()| {
-            for step in &trace.steps {
-                let choice = self.space.resolve(&self.tree[last].state, step)?;
+        let result = self.space.check_start(trace).and_then(|()| {
+            for position in 0..trace.steps.len() {
+                let choice = self.space.resolve(&self.tree[last].state, trace, position)?;
                 last = self.choose(last, choice);
                 visited.push(last);
             }

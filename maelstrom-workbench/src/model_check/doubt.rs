@@ -5,7 +5,6 @@ use std::fmt;
 use super::{StateSpace, participant::Failure, state_space::ImpossibleStep};
 use crate::{
     Value,
-    format_version::VersionError,
     trace::{Event, Trace},
     workload::Op,
 };
@@ -36,8 +35,8 @@ pub(crate) enum Doubt {
     MissingEvidence { reason: String, trace: Option<Box<Trace>> },
     /// The checker found none of the longest histories valid.
     NeverDecided,
-    /// A trace can't be read.
-    Version(VersionError),
+    /// A trace can't be read, or has a line that no run of this cluster can have.
+    Mistake(String),
     /// A trace can't be followed to its end.
     Diverged { at: ImpossibleStep, possible: Vec<Event> },
 }
@@ -104,9 +103,9 @@ impl fmt::Display for Doubt {
             Self::NeverDecided => out.write_str(
                 "the checker could not decide any of the longest histories. Does it need more `operations`?",
             ),
-            Self::Version(error) => error.fmt(out),
+            Self::Mistake(error) => out.write_str(error),
             Self::Diverged { at, possible } => {
-                write!(out, "this is not possible then: {at}\n  these are:")?;
+                write!(out, "{at}\n  these are:")?;
                 possible.iter().try_for_each(|step| write!(out, "\n    {step}"))
             }
         }

@@ -7,6 +7,7 @@ use super::{
 use crate::{
     checker::Verdict,
     harness::panics,
+    input::Writes,
     trace::{Step, Trace, Version},
 };
 
@@ -73,6 +74,7 @@ impl Replay {
         result.doubt = match self.follow(trace) {
             Ok(()) if self.space.histories.has_blocked_script => Some(Doubt::BlockedScenario),
             Ok(()) => Doubt::of_missing_evidence(&self.space, None),
+            Err(at) if at.is_mistake() => return self.refused(at),
             Err(at) => Some(Doubt::Diverged { at, possible: self.space.possible_events(&self.state) }),
         };
         result.depth = self.steps.len();
@@ -96,18 +98,30 @@ impl Replay {
         Replayed { result, bounds: space.setup.bounds, version: space.version, has_choices }
     }
 
+    fn refused(self, at: ImpossibleStep) -> Replayed {
+        let Self { space, steps, .. } = self;
+        let mut result = Exploration::unsupported(space.setup.name(), at);
+        result.depth = steps.len();
+
+        Replayed { result, bounds: space.setup.bounds, version: space.version, has_choices: true }
+    }
+
     fn follow(&mut self, trace: &Trace) -> Result<(), ImpossibleStep> {
         let Self { space, state, recording, steps } = self;
 
-        space.check_origin(trace)?;
+        space.check_start(trace)?;
         if let Err(violation) = space.check(state) {
             recording.add_violation(space, &violation);
             return Ok(());
         }
 
-        for step in &trace.steps {
-            let choice = space.resolve(state, step)?;
+        let mut writes = Writes::default();
+        for position in 0..trace.steps.len() {
+            let choice = space.resolve(state, trace, position)?;
             let transition = space.take(state, choice);
+            space
+                .check_request(&transition, &mut writes)
+                .map_err(|error| ImpossibleStep::of_request(trace, position, error))?;
 
             recording.add_transition(space, &transition);
             steps.push(transition.step);

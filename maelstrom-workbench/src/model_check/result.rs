@@ -6,7 +6,6 @@ use super::{Bounds, coverage::Coverage, doubt::Doubt, search::Audit};
 use crate::{
     Run,
     checker::{Verdict, format::count},
-    format_version::VersionError,
     results::Store,
     run_report::RunInfo,
     trace::{Trace, Version, reproduce},
@@ -128,9 +127,15 @@ impl Exploration {
         Self { name: name.to_owned(), mode: Mode::Replay, ..Self::default() }
     }
 
-    /// Returns the result of replaying a trace whose version is not supported.
-    pub(crate) fn unsupported(name: &str, error: VersionError) -> Self {
-        Self { doubt: Some(Doubt::Version(error)), ..Self::of_replay(name) }
+    /// Returns the result of replaying a trace that has a mistake, or a version that is not supported.
+    pub(crate) fn unsupported(name: &str, error: impl fmt::Display) -> Self {
+        Self { doubt: Some(Doubt::Mistake(error.to_string())), ..Self::of_replay(name) }
+    }
+
+    /// Returns the line and the cause, if a trace was not replayed because its text is wrong.
+    #[doc(hidden)]
+    pub fn mistake(&self) -> Option<&str> {
+        if let Some(Doubt::Mistake(error)) = &self.doubt { Some(error) } else { None }
     }
 
     /// Returns the verdict. It is unknown if the search is incomplete or lacks evidence, or if a trace can't

@@ -1,7 +1,11 @@
 //! One step of a nemesis: the beginning or the end of a fault, in histories and schedules.
 
 use super::{BlockedLinks, FaultKind, LinkFault, LinkFaultKind, PartitionKind};
-use crate::{Value, history::Operation};
+use crate::{
+    Value,
+    history::Operation,
+    input::{excerpt, listed},
+};
 
 /// The beginning or the end of a fault. Nodes are given by their indices.
 #[derive(Clone, Debug, PartialEq)]
@@ -120,10 +124,12 @@ impl Fault {
 
     /// Reads a fault of a schedule.
     pub(crate) fn from_details(name: &str, details: &Value, nodes: &[String]) -> Result<Self, String> {
-        let expected = |what: &str| format!("`{name}` needs {what}: {details}");
+        let expected = |what: &str| format!("`{name}` needs {what}: {}", excerpt(&details.to_string()));
         let number = |value: &Value| {
             let name = value.as_str().unwrap_or_default();
-            nodes.iter().position(|node| node == name).ok_or_else(|| format!("there is no node {value}"))
+            let unknown =
+                || format!("there is no node {}; there are {}", excerpt(&value.to_string()), listed(nodes));
+            nodes.iter().position(|node| node == name).ok_or_else(unknown)
         };
         let list = |value: &Value| -> Result<Vec<usize>, String> {
             value.as_list().ok_or_else(|| expected("a list of nodes"))?.iter().map(number).collect()
@@ -136,7 +142,13 @@ impl Fault {
             links.iter().map(of_receiver).collect::<Result<BlockedLinks, String>>()
         };
         let kind = FaultKind::ALL.into_iter().find(|kind| names(*kind).contains(&name));
-        let kind = kind.ok_or_else(|| format!("there is no fault `{name}`"))?;
+        let kind = kind.ok_or_else(|| {
+            format!(
+                "there is no fault `{}`; there are {}",
+                excerpt(name),
+                FaultKind::ALL.map(names).concat().join(", ")
+            )
+        })?;
         if name == names(kind)[1] {
             return Ok(Self::End(kind));
         }
@@ -160,13 +172,22 @@ impl Fault {
                 Self::SetClocks { ahead_ms: clocks.iter().map(ahead).collect::<Result<_, String>>()? }
             }
             FaultKind::Messages(kind) => {
-                let Some(Value::Float(probability)) = details.get("probability") else {
+                // `1` is an integer.
+                let Some(probability) = details.get("probability").and_then(|it| it.to_string().parse().ok())
+                else {
                     return Err(expected("a `probability`"));
                 };
                 let services = details.get("services") == Some(&true.into());
-                Self::StartLinkFault(LinkFault { kind, probability: *probability, services })
+                Self::StartLinkFault(LinkFault { kind, probability, services })
             }
         })
+    }
+}
+
+impl FaultKind {
+    /// The name of its beginning in histories and schedules.
+    pub(crate) fn start_name(self) -> &'static str {
+        names(self)[0]
     }
 }
 
@@ -222,12 +243,14 @@ mod tests {
     fn errors_in_faults_are_described() {
         let nodes = ["n0".to_owned()];
         let read = |name, text: &str| Fault::from_details(name, &text.parse().unwrap(), &nodes).unwrap_err();
-        assert_eq!(read("kill", r#"["n1"]"#), r#"there is no node "n1""#);
+        assert_eq!(read("kill", r#"["n1"]"#), r#"there is no node "n1"; there are n0"#);
         assert_eq!(read("kill", "3"), "`kill` needs a list of nodes: 3");
         assert_eq!(
             read("start-partition", r#"{"isolated":{}}"#),
             r#"`start-partition` needs a `kind`: {"isolated":{}}"#
         );
-        assert_eq!(read("explode", "null"), "there is no fault `explode`");
+        assert!(
+            read("explode", "null").starts_with("there is no fault `explode`; there are start-partition, ")
+        );
     }
 }

@@ -231,6 +231,12 @@ impl Nemesis {
         self
     }
 
+    /// The mean time between two of its steps.
+    #[doc(hidden)]
+    pub fn mean_interval(&self) -> Duration {
+        self.interval.unwrap_or(INTERVAL)
+    }
+
     /// Sets the interval, unless a shorter one was set.
     pub(crate) fn interval_at_most(self, mean: Duration) -> Self {
         self.interval(self.interval.map_or(mean, |set| set.min(mean)))

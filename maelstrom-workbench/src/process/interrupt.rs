@@ -72,6 +72,13 @@ impl Drop for Interrupt {
     }
 }
 
+/// Ends the current runs of processes as a hang-up does. Returns whether there are any.
+pub fn hang_up() -> bool {
+    let mut is_sent = false;
+    count_runs(|runs| is_sent = *runs > 0 && low_level::raise(SIGHUP).is_ok());
+    is_sent
+}
+
 /// Counts the current runs. Without any, signals end the program: their default handlers, once replaced, do not return.
 fn count_runs(change: impl FnOnce(&mut usize)) {
     static RUNS: Mutex<usize> = Mutex::new(0);

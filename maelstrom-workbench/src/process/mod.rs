@@ -17,6 +17,8 @@ use std::{
     process::Command,
 };
 
+#[doc(hidden)]
+pub use self::interrupt::hang_up;
 use self::{
     host::Host,
     interrupt::Interrupt,

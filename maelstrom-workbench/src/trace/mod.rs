@@ -5,8 +5,22 @@
 
 pub(crate) mod reproduce;
 mod text;
+mod typed;
 
 use std::time::Duration;
+
+use crate::input::InputError;
+
+/// The size of a file with steps, in MiB.
+pub const MAX_STEPS_FILE_MIB: u64 = 16;
+
+/// Reads steps, and writes them as a search does. For the fuzz target.
+///
+/// # Errors
+/// If a line is no step.
+pub fn rewrite_steps(text: &str) -> Result<String, InputError> {
+    Ok(text.parse::<Trace>()?.to_string())
+}
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Trace {
@@ -17,6 +31,16 @@ pub(crate) struct Trace {
     pub(crate) version: Option<Version>,
     pub(crate) steps: Vec<Step>,
     pub(crate) captions: Vec<Caption>,
+    pub(crate) lines: LineNumbers,
+}
+
+/// Where the parts of a trace are in the text from which it was read.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct LineNumbers {
+    pub(crate) origin: Option<usize>,
+    pub(crate) start_outcomes: Option<usize>,
+    /// Empty if the trace was not read.
+    pub(crate) steps: Vec<usize>,
 }
 
 /// The version of the format, which decides what nodes and services draw.
@@ -85,7 +109,7 @@ pub(crate) enum Event {
     Kill {
         node: String,
     },
-    /// A line that is no step. It is kept, so that a replay can say which steps are possible in its place.
+    /// A line of an edited counterexample that is no step. It is written as it is.
     Unrecognized(String),
 }
 

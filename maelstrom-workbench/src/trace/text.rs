@@ -2,10 +2,14 @@
 
 use std::{fmt, str::FromStr, time::Duration};
 
-use super::{Caption, Event, Fate, Label, Origin, Outcome, Sample, Settings, Step, Trace, Version};
+use super::{
+    Caption, Event, Fate, Label, Origin, Outcome, Sample, Settings, Step, Trace, Version,
+    typed::{canonical_body, split_at_arrow, with_plain_spaces, without_number},
+};
 use crate::{
     checker::format::count,
-    format_version::{self, Format, VersionError, version_in_comment},
+    format_version::{self, Format, version_in_comment},
+    input::{InputError, excerpt, is_invisible, numbered_lines, without_colours},
 };
 
 const ENUMERATED: &str = "the clients choose their operations";
@@ -13,33 +17,109 @@ const REMOTE_CLIENTS: &str = "the messages of clients take time";
 const SYNCHRONIZED_CLOCKS: &str = "all nodes share one clock";
 const START_OUTCOMES: &str = "the nodes start with outcomes ";
 
-impl Trace {
-    /// Parses lines, with or without the numbers that a printed counterexample has.
-    pub(crate) fn from_lines<'l>(lines: impl IntoIterator<Item = &'l str>) -> Self {
-        let mut trace = Self::default();
+const MAX_STEPS: usize = 100_000;
+/// The number of operations in a sample of client scripts. A search draws far fewer.
+const MAX_SAMPLED_OPERATIONS: usize = 1_000;
 
-        for line in lines {
-            let line = without_number(line.trim());
-            let is_header = trace.steps.is_empty();
-            if line.is_empty() || is_header && trace.settings.parse_line(line) {
-                continue;
+/// Reads a trace line by line.
+#[derive(Default)]
+struct Reader {
+    trace: Trace,
+    /// Whether the last step had a number, as in a printed counterexample.
+    is_numbered: bool,
+    /// Whether the text that is printed below a counterexample has begun.
+    is_below_steps: bool,
+}
+
+impl Reader {
+    fn read(&mut self, number: usize, line: &str) -> Result<(), String> {
+        let line = without_colours(line);
+        let line = line.trim_matches(|c: char| c.is_whitespace() || is_invisible(c));
+        if let Some(comment) = without_number(line).strip_prefix('#') {
+            return self.read_comment(line, comment);
+        }
+
+        let numbered = with_plain_spaces(line);
+        let line = without_number(&numbered);
+        if line.is_empty() || self.read_header(number, line)? {
+            return Ok(());
+        }
+
+        // A counterexample can be pasted with the sentences around it.
+        let is_numbered = line.len() < numbered.len();
+        self.is_below_steps |= self.is_numbered && line.starts_with("so ");
+        let is_heading = line.starts_with("the ") && line.contains(" test fails in this order of ");
+        if is_heading && self.trace.steps.is_empty() || self.is_below_steps && !is_numbered {
+            return Ok(());
+        }
+
+        let step = Step::parse(line)?;
+        if !step.survives_writing() {
+            return Err(format!("`{}` is ambiguous; check its names and its type", excerpt(line)));
+        }
+
+        self.trace.steps.push(step);
+        self.trace.lines.steps.push(number);
+        self.is_numbered = is_numbered;
+        Ok(())
+    }
+
+    fn read_comment(&mut self, line: &str, comment: &str) -> Result<(), String> {
+        let Some(found) = version_in_comment(line) else {
+            self.trace.add_comment(comment);
+            return Ok(());
+        };
+
+        Format::Steps.check(&excerpt(found)).map_err(|error| error.to_string())?;
+        let version = if found.parse() == Ok(1) { Version::Released } else { Version::Current };
+
+        match self.trace.version.replace(version) {
+            Some(earlier) if earlier != version => Err("an earlier line names another version".to_owned()),
+            _ => Ok(()),
+        }
+    }
+
+    /// Reads a line that says how the cluster is set up. Returns whether it is one.
+    fn read_header(&mut self, number: usize, line: &str) -> Result<bool, String> {
+        let Trace { origin, settings, steps, lines, .. } = &mut self.trace;
+
+        let earlier = if let Some(found) = Origin::parse(line) {
+            if matches!(found, Origin::Sample(sample) if sample.operations > MAX_SAMPLED_OPERATIONS) {
+                return Err(format!(
+                    "the load has more operations than the limit of {MAX_SAMPLED_OPERATIONS}"
+                ));
             }
+            *origin = Some(found);
+            lines.origin.replace(number)
+        } else if !settings.parse_line(line) {
+            return Ok(false);
+        } else if line.starts_with(START_OUTCOMES) {
+            lines.start_outcomes.replace(number)
+        } else {
+            None
+        };
 
-            if let Some(version) = version_in_comment(line) {
-                trace.version =
-                    Some(if version.parse() == Ok(1) { Version::Released } else { Version::Current });
-            } else if let Some(comment) = line.strip_prefix('#') {
-                trace.add_comment(comment);
-            } else if is_header
-                && trace.origin.is_none()
-                && let Some(origin) = Origin::parse(line)
-            {
-                trace.origin = Some(origin);
-            } else {
-                trace.steps.push(Step::parse(line));
+        match earlier {
+            Some(earlier) => Err(format!("line {earlier} already says how the trace begins")),
+            None if steps.is_empty() => Ok(true),
+            None => Err(format!("`{}` has to come before the first step", excerpt(line))),
+        }
+    }
+}
+
+impl Trace {
+    /// Parses the lines of a counterexample. Those that are no steps are kept as they are.
+    pub(crate) fn from_lines<'l>(lines: impl IntoIterator<Item = &'l str>) -> Self {
+        let mut reader = Reader::default();
+
+        for (number, line) in (1..).zip(lines) {
+            if reader.read(number, line).is_err() {
+                let event = Event::Unrecognized(without_number(line.trim()).to_owned());
+                reader.trace.steps.push(Step { event, outcome: Outcome::FIRST });
+                reader.trace.lines.steps.push(number);
             }
         }
-        trace
+        reader.trace
     }
 
     /// Returns the contents of its file, which begins with the version of the format.
@@ -66,11 +146,27 @@ impl Trace {
 }
 
 impl FromStr for Trace {
-    type Err = VersionError;
+    type Err = InputError;
 
-    fn from_str(text: &str) -> Result<Self, VersionError> {
-        Format::Steps.check_text(text)?;
-        Ok(Self::from_lines(format_version::lines(text)))
+    fn from_str(text: &str) -> Result<Self, InputError> {
+        let mut reader = Reader::default();
+
+        // The version comes first, wherever it stands: a newer file need not parse.
+        for (line, text) in numbered_lines(text).filter(|(_, text)| version_in_comment(text).is_some()) {
+            reader.read(line, text).map_err(|cause| InputError { line, cause })?;
+        }
+
+        for (line, text) in numbered_lines(text) {
+            reader.read(line, text).map_err(|cause| InputError { line, cause })?;
+
+            if reader.trace.steps.len() > MAX_STEPS {
+                return Err(InputError {
+                    line,
+                    cause: format!("there are more steps than the limit of {MAX_STEPS}"),
+                });
+            }
+        }
+        Ok(reader.trace)
     }
 }
 
@@ -151,6 +247,10 @@ impl Origin {
 
         let (run, rest) = between(line, "the ", " ns")?.split_once(" of seed ")?;
         let (seed, until) = rest.split_once(" is left after ")?;
+        if !matches!(run, "run" | "varied run") {
+            return None;
+        }
+
         Some(Self::TimedRun {
             seed: seed.parse().ok()?,
             is_varied: run == "varied run",
@@ -175,12 +275,26 @@ impl fmt::Display for Origin {
 }
 
 impl Step {
-    fn parse(line: &str) -> Self {
-        let with_outcome = line.strip_suffix(')').and_then(|line| line.rsplit_once(" (outcome "));
-        let with_outcome = with_outcome.and_then(|(event, number)| Some((event, Outcome::parse(number)?)));
-        let (event, outcome) = with_outcome.unwrap_or((line, Outcome::FIRST));
+    /// Whether it is read as the same step once it is written, as the debugger does with each file that it opens.
+    fn survives_writing(&self) -> bool {
+        let written = with_plain_spaces(&self.to_string());
 
-        Self { event: Event::parse(event).unwrap_or_else(|| Event::Unrecognized(event.to_owned())), outcome }
+        !written.starts_with('#')
+            && !written.contains(['\n', '\r', '\u{1b}'])
+            && Self::parse(without_number(&written)).as_ref() == Ok(self)
+    }
+
+    fn parse(line: &str) -> Result<Self, String> {
+        let with_outcome = line.strip_suffix(')').and_then(|line| line.rsplit_once(" (outcome "));
+
+        // Without a number at its end, the text is within the fields of a message.
+        let Some((event, number)) = with_outcome.filter(|(_, number)| !number.contains('"')) else {
+            return Ok(Self { event: Event::parse(line)?, outcome: Outcome::FIRST });
+        };
+
+        let wrong =
+            || format!("an outcome is a number from 1 to {}, not `{}`", Outcome::MAX_COUNT, excerpt(number));
+        Ok(Self { event: Event::parse(event)?, outcome: Outcome::parse(number).ok_or_else(wrong)? })
     }
 }
 
@@ -194,29 +308,33 @@ impl fmt::Display for Step {
 }
 
 impl Event {
-    fn parse(line: &str) -> Option<Self> {
+    fn parse(line: &str) -> Result<Self, String> {
         if let Some(node) = between(line, "only the next timer of ", " fires") {
-            return Some(Self::NextTimer { node: node.to_owned() });
+            return Ok(Self::NextTimer { node: node.to_owned() });
         }
         if let Some(node) = between(line, "a timer of ", " fires") {
-            return Some(Self::Timer { node: node.to_owned() });
+            return Ok(Self::Timer { node: node.to_owned() });
         }
         if let Some(node) = line.strip_suffix(" is killed, and restarts") {
-            return Some(Self::Kill { node: node.to_owned() });
+            return Ok(Self::Kill { node: node.to_owned() });
         }
 
         let mut line = line;
         let mut skip = 0;
-        if let Some(numbered) = line.strip_suffix(" of those in flight)") {
-            let (message, number) = numbered.rsplit_once(" (number ")?;
+        if let Some(numbered) = line.strip_suffix(" of those in flight)")
+            && let Some((message, number)) = numbered.rsplit_once(" (number ")
+        {
+            let position = number.parse::<usize>().ok().and_then(|number| number.checked_sub(1));
             line = message;
-            skip = number.parse::<usize>().ok()?.checked_sub(1)?;
+            skip =
+                position.ok_or_else(|| format!("messages are numbered from 1, not `{}`", excerpt(number)))?;
         }
 
-        [Fate::Duplicated, Fate::Lost, Fate::Delivered].into_iter().find_map(|fate| {
-            let label = Label::parse(line.strip_suffix(fate.suffix())?)?;
-            Some(Self::Message { label, fate, skip })
-        })
+        let with_fate = [Fate::Duplicated, Fate::Lost]
+            .into_iter()
+            .find_map(|fate| Some((line.strip_suffix(fate.suffix())?, fate)));
+        let (message, fate) = with_fate.unwrap_or((line, Fate::Delivered));
+        Ok(Self::Message { label: Label::parse(message)?, fate, skip })
     }
 }
 
@@ -246,17 +364,28 @@ impl Fate {
 }
 
 impl Label {
-    fn parse(text: &str) -> Option<Self> {
-        let (addresses, body) = text.split_once(": ")?;
-        let (src, dest) = addresses.split_once(" → ")?;
-        let (kind, fields) = body.split_at(body.find(" {").unwrap_or(body.len()));
+    fn parse(text: &str) -> Result<Self, String> {
+        let (head, fields) = text.split_at(text.find('{').unwrap_or(text.len()));
 
-        Some(Self {
-            src: src.to_owned(),
-            dest: dest.to_owned(),
-            kind: kind.trim_end().to_owned(),
-            fields: fields.strip_prefix(' ').map(str::to_owned),
-        })
+        // The name of a node may contain a colon.
+        let parts = split_at_arrow(head).and_then(|(src, rest)| {
+            let (dest, kind) = rest.split_once(": ").or_else(|| rest.rsplit_once(':'))?;
+            Some([src, dest, kind].map(str::trim))
+        });
+        let is_whole = |[src, dest, kind]: &[&str; 3]| {
+            !(src.is_empty() || dest.is_empty() || kind.is_empty() && fields.is_empty())
+        };
+        let Some([src, dest, kind]) = parts.filter(is_whole) else {
+            return Err(format!(
+                "`{}` is no step; steps look like `n0 -> n1: TYPE {{FIELDS}}`, `n0 -> n1: TYPE is lost`, \
+                 `a timer of n0 fires` and `n0 is killed, and restarts`",
+                excerpt(text)
+            ));
+        };
+
+        let (kind, fields) =
+            if fields.is_empty() { (kind.to_owned(), None) } else { canonical_body(kind, fields)? };
+        Ok(Self { src: src.to_owned(), dest: dest.to_owned(), kind, fields })
     }
 }
 
@@ -270,13 +399,6 @@ impl fmt::Display for Label {
 
 fn between<'t>(text: &'t str, prefix: &str, suffix: &str) -> Option<&'t str> {
     text.strip_prefix(prefix)?.strip_suffix(suffix)
-}
-
-fn without_number(line: &str) -> &str {
-    match line.split_once(". ") {
-        Some((number, rest)) if number.bytes().all(|byte| byte.is_ascii_digit()) => rest,
-        _ => line,
-    }
 }
 
 #[cfg(test)]
@@ -317,6 +439,75 @@ n1 is killed, and restarts
                 );
             }
         }
+    }
+
+    #[test]
+    fn a_step_is_read_however_it_is_typed() {
+        let written = "n0 → n1: gossip {\"a\":[1,2],\"b\":\"x \u{a0} ->\"} is lost\n";
+
+        for typed in [
+            "n0 -> n1: gossip {\"a\": [1, 2], \"b\": \"x \u{a0} ->\"} is lost",
+            "n0->n1:gossip{ \"b\" : \"x \u{a0} ->\", \"a\" : [ 1 , 2 ] }  is  lost",
+            "\u{feff}1) n0 –> n1 : gossip\t{\"a\":[1,2],\"b\":\"x \\u00a0 ->\"} is lost\r\n",
+            "\u{a0}1.\u{a0}n0\u{a0}→\u{a0}n1:\u{a0}gossip\u{200b} {\"a\":\u{a0}[1,2],\"b\":\"x \u{a0} ->\"}\u{a0}is lost",
+            "\u{1b}[1;32mn0\u{1b}[0m --> n1: gossip {\"a\":[1,2],\"b\":\"x \u{a0} ->\"} is lost\u{1b}[m\u{1b}[K",
+            "n0 => n1: {\"type\":\"gossip\",\"msg_id\":3,\"a\":[1,2],\"b\":\"x \u{a0} ->\"} is lost",
+            "the echo test fails in this order of 1 step:\n 1. n0 → n1: gossip {\"a\":[1,2],\"b\":\"x \u{a0} ->\"} is lost\n \
+             so it is lost\n 7 states were searched",
+        ] {
+            assert_eq!(
+                typed.parse::<Trace>().map(|trace| trace.to_string()).as_deref(),
+                Ok(written),
+                "{typed}"
+            );
+        }
+    }
+
+    #[test]
+    fn a_mistake_is_named_with_its_line() {
+        let errors = [
+            "n0 sleeps",
+            "n0 → n1 ping",
+            "n0 → n1: ping {“a”:1}",
+            "n0 → n1: ping {'a':1}",
+            "n0 → n1: ping {\"a\":1",
+            "n0 → n1: ping {\"a\":1} is lots",
+            "n0 → n1: ping {\"a\":{\"b\":1,\"b\":2}}",
+            "n0 → n1: ping {\"type\":\"pong\"}",
+            "n0 → n1: {\"msg_id\":1}",
+            "n0 → n1: {\"type\":\"ping \"}",
+            "n0 → n1: ping (outcome 0)",
+            "n0 → n1: ping (number 0 of those in flight)",
+            "all nodes share one clock",
+            "the load has 1 operation, of draw 5",
+            "the load has 99999999999 operations, of draw 5",
+            "# format-version: 1",
+        ]
+        .map(|line| {
+            let text = format!(
+                "# format-version: 2\r\nthe clients choose their operations\r\nc0 → n0: read\r\n{line}"
+            );
+            format!("{}\n", text.parse::<Trace>().unwrap_err())
+        });
+
+        expect_test::expect![[r#"
+            line 4: `n0 sleeps` is no step; steps look like `n0 -> n1: TYPE {FIELDS}`, `n0 -> n1: TYPE is lost`, `a timer of n0 fires` and `n0 is killed, and restarts`
+            line 4: `n0 → n1 ping` is no step; steps look like `n0 -> n1: TYPE {FIELDS}`, `n0 -> n1: TYPE is lost`, `a timer of n0 fires` and `n0 is killed, and restarts`
+            line 4: in the fields of the message: a typographic quote (U+201C) is not JSON, at `“a”:1}`
+            line 4: in the fields of the message: JSON has double quotes, not single ones, at `'a':1}`
+            line 4: in the fields of the message: the JSON ends too early: it is cut off, or lacks a closing bracket or quote
+            line 4: in the fields of the message: trailing characters, at `is lots`
+            line 4: in the fields of the message: `b` is given twice
+            line 4: the message has two types, `ping` and "pong"
+            line 4: `n0 → n1: {"msg_id":1}` is ambiguous; check its names and its type
+            line 4: `n0 → n1: {"type":"ping "}` is ambiguous; check its names and its type
+            line 4: an outcome is a number from 1 to 65534, not `0`
+            line 4: messages are numbered from 1, not `0`
+            line 4: `all nodes share one clock` has to come before the first step
+            line 4: line 2 already says how the trace begins
+            line 4: the load has more operations than the limit of 1000
+            line 4: an earlier line names another version
+        "#]].assert_eq(&errors.concat());
     }
 
     #[test]

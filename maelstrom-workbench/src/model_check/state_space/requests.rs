@@ -2,14 +2,17 @@
 
 use std::{error::Error, fmt};
 
-use super::{Action, State, StateSpace};
+use maelstrom::ErrorCode;
+
+use super::{Action, State, StateSpace, Transition};
 use crate::{
     Value,
-    harness::reply::type_of,
+    harness::reply::{ErrorReply, type_of},
+    input::{Writes, check_operation, excerpt, listed},
     model_check::{
         Address, Oracle,
         examples::Examples,
-        messages::{Body, Role},
+        messages::{Body, Message, Role},
     },
     workload::Op,
 };
@@ -23,7 +26,13 @@ pub(crate) enum RequestError {
     NotAnObject,
     UnknownNode(String),
     NoIdleClient,
-    UnknownOperation { workload: &'static str },
+    /// The workload has requests of this type, such as the example, but not with these fields.
+    UnknownOperation {
+        workload: &'static str,
+        example: String,
+    },
+    /// It is none of the workload's, for this reason.
+    Foreign(String),
 }
 
 impl StateSpace {
@@ -38,6 +47,48 @@ impl StateSpace {
         let sender = self.histories.sender(state.history, idle.ok_or(RequestError::NoIdleClient)?, node);
 
         Ok(Action::Request(self.messages.request(sender, body, op.as_ref(), Role::First)))
+    }
+
+    /// Checks a step that was made. `writes` has those of the steps before it. The debugger lets a person try such
+    /// requests, but a verdict must not rest on them.
+    pub(crate) fn check_request(
+        &self,
+        transition: &Transition,
+        writes: &mut Writes,
+    ) -> Result<(), RequestError> {
+        let Action::Request(request) = transition.choice.action else { return Ok(()) };
+        let request = self.messages.get(request);
+        let workload = self.setup.name();
+
+        if let Some(op) = &request.op {
+            return writes.add(workload, &op.value).map_err(RequestError::Foreign);
+        }
+        if matches!(self.setup.oracle, Oracle::Calls { .. }) || request.role != Role::First {
+            return Ok(());
+        }
+
+        // The request is no operation, so only the node can say whether it means anything.
+        let mut sent = transition.sent.iter().map(|id| self.messages.get(*id));
+        let reply = sent.find(|message| message.is_reply_to(request)).map(Message::body).unwrap_or_default();
+        let cause = match ErrorReply::of(&reply) {
+            Some(ErrorReply { code: ErrorCode::NotSupported, .. })
+                if !self.examples().has_type_of(&request.body()) =>
+            {
+                let types: Vec<String> = self.examples().by_type().into_keys().collect();
+                format!(
+                    "neither the node nor the {workload} workload knows this type; try {}",
+                    listed(&types)
+                )
+            }
+            Some(ErrorReply { code: ErrorCode::MalformedRequest, text }) => {
+                format!(
+                    "it is no operation of the workload, and the node can't read it: {}",
+                    excerpt(&text.to_string())
+                )
+            }
+            _ => return Ok(()),
+        };
+        Err(RequestError::Foreign(cause))
     }
 
     /// Returns a request of each type as JSON: one that was sent, or else one from the generator.
@@ -66,6 +117,8 @@ impl StateSpace {
         let request = Value::from(serde_json::Value::Object(body));
         let workload = self.setup.workload();
         if let Some(op) = workload.operation_of(&request) {
+            check_operation(workload.name(), &op.f, &op.value).map_err(RequestError::Foreign)?;
+            check_fields(&request, &workload.request(&op).to_map())?;
             return Ok(Some(op));
         }
 
@@ -77,7 +130,11 @@ impl StateSpace {
         match self.examples().operation_of(workload, &request) {
             Some(op) => Ok(Some(op)),
             None if self.examples().has_type_of(&request) => {
-                Err(RequestError::UnknownOperation { workload: workload.name() })
+                let example = self.examples().by_type().remove(type_of(&request).unwrap_or_default());
+                Err(RequestError::UnknownOperation {
+                    workload: workload.name(),
+                    example: example.unwrap_or_default(),
+                })
             }
             // A message that only the node knows.
             None => Ok(None),
@@ -92,17 +149,31 @@ impl StateSpace {
     }
 }
 
+/// Refuses a field that the workload's own request lacks: the node might use it, but the checker would not.
+fn check_fields(request: &Value, own: &Body) -> Result<(), RequestError> {
+    let Value::Object(fields) = request else { return Ok(()) };
+
+    match fields.keys().find(|name| !own.contains_key(*name)) {
+        Some(name) => {
+            Err(RequestError::Foreign(format!("the workload's request has no field `{}`", excerpt(name))))
+        }
+        None => Ok(()),
+    }
+}
+
 impl fmt::Display for RequestError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::NotAnObject => f.write_str("a request is a JSON object"),
-            Self::UnknownNode(node) => write!(f, "there is no node {node}"),
+            Self::UnknownNode(node) => write!(f, "there is no node {}", excerpt(node)),
             Self::NoIdleClient => f.write_str("all clients wait for a reply"),
-            Self::UnknownOperation { workload } => write!(
+            Self::UnknownOperation { workload, example } => write!(
                 f,
-                "no operation of the {workload} workload is known for this request: check its fields, or \
-                 implement `Workload::operation_of` if the workload is your own"
+                "no operation of the {workload} workload is known for this request: compare its fields with \
+                 {}, or implement `Workload::operation_of` if the workload is your own",
+                excerpt(example)
             ),
+            Self::Foreign(cause) => f.write_str(cause),
         }
     }
 }

@@ -4,11 +4,12 @@ use std::{error::Error, fmt, mem::discriminant};
 
 use super::{Action, Choice, RequestError, State, StateSpace};
 use crate::{
+    input::{excerpt, listed},
     model_check::{
         Address, bounds::ClientPlacement, hashing::Digest, ids::MessageId, messages::Body,
         violation::Violation,
     },
-    trace::{Event, Fate, Label, Origin, Outcome, Settings, Step, Trace},
+    trace::{Event, Fate, Label, Outcome, Settings, Step, Trace},
 };
 
 /// A choice that was made, with all that a trace and a report say about it.
@@ -24,12 +25,20 @@ pub(crate) struct Transition {
 
 /// The line at which a trace can't be followed.
 #[derive(Clone, Debug)]
-pub(crate) enum ImpossibleStep {
-    /// The cluster was set up in another way.
-    Origin(Origin),
-    /// No such message is in flight, no such timer is set, or the line is no step.
-    NotEnabled(Box<Step>),
-    Request(Box<Step>, RequestError),
+pub(crate) struct ImpossibleStep {
+    /// `None` if the trace was not read from a text.
+    line: Option<usize>,
+    text: String,
+    obstacle: Obstacle,
+}
+
+#[derive(Clone, Debug)]
+enum Obstacle {
+    /// The cluster was set up in another way, no such message is in flight, or no such timer is set.
+    NotEnabled,
+    /// No state of this cluster has such a step, for this reason.
+    Mistake(String),
+    Request(RequestError),
 }
 
 impl StateSpace {
@@ -99,16 +108,38 @@ impl StateSpace {
         distinct
     }
 
-    /// Checks that a trace can begin in the initial state.
-    pub(crate) fn check_origin(&self, trace: &Trace) -> Result<(), ImpossibleStep> {
-        match trace.origin {
-            Some(origin) if trace.origin != self.origin => Err(ImpossibleStep::Origin(origin)),
-            _ => Ok(()),
+    /// Checks that a trace can begin in the initial state, and names only participants that exist.
+    pub(crate) fn check_start(&self, trace: &Trace) -> Result<(), ImpossibleStep> {
+        if let Some(origin) = trace.origin.filter(|_| trace.origin != self.origin) {
+            let text = origin.to_string();
+            return Err(ImpossibleStep { line: trace.lines.origin, text, obstacle: Obstacle::NotEnabled });
         }
+
+        let nodes = self.setup.nodes();
+        let outcomes = trace.settings.start_outcomes.len();
+        if outcomes > nodes.len() {
+            let text = format!("{outcomes} nodes start");
+            let obstacle = Obstacle::Mistake(format!("there are {}", listed(nodes)));
+            return Err(ImpossibleStep { line: trace.lines.start_outcomes, text, obstacle });
+        }
+
+        for (position, step) in trace.steps.iter().enumerate() {
+            if let Some(name) = self.unknown_name(&step.event) {
+                let cause = format!("there is no node `{}`; there are {}", excerpt(name), listed(nodes));
+                return Err(ImpossibleStep::new(trace, position, Obstacle::Mistake(cause)));
+            }
+        }
+        Ok(())
     }
 
-    /// Returns the choice that a step names: one of those in this state, or else a new request.
-    pub(crate) fn resolve(&mut self, state: &State, step: &Step) -> Result<Choice, ImpossibleStep> {
+    /// Returns the choice that a step of a trace names: one of those in this state, or else a new request.
+    pub(crate) fn resolve(
+        &mut self,
+        state: &State,
+        trace: &Trace,
+        position: usize,
+    ) -> Result<Choice, ImpossibleStep> {
+        let step = &trace.steps[position];
         let actions = self.actions(state);
         let label = if let Event::Message { label, .. } = &step.event { Some(label) } else { None };
 
@@ -123,11 +154,24 @@ impl StateSpace {
             {
                 self.body_of(label)
                     .and_then(|body| self.request(state, &label.dest, body))
-                    .map_err(|error| ImpossibleStep::Request(step.clone().into(), error))?
+                    .map_err(|error| ImpossibleStep::of_request(trace, position, error))?
             }
-            (None, _) => return Err(ImpossibleStep::NotEnabled(step.clone().into())),
+            (None, _) => return Err(ImpossibleStep::new(trace, position, Obstacle::NotEnabled)),
         };
         Ok(Choice { action, outcome: step.outcome })
+    }
+
+    fn unknown_name<'e>(&self, event: &'e Event) -> Option<&'e str> {
+        match event {
+            Event::Message { label: Label { src, dest, .. }, .. } => {
+                let is_known = |name: &str| name.starts_with('c') || self.messages.address(name).is_some();
+                [src.as_str(), dest].into_iter().find(|name| !is_known(name))
+            }
+            Event::Timer { node } | Event::NextTimer { node } | Event::Kill { node } => {
+                (!self.setup.nodes().contains(node)).then_some(node)
+            }
+            Event::Unrecognized(_) => None,
+        }
     }
 
     pub(crate) fn label_of(&self, action: Action) -> Option<&Label> {
@@ -170,12 +214,36 @@ impl StateSpace {
     }
 }
 
+impl ImpossibleStep {
+    fn new(trace: &Trace, position: usize, obstacle: Obstacle) -> Self {
+        Self {
+            line: trace.lines.steps.get(position).copied(),
+            text: trace.steps[position].to_string(),
+            obstacle,
+        }
+    }
+
+    pub(crate) fn of_request(trace: &Trace, position: usize, error: RequestError) -> Self {
+        Self::new(trace, position, Obstacle::Request(error))
+    }
+
+    /// Whether the line is wrong whatever the nodes have done before it.
+    pub(crate) fn is_mistake(&self) -> bool {
+        !matches!(self.obstacle, Obstacle::NotEnabled | Obstacle::Request(RequestError::NoIdleClient))
+    }
+}
+
 impl fmt::Display for ImpossibleStep {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Origin(origin) => origin.fmt(f),
-            Self::NotEnabled(step) => step.fmt(f),
-            Self::Request(step, error) => write!(f, "{step} ({error})"),
+        if let Some(line) = self.line {
+            write!(f, "line {line}: ")?;
+        }
+
+        let text = excerpt(&self.text);
+        match &self.obstacle {
+            Obstacle::NotEnabled => write!(f, "this is not possible then: {text}"),
+            Obstacle::Mistake(cause) => write!(f, "this is not possible then: {text} ({cause})"),
+            Obstacle::Request(error) => write!(f, "this is not possible then: {text} ({error})"),
         }
     }
 }

@@ -1,9 +1,12 @@
 //! Schedules: the operations and faults of a run as data, which can be saved, edited and replayed.
 
+mod read;
+mod replay;
+
 use std::{fmt, io, str::FromStr, time::Duration};
 
-use serde::Deserialize;
-
+use self::read::Parsed;
+pub use self::replay::ScheduleReplay;
 use crate::{
     Value,
     format_version::{self, Format},
@@ -148,11 +151,12 @@ impl FromStr for Schedule {
     type Err = ParseScheduleError;
 
     fn from_str(text: &str) -> Result<Self, ParseScheduleError> {
-        parse(text).map_err(ParseScheduleError)
+        let parsed = Parsed::new(text, usize::MAX).map_err(|error| ParseScheduleError(error.to_string()))?;
+        Ok(parsed.schedule)
     }
 }
 
-/// The text is not a schedule.
+/// The text is not a schedule. The message has the line and the cause.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ParseScheduleError(String);
 
@@ -164,67 +168,9 @@ impl fmt::Display for ParseScheduleError {
 
 impl std::error::Error for ParseScheduleError {}
 
-#[derive(Deserialize)]
-struct File {
-    seed: u64,
-    nodes: Vec<String>,
-    concurrency: usize,
-    steps: Vec<Entry>,
-}
-
-#[derive(Deserialize)]
-struct Entry {
-    #[serde(with = "crate::history::nanos")]
-    time: Duration,
-    fault: Option<String>,
-    worker: Option<usize>,
-    f: Option<String>,
-    #[serde(default)]
-    value: Value,
-}
-
-fn parse(text: &str) -> Result<Schedule, String> {
-    Format::Schedule.check_json(text).map_err(|error| error.to_string())?;
-
-    let File { seed, nodes, concurrency, steps } =
-        serde_json::from_str(format_version::without_bom(text)).map_err(|error| error.to_string())?;
-    let action = |Entry { fault, worker, f, value, .. }| match (fault, worker, f) {
-        (Some(fault), ..) => Fault::from_details(&fault, &value, &nodes).map(Scheduled::Fault),
-        (None, Some(worker), Some(f)) if worker < concurrency => {
-            Ok(Scheduled::Op { worker, op: Op { f: f.into(), value, is_final: false } })
-        }
-        _ => Err("needs a `fault`, or an `f` with a `worker` less than the concurrency".to_owned()),
-    };
-    let step = |(k, entry): (usize, Entry)| {
-        let time = entry.time;
-        let action = action(entry).map_err(|error| format!("step {}: {error}", k + 1))?;
-        Ok(Step { time, action })
-    };
-    let steps = steps.into_iter().enumerate().map(step).collect::<Result<_, String>>()?;
-    Ok(Schedule { seed, nodes, concurrency, steps })
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn an_error_in_a_schedule_is_reported_with_its_step() {
-        let read = |steps: &str| {
-            format!(r#"{{"seed": 1, "nodes": ["n0"], "concurrency": 1, "steps": [{steps}]}}"#)
-                .parse::<Schedule>()
-                .unwrap_err()
-                .to_string()
-        };
-        assert!(
-            read(r#"{"time": 0, "f": "x"}"#)
-                .starts_with("step 1: needs a `fault`, or an `f` with a `worker`")
-        );
-        assert!(read(r#"{"time": 0, "f": "x", "worker": 1}"#).contains("less than the concurrency"));
-        assert!(read(r#"{"f": "x", "worker": 0}"#).contains("missing field `time` at line 1 column "));
-        assert!(read(r#"{"time": 1, "fault": "kill", "value": ["n7"]}"#).contains(r#"no node "n7""#));
-        assert!("{}".parse::<Schedule>().unwrap_err().to_string().contains("missing field"));
-    }
 
     #[test]
     fn a_schedule_without_steps_is_read_back() {

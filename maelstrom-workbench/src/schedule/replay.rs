@@ -1,0 +1,147 @@
+//! Whether a test can replay a schedule as it is written.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    time::Duration,
+};
+
+use maelstrom_check::checker::format::count;
+
+use super::{
+    Schedule, Scheduled,
+    read::{Parsed, in_step},
+};
+use crate::{
+    Value,
+    input::{InputError, Json, Writes, check_operation, excerpt, listed},
+    nemesis::{Fault, FaultKind},
+};
+
+const MAX_STEPS: usize = 1_000_000;
+/// Ten years.
+const MAX_CLOCK_OFFSET_MS: u64 = 10 * 365 * 24 * 60 * 60 * 1000;
+
+/// The options of a test that is to replay a schedule.
+#[derive(Clone, Copy, Debug)]
+pub struct ScheduleReplay<'a> {
+    /// The workload's name.
+    pub workload: &'a str,
+    /// The nodes' names.
+    pub nodes: &'a [String],
+    /// The number of clients.
+    pub concurrency: usize,
+    /// The length of the main phase.
+    pub time_limit: Duration,
+    /// Whether the test runs in virtual time.
+    pub is_simulated: bool,
+}
+
+/// The faults that have begun and not ended, with the nodes that are killed or paused.
+#[derive(Default)]
+struct ActiveFaults(BTreeMap<&'static str, BTreeSet<usize>>);
+
+impl ScheduleReplay<'_> {
+    /// Parses a schedule. Also returns warnings about the parts of it that have no effect.
+    ///
+    /// # Errors
+    /// If it is malformed, contradicts itself, or is for another test.
+    pub fn read(&self, text: &str) -> Result<(Schedule, Vec<InputError>), InputError> {
+        let Parsed { schedule, nodes, concurrency, steps, mut warnings } = Parsed::new(text, MAX_STEPS)?;
+
+        if schedule.nodes != self.nodes {
+            let (theirs, ours) = (listed(&schedule.nodes), listed(self.nodes));
+            return Err(nodes.error(format_args!("it is for the nodes {theirs}, but the test has {ours}")));
+        }
+        if schedule.concurrency != self.concurrency {
+            let (theirs, ours) = (schedule.concurrency, self.concurrency);
+            return Err(
+                concurrency.error(format_args!("it is for --concurrency {theirs}, but the test has {ours}"))
+            );
+        }
+
+        // A run sorts the steps, too.
+        let mut order: Vec<usize> = (0..steps.len()).collect();
+        order.sort_by_key(|index| schedule.steps[*index].time);
+
+        let mut faults = ActiveFaults::default();
+        let mut writes = Writes::default();
+        for &index in &order {
+            let checked = match &schedule.steps[index].action {
+                Scheduled::Op { op, .. } => check_operation(self.workload, &op.f, &op.value)
+                    .and_then(|()| writes.add(self.workload, &op.value)),
+                Scheduled::Fault(fault) => self.check_fault(fault, steps[index], &mut faults),
+            };
+            checked.map_err(|cause| in_step(index, steps[index].error(cause)))?;
+        }
+
+        let late = &order[order.partition_point(|index| schedule.steps[*index].time < self.time_limit)..];
+        if let Some(first) = late.first() {
+            warnings.push(steps[*first].error(format_args!(
+                "the time limit of {} s leaves out {}, beginning with this one; times are in nanoseconds",
+                self.time_limit.as_secs(),
+                count(late.len(), "step")
+            )));
+        }
+        Ok((schedule, warnings))
+    }
+
+    fn check_fault(&self, fault: &Fault, step: Json<'_>, active: &mut ActiveFaults) -> Result<(), String> {
+        let kind = fault.kind();
+
+        if let Fault::End(_) = fault {
+            let Some(affected) = active.0.remove(kind.name()) else {
+                return Err(format!(
+                    "`{}` has no `{}` before it; remove this step, too",
+                    fault.name(),
+                    kind.start_name()
+                ));
+            };
+            return self.check_end(fault, step, &affected);
+        }
+
+        let affected = active.0.entry(kind.name()).or_default();
+        match fault {
+            Fault::Kill { nodes } => match nodes.iter().find(|node| !affected.insert(**node)) {
+                Some(node) => {
+                    Err(format!("{} is killed again without a `start` in between", self.nodes[*node]))
+                }
+                None => Ok(()),
+            },
+            Fault::Pause { nodes } => {
+                affected.extend(nodes);
+                Ok(())
+            }
+            Fault::SetClocks { .. } if !self.is_simulated => Err("clock skew needs --simulate".to_owned()),
+            Fault::SetClocks { ahead_ms }
+                if ahead_ms.iter().any(|(_, ms)| ms.unsigned_abs() > MAX_CLOCK_OFFSET_MS) =>
+            {
+                Err("a clock is off by more than the limit of ten years; offsets are in milliseconds"
+                    .to_owned())
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// The end of a fault is for all nodes, so it must not name others than those that are affected.
+    fn check_end(&self, end: &Fault, step: Json<'_>, affected: &BTreeSet<usize>) -> Result<(), String> {
+        if !matches!(end.kind(), FaultKind::Kill | FaultKind::Pause) {
+            return Ok(());
+        }
+
+        let value = step.members().ok().and_then(|step| step.get("value")?.value().ok()).unwrap_or_default();
+        let named = value
+            .as_list()
+            .and_then(|names| names.iter().map(Value::as_str).collect::<Option<BTreeSet<_>>>());
+        let affected: Vec<&str> = affected.iter().map(|node| &*self.nodes[*node]).collect();
+
+        if value.is_null() || named == Some(affected.iter().copied().collect()) {
+            return Ok(());
+        }
+        Err(format!(
+            "`{}` is for all affected nodes, here {}, not for {}; its value should be null",
+            end.name(),
+            listed(&affected),
+            excerpt(&value.to_string())
+        ))
+    }
+}

@@ -11,7 +11,7 @@ use std::{
     error::Error,
     ffi::OsStr,
     fs,
-    io::{BufRead as _, BufReader},
+    io::{self, BufRead as _, BufReader, ErrorKind, Write as _},
     path::{Path, PathBuf},
     process::{Command, ExitCode, Stdio},
     time::Instant,
@@ -22,7 +22,19 @@ use serde_json::Value;
 /// An example, and the arguments of the workbench that test it.
 type Case = (String, String);
 
+/// As in shells, the status of a program that `SIGPIPE` has ended.
+const CLOSED_PIPE: u8 = 128 + 13;
+
 fn main() -> Result<ExitCode, Box<dyn Error>> {
+    let is_closed = |error: &io::Error| error.kind() == ErrorKind::BrokenPipe;
+
+    match demo() {
+        Err(error) if error.downcast_ref().is_some_and(is_closed) => Ok(CLOSED_PIPE.into()),
+        result => result,
+    }
+}
+
+fn demo() -> Result<ExitCode, Box<dyn Error>> {
     let arguments: Vec<String> = env::args().skip(1).collect();
     let [workbench, examples, options @ ..] = &arguments[..] else {
         return Err("expected the path of the workbench, and `solutions`, `all` or `processes`".into());
@@ -44,7 +56,7 @@ fn main() -> Result<ExitCode, Box<dyn Error>> {
         failures += usize::from(!run(workbench, options, program, example, args)?);
         Ok(())
     })?;
-    println!("\n{} of {} passed", cases.len() - failures, cases.len());
+    writeln!(io::stdout(), "\n{} of {} passed", cases.len() - failures, cases.len())?;
     Ok(ExitCode::from(u8::from(failures > 0)))
 }
 
@@ -126,9 +138,9 @@ fn run(
     let mut lines = stdout.lines();
     let line = if args.starts_with("challenge") { lines.next_back() } else { lines.next() };
     let words: Vec<&str> = line.unwrap_or_default().split_whitespace().skip(1).collect();
-    println!("{:6.2} s  {example:<27}  {}", start.elapsed().as_secs_f64(), words.join(" "));
+    writeln!(io::stdout(), "{:6.2} s  {example:<27}  {}", start.elapsed().as_secs_f64(), words.join(" "))?;
     if !output.status.success() {
-        println!("{stdout}{}", String::from_utf8_lossy(&output.stderr));
+        writeln!(io::stdout(), "{stdout}{}", String::from_utf8_lossy(&output.stderr))?;
     }
     Ok(output.status.success())
 }

@@ -58,6 +58,9 @@ pub(super) fn run(demo: &Demo) -> Result<Status, Failure> {
         .arg(&demo.store)
         .status()
         .map_err(|error| format!("{} can't be started: {error}", runner.display()))?;
+    if status.code() == Some(crate::CLOSED_PIPE.into()) {
+        return Ok(Status::Interrupted(crate::SIGPIPE.into()));
+    }
     Ok(Status::Judged(if status.success() { Verdict::Valid } else { Verdict::Invalid }))
 }
 

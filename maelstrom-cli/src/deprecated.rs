@@ -1,13 +1,14 @@
 //! Commands and options of release bb78a97 that were replaced. They work, and `--help` does not list them.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use clap::{Arg, ArgAction, Args, Subcommand};
 
 use crate::{
     Failure, Status,
     arguments::Test,
-    check, explain,
+    check, explain, stored,
+    summary::count,
     test::{self, sweep},
 };
 
@@ -24,7 +25,7 @@ pub(super) enum Command {
     Show(StoredRun),
     /// Deprecated: use `check`
     #[command(hide = true)]
-    Analyze(StoredRun),
+    Analyze(Analyze),
 }
 
 /// Arguments of `sweep`. Unlike in `test`, the seeds have a default, and no options exclude each other.
@@ -62,6 +63,18 @@ pub(super) struct StoredRun {
     store: PathBuf,
 }
 
+/// Arguments of `analyze`, which Maelstrom has, too.
+#[derive(Debug, Args)]
+#[command(allow_negative_numbers = true)]
+pub(super) struct Analyze {
+    #[command(flatten)]
+    stored: StoredRun,
+
+    /// The run's folder, or its position by time: 0 is the first, -1 the latest
+    #[arg(short, long, value_name = "INDEX_OR_PATH", conflicts_with = "run")]
+    test: Option<PathBuf>,
+}
+
 pub(super) fn run(command: Command) -> Result<Status, Failure> {
     match command {
         Command::Sweep(arguments) => {
@@ -77,8 +90,9 @@ pub(super) fn run(command: Command) -> Result<Status, Failure> {
             warn("show", "explain");
             explain::run(&explain::Explain { run, store, op: None })
         }
-        Command::Analyze(StoredRun { run, store }) => {
+        Command::Analyze(Analyze { stored: StoredRun { run, store }, test }) => {
             warn("analyze", "check");
+            let run = test.map_or(Ok(run), |test| run_of(&test, &store))?;
             check::check_stored(&run, &store)
         }
     }
@@ -95,6 +109,22 @@ pub(super) fn ignored_by_check() -> impl Iterator<Item = Arg> {
     let hidden = |name: &'static str| Arg::new(name).long(name).hide(true);
     let switches = SWITCHES.split(' ').map(move |name| hidden(name).action(ArgAction::SetTrue));
     WITH_VALUE.split(' ').map(hidden).chain(switches).chain([hidden("node").short('n')])
+}
+
+/// Returns the run that Maelstrom's `--test` names.
+fn run_of(test: &Path, store: &Path) -> Result<PathBuf, Failure> {
+    let Some(index) = test.to_str().and_then(|text| text.parse::<isize>().ok()) else {
+        // Maelstrom takes the file `test.jepsen` in the folder as well.
+        return Ok(test.parent().filter(|_| test.is_file()).unwrap_or(test).to_owned());
+    };
+
+    // The name of a folder is its time.
+    let mut runs: Vec<PathBuf> = stored::all(store).collect();
+    runs.sort_by(|a, b| a.file_name().cmp(&b.file_name()));
+
+    let position = if index < 0 { runs.len().checked_add_signed(index) } else { Some(index.unsigned_abs()) };
+    let missing = || format!("--test {index}: {} has {}", store.display(), count(runs.len(), "run"));
+    Ok(position.and_then(|position| runs.get(position)).ok_or_else(missing)?.clone())
 }
 
 fn warn(old: &str, new: &str) {

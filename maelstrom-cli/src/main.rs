@@ -6,6 +6,10 @@
 
 #![forbid(unsafe_code)]
 
+// It comes first, as its macros replace `println!` and the like only in the modules after it.
+#[macro_use]
+mod output;
+
 mod arguments;
 mod challenge;
 mod check;
@@ -24,15 +28,23 @@ mod stored;
 mod summary;
 mod test;
 
-use std::{fmt, process::ExitCode};
+use std::{env, fmt, process::ExitCode};
 
 use clap::{
-    Parser, Subcommand,
+    CommandFactory, Parser, Subcommand,
     error::{ContextKind, ContextValue, ErrorKind},
 };
-use maelstrom_workbench::{checker::Verdict, nemesis::FaultKind, workload};
+use maelstrom_workbench::{checker::Verdict, input::printable, nemesis::FaultKind, workload};
 
-use crate::arguments::ArgErrors;
+use crate::arguments::{ArgErrors, mistyped, warnings};
+
+const SIGPIPE: u8 = 13;
+/// As in shells, the status of a program that it has ended.
+const CLOSED_PIPE: u8 = 128 + SIGPIPE;
+
+/// The length of a line of an error, in characters. It may quote an argument or a file.
+const MAX_ERROR_WIDTH: usize = 1_000;
+const MAX_ERROR_LINES: usize = 100;
 
 /// How a command ends.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -95,7 +107,7 @@ enum Command {
     Explain(explain::Explain),
     /// Open a cluster in the step debugger, in the browser
     Step(step::Step),
-    /// Serve a page with all stored runs, on this machine only
+    /// Serve a page with all stored runs, by default on this machine only
     Serve(serve::Serve),
     /// Check a recorded history, or check a stored run again
     Check(Box<check::Check>),
@@ -106,7 +118,46 @@ enum Command {
 }
 
 fn main() -> ExitCode {
-    let result = match Cli::try_parse() {
+    let words: Vec<String> = env::args_os().skip(1).map(|word| word.to_string_lossy().into_owned()).collect();
+    let result = run(&words);
+
+    if matches!(result, Ok(Status::Judged(_))) {
+        warnings::repeat();
+    }
+    let result = match output::finish() {
+        Ok(()) if output::is_cut_short() && !matches!(result, Ok(Status::Judged(_))) => {
+            return CLOSED_PIPE.into();
+        }
+        Ok(()) => result,
+        Err(error) => Err(Failure::Other(error)),
+    };
+
+    let (code, errors) = match result {
+        Ok(Status::Judged(Verdict::Valid)) => (0, Vec::new()),
+        Ok(Status::Judged(Verdict::Invalid)) => (1, Vec::new()),
+        Ok(Status::Judged(Verdict::Unknown)) => (2, Vec::new()),
+        Ok(Status::Failed) => (255, Vec::new()),
+        // As in shells: 130 for Ctrl-C.
+        Ok(Status::Interrupted(signal)) => (u8::try_from(128 + signal).unwrap_or(255), Vec::new()),
+        Err(Failure::BadArguments(errors)) => (254, errors),
+        Err(Failure::Other(error)) => (255, vec![error]),
+    };
+
+    let errors = errors.join("\n");
+    print_errors(&errors);
+    if let Some(note) = mistyped::note_on(&errors, &words) {
+        eprintln!("{note}");
+    }
+    code.into()
+}
+
+fn run(words: &[String]) -> Result<Status, Failure> {
+    let cli = Cli::try_parse();
+    if cli.is_ok() {
+        mistyped::warnings(&Cli::command(), words).into_iter().for_each(warnings::add);
+    }
+
+    match cli {
         Ok(cli) => match cli.command {
             Command::New(new) => new::run(&new),
             Command::Test(arguments) => test::run(&arguments),
@@ -128,21 +179,24 @@ fn main() -> ExitCode {
             ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand => Err(Failure::bad_argument(error)),
             _ => Err(Failure::bad_argument(describe(&error))),
         },
-    };
-    let (code, errors) = match result {
-        Ok(Status::Judged(Verdict::Valid)) => (0, Vec::new()),
-        Ok(Status::Judged(Verdict::Invalid)) => (1, Vec::new()),
-        Ok(Status::Judged(Verdict::Unknown)) => (2, Vec::new()),
-        Ok(Status::Failed) => (255, Vec::new()),
-        // As in shells: 130 for Ctrl-C.
-        Ok(Status::Interrupted(signal)) => (u8::try_from(128 + signal).unwrap_or(255), Vec::new()),
-        Err(Failure::BadArguments(errors)) => (254, errors),
-        Err(Failure::Other(error)) => (255, vec![error]),
-    };
-    for error in errors {
-        eprintln!("{error}");
     }
-    code.into()
+}
+
+/// Prints errors within limits. A long line keeps its end, which has the cause.
+fn print_errors(errors: &str) {
+    for line in errors.lines().take(MAX_ERROR_LINES) {
+        let starts = || line.char_indices().map(|(start, _)| start);
+        let line = match (starts().nth(MAX_ERROR_WIDTH / 2), starts().nth_back(MAX_ERROR_WIDTH / 2)) {
+            (Some(head), Some(tail)) if head < tail => format!("{}…{}", &line[..head], &line[tail..]),
+            _ => line.to_owned(),
+        };
+        eprintln!("{}", printable(&line.replace('\t', "    ")));
+    }
+
+    let more = errors.lines().skip(MAX_ERROR_LINES).count();
+    if more > 0 {
+        eprintln!("… and {more} more lines");
+    }
 }
 
 /// Returns what was probably meant by a command or an option that does not exist.
@@ -152,6 +206,10 @@ fn intended(error: &clap::Error) -> Option<String> {
         _ => None,
     };
     if let Some(command) = context(ContextKind::InvalidSubcommand) {
+        // Maelstrom's `doc` writes the messages of all workloads.
+        if command == "doc" {
+            return Some("list WORKLOAD".to_owned());
+        }
         return workload::find(command).ok().map(|_| format!("test -w {command}"));
     }
     let option = context(ContextKind::InvalidArg).filter(|_| error.kind() == ErrorKind::UnknownArgument)?;
@@ -159,6 +217,22 @@ fn intended(error: &clap::Error) -> Option<String> {
     if usage.contains("<COMMAND>") {
         return option.starts_with('-').then(|| format!("test {option} …"));
     }
+
+    // Maelstrom's `demo` takes the options of `test`, and so does `analyze` in its earlier releases.
+    let program = Cli::command();
+    let is_of_test = |name| {
+        program
+            .find_subcommand("test")
+            .is_some_and(|test| test.get_arguments().any(|it| it.get_long() == Some(name)))
+    };
+    if option == "-w" || option.strip_prefix("--").is_some_and(is_of_test) {
+        if usage.contains(" demo") {
+            return Some(format!("test --bin PATH {option} …"));
+        } else if usage.contains(" analyze") {
+            return Some(format!("check {option} …"));
+        }
+    }
+
     let name = option.trim_start_matches('-').trim_end_matches('s');
     let fault = FaultKind::ALL.iter().find(|fault| fault.name().trim_end_matches('s') == name);
     fault.filter(|_| usage.contains(" test ")).map(|fault| format!("--nemesis {}", fault.name()))
@@ -199,6 +273,9 @@ mod tests {
             "test --partitions",
             "tset",
             "demo this",
+            "demo --time-limit 5",
+            "analyze -w echo",
+            "doc",
             "test --bin",
         ];
         expect![[r#"
@@ -216,6 +293,12 @@ mod tests {
               unrecognized subcommand 'tset'; some similar subcommands exist: 'step', 'test'; see `--help`
             demo this
               unexpected argument 'this' found; see `--help`
+            demo --time-limit 5
+              unexpected argument '--time-limit' found; did you mean `test --bin PATH --time-limit …`?
+            analyze -w echo
+              unexpected argument '-w' found; did you mean `check -w …`?
+            doc
+              unrecognized subcommand 'doc'; did you mean `list WORKLOAD`?
             test --bin
               a value is required for '--bin <FILE>' but none was supplied; see `--help`
         "#]]

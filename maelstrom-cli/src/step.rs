@@ -1,18 +1,20 @@
 //! `step`: the step debugger.
 
-use std::{fs, path::PathBuf};
+use std::{io::ErrorKind, path::PathBuf, process};
 
 use clap::Args;
 use maelstrom_workbench::{
-    Program,
+    MAX_STEPS_FILE_MIB, Program,
     checker::{Options, Verdict},
     cluster::ClusterOptions,
+    input::read_regular,
     workload::{self, TxnOptions},
 };
 
 use crate::{
-    Failure, Status,
+    CLOSED_PIPE, Failure, Status,
     arguments::{ArgErrors, program},
+    output,
 };
 
 /// Arguments of `step`.
@@ -35,7 +37,7 @@ pub(super) struct Step {
     steps: PathBuf,
 
     /// The port; 0 takes a free one
-    #[arg(long, value_name = "N", default_value = "0")]
+    #[arg(short, long, value_name = "N", default_value = "0")]
     port: u16,
 
     /// Arguments for the node program
@@ -58,8 +60,20 @@ pub(super) fn run(step: &Step) -> Result<Status, Failure> {
         workload.into(),
         Options::default(),
     )?;
-    // `serve` reports a file that can't be read.
-    let cluster = program.by_hand(&fs::read_to_string(&step.steps).unwrap_or_default());
-    cluster.serve(&step.steps, step.port, |address| println!("{address}"))?;
+
+    // Steps are saved to the file, so it can't be a pipe.
+    let steps = match read_regular(&step.steps, MAX_STEPS_FILE_MIB) {
+        Err(error) if error.kind() == ErrorKind::NotFound => String::new(),
+        steps => steps?,
+    };
+
+    program.by_hand(&steps).serve(&step.steps, step.port, |address| {
+        println!("{address}");
+
+        // Nobody can guess the address. The nodes end with their input, as after Ctrl-C.
+        if output::ensure_open().is_err() {
+            process::exit(CLOSED_PIPE.into());
+        }
+    })?;
     Ok(Status::Judged(Verdict::Valid))
 }

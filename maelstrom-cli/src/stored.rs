@@ -1,8 +1,9 @@
 //! Stored runs.
 
+pub(super) mod results;
+
 use std::{
     ffi::OsStr,
-    fs::{self, File},
     io::{BufReader, ErrorKind},
     path::{Path, PathBuf},
 };
@@ -12,10 +13,12 @@ use maelstrom_workbench::{
     checker::Verdict,
     format_version::Format,
     history::History,
-    results::{self, is_running, member},
+    input::{open_regular, read_regular},
+    results::{is_running, member, stored_run},
     run_report::{ReportData, RunInfo},
 };
 
+use self::results::{MAX_CLIENTS, MAX_FILE_MIB};
 use super::summary::at;
 
 const HISTORY_CUT_OFF: &str = "the last line of the history was cut off, and is ignored";
@@ -23,11 +26,21 @@ const HISTORY_CUT_OFF: &str = "the last line of the history was cut off, and is 
 /// Returns the folder of a run: the path from here, or else the path below the store.
 pub(super) fn folder(run: &Path, store: &Path) -> Result<PathBuf, String> {
     let is_run =
-        |folder: &PathBuf| ["results.json", "run.json"].iter().any(|name| folder.join(name).is_file());
+        |folder: &PathBuf| ["results.json", "run.json"].iter().any(|name| folder.join(name).exists());
     [run.to_owned(), store.join(run)]
         .into_iter()
         .find(is_run)
         .ok_or_else(|| format!("{}: no such run, neither here nor in {}", run.display(), store.display()))
+}
+
+/// Returns the folders of all runs in a store, without links such as `latest`.
+pub(super) fn all(store: &Path) -> impl Iterator<Item = PathBuf> + use<> {
+    fn folders(path: &Path) -> impl Iterator<Item = PathBuf> + use<> {
+        let entries = path.read_dir().into_iter().flatten().flatten();
+        entries.filter(|entry| entry.file_type().is_ok_and(|kind| kind.is_dir())).map(|entry| entry.path())
+    }
+
+    folders(store).flat_map(|workload| folders(&workload))
 }
 
 /// Refuses the folder of a run that a newer release has written.
@@ -35,7 +48,7 @@ pub(super) fn check_version(folder: &Path) -> Result<(), String> {
     for name in ["results.json", "run.json"] {
         let file = folder.join(name);
         // Either may be missing. Whoever needs its content reports why it can't be read.
-        let Ok(text) = fs::read_to_string(&file) else { continue };
+        let Ok(text) = read_regular(&file, MAX_FILE_MIB) else { continue };
         Format::Run.check_json(&text).map_err(|error| format!("{}: {error}", file.display()))?;
     }
     Ok(())
@@ -67,29 +80,33 @@ impl Stored {
         let named = |name: &str, error: &dyn ToString| {
             format!("{}: {}", folder.join(name).display(), error.to_string())
         };
-        let text = |name: &str| match fs::read_to_string(folder.join(name)) {
-            Ok(text) => Ok(Some(text)),
-            Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
-            Err(error) => Err(named(name, &error)),
+
+        let (results, unfinished) = match results::read(&folder.join("results.json")) {
+            Err(error) if error.kind() == ErrorKind::NotFound => {
+                let state = if is_running(&folder) { Unfinished::Running } else { Unfinished::Aborted };
+                (results::read(&folder.join("run.json")), Some(state))
+            }
+            results => (results, None),
         };
-        let (name, results, unfinished) = if let Some(results) = text("results.json")? {
-            ("results.json", results, None)
-        } else {
-            let state = if is_running(&folder) { Unfinished::Running } else { Unfinished::Aborted };
-            ("run.json", text("run.json")?.unwrap_or_default(), Some(state))
-        };
-        let results: Value = results.parse().map_err(|error| named(name, &error))?;
-        let (history, is_history_cut_off) = File::open(folder.join("history.jsonl"))
-            .map_err(|error| error.to_string())
-            .and_then(|file| {
-                History::read_whole_lines(BufReader::new(file)).map_err(|error| error.to_string())
-            })
+        let results = results.map_err(|error| error.to_string())?;
+
+        let history = open_regular(&folder.join("history.jsonl")).map_err(|error| error.to_string())?;
+        let (history, is_history_cut_off) = History::read_whole_lines(BufReader::new(history))
             .map_err(|error| named("history.jsonl", &error))?;
-        let schedule = match text("schedule.json")? {
-            Some(text) => text.parse::<Schedule>().map_err(|error| named("schedule.json", &error))?,
-            None => schedule_of(&results),
+
+        let schedule = match read_regular(&folder.join("schedule.json"), MAX_FILE_MIB) {
+            Ok(text) => text.parse::<Schedule>().map_err(|error| named("schedule.json", &error))?,
+            Err(error) if error.kind() == ErrorKind::NotFound => schedule_of(&results),
+            Err(error) => return Err(error.to_string()),
         };
-        let run = results::stored_run(&results, history, schedule);
+        if schedule.concurrency > MAX_CLIENTS {
+            return Err(named(
+                "schedule.json",
+                &format!("`concurrency` is more than the limit of {MAX_CLIENTS}"),
+            ));
+        }
+
+        let run = stored_run(&results, history, schedule);
         Ok(Self { folder, results, run, is_history_cut_off, unfinished })
     }
 
@@ -97,18 +114,17 @@ impl Stored {
     /// journal.
     pub(super) fn report_data(&self, operation: Option<usize>) -> Result<Option<ReportData>, String> {
         let path = self.folder.join("journal.jsonl");
-        let data = File::open(&path).and_then(|file| {
-            let (journal, info) = (BufReader::with_capacity(1 << 16, file), RunInfo::default());
-            match operation {
-                Some(index) => ReportData::read_operation(&self.run, info, index, journal),
-                None => ReportData::read(&self.run, info, journal),
-            }
-        });
-        match data {
-            Ok(data) => Ok(Some(data)),
-            Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
-            Err(error) => Err(format!("{}: {error}", path.display())),
-        }
+        let journal = match open_regular(&path) {
+            Ok(file) => BufReader::with_capacity(1 << 16, file),
+            Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
+            Err(error) => return Err(error.to_string()),
+        };
+
+        let data = match operation {
+            Some(index) => ReportData::read_operation(&self.run, RunInfo::default(), index, journal),
+            None => ReportData::read(&self.run, RunInfo::default(), journal),
+        };
+        data.map(Some).map_err(|error| format!("{}: {error}", path.display()))
     }
 
     /// Returns the workload's name, from the options or else from the folder's path.

@@ -6,7 +6,7 @@ use maelstrom_workbench::{OperationErrors, Value, checker::Verdict, results, run
 
 use crate::{
     Status,
-    arguments::{Plan, command_line},
+    arguments::{Plan, command_line, warnings},
     test::Outcome,
 };
 
@@ -83,7 +83,7 @@ pub(super) fn figures(plan: &Plan, outcome: &Outcome) -> String {
             }
         }
     }
-    lines.rows("warnings", &run.all_warnings());
+    lines.rows("warnings", &[warnings::for_summary(), run.all_warnings()].concat());
     lines.rows("Maelstrom would", &run.differences());
     lines.row("results", &outcome.store.path().display().to_string());
     lines.row("report", &outcome.store.report().display().to_string());

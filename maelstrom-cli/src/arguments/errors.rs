@@ -2,6 +2,8 @@
 
 use std::{fmt::Display, ops::RangeInclusive, str::FromStr};
 
+use maelstrom_workbench::input::excerpt;
+
 /// Errors of arguments, each a line that begins with the option.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(crate) struct ArgErrors(Vec<String>);
@@ -40,8 +42,12 @@ impl ArgErrors {
     ) -> T {
         let number = text.parse().ok().filter(|number| range.contains(number));
         let (min, max) = (range.start(), range.end());
-        let error = || format!("`{text}` is not {kind} from {min} to {max}");
+        let error = || format!("`{}` is not {kind} from {min} to {max}", excerpt(text));
         self.check(option, number.ok_or_else(error)).unwrap_or_default()
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.0.is_empty()
     }
 
     pub(crate) fn into_result(self) -> Result<(), Self> {

@@ -1,8 +1,8 @@
 //! The options of a test, parsed and checked.
 
 use std::{
-    collections::BTreeSet,
-    fs, io,
+    io,
+    num::ParseIntError,
     ops::RangeInclusive,
     path::{Path, PathBuf},
     str::FromStr,
@@ -11,28 +11,27 @@ use std::{
 };
 
 use maelstrom_workbench::{
-    Program, Schedule,
+    Program, Schedule, ScheduleReplay,
     checker::{self, RequiredAvailability},
     cluster::{self, ClusterOptions, RunLimits},
+    input::read_file,
     nemesis::{FaultKind, Nemesis},
     network::{Latency, SIMULATED_HOP},
     results::Store,
     search::Found,
-    service,
     shrink::Shrunk,
     workload::{self, TxnOptions, Workload},
 };
 use rand::{TryRng, rngs::SysRng};
 
-use super::{ArgErrors, Options, Test, options::CheckOptions};
+use super::{ArgErrors, Options, Test, load, nodes, options::CheckOptions, warnings};
 
 /// A week, for the duration of a run and of anything in it.
 const MAX_SECONDS: u64 = 7 * 24 * 60 * 60;
-/// About what one machine can run if all nodes are neighbours.
-const MAX_NODES: u64 = 1_000;
 const MAX_CLIENTS: usize = 100_000;
 /// For options that take no memory.
 const MAX_COUNT: u64 = 1_000_000_000;
+const MAX_SCHEDULE_MIB: u64 = 64;
 
 /// A test with valid options, and what they say.
 #[derive(Clone)]
@@ -99,7 +98,7 @@ impl Plan {
         let workload =
             workload.map(|entry| Arc::<dyn Workload + Send + Sync>::from(entry.create(transactions)));
 
-        let nodes = nodes(options, &mut errors);
+        let nodes = nodes::names(options, &mut errors);
         let concurrency = errors.check("--concurrency", concurrency(&options.concurrency, nodes.len()));
         let time_limit = whole(&mut errors, "--time-limit", &options.time_limit, 1..=MAX_SECONDS);
         let rate = errors.number("--rate", &options.rate, 0.0..=1e6, "a number");
@@ -109,11 +108,26 @@ impl Plan {
         let nemeses = nemeses("--nemesis", options.nemesis.as_deref(), test, nemesis_interval_s, &mut errors);
         let test_count = whole(&mut errors, "--test-count", &options.test_count, 1..=MAX_COUNT);
 
-        let clients = workload.as_ref().zip(concurrency).map(|(workload, concurrency)| {
-            cluster::clients(&**workload, nodes.len(), concurrency, options.checks.maelstrom_compat)
-        });
-        let schedule = options.schedule.as_deref().map(|file| read_schedule(file, &nodes, clients));
-        let schedule = errors.check("--schedule", schedule.transpose()).flatten();
+        // A schedule is compared with the other options, so they have to be valid.
+        let mut schedule = None;
+        if let (Some(file), Some(workload), Some(concurrency)) = (&options.schedule, &workload, concurrency)
+            && errors.is_empty()
+        {
+            let replay = ScheduleReplay {
+                workload: workload.name(),
+                nodes: &nodes,
+                concurrency: cluster::clients(
+                    &**workload,
+                    nodes.len(),
+                    concurrency,
+                    options.checks.maelstrom_compat,
+                ),
+                time_limit: Duration::from_secs(time_limit),
+                is_simulated: simulate,
+            };
+            schedule = errors.check("--schedule", read_schedule(file, replay));
+        }
+
         let seed = match (&options.seed, &schedule) {
             (Some(seed), _) => whole(&mut errors, "--seed", seed, 0..=u64::MAX),
             (None, Some(schedule)) => schedule.seed,
@@ -140,6 +154,11 @@ impl Plan {
             compat: options.checks.maelstrom_compat,
             ..ClusterOptions::new(nodes)
         };
+
+        let mut errors = ArgErrors::default();
+        load::check(&cluster, &mut errors);
+        errors.into_result()?;
+
         Ok(Self {
             test: test.clone(),
             workload: workload.expect(all),
@@ -161,6 +180,16 @@ pub(crate) fn checks(options: &CheckOptions, errors: &mut ArgErrors) -> checker:
         .compat(options.maelstrom_compat)
         .availability(availability)
         .consistency_models(models)
+}
+
+/// Parses `--find`. A huge number is a way to say "until the time is up", so it is not refused.
+pub(crate) fn search_runs(text: &str) -> Result<u64, ParseIntError> {
+    Ok(warnings::nearest("--find", text.parse()?, 1..=MAX_COUNT))
+}
+
+/// Parses `--search-time`.
+pub(crate) fn search_seconds(text: &str) -> Result<u64, ParseIntError> {
+    Ok(warnings::nearest("--search-time", text.parse()?, 0..=MAX_SECONDS))
 }
 
 fn transactions(options: &Options, errors: &mut ArgErrors) -> TxnOptions {
@@ -189,55 +218,6 @@ fn seconds(errors: &mut ArgErrors, option: &str, text: &str) -> f64 {
     #[expect(clippy::cast_precision_loss, reason = "it is small")]
     let range = 0.001..=MAX_SECONDS as f64;
     errors.number(option, text, range, "a number of seconds")
-}
-
-/// Returns the names of the nodes. With `--node-count` they are numbered from 0, else from 1.
-fn nodes(options: &Options, errors: &mut ArgErrors) -> Vec<String> {
-    if let Some(count) = &options.node_count {
-        let count = whole(errors, "--node-count", count, 1..=MAX_NODES).max(1);
-        return (0..count).map(|k| format!("n{k}")).collect();
-    }
-    let mut nodes: Vec<String> = Vec::new();
-    if let Some(file) = &options.nodes_file {
-        let text = fs::read_to_string(file).map_err(|error| format!("{}: {error}", file.display()));
-        let text = errors.check("--nodes-file", text).unwrap_or_default();
-        nodes.extend(text.lines().map(str::trim).filter(|line| !line.is_empty()).map(str::to_owned));
-    }
-    if let Some(count) = options.nodes.as_ref().filter(|names| names.parse::<u64>().is_ok()) {
-        errors.add(
-            "--nodes",
-            &format!("`{count}` is the name of one node; did you mean `--node-count {count}`?"),
-        );
-    }
-    nodes.extend(options.nodes.iter().flat_map(|list| list.split(',')).map(|name| name.trim().to_owned()));
-    nodes.extend(options.node.iter().cloned());
-    if nodes.is_empty() {
-        nodes.extend((1..=5).map(|k| format!("n{k}")));
-    }
-    let mut seen = BTreeSet::new();
-    for name in &nodes {
-        if let Some(reason) = invalid_name(name) {
-            errors.add("--node", &format!("`{name}` is not a valid node name: {reason}"));
-        } else if !seen.insert(name) {
-            errors.add("--node", &format!("two nodes are named {name}"));
-        }
-    }
-    nodes
-}
-
-/// Returns why this can't be the name of a node.
-fn invalid_name(name: &str) -> Option<&'static str> {
-    // Names are also used for files.
-    let plain = |c: char| c.is_alphanumeric() || "-_.:".contains(c);
-    if name.is_empty() || !name.chars().all(plain) || name.starts_with('.') {
-        Some("use letters, digits, `-`, `_`, `.` and `:`")
-    } else if name.starts_with('c') {
-        Some("names of clients begin with `c`")
-    } else if service::all(false).iter().any(|service| service.name() == name) {
-        Some("it is the name of a service")
-    } else {
-        None
-    }
 }
 
 /// Parses `10`, or `3n` for three clients per node.
@@ -298,20 +278,15 @@ fn nemeses(
     nemeses
 }
 
-/// Reads a schedule, and checks that it fits the nodes and the number of clients.
-fn read_schedule(file: &Path, nodes: &[String], concurrency: Option<usize>) -> Result<Schedule, String> {
-    let named = |error: &dyn ToString| format!("{}: {}", file.display(), error.to_string());
-    let text = fs::read_to_string(file).map_err(|error| named(&error))?;
-    let schedule: Schedule = text.parse().map_err(|error| named(&error))?;
-    if schedule.nodes != nodes {
-        return Err(named(&format!("it is for the nodes {}", schedule.nodes.join(","))));
+/// Reads a schedule, and checks that it fits the test.
+fn read_schedule(file: &Path, replay: ScheduleReplay<'_>) -> Result<Schedule, String> {
+    let text = read_file(file, MAX_SCHEDULE_MIB).map_err(|error| error.to_string())?;
+    let (schedule, remarks) = replay.read(&text).map_err(|error| format!("{}: {error}", file.display()))?;
+
+    for remark in remarks {
+        warnings::add(format!("--schedule: {}: {remark}", file.display()));
     }
-    match concurrency {
-        Some(clients) if clients != schedule.concurrency => {
-            Err(named(&format!("it is for --concurrency {}", schedule.concurrency)))
-        }
-        _ => Ok(schedule),
-    }
+    Ok(schedule)
 }
 
 /// Draws a seed that is short enough to type.

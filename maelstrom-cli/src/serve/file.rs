@@ -27,6 +27,8 @@ pub(super) fn response(store: &Path, path: &str) -> io::Result<Response> {
     let content_type = match file.extension().and_then(OsStr::to_str) {
         Some("html") => HTML,
         Some("json") => JSON,
+        Some("png") => "image/png",
+        Some("svg") => "image/svg+xml",
         _ => TEXT,
     };
     Response::file(content_type, File::open(file)?)

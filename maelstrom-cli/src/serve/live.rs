@@ -1,19 +1,20 @@
 //! Reports of runs without results: still running, or aborted.
 
 use std::{
-    fs::File,
-    io::{self, BufReader, Read},
+    fmt::Display,
+    io::{self, BufReader, ErrorKind, Read},
     path::Path,
 };
 
 use maelstrom_workbench::{
-    format_version::Format,
     history::History,
     http::{HTML, Response},
+    input::{in_file, open_regular},
     results::{RunHeader, is_running},
 };
 
-use super::file;
+use super::{file, wait_for_turn};
+use crate::stored::results;
 
 /// The file that is generated here.
 pub(super) const REPORT: &str = "report.html";
@@ -21,25 +22,53 @@ pub(super) const REPORT: &str = "report.html";
 /// Generates the report for a path such as `/broadcast/latest/report.html`. Fails if there is no such run, or if it never
 /// began.
 pub(super) fn report(store: &Path, path: &str) -> io::Result<Response> {
-    let run = path.strip_suffix(REPORT).ok_or(io::ErrorKind::NotFound)?;
-    let open = |name: &str| File::open(file::find(store, &format!("{run}{name}"))?);
+    let run = path.strip_suffix(REPORT).ok_or(ErrorKind::NotFound)?;
+    let find = |name: &str| file::find(store, &format!("{run}{name}"));
+    let _turn = wait_for_turn();
+
     // This comes first: if the run ends meanwhile, the page shows it when it reloads.
-    let is_running = is_running(&file::find(store, run)?);
-    if !is_running && open("results.json").is_ok() {
-        return Err(io::ErrorKind::NotFound.into());
-    }
-    let version = Format::Run.check_json(&io::read_to_string(open("run.json")?)?);
-    if version.is_err_and(|error| error.is_newer()) {
-        let text = "this run has a newer format than this release supports; upgrade maelstrom-workbench";
-        return Ok(Response::error("501 Not Implemented", text));
+    let folder = find("")?;
+    let is_running = folder.is_dir() && is_running(&folder);
+    if !is_running && find("results.json").is_ok() {
+        return Err(ErrorKind::NotFound.into());
     }
 
+    let header = find("run.json")?;
+    let page = results::read(&header).and_then(|value| {
+        let header = value.to_string().parse().map_err(|error| malformed(&header, error))?;
+        page(header, &find("history.jsonl")?, &find("journal.jsonl")?, is_running)
+    });
+
+    match page {
+        Ok(page) => Ok(Response::text(HTML, page)),
+        Err(error) if error.kind() == ErrorKind::NotFound => Err(error),
+        Err(error) if error.kind() == ErrorKind::Unsupported => Ok(Response::failure(
+            "501 Not Implemented",
+            format!("this run has a newer format: {}", in_store(&error, store)),
+        )),
+        Err(error) => Ok(Response::failure("500 Internal Server Error", in_store(&error, store))),
+    }
+}
+
+fn page(header: RunHeader, history: &Path, journal: &Path, is_running: bool) -> io::Result<String> {
     // The journal up to its current length has messages of operations that are in the history already.
-    let journal = open("journal.jsonl")?;
-    let length = journal.metadata()?.len();
-    let journal = BufReader::with_capacity(1 << 16, journal.take(length));
-    let history = BufReader::new(open("history.jsonl")?);
-    let (history, _) = History::read_whole_lines(history).map_err(io::Error::other)?;
-    let header: RunHeader = io::read_to_string(open("run.json")?)?.parse().map_err(io::Error::other)?;
-    Ok(Response::text(HTML, header.report_data(history, journal, is_running)?.page()))
+    let events = open_regular(journal)?;
+    let length = events.metadata()?.len();
+    let events = BufReader::with_capacity(1 << 16, events.take(length));
+
+    let operations = BufReader::new(open_regular(history)?);
+    let (operations, _) = History::read_whole_lines(operations).map_err(|error| malformed(history, error))?;
+
+    let data =
+        header.report_data(operations, events, is_running).map_err(|error| malformed(journal, error))?;
+    Ok(data.page())
+}
+
+fn malformed(file: &Path, error: impl Display) -> io::Error {
+    in_file(file, ErrorKind::InvalidData, error)
+}
+
+/// Describes an error by the path below the store, which is all that a visitor knows.
+fn in_store(error: &io::Error, store: &Path) -> String {
+    error.to_string().replacen(&store.display().to_string(), "", 1)
 }

@@ -2,11 +2,15 @@
 
 mod file;
 mod live;
+mod maelstrom;
 mod runs;
 
 use std::{
-    net::{IpAddr, SocketAddr, TcpListener},
+    io::ErrorKind,
+    net::{IpAddr, Ipv4Addr, SocketAddr, TcpListener, ToSocketAddrs},
     path::{Path, PathBuf},
+    slice,
+    sync::{Mutex, MutexGuard, PoisonError},
     time::Duration,
 };
 
@@ -17,7 +21,7 @@ use maelstrom_workbench::{
     run_report::runs_page,
 };
 
-use super::{Failure, Status};
+use super::{Failure, Status, output};
 
 /// Connections that are served at the same time. Each has a thread and up to two open files.
 const MAX_CONNECTIONS: usize = 256;
@@ -26,42 +30,99 @@ const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// The arguments of `serve`.
 #[derive(Debug, Args)]
+#[command(args_override_self = true)]
 pub(super) struct Serve {
     /// The folder of stored runs
     #[arg(long, value_name = "DIR", default_value = "store")]
     store: PathBuf,
 
     /// The port; 0 takes a free one
-    #[arg(long, value_name = "N", default_value = "8080")]
+    #[arg(short, long, value_name = "N", default_value = "8080")]
     port: u16,
 
-    /// The address; any but a loopback one shows the store to others
-    #[arg(long, value_name = "IP", default_value = "127.0.0.1")]
+    /// The address or name to listen on; any but a loopback one shows the store to others
+    #[arg(short = 'b', long, alias = "bind", value_name = "HOST", default_value = "127.0.0.1")]
+    host: String,
+
+    /// A further domain name by which browsers reach the server; may be repeated
+    #[arg(long, value_name = "NAME")]
+    allow_host: Vec<String>,
+}
+
+/// What is served, and to whom.
+struct Site {
+    /// A canonical path.
+    store: PathBuf,
     bind: IpAddr,
+    names: Vec<String>,
 }
 
 /// Prints the address of the page, and serves it until the program is stopped.
 pub(super) fn run(serve: &Serve) -> Result<Status, Failure> {
-    let store = &serve.store;
-    let store = store.canonicalize().map_err(|error| format!("{}: {error}", store.display()))?;
-    let address = SocketAddr::new(serve.bind, serve.port);
-    let listener = TcpListener::bind(address).map_err(|error| format!("{address}: {error}"))?;
-    println!("http://{}/ has the runs of {}", listener.local_addr()?, store.display());
+    let store = find_store(&serve.store)?;
+    let listener = listen(&serve.host, serve.port)?;
+    let bind = listener.local_addr()?;
+
+    // 0.0.0.0 is no address that a browser opens.
+    let shown = if bind.ip() == Ipv4Addr::UNSPECIFIED {
+        SocketAddr::new(Ipv4Addr::LOCALHOST.into(), bind.port())
+    } else {
+        bind
+    };
+    println!("http://{shown}/ has the runs of {}", store.display());
+    if !bind.ip().is_loopback() {
+        eprintln!("warning: everyone who can reach {bind} can read all files of the store");
+    }
+    output::ensure_open()?;
+
+    let names = [slice::from_ref(&serve.host), &serve.allow_host].concat();
+    let site = Site { store, bind: bind.ip(), names };
     let server = Server { listener, max_connections: MAX_CONNECTIONS, timeout: TIMEOUT };
-    server.run(|request| respond(request, &store, serve.bind));
+    server.run(|request| respond(request, &site));
     Ok(Status::Judged(Verdict::Valid))
 }
 
-fn respond(request: &Request, store: &Path, bind: IpAddr) -> Response {
+fn find_store(store: &Path) -> Result<PathBuf, String> {
+    let hint = "run a test first, or name the folder of stored runs with `--store`";
+
+    match store.canonicalize() {
+        Ok(found) if found.is_dir() => Ok(found),
+        Ok(_) => Err(format!("{}: it is not a folder; {hint}", store.display())),
+        Err(error) => Err(format!("{}: {error}; {hint}", store.display())),
+    }
+}
+
+fn listen(host: &str, port: u16) -> Result<TcpListener, Failure> {
+    let found = (host.trim_matches(['[', ']']), port).to_socket_addrs();
+    let mut addresses: Vec<SocketAddr> =
+        found.map_err(|error| Failure::bad_argument(format!("--host {host}: {error}")))?.collect();
+
+    // Not all clients try the other address of `localhost`.
+    addresses.sort_by_key(SocketAddr::is_ipv6);
+    let address = addresses.first().ok_or_else(|| format!("--host {host}: it has no address"))?;
+
+    TcpListener::bind(address).map_err(|error| {
+        let hint =
+            if error.kind() == ErrorKind::AddrInUse { "; choose another port with `--port`" } else { "" };
+        format!("{address}: {error}{hint}").into()
+    })
+}
+
+fn respond(request: &Request, Site { store, bind, names }: &Site) -> Response {
     if request.method != "GET" {
         return Response::error("405 Method Not Allowed", "only GET");
     }
-    if !request.is_own(bind) {
+    if !request.is_for(*bind, names) {
+        let text = "open the address that `serve` printed, or allow this name with `serve --allow-host NAME`";
+        return Response::error("403 Forbidden", text);
+    }
+    if !request.is_same_origin() {
         return Response::error(
             "403 Forbidden",
             "open the address that `serve` printed, without a link from another page",
         );
     }
+
     match request.target.split(['?', '#']).next().unwrap_or_default() {
         "/" => Response::text(HTML, runs_page()),
         "/runs.json" => Response::text(JSON, runs::json(store)),
@@ -73,4 +134,10 @@ fn respond(request: &Request, store: &Path, bind: IpAddr) -> Response {
             found.unwrap_or_else(|| Response::error("404 Not Found", "no such file"))
         }
     }
+}
+
+/// Lets one connection at a time have the files of a run in memory.
+fn wait_for_turn() -> MutexGuard<'static, ()> {
+    static TURN: Mutex<()> = Mutex::new(());
+    TURN.lock().unwrap_or_else(PoisonError::into_inner)
 }

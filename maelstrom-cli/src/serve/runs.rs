@@ -2,9 +2,9 @@
 
 use std::{
     collections::BTreeMap,
-    fs::{self, File},
-    io::{self, Read, Seek, SeekFrom},
-    path::{Path, PathBuf},
+    fs::File,
+    io::{Read, Seek, SeekFrom},
+    path::Path,
     time::Duration,
 };
 
@@ -12,12 +12,14 @@ use maelstrom_workbench::{
     Value,
     format_version::Format,
     history::{History, Kind, Operation},
+    input::read_regular,
     results::is_running,
 };
 use serde::{Deserialize, Serialize, de::IgnoredAny};
 use serde_json::Value as Json;
 
-use super::{super::stored::verdict, live};
+use super::{live, maelstrom, wait_for_turn};
+use crate::stored::{self, results::MAX_FILE_MIB, verdict};
 
 /// The files that are linked, if a run has them.
 const FILES: [&str; 6] =
@@ -66,25 +68,24 @@ struct Charts {
 
 /// Returns the runs as JSON, without links such as `latest`.
 pub(super) fn json(store: &Path) -> String {
-    let runs = folders(store).flat_map(|workload| folders(&workload));
-    let runs: Vec<ListedRun> = runs.filter_map(|run| ListedRun::read(&run)).collect();
+    let _turn = wait_for_turn();
+    let runs: Vec<ListedRun> = stored::all(store).filter_map(|run| ListedRun::read(&run)).collect();
     serde_json::to_string(&runs).expect("names and numbers are JSON")
-}
-
-fn folders(path: &Path) -> impl Iterator<Item = PathBuf> + use<> {
-    let entries = fs::read_dir(path).into_iter().flatten().flatten();
-    entries.filter(|entry| entry.file_type().is_ok_and(|kind| kind.is_dir())).map(|entry| entry.path())
 }
 
 impl ListedRun {
     /// Reads a run. Returns `None` if it has not begun.
     fn read(run: &Path) -> Option<Self> {
-        // Links could lead out of the store.
-        let has = |name: &str| run.join(name).symlink_metadata().is_ok_and(|file| file.is_file());
-        let open = |name: &str| File::open(run.join(name)).ok().filter(|_| has(name));
-        let results = open("results.json");
-        let is_over = results.is_some();
-        let summary = io::read_to_string(results.or_else(|| open("run.json"))?).ok()?;
+        let has = |name: &str| has_file(run, name);
+        let open = |name: &str| has(name).then(|| File::open(run.join(name)).ok())?;
+
+        let Some(name) = ["results.json", "run.json"].into_iter().find(|name| has(name)) else {
+            return Self::of_maelstrom(run);
+        };
+        let is_over = name == "results.json";
+
+        // A run that can't be read is still listed, with links to its files.
+        let summary = read_regular(&run.join(name), MAX_FILE_MIB).unwrap_or_default();
         let version = Format::Run.check_json(&summary);
         let summary: Summary = match version {
             Ok(()) => serde_json::from_str(&summary).unwrap_or_default(),
@@ -99,10 +100,9 @@ impl ListedRun {
             let verdict = if is_running(run) { "running" } else { "aborted" };
             (verdict.to_owned(), open("history.jsonl").and_then(progress).unwrap_or_default())
         };
-        let name = |path: &Path| path.file_name().unwrap_or_default().to_string_lossy().into_owned();
         Some(Self {
-            workload: name(run.parent()?),
-            name: name(run),
+            workload: name_of(run.parent()?),
+            name: name_of(run),
             verdict,
             seed: summary.seed.to_string(),
             options: summary.options.unwrap_or_default(),
@@ -112,6 +112,38 @@ impl ListedRun {
             files: FILES.into_iter().filter(|file| has(file) || !is_over && *file == live::REPORT).collect(),
         })
     }
+
+    fn of_maelstrom(run: &Path) -> Option<Self> {
+        let files: Vec<&str> = maelstrom::FILES.into_iter().filter(|file| has_file(run, file)).collect();
+
+        // Maelstrom locks nothing, so a run that is still running looks aborted.
+        let verdict = match *files.first()? {
+            maelstrom::RESULTS => {
+                File::open(run.join(maelstrom::RESULTS)).map_or("unknown", maelstrom::verdict)
+            }
+            _ => "aborted",
+        };
+
+        Some(Self {
+            workload: name_of(run.parent()?),
+            name: name_of(run),
+            verdict: verdict.to_owned(),
+            seed: String::new(),
+            options: BTreeMap::from([("by".to_owned(), "Maelstrom".into())]),
+            duration: 0.0,
+            latency: Latency::new(),
+            files,
+        })
+    }
+}
+
+/// Links could lead out of the store.
+fn has_file(run: &Path, name: &str) -> bool {
+    run.join(name).symlink_metadata().is_ok_and(|file| file.is_file())
+}
+
+fn name_of(folder: &Path) -> String {
+    folder.file_name().unwrap_or_default().to_string_lossy().into_owned()
 }
 
 impl Charts {

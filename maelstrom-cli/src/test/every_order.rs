@@ -1,18 +1,24 @@
 //! `test --every-order` and `--in-order`: bounded model checking, and the replay of a trace.
 
 use std::{
-    fs,
     path::{Path, PathBuf},
     time::{Duration, SystemTime},
 };
 
 use clap::Args;
-use maelstrom_workbench::{Bounds, format_version::Format, results::Store, run_report::RunInfo};
+use maelstrom_workbench::{
+    Bounds, MAX_STEPS_FILE_MIB,
+    checker::Verdict,
+    input::{excerpt, read_file},
+    results::Store,
+    run_report::RunInfo,
+};
 
 use super::{context, find::SEARCH, plan, run_info};
 use crate::{
     Failure, Status,
-    arguments::{Test, command_line},
+    arguments::{Test, command_line, warnings},
+    output,
 };
 
 /// Options that are about time, faults or many runs. A trace has none of these.
@@ -33,12 +39,17 @@ const TIMED: [&str; 14] = [
     "availability",
 ];
 
+/// Each has up to eight processes, and as many clients.
+const MAX_NODES: usize = 100;
+/// The model checker takes no more.
+const MAX_CONCURRENCY: u8 = 7;
+
 /// The options of `test` for model checking.
 #[derive(Debug, Args)]
 pub(super) struct OrderOptions {
     /// Bounded model checking: search all interleavings for a counterexample, within bounds such as
     /// `timers=2,kills=1`: operations [default: 3], concurrency [default: 2], outcomes [default: 1], timers,
-    /// kills, losses, duplicates [default: 0], and `synchronized-clocks` without a number
+    /// kills, losses, duplicates [default: 0], states [default: 100000000], and `synchronized-clocks` without a number
     #[arg(long, value_name = "BOUNDS", help_heading = SEARCH, group = "search", conflicts_with_all = TIMED)]
     #[arg(num_args = 0..=1, default_missing_value = "", value_parser = bounds)]
     pub(super) every_order: Option<Bounds>,
@@ -85,23 +96,45 @@ pub(super) fn run(test: &Test, traces: Traces<'_>) -> Result<Status, Failure> {
     given.seed.get_or_insert_with(|| "0".to_owned());
     let mut plan = plan(&test)?;
 
+    if plan.cluster.nodes.len() > MAX_NODES {
+        let error =
+            format!("--every-order and --in-order: there are more nodes than the limit of {MAX_NODES}");
+        return Err(Failure::bad_argument(error));
+    }
+
+    let is_replay = matches!(traces, Traces::File(_));
     let result = match traces {
         Traces::Within(bounds) => plan.program()?.every_order(bounds)?,
         Traces::File(file) => {
-            let trace = fs::read_to_string(file)
-                .map_err(|error| context(&error, &format!("{} can't be read", file.display())))?;
-            Format::Steps.check_text(&trace).map_err(|error| format!("{}: {error}", file.display()))?;
-            plan.program()?.in_order(&trace)
+            let trace = read_file(file, MAX_STEPS_FILE_MIB)?;
+            let result = plan.program()?.in_order(&trace);
+
+            if let Some(mistake) = result.mistake() {
+                return Err(format!("{}: {mistake}", file.display()).into());
+            }
+            if result.verdict() == Verdict::Unknown {
+                print!("{}: ", file.display());
+            }
+            result
         }
     };
     println!("{result}");
 
+    // The nodes of a replay share this program's stderr, so a closed pipe may be why they have failed.
+    if is_replay && result.failure.is_some() {
+        output::ensure_open()?;
+    }
+
     if let Some(failure) = &result.failure {
-        let store = Store::create(&test.store, plan.workload.name(), SystemTime::now())?;
-        let reproduce = command_line::for_trace(&plan, &failure.write_steps(&store)?);
+        let in_store =
+            |error| context(&error, &format!("{}: results can't be written", test.store.display()));
+        let store = Store::create(&test.store, plan.workload.name(), SystemTime::now()).map_err(in_store)?;
+        let reproduce = command_line::for_trace(&plan, &failure.write_steps(&store).map_err(in_store)?);
 
         plan.cluster.concurrency = failure.run.schedule.concurrency;
-        store.write(&failure.run, None, RunInfo { reproduce: Some(reproduce.clone()), ..run_info(&plan) })?;
+        store
+            .write(&failure.run, None, RunInfo { reproduce: Some(reproduce.clone()), ..run_info(&plan) })
+            .map_err(in_store)?;
         println!("  reproduce: {reproduce}\n  report: {}", store.report().display());
     }
     Ok(Status::Judged(result.verdict()))
@@ -109,15 +142,28 @@ pub(super) fn run(test: &Test, traces: Traces<'_>) -> Result<Status, Failure> {
 
 /// Parses `timers=2,kills=1`.
 fn bounds(text: &str) -> Result<Bounds, String> {
+    let mut given = Vec::new();
+
     text.split_terminator(',').try_fold(Bounds::default(), |bounds, bound| {
         let (name, number) = bound.trim().split_once('=').unwrap_or((bound.trim(), ""));
+        if given.contains(&name) {
+            return Err(format!("`{name}` is given twice"));
+        }
+        given.push(name);
+
+        if name == "states" {
+            let wrong = |_| "`states` needs a number, such as `states=1000000`";
+            return Ok(bounds.states(number.parse().map_err(wrong)?));
+        }
+
+        let nearest = |number, range| warnings::nearest(&format!("--every-order {name}"), number, range);
         let number = number
             .parse::<u8>()
             .map_err(|_| format!("`{name}` needs a number from 0 to 255, such as `{name}=1`"));
         Ok(match name {
             "operations" => bounds.operations(number?.into()),
-            "concurrency" => bounds.concurrency(number?.into()),
-            "outcomes" => bounds.outcomes(number?),
+            "concurrency" => bounds.concurrency(nearest(number?, 1..=MAX_CONCURRENCY).into()),
+            "outcomes" => bounds.outcomes(nearest(number?, 1..=u8::MAX)),
             "synchronized-clocks" | "synchronized_clocks" if bound.contains('=') => {
                 return Err(format!("`{name}` takes no value"));
             }
@@ -128,8 +174,9 @@ fn bounds(text: &str) -> Result<Bounds, String> {
             "duplicates" => bounds.duplicates(number?),
             _ => {
                 return Err(format!(
-                    "unknown bound `{name}`; there are operations, concurrency, outcomes, timers, kills, losses, \
-                     duplicates and synchronized-clocks"
+                    "unknown bound `{}`; there are operations, concurrency, outcomes, timers, kills, losses, \
+                     duplicates, states and synchronized-clocks",
+                    excerpt(name)
                 ));
             }
         })

@@ -33,6 +33,7 @@ pub(crate) struct Outcome {
 
 /// Runs one test, and stores its results. Fails if it could not be run. The effort is for its diagnosis.
 pub(crate) fn execute(plan: &Plan, effort: Effort) -> io::Result<Outcome> {
+    crate::output::ensure_open()?;
     let test = &plan.test;
     let program = test.program()?;
     let store = Store::create(&test.store, plan.workload.name(), SystemTime::now())
@@ -122,7 +123,7 @@ fn host(plan: &Plan, program: &Path, store: &Store) -> io::Result<(process::Outc
 
     let outcome = watcher.with_progress(|| -> io::Result<process::Outcome> {
         if test.simulate {
-            let run = simulate(plan, Stdio::inherit, cluster)?;
+            let run = simulate(plan, crate::output::for_nodes, cluster)?;
             return Ok(process::Outcome { run, crashes: Vec::new(), interrupted: None });
         }
 

@@ -13,6 +13,7 @@ use crate::{Failure, Status, arguments::Test};
 pub(super) struct SearchOptions {
     /// Randomized search: simulate up to N runs, some with random faults and load, until one fails
     #[arg(long, value_name = "N", help_heading = SEARCH, group = "search", conflicts_with_all = ["seeds", "table", "schedule"])]
+    #[arg(value_parser = crate::arguments::search_runs)]
     pub(super) find: Option<u64>,
 
     /// Further faults that the nodes tolerate, for the randomized search
@@ -21,6 +22,7 @@ pub(super) struct SearchOptions {
 
     /// Time limit of randomized search or model checking [default for model checking: 60]
     #[arg(long, value_name = "SECONDS", help_heading = SEARCH, requires = "search")]
+    #[arg(value_parser = crate::arguments::search_seconds)]
     pub(super) search_time: Option<u64>,
 }
 

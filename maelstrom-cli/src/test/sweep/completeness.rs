@@ -2,6 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use maelstrom_workbench::input::excerpt;
+
 use super::record::Record;
 use crate::summary::count;
 
@@ -49,7 +51,8 @@ pub(super) fn missing(records: &[Record]) -> Vec<String> {
         }
 
         texts.push(format!(
-            "missing {missing} of {runs} runs of `{sweep}`: {} (shard K/N has the runs K, K + N, …)",
+            "missing {missing} of {runs} runs of `{}`: {} (shard K/N has the runs K, K + N, …)",
+            excerpt(sweep),
             listed.join(", ")
         ));
     }

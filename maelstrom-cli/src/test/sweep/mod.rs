@@ -2,21 +2,20 @@
 
 mod completeness;
 mod record;
+mod size;
 mod table;
 
 use std::{
-    fs::{self, File},
-    io::{self, IsTerminal, Write},
+    io::{self, IsTerminal},
     ops::{ControlFlow, Range},
     path::PathBuf,
-    process::Stdio,
     sync::{Arc, Mutex, PoisonError},
 };
 
 use clap::Args;
-use maelstrom_workbench::{checker::Verdict, cluster::ClusterOptions, format_version::Format, parallel};
+use maelstrom_workbench::{checker::Verdict, cluster::ClusterOptions, parallel};
 
-use self::record::{Place, Record};
+use self::record::{Output, Place, Record};
 use crate::{
     Failure, Status,
     arguments::{ArgErrors, Plan, Test, command_line},
@@ -56,10 +55,7 @@ struct Job {
 
 pub(crate) fn run(test: &Test, sweep: &Sweep) -> Result<Status, Failure> {
     let mut records = match &sweep.table {
-        Some(file) => fs::read_to_string(file)
-            .map_err(|error| error.to_string())
-            .and_then(|text| record::read(&text))
-            .map_err(|error| format!("{}: {error}", file.display()))?,
+        Some(file) => record::read(file)?,
         None => make(sweep, &jobs(test, sweep)?)?,
     };
 
@@ -87,6 +83,9 @@ fn jobs(test: &Test, sweep: &Sweep) -> Result<Vec<Job>, ArgErrors> {
         errors.check("--seeds", seeds(sweep.seeds.as_deref().unwrap_or_default())).unwrap_or_default();
     let shard = sweep.shard.as_deref().map_or(Ok((1, 1)), shard);
     let (part, parts) = errors.check("--shard", shard).unwrap_or((1, 1));
+    if errors.check("--seeds", size::check(test, &seeds, parts)).is_none() {
+        return Err(errors);
+    }
 
     let mut plans = Vec::new();
     for cell in cells(test) {
@@ -153,16 +152,14 @@ fn shard(text: &str) -> Result<(usize, usize), String> {
 
 /// Makes the runs, and writes their results in the order of completion. Stops at the first that can't be made.
 fn make(sweep: &Sweep, jobs: &[Job]) -> io::Result<Vec<Record>> {
-    let output = sweep.output.as_ref().map(File::create).transpose()?;
+    let output = Output::create(sweep.output.as_deref())?;
     let on_terminal = io::stderr().is_terminal();
-    let records = Mutex::new(Vec::with_capacity(jobs.len()));
+    let records = Mutex::new(Vec::new());
 
     let add = |record: Record| -> io::Result<()> {
         // The lock also keeps the lines of different workers apart.
         let mut records = records.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(mut output) = output.as_ref() {
-            writeln!(output, "{}", serde_json::to_string(&Format::Sweep.versioned(&record))?)?;
-        }
+        output.write(&record)?;
 
         records.push(record);
         if on_terminal {
@@ -187,7 +184,7 @@ fn make(sweep: &Sweep, jobs: &[Job]) -> io::Result<Vec<Record>> {
 
 fn simulate(Job { plan, seed, place }: &Job) -> io::Result<Record> {
     let cluster = ClusterOptions { seed: *seed, ..plan.cluster.clone() };
-    let run = test::simulate(plan, Stdio::inherit, cluster)?;
+    let run = test::simulate(plan, crate::output::for_nodes, cluster)?;
     Ok(Record::of(&run, plan, command_line::for_workbench(plan, *seed), place.clone()))
 }
 

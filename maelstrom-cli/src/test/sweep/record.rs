@@ -1,12 +1,38 @@
 //! The result of a run of a sweep, as a line of JSON.
 
-use maelstrom_workbench::{Run, checker::Verdict, format_version::Format};
+use std::{
+    fs::File,
+    io::{self, ErrorKind, Write},
+    path::Path,
+};
+
+use maelstrom_workbench::{
+    Run,
+    checker::Verdict,
+    format_version::Format,
+    input::{InputError, Json, Members, excerpt, in_file, meant, numbered_lines, printable, read_file},
+    workload::WORKLOADS,
+};
 use serde::{Deserialize, Serialize};
 
+use super::size::MAX_RUNS;
 use crate::{
     arguments::Plan,
+    output,
     test::figures::{checker_field, number, operation_latency_ms, stable_latency_ms},
 };
+
+/// The size of a file, in MiB: about a kilobyte for each run.
+const MAX_FILE_MIB: u64 = 1024;
+
+const FIGURES: [&str; 6] =
+    ["availability", "messages-per-op", "stable-median", "stable-max", "operation-median", "operation-max"];
+const WHOLE_NUMBERS: [&str; 3] = ["nodes", "latency", "seed"];
+const TEXTS: [&str; 3] = ["workload", "verdict", "again"];
+const OTHER_MEMBERS: [&str; 4] = ["format-version", "rate", "explanation", "place"];
+
+/// The file of `--output`, if there is one.
+pub(super) struct Output<'p>(Option<(&'p Path, File)>);
 
 /// The figures of a run, with times in ms. Those that do not apply to the workload are missing.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -73,25 +99,104 @@ impl Record {
     }
 }
 
-/// Parses the lines of one file, or of several joined.
-pub(super) fn read(text: &str) -> Result<Vec<Record>, String> {
-    let lines = text.lines().enumerate().filter(|(_, line)| !line.trim().is_empty());
-    lines.map(|(k, line)| parse(line).map_err(|error| format!("line {}: {error}", k + 1))).collect()
+impl<'p> Output<'p> {
+    pub(super) fn create(path: Option<&'p Path>) -> io::Result<Self> {
+        let create = |path| Ok((path, File::create(path).map_err(|error| in_output(path, &error))?));
+        path.map(create).transpose().map(Self)
+    }
+
+    /// Writes a line. Also fails if nobody reads the program's output any more, which ends the sweep.
+    pub(super) fn write(&self, record: &Record) -> io::Result<()> {
+        let Some((path, file)) = &self.0 else { return output::ensure_open() };
+        let line = serde_json::to_string(&Format::Sweep.versioned(record))? + "\n";
+
+        output::unless_closed({ file }.write_all(line.as_bytes())).map_err(|error| in_output(path, &error))
+    }
 }
 
-fn parse(line: &str) -> Result<Record, Box<dyn std::error::Error>> {
-    // Each of the joined files may begin with a byte order mark.
-    let line = line.trim_start_matches('\u{feff}');
-    Format::Sweep.check_json(line)?;
+/// Reads one file, or several joined. The error begins with the path.
+pub(super) fn read(file: &Path) -> io::Result<Vec<Record>> {
+    let text = read_file(file, MAX_FILE_MIB)?;
+    let invalid = |line, cause| in_file(file, ErrorKind::InvalidData, InputError { line, cause });
 
-    let record: Record = serde_json::from_str(line)?;
+    // Each of the joined files may begin with a byte-order mark.
+    let lines = || {
+        let lines =
+            numbered_lines(&text).map(|(number, line)| (number, line.trim_start_matches('\u{feff}').trim()));
+        lines.filter(|(_, line)| !line.is_empty())
+    };
+    if let Some((line, _)) = lines().nth(MAX_RUNS) {
+        return Err(invalid(line, format!("there are more runs than the limit of {MAX_RUNS}")));
+    }
+
+    lines().map(|(number, line)| parse(line).map_err(|error| invalid(number, error.cause))).collect()
+}
+
+fn parse(line: &str) -> Result<Record, InputError> {
+    if line.starts_with('[') || line == "{" {
+        let cause = "expected the JSON object of one run in each line; `jq -c` writes that".to_owned();
+        return Err(InputError { line: 1, cause });
+    }
+
+    let json = Json::parse(line)?;
+    Format::Sweep.check_json(line).map_err(|error| json.error(error))?;
+
+    // The errors of `serde` name no member, and it would take a misspelt one for missing.
+    let members = json.members()?;
+    check_members(&members)?;
+    let record: Record = json.decode("the line", "the result of a run")?;
+
     if record.verdict().to_string() != record.verdict {
-        return Err(format!("`verdict` is {:?}; expected valid, invalid or unknown", record.verdict).into());
+        return Err(members.required("verdict")?.unexpected("verdict", "valid, invalid or unknown"));
     }
-    if let Some(Place { run, runs, .. }) = record.place
-        && !(1..=runs).contains(&run)
+
+    // A name that is not known at all may be one of a later release.
+    let workload = excerpt(&record.workload);
+    if let Some(meant) =
+        meant(&workload, WORKLOADS.iter().map(|known| known.name)).filter(|it| *it != workload)
     {
-        return Err(format!("`place.run` is {run}; expected 1 to {runs}").into());
+        return Err(json.error(format_args!("there is no workload `{workload}`; did you mean `{meant}`?")));
     }
-    Ok(record)
+
+    // The table prints these.
+    Ok(Record { workload, again: printable(&record.again), ..record })
+}
+
+fn check_members(members: &Members<'_>) -> Result<(), InputError> {
+    members.unknown(&[&WHOLE_NUMBERS[..], &TEXTS, &FIGURES, &OTHER_MEMBERS].concat())?;
+
+    for name in WHOLE_NUMBERS {
+        members.required(name)?.decode::<u64>(name, "a whole number")?;
+    }
+    for name in TEXTS {
+        members.required(name)?.decode::<String>(name, "a string")?;
+    }
+
+    check_figure("rate", members.required("rate")?)?;
+    for name in FIGURES {
+        members.get(name).map_or(Ok(()), |figure| check_figure(name, figure))?;
+    }
+    members.get("place").map_or(Ok(()), check_place)
+}
+
+fn check_figure(name: &str, figure: Json<'_>) -> Result<(), InputError> {
+    let (max, expected) =
+        if name == "availability" { (1.0, "a number from 0 to 1") } else { (f64::MAX, "a number from 0") };
+
+    let number: f64 = figure.decode(name, expected)?;
+    if (0.0..=max).contains(&number) { Ok(()) } else { Err(figure.unexpected(name, expected)) }
+}
+
+fn check_place(place: Json<'_>) -> Result<(), InputError> {
+    let Place { run, runs, .. } =
+        place.decode("place", "an object with `sweep`, `run` and `runs`, once each")?;
+
+    if (1..=runs).contains(&run) {
+        return Ok(());
+    }
+    Err(place.error(format_args!("`place.run` is {run}; expected 1 to {runs}")))
+}
+
+fn in_output(path: &Path, error: &io::Error) -> io::Error {
+    io::Error::new(error.kind(), format!("--output {}: {error}", path.display()))
 }

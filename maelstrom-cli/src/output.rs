@@ -1,0 +1,164 @@
+//! Standard output and standard error, whose reader may go away: `| head`.
+//!
+//! The standard macros panic then. `SIGPIPE` can't end the program either, since the pipes of dead nodes cause it,
+//! too. So the macros here replace the standard ones in the whole program. They drop what can't be written, and
+//! end a run of processes as a hang-up does. Everything else ends where [`ensure_open`] is called, so that no node
+//! is left behind, and no run is half stored.
+
+use std::{
+    fmt,
+    io::{self, ErrorKind, IsTerminal, PipeReader, PipeWriter, Read, Write},
+    process::Stdio,
+    sync::{
+        Mutex, OnceLock, PoisonError,
+        atomic::{AtomicBool, Ordering},
+    },
+    thread,
+};
+
+use maelstrom_workbench::process;
+use rustix::event::{PollFd, PollFlags, Timespec, poll};
+
+macro_rules! print {
+    ($($text:tt)*) => { $crate::output::write($crate::output::Stream::Stdout, format_args!($($text)*)) };
+}
+
+macro_rules! eprint {
+    ($($text:tt)*) => { $crate::output::write($crate::output::Stream::Stderr, format_args!($($text)*)) };
+}
+
+macro_rules! println {
+    () => { print!("\n") };
+    ($($text:tt)*) => { print!("{}\n", format_args!($($text)*)) };
+}
+
+macro_rules! eprintln {
+    () => { eprint!("\n") };
+    ($($text:tt)*) => { eprint!("{}\n", format_args!($($text)*)) };
+}
+
+/// The capacity of a pipe, in bytes.
+const PIPE_BYTES: usize = 64 << 10;
+
+/// The first error of either stream.
+static ERROR: OnceLock<(Stream, io::Error)> = OnceLock::new();
+/// Whether a command has left out work because of it.
+static IS_CUT_SHORT: AtomicBool = AtomicBool::new(false);
+static RELAY: OnceLock<Option<Relay>> = OnceLock::new();
+
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Stream {
+    Stdout,
+    Stderr,
+}
+
+/// A pipe whose content is copied to standard error.
+struct Relay {
+    writer: PipeWriter,
+    reader: PipeReader,
+    /// Held while the pipe is read, so that what it had when it was polled is still there.
+    buffer: Mutex<Vec<u8>>,
+}
+
+pub(crate) fn write(stream: Stream, text: fmt::Arguments<'_>) {
+    relay_pending();
+
+    let written = match stream {
+        Stream::Stdout => io::stdout().write_fmt(text),
+        Stream::Stderr => io::stderr().write_fmt(text),
+    };
+    note(stream, written);
+}
+
+/// Fails if output could not be written. Call it before work that takes long.
+pub(crate) fn ensure_open() -> io::Result<()> {
+    if ERROR.get().is_none() {
+        return Ok(());
+    }
+
+    IS_CUT_SHORT.store(true, Ordering::Relaxed);
+    Err(ErrorKind::BrokenPipe.into())
+}
+
+/// Returns the standard error for a simulated node. If it had ours, a closed pipe would crash it, and fail its run.
+pub(crate) fn for_nodes() -> Stdio {
+    if io::stderr().is_terminal() {
+        return Stdio::inherit();
+    }
+
+    let relay = RELAY.get_or_init(|| Relay::start().ok()).as_ref();
+    relay.and_then(|relay| relay.writer.try_clone().ok()).map_or_else(Stdio::inherit, Stdio::from)
+}
+
+/// Notes the result of writing to a file, which may be a pipe, too: `--output /dev/stdout`.
+pub(crate) fn unless_closed(written: io::Result<()>) -> io::Result<()> {
+    match written {
+        Err(error) if error.kind() == ErrorKind::BrokenPipe => note(Stream::Stdout, Err(error)),
+        other => other?,
+    }
+    ensure_open()
+}
+
+/// Whether a command has ended early because output could not be written.
+pub(crate) fn is_cut_short() -> bool {
+    IS_CUT_SHORT.load(Ordering::Relaxed)
+}
+
+/// Writes what is left. Fails if output was lost that a reader still wanted, as on a full disk.
+pub(crate) fn finish() -> Result<(), String> {
+    relay_pending();
+    note(Stream::Stdout, io::stdout().flush());
+
+    match ERROR.get().filter(|(_, error)| error.kind() != ErrorKind::BrokenPipe) {
+        Some((Stream::Stdout, error)) => Err(format!("standard output can't be written: {error}")),
+        Some((Stream::Stderr, error)) => Err(format!("standard error can't be written: {error}")),
+        None => Ok(()),
+    }
+}
+
+fn note(stream: Stream, written: io::Result<()>) {
+    let Err(error) = written else { return };
+
+    ERROR.get_or_init(|| (stream, error));
+    if process::hang_up() {
+        IS_CUT_SHORT.store(true, Ordering::Relaxed);
+    }
+}
+
+/// Keeps what nodes have written in front of what the program writes next.
+fn relay_pending() {
+    if let Some(Some(relay)) = RELAY.get() {
+        relay.copy();
+    }
+}
+
+impl Relay {
+    fn start() -> io::Result<Self> {
+        let (reader, writer) = io::pipe()?;
+
+        thread::Builder::new().spawn(|| {
+            let Some(relay) = RELAY.wait() else { return };
+            loop {
+                if relay.is_readable(None) {
+                    relay.copy();
+                }
+            }
+        })?;
+        Ok(Self { writer, reader, buffer: Mutex::new(vec![0; PIPE_BYTES]) })
+    }
+
+    fn is_readable(&self, timeout: Option<&Timespec>) -> bool {
+        poll(&mut [PollFd::new(&self.reader, PollFlags::IN)], timeout).is_ok_and(|ready| ready > 0)
+    }
+
+    /// Copies what the pipe has now.
+    fn copy(&self) {
+        let mut buffer = self.buffer.lock().unwrap_or_else(PoisonError::into_inner);
+
+        if self.is_readable(Some(&Timespec::default()))
+            && let Ok(length) = (&self.reader).read(&mut buffer)
+        {
+            note(Stream::Stderr, io::stderr().write_all(&buffer[..length]));
+        }
+    }
+}

@@ -8,7 +8,7 @@ use maelstrom_workbench::{
 
 use crate::{
     Status,
-    arguments::{Plan, command_line},
+    arguments::{Plan, command_line, warnings},
     test::Outcome,
 };
 
@@ -86,7 +86,7 @@ pub(super) fn figures(plan: &Plan, outcome: &Outcome) -> String {
     } else {
         lines.rows("because", &run.reasons());
     }
-    lines.rows("warnings", &run.all_warnings());
+    lines.rows("warnings", &[warnings::for_summary(), run.all_warnings()].concat());
     lines.rows("errors", &OperationErrors::of(&run.history));
     if !run.set_up_failed {
         let operations = run.history.invocations().count();

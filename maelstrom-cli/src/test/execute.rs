@@ -63,6 +63,7 @@ pub(crate) fn execute(plan: &Plan, effort: Effort) -> io::Result<Outcome> {
 }
 
 pub(super) fn execute_with(plan: &Plan, diagnosing: Diagnosing) -> io::Result<Outcome> {
+    crate::output::ensure_open()?;
     let test = &plan.test;
     let program = test.program()?;
     if test.simulate {
@@ -168,7 +169,7 @@ fn host(plan: &Plan, program: &Path, store: &Store) -> io::Result<(process::Outc
 
     let outcome = watcher.with_progress(|| -> io::Result<process::Outcome> {
         if test.simulate {
-            let run = simulate(plan, Stdio::inherit, cluster)?;
+            let run = simulate(plan, crate::output::for_nodes, cluster)?;
             return Ok(process::Outcome { run, crashes: Vec::new(), interrupted: None });
         }
 

@@ -3,12 +3,16 @@
 #![allow(clippy::unwrap_used)]
 
 mod cli;
+mod closed_pipes;
 mod example_run;
 mod format_versions;
 mod history_files;
+mod input_files;
+mod input_limits;
 mod installed;
 mod lock_step_limits;
 mod maelstrom_files;
+mod maelstrom_scripts;
 mod manual;
 mod new;
 mod other_programs;

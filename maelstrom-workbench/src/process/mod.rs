@@ -32,7 +32,7 @@ use self::{
 };
 #[doc(hidden)]
 pub use self::{
-    interrupt::Interrupt,
+    interrupt::{Interrupt, hang_up},
     lag::FELL_BEHIND,
     probe::{ProgramKind, probe},
 };

@@ -3,22 +3,21 @@
 mod completeness;
 mod processes;
 mod record;
+mod size;
 mod table;
 
 use std::{
-    fs::{self, File},
-    io::{self, IsTerminal, Write},
+    io::{self, IsTerminal},
     ops::{ControlFlow, Range},
     path::PathBuf,
-    process::Stdio,
     sync::{Arc, Mutex, MutexGuard, PoisonError},
     time::{Duration, Instant},
 };
 
 use clap::Args;
-use maelstrom_workbench::{checker::Verdict, cluster::ClusterOptions, format_version::Format, parallel};
+use maelstrom_workbench::{checker::Verdict, cluster::ClusterOptions, parallel};
 
-use self::record::{Place, Record};
+use self::record::{Output, Place, Record};
 use crate::{
     Failure, Status,
     arguments::{ArgErrors, Plan, Test, command_line},
@@ -66,7 +65,7 @@ struct Job {
 struct Results {
     records: Mutex<Vec<Record>>,
     /// Gets them in the order of completion.
-    output: Option<File>,
+    output: Output,
 }
 
 /// Why a sweep has not made all of its runs.
@@ -82,10 +81,7 @@ pub(crate) fn run(test: &Test, sweep: &Sweep, time_limit: Option<Duration>) -> R
     let mut status = None;
 
     let mut records = if let Some(file) = &sweep.table {
-        fs::read_to_string(file)
-            .map_err(|error| error.to_string())
-            .and_then(|text| record::read(&text))
-            .map_err(|error| format!("{}: {error}", file.display()))?
+        record::read(file)?
     } else {
         let jobs = jobs(&lock_step::simulated_if_possible(test)?, sweep)?;
         let (records, end) = make(sweep, &jobs, time_limit)?;
@@ -143,9 +139,7 @@ impl Results {
     fn add(&self, record: Record) -> io::Result<usize> {
         // The lock also keeps the lines of different workers apart.
         let mut records = self.lock();
-        if let Some(mut output) = self.output.as_ref() {
-            writeln!(output, "{}", serde_json::to_string(&Format::Sweep.versioned(&record))?)?;
-        }
+        self.output.write(&record)?;
 
         records.push(record);
         Ok(records.len())
@@ -163,6 +157,9 @@ fn jobs(test: &Test, sweep: &Sweep) -> Result<Vec<Job>, ArgErrors> {
         errors.check("--seeds", seeds(sweep.seeds.as_deref().unwrap_or_default())).unwrap_or_default();
     let shard = sweep.shard.as_deref().map_or(Ok((1, 1)), shard);
     let (part, parts) = errors.check("--shard", shard).unwrap_or((1, 1));
+    if errors.check("--seeds", size::check(test, &seeds, parts)).is_none() {
+        return Err(errors);
+    }
 
     let mut plans = Vec::new();
     for cell in cells(test) {
@@ -233,12 +230,7 @@ fn make(
     jobs: &[Job],
     time_limit: Option<Duration>,
 ) -> io::Result<(Vec<Record>, Option<EarlyEnd>)> {
-    let create = |file: &PathBuf| {
-        File::create(file)
-            .map_err(|error| test::context(&error, &format!("{} can't be written", file.display())))
-    };
-    let results =
-        Results { records: Mutex::default(), output: sweep.output.as_ref().map(create).transpose()? };
+    let results = Results { records: Mutex::default(), output: Output::create(sweep.output.as_deref())? };
 
     let end = if jobs.iter().all(|job| job.plan.test.simulate) {
         simulate_all(jobs, sweep.jobs, time_limit, &results)?
@@ -279,7 +271,7 @@ fn simulate_all(
 
 fn simulate(Job { plan, seed, place }: &Job) -> io::Result<Record> {
     let cluster = ClusterOptions { seed: *seed, ..plan.cluster.clone() };
-    let run = test::simulate(plan, Stdio::inherit, cluster)?;
+    let run = test::simulate(plan, crate::output::for_nodes, cluster)?;
     Ok(Record::of(&run, plan, command_line::for_workbench(plan, *seed), place.clone()))
 }
 

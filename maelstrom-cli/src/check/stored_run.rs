@@ -6,6 +6,7 @@ use maelstrom_workbench::{
     Value,
     checker::{self, Verdict},
     judge,
+    process::WITHOUT_LOAD,
     results::{PrettyJson, verdict_members},
     rule,
     workload::{self, TxnOptions},
@@ -84,11 +85,14 @@ fn checks(stored: &Stored) -> Result<checker::Options, String> {
     let compat = stored.option("maelstrom-compat") == Some(&true.into());
     // An aborted run, or one that a signal ended.
     let interrupted = stored.unfinished.is_some() || stored.results.get("interrupted").is_some();
-    Ok(checker::Options::default()
+    let mut checks = checker::Options::default()
         .compat(compat)
         .availability(availability)
         .consistency_models(models)
-        .interrupted(interrupted))
+        .interrupted(interrupted);
+
+    checks.may_fail = stored.run.warnings.iter().any(|warning| warning == WITHOUT_LOAD);
+    Ok(checks)
 }
 
 /// Replaces the results in one step.

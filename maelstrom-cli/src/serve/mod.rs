@@ -9,7 +9,6 @@ use std::{
     io::ErrorKind,
     net::{IpAddr, Ipv4Addr, SocketAddr, TcpListener, ToSocketAddrs},
     path::{Path, PathBuf},
-    slice,
     sync::{Mutex, MutexGuard, PoisonError},
     time::Duration,
 };
@@ -43,18 +42,6 @@ pub(super) struct Serve {
     /// The address or name to listen on; any but a loopback one shows the store to others
     #[arg(short = 'b', long, alias = "bind", value_name = "HOST", default_value = "127.0.0.1")]
     host: String,
-
-    /// A further domain name by which browsers reach the server; may be repeated
-    #[arg(long, value_name = "NAME")]
-    allow_host: Vec<String>,
-}
-
-/// What is served, and to whom.
-struct Site {
-    /// A canonical path.
-    store: PathBuf,
-    bind: IpAddr,
-    names: Vec<String>,
 }
 
 /// Prints the address of the page, and serves it until the program is stopped.
@@ -75,10 +62,8 @@ pub(super) fn run(serve: &Serve) -> Result<Status, Failure> {
     }
     output::ensure_open()?;
 
-    let names = [slice::from_ref(&serve.host), &serve.allow_host].concat();
-    let site = Site { store, bind: bind.ip(), names };
     let server = Server { listener, max_connections: MAX_CONNECTIONS, timeout: TIMEOUT };
-    server.run(|request| respond(request, &site));
+    server.run(|request| respond(request, &store, bind.ip()));
     Ok(Status::Judged(Verdict::Valid))
 }
 
@@ -108,15 +93,11 @@ fn listen(host: &str, port: u16) -> Result<TcpListener, Failure> {
     })
 }
 
-fn respond(request: &Request, Site { store, bind, names }: &Site) -> Response {
+fn respond(request: &Request, store: &Path, bind: IpAddr) -> Response {
     if request.method != "GET" {
         return Response::error("405 Method Not Allowed", "only GET");
     }
-    if !request.is_for(*bind, names) {
-        let text = "open the address that `serve` printed, or allow this name with `serve --allow-host NAME`";
-        return Response::error("403 Forbidden", text);
-    }
-    if !request.is_same_origin() {
+    if !request.is_own(bind) {
         return Response::error(
             "403 Forbidden",
             "open the address that `serve` printed, without a link from another page",

@@ -4,7 +4,7 @@ use std::{
     fmt,
     fs::File,
     io::{self, Cursor, Read, Write},
-    net::{IpAddr, TcpListener, TcpStream},
+    net::{IpAddr, SocketAddr, TcpListener, TcpStream},
     sync::{Condvar, Mutex, PoisonError},
     thread,
     time::{Duration, Instant},
@@ -128,31 +128,10 @@ impl Request {
     /// Whether a request comes from a page of this server, which is bound to the address `bind`, or from a user who typed the
     /// address. Pages from elsewhere must not read anything.
     pub fn is_own(&self, bind: IpAddr) -> bool {
-        self.is_for(bind, &[]) && self.is_same_origin()
-    }
-
-    /// Whether it asks for the server that is bound to `bind`, or for one of these names. Whoever owns another name
-    /// can point it to this address, and then their pages could read the responses: DNS rebinding.
-    pub fn is_for(&self, bind: IpAddr, names: &[String]) -> bool {
-        let name = name_of_host(&self.host).to_ascii_lowercase();
-
-        if let Ok(ip) = name.parse::<IpAddr>() {
-            return ip.is_loopback() || !bind.is_loopback();
-        }
-
-        // Nobody can register a name without a dot, or one in these domains.
-        let is_local = name
-            .rsplit_once('.')
-            .is_none_or(|(_, domain)| matches!(domain, "local" | "localhost" | "internal"));
-        name == "localhost"
-            || is_local && !bind.is_loopback()
-            || names.iter().any(|own| own.eq_ignore_ascii_case(&name))
-    }
-
-    /// Whether it comes from a page of the host that it asks for, or from no page.
-    pub fn is_same_origin(&self) -> bool {
         let Self { host, origin, site, .. } = self;
-        (origin.is_empty() || *origin == format!("http://{host}"))
+        // Another name may lead to this address, too: DNS rebinding.
+        (!bind.is_loopback() || is_for_loopback(host))
+            && (origin.is_empty() || *origin == format!("http://{host}"))
             && matches!(&**site, "" | "none" | "same-origin")
     }
 }
@@ -229,12 +208,11 @@ pub fn percent_decoded(text: &str) -> Option<Vec<u8>> {
     Some(out)
 }
 
-/// Returns the name or the address in a `Host` header, without its port.
-fn name_of_host(host: &str) -> &str {
-    match host.strip_prefix('[').and_then(|rest| rest.split_once(']')) {
-        Some((address, _)) => address,
-        None => host.rsplit_once(':').map_or(host, |(name, _)| name),
-    }
+/// Whether the host of a request is a loopback address or `localhost`.
+fn is_for_loopback(host: &str) -> bool {
+    let name = host.rsplit_once(':').map_or(host, |(name, _)| name);
+    let ip = host.parse::<SocketAddr>().map(|address| address.ip()).or_else(|_| host.parse::<IpAddr>());
+    name == "localhost" || ip.is_ok_and(|ip| ip.is_loopback())
 }
 
 /// The number of open connections.
@@ -266,8 +244,6 @@ impl Drop for Connection<'_> {
 
 #[cfg(test)]
 mod tests {
-    use std::net::SocketAddr;
-
     use super::*;
 
     const TIMEOUT: Duration = Duration::from_millis(50);
@@ -307,22 +283,6 @@ mod tests {
             .collect();
         assert_eq!(ask(address, "GET / HTTP/1.1\r\n\r\n"), "HTTP/1.1 200");
         drop(stuck);
-    }
-
-    #[test]
-    fn a_name_that_others_can_own_is_refused_on_any_address() {
-        let accepted = |bind: &str| {
-            let hosts = "localhost:80 [::1] 192.0.2.1:80 box:80 box.local Named.example:80 other.example local.example";
-            let is_accepted = |host: &&str| {
-                let [method, target, origin, site] = Default::default();
-                let request = Request { method, target, host: (*host).to_owned(), origin, site };
-                request.is_for(bind.parse().unwrap(), &["named.example".to_owned()])
-            };
-            hosts.split(' ').filter(is_accepted).collect::<Vec<_>>().join(" ")
-        };
-
-        assert_eq!(accepted("127.0.0.1"), "localhost:80 [::1] Named.example:80");
-        assert_eq!(accepted("0.0.0.0"), "localhost:80 [::1] 192.0.2.1:80 box:80 box.local Named.example:80");
     }
 
     #[test]

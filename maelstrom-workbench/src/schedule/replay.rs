@@ -69,7 +69,11 @@ impl ScheduleReplay<'_> {
             let checked = match &schedule.steps[index].action {
                 Scheduled::Op { op, .. } => check_operation(self.workload, &op.f, &op.value)
                     .and_then(|()| writes.add(self.workload, &op.value)),
-                Scheduled::Fault(fault) => self.check_fault(fault, steps[index], &mut faults),
+                Scheduled::Fault(fault) => {
+                    let idle = self.why_idle(fault, &faults);
+                    warnings.extend(idle.map(|cause| in_step(index, steps[index].error(cause))));
+                    self.check_fault(fault, steps[index], &mut faults)
+                }
             };
             checked.map_err(|cause| in_step(index, steps[index].error(cause)))?;
         }
@@ -85,29 +89,36 @@ impl ScheduleReplay<'_> {
         Ok((schedule, warnings))
     }
 
+    /// Returns why a fault has no effect. That is no error, since people delete lines of a schedule to experiment.
+    fn why_idle(&self, fault: &Fault, active: &ActiveFaults) -> Option<String> {
+        let kind = fault.kind();
+
+        match (fault, active.0.get(kind.name())) {
+            (Fault::End(_), None) => {
+                Some(format!("`{}` has no effect without a `{}` before it", fault.name(), kind.start_name()))
+            }
+            (Fault::Kill { nodes }, Some(killed)) => {
+                let node = nodes.iter().find(|node| killed.contains(node))?;
+                Some(format!(
+                    "killing {} again has no effect without a `start` in between",
+                    self.nodes[*node]
+                ))
+            }
+            _ => None,
+        }
+    }
+
     fn check_fault(&self, fault: &Fault, step: Json<'_>, active: &mut ActiveFaults) -> Result<(), String> {
         let kind = fault.kind();
 
         if let Fault::End(_) = fault {
-            let Some(affected) = active.0.remove(kind.name()) else {
-                return Err(format!(
-                    "`{}` has no `{}` before it; remove this step, too",
-                    fault.name(),
-                    kind.start_name()
-                ));
-            };
-            return self.check_end(fault, step, &affected);
+            let affected = active.0.remove(kind.name());
+            return affected.map_or(Ok(()), |affected| self.check_end(fault, step, &affected));
         }
 
         let affected = active.0.entry(kind.name()).or_default();
         match fault {
-            Fault::Kill { nodes } => match nodes.iter().find(|node| !affected.insert(**node)) {
-                Some(node) => {
-                    Err(format!("{} is killed again without a `start` in between", self.nodes[*node]))
-                }
-                None => Ok(()),
-            },
-            Fault::Pause { nodes } => {
+            Fault::Kill { nodes } | Fault::Pause { nodes } => {
                 affected.extend(nodes);
                 Ok(())
             }

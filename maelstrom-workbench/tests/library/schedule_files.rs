@@ -175,10 +175,10 @@ fn mistakes_in_faults_and_times() {
     expect![[r#"
         line 3: step 2: there is no fault `kil`; there are start-partition, stop-partition, start-one-way, stop-one-way, start-hold, stop-hold, kill, start, pause, resume, start-loss, stop-loss, start-duplicate, stop-duplicate, start-reorder, stop-reorder, start-slow, stop-slow, start-clock, stop-clock
         line 3: step 2: there is no node "n7"; there are n0, n1
-        line 3: step 2: n0 is killed again without a `start` in between
-        line 3: step 2: `start` has no `kill` before it; remove this step, too
+        warning: line 3: step 2: killing n0 again has no effect without a `start` in between
+        warning: line 3: step 2: `start` has no effect without a `kill` before it
         line 3: step 2: `start` is for all affected nodes, here n0, not for ["n1"]; its value should be null
-        line 3: step 2: `stop-partition` has no `start-partition` before it; remove this step, too
+        warning: line 3: step 2: `stop-partition` has no effect without a `start-partition` before it
         line 3: step 2: `probability` is 20; expected a number from 0 to 1
         line 3: step 2: unknown field `service`; did you mean `services`?
         line 3: step 2: a clock is off by more than the limit of ten years; offsets are in milliseconds

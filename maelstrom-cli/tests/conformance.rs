@@ -92,7 +92,7 @@ const DEFECTS: &[(&str, &[&str])] = &[
     ("drops requests of one client", &["burst: 20 of 200 have no reply, such as `msg_id` "]),
     ("answers twice", &["burst: 20 have several replies, such as `msg_id` "]),
     ("reuses its msg_id", &["own-msg-ids?: 1 is used twice"]),
-    ("sends msg_id as a string", &[r#"own-msg-ids: "1" is not an integer"#]),
+    ("sends msg_id as a string", &["reply-fields: its `msg_id` is", r#"own-msg-ids: "1" is not an integer"#]),
     ("prints to stdout", &["stdout: it wrote `starting up` to stdout, which carries messages only"]),
     ("sends extra envelope fields", &["envelope: `ttl` is none of `src`, `dest`, `body` and `id`"]),
     ("sends to an unknown node", &["early-send", r#"destinations: "dest":"n99""#]),

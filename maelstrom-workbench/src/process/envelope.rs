@@ -194,13 +194,13 @@ mod tests {
         expect![[r#"
             wrote `got 0` to stdout, which carries messages only: print to stderr instead
             wrote `42` to stdout, which carries messages only: print to stderr instead
-            wrote a blank line to stdout, which carries messages only: print to stderr instead
-            wrote invalid JSON to stdout, key must be a string at column 2: {'src': 'n1'}
-            wrote invalid JSON to stdout, expected value at column 37: {"src":"n1","dest":"c2","body":{"a":}}
+            wrote a blank line to stdout, which carries messages only: print to stderr instead, and end each message with exactly one newline
+            wrote invalid JSON to stdout, key must be a string at column 2; encode messages with a JSON library, instead of printing a map: {'src': 'n1'}
+            wrote invalid JSON to stdout, expected value at column 37; encode messages with a JSON library, instead of printing a map: {"src":"n1","dest":"c2","body":{"a":}}
             sent a malformed message, `src` is missing: {"dest":"c2","body":{}}
-            sent a malformed message, `src` is 1, which is not a string; its `body` is not an object: {"src":1,"dest":"c2","body":[]}
-            sent a malformed message, `id` is 1.0, which is not an integer: {"src":"n1","dest":"c2","id":1.0}
-            sent a malformed message, `type` is none of `src`, `dest`, `body` and `id`: {"src":"n1","dest":"c2","body":{},"type":"echo"}
+            sent a malformed message, `src` is 1: use the `node_id` of `init`, once that is handled; its `body` is not an object: {"src":1,"dest":"c2","body":[]}
+            sent a malformed message, `id` is 1.0, which is not an integer: leave it out: {"src":"n1","dest":"c2","id":1.0}
+            sent a malformed message, `type` is none of `src`, `dest`, `body` and `id`: put it into the `body`: {"src":"n1","dest":"c2","body":{},"type":"echo"}
         "#]]
         .assert_eq(&lines.map(describe).concat());
         let not_utf8 = read(b"{\"src\":\"\xff\"}");

@@ -110,7 +110,7 @@ mod tests {
         assert_eq!(check_result.result()["failures"], Value::List(Vec::new()));
         assert_eq!(check_result.result()["errors"].get("0").and_then(Value::as_str), Some(text));
 
-        assert_eq!(check_within(&history, 1 << 40, 50_000).verdict(), Verdict::Unknown);
+        assert_eq!(check_within(&history, 1 << 40, 500).verdict(), Verdict::Unknown);
         assert_eq!(check_within(&history, 1 << 40, 1 << 30).verdict(), Verdict::Valid);
     }
 

@@ -83,6 +83,8 @@ fn main() {
         mistakes::mistakes_in_handlers_are_named,
         mistakes::a_handler_that_blocks_the_reading_loop_is_named,
         mistakes::an_indented_message_is_one_problem,
+        mistakes::a_forwarded_request_is_not_taken_for_a_reply,
+        mistakes::a_flood_of_messages_is_warned_of,
         mistakes::with_compat_a_mistake_is_only_a_warning,
         mistakes::a_crash_shows_the_beginning_of_a_long_trace,
         limits::endless_output_fits_in_400_mb,

@@ -5,9 +5,9 @@ use std::{fmt, path::PathBuf};
 use super::stack_trace::StackTrace;
 use crate::cluster::excerpt;
 
-/// The number of last lines of stdout in a description.
-const SHOWN_OUTPUT: usize = 3;
-/// The length of a cause and of a line of stdout there, in characters.
+/// The number of last lines of stdout in a description, and of lines of stderr before a stack trace.
+const CONTEXT: usize = 3;
+/// The length of a line there, in characters.
 const MAX_SHOWN: usize = 300;
 
 /// A node that has ended by itself, with any exit status: nodes must run until they are killed.
@@ -57,23 +57,18 @@ impl Crash {
         let mut lines = vec![self.headline(trace)];
         lines.extend(self.hint().map(str::to_owned));
 
-        // The last lines have the whole trace, unless it is long.
+        // The last lines have the whole trace, unless it is long. What the node logged long before it would only hide it.
         let (beginning, further) = trace.lines();
-        if beginning.len() + further > self.stderr.len() {
-            lines.push("its stack trace:".to_owned());
-            lines.extend(beginning.iter().map(|line| format!("  {line}")));
+        let length = beginning.len() + further;
+        if length > self.stderr.len() {
+            lines.extend(section("its stack trace:", beginning, beginning.len()));
             lines.push(format!("  … and {further} more lines"));
-        } else if !self.stderr.is_empty() {
-            lines.push("last on stderr:".to_owned());
-            lines.extend(self.stderr.iter().map(|line| format!("  {line}")));
+        } else {
+            let count = if length > 0 { length + CONTEXT } else { self.stderr.len() };
+            lines.extend(section("last on stderr:", &self.stderr, count));
         }
 
-        if !self.stdout.is_empty() {
-            let last = &self.stdout[self.stdout.len().saturating_sub(SHOWN_OUTPUT)..];
-            lines.push("last on stdout:".to_owned());
-            lines.extend(last.iter().map(|line| format!("  {}", excerpt(line, MAX_SHOWN))));
-        }
-
+        lines.extend(section("last on stdout:", &self.stdout, CONTEXT));
         lines.extend(self.log.iter().map(|log| format!("all of its stderr is in {}", log.display())));
         lines.join("\n")
     }
@@ -133,4 +128,15 @@ impl fmt::Display for Exit {
             },
         }
     }
+}
+
+/// Returns a title and the last lines below it, or nothing if there are no lines.
+fn section(title: &str, lines: &[String], count: usize) -> Vec<String> {
+    if lines.is_empty() {
+        return Vec::new();
+    }
+
+    let last = &lines[lines.len().saturating_sub(count)..];
+    let indented = last.iter().map(|line| format!("  {}", excerpt(line, MAX_SHOWN)));
+    [title.to_owned()].into_iter().chain(indented).collect()
 }

@@ -54,9 +54,19 @@ fn answer(request: &Value, mistake: &str, unflushed: &mut String) {
         "writes two messages in a line" => write_line(&format!("{reply}{reply}")),
         "replies twice" => write_line(&format!("{reply}\n{reply}")),
         "has no handler" => {}
+        // As Maelstrom's Raft in Python does. There is no leader to answer.
+        "forwards under the client's name" if request["body"]["hops"].is_null() => {
+            let body = json!({"type": "echo", "msg_id": request["body"]["msg_id"], "hops": 1});
+            send(request["src"].as_str().unwrap(), name, &body);
+        }
+        "forwards under the client's name" => {}
+        "floods" => {
+            let message = json!({"src": name, "dest": name, "body": {"type": "ack", "in_reply_to": 1}});
+            write_line(&format!("{}{reply}", format!("{message}\n").repeat(50_001)));
+        }
         "exits" => process::exit(0),
         "fails in a thread" => {
-            eprintln!("Traceback (most recent call last):\n  File \"n.py\", line 3\nKeyError: 'value'")
+            eprintln!("Traceback (most recent call last):\n  File \"n.py\", line 3\nKeyError: 'value'");
         }
         "crashes with a long trace" => {
             eprintln!("fatal error: concurrent map writes\n{}", "\tmain.go:7\n".repeat(100));
@@ -77,7 +87,7 @@ fn answer(request: &Value, mistake: &str, unflushed: &mut String) {
     match mistake {
         "reads without an id" => send(name, "lin-kv", &json!({"type": "read", "key": 0})),
         "misnames a field of cas" => {
-            send(name, "seq-kv", &json!({"type": "cas", "key": 0, "old": 1, "to": 2}))
+            send(name, "seq-kv", &json!({"type": "cas", "key": 0, "old": 1, "to": 2}));
         }
         _ => {}
     }

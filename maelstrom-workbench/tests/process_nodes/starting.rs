@@ -55,7 +55,7 @@ fn init(message: &Value, behaviour: &str) {
             send(name, other, &ping);
             IS_ANSWERED.wait();
         }
-        "waits for a greeting" if name == "n0" => _ = IS_ANSWERED.wait(),
+        "waits for a greeting" if name == "n0" => *IS_ANSWERED.wait(),
         "waits for a greeting" => send(name, other, &json!({"type": "hello"})),
         _ => send(name, other, &ping),
     }

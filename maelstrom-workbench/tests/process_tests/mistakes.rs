@@ -246,6 +246,29 @@ pub(crate) fn an_indented_message_is_one_problem() {
     assert_eq!(problems(&run("indents", "echo", false)).len(), 1);
 }
 
+pub(crate) fn a_forwarded_request_is_not_taken_for_a_reply() {
+    let outcome = run("forwards under the client's name", "echo", false);
+
+    assert_eq!(problems(&outcome), [""; 0]);
+    assert!(warnings(&outcome)[0].contains("with a client as its `src`"), "{:?}", warnings(&outcome));
+}
+
+pub(crate) fn a_flood_of_messages_is_warned_of() {
+    // At this rate there is one operation, whose reply follows the flood.
+    let options = ClusterOptions { rate: 0.000_1, journal: false, ..options(1) };
+    let workload = ShortEcho { timeout: ms(600_000), panics: false };
+
+    let processes = Processes::new(env::current_exe().unwrap(), options, &workload);
+    let outcome = processes.arguments(["--careless", "floods", "echo"]).run().unwrap();
+
+    assert_eq!(
+        warnings(&outcome),
+        [
+            "nodes sent each other 50001 messages for 1 operation: forward only what is new to a node, and do not reply to replies"
+        ]
+    );
+}
+
 pub(crate) fn with_compat_a_mistake_is_only_a_warning() {
     let outcome = run("omits the id", "echo", true);
 

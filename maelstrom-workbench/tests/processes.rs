@@ -85,6 +85,8 @@ fn main() {
         mistakes::an_indented_message_is_one_problem,
         mistakes::a_forwarded_request_is_not_taken_for_a_reply,
         mistakes::a_flood_of_messages_is_warned_of,
+        mistakes::mistakes_between_nodes_are_named,
+        mistakes::a_wrong_id_is_not_also_taken_for_a_wrong_client,
         mistakes::with_compat_a_mistake_is_only_a_warning,
         mistakes::a_crash_shows_the_beginning_of_a_long_trace,
         limits::endless_output_fits_in_400_mb,

@@ -126,12 +126,32 @@ impl Entries {
             _ => {}
         }
 
+        let has_value = fields.contains_key("value");
         let mut operation = Operation::from_json(Value::Object(fields))?;
+        if !has_value {
+            self.check_for_misplaced_result(&operation)?;
+        }
         if operation.further.is_empty() {
             // An emptied map keeps its node, which is several times the size of an entry.
             operation.further = Fields::new();
         }
         Ok(operation)
+    }
+
+    /// Fails if a read without a `value` may have its result in a field that its invocation lacks. It would count as null.
+    fn check_for_misplaced_result(&self, read: &Operation) -> Result<(), String> {
+        if read.kind != Kind::Ok || read.f != "read" || read.further.is_empty() {
+            return Ok(());
+        }
+
+        let invocation = self.history.operations().iter().rfind(|entry| entry.process == read.process);
+        let is_new = |name: &&String| invocation.is_some_and(|it| !it.further.contains_key(*name));
+
+        read.further.keys().find(is_new).map_or(Ok(()), |name| {
+            Err(format!(
+                "the read has no `value`; if `{name}` is its result, rename it, or else add a `value` of null"
+            ))
+        })
     }
 
     fn complete_process(&mut self, fields: &mut Fields) -> Result<(), String> {

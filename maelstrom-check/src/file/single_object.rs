@@ -38,6 +38,7 @@ impl SingleObject {
     /// One entry does not tell: `[1 2]` is a key with a value, the arguments of a `cas`, or a value. So all have to agree.
     pub(super) fn of(history: &History, place: impl Fn(usize) -> String) -> Result<Option<Self>, CheckError> {
         if history.client_operations().next().is_some_and(|(_, first)| is_of_lock(first)) {
+            check_names(history)?;
             return check_lock(history).map(|()| Some(Self::Lock));
         }
 
@@ -46,6 +47,7 @@ impl SingleObject {
         let (Some(with), Some(without)) = (telling(true).next(), telling(false).next()) else {
             let has_no_keys = telling(false).next().is_some();
             return if has_no_keys {
+                check_names(history)?;
                 check_register(history).map(|()| Some(Self::Register))
             } else {
                 Ok(None)
@@ -119,6 +121,26 @@ fn has_key(operation: &Operation) -> Option<bool> {
         ("cas", Kind::Invoke) => value.map(|value| pair(value).is_some()),
         _ => None,
     }
+}
+
+/// Fails if a field of its own names different objects. Taking them for one would give a wrong verdict.
+fn check_names(history: &History) -> Result<(), CheckError> {
+    const NAMES: [&str; 7] = ["key", "k", "register", "lock", "object", "variable", "path"];
+
+    let mut names = history.invocations().filter_map(|(invocation, _)| {
+        let (field, name) =
+            invocation.further.iter().find(|(field, _)| NAMES.contains(&&*field.to_lowercase()))?;
+        Some((invocation.index, field, name))
+    });
+    let Some((_, _, first)) = names.next() else { return Ok(()) };
+    let Some((index, field, name)) = names.find(|(_, _, name)| *name != first) else { return Ok(()) };
+
+    let [name, first] = [name, first].map(format::value);
+    let text = format!(
+        "`{field}` is {name} here and {first} before, but that field is not read; give a register's entries the value \
+         `[key value]`, or check each object in a file of its own"
+    );
+    Err(CheckError::malformed(index, text))
 }
 
 fn check_register(history: &History) -> Result<(), CheckError> {

@@ -220,3 +220,35 @@ fn a_folder_without_a_history_is_named() {
     assert_eq!((error.path(), error.line()), (folder.path(), None));
     assert!(error.to_string().contains("the folder has no history.edn, "), "{error}");
 }
+
+#[test]
+fn objects_that_a_field_of_their_own_names_are_not_taken_for_one() {
+    let history = |read_key: &str| {
+        format!(
+            "{{:process 0 :type :invoke :f :write :key :x :value 1}}\n{{:process 0 :type :ok :f :write :key :x :value 1}}\n\
+             {{:process 0 :type :invoke :f :read :key {read_key}}}\n{{:process 0 :type :ok :f :read :key {read_key} :value 1}}\n"
+        )
+    };
+
+    assert_eq!(judge_text("lin-kv", &history(":x")), "valid: \n");
+    let said = judge_text("lin-kv", &history(":y"));
+    assert!(
+        said.starts_with("unknown: h: line 3: ") && said.contains(r#"`key` is "y" here and "x" before"#),
+        "{said}"
+    );
+}
+
+#[test]
+fn a_result_in_another_field_is_not_taken_for_null() {
+    let read = |fields: &str| {
+        let text = format!(
+            "{{:process 0 :type :invoke :f :read :node 1}}\n{{:process 0 :type :ok :f :read {fields}}}\n"
+        );
+        HistoryFile::read(text.as_bytes()).map(drop).map_err(|error| error.to_string())
+    };
+
+    assert_eq!([read(":node 1"), read(":value nil :latency 3")], [Ok(()), Ok(())]);
+    assert!(
+        read(":node 1 :output 7").unwrap_err().starts_with("line 2: the read has no `value`; if `output` is")
+    );
+}

@@ -359,6 +359,23 @@ fn every_link_leads_to_the_files_of_the_last_run() {
 }
 
 #[test]
+fn the_history_of_a_run_is_checked_with_its_options() {
+    let sandbox = sandbox!();
+    sandbox.node("$text");
+    assert_eq!(sandbox.run(&format!("{SIMULATE_ECHO} --availability total")).status, 0);
+
+    // One more operation, which fails.
+    let failure = "{:process 9, :type :invoke, :f :echo, :value \"x\"}\n{:process 9, :type :fail, :f :echo, :value \"x\"}\n";
+    let history = sandbox.read("store/latest/history.edn") + failure;
+    for file in ["store/latest/history.edn", "copy.edn"] {
+        fs::write(sandbox.path().join(file), &history).unwrap();
+    }
+
+    assert_eq!(sandbox.run("check store/latest/history.edn").status, 1);
+    assert_eq!(sandbox.run("check -w echo copy.edn").status, 0);
+}
+
+#[test]
 fn with_compat_the_results_are_printed_before_the_closing_line() {
     let sandbox = sandbox!();
     sandbox.node("$text");

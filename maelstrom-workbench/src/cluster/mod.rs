@@ -26,6 +26,7 @@ use maelstrom_check::WORKLOAD_CHECKERS;
 pub use self::options::{ClusterOptions, RunLimits, clients};
 use self::{
     clients::Worker,
+    mistakes::PeerCalls,
     phases::Phase,
     scenario::ScenarioClient,
     state::{MainPhase, Nodes, Observations, PendingRequests, Silence, Silent, Strays, Volume},
@@ -110,6 +111,7 @@ pub struct Cluster<'w> {
     requests: PendingRequests,
     silence: Silence,
     strays: Strays,
+    peer_calls: PeerCalls,
     mistakes: Vec<Mistake>,
     /// The first reply to a request that had its reply.
     second_reply: Option<Mistake>,
@@ -160,6 +162,7 @@ impl<'w> Cluster<'w> {
             requests: PendingRequests::default(),
             silence: Silence::default(),
             strays: Strays::default(),
+            peer_calls: PeerCalls::default(),
             mistakes: Vec::new(),
             second_reply: None,
             journal_bytes: 0,

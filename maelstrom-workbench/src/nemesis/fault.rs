@@ -124,7 +124,7 @@ impl Fault {
 
     /// Reads a fault of a schedule.
     pub(crate) fn from_details(name: &str, details: &Value, nodes: &[String]) -> Result<Self, String> {
-        let expected = |what: &str| format!("`{name}` needs {what}: {}", excerpt(&details.to_string()));
+        let expected = |what: &str| format!("`{name}` needs {what}, not {}", excerpt(&details.to_string()));
         let number = |value: &Value| {
             let name = value.as_str().unwrap_or_default();
             let unknown =
@@ -134,8 +134,13 @@ impl Fault {
         let list = |value: &Value| -> Result<Vec<usize>, String> {
             value.as_list().ok_or_else(|| expected("a list of nodes"))?.iter().map(number).collect()
         };
+        let links_form = if name == "start-partition" {
+            r#"`{"kind": "one", "isolated": {RECEIVER: [SENDER, …]}}`"#
+        } else {
+            "`{RECEIVER: [SENDER, …]}`"
+        };
         let links = |value: &Value| {
-            let Value::Object(links) = value else { return Err(expected("isolated nodes")) };
+            let Value::Object(links) = value else { return Err(expected(links_form)) };
             let of_receiver = |(receiver, senders): (&String, &Value)| {
                 Ok((number(&receiver.as_str().into())?, list(senders)?))
             };
@@ -244,10 +249,14 @@ mod tests {
         let nodes = ["n0".to_owned()];
         let read = |name, text: &str| Fault::from_details(name, &text.parse().unwrap(), &nodes).unwrap_err();
         assert_eq!(read("kill", r#"["n1"]"#), r#"there is no node "n1"; there are n0"#);
-        assert_eq!(read("kill", "3"), "`kill` needs a list of nodes: 3");
+        assert_eq!(read("kill", "3"), "`kill` needs a list of nodes, not 3");
         assert_eq!(
             read("start-partition", r#"{"isolated":{}}"#),
-            r#"`start-partition` needs a `kind`: {"isolated":{}}"#
+            r#"`start-partition` needs a `kind`, not {"isolated":{}}"#
+        );
+        assert_eq!(
+            read("start-partition", r#"[["n0"]]"#),
+            r#"`start-partition` needs `{"kind": "one", "isolated": {RECEIVER: [SENDER, …]}}`, not [["n0"]]"#
         );
         assert!(
             read("explode", "null").starts_with("there is no fault `explode`; there are start-partition, ")

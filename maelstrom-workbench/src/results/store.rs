@@ -182,6 +182,7 @@ impl Store {
     /// `results.json`, but no report.
     pub fn write(&self, run: &Run, interrupted: Option<i32>, info: RunInfo) -> io::Result<()> {
         let (workload, history) = (info.workload.clone(), &run.history);
+        let command_line = info.reproduce.clone();
 
         thread::scope(|scope| {
             // A long history takes a while, in which the other files are written.
@@ -197,10 +198,12 @@ impl Store {
                 members.extend(figures);
             }
 
-            let for_scripts = histories
-                .join()
-                .unwrap_or_else(|panic| panic::resume_unwind(panic))
-                .and_then(|()| self.write_maelstrom_results(|| ResultsEdn::of_run(&workload, run)));
+            let for_scripts =
+                histories.join().unwrap_or_else(|panic| panic::resume_unwind(panic)).and_then(|()| {
+                    self.write_maelstrom_results(command_line.as_deref(), || {
+                        ResultsEdn::of_run(&workload, run)
+                    })
+                });
 
             // Without its journal, or without Maelstrom's files, the run still has a verdict.
             self.write_value("results.json", &results)?;
@@ -231,14 +234,18 @@ impl Store {
         })
     }
 
-    fn write_maelstrom_results(&self, results: impl FnOnce() -> ResultsEdn) -> io::Result<()> {
+    fn write_maelstrom_results(
+        &self,
+        command_line: Option<&str>,
+        results: impl FnOnce() -> ResultsEdn,
+    ) -> io::Result<()> {
         if !self.is_for_scripts {
             return Ok(());
         }
 
         let results = results();
         self.replace("results.edn", |file| file.write_all(results.text.as_bytes()))?;
-        self.replace("jepsen.log", |file| file.write_all(results.log().as_bytes()))
+        self.replace("jepsen.log", |file| file.write_all(results.log(command_line).as_bytes()))
     }
 
     fn report_data(&self, run: &Run, info: RunInfo) -> io::Result<ReportData> {
@@ -267,7 +274,7 @@ impl Store {
         ]);
         self.replace(HISTORY, |file| History::new().write(file))?;
         self.write_maelstrom_history("", &History::new())?;
-        self.write_maelstrom_results(|| ResultsEdn::of_failure(&error.to_string()))?;
+        self.write_maelstrom_results(None, || ResultsEdn::of_failure(&error.to_string()))?;
         self.write_value("results.json", &results)
     }
 

@@ -49,8 +49,13 @@ impl Workload for PnCounter {
             return fields(reply, "add_ok", []).map(|[]| op.value.clone());
         }
         let [value] = fields(reply, "read_ok", ["value"])?;
-        value.as_integer().ok_or_else(|| format!("its `value` is {value}, expected an integer"))?;
-        Ok(value.clone())
+        match value {
+            Value::Float(_) => {
+                Err("its `value` has a decimal point or an exponent, expected an integer".to_owned())
+            }
+            _ if value.as_integer().is_none() => Err(format!("its `value` is {value}, expected an integer")),
+            _ => Ok(value.clone()),
+        }
     }
 
     fn check(&self, history: &History, options: &Options) -> CheckResult {

@@ -22,9 +22,11 @@ pub(crate) fn run(mistake: &str, kind: &str) {
 
     for line in requests {
         let request: Value = serde_json::from_str(&line.unwrap()).unwrap();
-        let is_request = request["body"].get("in_reply_to").is_none();
+        let is_request = request["body"].get("in_reply_to").is_none() && request["body"]["type"] != "ping_ok";
 
-        if is_request {
+        if request["body"]["type"] == "ping" {
+            answer_ping(&request, mistake);
+        } else if is_request {
             let mistake = if request["body"]["type"] == kind { mistake } else { "" };
             answer(&request, mistake, &mut unflushed);
         }
@@ -85,11 +87,32 @@ fn answer(request: &Value, mistake: &str, unflushed: &mut String) {
     }
 
     match mistake {
+        "misspells an option of cas" => {
+            send(
+                name,
+                "lin-kv",
+                &json!({"type": "cas", "key": 0, "from": 1, "to": 2, "createIfNotExists": true}),
+            );
+        }
+        "invents a request to a service" => {
+            send(name, "lin-kv", &json!({"type": "get", "key": 0, "msg_id": 1}))
+        }
+        "answers a peer" | "answers a peer without the id" | "answers itself" if name == "n0" => {
+            send(name, "n1", &json!({"type": "ping", "msg_id": 1}));
+        }
         "reads without an id" => send(name, "lin-kv", &json!({"type": "read", "key": 0})),
         "misnames a field of cas" => {
             send(name, "seq-kv", &json!({"type": "cas", "key": 0, "old": 1, "to": 2}));
         }
         _ => {}
+    }
+}
+
+fn answer_ping(request: &Value, mistake: &str) {
+    match mistake {
+        "answers a peer without the id" => send("n1", "n0", &json!({"type": "ping_ok"})),
+        "answers itself" => send("n1", "n1", &json!({"type": "ping_ok", "in_reply_to": 1})),
+        _ => send("n1", "n0", &json!({"type": "ping_ok", "in_reply_to": request["body"]["msg_id"]})),
     }
 }
 

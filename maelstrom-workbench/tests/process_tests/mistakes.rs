@@ -14,10 +14,14 @@ use super::side_by_side;
 use crate::{ShortEcho, ms, options, problems, warnings};
 
 fn run(mistake: &str, kind: &str, compat: bool) -> Outcome {
+    run_on(ClusterOptions { compat, ..options(1) }, mistake, kind)
+}
+
+fn run_on(options: ClusterOptions, mistake: &str, kind: &str) -> Outcome {
     // Even on a busy machine, a reply comes within this time.
     let echo = ShortEcho { timeout: ms(3_000), panics: false };
     let workload: &dyn Workload = if kind == "topology" { &Broadcast } else { &echo };
-    let options = ClusterOptions { compat, rate: 20.0, time_limit: ms(1_500), ..options(1) };
+    let options = ClusterOptions { rate: 20.0, time_limit: ms(1_500), ..options };
 
     let processes = Processes::new(env::current_exe().unwrap(), options, workload);
     processes.arguments(["--careless", mistake, kind]).run().unwrap()
@@ -204,6 +208,8 @@ pub(crate) fn mistakes_in_handlers_are_named() {
         "misspells a service",
         "reads without an id",
         "misnames a field of cas",
+        "misspells an option of cas",
+        "invents a request to a service",
     ];
 
     expect![[r#"
@@ -240,6 +246,25 @@ pub(crate) fn a_handler_that_blocks_the_reading_loop_is_named() {
     let named = "n0 stopped reading its input: a handler that waits, as for a reply, must not block the loop that reads stdin";
 
     assert_eq!(warnings(&outcome) == [named], cfg!(target_os = "linux"), "{:?}", warnings(&outcome));
+}
+
+pub(crate) fn mistakes_between_nodes_are_named() {
+    let found =
+        side_by_side(&["answers a peer", "answers a peer without the id", "answers itself"], |mistake| {
+            let outcome = run_on(options(2), mistake, "echo");
+            let headlines: Vec<&str> =
+                warnings(&outcome).iter().filter_map(|warning| warning.lines().next()).collect();
+            format!("{mistake}: {headlines:?}\n")
+        });
+
+    expect![[r#""#]].assert_eq(&found.concat());
+}
+
+pub(crate) fn a_wrong_id_is_not_also_taken_for_a_wrong_client() {
+    let outcome =
+        run_on(ClusterOptions { concurrency: 2, ..options(1) }, "copies the id of the envelope", "echo");
+
+    assert_eq!((problems(&outcome).len(), warnings(&outcome)), (1, Vec::new()), "{:?}", problems(&outcome));
 }
 
 pub(crate) fn an_indented_message_is_one_problem() {

@@ -1,13 +1,19 @@
 //! Messages that arrive, but can't mean what their sender wanted; and messages that are missing, or far too many.
 
 use super::Mistake;
-use crate::{Value, checker::format, cluster::Cluster, harness::reply::type_of, network::Address};
+use crate::{
+    Value,
+    checker::format,
+    cluster::{Cluster, shown_name},
+    harness::reply::type_of,
+    network::Address,
+};
 
 /// The number of messages between nodes up to which timers can explain them.
 const MIN_FLOOD: u64 = 50_000;
 
 impl Cluster<'_> {
-    /// Warns of a request to a service that lacks a field. Services take a missing field for null.
+    /// Warns of a request that a service does not understand as it was meant.
     pub(in crate::cluster) fn check_service_request(
         &mut self,
         node: usize,
@@ -15,20 +21,10 @@ impl Cluster<'_> {
         body: &Value,
         line: &str,
     ) {
-        let kind = type_of(body).unwrap_or_default();
-        let (names, fix): (&[&str], _) = match kind {
-            "read" => {
-                (&["key", "msg_id"], "a `read` has a `key`, and a `msg_id` by which to match the reply")
-            }
-            "write" => (&["key", "value"], "a `write` has a `key` and a `value`"),
-            "cas" => (&["key", "from", "to"], "a `cas` has a `key`, `from` and `to`"),
-            "ts" => (&["msg_id"], "a `ts` has a `msg_id` by which to match the reply"),
-            _ => return,
-        };
+        let service = self.network.name(service);
 
-        if let Some(missing) = names.iter().find(|name| body.get(name).is_none()) {
-            let deed = format!("sent {} a `{kind}` without `{missing}`", self.network.name(service));
-            self.mistake(Mistake::new(node, deed, fix).shown_by(line));
+        if let Some((what, fix)) = flaw_of_service_request(service, body) {
+            self.mistake(Mistake::new(node, format!("sent {service} {what}"), fix).shown_by(line));
         }
     }
 
@@ -75,4 +71,37 @@ impl Cluster<'_> {
             self.mistake(Mistake::new(node, deed, fix).shown_by(line));
         }
     }
+}
+
+/// Returns what is wrong with a request to a service, and the fix. Services take a missing field for null, and ignore an
+/// unknown one.
+fn flaw_of_service_request(service: &str, body: &Value) -> Option<(String, &'static str)> {
+    const CREATE: &str = "create_if_not_exists";
+
+    let kind = type_of(body).unwrap_or_default();
+    let (names, fix): (&[&str], _) = match (service == "lin-tso", kind) {
+        (false, "read") => {
+            (&["key", "msg_id"], "a `read` has a `key`, and a `msg_id` by which to match the reply")
+        }
+        (false, "write") => (&["key", "value"], "a `write` has a `key` and a `value`"),
+        (false, "cas") => (&["key", "from", "to"], "a `cas` has a `key`, `from` and `to`"),
+        (true, "ts") => (&["msg_id"], "a `ts` has a `msg_id` by which to match the reply"),
+        _ if body.get("in_reply_to").is_some() => {
+            return Some(("a reply".to_owned(), "do not reply to replies"));
+        }
+        _ => {
+            let what =
+                format!("a request of type {}", format::value(body.get("type").unwrap_or(&Value::Null)));
+            return Some((what, "the stores take `read`, `write` and `cas`, and lin-tso takes `ts`"));
+        }
+    };
+
+    if let Some(missing) = names.iter().find(|name| body.get(name).is_none()) {
+        return Some((format!("a `{kind}` without `{missing}`"), fix));
+    }
+
+    let Value::Object(fields) = body else { return None };
+    let similar = fields.keys().find(|name| *name != CREATE && name.to_lowercase().contains("create"))?;
+    let what = format!("a `{kind}` with `{}`, which is ignored", shown_name(similar));
+    Some((what, "the option of `cas` is called `create_if_not_exists`"))
 }

@@ -4,10 +4,12 @@
 //! kind of operation never succeeded.
 
 mod messages;
+mod peers;
 mod replies;
 
 use std::time::Duration;
 
+pub(super) use self::peers::PeerCalls;
 use super::{Cluster, Problem, excerpt};
 use crate::{
     Value,

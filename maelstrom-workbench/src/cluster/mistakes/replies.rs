@@ -41,7 +41,12 @@ impl Cluster<'_> {
             self.second_reply = Some(Mistake::new(node, deed, fix).shown_by(line));
         }
 
-        self.strays.insert(Stray { node, client, time: self.now, flaw, line: as_written(line) });
+        self.record_stray(self.now, node, client, flaw, line);
+    }
+
+    fn record_stray(&mut self, time: Duration, node: usize, client: Address, flaw: Flaw, line: &str) {
+        let was_awaited = self.requests.by_client.contains_key(&client);
+        self.strays.insert(Stray { node, client, was_awaited, time, flaw, line: as_written(line) });
     }
 
     /// Records a reply as a stray if its `src` is a client. A request that is forwarded under its client's name is none.
@@ -51,7 +56,7 @@ impl Cluster<'_> {
             return;
         }
 
-        self.strays.insert(Stray { node, client, time: now, flaw: Flaw::Unswapped, line: as_written(line) });
+        self.record_stray(now, node, client, Flaw::Unswapped, line);
     }
 
     /// Looks for a message that was meant as the reply to a request that has timed out.

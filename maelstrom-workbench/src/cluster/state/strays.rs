@@ -22,6 +22,8 @@ pub(crate) struct Strays {
 pub(crate) struct Stray {
     pub(crate) node: usize,
     pub(crate) client: Address,
+    /// Whether that client was waiting for a reply.
+    pub(crate) was_awaited: bool,
     pub(crate) time: Duration,
     pub(crate) flaw: Flaw,
     /// The beginning of the message.
@@ -58,10 +60,12 @@ impl Strays {
     }
 
     /// Returns the stray that was probably meant as the reply to a request of a client to a node. Other nodes can reply in
-    /// that node's place.
+    /// that node's place. A stray to another client that was waiting was meant for that one.
     pub(crate) fn meant_for(&self, client: Address, node: usize, requested: Duration) -> Option<&Stray> {
         let mut since = self.last.values().filter(|stray| stray.time >= requested);
-        since.clone().find(|stray| stray.client == client).or_else(|| since.find(|stray| stray.node == node))
+        let is_misdirected = |stray: &&Stray| stray.node == node && !stray.was_awaited;
+
+        since.clone().find(|stray| stray.client == client).or_else(|| since.find(is_misdirected))
     }
 }
 

@@ -29,8 +29,12 @@ impl Host<'_, '_> {
             match message {
                 Ok(message) => {
                     *is_within_object = false;
-                    has_sent_to_node |= is_to_node(&self.cluster, &message);
                     send(&mut self.cluster, now, node, &message, line);
+
+                    if let Some(dest) = receiving_node(&self.cluster, &message) {
+                        has_sent_to_node = true;
+                        self.cluster.check_peer_message(node, dest, &message.line);
+                    }
                 }
                 // The first line of an indented message is reported for all of them.
                 Err(_) if *is_within_object => *is_within_object = !line.starts_with(b"}"),
@@ -72,8 +76,9 @@ impl Host<'_, '_> {
     }
 }
 
-fn is_to_node(cluster: &Cluster<'_>, message: &Envelope<'_>) -> bool {
-    cluster.network.find(&message.dest).is_some_and(|dest| cluster.network.is_node(dest))
+fn receiving_node(cluster: &Cluster<'_>, message: &Envelope<'_>) -> Option<usize> {
+    let dest = cluster.network.find(&message.dest)?;
+    cluster.network.is_node(dest).then_some(dest.0)
 }
 
 /// Sends the message in a line of a node, unless its `src` does not exist.

@@ -34,14 +34,15 @@ impl ResultsEdn {
         Self::new([("error", Form::String(error))], Verdict::Unknown)
     }
 
-    /// Returns what Maelstrom logs at the end of a run.
-    pub(in super::super) fn log(&self) -> String {
+    /// Returns what Maelstrom logs at the beginning and the end of a run. `check` takes its options from the command line.
+    pub(in super::super) fn log(&self, command_line: Option<&str>) -> String {
+        let beginning = command_line.map(|line| format!("Command line:\n{line}\n\n")).unwrap_or_default();
         let closing_line = match self.verdict {
             Verdict::Valid => "Everything looks good! ヽ(‘ー`)ノ",
             Verdict::Unknown => "Errors occurred during analysis, but no anomalies found. ಠ~ಠ",
             Verdict::Invalid => "Analysis invalid! (ﾉಥ益ಥ）ﾉ ┻━┻",
         };
-        format!("{}\n\n{closing_line}\n", self.text)
+        format!("{beginning}{}\n\n{closing_line}\n", self.text)
     }
 
     fn new<'v>(results: impl IntoIterator<Item = (&'v str, Form<'v>)>, verdict: Verdict) -> Self {

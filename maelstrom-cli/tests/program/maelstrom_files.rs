@@ -364,9 +364,9 @@ fn the_history_of_a_run_is_checked_with_its_options() {
     sandbox.node("$text");
     assert_eq!(sandbox.run(&format!("{SIMULATE_ECHO} --availability total")).status, 0);
 
-    // One more operation, which fails.
-    let failure = "{:process 9, :type :invoke, :f :echo, :value \"x\"}\n{:process 9, :type :fail, :f :echo, :value \"x\"}\n";
-    let history = sandbox.read("store/latest/history.edn") + failure;
+    // One more operation, which times out.
+    let time_out = "{:process 9, :type :invoke, :f :echo, :value \"x\"}\n{:process 9, :type :info, :f :echo, :value \"x\"}\n";
+    let history = sandbox.read("store/latest/history.edn") + time_out;
     for file in ["store/latest/history.edn", "copy.edn"] {
         fs::write(sandbox.path().join(file), &history).unwrap();
     }

@@ -237,6 +237,10 @@ pub(crate) fn mistakes_in_handlers_are_named() {
           n0 sent lin-kv a `read` without `msg_id`: a `read` has a `key`, and a `msg_id` by which to match the reply
         misnames a field of cas: valid
           n0 sent seq-kv a `cas` without `from`: a `cas` has a `key`, `from` and `to`
+        misspells an option of cas: valid
+          n0 sent lin-kv a `cas` with `createIfNotExists`, which is ignored: the option of `cas` is called `create_if_not_exists`
+        invents a request to a service: valid
+          n0 sent lin-kv a request of type "get": the stores take `read`, `write` and `cas`, and lin-tso takes `ts`
     "#]].assert_eq(&findings(&mistakes, "echo"));
 }
 
@@ -257,7 +261,11 @@ pub(crate) fn mistakes_between_nodes_are_named() {
             format!("{mistake}: {headlines:?}\n")
         });
 
-    expect![[r#""#]].assert_eq(&found.concat());
+    expect![[r#"
+        answers a peer: []
+        answers a peer without the id: ["n1 answered a `ping` of n0 without an integer `in_reply_to`: if the caller waits for this reply, copy its `msg_id` to `in_reply_to`"]
+        answers itself: ["n1 sent its reply to another node's `ping` to itself: the `dest` of a reply is the `src` of its request"]
+    "#]].assert_eq(&found.concat());
 }
 
 pub(crate) fn a_wrong_id_is_not_also_taken_for_a_wrong_client() {

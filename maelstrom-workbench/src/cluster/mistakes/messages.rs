@@ -100,7 +100,7 @@ fn flaw_of_service_request(service: &str, body: &Value) -> Option<(String, &'sta
         return Some((format!("a `{kind}` without `{missing}`"), fix));
     }
 
-    let Value::Object(fields) = body else { return None };
+    let (Value::Object(fields), "cas") = (body, kind) else { return None };
     let similar = fields.keys().find(|name| *name != CREATE && name.to_lowercase().contains("create"))?;
     let what = format!("a `{kind}` with `{}`, which is ignored", shown_name(similar));
     Some((what, "the option of `cas` is called `create_if_not_exists`"))

@@ -55,13 +55,12 @@ fn answer(request: &Value, mistake: &str, unflushed: &mut String) {
         "mixes two lines" => write_line(&format!("{{\"src\":\"n{reply}")),
         "writes two messages in a line" => write_line(&format!("{reply}{reply}")),
         "replies twice" => write_line(&format!("{reply}\n{reply}")),
-        "has no handler" => {}
         // As Maelstrom's Raft in Python does. There is no leader to answer.
         "forwards under the client's name" if request["body"]["hops"].is_null() => {
             let body = json!({"type": "echo", "msg_id": request["body"]["msg_id"], "hops": 1});
             send(request["src"].as_str().unwrap(), name, &body);
         }
-        "forwards under the client's name" => {}
+        "has no handler" | "forwards under the client's name" => {}
         "floods" => {
             let message = json!({"src": name, "dest": name, "body": {"type": "ack", "in_reply_to": 1}});
             write_line(&format!("{}{reply}", format!("{message}\n").repeat(50_001)));
@@ -95,7 +94,7 @@ fn answer(request: &Value, mistake: &str, unflushed: &mut String) {
             );
         }
         "invents a request to a service" => {
-            send(name, "lin-kv", &json!({"type": "get", "key": 0, "msg_id": 1}))
+            send(name, "lin-kv", &json!({"type": "get", "key": 0, "msg_id": 1}));
         }
         "answers a peer" | "answers a peer without the id" | "answers itself" if name == "n0" => {
             send(name, "n1", &json!({"type": "ping", "msg_id": 1}));

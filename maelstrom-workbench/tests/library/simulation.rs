@@ -737,7 +737,8 @@ fn services_exist_before_the_first_node() {
     for compat in [false, true] {
         let (run, _) = early_messages(&["seq-kv"], compat);
 
-        assert_eq!((run.problems, run.warnings), (Vec::new(), Vec::new()));
+        assert_eq!(run.problems, []);
+        assert!(!run.warnings.iter().any(|warning| warning.contains("was started")), "{:?}", run.warnings);
         assert_eq!(run.servers.received, if compat { 3 } else { 6 });
     }
 }

@@ -93,9 +93,8 @@ impl Measurement {
     }
 }
 
-/// Whether a run is wrong, and not only undecided, or without a success of some kind of operation.
 fn shows_bug(run: &Run) -> bool {
-    !run.problems.is_empty() || run.check_results[0].1.verdict() == Verdict::Invalid
+    run.verdict() == Verdict::Invalid
 }
 
 /// Prints a row for each bug, and the figures of all.

@@ -180,7 +180,7 @@ impl<'w> Cluster<'w> {
             workload,
             now: Duration::ZERO,
             phase: Phase::Handshake,
-            inboxes: main_phase.may_copy().then(Inboxes::default),
+            inboxes: main_phase.may_copy(&layout).then(Inboxes::default),
             waiting_faults: Vec::new(),
             main_phase,
             network,

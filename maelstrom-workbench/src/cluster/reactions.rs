@@ -68,7 +68,7 @@ impl Cluster<'_> {
             all_up_since: self.main_phase.all_up_since(),
             names: &self.options.nodes,
             roster: &self.roster,
-            inboxes: self.inboxes.as_ref().filter(|_| !self.layout.ordered_links),
+            inboxes: self.inboxes.as_ref(),
         };
 
         let reactor = self.main_phase.reactor.as_deref_mut().filter(|_| matches!(self.phase, Phase::Main))?;

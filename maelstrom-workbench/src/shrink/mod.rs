@@ -119,6 +119,11 @@ struct Search<'o> {
 impl Search<'_> {
     /// Makes a run, and keeps it if it fails in the same way.
     fn try_run(&mut self, schedule: Schedule, time_limit: Duration) -> bool {
+        // The options have a copy of the schedule, which may be long.
+        if self.is_exhausted() {
+            return false;
+        }
+
         let options = self.options_of(&schedule, time_limit);
         let Some(run) = self.make(options.clone()) else { return false };
         let is_alike = self.failure.is_in(&run);

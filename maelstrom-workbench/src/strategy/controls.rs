@@ -38,9 +38,10 @@ pub(super) struct State {
 }
 
 /// A node that is isolated from all others.
-#[derive(Clone, Copy, PartialEq)]
 struct Cut {
     node: usize,
+    /// That node, and the bystanders that are isolated with it.
+    isolated: Vec<usize>,
     /// A partition, or a hold.
     kind: FaultKind,
     until: Duration,
@@ -82,7 +83,7 @@ impl State {
     }
 
     pub(super) fn victim(&self) -> Option<usize> {
-        self.cut.map(|cut| cut.node)
+        self.cut.as_ref().map(|cut| cut.node)
     }
 }
 
@@ -120,8 +121,8 @@ impl<'c> Controls<'c> {
         self.state.victim()
     }
 
-    pub(super) fn is_cut_off(&self, node: usize) -> bool {
-        self.victim().is_some_and(|victim| victim == node || self.state.bystanders.contains(&node))
+    fn is_cut_off(&self, node: usize) -> bool {
+        self.state.cut.as_ref().is_some_and(|cut| cut.isolated.contains(&node))
     }
 
     /// Returns the node that has sent most of the last messages while it was not cut off. If there is a leader, it is that.
@@ -161,25 +162,27 @@ impl<'c> Controls<'c> {
         let fault = allowed(kind).or_else(|| allowed(FaultKind::Hold));
         let Some(fault) = fault.filter(|_| self.victim() != Some(node)) else { return false };
 
-        if let Some(previous) = self.state.cut {
+        // It ends an instant before this one begins, so what it has held arrives in between.
+        if let Some(previous) = self.state.cut.take() {
             self.order(INSTANT, Order::Fault(Fault::End(previous.kind)));
         }
 
-        // What the previous cut has held arrives in between.
         let mut isolated = vec![node];
         if fault.aimed_at().is_none() {
             isolated.extend(self.state.bystanders.iter().filter(|other| **other != node));
         }
+
         let links = isolation(&isolated, roster.len());
+        let shape = if isolated.len() == 1 { PartitionKind::One } else { PartitionKind::Majority };
         let start = match fault.kind() {
-            FaultKind::Partition => Fault::StartPartition { kind: PartitionKind::One, blocked: links },
+            FaultKind::Partition => Fault::StartPartition { kind: shape, blocked: links },
             _ => Fault::StartHold { held: links },
         };
         self.order(2 * INSTANT, Order::Fault(start));
 
         let length = 3 * INSTANT + self.state.random.uniform(max_length.min(fault.max_length()));
         self.order(length, Order::Heal);
-        self.state.cut = Some(Cut { node, kind: fault.kind(), until: now + length });
+        self.state.cut = Some(Cut { node, isolated, kind: fault.kind(), until: now + length });
         true
     }
 
@@ -228,6 +231,7 @@ impl<'c> Controls<'c> {
         let Some(inboxes) = inboxes else { return };
         let received = &inboxes.of(Address(node))[place];
 
+        // The message gets older during the wait.
         let wait = wait.max(INSTANT);
         let age = (start + now + wait).saturating_sub(received.message.at);
         if self.state.tolerance.max_age_of_copies(node, roster).is_none_or(|max_age| age > max_age) {

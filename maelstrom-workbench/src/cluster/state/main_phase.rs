@@ -119,12 +119,12 @@ impl MainPhase {
         }
     }
 
-    /// Whether copies of messages can arrive late.
-    pub(crate) fn may_copy(&self) -> bool {
+    /// Whether copies of messages can arrive late. A strategy makes none on ordered links.
+    pub(crate) fn may_copy(&self, layout: &Layout) -> bool {
         let mut scheduled = self.faults.iter().filter_map(|(_, fault)| fault.message_fault());
         let by_strategy = self.reactor.as_ref().is_some_and(|reactor| reactor.may_copy());
 
-        by_strategy || scheduled.any(|fault| matches!(fault.fate, Fate::Copy(_)))
+        (by_strategy && !layout.ordered_links) || scheduled.any(|fault| matches!(fault.fate, Fate::Copy(_)))
     }
 
     /// The time at which the next operation or fault is due.

@@ -14,6 +14,8 @@ use crate::{errors::Errors, model::Every, names};
 
 pub(crate) const ANNOTATIONS: [&str; 7] =
     ["rpc", "message", "every", "event", "init", "shutdown", "fallback"];
+/// It is recognised only in this spelling: attributes of other crates, such as `#[stats]`, were allowed before it.
+pub(crate) const STATUS: &str = "status";
 /// The annotation of parameters.
 pub(crate) const FIELD: &str = "field";
 
@@ -22,7 +24,7 @@ pub(crate) enum Annotation {
     Message(MessageOptions),
     /// `#[every]`, or `#[event]` without an interval.
     Event(Option<Every>),
-    /// `#[init]`, `#[shutdown]` or `#[fallback]`.
+    /// `#[init]`, `#[shutdown]`, `#[fallback]` or `#[status]`.
     Hook,
 }
 
@@ -65,7 +67,7 @@ pub(crate) fn exact_name(attr: &Attribute) -> Option<&'static str> {
         2 if path.segments[0].ident == "maelstrom" => &path.segments[1].ident,
         _ => return None,
     };
-    ANNOTATIONS.iter().chain([&FIELD]).copied().find(|name| ident == name)
+    ANNOTATIONS.iter().chain([&STATUS, &FIELD]).copied().find(|name| ident == name)
 }
 
 /// Returns the name of an annotation, which may be misspelt.

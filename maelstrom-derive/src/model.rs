@@ -25,6 +25,14 @@ pub(crate) struct Model {
     pub(crate) init: Option<Init>,
     pub(crate) shutdown: Option<Callee>,
     pub(crate) fallback: Option<Callee>,
+    pub(crate) status: Option<Status>,
+}
+
+/// The method with `#[status]`.
+pub(crate) struct Status {
+    pub(crate) callee: Callee,
+    /// The position of its return type, where rustc shows if that has no `Display`.
+    pub(crate) returned: Span,
 }
 
 /// An `impl` block with handlers.

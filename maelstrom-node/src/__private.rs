@@ -80,6 +80,27 @@ pub fn typed_fallible<T, E: IntoError + Encode>(result: Result<T, E>) -> Result<
     result.map_err(|error| with_detail(error, IntoError::into_error))
 }
 
+/// What a `#[status]` method returns.
+#[diagnostic::on_unimplemented(
+    message = "`{Self}` cannot be shown as a status",
+    label = "does not implement `Display`",
+    note = "return a `String` or a `&str`, such as `format!(\"{{:?}}\", self.role)`"
+)]
+pub trait Status {
+    fn text(&self) -> String;
+}
+
+#[diagnostic::do_not_recommend]
+impl<S: fmt::Display> Status for S {
+    fn text(&self) -> String {
+        self.to_string()
+    }
+}
+
+pub fn status_text(status: &impl Status) -> String {
+    status.text()
+}
+
 /// Called before each handler. As a method it would hide one of a user's trait.
 #[inline]
 pub fn handler_runs<N: Node>(ctx: &Context<N>, method: &str) {

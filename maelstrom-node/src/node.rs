@@ -60,6 +60,12 @@ pub trait Node: Sized + 'static {
         None
     }
 
+    /// Returns a few words on what the node is, such as `leader, term 3`, which reports draw on its lane.
+    fn status_text(node: &Self) -> Option<String> {
+        let _ = node;
+        None
+    }
+
     /// Hashes the node for the model checker. Returns whether it implements [`Hash`](std::hash::Hash).
     fn hash_state(state: &Self::State, hasher: &mut dyn Hasher) -> bool {
         let _ = (state, hasher);

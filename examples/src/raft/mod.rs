@@ -162,6 +162,17 @@ impl<S: StateMachine, R: Rules> Raft<S, R> {
     fn heartbeat(&self, ctx: &Context<Self>) {
         self.keep_up(ctx);
     }
+
+    #[status]
+    fn role_and_term(&self) -> String {
+        let state = self.state.borrow();
+        let role = match state.role {
+            Role::Follower { .. } => "follower",
+            Role::Candidate { .. } => "candidate",
+            Role::Leader(_) => "leader",
+        };
+        format!("{role}, term {}", state.term)
+    }
 }
 
 /// What properties in tests see of a node.

@@ -135,6 +135,12 @@ impl RaftKv {
     fn remove_node(&mut self, ctx: &Context<Self>, node: NodeId) -> Result<Later<()>> {
         self.change_members(ctx, ConfChangeType::RemoveNode, &node)
     }
+
+    #[status]
+    fn role_and_term(&self) -> String {
+        let raft = &self.raw.raft;
+        format!("{:?}, term {}", raft.state, raft.term).to_lowercase()
+    }
 }
 
 /// What tests look at.

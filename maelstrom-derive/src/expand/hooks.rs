@@ -1,11 +1,11 @@
-//! `Config`, `init` and `shutdown` of the `Node` impl.
+//! `Config`, `init`, `shutdown` and `status_text` of the `Node` impl.
 
 use proc_macro2::TokenStream;
 use quote::{quote, quote_spanned};
 use syn::spanned::Spanned;
 
 use super::{Names, call, clone_state, state_ty, tried};
-use crate::model::{Callee, Cfg, Init, Model};
+use crate::model::{Callee, Cfg, Init, Model, Status};
 
 /// Generates `Config` and `init`. If the handler has a `cfg`, generates default ones for the opposite condition.
 pub(super) fn init(model: &Model, names: &Names) -> TokenStream {
@@ -93,6 +93,19 @@ pub(super) fn shutdown(callee: &Callee, model: &Model, names: &Names) -> TokenSt
         #cfg
         fn shutdown(#state: &mut #state_ty, #ctx: &#krate::Context<Self>) -> #krate::MaybeFuture<()> {
             #body
+        }
+    }
+}
+
+pub(super) fn status(Status { callee, returned }: &Status, model: &Model) -> TokenStream {
+    let (krate, Callee { cfg, method, .. }) = (&model.krate, callee);
+    let node = quote!(__node);
+    let status = quote_spanned!(*returned=> &Self::#method(#node));
+
+    quote! {
+        #cfg
+        fn status_text(#node: &Self) -> ::core::option::Option<::std::string::String> {
+            ::core::option::Option::Some(#krate::__private::status_text(#status))
         }
     }
 }

@@ -44,6 +44,7 @@ pub(super) fn expand(model: &Model, names: &Names) -> TokenStream {
     let (timers, receive) = (timers(model, names), receive(model, names));
     let handle_event = handle_event(model, names);
     let shutdown = model.shutdown.as_ref().map(|callee| hooks::shutdown(callee, model, names));
+    let status = model.status.as_ref().map(|status| hooks::status(status, model));
     quote! {
         #declaration
         #accessors
@@ -60,6 +61,7 @@ pub(super) fn expand(model: &Model, names: &Names) -> TokenStream {
             #parts
             #init
             #debug
+            #status
             #timers
 
             fn receive(

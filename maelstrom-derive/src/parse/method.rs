@@ -2,7 +2,7 @@
 
 use proc_macro2::Ident;
 use quote::{format_ident, quote};
-use syn::{Generics, LitStr, Path, Type, ext::IdentExt};
+use syn::{FnArg, Generics, LitStr, Path, ReturnType, Type, ext::IdentExt, spanned::Spanned};
 
 use super::{
     fields::field_name,
@@ -12,7 +12,7 @@ use super::{
 use crate::{
     annotation::{MessageOptions, ReplyOptions},
     errors::Errors,
-    model::{Callee, EventField, EventHandler, Every, Handler, Init, Message, Outcome, Stub},
+    model::{Callee, EventField, EventHandler, Every, Handler, Init, Message, Outcome, Status, Stub},
     names,
     owned_type::{format_type, owned},
     syntax::Method,
@@ -238,6 +238,25 @@ impl<'m> MethodParser<'m> {
         );
         reject_further(&parameters, "the message", errors);
         callee
+    }
+
+    pub(super) fn status(&self, errors: &mut Errors) -> Option<Status> {
+        let sig = &self.method.sig;
+        if let Some(token) = &sig.asyncness {
+            errors.add(token, "`#[status]` cannot be `async`");
+        }
+        for parameter in sig.inputs.iter().filter(|input| matches!(input, FnArg::Typed(_))) {
+            errors.add(parameter, "`#[status]` takes only `&self`: it shows the node's state");
+        }
+
+        let ReturnType::Type(_, returned) = &sig.output else {
+            errors.add(&sig.ident, "`#[status]` must return a `String`, or another type with `Display`");
+            return None;
+        };
+
+        // What is wrong with its parameters is reported above.
+        let (callee, ..) = self.callee(Expected::Nothing, &mut Errors::default());
+        Some(Status { callee, returned: returned.span() })
     }
 
     /// Returns the method as generated code calls it, its return value, and its parameters except the context.

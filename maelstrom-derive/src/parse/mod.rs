@@ -18,7 +18,7 @@ use syn::{Attribute, FnArg, GenericParam, Generics, ItemImpl, PathArguments, Typ
 pub(crate) use self::arguments::{Arguments, arguments};
 use self::method::MethodParser;
 use crate::{
-    annotation::{self, Annotation, FIELD},
+    annotation::{self, Annotation, FIELD, STATUS},
     check,
     errors::Errors,
     model::{Block, EventHandler, Init, Model},
@@ -88,6 +88,7 @@ pub(crate) fn model(block: &Impl, arguments: Arguments, errors: &mut Errors) -> 
         init: None,
         shutdown: None,
         fallback: None,
+        status: None,
     };
     if !is_valid {
         remove_lifetimes(&mut model);
@@ -175,8 +176,9 @@ fn first_async(block: &Impl) -> Option<&Ident> {
     block.items.iter().find_map(|item| {
         let Item::Method(method) = item else { return None };
         let annotation = method.attrs.iter().find_map(annotation::name)?;
-        // An `async` fallback is reported as an error.
-        (method.sig.asyncness.is_some() && annotation != "fallback").then_some(&method.sig.ident)
+        // For these two, `async` is reported as an error.
+        let may_be_async = !["fallback", STATUS].contains(&annotation);
+        (method.sig.asyncness.is_some() && may_be_async).then_some(&method.sig.ident)
     })
 }
 
@@ -247,6 +249,13 @@ fn add_method(
             let first = model.init.as_ref().map(|first| &first.callee.method);
             if check::is_only(name, first, &init.callee.method, errors) {
                 model.init = Some(init);
+            }
+        }
+        Annotation::Hook if name == STATUS => {
+            let Some(status) = parser.status(errors).filter(|_| is_valid(errors)) else { return };
+            let first = model.status.as_ref().map(|first| &first.callee.method);
+            if check::is_only(name, first, &status.callee.method, errors) {
+                model.status = Some(status);
             }
         }
         Annotation::Hook => {

@@ -6,7 +6,7 @@ use syn::{Attribute, FnArg, Pat, PatType, ReceiverKind, Safety, Type, spanned::S
 
 use super::method::MethodParser;
 use crate::{
-    annotation::{self, FIELD},
+    annotation::{self, FIELD, STATUS},
     errors::Errors,
     field_options::FieldOptions,
     model::{Arg, Cfg},
@@ -53,7 +53,7 @@ impl<'m> MethodParser<'m> {
             errors.add(name, format_args!("a handler cannot be generic: move `{name}` to the `impl`"));
         }
         if annotation != "init" {
-            self.check_receiver(errors);
+            self.check_receiver(annotation == STATUS, errors);
         } else if let Some(receiver) = sig.receiver() {
             errors.add(receiver, "`#[init]` returns the node, and cannot take `self`");
         }
@@ -63,12 +63,16 @@ impl<'m> MethodParser<'m> {
         self.method.sig.asyncness.is_some()
     }
 
-    /// Reports a receiver other than `&self`, or `&mut self` if no handler is `async`.
-    fn check_receiver(&self, errors: &mut Errors) {
+    /// Reports a receiver other than `&self`, or for a handler `&mut self` if none is `async`.
+    fn check_receiver(&self, is_status: bool, errors: &mut Errors) {
         let sig = &self.method.sig;
-        let expected = if self.first_async.is_some() { "`&self`" } else { "`&self` or `&mut self`" };
+        let expected = match (is_status, self.first_async) {
+            (true, _) => "`#[status]` must take `&self`",
+            (false, Some(_)) => "a handler must take `&self`",
+            (false, None) => "a handler must take `&self` or `&mut self`",
+        };
         let Some(receiver) = sig.receiver() else {
-            errors.add(&sig.ident, format_args!("a handler must take {expected}"));
+            errors.add(&sig.ident, expected);
             return;
         };
         let mutability = match &receiver.kind {
@@ -80,8 +84,8 @@ impl<'m> MethodParser<'m> {
             },
             _ => None,
         };
-        let Some(mutability) = mutability else {
-            errors.add(receiver, format_args!("a handler must take {expected}"));
+        let Some(mutability) = mutability.filter(|token| token.is_none() || !is_status) else {
+            errors.add(receiver, expected);
             return;
         };
         if let (Some(token), Some(first)) = (mutability, self.first_async) {

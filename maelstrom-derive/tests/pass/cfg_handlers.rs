@@ -135,6 +135,10 @@ impl Bare {
     fn ping(&self) {}
 
     #[cfg(never)]
+    #[status]
+    fn role(&self) -> Missing {}
+
+    #[cfg(never)]
     #[shutdown]
     fn close(&mut self) {}
 

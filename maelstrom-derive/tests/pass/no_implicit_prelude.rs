@@ -133,4 +133,9 @@ impl Waiting {
 
     #[shutdown]
     async fn close(&self) {}
+
+    #[status]
+    fn size(&self) -> impl ::std::fmt::Display {
+        self.words.borrow().len()
+    }
 }

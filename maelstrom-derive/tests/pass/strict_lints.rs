@@ -94,6 +94,11 @@ impl Store {
     #[shutdown]
     fn close(&mut self) {}
 
+    #[status]
+    fn role(&self) -> &'static str {
+        "leader"
+    }
+
     #[fallback]
     fn other(&mut self, _ctx: &Context<Self>, _message: &RawMessage<'_>) {}
 

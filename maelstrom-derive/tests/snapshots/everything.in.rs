@@ -32,6 +32,9 @@ where
     #[shutdown]
     fn close(&mut self) {}
 
+    #[status]
+    fn role(&self) -> String {}
+
     #[fallback]
     fn other(&mut self, ctx: &Context<Self>, message: &RawMessage<'_>) {}
 

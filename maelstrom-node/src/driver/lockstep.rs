@@ -34,6 +34,7 @@
 //!                           or `null`
 //! unrun HANDLERS            those that have not run yet, as a JSON array of `[part, method]`; the part is `outer/inner`, or
 //!                           empty, and the method is `null` if the handlers are not known
+//! status TEXT               the node's status, as a JSON string, or `null` if it has none
 //! idles                     the program takes the command `idle`
 //! ready DEADLINE            the end of a response; when to call `advance` next, in ns, or `-`
 //! ```
@@ -51,6 +52,8 @@
 //! with the next command, which saves a switch to the program and back.
 //!
 //! It answers `unrun` only if `MAELSTROM_LOCKSTEP_HANDLERS` is set: to `start`, and whenever the list has changed.
+//! It answers `status` only if `MAELSTROM_LOCKSTEP_STATUS` is set: with `changes` whenever the status has changed, and with
+//! `with-state` to the command `state`.
 //!
 //! A BATCH is the text form of a [`Batch`]: a JSON array, on one line, of [records](crate::storage::Record)
 //! such as `["put",key,value]`. The simulation acts as the disk, by the rules for hosts in
@@ -68,7 +71,7 @@ use std::{
 
 use super::{output_writer::exit_without_stdout, unrun_answers::UnrunAnswers};
 use crate::{
-    engine::{Engine, EngineOptions, Interception, Output, StateHash, Stopwatch},
+    engine::{Engine, EngineOptions, Interception, Output, StateHash, StatusWatch, Stopwatch},
     error::{Error, Result},
     limits::{MAX_LINE_BYTES, shortened},
     node::Node,
@@ -83,6 +86,9 @@ const OBSERVE_VARIABLE: &str = "MAELSTROM_LOCKSTEP_OBSERVE";
 
 /// The environment variable by which a simulation offers to send `idle`.
 const IDLE_VARIABLE: &str = "MAELSTROM_LOCKSTEP_IDLE";
+
+/// The environment variable by which a simulation asks for the node's status.
+const STATUS_VARIABLE: &str = "MAELSTROM_LOCKSTEP_STATUS";
 
 /// The environment variable with the time from the beginning of the run to this process's start, in ns.
 const STARTED_VARIABLE: &str = "MAELSTROM_LOCKSTEP_STARTED";
@@ -133,6 +139,8 @@ pub(super) fn drive<N: Node>(
     let stopwatch = Stopwatch::new();
     let is_observed = env::var_os(OBSERVE_VARIABLE).is_some();
     let mut unrun = UnrunAnswers::new::<N>();
+    let when_status = env::var(STATUS_VARIABLE).unwrap_or_default();
+    let mut status = (when_status == "changes").then(StatusWatch::default);
     loop {
         line.clear();
         if (&mut input).take(MAX_COMMAND_BYTES as u64).read_until(b'\n', &mut line)? == 0 {
@@ -176,6 +184,9 @@ pub(super) fn drive<N: Node>(
             ("clock", Some(engine)) => engine.set_unix_epoch(parse_time(rest)?),
             ("seed", Some(engine)) => engine.reseed(parse_number(rest)?),
             ("state", Some(engine)) => {
+                if when_status == "with-state" {
+                    writeln!(responses, "status {}", serde_json::to_string(&engine.status())?)?;
+                }
                 writeln!(responses, "state {}", serde_json::to_string(&engine.debug_state())?)?;
             }
             ("step", Some(engine)) => engine.begin_step(parse_number(rest)?),
@@ -199,6 +210,9 @@ pub(super) fn drive<N: Node>(
             if is_observed {
                 let uses = engine.step_uses();
                 writeln!(responses, "uses {} {}", uses.clock, uses.rng)?;
+            }
+            if let Some(status) = status.as_mut().and_then(|watch| watch.change(|| engine.status())) {
+                writeln!(responses, "status {}", serde_json::to_string(status)?)?;
             }
             unrun.write(&mut responses)?;
             engine.take_output(&mut output);

@@ -15,6 +15,7 @@ mod options;
 mod output;
 mod runtime;
 mod stable_hasher;
+mod status;
 mod stopwatch;
 mod tasks;
 
@@ -36,6 +37,8 @@ pub use self::coverage::{DeclaredHandler, UnrunHandlers};
 pub use self::interception::{Interception, NodeThread, Surroundings};
 #[doc(hidden)]
 pub use self::observation::{RuntimeHashes, StateHash, StepUses};
+#[doc(hidden)]
+pub use self::status::StatusWatch;
 pub use self::{
     interception::Interceptor,
     options::EngineOptions,

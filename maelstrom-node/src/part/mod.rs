@@ -13,7 +13,7 @@ use std::{
     rc::Rc,
 };
 
-pub(crate) use self::owner::{init, receive, shutdown, timers};
+pub(crate) use self::owner::{init, receive, shutdown, status, timers};
 pub use self::{
     handlers::{Handlers, SameState},
     messages::{Messages, PartMessages},

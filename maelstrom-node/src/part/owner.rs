@@ -46,6 +46,11 @@ pub(crate) fn timers<N: Node>(node: &N) -> Vec<Every<N::Event>> {
     timers
 }
 
+/// Returns the status of a node, or else that of its first part that has one.
+pub(crate) fn status<N: Node>(node: &N) -> Option<String> {
+    N::status_text(node).or_else(|| node.parts().iter().find_map(|part| part.0.status()))
+}
+
 /// Shuts a node down, and then its parts, the last first. Returns the first error.
 pub(crate) fn shutdown<N: Node>(state: &mut N::State, ctx: &Context<N>) -> BoxFuture<Result<()>> {
     let own = N::shutdown(state, ctx);
@@ -69,6 +74,10 @@ trait PartOf<N: Node> {
     }
 
     fn timers(&self, owner: &N) -> Vec<Every<N::Event>>;
+
+    fn status(&self) -> Option<String> {
+        None
+    }
 
     fn shutdown(&self) -> BoxFuture<Result<()>> {
         Box::pin(ready(Ok(())))
@@ -125,6 +134,12 @@ impl<N: Node, P: Node> PartOf<N> for Binding<P, N::Event> {
     fn timers(&self, _owner: &N) -> Vec<Every<N::Event>> {
         let timers = self.part.running().with_state(|state| timers::<P>((*state).borrow()));
         timers.into_iter().map(|timer| timer.map(self.event)).collect()
+    }
+
+    fn status(&self) -> Option<String> {
+        // A task of the owner may have borrowed it.
+        let state = &self.part.0.running.get()?.state;
+        <P::State as NodeState<P>>::access(state, |state| status::<P>((*state).borrow()))?
     }
 
     fn shutdown(&self) -> BoxFuture<Result<()>> {

@@ -4,7 +4,7 @@
 
 use std::str::FromStr;
 
-use super::{CheckResult, Divergence, Evidence, Options, Verdict};
+use super::{CheckResult, Divergence, Evidence, Options, Verdict, format};
 use crate::{
     Quirk, Value,
     history::{History, Kind},
@@ -49,14 +49,19 @@ pub fn check_availability(history: &History, options: &Options) -> CheckResult {
         return result;
     }
     let required = match options.availability {
-        Some(RequiredAvailability::AtLeast(required)) => required.to_string(),
+        Some(RequiredAvailability::AtLeast(required)) => {
+            // Without the noise that the multiplication adds.
+            let percent = format!("{:.10}", required * 100.0);
+            format!("{} %", percent.trim_end_matches('0').trim_end_matches('.'))
+        }
         Some(RequiredAvailability::Total) | None => "all".to_owned(),
     };
-    let text = format!("{ok} of {invoked} operations succeeded, a fraction of {rounded}; {required} had to");
+    let percent = format::percent(ok, invoked);
+    let text = format!("{ok} of {invoked} operations succeeded, which is {percent}; {required} had to");
     let mut completions = history.outline().client_operations().map(|(_, operation)| operation);
     let example = completions.find(|operation| matches!(operation.kind, Kind::Fail | Kind::Info));
     let evidence = example.map(|example| Evidence::example(example.index));
-    result.explain(Some(text)).prove(evidence.unwrap_or_default())
+    result.explain(Some(text)).prove(evidence.unwrap_or_default().titled("too few operations succeeded"))
 }
 
 fn verdict(required: Option<RequiredAvailability>, fraction: f64) -> Verdict {

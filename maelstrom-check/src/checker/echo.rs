@@ -42,5 +42,5 @@ pub fn check_echo(history: &History, _: &Options) -> CheckResult {
     let others = format::others(wrong.len() - 1, "request", "went wrong as well");
     result
         .explain(Some(format!("{process} sent {sent} at {at} and {outcome}{others}")))
-        .prove(Evidence::of([invocation.index]).about(&invocation.value))
+        .prove(Evidence::of([invocation.index]).about(&invocation.value).titled("wrong echo"))
 }

@@ -18,6 +18,10 @@ pub struct Evidence {
     pub cycle: Option<Cycle>,
     /// The operation that can't be linearized.
     pub linearization_failure: Option<LinearizationFailure>,
+    /// The longest order of the operations before it that is legal.
+    pub legal_order: Option<LegalOrder>,
+    /// The finding in a few words, if the checker has them: `lost update on key 19`.
+    pub headline: Option<String>,
 }
 
 impl Evidence {
@@ -29,6 +33,22 @@ impl Evidence {
     /// An example for an explanation that names no operation.
     pub(crate) fn example(operation: usize) -> Self {
         Self { is_general: true, ..Self::of([operation]) }
+    }
+
+    pub(crate) fn titled(mut self, headline: impl Into<String>) -> Self {
+        self.headline = Some(headline.into());
+        self
+    }
+
+    /// Returns the texts that name objects and operations.
+    #[cfg(feature = "edn")]
+    pub(crate) fn texts(&mut self) -> impl Iterator<Item = &mut String> {
+        let of_order = self.legal_order.iter_mut().flat_map(|order| {
+            let placed = order.placed.iter_mut().map(|placement| &mut placement.interval);
+            let intervals = placed.chain(&mut order.unplaced).chain([&mut order.misfit]);
+            intervals.map(|interval| &mut interval.label).chain([&mut order.object])
+        });
+        self.headline.iter_mut().chain(of_order)
     }
 
     pub(crate) fn about(mut self, value: &Value) -> Self {
@@ -110,6 +130,50 @@ pub struct LinearizationFailure {
     pub states: Vec<State>,
     /// The operations that may be wrong, by completion: changing any one of them makes the history linearizable up to here.
     pub suspects: Vec<Suspect>,
+}
+
+/// An order in which the operations on one object are legal, up to the first that fits into none.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct LegalOrder {
+    /// The object, as explanations name it: `key 0`.
+    pub object: String,
+    /// The number of the order's first operations, which are not listed.
+    pub earlier: usize,
+    /// The object's state after those.
+    pub first_state: String,
+    /// The last operations of the order.
+    pub placed: Vec<Placement>,
+    /// Whether it has all operations that were completed before the misfit. If not, the search for it was given up.
+    pub is_longest: bool,
+    /// The operation that can't be linearized.
+    pub misfit: Interval,
+    /// Some operations outside the order: those in flight at the misfit's completion, and suspects that failed.
+    pub unplaced: Vec<Interval>,
+}
+
+/// An operation of a [`LegalOrder`].
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct Placement {
+    /// The operation.
+    pub interval: Interval,
+    /// The object's state after it, as JSON, cut if it is long.
+    pub state: String,
+}
+
+/// An operation from its invocation to its completion.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct Interval {
+    /// The index of its invocation in the history.
+    pub invoked: usize,
+    /// The index of its completion. `None` if its outcome is unknown.
+    pub completed: Option<usize>,
+    /// Its process, as explanations name it: `process 3`.
+    pub process: String,
+    /// What it did: `write 2`.
+    pub label: String,
 }
 
 /// An operation that may be wrong.

@@ -1,6 +1,6 @@
 //! Formats values and times for explanations.
 
-use std::{fmt, time::Duration};
+use std::{fmt, iter, time::Duration};
 
 use crate::{Value, history::Moment};
 
@@ -27,6 +27,45 @@ pub fn time(ns: u64) -> String {
 /// Formats a time in ns in seconds: `0.02 s`.
 pub fn seconds(ns: u64) -> String {
     format!("{:.2} s", Duration::from_nanos(ns).as_secs_f64())
+}
+
+/// Formats two times in ns with `format`, or with as many digits as tell them apart. Returns `None` if they are the same µs.
+fn distinct(start: u64, end: u64, format: fn(u64) -> String) -> Option<[String; 2]> {
+    let in_seconds = |digits: usize| {
+        [start, end].map(|ns| format!("{:.digits$} s", Duration::from_nanos(ns).as_secs_f64()))
+    };
+    let is_time = matches!(Moment::from_time(start), Moment::Nanoseconds(_));
+    let finer = (3..=6).filter(|_| is_time).map(in_seconds);
+
+    iter::once([start, end].map(format)).chain(finer).find(|[start, end]| start != end)
+}
+
+/// Formats an interval in ns: `from 1.20 s to 1.35 s`, `from 1.200 s to 1.201 s`, or `at 1.20 s` if it has no length.
+#[doc(hidden)]
+pub fn from_to(start: u64, end: u64, format: fn(u64) -> String) -> String {
+    match distinct(start, end, format) {
+        Some([start, end]) => format!("from {start} to {end}"),
+        None => format!("at {}", format(start)),
+    }
+}
+
+/// Like [`from_to`], for a moment within the interval: `between 20 ms and 31 ms`.
+pub(crate) fn between(start: u64, end: u64) -> String {
+    match distinct(start, end, time) {
+        Some([start, end]) => format!("between {start} and {end}"),
+        None => format!("at {}", time(start)),
+    }
+}
+
+/// Formats a part of a whole: `66.6 %`. It is rounded down, so that only all is `100 %`.
+#[doc(hidden)]
+pub fn percent(part: usize, whole: usize) -> String {
+    let tenths = (part * 1000).checked_div(whole).unwrap_or(1000);
+
+    match tenths % 10 {
+        0 => format!("{} %", tenths / 10),
+        tenth => format!("{}.{tenth} %", tenths / 10),
+    }
 }
 
 /// Formats a value as JSON, truncated if it is long.
@@ -81,6 +120,20 @@ mod tests {
     fn times_have_at_most_three_digits_or_hundredths() {
         let texts = [0, 400_000, 1_000_000, 1_550_000, 20_000_000, 999_999_999, 2_309_999_999].map(time);
         assert_eq!(texts, ["0 ms", "0.4 ms", "1 ms", "1.5 ms", "20 ms", "999 ms", "2.31 s"]);
+    }
+
+    #[test]
+    fn the_ends_of_an_interval_differ_unless_it_has_no_length() {
+        assert_eq!(from_to(1_200_000_000, 1_350_000_000, seconds), "from 1.20 s to 1.35 s");
+        assert_eq!(from_to(0, 2_000_000, seconds), "from 0.000 s to 0.002 s");
+        assert_eq!(from_to(12_000_000, 12_000_001, seconds), "at 0.01 s");
+        assert_eq!(between(1_090_000_000, 1_090_300_000), "between 1.0900 s and 1.0903 s");
+        assert_eq!(between(20_000_000, 20_000_000), "at 20 ms");
+    }
+
+    #[test]
+    fn only_all_is_a_hundred_percent() {
+        assert_eq!([percent(383, 575), percent(9_999, 10_000), percent(7, 7)], ["66.6 %", "99.9 %", "100 %"]);
     }
 
     #[test]

@@ -21,7 +21,10 @@ mod unique_ids;
 pub use availability::{RequiredAvailability, check_availability};
 pub use counter::check_counter;
 pub use echo::check_echo;
-pub use evidence::{Cycle, Edge, Evidence, LinearizationFailure, Next, State, Suspect, Transaction};
+pub use evidence::{
+    Cycle, Edge, Evidence, Interval, LegalOrder, LinearizationFailure, Next, Placement, State, Suspect,
+    Transaction,
+};
 pub use kafka::check_kafka;
 #[cfg(feature = "edn")]
 pub(crate) use kafka::has_unrecorded_polls;

@@ -120,7 +120,7 @@ impl CheckResult {
         self
     }
 
-    /// Changes the explanation, and the texts of errors, warnings and divergences.
+    /// Changes the explanation, and the texts of its evidence, of errors, warnings and divergences.
     #[cfg(feature = "edn")]
     #[must_use]
     pub(crate) fn reword(mut self, reword: impl Fn(&str) -> String) -> Self {
@@ -131,7 +131,8 @@ impl CheckResult {
         let warnings = self.warnings.iter_mut().map(|warning| &mut warning.text);
         let divergences = self.maelstrom_would.iter_mut().map(|divergence| &mut divergence.text);
 
-        for text in self.explanation.iter_mut().chain(error).chain(warnings).chain(divergences) {
+        let texts = self.explanation.iter_mut().chain(self.evidence.texts());
+        for text in texts.chain(error).chain(warnings).chain(divergences) {
             *text = reword(text);
         }
         self

@@ -88,6 +88,7 @@ fn list(duplicates: &[(&Value, Vec<&Operation>)]) -> Value {
 fn explain(history: &History, duplicates: &[(&Value, Vec<&Operation>)]) -> Option<(String, Evidence)> {
     let (id, uses) = duplicates.iter().min_by_key(|(_, uses)| uses[1].index)?;
     let evidence = Evidence::of([uses[0].index, uses[1].index]).about(id);
+    let evidence = evidence.titled(format!("duplicate id {}", format::value(id)));
     let to = |operation: &Operation| {
         format!("{} at {}", history.describe_process(operation.process), format::time(operation.time))
     };

@@ -27,6 +27,8 @@ const OF_LOCK: &[(&str, &str)] = &[
     (r#"changed key "lock" from "held" to null"#, "released the lock"),
     (r#"the cas from null to "held""#, "the acquire"),
     (r#"the cas from "held" to null"#, "the release"),
+    (r#"cas null → "held""#, "acquire"),
+    (r#"cas "held" → null"#, "release"),
     (r#"its value could only be "held""#, "it was held"),
     ("its value could only be null", "it was free"),
     (r#"key "lock""#, "the lock"),

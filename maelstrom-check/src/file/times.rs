@@ -31,9 +31,32 @@ impl HistoryFile {
         Ok(())
     }
 
+    /// Returns the history with times that a picture can have. Without its own, each entry gets its place in the file in ms, and
+    /// the name of that place is returned too: `line` or `operation`.
+    #[doc(hidden)]
+    pub fn timeline(&self) -> (History, Option<&'static str>) {
+        const MS: u64 = 1_000_000;
+
+        let mut history = self.history.clone();
+        if self.has_times {
+            return (history, None);
+        }
+
+        let has_own_lines = self.has_own_lines();
+        for (operation, line) in history.outline_mut().iter_mut().zip(&self.lines) {
+            let place = if has_own_lines { *line } else { operation.index };
+            operation.time = MS.saturating_mul(place as u64);
+        }
+        (history, Some(if has_own_lines { "line" } else { "operation" }))
+    }
+
+    fn has_own_lines(&self) -> bool {
+        self.lines.is_sorted_by(|a, b| a < b)
+    }
+
     /// Gives each entry its place for a time, so that explanations say where it is.
     pub(super) fn use_places_as_times(&mut self) {
-        let has_own_lines = self.lines.is_sorted_by(|a, b| a < b);
+        let has_own_lines = self.has_own_lines();
 
         for (operation, line) in self.history.outline_mut().iter_mut().zip(&self.lines) {
             let place = if has_own_lines {

@@ -165,3 +165,21 @@ fn a_failed_operation_that_took_effect_is_a_suspect() {
     assert_eq!(evidence.operations, [3, 5]);
     assert_eq!(evidence.linearization_failure.unwrap().suspects, [Suspect { index: 3, failed: true }]);
 }
+
+#[test]
+fn a_finding_has_a_headline_that_claims_only_what_is_known() {
+    let headline = |workload, lines: &str| evidence(workload, lines).0.headline.unwrap();
+    let two_writes = "0 invoke write [7, 1]\n0 ok write [7, 1]\n0 invoke write [7, 2]\n0 ok write [7, 2]";
+    let read = |value| format!("{two_writes}\n1 invoke read [7, null]\n1 ok read [7, {value}]");
+
+    assert_eq!(headline("lin-kv", &read(1)), "stale read of key 7");
+    assert_eq!(headline("lin-kv", &read(3)), "key 7 is not linearizable");
+    assert_eq!(
+        headline("g-set", "0 invoke add 1\n0 ok add 1\n1 invoke read\n1 ok read []"),
+        "value 1 was lost"
+    );
+    assert_eq!(
+        headline("unique-ids", "0 invoke generate\n0 ok generate 5\n0 invoke generate\n0 ok generate 5"),
+        "duplicate id 5"
+    );
+}

@@ -4,7 +4,7 @@
 use expect_test::expect;
 use maelstrom_check::{
     Value, check,
-    checker::{Options, Verdict},
+    checker::{Options, Placement, Verdict},
     history::{History, Kind},
 };
 use test_support::histories::registers::{Op, draw, history, ops, plain};
@@ -51,6 +51,45 @@ fn verdicts_are_those_of_a_search_through_all_orders() {
         }
     }
     assert!(found.iter().all(|found| *found > count / 10), "{found:?}");
+}
+
+#[test]
+fn the_order_of_a_counterexample_is_legal_and_has_all_that_ended_before_the_misfit() {
+    let mut random = Stream::new(17, "histories");
+    let mut guesses = 0;
+
+    for _ in 0..10_000 {
+        let history = plain(&ops(&mut random, 12));
+        let result = check("lin-kv", &history, &Options::default()).unwrap();
+        if result.verdict() != Verdict::Invalid {
+            continue;
+        }
+        let order = result.evidence().legal_order.as_ref().unwrap();
+        let end = order.misfit.completed.unwrap();
+        assert!(order.is_longest, "{history:?}");
+
+        let (mut state, mut last_invocation) = (&*order.first_state, 0);
+        for Placement { interval, state: next, .. } in &order.placed {
+            let is_legal = match interval.label.split(' ').collect::<Vec<_>>()[..] {
+                ["read", value] => value == state && next == state,
+                ["write", value] => value == next,
+                ["cas", from, "→", to] => from == state && to == next,
+                _ => false,
+            };
+            last_invocation = last_invocation.max(interval.invoked);
+            assert!(is_legal && last_invocation < interval.completed.unwrap_or(end).min(end), "{order:#?}");
+
+            guesses += usize::from(interval.completed.is_none());
+            state = next;
+        }
+
+        for earlier in history.operations().iter().filter(|entry| entry.kind == Kind::Ok && entry.index < end)
+        {
+            let places = order.placed.iter().filter(|it| it.interval.completed == Some(earlier.index));
+            assert_eq!(places.count(), 1, "{earlier:?} in {order:#?}");
+        }
+    }
+    assert!(guesses > 50, "{guesses}");
 }
 
 /// The specification of a register for todc-utils.

@@ -78,7 +78,8 @@ impl<'h> FinalReads<'h> {
     fn check(&self, history: &History) -> CheckResult {
         if let Some((read, sum)) = self.wrong.first() {
             let text = explain(history, read, sum, &self.sums, self.wrong.len() - 1);
-            return self.result(Verdict::Invalid).explain(Some(text)).prove(Evidence::of([read.index]));
+            let evidence = Evidence::of([read.index]).titled("wrong final value of the counter");
+            return self.result(Verdict::Invalid).explain(Some(text)).prove(evidence);
         }
         if self.reads.is_empty() || self.sums.is_exact() {
             return self.result(Verdict::Valid);
@@ -183,5 +184,8 @@ fn early_reads(history: &History) -> Option<(Warning, Evidence)> {
     let value = format::value(&read.value);
     let possible = if low == high { low.to_string() } else { format!("{low} to {high}") };
     let text = format!("{process} read {value} at {at}, but the adds begun by then can only make {possible}");
-    Some((Warning::new(Quirk::UncheckedCounterReads, text, count), Evidence::of([read.index])))
+    Some((
+        Warning::new(Quirk::UncheckedCounterReads, text, count),
+        Evidence::of([read.index]).titled("impossible value of the counter"),
+    ))
 }

@@ -91,7 +91,8 @@ fn judge(operations: &Operations<'_>, mut errors: Vec<Errors>, options: &Options
             (verdict, Some(format!("{text}, but {UNRECORDED_POLLS}")), evidence)
         }
         Some((name, true, (text, evidence))) => {
-            (Verdict::Invalid, Some(text + &errors::others(&errors, name)), evidence)
+            let headline = if name == "unseen" { "unseen write".to_owned() } else { name.replace('-', " ") };
+            (Verdict::Invalid, Some(text + &errors::others(&errors, name)), evidence.titled(headline))
         }
         Some((EMPTY_GRAPH, false, (text, evidence))) => (Verdict::Unknown, Some(text), evidence),
         Some((_, false, (text, evidence))) => {

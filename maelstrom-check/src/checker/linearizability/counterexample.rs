@@ -7,7 +7,7 @@ use super::{
 };
 use crate::{
     Value,
-    checker::{LinearizationFailure, Next, State, Suspect, format},
+    checker::{Evidence, LinearizationFailure, Next, State, Suspect, format},
     history::{History, Operation},
 };
 
@@ -35,11 +35,12 @@ impl<S: Specification> Counterexample<'_, S> {
     /// Returns which call can't be linearized, and why.
     pub(super) fn explanation(&self, frontier: &Frontier) -> String {
         let call = self.calls.ok[frontier.prefix];
-        let [began, ended] = [call.invoked, call.completed].map(|at| format::time(self.operation(at).time));
+        let [began, ended] = [call.invoked, call.completed].map(|at| self.operation(at).time);
         format!(
-            "{} {} between {began} and {ended}, but with all that was acknowledged before, {}",
+            "{} {} {}, but with all that was acknowledged before, {}",
             self.process(call),
             self.specification.action(call.effect),
+            format::between(began, ended),
             self.specification.alternatives(call.effect, &frontier.states)
         )
     }
@@ -56,17 +57,45 @@ impl<S: Specification> Counterexample<'_, S> {
         }
     }
 
-    /// Adds the suspects to the failure. Returns what the explanation has to say of them. As this takes many searches, it is
-    /// done for one object only.
+    /// Adds the suspects to the failure. Returns its evidence, and what the explanation has to say of them. As this takes many
+    /// searches, it is done for one object only.
     pub(super) fn investigate(
         &self,
         failure: &mut LinearizationFailure,
         prefix: usize,
         budget: Budget,
-    ) -> String {
-        let (failed, suspects) = self.suspects(prefix, budget);
+    ) -> (Evidence, String) {
+        let each =
+            Budget { steps: budget.steps / 100 + STEPS_PER_CALL * prefix as u64, bytes: budget.bytes / 4 };
+
+        let (failed, suspects) = self.suspects(prefix, each);
         let index = |call: &Call| self.operation(call.completed).index;
         failure.suspects = suspects.iter().map(|call| Suspect { index: index(call), failed }).collect();
+
+        // The suspects, or else the last success, and the operation that can't be linearized.
+        let previous = failure.previous.filter(|_| suspects.is_empty());
+        let operations = suspects.iter().map(index).chain(previous).chain([failure.index]);
+        let evidence = Evidence {
+            linearization_failure: Some(failure.clone()),
+            legal_order: self.legal_order(prefix, if failed { &suspects } else { &[] }, each),
+            ..Evidence::of(operations)
+        };
+
+        (
+            evidence.titled(self.headline(prefix, failed && !suspects.is_empty())),
+            self.remark(failed, &suspects),
+        )
+    }
+
+    fn headline(&self, prefix: usize, may_have_failed_wrongly: bool) -> String {
+        if self.specification.is_stale(self.calls.ok[prefix], self.calls) && !may_have_failed_wrongly {
+            format!("stale read of {}", self.name)
+        } else {
+            format!("{} is not linearizable", self.name)
+        }
+    }
+
+    fn remark(&self, failed: bool, suspects: &[Call]) -> String {
         if suspects.is_empty() {
             return String::new();
         }
@@ -86,9 +115,7 @@ impl<S: Specification> Counterexample<'_, S> {
     ///
     /// The call that can't be linearized need not be one of them: often an earlier call is wrong, which could be linearized
     /// only because an indeterminate call may have happened.
-    fn suspects(&self, prefix: usize, budget: Budget) -> (bool, Vec<Call>) {
-        let each =
-            Budget { steps: budget.steps / 100 + STEPS_PER_CALL * prefix as u64, bytes: budget.bytes / 4 };
+    fn suspects(&self, prefix: usize, each: Budget) -> (bool, Vec<Call>) {
         let is_linearizable =
             |calls: &Calls| self.specification.is_linearizable(calls, &mut { each }) == Some(true);
         let ok = &self.calls.ok;

@@ -6,6 +6,7 @@
 mod budget;
 mod compat;
 mod counterexample;
+mod legal_order;
 pub mod model;
 mod model_run;
 mod objects;

@@ -86,6 +86,17 @@ impl Specification for ModelRun<'_, '_> {
         format!("the {}", self.exchanges.get(effect).request)
     }
 
+    fn label(&self, effect: Effect) -> String {
+        let exchange = self.exchanges.get(effect);
+        let request = exchange.request;
+
+        match exchange.returned {
+            None | Some(Ok(Value::Null)) => request.to_string(),
+            Some(Ok(fields)) => format!("{request} → {}", format::value(fields)),
+            Some(Err(name)) => format!("{request} → {name}"),
+        }
+    }
+
     fn alternatives(&self, effect: Effect, states: &BTreeSet<State>) -> String {
         let replies: BTreeSet<Reply> = states.iter().map(|state| self.reply(effect, *state)).collect();
         format!("the reply could only be {}", one_of(replies.iter().map(|reply| describe(borrowed(reply)))))

@@ -76,8 +76,9 @@ pub(super) fn check_objects<'o, 'h: 'o, D: Sync, S: Specification>(
     let (mut explanation, mut evidence) = (None, Evidence::default());
     if let Some((ObjectResult { explanation: Some(text), failure, prefix, .. }, object)) = worst {
         if let Some(failure) = failure {
-            text.push_str(&counterexample(object).investigate(failure, *prefix, budget.total));
-            evidence = evidence_of(failure);
+            let remark;
+            (evidence, remark) = counterexample(object).investigate(failure, *prefix, budget.total);
+            text.push_str(&remark);
         }
         let is = if others == 1 { "is" } else { "are" };
         let so = if verdict == Verdict::Invalid { "invalid" } else { "undecided" };
@@ -156,14 +157,6 @@ fn check_object<'h, S: Specification>(
         }
     }
     Ok(result)
-}
-
-/// The suspects, or else the last success, and the operation that can't be linearized.
-fn evidence_of(failure: &LinearizationFailure) -> Evidence {
-    let suspects = failure.suspects.iter().map(|suspect| suspect.index);
-    let previous = failure.previous.filter(|_| failure.suspects.is_empty());
-    let operations = suspects.chain(previous).chain([failure.index]);
-    Evidence { linearization_failure: Some(failure.clone()), ..Evidence::of(operations) }
 }
 
 fn fields(results: &[ObjectResult<'_>], verdict: Verdict) -> Vec<(&'static str, Value)> {

@@ -66,6 +66,17 @@ impl<'c> Overlaps<'c> {
         ok.chain(others.map(|call| (self.calls.indeterminate[call], Mark::Indeterminate(call))))
     }
 
+    /// Returns the calls that are linearized in a configuration, besides the first `skipped` successful ones.
+    pub(super) fn linearized(&self, configuration: &Configuration, skipped: usize) -> Vec<Call> {
+        let Configuration { at, indeterminate, .. } = configuration;
+        let in_flight = self.in_flight.get(at.prefix).into_iter().flatten().copied();
+        let beyond = in_flight.filter(|&call| at.beyond.has(self.slot[call]));
+        let ok = (skipped..at.prefix).chain(beyond).map(|call| self.calls.ok[call]);
+
+        let guessed = self.calls.indeterminate.iter().enumerate().filter(|(bit, _)| indeterminate.has(*bit));
+        ok.chain(guessed.map(|(_, call)| *call)).collect()
+    }
+
     /// Linearizes calls that are known to change nothing, and extends the prefix.
     pub(super) fn linearize_reads(
         &self,

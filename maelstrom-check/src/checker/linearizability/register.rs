@@ -6,7 +6,7 @@ use super::{
     budget::Budget,
     objects::Object,
     register_search::{self, Problem},
-    search::{Calls, Outcome},
+    search::{Call, Calls, Outcome},
     specification::{Effect, Numbers, Specification, State, one_of},
 };
 use crate::{
@@ -130,6 +130,22 @@ impl Specification for &Register<'_> {
             Access::Write(value) => format!("the write of {}", self.text(value)),
             Access::Cas(from, to) => format!("the cas from {} to {}", self.text(from), self.text(to)),
         }
+    }
+
+    fn label(&self, effect: Effect) -> String {
+        match self.accesses.get(effect) {
+            Access::Read(value) => format!("read {}", self.text(value)),
+            Access::Write(value) => format!("write {}", self.text(value)),
+            Access::Cas(from, to) => format!("cas {} → {}", self.text(from), self.text(to)),
+        }
+    }
+
+    fn is_stale(&self, read: Call, calls: &Calls) -> bool {
+        let Access::Read(value) = self.accesses.get(read.effect) else { return false };
+        let mut before = calls.ok.iter().take_while(|call| call.completed < read.invoked);
+
+        // Null is the first value.
+        value == 0 || before.any(|call| self.accesses.get(call.effect).result() == value)
     }
 
     fn alternatives(&self, _: Effect, states: &BTreeSet<State>) -> String {

@@ -16,7 +16,10 @@
 //! continues with the longest prefix, less [`GUESS_COST`] for each guess. Depth-first, it would try all sets of
 //! indeterminate calls wherever one is missing, before it takes back a wrong guess.
 
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::{
+    collections::{BTreeMap, BTreeSet, HashMap},
+    iter,
+};
 
 use super::{
     budget::Budget,
@@ -95,6 +98,8 @@ pub(super) struct Configuration {
     /// The indeterminate calls that are linearized, and their number.
     pub(super) indeterminate: Bits,
     pub(super) guesses: usize,
+    /// The place in the search's trail of the configuration that it follows.
+    parent: Option<usize>,
 }
 
 /// The part of a configuration that decides what can come next, but for indeterminate calls.
@@ -138,15 +143,37 @@ pub(super) fn search(specification: &impl Specification, calls: &Calls, budget: 
         return Outcome::Exhausted { prefix: 0, explored: 0 };
     };
 
-    let mut search = Search::new(specification, overlaps);
+    let mut search = Search::new(specification, &overlaps);
     let outcome = search.run(*budget);
     budget.spend(search.steps);
     outcome
 }
 
+/// Returns the configurations on the way to a prefix of this length, or to the longest one that the budget allows.
+pub(super) fn path_to(
+    specification: &impl Specification,
+    overlaps: &Overlaps<'_>,
+    prefix: usize,
+    budget: Budget,
+) -> Vec<Configuration> {
+    let mut search = Search { goal: prefix, trail: Some(Vec::new()), ..Search::new(specification, overlaps) };
+    search.run(budget);
+
+    let trail = search.trail.unwrap_or_default();
+    // Of several, the first has the fewest guesses.
+    let last = trail.iter().rev().max_by_key(|configuration| configuration.at.prefix);
+    let mut path: Vec<_> = iter::successors(last, |step| Some(&trail[step.parent?])).cloned().collect();
+    path.reverse();
+    path
+}
+
 struct Search<'c, S> {
     specification: &'c S,
-    overlaps: Overlaps<'c>,
+    overlaps: &'c Overlaps<'c>,
+    /// The length of the prefix at which it ends.
+    goal: usize,
+    /// The configurations that were explored, if the way to one is wanted.
+    trail: Option<Vec<Configuration>>,
     /// The tasks that are left, by their cost.
     tasks: BTreeMap<isize, Vec<Task>>,
     seen: HashMap<Position, Vec<Bits>>,
@@ -167,15 +194,28 @@ enum Task {
 }
 
 impl<'c, S: Specification> Search<'c, S> {
-    fn new(specification: &'c S, overlaps: Overlaps<'c>) -> Self {
+    fn new(specification: &'c S, overlaps: &'c Overlaps<'c>) -> Self {
         let at = Position { prefix: 0, state: 0, beyond: Bits::none(overlaps.slots) };
         let indeterminate = Bits::none(overlaps.calls.indeterminate.len());
         let bytes_each = at.beyond.bytes() + indeterminate.bytes() + 192;
-        let first = Task::Explore(Configuration { at, indeterminate, guesses: 0 });
+        let first = Task::Explore(Configuration { at, indeterminate, guesses: 0, parent: None });
         let tasks = BTreeMap::from([(0, vec![first])]);
         let (seen, frontier) = (HashMap::new(), Frontier::default());
         let bytes = overlaps.bytes + bytes_each;
-        Self { specification, overlaps, tasks, seen, frontier, explored: 0, steps: 0, bytes, bytes_each }
+        let goal = overlaps.calls.ok.len();
+        Self {
+            specification,
+            overlaps,
+            goal,
+            trail: None,
+            tasks,
+            seen,
+            frontier,
+            explored: 0,
+            steps: 0,
+            bytes,
+            bytes_each,
+        }
     }
 
     fn run(&mut self, budget: Budget) -> Outcome {
@@ -189,7 +229,8 @@ impl<'c, S: Specification> Search<'c, S> {
             };
             self.overlaps.linearize_reads(self.specification, &mut configuration, &mut self.steps);
             let prefix = configuration.at.prefix;
-            if prefix == self.overlaps.calls.ok.len() {
+            if prefix >= self.goal {
+                self.add_to_trail(&mut configuration);
                 return Outcome::Linearizable;
             }
             let seen = self.seen.entry(configuration.at.clone()).or_default();
@@ -201,6 +242,7 @@ impl<'c, S: Specification> Search<'c, S> {
             self.explored += 1;
             self.bytes += self.bytes_each;
             self.update_frontier(&configuration);
+            self.add_to_trail(&mut configuration);
             if self.steps > budget.steps || self.bytes > budget.bytes {
                 return Outcome::Exhausted { prefix: self.frontier.prefix, explored: self.explored };
             }
@@ -210,6 +252,15 @@ impl<'c, S: Specification> Search<'c, S> {
             }
         }
         Outcome::NotLinearizable(std::mem::take(&mut self.frontier))
+    }
+
+    /// Keeps a configuration, if there is a trail, and makes it the parent of those that are made from it.
+    fn add_to_trail(&mut self, configuration: &mut Configuration) {
+        let Some(trail) = &mut self.trail else { return };
+
+        trail.push(configuration.clone());
+        configuration.parent = Some(trail.len() - 1);
+        self.bytes += self.bytes_each;
     }
 
     /// Pushes the configurations that follow with an indeterminate call, or with a successful one.

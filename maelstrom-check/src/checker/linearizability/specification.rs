@@ -8,7 +8,7 @@ use std::{
 
 use super::{
     budget::Budget,
-    search::{self, Calls, Outcome},
+    search::{self, Call, Calls, Outcome},
 };
 use crate::{
     Value,
@@ -80,6 +80,14 @@ pub(super) trait Specification: Sized {
 
     /// The same as a noun: `the read of 2`.
     fn noun(&self, effect: Effect) -> String;
+
+    /// The same for a picture: `read 2`.
+    fn label(&self, effect: Effect) -> String;
+
+    /// Whether a call that can't be linearized is known to have read a state that the object had before it began.
+    fn is_stale(&self, _: Call, _: &Calls) -> bool {
+        false
+    }
 
     /// What would have been legal in one of these states: `its value could only be 1`.
     fn alternatives(&self, effect: Effect, states: &BTreeSet<State>) -> String;

@@ -157,7 +157,8 @@ fn explain_lost(history: &History, lost: &[(&Element<'_>, u64)]) -> (String, Evi
     let (Some(known), Some(absent)) = (operation(element.known), operation(element.last_absent)) else {
         unreachable!("a lost element was known and then absent");
     };
-    let evidence = Evidence::of([known.index, absent.index]).about(element.value);
+    let headline = format!("value {} was lost", format::value(element.value));
+    let evidence = Evidence::of([known.index, absent.index]).about(element.value).titled(headline);
     let at = |operation: &Operation, verb: &str| {
         format!("{}{verb} at {}", history.describe_process(operation.process), format::time(operation.time))
     };

@@ -77,7 +77,11 @@ fn finding(history: &History, read: usize, value: &Value, what: &str, count: usi
     let read = &history.outline().operations()[read];
     let (process, at) = (history.describe_process(read.process), format::time(read.time));
     let text = format!("value {}{what} was read by {process} at {at}", format::value(value));
-    (Warning::new(Quirk::BlindSetChecker, text, count), Evidence::of([read.index]).about(value))
+    let headline = format!("wrong read of value {}", format::value(value));
+    (
+        Warning::new(Quirk::BlindSetChecker, text, count),
+        Evidence::of([read.index]).about(value).titled(headline),
+    )
 }
 
 /// Returns the most frequent value, the first of several, and its count.

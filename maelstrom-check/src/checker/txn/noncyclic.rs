@@ -2,10 +2,14 @@
 
 use std::collections::{BTreeMap, HashMap};
 
-use super::{Anomaly, AnomalyCases, Mop, NONE, Seen, Transactions, describe};
+use super::{
+    Anomaly, AnomalyCases, Mop, NONE, Seen, Transactions,
+    cycles::explain::{cycle_evidence, name_in_cycle},
+    describe, rel,
+};
 use crate::{
     Value,
-    checker::{Evidence, format},
+    checker::{Cycle, Evidence, format},
     history::Kind,
 };
 
@@ -276,6 +280,9 @@ fn lost_updates(transactions: &Transactions<'_>, cases: &mut AnomalyCases) {
         };
         let explain = |evidence: &mut Evidence| {
             let who: Vec<_> = txns.iter().map(|txn| describe(evidence, transactions, *txn)).collect();
+            evidence.headline = Some(format!("lost update on key {}", format::value(key)));
+            evidence.cycle = Some(cycle_of_lost_update(transactions, [txns[0], txns[1]], key, &value));
+
             format!(
                 "{} {} read {} from key {} and then wrote to it, so that one write ignores another",
                 format::list(&who, "and"),
@@ -286,6 +293,17 @@ fn lost_updates(transactions: &Transactions<'_>, cases: &mut AnomalyCases) {
         };
         cases.add(Anomaly::LostUpdate, field, explain);
     }
+}
+
+/// Returns the cycle of two transactions that read the same value of a key, and so each miss the other's write.
+fn cycle_of_lost_update(transactions: &Transactions<'_>, txns: [u32; 2], key: &Value, read: &Value) -> Cycle {
+    let (key, read) = (format::value(key), format::value(read));
+    let step = |from: usize| {
+        let [reader, writer] = [from, 1 - from].map(name_in_cycle);
+        (rel::RW, format!("{reader} read {read} from key {key}, which lacks the write of {writer}"))
+    };
+
+    cycle_evidence(transactions, &txns, &[0, 1].map(step))
 }
 
 /// Adds replies that do not match their requests: they have another number of operations, other keys, or other writes.

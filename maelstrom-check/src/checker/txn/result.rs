@@ -150,7 +150,29 @@ impl Outcome {
         } else {
             format!("; there is {} as well", format::list(&others, "and"))
         };
-        Some((format!("{first}: {text}{others}"), evidence.clone()))
+
+        let mut evidence = evidence.clone();
+        if evidence.headline.is_none() && !self.bad.is_empty() {
+            evidence.headline = Some(headline(first, &evidence));
+        }
+        Some((format!("{first}: {text}{others}"), evidence))
+    }
+}
+
+/// Names an anomaly in the words of Adya and of Elle.
+fn headline(anomaly: Anomaly, evidence: &Evidence) -> String {
+    match (anomaly, &evidence.cycle) {
+        (_, Some(cycle)) => {
+            format!(
+                "dependency cycle of {} ({anomaly})",
+                format::count(cycle.transactions.len(), "transaction")
+            )
+        }
+        (G1a, _) => "aborted read (G1a)".to_owned(),
+        (G1b, _) => "intermediate read (G1b)".to_owned(),
+        (Internal, _) => "a transaction contradicts itself".to_owned(),
+        _ if anomaly.is_of_cycles() => format!("a dependency cycle that {} rules out", anomaly.model()),
+        _ => anomaly.name().replace('-', " "),
     }
 }
 
@@ -166,11 +188,11 @@ fn remove_redundant(reported: &mut Anomalies) {
 pub(super) fn describe(evidence: &mut Evidence, transactions: &Transactions<'_>, entry: u32) -> String {
     evidence.operations.push(transactions.operation(entry).index);
     let of = transactions.entry(entry);
-    let time = |entry: u32| format::time(transactions.operation(entry).time);
+    let time = |entry: u32| transactions.operation(entry).time;
     let process = transactions.process(entry);
     if of.is_open() {
-        format!("{process} from {} on", time(entry))
+        format!("{process} from {} on", format::time(time(entry)))
     } else {
-        format!("{process} from {} to {}", time(of.other), time(entry))
+        format!("{process} {}", format::from_to(time(of.other), time(entry), format::time))
     }
 }

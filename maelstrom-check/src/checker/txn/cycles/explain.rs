@@ -49,7 +49,7 @@ pub(in super::super) fn add_steps(
     (steps, others): (&[Step], &[usize]),
     cases: &mut AnomalyCases,
 ) {
-    let evidence = evidence(transactions, cycle, steps);
+    let evidence = cycle_evidence(transactions, cycle, steps);
     let field = || field(transactions, cycle, &evidence);
     let explain = |all: &mut Evidence| {
         let names = (0..cycle.len()).map(name_in_cycle).zip(cycle);
@@ -133,7 +133,11 @@ pub(in super::super) fn name_in_cycle(place: usize) -> String {
 }
 
 /// Returns a cycle as evidence.
-fn evidence(transactions: &Transactions<'_>, cycle: &[u32], steps: &[Step]) -> Cycle {
+pub(in super::super) fn cycle_evidence(
+    transactions: &Transactions<'_>,
+    cycle: &[u32],
+    steps: &[Step],
+) -> Cycle {
     let transaction = |(place, entry): (usize, &u32)| Transaction {
         name: name_in_cycle(place),
         index: transactions.operation(*entry).index,

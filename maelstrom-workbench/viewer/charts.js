@@ -1,9 +1,10 @@
 // Latency, throughput, and the propagation of values over time.
 
 import { by, make, table } from "./dom.js";
+import { nearest } from "./drawing.js";
 import { clock, duration, plural } from "./format.js";
-import { LEFT, nearest, Plot, TOP } from "./plot.js";
-import { describe, endOf, lowerBound, nodeOf, report } from "./report.js";
+import { LEFT, Plot, TOP } from "./plot.js";
+import { describeAt, endOf, lowerBound, report } from "./report.js";
 import { time } from "./time.js";
 
 /** @import { Operation, Outcome } from "./types.js" */
@@ -100,7 +101,7 @@ export function newLatency() {
         Math.hypot(plot.x(it.invoked) - x, level(plot, took(it), longest) - y);
       const operation = nearest(visibleOperations(), distance, 10);
       if (!operation) return null;
-      const tip = `${nodeOf(operation)}: ${describe(operation)}\n${duration(took(operation))}`;
+      const tip = `${describeAt(operation)}\n${duration(took(operation))}`;
       return { item: { kind: "operation", id: operation.index }, tip };
     },
   });

@@ -1,5 +1,7 @@
 // Elements of the page. What nodes and clients wrote is only ever inserted as text, never as HTML.
 
+import { CODE } from "./format.js";
+
 /** @param {string} id */
 export function by(id) {
   const element = document.getElementById(id);
@@ -24,6 +26,23 @@ export function make(tag, properties = {}, ...children) {
 }
 
 /**
+ * Returns the parts of a sentence, with an element for the code that it has in backticks.
+ * @param {string} text
+ */
+export function prose(text) {
+  /** @type {(Node | string)[]} */
+  const parts = [];
+  let start = 0;
+
+  for (const { 0: whole, 1: code, index } of text.matchAll(CODE)) {
+    if (code === undefined) continue;
+    parts.push(text.slice(start, index), make("code", {}, code));
+    start = index + whole.length;
+  }
+  return [...parts, text.slice(start)];
+}
+
+/**
  * Creates a table. Cells that are strings are aligned to the left.
  * @param {string[]} heads
  * @param {(Node | string | number)[][]} rows
@@ -44,7 +63,8 @@ export function table(heads, rows) {
 export const heading = (text) => make("h2", {}, text);
 
 /** @param {(Node | string)[]} items */
-export const list = (items) => make("ul", {}, ...items.map((item) => make("li", {}, item)));
+export const list = (items) =>
+  make("ul", {}, ...items.map((item) => make("li", {}, ...(item instanceof Node ? [item] : prose(item)))));
 
 /**
  * Creates a list with a heading, or nothing if it has no items.

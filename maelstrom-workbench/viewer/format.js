@@ -9,11 +9,24 @@ export const VERDICTS = {
   newer: "? newer format",
 };
 
+/** A string in double quotes, which may be a node's data, or else code in backticks. */
+export const CODE = /"(?:[^"\\\n]|\\.)*"|`([^`\n]+)`/g;
+
+/** @type {{ unit: string | null }} What a millisecond stands for in a history without times: `line`. */
+export const axis = { unit: null };
+
 /**
- * Formats a point in time: `1.28 ms`, `10.091 s`.
+ * Returns a sentence without the backticks around its code.
+ * @param {string} text
+ */
+export const plain = (text) => text.replace(CODE, (whole, code) => code ?? whole);
+
+/**
+ * Formats a point in time: `1.28 ms`, `10.091 s`, or `line 7`.
  * @param {number} us
  */
 export function clock(us) {
+  if (axis.unit) return `${axis.unit} ${Math.round(us / 1e3)}`;
   const size = Math.abs(us);
   if (size < 1e6) return `${(us / 1e3).toFixed(size < 1e5 ? 2 : 1)} ms`;
   return `${(us / 1e6).toFixed(3)} s`;
@@ -24,6 +37,7 @@ export function clock(us) {
  * @param {number} us
  */
 export function duration(us) {
+  if (axis.unit) return plural(Math.round(us / 1e3), axis.unit);
   if (us < 1e3) return `${us} µs`;
   return us < 1e6 ? `${(us / 1e3).toFixed(us < 1e5 ? 1 : 0)} ms` : `${(us / 1e6).toFixed(1)} s`;
 }
@@ -40,3 +54,13 @@ export const plural = (count, noun) => `${count.toLocaleString("en")} ${noun}${c
  * @param {number} most
  */
 export const cut = (text, most) => (text.length > most ? `${text.slice(0, most - 1)}…` : text);
+
+/**
+ * Formats a time range: `from 1.200 s to 1.350 s`, `from 1.200 s on`, or `at 1.200 s`.
+ * @param {number} start
+ * @param {number | null} end
+ */
+export function interval(start, end) {
+  if (end == null) return `from ${clock(start)} on`;
+  return clock(start) === clock(end) ? `at ${clock(start)}` : `from ${clock(start)} to ${clock(end)}`;
+}

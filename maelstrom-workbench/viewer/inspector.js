@@ -1,12 +1,13 @@
 // The panel beside the drawings: what led to the failure, or the details of what is selected.
 
-import { by, heading, list, make, section } from "./dom.js";
-import { clock, cut, duration, plural } from "./format.js";
+import { by, heading, list, make, prose, section } from "./dom.js";
+import { colours } from "./drawing.js";
+import { clock, cut, duration, interval, plural } from "./format.js";
 import { messages } from "./messages.js";
-import { colours } from "./plot.js";
-import { clientOf, describe, endOf, nodeOf, operationAt, report } from "./report.js";
+import { clientOf, describeAt, endOf, nodeOf, operationAt, report } from "./report.js";
 import { link, propagationOf, selection, selectionOf } from "./selection.js";
-import { stateTable, stepsAt } from "./states.js";
+import { changedState, stepsAt } from "./states.js";
+import { statuses } from "./statuses.js";
 
 /** @import { Selected } from "./types.js" */
 
@@ -28,30 +29,49 @@ function detailsOf(item) {
   return item.kind === "operation" ? operationDetails(item.id) : valueDetails(item.id);
 }
 
+/** @param {string} text */
+const isHeadline = (text) => text.replace(/ \(at [\d.]+ s\)$/, "").toLowerCase() === report.headline.toLowerCase();
+
+/** @param {string} text */
+const isNoStep = (text) => report.story.every((step) => !text.includes(step.text));
+
 function overview() {
-  const steps = report.story.map((step) =>
-    make("li", {}, link(step.text, selectionOf(step)), ` at ${clock(step.time)}`),
-  );
+  const steps = report.story.map((step) => {
+    const text = isHeadline(step.text) ? "the failure" : step.text;
+    return make(
+      "li",
+      {},
+      link(text, selectionOf(step)),
+      make("span", { className: "when" }, ` at ${clock(step.time)}`),
+    );
+  });
   const suspects = (report.linearization_failure?.suspects ?? []).flatMap(({ index, failed }) => {
     const operation = operationAt(index);
     if (!operation) return [];
-    const open = link(`${nodeOf(operation)}: ${describe(operation)}`, { kind: "operation", id: operation.index });
+    const open = link(describeAt(operation), { kind: "operation", id: operation.index });
     return [make("span", {}, open, failed ? " (failed, but took effect?)" : "")];
   });
-  const [time, node] = report.states.steps.at(-1) ?? [0, 0];
-  const shown = report.by_hand ? { id: report.nodes[node], time } : nodeOfStory();
-  const cycle = (report.cycle?.edges ?? []).map(({ kind, why }) => make("span", {}, make("b", {}, kind), ` ${why}`));
+
+  // The picture of a cycle has all that its explanation says.
+  const explanations = report.explanations.filter((text) => !isHeadline(text));
+  const [first = "", ...others] = explanations;
+  const isPictured = report.cycle && selection.tab === "anomaly";
   return [
-    ...turningPoint(),
+    ...(first && !isPictured ? [make("p", { id: "why" }, ...prose(first))] : []),
+    ...(by("for-anomaly").hidden || selection.tab === "anomaly" ? [] : [linkToAnomaly()]),
     ...(steps.length ? [heading("What led to it"), make("ol", { className: "story" }, ...steps)] : []),
-    ...section("Each came before the other", cycle),
     ...(suspects.length > 1 ? section("Any one of these may be wrong instead", suspects) : []),
-    ...(shown ? stateAt(shown.id, shown.time) : []),
-    ...section("Verdict", report.explanations),
+    ...turningPoint(),
+    ...section("Circumstances", others.filter(isNoStep)),
     ...section("Errors", report.errors),
     ...section("Warnings", report.warnings),
-    ...section("Run", summary()),
+    ...section(report.file ? "History" : "Run", summary()),
   ];
+}
+
+function linkToAnomaly() {
+  const text = report.cycle ? "See the cycle" : "See the legal order";
+  return make("p", {}, make("button", { type: "button", onclick: () => selection.open("anomaly") }, text));
 }
 
 /** Returns the event at which failure became inevitable, and a curve of the chance of failure over the time. */
@@ -67,26 +87,17 @@ function turningPoint() {
   c.stroke();
   canvas.title = "the chance of failure, from 0 to 100 %, in the course of the run";
   const whole = report.info.shrunk ? "In the original run: " : "";
-  return [heading("Turning point"), make("p", {}, whole + report.turning_point), canvas];
-}
-
-/** Returns the node whose state says most about the failure: one that a step names, or that of the last operation. */
-function nodeOfStory() {
-  const [named] = report.story.flatMap(({ target, time }) => (target.kind === "node" ? { id: target.id, time } : []));
-  if (named) return named;
-  const last = report.story.at(-1)?.target;
-  const operation = last?.kind === "operation" ? operationAt(last.id) : undefined;
-  return operation && { id: nodeOf(operation), time: endOf(operation) };
+  return [heading("Turning point"), make("p", {}, ...prose(whole + report.turning_point)), canvas];
 }
 
 function summary() {
   const successful = report.operations.filter((operation) => operation.outcome === "ok").length;
   const { messages_per_operation: perOperation, messages: all, propagation } = report;
   const reached = propagation?.all.find(([quantile]) => quantile === 0.5);
+  const rate = perOperation ? `, ${perOperation.toFixed(1)} between nodes for each operation` : "";
   return [
     `${plural(successful, "operation")} of ${report.operations.length} successful`,
-    plural(all.total, "message") +
-      (!perOperation ? "" : `, ${perOperation.toFixed(1)} between nodes for each operation`),
+    ...(report.file ? [] : [plural(all.total, "message") + rate]),
     ...(reached ? [`half of the values had reached all nodes after ${duration(reached[1])}`] : []),
   ];
 }
@@ -136,20 +147,20 @@ function messageDetails(id) {
 function operationDetails(index) {
   const operation = operationAt(index);
   if (!operation) return [make("p", {}, `Operation ${index} is not in this report.`)];
-  const { invoked, completed, process, f, value, outcome, result, error } = operation;
+  const { invoked, completed, f, value, outcome, result, error } = operation;
   const took = completed == null ? "never completed" : `${outcome} after ${duration(completed - invoked)}`;
   const added = report.propagation?.values.find((it) => it.operation === index);
   const own = messages.where((k) => messages.all.operation[k] === index);
   const stopped = own.filter((k) => messages.isStopped(k)).length;
   const content = [value === "null" ? "" : value, result == null ? "" : `→ ${result}`, error ?? ""];
   return [
-    heading(`${f} at ${nodeOf(operation)}`),
-    make("p", {}, `client ${clientOf(operation)} (process ${process}), ${clock(invoked)}, ${took}`),
+    heading(report.file ? f : `${f} at ${nodeOf(operation)}`),
+    make("p", {}, `${clientOf(operation)}, ${clock(invoked)}, ${took}`),
     make("pre", {}, content.filter(Boolean).join("\n")),
     ...(added ? [make("p", {}, link(`propagation of ${added.value}`, { kind: "value", id: added.value }))] : []),
     ...stateAt(nodeOf(operation), endOf(operation)),
     ...messageList(`Caused ${plural(own.length, "message")}${stopped ? `, ${stopped} not delivered` : ""}`, own),
-    ...(report.info.is_simulated
+    ...(report.info.is_simulated || report.file
       ? []
       : ["Programs do not tell why they send a message, so other messages may belong to it."]),
   ];
@@ -190,9 +201,10 @@ function nodeDetails(name, at) {
     .map((log) => `${clock(log.time)} ${log.text}`);
   const faults = report.faults
     .filter((fault) => fault.node === name)
-    .map(({ what, start, end }) => `${what} from ${clock(start)} ${end == null ? "on" : `to ${clock(end)}`}`);
+    .map(({ what, start, end }) => `${what} ${interval(start, end)}`);
   return [
     heading(`${name} at ${clock(at)}`),
+    make("p", {}, statuses.at(name, at) ?? ""),
     ...stateAt(name, at),
     ...section("Log", logs),
     ...section("Faults", faults),
@@ -218,7 +230,7 @@ function stateAt(name, at) {
   return [
     heading(`State of ${name}`),
     make("p", {}, `after ${clock(time)}: `, k < 0 ? "a timer" : linkTo(k)),
-    stateTable(last, previous),
+    changedState(last, previous),
     make("p", {}, go("← step before", previous), " ", go("next step →", next)),
   ];
 }

@@ -1,20 +1,26 @@
 // The page: opens the run where it went wrong, and connects the controls.
 
+import { newAnomaly } from "./anomaly.js";
 import { newLatency, newPropagation, newThroughput } from "./charts.js";
 import { showControls } from "./debugger.js";
 import { Diagram } from "./diagram.js";
-import { by, inputOf, make } from "./dom.js";
-import { plural, VERDICTS } from "./format.js";
+import { by, inputOf, make, prose } from "./dom.js";
+import { filter } from "./filter.js";
+import { plain, plural, VERDICTS } from "./format.js";
 import { inspect } from "./inspector.js";
+import { lanes } from "./lanes.js";
+import { showLegend } from "./legend.js";
 import { messages } from "./messages.js";
 import { Overview } from "./overview.js";
 import { load, report } from "./report.js";
 import { search } from "./search.js";
 import { selection, selectionOf, spanOf } from "./selection.js";
+import { StateTable } from "./state_table.js";
+import { statuses } from "./statuses.js";
 import { fillTable } from "./tables.js";
 import { time } from "./time.js";
 
-/** @import { Plot } from "./plot.js" */
+/** @import { Drawing } from "./drawing.js" */
 
 /** The number of messages up to which events are spread evenly at first. */
 const MAX_EVEN = 150;
@@ -29,9 +35,10 @@ function header() {
   document.title = `${verdict}: ${info.workload}`;
   by("verdict").textContent = VERDICTS[verdict];
   by("verdict").className = verdict;
-  by("cause").textContent = headline || (verdict === "valid" ? "all operations are correct" : "");
-  by("cause").title = headline;
-  by("run").textContent = `${info.workload} with ${plural(nodes.length, "node")}, seed ${seed}`;
+  by("cause").append(...prose(headline || (verdict === "valid" ? "All operations are correct" : "")));
+  by("cause").title = plain(headline);
+  const origin = report.file ? `: ${report.file.name}` : ` with ${plural(nodes.length, "node")}, seed ${seed}`;
+  by("run").textContent = info.workload + origin;
   if (info.shrunk) {
     const { left, original } = info.shrunk;
     const whole = info.whole_run ? [" of ", make("a", { href: info.whole_run }, "the original run")] : [];
@@ -53,14 +60,39 @@ function header() {
 
 /** Shows the time in which the run went wrong. */
 function showFailure() {
-  time.setEven(messages.count <= MAX_EVEN);
-  if (time.isEven || !report.story.length) return time.show(time.first, time.last);
-  const [from] = report.story.map((step) => step.time);
-  const near = report.story.filter((step) => step.time < from + MAX_STORY);
+  const late = messages.copies({ start: time.first, end: time.last });
+  // On an even axis, a late copy would not look late.
+  time.setEven(messages.count <= MAX_EVEN && (!late.length || Boolean(report.by_hand)));
+  if (time.isEven || report.by_hand || !report.story.length) return time.show(time.first, time.last);
+
+  // A value is lost at the first steps, long before a read misses it. Other failures show when they happen.
+  const times = report.story.map((step) => step.time);
+  const start = report.propagation?.trace ? times[0] : times[times.length - 1] - MAX_STORY;
+  const near = report.story.filter((step) => step.time >= start && step.time <= start + MAX_STORY);
+
   const spans = near.map((step) => spanOf(selectionOf(step)) ?? [step.time, step.time]);
-  const begin = Math.max(Math.min(...spans.map(([start]) => start)), from - MAX_STORY);
-  const to = Math.max(begin + 20_000, ...spans.map(([, end]) => Math.min(end, from + MAX_STORY)));
-  time.show(begin - (to - begin) * 0.1, to + (to - begin) * 0.1);
+  const ofSteps = late.filter(({ arrival }) => near.some((step) => Math.abs(step.time - arrival) <= 1));
+  const firsts = [...spans.map(([first]) => first), ...ofSteps.map(({ k }) => messages.all.sent[k])];
+
+  const from = Math.max(Math.min(...firsts), near[0].time - MAX_STORY);
+  const to = Math.max(from + 20_000, ...spans.map(([, last]) => Math.min(last, start + MAX_STORY)));
+  time.show(from - (to - from) * 0.08, to + (to - from) * 0.08);
+}
+
+/** Keeps lanes and axis in step with the messages that are shown. */
+function followFilter() {
+  let showedSetUp = filter.showsSetUp;
+  lanes.find();
+  time.fit();
+
+  filter.listeners.push(() => {
+    const wasAtStart = time.start === time.first;
+    if (filter.showsSetUp !== showedSetUp) lanes.find();
+    showedSetUp = filter.showsSetUp;
+
+    time.fit();
+    time.show(wasAtStart ? time.first : time.start, time.end);
+  });
 }
 
 const tabs = [...document.querySelectorAll("[role=tab]")].map((tab) => /** @type {HTMLElement} */ (tab));
@@ -128,20 +160,35 @@ function reloadLater() {
 async function main() {
   await load();
   messages.read();
-  time.first = Math.min(0, messages.all.sent[0] ?? 0);
-  time.last = Math.max(report.end, 1000) * 1.002;
+  filter.read();
+  statuses.read();
+  followFilter();
   header();
   showControls();
-  const propagation = newPropagation();
-  /** @type {Record<string, Plot>} */
+  showLegend();
+
+  const [diagram, anomaly, propagation] = [new Diagram(), newAnomaly(), newPropagation()];
+  /** @type {Record<string, Drawing>} */
   const plots = {
-    diagram: new Diagram().plot,
+    diagram: diagram.plot,
     latency: newLatency(),
     throughput: newThroughput(),
+    ...(anomaly && { anomaly }),
     ...(propagation && { propagation }),
   };
-  by("for-propagation").hidden = !propagation;
-  by("for-logs").hidden = !report.logs.length;
+  const hasTimes = !report.by_hand && !report.file?.unit;
+  const isShown = {
+    anomaly,
+    propagation,
+    latency: hasTimes,
+    throughput: hasTimes,
+    messages: !report.file,
+    logs: report.logs.length,
+  };
+  for (const [tab, has] of Object.entries(isShown)) by(`for-${tab}`).hidden = !has;
+  by("strip").hidden = !hasTimes;
+
+  new StateTable(diagram);
   new Overview();
   controls();
   for (const type of /** @type {("svg" | "png")[]} */ (["svg", "png"])) {
@@ -150,6 +197,8 @@ async function main() {
   selection.listeners.push(showTab, inspect);
   time.listeners.push(fillTable);
   if (!selection.restore()) {
+    // Messages explain how a node went wrong, but not what is wrong with a cycle.
+    if (anomaly && !report.by_hand && (report.cycle || !messages.count)) selection.tab = "anomaly";
     showFailure();
     selection.set(null);
   }

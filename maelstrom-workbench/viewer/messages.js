@@ -1,6 +1,6 @@
-// Messages: their outcomes, their causes, and the lanes between which they are drawn.
+// Messages: their outcomes and their causes.
 
-import { duration } from "./format.js";
+import { duration, plain } from "./format.js";
 import { clientOf, lowerBound, operationAt, report } from "./report.js";
 
 /** @import { MessageColumns } from "./types.js" */
@@ -8,9 +8,6 @@ import { clientOf, lowerBound, operationAt, report } from "./report.js";
 /** The codes of the columns `cause` and `end`, as `run_report/message_rows.rs` writes them. */
 const CAUSE_TIMER = -1;
 const ENDS = ["received", "lost", "partitioned", "receiver down", "in flight"];
-/** The number of clients with lanes of their own. */
-const MAX_CLIENTS = 5;
-const OTHER_CLIENTS = "clients";
 
 /** Messages are given by their position in the report. */
 export const messages = {
@@ -18,13 +15,8 @@ export const messages = {
   all: /** @type {any} */ (null),
   count: 0,
   longest: 1,
-  /** @type {string[]} The names of lanes: clients, nodes, services. */
-  lanes: [],
-  /** @type {number[]} The clients that have a lane. */
-  clients: [],
-  firstNode: 0,
-  fromLane: new Int16Array(),
-  toLane: new Int16Array(),
+  /** @type {boolean[]} For each word, whether it is the name of a client. */
+  isClient: [],
   /** @type {number[]} What led to each: the message that was handled then, or the request it answers; or -1. */
   parents: [],
 
@@ -34,33 +26,12 @@ export const messages = {
     for (let k = 0; k < this.count; k += 1) this.longest = Math.max(this.longest, this.arrival(k) - this.all.sent[k]);
     const { handled, cause, answers } = this.all;
     this.parents = handled.map((id, k) => this.at([id, cause[k], answers[k]].find((id) => id >= 0) ?? -1));
-    this.findLanes();
+    this.isClient = this.all.words.map((word) => /^c\d+$/.test(word) && !report.nodes.includes(word));
   },
 
-  findLanes() {
-    const { words, src, dest, operation } = this.all;
-    const named = report.evidence.flatMap((index) => operationAt(index) ?? []).map(clientOf);
-    const all = [...new Set(report.operations.map(clientOf))];
-    const shown = all.length <= MAX_CLIENTS ? all : [...new Set(named)].slice(0, MAX_CLIENTS);
-    this.clients = shown.sort((a, b) => a - b);
-    const isClient = (/** @type {number} */ word) => /^c\d+$/.test(words[word]) && !report.nodes.includes(words[word]);
-    const hasOthers =
-      this.clients.length < all.length ||
-      operation.some((index, k) => index < 0 && (isClient(src[k]) || isClient(dest[k])));
-    const lanes = [...this.clients.map((client) => `client ${client}`), ...(hasOthers ? [OTHER_CLIENTS] : [])];
-    this.firstNode = lanes.length;
-    const names = [...new Set([...src, ...dest])].filter((word) => !isClient(word)).map((word) => words[word]);
-    const servers = [...new Set([...report.nodes, ...names])];
-    const laneOf = new Map(servers.map((name, k) => [name, lanes.length + k]));
-    const lane = (/** @type {number} */ word, /** @type {number} */ k) => {
-      if (!isClient(word)) return laneOf.get(words[word]) ?? 0;
-      const own = operationAt(operation[k]);
-      const at = own ? this.clients.indexOf(clientOf(own)) : -1;
-      return at < 0 ? lanes.length - 1 : at;
-    };
-    this.fromLane = Int16Array.from(src, lane);
-    this.toLane = Int16Array.from(dest, lane);
-    this.lanes = [...lanes, ...servers];
+  /** @param {number} k */
+  hasClient(k) {
+    return this.isClient[this.all.src[k]] || this.isClient[this.all.dest[k]];
   },
 
   /**
@@ -117,18 +88,15 @@ export const messages = {
   },
 
   /**
-   * Returns the messages in a time range. If there are more than `most`, it is a sample without a regular pattern.
+   * Returns the messages in a time range.
    * @param {{ start: number, end: number }} range
-   * @param {number} most
    */
-  within({ start, end }, most = Infinity) {
+  within({ start, end }) {
     const key = (/** @type {number} */ k) => this.all.sent[k];
     const first = lowerBound(this.count, key, start - this.longest);
     const after = lowerBound(this.count, key, end);
-    const each = Math.ceil((after - first) / most) || 1;
-    const isSampled = (/** @type {number} */ k) => (Math.imul(k, 0x9e3779b1) >>> 8) % each === 0;
     const shown = [];
-    for (let k = first; k < after; k += 1) if (isSampled(k) && this.arrival(k) >= start) shown.push(k);
+    for (let k = first; k < after; k += 1) if (this.arrival(k) >= start) shown.push(k);
     return shown;
   },
 
@@ -151,7 +119,7 @@ export const messages = {
   outcome(k) {
     const fault = this.fault(k);
     const took = this.all.took[k] > 0 ? ` after ${duration(this.all.took[k])}` : "";
-    return ENDS[this.all.end[k]] + took + (fault ? `, as ${fault.what}` : "");
+    return ENDS[this.all.end[k]] + took + (fault ? `, as ${plain(fault.what)}` : "");
   },
 
   /**
@@ -188,8 +156,9 @@ export const messages = {
    * @param {number} k
    */
   party(column, k) {
-    const lane = (column === "src" ? this.fromLane : this.toLane)[k];
-    return lane < this.clients.length ? this.lanes[lane] : this.word(column, k);
+    if (!this.isClient[this.all[column][k]]) return this.word(column, k);
+    const operation = operationAt(this.all.operation[k]);
+    return operation ? clientOf(operation) : "a client";
   },
 
   /** @param {number} k */

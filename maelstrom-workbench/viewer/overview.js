@@ -1,7 +1,8 @@
 // The strip above the drawings: load, latency, faults and failed operations of the whole run, and the visible part of it.
 
 import { by } from "./dom.js";
-import { colours } from "./plot.js";
+import { colours } from "./drawing.js";
+import { filter } from "./filter.js";
 import { endOf, report } from "./report.js";
 import { time } from "./time.js";
 
@@ -12,6 +13,7 @@ export class Overview {
   constructor() {
     this.canvas = /** @type {HTMLCanvasElement} */ (by("overview"));
     time.listeners.push(() => this.frameVisible());
+    filter.listeners.push(() => this.draw());
     new ResizeObserver(() => this.draw()).observe(this.canvas);
     matchMedia("(prefers-color-scheme: dark)").addEventListener("change", () => this.draw());
     this.canvas.addEventListener("pointerdown", (event) => this.drag(event));
@@ -21,7 +23,7 @@ export class Overview {
     });
   }
 
-  /** Frames the visible part. The strip itself is drawn once. */
+  /** Frames the visible part. The strip itself stays as it is. */
   frameVisible() {
     const part = (/** @type {number} */ us) => (100 * (us - time.first)) / (time.last - time.first);
     by("visible").style.left = `${part(time.start)}%`;
@@ -42,8 +44,10 @@ export class Overview {
     c.setTransform(ratio, 0, 0, ratio, 0, 0);
     const colour = colours();
     c.fillStyle = colour.fault;
+    c.beginPath();
     for (const { start, end } of report.faults)
-      c.fillRect(this.x(start), 0, Math.max(this.x(end ?? time.last) - this.x(start), 1), height);
+      c.rect(this.x(start), 0, Math.max(this.x(end ?? time.last) - this.x(start), 1), height);
+    c.fill();
     const { bucket, rate, latency } = report.charts;
     const sums = Array.from({ length: rate[0]?.per_s.length ?? 0 }, (_, k) =>
       rate.reduce((sum, line) => sum + line.per_s[k], 0),

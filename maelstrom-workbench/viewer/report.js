@@ -1,6 +1,7 @@
 // The report's data, and lookups in its operations.
 
 import { by } from "./dom.js";
+import { axis } from "./format.js";
 
 /** @import { Operation, Report } from "./types.js" */
 
@@ -15,20 +16,43 @@ export async function load() {
   const bytes = Uint8Array.from(text, (letter) => letter.charCodeAt(0));
   const stream = new Blob([bytes]).stream().pipeThrough(new DecompressionStream("deflate-raw"));
   report = JSON.parse(await new Response(stream).text());
+  axis.unit = report.file?.unit ?? null;
   operationsByIndex = new Map(report.operations.map((operation) => [operation.index, operation]));
 }
 
 /** @param {number} index */
 export const operationAt = (index) => operationsByIndex.get(index);
 
-/** @param {Operation} operation */
-export const nodeOf = (operation) => report.nodes[operation.node] ?? "?";
+/**
+ * Returns the node that was asked. A history alone does not say.
+ * @param {Operation} operation
+ */
+export const nodeOf = (operation) => report.nodes[operation.node] ?? "";
 
 /** @param {Operation} operation */
 export const endOf = (operation) => operation.completed ?? report.end;
 
-/** @param {Operation} operation */
-export const clientOf = (operation) => operation.process % Math.max(report.concurrency, 1);
+/**
+ * Returns the name of a client, which is that of its process, as in histories and explanations.
+ * @param {Operation} operation
+ */
+export const clientOf = (operation) => `process ${operation.process}`;
+
+/**
+ * Describes an operation with its node, or else with its client: `n1: broadcast 7 → ok`.
+ * @param {Operation} operation
+ */
+export const describeAt = (operation) => `${nodeOf(operation) || clientOf(operation)}: ${describe(operation)}`;
+
+/**
+ * Whether a node is down at a time.
+ * @param {string} name
+ * @param {number} at
+ */
+export const isDown = (name, at) =>
+  report.faults.some(
+    ({ node, stops, start, end }) => node === name && stops?.end === 3 && start <= at && at < (end ?? Infinity),
+  );
 
 /**
  * Describes an operation: `broadcast 7 → ok`.
@@ -37,7 +61,9 @@ export const clientOf = (operation) => operation.process % Math.max(report.concu
 export function describe({ f, value, outcome, result, error }) {
   if (f === "crash") return "the client is replaced";
   const asked = value === "null" ? f : `${f} ${value}`;
-  const got = { ok: result ?? "ok", fail: `failed: ${error ?? ""}`, info: `unknown: ${error ?? "no reply"}` }[outcome];
+  const got = { ok: result ?? "ok", fail: `failed: ${error ?? ""}`, info: error ? `unknown: ${error}` : "no reply" }[
+    outcome
+  ];
   return `${asked} → ${got}`;
 }
 

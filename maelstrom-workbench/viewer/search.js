@@ -4,7 +4,7 @@ import { by, heading, inputOf, make, section } from "./dom.js";
 import { cut, plural } from "./format.js";
 import { messageList } from "./inspector.js";
 import { messages } from "./messages.js";
-import { describe, nodeOf, report } from "./report.js";
+import { describeAt, report } from "./report.js";
 import { link, selection } from "./selection.js";
 import { time } from "./time.js";
 
@@ -20,15 +20,13 @@ export function search() {
   const words = new Set(messages.all.words.flatMap((word, k) => (has(word) ? [k] : [])));
   const columns = [messages.all.kind, messages.all.text, messages.all.src, messages.all.dest];
   const found = messages.where((k) => columns.some((column) => words.has(column[k])));
-  const operations = report.operations.filter((operation) => has(`${nodeOf(operation)} ${describe(operation)}`));
+  const operations = report.operations.filter((operation) => has(describeAt(operation)));
   const logs = report.logs.filter((log) => has(log.text));
   selection.related = new Set(found);
   time.changed();
   const operationLinks = operations
     .slice(0, MAX_FOUND)
-    .map((operation) =>
-      link(`${nodeOf(operation)}: ${cut(describe(operation), 80)}`, { kind: "operation", id: operation.index }),
-    );
+    .map((operation) => link(cut(describeAt(operation), 84), { kind: "operation", id: operation.index }));
   const logLinks = logs
     .slice(0, MAX_FOUND)
     .map((log) => link(`${log.node}: ${cut(log.text, 80)}`, { kind: "node", id: log.node, time: log.time }));

@@ -1,6 +1,7 @@
 // What is selected, which messages belong to it, and the address of the view.
 
-import { make } from "./dom.js";
+import { make, prose } from "./dom.js";
+import { filter } from "./filter.js";
 import { messages } from "./messages.js";
 import { operationAt, report } from "./report.js";
 import { time } from "./time.js";
@@ -27,6 +28,7 @@ export const selection = {
    */
   select(item) {
     this.leave();
+    if (item?.kind === "message" && messages.at(item.id) >= 0) filter.reveal(messages.at(item.id));
     this.set(item);
     const span = spanOf(item);
     if (span) time.reveal(...span);
@@ -58,6 +60,8 @@ export const selection = {
     const address = new URLSearchParams({ from: String(Math.round(time.start)), to: String(Math.round(time.end)) });
     if (this.tab !== "diagram") address.set("tab", this.tab);
     if (time.isEven) address.set("even", "1");
+    if (filter.showsSetUp) address.set("set-up", "1");
+    for (const name of filter.hidden) address.append("hide", name);
     if (this.item) address.set("select", JSON.stringify(this.item));
     return `#${address}`;
   },
@@ -71,6 +75,7 @@ export const selection = {
   restore() {
     const address = new URLSearchParams(location.hash.slice(1));
     if (!address.has("from")) return false;
+    filter.set(address.getAll("hide"), address.has("set-up"));
     time.setEven(address.has("even"));
     this.tab = address.get("tab") ?? "diagram";
     time.show(Number(address.get("from")), Number(address.get("to")));
@@ -98,7 +103,7 @@ export const selection = {
  * @param {Selected | null} item
  */
 export const link = (text, item) =>
-  make("button", { type: "button", className: "link", onclick: () => selection.select(item) }, text);
+  make("button", { type: "button", className: "link", onclick: () => selection.select(item) }, ...prose(text));
 
 /**
  * @param {Selected | null} item

@@ -1,7 +1,8 @@
-// States of nodes: text in Rust's `Debug` format, split into fields, with the changes marked.
+// The state of one node: its fields, with what its last step has changed.
 
+import { fieldsOf, partsOf } from "./debug_text.js";
 import { make } from "./dom.js";
-import { report } from "./report.js";
+import { lowerBound, report } from "./report.js";
 
 /** @import { Fault } from "./types.js" */
 
@@ -9,50 +10,27 @@ import { report } from "./report.js";
 const CONTEXT = 60;
 /** The length of a value up to which it is one field. */
 const MAX_VALUE = 100;
+/** The depth of structs up to which their fields are listed. */
+const MAX_DEPTH = 10;
 
 /**
- * Splits `Name { a: 1, b: [2, 3] }` into its fields.
+ * Splits `Name { a: 1, b: [2, 3] }` into its fields. Those of a long struct in it are easier to read one by one.
  * @param {string} text
  * @returns {[string, string][]}
  */
-function fieldsOf(text) {
-  const open = /^[\w:<>, ]*? ?\{ /.exec(text);
-  if (!open || !text.endsWith("}")) return [["", text]];
-  const inner = text.slice(open[0].length, -2);
-  const parts = [];
-  let [depth, start, isText] = [0, 0, false];
-  for (let at = 0; at < inner.length; at += 1) {
-    const sign = inner[at];
-    if (sign === "\\") at += 1;
-    else if (sign === '"') isText = !isText;
-    else if (isText) continue;
-    else if ("([{".includes(sign)) depth += 1;
-    else if (")]}".includes(sign)) depth -= 1;
-    else if (sign === "," && !depth) {
-      parts.push(inner.slice(start, at));
-      start = at + 2;
-    }
-  }
-  parts.push(inner.slice(start));
-  /** @param {string} part @returns {[string, string][]} */
-  const fields = (part) => {
-    const [name, value] = [part.slice(0, part.indexOf(": ")), unwrapped(part.slice(part.indexOf(": ") + 2))];
-    // The fields of a long struct are easier to read one by one.
-    if (value.length <= MAX_VALUE) return [[name, value]];
-    return fieldsOf(value).map(([field, text]) => [field ? `${name}.${field}` : name, text]);
-  };
-  return parts.flatMap(fields);
+function rowsOf(text, depth = 0) {
+  const parts = partsOf(text);
+  const fields = parts.kind === "struct" && depth < MAX_DEPTH ? fieldsOf(parts) : [];
+  if (!fields.length) return [["", text]];
+
+  return fields.flatMap(([name, value]) => {
+    const rows = value.length <= MAX_VALUE ? [["", value]] : rowsOf(value, depth + 1);
+    return rows.map(([field, text]) => /** @type {[string, string]} */ ([field ? `${name}.${field}` : name, text]));
+  });
 }
 
-/**
- * Removes the cells around a value: `RefCell { value: 1 }` is `1`.
- * @param {string} text
- * @returns {string}
- */
-function unwrapped(text) {
-  const cell = /^(?:Ref)?Cell \{ value: (.*) \}$/s.exec(text);
-  return cell ? unwrapped(cell[1]) : text;
-}
+/** @type {number[][] | undefined} The positions of each node's steps. */
+let stepsByNode;
 
 /**
  * Returns the last step of a node until a time, between the ones before and after it. Each is a position, or -1.
@@ -60,12 +38,13 @@ function unwrapped(text) {
  * @param {number} at
  */
 export function stepsAt(name, at) {
-  const node = report.nodes.indexOf(name);
   const { steps } = report.states;
-  const own = [...steps.keys()].filter((k) => steps[k][1] === node);
-  let last = own.findLastIndex((k) => steps[k][0] <= at);
+  stepsByNode ??= report.nodes.map((_, node) => [...steps.keys()].filter((k) => steps[k][1] === node));
+
+  const own = stepsByNode[report.nodes.indexOf(name)];
+  let last = lowerBound(own.length, (k) => steps[own[k]][0], Math.floor(at) + 1) - 1;
   const isDown = (/** @type {Fault} */ { node, stops, start }) =>
-    node === name && stops?.end === 3 && start <= at && start >= (steps[own[last]]?.[0] ?? 0);
+    node === name && stops?.end === 3 && start <= at && start > (steps[own[last]]?.[0] ?? 0);
   // What a node had before it was killed is not its state any more.
   if (last + 1 < own.length && report.faults.some(isDown)) last += 1;
   return [last - 1, last, last + 1].map((k) => own[k] ?? -1);
@@ -76,10 +55,10 @@ export function stepsAt(name, at) {
  * @param {number} last the position of the step
  * @param {number} previous that of the node's step before, or -1
  */
-export function stateTable(last, previous) {
+export function changedState(last, previous) {
   const { steps, texts } = report.states;
-  const after = fieldsOf(texts[steps[last][3]]);
-  const before = new Map(previous < 0 ? after : fieldsOf(texts[steps[previous][3]]));
+  const after = rowsOf(texts[steps[last][3]]);
+  const before = new Map(previous < 0 ? after : rowsOf(texts[steps[previous][3]]));
   const rows = after.map(([name, value]) => {
     const old = before.get(name) ?? "";
     const content = old === value ? [value.length > 400 ? `${value.slice(0, 400)}…` : value] : change(old, value);

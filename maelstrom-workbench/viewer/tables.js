@@ -2,7 +2,7 @@
 
 import { visibleOperations } from "./charts.js";
 import { by, make, section, table } from "./dom.js";
-import { clock, cut, duration, plural } from "./format.js";
+import { clock, cut, duration, plain, plural } from "./format.js";
 import { linkTo } from "./inspector.js";
 import { messages } from "./messages.js";
 import { clientOf, nodeOf, report } from "./report.js";
@@ -81,11 +81,18 @@ function results() {
     ...section("Warnings", report.warnings),
     ...section("Maelstrom would", report.maelstrom_would),
     ...section("Not in this report", report.left_out),
+    ...(report.file ? [] : run(options)),
+  ];
+}
+
+/** @param {string[][]} options */
+function run(options) {
+  return [
     make("h2", {}, "Run"),
     table(["option", "value"], [["seed", report.seed], ["version", report.version], ...options]),
     table(
       ["fault", "from", "to"],
-      report.faults.map(({ what, start, end }) => [what, clock(start), end == null ? "" : clock(end)]),
+      report.faults.map(({ what, start, end }) => [plain(what), clock(start), end == null ? "" : clock(end)]),
     ),
   ];
 }

@@ -1,5 +1,6 @@
 // The time axis: which part of the run is visible, and where a time is on it.
 
+import { filter } from "./filter.js";
 import { messages } from "./messages.js";
 import { endOf, lowerBound, report } from "./report.js";
 
@@ -26,18 +27,34 @@ export const time = {
   listeners: [],
   timer: 0,
 
+  /** Lets the axis begin with the first thing that is drawn. */
+  fit() {
+    const { sent } = messages.all;
+    const firsts = [sent.find((_, k) => !filter.isFolded(k)), report.operations[0]?.invoked, report.story[0]?.time];
+    const first = Math.min(...firsts.filter((at) => at !== undefined), report.end);
+    const margin = Math.ceil(Math.max(report.end - first, 1000) * 0.002);
+
+    this.first = first - margin;
+    // A run often ends with its failure, whose marks need room.
+    this.last = Math.max(report.end, first + 1000) + margin * (report.story.length ? 20 : 1);
+    this.events = [];
+    this.setEven(this.isEven);
+  },
+
   /** @param {boolean} isEven */
   setEven(isEven) {
     this.isEven = isEven;
     if (!isEven || this.events.length) return;
-    const ofMessages = messages.distinct().flatMap((k) => [messages.all.sent[k], messages.arrival(k)]);
+    const ofMessages = filter.shown(messages.distinct()).flatMap((k) => [messages.all.sent[k], messages.arrival(k)]);
     const ofOperations = report.operations.flatMap((operation) => [operation.invoked, endOf(operation)]);
-    const times = new Set([this.first, ...ofMessages, ...ofOperations, this.last]);
+    const ofSteps = report.story.map((step) => step.time);
+    const times = new Set([this.first, ...ofMessages, ...ofOperations, ...ofSteps, this.last]);
     this.events = [...times].sort((a, b) => a - b);
     let place = 0;
     this.places = this.events.map((at, k) => {
-      // A gap is at most five times as wide as the distance between simultaneous events. The set-up has less room.
-      if (k) place += (1 + Math.min(4, Math.log2(1 + (at - this.events[k - 1]) / 200))) * (at <= 0 ? 0.4 : 1);
+      // A gap is at most five times as wide as the distance between simultaneous events.
+      const isMargin = k === 1 || k === this.events.length - 1;
+      if (k) place += isMargin ? 1.5 : 1 + Math.min(4, Math.log2(1 + (at - this.events[k - 1]) / 200));
       return place;
     });
   },

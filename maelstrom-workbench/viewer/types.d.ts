@@ -1,6 +1,11 @@
-// The data of a report that the page reads. `run_report::ReportData` documents the fields.
+// The data of a report that the page reads. `ReportData` and `ReportPage` in `run_report` document the fields.
 
 export type Time = number;
+
+/** A position in a drawing, in pixels. */
+export type Point = [number, number];
+export type Line = [Point, Point];
+export type Box = Record<"left" | "right" | "top" | "bottom", number>;
 
 export interface Report {
   info: {
@@ -23,7 +28,7 @@ export interface Report {
   concurrency: number;
   end: Time;
   evidence: number[];
-  cycle: { transactions: { name: string; index: number }[]; edges: Edge[] } | null;
+  cycle: Cycle | null;
   linearization_failure: { suspects: { index: number; failed: boolean }[] } | null;
   stable_latencies: Record<string, number> | null;
   messages_per_operation: number | null;
@@ -43,6 +48,38 @@ export interface Report {
   states: { texts: string[]; steps: [Time, number, number, number][] };
   by_hand: Controls | null;
   left_out: string[];
+  statuses: StatusChange[];
+  legal_order: LegalOrder | null;
+  file: { name: string; unit: string | null } | null;
+}
+
+export interface StatusChange {
+  time: Time;
+  node: string;
+  status: string;
+}
+
+export interface Cycle {
+  transactions: { name: string; index: number }[];
+  edges: Edge[];
+}
+
+export interface LegalOrder {
+  object: string;
+  earlier: number;
+  first_state: string;
+  placed: { interval: Interval; state: string }[];
+  is_longest: boolean;
+  misfit: Interval;
+  unplaced: Interval[];
+}
+
+/** Its ends are indices of the history. */
+export interface Interval {
+  invoked: number;
+  completed: number | null;
+  process: string;
+  label: string;
 }
 
 /** Pairs are texts with addresses. */

@@ -7,11 +7,11 @@ mod model_node;
 
 pub(crate) use blocking::is_non_blocking;
 pub use maelstrom_check::checker::{
-    CheckError, CheckResult, Checker, ConsistencyModels, Cycle, Divergence, Edge, Evidence,
-    LinearizationFailure, Next, Options, RequiredAvailability, State, Suspect, Transaction, UnknownModel,
-    Verdict, Warning, check_availability, check_counter, check_echo, check_exceptions, check_kafka,
-    check_lin_kv, check_set_full, check_stats, check_txn_list_append, check_txn_rw_register,
-    check_unique_ids,
+    CheckError, CheckResult, Checker, ConsistencyModels, Cycle, Divergence, Edge, Evidence, Interval,
+    LegalOrder, LinearizationFailure, Next, Options, Placement, RequiredAvailability, State, Suspect,
+    Transaction, UnknownModel, Verdict, Warning, check_availability, check_counter, check_echo,
+    check_exceptions, check_kafka, check_lin_kv, check_set_full, check_stats, check_txn_list_append,
+    check_txn_rw_register, check_unique_ids,
 };
 pub(crate) use maelstrom_check::checker::{format, model, quantile};
 pub(crate) use model_node::ModelNode;

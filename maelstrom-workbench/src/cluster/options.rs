@@ -112,6 +112,11 @@ impl ClusterOptions {
         }
     }
 
+    /// Whether the run records what only a report shows.
+    pub(crate) fn is_for_report(&self) -> bool {
+        self.journal || self.states.is_some() || self.observer.as_ref().is_some_and(|it| it.makes_report())
+    }
+
     /// Returns the number of clients for a workload, which may need more than [`concurrency`](Self::concurrency).
     #[doc(hidden)]
     pub fn clients(&self, workload: &dyn Workload) -> usize {

@@ -7,7 +7,7 @@ use crate::{
     harness::compatibility::version_name,
     layout::{NodeChange, Roster},
     model_check::{Action, Choice, NodeIndex},
-    run_report::{Controls, ReportData, RunInfo},
+    run_report::{Controls, ReportData, ReportPage, RunInfo},
     trace::{Outcome, reproduce},
 };
 
@@ -39,7 +39,8 @@ impl ByHand {
         let run = self.run(place.at);
         let data = ReportData::new(&run, RunInfo::new(self.space.setup.name()));
 
-        ReportData { by_hand: Some(self.controls(place, file, problem)), ..data }.page()
+        let by_hand = Some(self.controls(place, file, problem));
+        ReportPage::of(&run, ReportData { by_hand, ..data }).html()
     }
 
     fn controls(&mut self, place: &Place, file: &Path, problem: Option<String>) -> Controls {

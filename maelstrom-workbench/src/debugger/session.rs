@@ -14,7 +14,7 @@ use crate::{
 
 // Each step has a report of its own, which stays small by showing only the recent past.
 const SHOWN_EVENTS: usize = 300;
-const SHOWN_STATES: usize = 20;
+const SHOWN_STATES: usize = 60;
 
 /// While messages are in flight, one of this many random steps fires a timer.
 const RANDOM_STEPS_PER_TIMER: u64 = 8;

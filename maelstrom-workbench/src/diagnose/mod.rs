@@ -167,8 +167,8 @@ impl FirstRun<'_> {
         FirstRun { run: &shrunk.run, transcript, options: shrunk.options.clone(), simulator: self.simulator }
     }
 
-    /// Returns the run with what a rerun has recorded: the states of its nodes around the failure, and a journal if it
-    /// lacks one.
+    /// Returns the run with what a rerun has recorded: the states of its nodes around the failure, their statuses, and a
+    /// journal if it lacks one.
     pub(crate) fn with_details(&self, journal: Journal) -> Result<Run, RerunError> {
         let rerun = self.rerun(self.recording(journal))?;
         Ok(self.with_details_of(rerun))
@@ -180,8 +180,8 @@ impl FirstRun<'_> {
     }
 
     /// `rerun` has made the same steps.
-    fn with_details_of(&self, Run { journal, states, .. }: Run) -> Run {
-        Run { journal, states, ..Run::clone(self.run) }
+    fn with_details_of(&self, Run { journal, states, logs, .. }: Run) -> Run {
+        Run { journal, states, logs, ..Run::clone(self.run) }
     }
 }
 

@@ -12,6 +12,7 @@
 //! | [`reply`] | which errors are results, definite or indefinite |
 //! | [`services`] | which service answers a request |
 //! | [`recorder`] | the entries of the history and the journal of a [`run`] |
+//! | [`status`] | how a run keeps the statuses of its nodes |
 //! | [`compatibility`] | which messages and stored values that a node can't read are bugs |
 //! | [`properties`] | invariants, liveness and reachability properties |
 //! | [`recovery`] | the time to recover, and the final operations after it |
@@ -33,6 +34,7 @@ pub(crate) mod recovery;
 pub(crate) mod reply;
 pub(crate) mod run;
 pub(crate) mod services;
+pub(crate) mod status;
 
 pub use self::{
     observer::RunObserver,

@@ -45,6 +45,9 @@ pub(crate) trait SimulatedNode {
     /// Returns its state as text, if it implements `Debug`.
     fn debug_state(&mut self) -> io::Result<Option<String>>;
 
+    /// See [`Engine::status`]. A program tells it in a timed run for a report, and otherwise with its state.
+    fn status(&self) -> Option<String>;
+
     /// See [`Engine::begin_step`].
     fn begin_step(&mut self, name: u64) -> io::Result<()>;
 
@@ -94,6 +97,10 @@ impl<N: Node> SimulatedNode for Engine<N> {
 
     fn debug_state(&mut self) -> io::Result<Option<String>> {
         Ok(Engine::debug_state(self))
+    }
+
+    fn status(&self) -> Option<String> {
+        Engine::status(self)
     }
 
     fn begin_step(&mut self, name: u64) -> io::Result<()> {

@@ -24,4 +24,10 @@ pub trait RunObserver: fmt::Debug + Send + Sync {
     fn message(&self, event: &Event) {
         let _ = event;
     }
+
+    /// Whether a report is made of what it observes.
+    #[doc(hidden)]
+    fn makes_report(&self) -> bool {
+        false
+    }
 }

@@ -44,7 +44,8 @@ pub struct Run {
     pub schedule: Schedule,
     /// All messages, if they were recorded.
     pub journal: Vec<Event>,
-    /// The log lines of simulated nodes, in order; the last ten thousand.
+    /// The log lines of simulated nodes, in order; the last ten thousand. In a run for a report, each change of a node's
+    /// status is a further line.
     pub logs: Vec<LogLine>,
     /// The states of simulated nodes after each of their steps, in order, if they were
     /// [recorded](crate::cluster::ClusterOptions::states); the last five thousand.

@@ -247,13 +247,20 @@ impl fmt::Display for FaultWindows {
         let listed = self.windows.iter().take(MAX_LISTED_WINDOWS);
         let mut times: Vec<String> = listed
             .map(|(start, end)| match end {
-                Some(end) => format!("from {} to {}", format::seconds(*start), format::seconds(*end)),
+                Some(end) => format::from_to(*start, *end, format::seconds),
                 None => format!("from {} on", format::seconds(*start)),
             })
             .collect();
         let further = self.windows.len().saturating_sub(MAX_LISTED_WINDOWS);
         times.extend((further > 0).then(|| format!("{further} more times")));
-        write!(f, "{} {}", self.effect, format::list(&times, "and"))
+        let times = format::list(&times, "and");
+
+        // In a trace, a kill and its restart are one step.
+        let are_instants = self.windows.iter().all(|(start, end)| *end == Some(*start));
+        match &self.effect {
+            Effect::Killed(node) if are_instants => write!(f, "{node} was killed and restarted {times}"),
+            effect => write!(f, "{effect} {times}"),
+        }
     }
 }
 

@@ -113,6 +113,10 @@ impl Recorder {
 }
 
 impl RunObserver for Recorder {
+    fn makes_report(&self) -> bool {
+        true
+    }
+
     fn history_begins(&self, time: Duration) {
         self.shared.add(|buffer| buffer.history_start = Some(time));
     }

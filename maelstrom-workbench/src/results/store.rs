@@ -27,7 +27,7 @@ use crate::{
     cluster::Problem,
     history::{History, nanos::nanos},
     journal,
-    run_report::{ReportData, RunInfo},
+    run_report::{ReportData, ReportPage, RunInfo},
 };
 
 /// The folder of the first run, in that of a rerun which is shown instead.
@@ -241,7 +241,7 @@ impl Store {
 
             // Without its journal, or without Maelstrom's files, the run still has a verdict.
             self.write_value("results.json", &results)?;
-            let page = data?.page();
+            let page = ReportPage::of(run, data?).html();
             self.replace(self.report, |file| file.write_all(page.as_bytes()))?;
             for_scripts
         })

@@ -135,11 +135,10 @@ impl fmt::Display for MinorityActivity {
             operations.iter().map(|(name, ok, all)| format!("{ok} of {all} {name}")).collect();
         write!(
             f,
-            "{} acknowledged {} operations from {} to {}, separated from a majority",
+            "{} acknowledged {} operations {}, separated from a majority",
             format::list(nodes, "and"),
             format::list(&counts, "and"),
-            format::seconds(*start),
-            format::seconds(*end)
+            format::from_to(*start, *end, format::seconds)
         )
     }
 }

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use super::{
     Charts, LogEntry, Messages, MissingValues, Operation, Propagation, States, StoryStep, charts,
     evidence::{Focus, missing_values},
+    headline::headline,
     message_rows::Delivery,
     messages::{self, Collector},
     micros, operations, steps, story, text, window,
@@ -106,7 +107,7 @@ pub struct ReportData {
     pub propagation: Option<Propagation>,
     /// The turning point in one sentence; empty if it is not known.
     pub turning_point: String,
-    /// The cause of the verdict in one sentence; empty if the run is valid.
+    /// The cause of the verdict in a few words; empty if the run is valid.
     pub headline: String,
     /// What led to the failure, in order of time.
     pub story: Vec<StoryStep>,
@@ -247,7 +248,7 @@ impl ReportData {
             ..Self::default()
         };
         data.story = story::story(run, &data);
-        data.headline = story::headline(&data);
+        data.headline = headline(run, focus.evidence.headline);
         data
     }
 

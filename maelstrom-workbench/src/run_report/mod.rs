@@ -1,10 +1,10 @@
-//! The HTML report of a run. `docs/guide/failures.md` in the repository explains how to read one.
+//! The HTML report of a run. `docs/guide/reports.md` in the repository explains how to read one.
 //!
 //! A failing test writes its own report. This makes one for any run; it shows messages only if the run has a
 //! [journal](crate::Simulation::journal):
 //!
 //! ```
-//! use maelstrom_workbench::{Simulation, run_report::{ReportData, RunInfo}, workload::Echo};
+//! use maelstrom_workbench::{Simulation, run_report::{ReportPage, RunInfo}, workload::Echo};
 //!
 //! #[derive(Default)]
 //! struct EchoNode;
@@ -16,12 +16,12 @@
 //! }
 //!
 //! let run = Simulation::<EchoNode>::new(Echo).journal().run_seed(0);
-//! let data = ReportData::new(&run, RunInfo::new("echo"));
+//! let page = ReportPage::new(&run, RunInfo::new("echo"));
+//! let data = page.data();
 //! assert_eq!(data.operations.len(), run.history.invocations().count());
 //! assert!(data.messages.types.iter().any(|of| of.kind == "echo_ok"));
 //!
-//! let page = data.page();
-//! assert!(page.starts_with("<!doctype html>"));
+//! assert!(page.html().starts_with("<!doctype html>"));
 //! ```
 
 mod body;
@@ -31,6 +31,7 @@ mod compact_json;
 mod data;
 mod evidence;
 mod figures;
+mod headline;
 mod message_rows;
 mod messages;
 mod operations;
@@ -45,6 +46,7 @@ mod untagged_requests;
 
 pub(crate) use charts::latency_quantiles;
 pub use data::{ReportData, RunInfo};
+pub use page::ReportPage;
 use text::escape_html;
 
 // The columns and limits of the page, which the program also reads.
@@ -56,7 +58,7 @@ pub use self::{
     message_rows::{Delivery, MessageRow},
     messages::{Messages, TypeCounts},
     operations::{MAX_OPERATIONS, Operation},
-    page::{MAX_PAGE_SIZE, runs_page},
+    page::{HistoryOrigin, MAX_PAGE_SIZE, runs_page},
     propagation::{PropagatedValue, Propagation, ValueTrace},
     sample::MAX_MESSAGES,
     steps::{LogEntry, States},

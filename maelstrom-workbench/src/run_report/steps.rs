@@ -1,15 +1,22 @@
-//! What nodes did, step by step: their states and their log lines.
+//! What nodes did, step by step: their states, their statuses and their log lines.
 
 use std::collections::HashMap;
 
+use maelstrom::engine::LogLine;
 use serde::{Deserialize, Serialize};
 
 use super::{history_time, micros, text, window};
-use crate::{Run, harness::node::SIMULATED_EPOCH, journal::Cause};
+use crate::{
+    Run,
+    harness::{node::SIMULATED_EPOCH, status},
+    journal::Cause,
+};
 
 /// The number of log lines, and the length of one, in bytes.
 const MAX_LOGS: usize = 3_000;
 const MAX_LOG: usize = 500;
+/// The length of a status, in bytes.
+const MAX_STATUS: usize = 100;
 /// The length of a state, and of all states, in bytes.
 const MAX_STATE: usize = 10_000;
 const MAX_STATES_SIZE: usize = 8_000_000;
@@ -35,10 +42,30 @@ pub struct States {
     pub steps: Vec<(i64, usize, i64, usize)>,
 }
 
+/// The status that a node has from a time on, in µs by the history's clock.
+#[derive(Clone, Debug, Serialize)]
+pub(super) struct StatusChange {
+    time: i64,
+    node: String,
+    status: String,
+}
+
+pub(super) fn statuses(run: &Run) -> Vec<StatusChange> {
+    let change = |line: &LogLine| {
+        let status = text::cut(status::of_line(line)?, MAX_STATUS);
+        Some(StatusChange { time: time_of(run, line), node: line.node.as_deref()?.to_owned(), status })
+    };
+    run.logs.iter().filter_map(change).collect()
+}
+
+fn time_of(run: &Run, line: &LogLine) -> i64 {
+    history_time(line.time.saturating_sub(SIMULATED_EPOCH), run.history_start)
+}
+
 /// Returns the log lines around a time, in ns by the history's clock, or the last ones.
 pub(super) fn logs(run: &Run, focus: Option<u64>) -> Vec<LogEntry> {
-    let entries = run.logs.iter().map(|log| LogEntry {
-        time: history_time(log.time.saturating_sub(SIMULATED_EPOCH), run.history_start),
+    let entries = run.logs.iter().filter(|log| status::of_line(log).is_none()).map(|log| LogEntry {
+        time: time_of(run, log),
         node: log.node.as_deref().unwrap_or("?").to_owned(),
         text: text::cut(&log.text, MAX_LOG),
     });

@@ -109,7 +109,9 @@ fn problem(run: &Run, data: &ReportData, reason: &Reason) -> Option<StoryStep> {
 /// Returns the step of an operation that shows the failure: `n1: read → [1,2], without 3`.
 fn operation(data: &ReportData, index: usize) -> Option<StoryStep> {
     let operation = find(data, index)?;
-    let node = data.nodes.get(operation.node).map_or("?", String::as_str);
+    // A history alone has no nodes.
+    let node =
+        data.nodes.get(operation.node).cloned().unwrap_or_else(|| format!("process {}", operation.process));
     let transaction = data.cycle.iter().flat_map(|cycle| &cycle.transactions).find(|txn| txn.index == index);
     let name = transaction.map(|transaction| format!("{} at ", transaction.name)).unwrap_or_default();
     // A read shows its value when it ends, a write has it from the beginning.
@@ -171,24 +173,6 @@ fn stale_write(data: &ReportData) -> Option<StoryStep> {
     let mut before = data.operations.iter().filter(|write| write.invoked <= read.invoked);
     let write = before.rfind(is_source)?;
     operation(data, write.index).filter(|_| !data.evidence.contains(&write.index))
-}
-
-/// Returns the verdict and its cause in one sentence.
-pub(super) fn headline(data: &ReportData) -> String {
-    if let Some(cycle) = &data.cycle {
-        let whys: Vec<&str> = cycle.edges.iter().map(|edge| &*edge.why).collect();
-        return format!(
-            "{} transactions that no order explains: {}",
-            cycle.transactions.len(),
-            whys.join("; ")
-        );
-    }
-    let is_cause = |step: &&StoryStep| matches!(step.target, StoryTarget::Message(_) | StoryTarget::Node(_));
-    let lost = data.propagation.as_ref().and_then(|propagation| propagation.traced());
-    match (lost, data.story.iter().find(is_cause)) {
-        (Some((value, _)), Some(cause)) => format!("value {} was lost: {}", value.value, cause.text),
-        _ => data.explanations.first().cloned().unwrap_or_default(),
-    }
 }
 
 fn find(data: &ReportData, index: usize) -> Option<&Operation> {

@@ -42,6 +42,8 @@ use crate::{
     workload::Workload,
 };
 
+/// The environment variable that says when a program is to tell its node's status.
+const STATUS_VARIABLE: &str = "MAELSTROM_LOCKSTEP_STATUS";
 /// The maximum length of a quotation from a program, in characters.
 const MAX_EXCERPT: usize = 200;
 /// The maximum number of blocking handlers that a run warns of.
@@ -98,7 +100,8 @@ pub fn simulate_unchecked(
 ) -> io::Result<Run> {
     let blocking = BlockingHandlers::default();
     let handlers = transcriber.handlers.is_some().then(ProgramHandlers::default);
-    let timed = Timed { blocking: Rc::clone(&blocking), core: SharedCore::new().map(Rc::new) };
+    let core = SharedCore::new().map(Rc::new);
+    let timed = Timed { blocking: Rc::clone(&blocking), core, is_for_report: options.is_for_report() };
     let start = start_node(programs, stderr, &options, Mode::Timed(timed), handlers.clone());
     let host = Host::new(options, programs.layout(), workload, Box::new(move |node| start(node)))?;
 
@@ -126,6 +129,7 @@ pub(super) enum Mode {
 pub(super) struct Timed {
     blocking: BlockingHandlers,
     core: Option<Rc<SharedCore>>,
+    is_for_report: bool,
 }
 
 /// Returns how programs are started as the nodes of a run with these options.
@@ -193,6 +197,7 @@ pub(super) struct LockstepProcess {
     run: Timed,
     /// The answers to the last questions for its state.
     state: Option<String>,
+    status: Option<String>,
     released_state_hash: Option<u64>,
     hashes: Option<NodeHashes>,
     /// `None` unless it makes observed steps.
@@ -211,10 +216,14 @@ impl LockstepProcess {
         let (seed, run, fingerprints) = match mode {
             Mode::Timed(run) => {
                 program.env("MAELSTROM_LOCKSTEP_IDLE", "1");
+                if run.is_for_report {
+                    program.env(STATUS_VARIABLE, "changes");
+                }
                 (node_seed(seed, name, start.restarts), run.clone(), None)
             }
             Mode::Untimed(bounds) => {
                 program.env("MAELSTROM_LOCKSTEP_OBSERVE", "1");
+                program.env(STATUS_VARIABLE, "with-state");
                 let command = format!("fingerprints {}", u8::from(bounds.has_unique_ids()));
                 (start.untimed_seed(), Timed::default(), Some(command))
             }
@@ -245,6 +254,7 @@ impl LockstepProcess {
             handlers,
             run,
             state: None,
+            status: None,
             released_state_hash: None,
             hashes: None,
             uses: None,
@@ -360,6 +370,10 @@ impl LockstepProcess {
             }
             "unrun" => self.handlers.as_ref().and_then(|handlers| handlers.read(rest)).ok_or_else(unknown)?,
             "state" => self.state = serde_json::from_str(rest)?,
+            "status" => {
+                let status: Option<String> = serde_json::from_str(rest)?;
+                self.status = status.map(|status| excerpt(&status, MAX_EXCERPT).into_owned());
+            }
             "fingerprint" => {
                 let hashes: Option<[u64; 2]> = serde_json::from_str(rest)?;
                 self.released_state_hash = hashes.map(|[state, _]| state);
@@ -420,6 +434,10 @@ impl SimulatedNode for LockstepProcess {
     fn debug_state(&mut self) -> io::Result<Option<String>> {
         self.step(&["state"])?;
         Ok(self.state.take())
+    }
+
+    fn status(&self) -> Option<String> {
+        self.status.clone()
     }
 
     fn begin_step(&mut self, name: u64) -> io::Result<()> {

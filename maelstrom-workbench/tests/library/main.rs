@@ -37,6 +37,7 @@ mod shared_rules;
 mod silence;
 mod simulation;
 mod single_messages;
+mod statuses;
 mod step_files;
 mod support;
 mod topologies;

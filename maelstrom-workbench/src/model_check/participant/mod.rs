@@ -69,10 +69,18 @@ pub(super) trait Participant {
         None
     }
 
-    /// Returns the state of a node as text, for reports.
-    fn debug_state(&mut self) -> Option<String> {
-        None
+    /// Returns the state and the status of a node, for reports.
+    fn show(&mut self) -> Shown {
+        Shown::default()
     }
+}
+
+/// What a report shows of a node.
+#[derive(Clone, Default)]
+pub(crate) struct Shown {
+    /// Its `Debug` text.
+    pub(crate) state: Option<String>,
+    pub(crate) status: Option<String>,
 }
 
 /// What happens to a participant in a step.

@@ -10,7 +10,7 @@ use maelstrom::{
 };
 
 use super::{
-    Event, Failure, Fingerprint, Firing, NodePlan, Participant, StepReport, released_seed,
+    Event, Failure, Fingerprint, Firing, NodePlan, Participant, Shown, StepReport, released_seed,
     unreadable::Unreadable,
 };
 use crate::{
@@ -284,8 +284,12 @@ impl Participant for RunningNode {
         self.node.as_ref()?.state()
     }
 
-    fn debug_state(&mut self) -> Option<String> {
-        self.node.as_mut()?.debug_state().ok()?
+    fn show(&mut self) -> Shown {
+        let Some(node) = &mut self.node else { return Shown::default() };
+
+        // A program tells its status with its state.
+        let state = node.debug_state().ok().flatten();
+        Shown { state, status: node.status() }
     }
 }
 

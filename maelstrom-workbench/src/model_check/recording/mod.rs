@@ -7,11 +7,14 @@ mod verdict;
 
 use std::{borrow::Cow, collections::BTreeMap, rc::Rc, time::Duration};
 
+use maelstrom::engine::StatusWatch;
+
 pub(super) use self::verdict::{is_served, missing_evidence, missing_in_replay};
 use super::{
     bounds::ClientPlacement,
     ids::{Address, ClientIndex, MessageId},
     messages::{Message, Role},
+    participant::Shown,
     prefix::{JournaledMessage, OpenOperation},
     sessions::{Progress, Sessions},
     setup::{Oracle, Setup},
@@ -25,6 +28,7 @@ use crate::{
         operation::{Completion, ReplyReader, op_of_call},
         recorder::{Further, Recorder, line_with_id},
         recovery::RECOVERY_TIME,
+        status,
     },
     history::{History, Kind, Process},
     journal::{Cause, EventKind, Trigger},
@@ -47,6 +51,7 @@ pub(crate) struct Recording {
     owners: BTreeMap<u64, Address>,
     /// Empty unless clients have sessions.
     sessions: Vec<SessionSoFar>,
+    statuses: BTreeMap<usize, StatusWatch>,
     line_buffer: String,
 }
 
@@ -66,9 +71,7 @@ impl Recording {
     pub(crate) fn new(space: &mut StateSpace, initial: &State) -> Self {
         let Some(prefix) = &space.setup.prefix else {
             let mut recording = Self::empty(&space.setup);
-            if space.warm_up.is_some() {
-                recording.add_states(space, initial);
-            }
+            recording.add_states(space, initial);
             recording.send_all(space, &initial.in_flight, None);
             return recording;
         };
@@ -80,6 +83,7 @@ impl Recording {
             open: space.unfinished.operations.clone(),
             ..Self::default()
         };
+        recording.add_states(space, initial);
         for &message in &space.unfinished.unsent {
             recording.send(space, message, None);
         }
@@ -104,11 +108,8 @@ impl Recording {
             self.journal(space, EventKind::ReceiverDown, sent, None);
         }
 
-        if let Some(Address::Node(node)) = transition.choice.action.actor(&space.messages)
-            && let Some(text) = transition.node_state.clone()
-        {
-            let cause = cause.unwrap_or(Cause::Timer);
-            self.run.states.push(NodeState { time: self.run.duration, node: node.index(), cause, text });
+        if let Some(Address::Node(node)) = transition.choice.action.actor(&space.messages) {
+            self.add_state(node.index(), cause.unwrap_or(Cause::Timer), transition.shown.clone());
         }
 
         if let Some(violation) = &transition.violation {
@@ -134,7 +135,8 @@ impl Recording {
     /// Drops old events of the journal and old states of nodes, but keeps at least these numbers.
     pub(crate) fn trim(&mut self, events: usize, states: usize) {
         keep_last(&mut self.run.journal, events);
-        keep_last(&mut self.run.states, states);
+        keep_last_states(&mut self.run.states, states);
+        keep_last(&mut self.run.logs, status::MAX_CHANGES);
     }
 
     pub(super) fn into_checked_run(self, setup: &Setup) -> Run {
@@ -209,12 +211,19 @@ impl Recording {
         Self { run: Run::unjudged(History::new(), schedule, Duration::ZERO), ..Self::default() }
     }
 
-    /// Records the states of all nodes, for a run that does not show how they came about.
+    /// Records the states of all nodes, also of those that will make no step.
     fn add_states(&mut self, space: &mut StateSpace, state: &State) {
         for node in space.node_indices() {
-            let Some(text) = space.debug_state(state, node) else { continue };
-            let time = self.run.duration;
-            self.run.states.push(NodeState { time, node: node.index(), cause: Cause::Timer, text });
+            self.add_state(node.index(), Cause::Timer, space.show(state, node));
+        }
+    }
+
+    fn add_state(&mut self, node: usize, cause: Cause, shown: Shown) {
+        let time = self.run.duration;
+        self.run.states.extend(shown.state.map(|text| NodeState { time, node, cause, text }));
+
+        if let Some(status) = self.statuses.entry(node).or_default().change(|| shown.status) {
+            self.run.logs.push(status::line(time, &self.run.schedule.nodes[node], status));
         }
     }
 
@@ -242,6 +251,7 @@ impl Recording {
             }
             Action::Timer(_) | Action::NextTimer(_) => Some(Cause::Timer),
             Action::Kill(node) => {
+                self.statuses.remove(&node.index());
                 self.recorder().fault(&Fault::Kill { nodes: vec![node.index()] }, None);
                 self.recorder().fault(&Fault::End(FaultKind::Kill), None);
                 None
@@ -457,6 +467,21 @@ fn op_of(request: &Message) -> Cow<'_, Op> {
         Some(op) => Cow::Borrowed(op),
         None => Cow::Owned(op_of_call(request.body())),
     }
+}
+
+/// Like [`keep_last`], but a node that has been idle since keeps the state that it still has.
+fn keep_last_states(states: &mut Vec<NodeState>, kept: usize) {
+    if states.len() < 2 * kept {
+        return;
+    }
+
+    let recent = states.split_off(states.len() - kept);
+    let last_of_nodes: BTreeMap<usize, NodeState> =
+        states.drain(..).map(|state| (state.node, state)).collect();
+
+    states.extend(last_of_nodes.into_values());
+    states.sort_by_key(|state| state.time);
+    states.extend(recent);
 }
 
 /// Drops the first items once there are twice as many as are kept, so that each is moved once.

@@ -8,7 +8,7 @@ use crate::{
     layout::NodeChange,
     model_check::{
         Address, NodeIndex, bounds::ClientPlacement, hashing::Digest, ids::MessageId, messages::Body,
-        violation::Violation,
+        participant::Shown, violation::Violation,
     },
     trace::{Event, Fate, Label, Outcome, Settings, Step, Trace},
 };
@@ -20,8 +20,8 @@ pub(crate) struct Transition {
     pub(crate) sent: Vec<MessageId>,
     /// The messages that were lost because their receiver had stopped.
     pub(crate) dropped: Vec<MessageId>,
-    /// The `Debug` text of the node that made the step, after it.
-    pub(crate) node_state: Option<String>,
+    /// The node that made the step, after it.
+    pub(crate) shown: Shown,
     /// What is wrong after it.
     pub(crate) violation: Option<Violation>,
 }
@@ -54,23 +54,22 @@ impl StateSpace {
         let outcomes = self.apply(state, choice).outcomes;
         let step = Step { event, outcome: Outcome(choice.outcome.0 % outcomes) };
 
-        let node_state = match choice.action.actor(&self.messages) {
-            Some(Address::Node(node)) => self.debug_state(state, node),
-            _ => None,
+        let shown = match choice.action.actor(&self.messages) {
+            Some(Address::Node(node)) => self.show(state, node),
+            _ => Shown::default(),
         };
         Transition {
             choice,
             step,
             sent: self.last_sent.clone(),
             dropped: self.last_dropped.clone(),
-            node_state,
+            shown,
             violation: self.check(state).err(),
         }
     }
 
-    /// Returns the `Debug` text of a node.
-    pub(crate) fn debug_state(&mut self, state: &State, node: NodeIndex) -> Option<String> {
-        self.nodes[node.index()].participant(state.nodes[node.index()], &self.messages).debug_state()
+    pub(crate) fn show(&mut self, state: &State, node: NodeIndex) -> Shown {
+        self.nodes[node.index()].participant(state.nodes[node.index()], &self.messages).show()
     }
 
     /// Leaves out single timers, disk losses and leaves, which would lengthen the list of every cluster.

@@ -4,13 +4,14 @@ mod deadlines;
 mod disk;
 mod node;
 mod recent;
+mod statuses;
 mod transcribing;
 
 use std::{any::Any, cell::RefCell, io, rc::Rc, time::Duration};
 
 use maelstrom::engine::{LogLine, Output, OutputLine};
 
-use self::{deadlines::Deadlines, node::HostedNode, recent::Recent};
+use self::{deadlines::Deadlines, node::HostedNode, recent::Recent, statuses::Statuses};
 pub(super) use self::{disk::AT_CAPACITY, transcribing::HandlerNames};
 use super::scenario::ScenarioRun;
 use crate::{
@@ -71,6 +72,8 @@ pub(crate) struct Host<'h> {
     /// The time after which it is left.
     until: Duration,
     states: Recent<NodeState>,
+    /// Only in a run for a report.
+    statuses: Option<Statuses>,
     now: Duration,
 }
 
@@ -89,6 +92,7 @@ impl<'h> Host<'h> {
             other_seed: None,
             until: Duration::MAX,
             states: Recent::new(MAX_STATES, |state| &mut state.text),
+            statuses: options.is_for_report().then(|| Statuses::new(&names)),
             cluster: Cluster::with_layout(options, layout, workload),
             deadlines: Deadlines::new(names.len()),
             names,
@@ -112,13 +116,16 @@ impl<'h> Host<'h> {
 
     /// Runs to the end, and checks the run, unless the transcriber stops it before.
     pub(crate) fn run(self, options: &Options, transcriber: &mut Transcriber) -> Run {
-        let Self { mut cluster, now, logs, states, .. } = self.run_to_end(transcriber);
+        let Self { mut cluster, now, logs, states, statuses, .. } = self.run_to_end(transcriber);
         if transcriber.is_stopped() {
             return cluster.run;
         }
 
         cluster.run.duration = now;
         (cluster.run.logs, cluster.run.states) = (logs.into_vec(), states.into_vec());
+        if let Some(statuses) = statuses {
+            statuses.add_to(&mut cluster.run.logs);
+        }
         Run::judge(cluster, options)
     }
 
@@ -128,7 +135,7 @@ impl<'h> Host<'h> {
             hosted.past = Some(NodePast::new(hosted.start(node)));
         }
         self.until = time;
-        let Self { mut cluster, mut nodes, .. } = self.run_to_end(transcriber);
+        let Self { mut cluster, mut nodes, statuses, .. } = self.run_to_end(transcriber);
 
         // A node that has lost its disk while it was down has nothing left of its past.
         for (node, hosted) in nodes.iter_mut().enumerate().filter(|(node, _)| cluster.take_disk_loss(*node)) {
@@ -145,6 +152,10 @@ impl<'h> Host<'h> {
             unsent: Vec::new(),
             clients: cluster.network.clients(),
         };
+
+        if let Some(statuses) = statuses {
+            statuses.add_to(&mut prefix.run.logs);
+        }
 
         for hosted in nodes {
             // A node that is paused, or that waits for its disk, goes on.
@@ -278,6 +289,9 @@ impl<'h> Host<'h> {
         hosted.unsent.clear();
         hosted.undelivered.clear();
         hosted.disk.crash();
+        if let Some(statuses) = &mut self.statuses {
+            statuses.forget(node);
+        }
         self.reschedule(node);
     }
 
@@ -370,6 +384,9 @@ impl<'h> Host<'h> {
         };
         if let Some(text) = state {
             self.states.push(NodeState { time: self.now, node, cause, text });
+        }
+        if let Some(statuses) = &mut self.statuses {
+            statuses.after_step(self.now, node, &**stepped);
         }
         stepped.take_output(&mut self.output);
         hosted.timer = stepped.deadline();

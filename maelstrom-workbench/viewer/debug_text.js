@@ -1,0 +1,92 @@
+// Text in Rust's `Debug` format, taken apart one level at a time. It may be cut off, or written by hand.
+
+/** Strings, characters, brackets and commas. */
+const TOKEN = /"(?:[^"\\]|\\.)*"?|'(?:[^'\\]|\\.)'|[()[\]{},]/g;
+const CELL = /^(?:(?:Ref)?Cell \{ value: (.*) \}|(?:Mutex|RwLock) \{ data: (.*), poisoned: false, \.\. \})$/s;
+
+/**
+ * The outermost level of a value. A map is a set of `key: value`.
+ * @typedef {{ kind: "struct" | "tuple" | "list" | "set" | "atom", name: string, items: string[] }} Parts
+ */
+
+/**
+ * Removes the cells and locks around a value: `RefCell { value: 1 }` is `1`.
+ * @param {string} text
+ * @returns {string}
+ */
+export function unwrapped(text) {
+  const cell = CELL.exec(text);
+  if (cell) return unwrapped(cell[1] ?? cell[2]);
+
+  // One that is cut off has no end.
+  return text.endsWith("…") ? text.replace(/^(?:(?:Ref)?Cell \{ value: )+/, "") : text;
+}
+
+/**
+ * @param {string} text
+ * @returns {Parts}
+ */
+export function partsOf(text) {
+  const [opening, name, bracket] = /^([\w:<>, ]{0,200}?) ?([{[(])/.exec(text) ?? [];
+  const isCut = text.endsWith("…");
+  if (!opening || !(isCut || /[)\]}]$/.test(text))) return { kind: "atom", name: "", items: [] };
+
+  const kind = bracket === "[" ? "list" : bracket === "(" ? "tuple" : name ? "struct" : "set";
+  return { kind, name, items: split(text.slice(opening.length, isCut ? undefined : -1)) };
+}
+
+/**
+ * Splits a text at the commas that are not nested.
+ * @param {string} text
+ */
+function split(text) {
+  const items = [];
+  let [depth, start] = [0, 0];
+
+  for (const { 0: token, index } of text.matchAll(TOKEN)) {
+    if ("([{".includes(token)) depth += 1;
+    else if (")]}".includes(token)) depth -= 1;
+    else if (token === "," && !depth) {
+      items.push(text.slice(start, index));
+      start = index + 1;
+    }
+  }
+  return [...items, text.slice(start)].map((item) => item.trim()).filter(Boolean);
+}
+
+/**
+ * Returns the names and values of a struct's fields.
+ * @param {Parts} parts
+ * @returns {[string, string][]}
+ */
+export const fieldsOf = ({ items }) =>
+  items.flatMap((item) => {
+    const colon = item.indexOf(": ");
+    return colon < 0 ? [] : [[item.slice(0, colon), unwrapped(item.slice(colon + 2))]];
+  });
+
+/**
+ * Returns a value without the wrappers of options and of JSON: `Some(Number(2))` is `2`.
+ * @param {string} text
+ */
+export function simplified(text) {
+  const wrapper = /\b(?:Some|Number|String|Bool)\(([^()]*)\)/g;
+  return text.replace(wrapper, "$1").replace(wrapper, "$1");
+}
+
+/**
+ * Returns the first plain value inside another: of `Entry { term: 2, … }` it is `2`.
+ * @param {string} text
+ */
+export function firstAtom(text) {
+  let value = text;
+
+  // No state is nested that deep, unless it is meant to stop this page.
+  for (let depth = 0; depth < 20; depth += 1) {
+    const parts = partsOf(value);
+    const first = parts.kind === "struct" ? fieldsOf(parts)[0]?.[1] : parts.items[0];
+    if (first === undefined) break;
+    value = first;
+  }
+  return value;
+}

@@ -1,0 +1,89 @@
+// Detail follows zoom: which messages are arrows, and which of those are named.
+
+import { filter } from "./filter.js";
+import { messages } from "./messages.js";
+import { report } from "./report.js";
+import { selection } from "./selection.js";
+import { time } from "./time.js";
+
+/** The width that an arrow needs so that it can be told from others, and so that it can have a name, in pixels. */
+const ARROW_WIDTH = 3;
+const NAMED_WIDTH = 24;
+/** A type is rare if it has at most this part of the messages in view. */
+const RARE_PART = 0.08;
+
+/**
+ * @typedef {object} Detail
+ * @property {number[]} shown all messages in view that are not hidden
+ * @property {number[]} counted those that are drawn as activity; none from near
+ * @property {number[]} ticks those of rare types, where they are too many for arrows
+ * @property {number[]} path the arrows that belong to the selection, or else to the failure
+ * @property {number[]} others the other arrows
+ * @property {number[]} named the arrows that get a name where there is room, the most important first
+ */
+
+/** @type {Set<number> | undefined} */
+let ofFailure;
+
+/** Returns the messages that are steps to the failure, and those of operations that are. */
+function failurePath() {
+  const ids = (/** @type {string} */ kind) =>
+    new Set(report.story.flatMap(({ target }) => (target.kind === kind && "id" in target ? target.id : [])));
+  const [steps, operations] = [ids("message"), ids("operation")];
+
+  return new Set(messages.where((k) => steps.has(messages.all.id[k]) || operations.has(messages.all.operation[k])));
+}
+
+/**
+ * Returns how the visible messages are drawn in a width.
+ * @param {number} width
+ * @returns {Detail}
+ */
+export function detailOf(width) {
+  const maxArrows = width / ARROW_WIDTH;
+  const maxNamed = width / NAMED_WIDTH;
+
+  // The step debugger has a list of those in flight.
+  const inView = filter.shown(messages.within(time));
+  const shown = report.by_hand ? inView.filter((k) => !messages.isInFlight(k)) : inView;
+  // With long latencies, many messages only pass through any view, however short.
+  const near = shown.length <= maxArrows ? shown : shown.filter(hasEndInView);
+  const isFar = near.length > maxArrows;
+
+  ofFailure ??= failurePath();
+  const related = selection.related ?? ofFailure;
+  const onPath = related.size ? shown.filter((k) => related.has(k)) : [];
+  const path = onPath.length <= maxArrows ? onPath : [];
+
+  const unusual = isFar ? rare(shown, width) : [];
+  const ticks = unusual.length > maxNamed ? unusual : [];
+  const arrows = isFar ? unusual : near;
+  const others = ticks.length ? [] : arrows.filter((k) => !path.length || !related.has(k));
+
+  const namesAll = !isFar && !selection.related && near.length <= maxNamed;
+  const named = [...(path.length <= maxNamed ? path : []), ...(namesAll ? others : [])];
+  const counted = selection.related && !path.length && onPath.length ? onPath : shown;
+  return { shown, counted: isFar ? counted : [], ticks, path, others, named };
+}
+
+/** @param {number} k */
+const hasEndInView = (k) => messages.all.sent[k] >= time.start || messages.arrival(k) <= time.end;
+
+/**
+ * Returns at most `most` messages between nodes whose types are rare, such as the votes among a leader's heartbeats.
+ * @param {number[]} shown
+ * @param {number} most
+ */
+function rare(shown, most) {
+  const counts = filter.types.map(() => 0);
+  for (const k of shown) if (!messages.hasClient(k)) counts[filter.typeOf[k]] += 1;
+
+  const types = new Set();
+  let left = most;
+  for (const [type, count] of [...counts.entries()].sort(([, a], [, b]) => a - b)) {
+    left -= count;
+    if (left < 0 || count > shown.length * RARE_PART) break;
+    if (count) types.add(type);
+  }
+  return types.size ? shown.filter((k) => types.has(filter.typeOf[k]) && !messages.hasClient(k)) : [];
+}

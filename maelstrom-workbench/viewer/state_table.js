@@ -1,0 +1,158 @@
+// The states of all nodes side by side, at the cursor: the pointer over the diagram, or else the selection.
+
+import { partsOf } from "./debug_text.js";
+import { by, make } from "./dom.js";
+import { TINTS } from "./drawing.js";
+import { clock, cut } from "./format.js";
+import { isDown, report } from "./report.js";
+import { selection, spanOf } from "./selection.js";
+import { columnsOf } from "./state_columns.js";
+import { stepsAt } from "./states.js";
+import { statuses } from "./statuses.js";
+
+/** @import { Diagram } from "./diagram.js" */
+/** @import { Cell, Column } from "./state_columns.js" */
+
+/** The number of nodes up to which the table is open at first. */
+const MAX_OPEN = 9;
+const MAX_COLUMNS = 40;
+/** Heights in pixels, the first as in the style sheet. */
+const ROW_HEIGHT = 22;
+const SCROLL_BAR = 12;
+/** The length of what a value shows, and of what a cell of a list or a set does. */
+const MAX_VALUE = 22;
+const MAX_ITEM = { list: 8, set: 12 };
+
+/** @typedef {{ name: string, status: string | undefined, state: string | undefined }} NodeAt */
+
+export class StateTable {
+  /** @param {Diagram} diagram */
+  constructor({ plot, listeners }) {
+    this.plot = plot;
+    this.details = /** @type {HTMLDetailsElement} */ (by("states"));
+    /** @type {number | null} The time at the pointer. */
+    this.pointed = null;
+    /** What the table shows, so that it is made again only if that changes. */
+    this.shown = "";
+
+    this.details.hidden = !report.states.steps.length;
+    this.details.open = report.nodes.length <= MAX_OPEN;
+    if (this.details.hidden) return;
+
+    const point = (/** @type {number | null} */ at) => {
+      this.pointed = at;
+      this.update();
+    };
+    plot.canvas.addEventListener("pointermove", (event) => point(plot.us(plot.placeOf(event)[0])));
+    plot.canvas.addEventListener("pointerleave", () => point(null));
+    this.details.addEventListener("toggle", () => this.update());
+    listeners.push(() => this.update());
+    this.update();
+  }
+
+  /** Returns the time of the cursor, within that in which states were recorded. */
+  cursor() {
+    const { steps } = report.states;
+    const ofFailure = report.by_hand ? undefined : report.story.at(-1)?.time;
+    const wanted = this.pointed ?? spanOf(selection.item)?.[1] ?? ofFailure ?? report.end;
+
+    return Math.min(Math.max(wanted, steps[0][0]), steps[steps.length - 1][0]);
+  }
+
+  update() {
+    const at = this.cursor();
+    const x = this.plot.x(at);
+    by("states-time").textContent = clock(at);
+    by("cursor").hidden = !this.details.open || x < this.plot.area.left || x > this.plot.area.right;
+    by("cursor").style.left = `${x}px`;
+    if (!this.details.open) return;
+
+    const steps = report.nodes.map((name) => (isDown(name, at) ? -1 : stepsAt(name, at)[1]));
+    const texts = steps.map((step) => report.states.steps[step]?.[3]);
+    const said = report.nodes.map((name) => (isDown(name, at) ? "down" : statuses.at(name, at)));
+    const shown = JSON.stringify([texts, said]);
+    if (shown === this.shown) return;
+
+    this.shown = shown;
+    const nodes = report.nodes.map((name, k) => ({ name, status: said[k], state: report.states.texts[texts[k]] }));
+    const tables = byType(nodes).map(tableOf);
+    by("state-table").replaceChildren(...tables);
+    // A scroll bar that came and went with the cursor would move the diagram.
+    by("state-table").style.height = `${(nodes.length + tables.length) * ROW_HEIGHT + SCROLL_BAR}px`;
+  }
+}
+
+/**
+ * Groups nodes by the names of their types, since those of different roles have no fields in common.
+ * @param {NodeAt[]} nodes
+ */
+function byType(nodes) {
+  const names = nodes.map(({ state }) => {
+    const parts = state === undefined ? undefined : partsOf(state);
+    return parts && (parts.kind === "struct" ? parts.name : "");
+  });
+
+  // A node without a state stays beside its neighbour.
+  const known = names.map((name, k) => name ?? names.slice(0, k).findLast(Boolean) ?? names.find(Boolean) ?? "");
+  return [...new Set(known)].map((name) => nodes.filter((_, k) => known[k] === name));
+}
+
+/** @param {NodeAt[]} nodes */
+function tableOf(nodes) {
+  const columns = columnsOf(nodes.map(({ state }) => state)).slice(0, MAX_COLUMNS);
+  const hasStatus = nodes.some(({ status }) => status !== undefined);
+
+  const heads = columns.map(({ name, path }) => make("th", { scope: "col", title: path }, cut(name, 30)));
+  const head = make("tr", {}, make("td"), ...(hasStatus ? [make("th", { scope: "col" }, "status")] : []), ...heads);
+
+  const rows = nodes.map(({ name, status }, k) => {
+    const cells = columns.map((column) => make("td", {}, ...contentOf(column, k)));
+    const own = hasStatus ? [make("td", {}, ...(status === undefined ? [] : [statusOf(status)]))] : [];
+    return make("tr", {}, make("th", { scope: "row" }, name), ...own, ...cells);
+  });
+  return make("table", {}, make("thead", {}, head), make("tbody", {}, ...rows));
+}
+
+/** @param {string} status */
+const statusOf = (status) =>
+  make("span", { className: "status", style: `background: var(--${statuses.tint(status)})` }, cut(status, 30));
+
+/**
+ * @param {Column} column
+ * @param {number} node
+ */
+function contentOf({ kind, rows }, node) {
+  const { cells, omitted } = rows[node];
+  if (kind === "value") return cells.flatMap((cell) => (cell ? elementOf(cell, "value", MAX_VALUE) : []));
+
+  const items = cells.map((cell) => {
+    if (!cell) return make("span", { className: "cell missing" });
+
+    const element = elementOf(cell, "cell", MAX_ITEM[kind]);
+    // Entries of one term have one colour, as in pictures of a replicated log.
+    if (kind === "list" && cell.label !== cell.text) element.style.background = `var(--${tintOf(cell.label)})`;
+    return element;
+  });
+
+  // Cells of one position are as wide in all rows.
+  items.forEach((item, k) => {
+    const longest = Math.max(...rows.map(({ cells }) => cells[k]?.label.length ?? 0));
+    item.style.width = `${Math.min(longest, MAX_ITEM[kind]) + 2}ch`;
+  });
+  const more = omitted ? [make("span", { className: "more", title: "items that are not shown" }, `+${omitted}`)] : [];
+  return [...items, ...more];
+}
+
+/**
+ * @param {Cell} cell
+ * @param {string} className
+ * @param {number} most
+ */
+const elementOf = ({ label, text, differs }, className, most) =>
+  make("span", { className: differs ? `${className} differs` : className, title: cut(text, 2000) }, cut(label, most));
+
+/** @param {string} label */
+function tintOf(label) {
+  const sum = [...label].reduce((sum, letter) => sum + letter.charCodeAt(0), 0);
+  return `tint-${1 + ((Number.isSafeInteger(Number(label)) ? Math.abs(Number(label)) : sum) % (TINTS - 1))}`;
+}

@@ -1,15 +1,23 @@
 //! `check`: checks a recorded history, or a stored run again.
 
+mod report_file;
 mod stored_run;
 
 use std::{
-    io,
+    fmt::Display,
+    io::{self, IsTerminal},
     path::{Path, PathBuf},
 };
 
 use clap::Args;
 use maelstrom_check::HistoryFile;
-use maelstrom_workbench::{Value, checker, checker_of, results::PrettyJson};
+use maelstrom_workbench::{
+    Value,
+    checker::{self, Verdict},
+    checker_of,
+    results::PrettyJson,
+    run_report::{HistoryOrigin, ReportPage},
+};
 
 use crate::{
     Failure, Status,
@@ -19,6 +27,8 @@ use crate::{
     },
     deprecated,
     stored::{Stored, check_version, folder},
+    style::Style,
+    summary::printable,
 };
 
 /// The default of options that a run's folder may know. It tells them from those that are given.
@@ -46,16 +56,23 @@ pub(super) struct Check {
     /// The folder of stored runs
     #[arg(long, value_name = "DIR", default_value = "store")]
     store: PathBuf,
+
+    /// Also write an HTML report, with a picture of the anomaly
+    #[arg(long, value_name = "FILE")]
+    report: Option<PathBuf>,
 }
 
 /// Prints the checker's result on stdout, and explanation and warnings on stderr.
 pub(super) fn run(check: &Check) -> Result<Status, Failure> {
+    let report = check.report.as_deref();
+    report.map_or(Ok(()), report_file::check_path)?;
+
     // A pipe is neither a file nor a folder.
     if check.what == Path::new("-") || check.what.exists() && !check.what.is_dir() {
-        return check_history(&check.what, &check.options);
+        return check_history(&check.what, &check.options, report);
     }
     if let Some(folder) = folder_of_maelstrom(check) {
-        return check_history(&folder, &check.options);
+        return check_history(&folder, &check.options, report);
     }
 
     // A name that is neither a file nor a run is reported as that, whatever the options.
@@ -66,13 +83,13 @@ pub(super) fn run(check: &Check) -> Result<Status, Failure> {
         let text = "a stored run is checked with the options that it was made with; for others, name its history.jsonl";
         return Err(Failure::bad_argument(text));
     }
-    check_stored(&check.what, &check.store)
+    check_stored(&check.what, &check.store, report)
 }
 
 /// Checks a stored run again, given by its folder or by its name below the store.
-pub(super) fn check_stored(run: &Path, store: &Path) -> Result<Status, Failure> {
+pub(super) fn check_stored(run: &Path, store: &Path, report: Option<&Path>) -> Result<Status, Failure> {
     let stored = Stored::read(&folder(run, store)?)?;
-    Ok(Status::Judged(stored_run::check(&stored)?))
+    Ok(Status::Judged(stored_run::check(&stored, report)?))
 }
 
 /// Returns the folder that is meant, if it has a history, but is not a stored run of this program.
@@ -92,7 +109,7 @@ fn has_checker_options(options: &CheckOptions) -> bool {
 }
 
 /// Checks a file, standard input, or the folder of a run of Maelstrom.
-fn check_history(path: &Path, given: &CheckOptions) -> Result<Status, Failure> {
+fn check_history(path: &Path, given: &CheckOptions, report: Option<&Path>) -> Result<Status, Failure> {
     // A mistake in the arguments is reported before a long file is read.
     parse(&with_defaults(given, None))?;
 
@@ -121,12 +138,37 @@ fn check_history(path: &Path, given: &CheckOptions) -> Result<Status, Failure> {
         )
     })?;
 
+    // The check consumes the history.
+    let timeline = report.map(|_| file.timeline());
     let check_result = file.check(&options.workload, &checks)?;
+    let verdict = check_result.verdict();
+
+    announce(verdict, check_result.evidence().headline.as_deref());
     println!("{}", PrettyJson(&Value::Object(check_result.result().clone())));
-    check_result.explanation().into_iter().for_each(|explanation| eprintln!("{explanation}"));
-    check_result.warnings().iter().for_each(|warning| eprintln!("warning: {warning}"));
-    check_result.maelstrom_would().iter().for_each(|divergence| eprintln!("{divergence}"));
-    Ok(Status::Judged(check_result.verdict()))
+    check_result.explanation().into_iter().for_each(say);
+    check_result.warnings().iter().for_each(|warning| say(format_args!("warning: {warning}")));
+    check_result.maelstrom_would().iter().for_each(say);
+
+    if let Some((report, (history, unit))) = report.zip(timeline) {
+        let origin = HistoryOrigin { name: path.display().to_string(), unit };
+        report_file::write(report, ReportPage::of_history(history, &options.workload, check_result, origin))?;
+    }
+    Ok(Status::Judged(verdict))
+}
+
+/// Tells a person the verdict first. Scripts have the exit status and the result.
+fn announce(verdict: Verdict, headline: Option<&str>) {
+    if io::stderr().is_terminal() {
+        let style = Style::of_stderr();
+        let headline =
+            headline.map(|text| format!(": {}", style.prose(&printable(text)))).unwrap_or_default();
+        eprintln!("{}{headline}", style.verdict(verdict, &verdict.to_string()));
+    }
+}
+
+/// Prints a sentence on stderr.
+fn say(sentence: impl Display) {
+    eprintln!("{}", Style::of_stderr().prose(&sentence.to_string()));
 }
 
 /// Replaces the options that are not given by those of the file's run, or else by the defaults of `test`.

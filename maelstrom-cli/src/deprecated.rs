@@ -93,7 +93,7 @@ pub(super) fn run(command: Command) -> Result<Status, Failure> {
         Command::Analyze(Analyze { stored: StoredRun { run, store }, test }) => {
             warn("analyze", "check");
             let run = test.map_or(Ok(run), |test| run_of(&test, &store))?;
-            check::check_stored(&run, &store)
+            check::check_stored(&run, &store, None)
         }
     }
 }

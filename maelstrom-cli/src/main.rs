@@ -25,6 +25,7 @@ mod released_arguments;
 mod serve;
 mod step;
 mod stored;
+mod style;
 mod summary;
 mod test;
 

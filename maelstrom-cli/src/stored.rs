@@ -4,7 +4,8 @@ pub(super) mod results;
 
 use std::{
     ffi::OsStr,
-    io::{BufReader, ErrorKind},
+    fs::File,
+    io::{self, BufReader, ErrorKind},
     path::{Path, PathBuf},
 };
 
@@ -21,6 +22,7 @@ use maelstrom_workbench::{
 use self::results::{MAX_CLIENTS, MAX_FILE_MIB};
 use super::summary::at;
 
+const JOURNAL: &str = "journal.jsonl";
 const HISTORY_CUT_OFF: &str = "the last line of the history was cut off, and is ignored";
 
 /// Returns the folder of a run: the path from here, or else the path below the store.
@@ -113,18 +115,27 @@ impl Stored {
     /// Returns the data of the run's report, with the messages of an operation if its index is given. `None` if there is no
     /// journal.
     pub(super) fn report_data(&self, operation: Option<usize>) -> Result<Option<ReportData>, String> {
-        let path = self.folder.join("journal.jsonl");
-        let journal = match open_regular(&path) {
-            Ok(file) => BufReader::with_capacity(1 << 16, file),
-            Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
-            Err(error) => return Err(error.to_string()),
-        };
+        let Some(journal) = self.journal()? else { return Ok(None) };
 
         let data = match operation {
             Some(index) => ReportData::read_operation(&self.run, RunInfo::default(), index, journal),
             None => ReportData::read(&self.run, RunInfo::default(), journal),
         };
-        data.map(Some).map_err(|error| format!("{}: {error}", path.display()))
+        data.map(Some).map_err(|error| self.in_journal(&error))
+    }
+
+    /// Opens the journal, if there is one.
+    pub(super) fn journal(&self) -> Result<Option<BufReader<File>>, String> {
+        match open_regular(&self.folder.join(JOURNAL)) {
+            Ok(file) => Ok(Some(BufReader::with_capacity(1 << 16, file))),
+            Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
+            Err(error) => Err(error.to_string()),
+        }
+    }
+
+    /// Describes an error in reading the journal.
+    pub(super) fn in_journal(&self, error: &io::Error) -> String {
+        format!("{}: {error}", self.folder.join(JOURNAL).display())
     }
 
     /// Returns the workload's name, from the options or else from the folder's path.

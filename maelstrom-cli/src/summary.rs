@@ -2,6 +2,7 @@
 
 use std::{fmt::Write, fs};
 
+use maelstrom_check::checker::format;
 use maelstrom_workbench::{
     OperationErrors, Value, checker::Verdict, nemesis::NodeEvent, process::FELL_BEHIND, results,
     run_report::RunInfo,
@@ -10,14 +11,15 @@ use maelstrom_workbench::{
 use crate::{
     Status,
     arguments::{Plan, command_line, warnings},
+    style::Style,
     test::Outcome,
 };
 
 /// The number of lines with the same label; the results have all.
 const MAX_ROWS: usize = 8;
 
-/// Prints the summary, with Maelstrom's closing line at the end if there is one.
-pub(super) fn print(plan: &Plan, outcome: &Outcome) {
+/// Prints what follows the [`figures`]: Maelstrom's closing line, if there is one.
+pub(super) fn print_closing(plan: &Plan, outcome: &Outcome) {
     let closing = match outcome.status {
         Status::Judged(Verdict::Valid) => "\nEverything looks good! ヽ(‘ー`)ノ\n",
         Status::Judged(Verdict::Invalid) => "\nAnalysis invalid! (ﾉಥ益ಥ）ﾉ ┻━┻\n",
@@ -27,7 +29,7 @@ pub(super) fn print(plan: &Plan, outcome: &Outcome) {
         Status::Interrupted(_) => "\nInterrupted.\n",
         Status::Failed => "",
     };
-    print!("{}{}{closing}", figures(plan, outcome), maelstroms_results(plan, outcome).unwrap_or_default());
+    print!("{}{closing}", maelstroms_results(plan, outcome).unwrap_or_default());
 }
 
 /// Returns the results as Maelstrom prints them, for scripts that search its output. Only compatibility mode has them.
@@ -41,21 +43,20 @@ fn maelstroms_results(plan: &Plan, outcome: &Outcome) -> Option<String> {
     Some(format!("\n{}\n", lines.join("\n")))
 }
 
-/// Prints the turning point and the shrunk run of an invalid simulation.
-pub(super) fn print_diagnosis(plan: &Plan, Outcome { status, diagnosis, store, .. }: &Outcome) {
+/// Adds the turning point and the shrunk run of an invalid simulation.
+fn add_diagnosis(lines: &mut Lines, plan: &Plan, Outcome { status, diagnosis, store, .. }: &Outcome) {
     // The warnings of a run that does not repeat say why there is none.
     if !plan.test.simulate || *status != Status::Judged(Verdict::Invalid) || diagnosis.evidence.is_some() {
         return;
     }
 
-    let mut lines = Lines::default();
     if let Some(turning_point) = &diagnosis.turning_point {
         lines.row("turning point", &turning_point.to_string());
     }
 
     let Some(shrunk) = &diagnosis.shrunk else {
-        print!("{}", lines.0);
-        println!("no smaller run was found that fails in the same way; `--shrink` searches longer\n");
+        lines
+            .row("shrunk", "no smaller run was found that fails in the same way; `--shrink` searches longer");
         return;
     };
 
@@ -64,12 +65,11 @@ pub(super) fn print_diagnosis(plan: &Plan, Outcome { status, diagnosis, store, .
         eprintln!("{error}");
     } else {
         let command = command_line::for_workbench(&plan.of_shrunk(shrunk, store), shrunk.run.seed);
-        lines.row("reproduce it", &command);
+        lines.verbatim("reproduce it", &command);
     }
-    println!("{}", lines.0);
 }
 
-/// Returns the summary without the closing line.
+/// Returns the summary, which begins with the verdict.
 pub(super) fn figures(plan: &Plan, outcome: &Outcome) -> String {
     let (run, test) = (&outcome.run, &plan.test);
     let results = results::results(run, None, &RunInfo::default());
@@ -78,9 +78,11 @@ pub(super) fn figures(plan: &Plan, outcome: &Outcome) -> String {
     let nodes = count(plan.cluster.nodes.len(), "node");
     let fell_behind = run.warnings.iter().any(|warning| warning.starts_with(FELL_BEHIND));
     let caveat = if fell_behind { format!(", but {FELL_BEHIND}") } else { String::new() };
-    lines.row(
+    let verdict_colour = if outcome.status == Status::Failed { Verdict::Invalid } else { run.verdict() };
+    lines.verdict(
         plan.workload.name(),
-        &format!("{}{caveat} ({nodes}, {host}, seed {})", verdict(outcome), run.seed),
+        (verdict_colour, &verdict(outcome)),
+        &format!("{caveat} ({nodes}, {host}, seed {})", run.seed),
     );
     if run.set_up_failed {
         // The results for an empty history do not matter.
@@ -88,6 +90,7 @@ pub(super) fn figures(plan: &Plan, outcome: &Outcome) -> String {
     } else {
         lines.rows("because", &run.reasons());
     }
+    add_diagnosis(&mut lines, plan, outcome);
     lines.rows("warnings", &[warnings::for_summary(), run.all_warnings()].concat());
     if run.verdict() == Verdict::Valid {
         // Otherwise they are among the reasons.
@@ -109,17 +112,17 @@ pub(super) fn figures(plan: &Plan, outcome: &Outcome) -> String {
         }
     }
     lines.rows("Maelstrom would", &run.differences());
-    lines.row("results", &outcome.store.path().display().to_string());
-    lines.row("report", &outcome.store.report().display().to_string());
+    lines.verbatim("results", &outcome.store.path().display().to_string());
+    lines.verbatim("report", &outcome.store.report().display().to_string());
     let clients = Some(run.schedule.concurrency).filter(|clients| *clients != plan.cluster.concurrency);
     // It has one program for all nodes, and takes some names for those of clients.
     if !plan.has_layout() && !plan.cluster.nodes.iter().any(|node| node.starts_with('c')) {
-        lines.row("in Maelstrom", &command_line::for_maelstrom(plan, clients));
+        lines.verbatim("in Maelstrom", &command_line::for_maelstrom(plan, clients));
     }
     if outcome.diagnosis.evidence.is_some() {
-        lines.row("its options", &command_line::for_workbench(plan, run.seed));
+        lines.verbatim("its options", &command_line::for_workbench(plan, run.seed));
     } else if outcome.status != Status::Judged(Verdict::Valid) {
-        lines.row("reproduce", &command_line::for_workbench(plan, run.seed));
+        lines.verbatim("reproduce", &command_line::for_workbench(plan, run.seed));
         if test.simulate {
             lines.row("step debugger", "the same with `MAELSTROM_STEP=1` before it, from the last good step");
         }
@@ -136,7 +139,7 @@ fn verdict(outcome: &Outcome) -> String {
     }
 }
 
-/// `0.98 of 50 operations: ok 49, failed 0, indeterminate 1`.
+/// `98 % of 50 operations: ok 49, failed 0, indeterminate 1`.
 pub(super) fn availability(results: &Value, operations: usize) -> String {
     if operations == 0 {
         return "no operations".to_owned();
@@ -155,8 +158,7 @@ pub(super) fn availability(results: &Value, operations: usize) -> String {
         return format!("{}: {outcomes}, unfinished {unfinished}", count(operations, "operation"));
     }
 
-    let fraction = at(results, &["availability", "ok-fraction"]).map_or_else(String::new, Value::to_string);
-    format!("{fraction} of {}: {outcomes}", count(operations, "operation"))
+    format!("{} of {}: {outcomes}", format::percent(ok, operations), count(operations, "operation"))
 }
 
 pub(super) fn messages(results: &Value) -> String {
@@ -203,11 +205,27 @@ pub(super) fn printable(line: &str) -> String {
 pub(super) struct Lines(pub(super) String);
 
 impl Lines {
+    /// Adds sentences.
     pub(super) fn row(&mut self, label: &str, text: &str) {
+        let style = Style::of_stdout();
+        self.add(label, text.lines().map(|line| style.prose(&printable(line))));
+    }
+
+    /// Adds a command or a path, which readers copy.
+    pub(super) fn verbatim(&mut self, label: &str, text: &str) {
+        self.add(label, text.lines().map(printable));
+    }
+
+    /// Adds the words of a verdict in its colour, and what follows them.
+    pub(super) fn verdict(&mut self, label: &str, (verdict, words): (Verdict, &str), rest: &str) {
+        self.add(label, [Style::of_stdout().verdict(verdict, words) + &printable(rest)]);
+    }
+
+    fn add(&mut self, label: &str, lines: impl IntoIterator<Item = String>) {
         // Further lines have no label.
-        for (k, line) in text.lines().enumerate() {
+        for (k, line) in lines.into_iter().enumerate() {
             let label = if k == 0 { label } else { "" };
-            let row = format!("{label:<16} {}", printable(line));
+            let row = format!("{label:<16} {line}");
             writeln!(self.0, "{}", row.trim_end()).expect("strings take all");
         }
     }

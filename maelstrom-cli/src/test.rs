@@ -137,12 +137,13 @@ fn run_tests(
         let outcome = execute_with(&plan, diagnosing, found.take())?;
         let is_invalid = outcome.status == Status::Judged(Verdict::Invalid);
 
+        print!("{}", summary::figures(&plan, &outcome));
+
         let mut signal = None;
         if is_invalid && diagnosing.is_requested && !plan.test.simulate {
             signal = real_time::shrink(&plan, &outcome, diagnosing);
         }
-        summary::print_diagnosis(&plan, &outcome);
-        summary::print(&plan, &outcome);
+        summary::print_closing(&plan, &outcome);
 
         if let Some(signal) = signal {
             return Ok(Status::Interrupted(signal));

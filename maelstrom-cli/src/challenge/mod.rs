@@ -17,6 +17,7 @@ use self::{
 use crate::{
     Failure, Status,
     arguments::{Options, Plan, Test},
+    style::Style,
     summary,
     test::{self, BRIEF, Outcome},
 };
@@ -86,7 +87,6 @@ fn attempt(challenge: &Challenge, plans: &[Plan]) -> io::Result<(Vec<Assessment>
     let mut tests = challenge.tests().zip(plans);
     for ((_, label), plan) in tests.by_ref() {
         let outcome = test::execute(plan, BRIEF)?;
-        summary::print_diagnosis(plan, &outcome);
         println!("{}", summary::figures(plan, &outcome));
         let figures = Figures::of(&outcome.run);
         let record = Record {
@@ -122,7 +122,9 @@ fn print_criteria(assessments: &[Assessment]) {
             None => "",
         };
         let separator = if value.is_empty() || remark.is_empty() { "" } else { ": " };
-        println!("{}", format!("{status:<7} {label:<17} {value}{separator}{remark}").trim_end());
+        let status = format!("{status:<7}");
+        let status = verdict.map(|verdict| Style::of_stdout().verdict(verdict, &status)).unwrap_or(status);
+        println!("{}", format!("{status} {label:<17} {value}{separator}{remark}").trim_end());
     }
 }
 
@@ -140,6 +142,7 @@ fn test_with(options: &str, arguments: &Arguments) -> Test {
 fn assess_correctness(label: &str, outcome: &Outcome) -> Assessment {
     let explanation = outcome.run.explanations().into_iter().next().unwrap_or_default();
     let explanation = summary::printable(explanation.lines().next().unwrap_or_default());
+    let explanation = Style::of_stdout().prose(&explanation);
     let (verdict, remark) = match outcome.status {
         Status::Interrupted(_) => (Verdict::Unknown, "its test was interrupted".to_owned()),
         Status::Judged(verdict) => (verdict, explanation),

@@ -3,22 +3,24 @@
 use std::{fs, io, path::Path};
 
 use maelstrom_workbench::{
-    Value,
+    Run, Value,
     checker::{self, Verdict},
     judge,
     process::WITHOUT_LOAD,
     results::{PrettyJson, verdict_members},
     rule,
+    run_report::{ReportData, ReportPage, RunInfo},
     workload::{self, TxnOptions},
 };
 
+use super::{announce, report_file, say};
 use crate::{
     arguments::ArgErrors,
     stored::{Stored, Unfinished},
 };
 
 /// Prints the checker's result, and whether the verdict has changed.
-pub(super) fn check(stored: &Stored) -> Result<Verdict, String> {
+pub(super) fn check(stored: &Stored, report: Option<&Path>) -> Result<Verdict, String> {
     let folder = stored.folder.display();
     if stored.unfinished == Some(Unfinished::Running) {
         return Err(format!("{folder}: the run is still running, and will be checked at its end"));
@@ -37,19 +39,21 @@ pub(super) fn check(stored: &Stored) -> Result<Verdict, String> {
         run.warnings.retain(|stored| *stored != warning);
     }
 
+    let headline = run.check_results.iter().find_map(|(_, result)| result.evidence().headline.as_deref());
+    announce(run.verdict(), headline);
     stored.cut_off().iter().for_each(|warning| eprintln!("warning: {warning}"));
     for (_, check_result) in run.check_results.iter().take(1) {
         println!("{}", PrettyJson(&Value::Object(check_result.result().clone())));
     }
     for (_, check_result) in &run.check_results {
-        check_result.warnings().iter().for_each(|warning| eprintln!("warning: {warning}"));
+        check_result.warnings().iter().for_each(|warning| say(format_args!("warning: {warning}")));
     }
     if run.problems.is_empty() {
         for divergence in rule::divergences(&run.check_results) {
-            eprintln!("{divergence}");
+            say(divergence);
         }
     }
-    run.explanations().iter().for_each(|explanation| eprintln!("{explanation}"));
+    run.explanations().iter().for_each(say);
     let mut results = stored.results.clone();
     if let Value::Object(members) = &mut results {
         // The history and the journal stay as they are, and so does their version.
@@ -70,7 +74,24 @@ pub(super) fn check(stored: &Stored) -> Result<Verdict, String> {
     } else {
         println!("{verdict} now; it was {before}");
     }
+
+    if let Some(report) = report {
+        report_file::write(report, page(stored, &run)?)?;
+    }
     Ok(verdict)
+}
+
+/// Returns the report of a run that was checked again. It has messages, but not what only reruns record.
+fn page(stored: &Stored, run: &Run) -> Result<ReportPage, String> {
+    let info = RunInfo {
+        is_simulated: stored.option("simulate") == Some(&true.into()),
+        options: stored.results.get("options").cloned().unwrap_or_default(),
+        ..RunInfo::new(&stored.workload())
+    };
+
+    let Some(journal) = stored.journal()? else { return Ok(ReportPage::new(run, info)) };
+    let data = ReportData::read(run, info, journal).map_err(|error| stored.in_journal(&error))?;
+    Ok(ReportPage::of(run, data))
 }
 
 /// Returns the options by which the run was checked. Those that results of older versions lack have their defaults.

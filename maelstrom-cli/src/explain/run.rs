@@ -26,7 +26,11 @@ const MAX_TYPES: usize = 6;
 pub(super) fn describe(stored: &Stored) -> Result<String, String> {
     let (results, history) = (&stored.results, &stored.run.history);
     let mut lines = Lines::default();
-    lines.row(&stored.workload(), &heading(stored));
+    lines.verdict(
+        &stored.workload(),
+        (stored.verdict(), &stored.verdict().to_string()),
+        &circumstances(stored),
+    );
     let unfinished = match stored.unfinished {
         Some(Unfinished::Running) => "the run is still running; these are its figures so far",
         Some(Unfinished::Aborted) => "the run was aborted; `check` judges its history so far",
@@ -41,7 +45,7 @@ pub(super) fn describe(stored: &Stored) -> Result<String, String> {
         let run = &shrunk.run;
         let text = shrink::describe(reduction, &run.schedule, &run.history, &shrunk.reasons());
         lines.row("shrunk", &text);
-        lines.row("its files", &shrunk.folder.display().to_string());
+        lines.verbatim("its files", &shrunk.folder.display().to_string());
         lines.rows("whole run", &stored.run.possible_causes);
     } else {
         lines.row("because", &reasons.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n"));
@@ -68,16 +72,16 @@ pub(super) fn describe(stored: &Stored) -> Result<String, String> {
     lines.rows("single messages", MessageEvent::summary(history, u64::MAX).as_slice());
     lines.rows("warnings", &stored.warnings());
     lines.rows("Maelstrom would", &stored.texts("maelstrom-would"));
-    lines.row("results", &stored.folder.display().to_string());
+    lines.verbatim("results", &stored.folder.display().to_string());
     Ok(lines.0)
 }
 
-/// `valid (5 nodes, simulated, seed 3)`.
-fn heading(stored: &Stored) -> String {
+/// ` (5 nodes, simulated, seed 3)`.
+fn circumstances(stored: &Stored) -> String {
     let nodes = count(stored.run.schedule.nodes.len(), "node");
     let host = if stored.option("simulate") == Some(&true.into()) { "simulated" } else { "processes" };
     let seed = stored.results.get("seed").unwrap_or(&Value::Null);
-    format!("{} ({nodes}, {host}, seed {seed})", stored.verdict())
+    format!(" ({nodes}, {host}, seed {seed})")
 }
 
 /// Returns the latencies of successful operations, by function.

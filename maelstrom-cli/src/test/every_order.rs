@@ -19,6 +19,7 @@ use crate::{
     Failure, Status,
     arguments::{Test, command_line, warnings},
     output,
+    style::Style,
 };
 
 /// Options that are about time, faults or many runs. A trace has none of these.
@@ -121,7 +122,10 @@ pub(super) fn run(test: &Test, traces: Traces<'_>) -> Result<Status, Failure> {
             result
         }
     };
-    println!("{result}");
+    // Its first line is the verdict.
+    let (style, text) = (Style::of_stdout(), result.to_string());
+    let (verdict, details) = text.split_at(text.find('\n').unwrap_or(text.len()));
+    println!("{}{}", style.verdict(result.verdict(), &style.prose(verdict)), style.prose(details));
 
     // The nodes of a replay share this program's stderr, so a closed pipe may be why they have failed.
     if is_replay && result.failure.is_some() {

@@ -76,6 +76,10 @@ impl Watcher {
 }
 
 impl RunObserver for Watcher {
+    fn makes_report(&self) -> bool {
+        self.recorder.makes_report()
+    }
+
     fn history_begins(&self, time: Duration) {
         self.recorder.history_begins(time);
     }

@@ -25,3 +25,4 @@ mod roles;
 mod searching;
 mod serve;
 mod stored_runs;
+mod terminal;

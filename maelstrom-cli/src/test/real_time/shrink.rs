@@ -58,7 +58,7 @@ pub(in crate::test) fn shrink(plan: &Plan, outcome: &Outcome, diagnosing: Diagno
 
         lines.row("shrunk", &shrunk.to_string());
         match stored {
-            Ok(command) => lines.row("reproduce it", &command),
+            Ok(command) => lines.verbatim("reproduce it", &command),
             Err(error) => eprintln!("the shrunk run can't be stored ({error})"),
         }
         lines.row("", "(a run in real time is not exactly reproducible: `--test-count 5` tries it again)");
@@ -66,7 +66,7 @@ pub(in crate::test) fn shrink(plan: &Plan, outcome: &Outcome, diagnosing: Diagno
         lines.row("shrunk", &format!("no smaller run failed in the same way, of {}", count(runs, "run")));
     }
     lines.row("", &format!("(shrinking {ending})"));
-    println!("{}", lines.0);
+    print!("{}", lines.0);
 
     supervisor.signal()
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use maelstrom_workbench::{checker::Verdict, quantile};
 
 use super::record::Record;
-use crate::test::reruns;
+use crate::{style::Style, test::reruns};
 
 pub(super) const MAX_FAILURES: usize = 20;
 /// Width of the longest bar of the chart, in characters.
@@ -145,5 +145,7 @@ fn failure(record: &Record, label: &str) -> String {
         None => (why, String::new()),
     };
     let Record { seed, again, .. } = record;
-    format!("\nseed {seed} is {}: {}{stored}\n  {label}: {again}", record.verdict(), printable(why))
+    let style = Style::of_stdout();
+    let verdict = style.verdict(record.verdict(), &record.verdict().to_string());
+    format!("\nseed {seed} is {verdict}: {}{stored}\n  {label}: {again}", style.prose(&printable(why)))
 }

@@ -1,0 +1,116 @@
+//! Colours and emphasis in a terminal. Texts mark code with backticks, which readers are not shown.
+
+use std::{
+    env,
+    io::{self, IsTerminal},
+};
+
+use maelstrom_workbench::checker::Verdict;
+
+const BOLD: &str = "1";
+const RED: &str = "1;31";
+const GREEN: &str = "1;32";
+const YELLOW: &str = "1;33";
+
+/// How texts are written to one stream.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Style {
+    has_colours: bool,
+}
+
+impl Style {
+    pub(crate) fn of_stdout() -> Self {
+        Self::of(io::stdout().is_terminal())
+    }
+
+    pub(crate) fn of_stderr() -> Self {
+        Self::of(io::stderr().is_terminal())
+    }
+
+    fn of(is_terminal: bool) -> Self {
+        let value = |name| env::var_os(name).filter(|value| !value.is_empty());
+        let is_capable = is_terminal && value("TERM").is_none_or(|name| name != "dumb");
+        let is_forced = value("CLICOLOR_FORCE").is_some_and(|value| value != "0");
+
+        Self { has_colours: value("NO_COLOR").is_none() && (is_capable || is_forced) }
+    }
+
+    /// Returns a text in the colour of a verdict.
+    pub(crate) fn verdict(self, verdict: Verdict, text: &str) -> String {
+        let colour = match verdict {
+            Verdict::Valid => GREEN,
+            Verdict::Invalid => RED,
+            Verdict::Unknown => YELLOW,
+        };
+        self.paint(colour, text)
+    }
+
+    /// Returns sentences with their code in bold, or as plain words.
+    pub(crate) fn prose(self, text: &str) -> String {
+        text.split_inclusive('\n').map(|line| self.line(line)).collect()
+    }
+
+    fn line(self, mut rest: &str) -> String {
+        let mut line = String::new();
+
+        while let Some(start) = rest.find(['`', '"']) {
+            line.push_str(&rest[..start]);
+            let (mark, after) = rest[start..].split_at(1);
+
+            rest = match closing(mark, after) {
+                Some(end) if mark == "`" => {
+                    line.push_str(&self.paint(BOLD, &after[..end]));
+                    &after[end + 1..]
+                }
+                // A backtick in a JSON string is a node's data.
+                Some(end) => {
+                    line.extend([mark, &after[..=end]]);
+                    &after[end + 1..]
+                }
+                None => {
+                    line.push_str(mark);
+                    after
+                }
+            };
+        }
+        line + rest
+    }
+
+    fn paint(self, code: &str, text: &str) -> String {
+        if self.has_colours { format!("\x1b[{code}m{text}\x1b[0m") } else { text.to_owned() }
+    }
+}
+
+/// Returns the position of the mark that ends code or a string.
+fn closing(mark: &str, text: &str) -> Option<usize> {
+    if mark == "`" {
+        return text.find('`').filter(|end| *end > 0);
+    }
+
+    let mut is_escaped = false;
+    text.find(|letter| {
+        let is_end = letter == '"' && !is_escaped;
+        is_escaped = letter == '\\' && !is_escaped;
+        is_end
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn code_is_bold_or_plain() {
+        let text = r#"no `read {"key":1}` succeeded"#;
+
+        assert_eq!(Style { has_colours: false }.prose(text), r#"no read {"key":1} succeeded"#);
+        assert_eq!(Style { has_colours: true }.prose("a `b`"), "a \x1b[1mb\x1b[0m");
+    }
+
+    #[test]
+    fn backticks_of_nodes_are_kept() {
+        for text in [r#"sent "a \" `b`" to n1"#, "one ` here\nand one ` there", "empty ``", "\"open"] {
+            assert_eq!(Style { has_colours: false }.prose(text), text);
+        }
+    }
+}

@@ -11,4 +11,5 @@ mod raft_sizes;
 mod recorded_sessions;
 mod released;
 mod solutions;
+mod statuses;
 mod workload_orders;

@@ -95,6 +95,7 @@ pub(crate) fn tab_reaches_every_control_and_shows_the_focus(driver: &Driver) {
 
 pub(crate) fn drawings_zoom_and_pan(driver: &Driver) {
     let page = Page::open(driver, &fixtures::LOST_VALUE);
+    page.click("#set-up");
     let begun = Span { start: 5e6, end: 7e6 };
     let length = begun.length();
     let moved = |by: f64| Span { start: begun.start + by, end: begun.end + by };

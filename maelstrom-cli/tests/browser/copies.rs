@@ -16,7 +16,7 @@ const SCHEDULE: &str = r#"{"seed": 0, "nodes": ["n0", "n1"], "concurrency": 2, "
     {"time": 5000000000, "fault": "copy-message", "value": {"from": "n0", "to": "n1", "type": "gossip", "age": 0}}
 ]}"#;
 
-pub(crate) fn a_late_copy_has_an_arrow_and_a_mark(driver: &Driver) {
+pub(crate) fn a_late_copy_has_an_arrow_with_its_age(driver: &Driver) {
     let simulation = Simulation::<SendsOnce>::new(Broadcast).nodes(2).latency(Duration::from_millis(100));
     let run = simulation.journal().schedule(SCHEDULE.parse().unwrap()).run_seed(0);
     let data = ReportData::new(&run, RunInfo::new("broadcast"));
@@ -27,6 +27,5 @@ pub(crate) fn a_late_copy_has_an_arrow_and_a_mark(driver: &Driver) {
     page.settle();
 
     let labels: Vec<String> = page.labels().into_iter().map(|label| label.text).collect();
-    assert!(labels.contains(&"copy of gossip".to_owned()), "{labels:?}");
-    assert!(labels.iter().any(|label| label.starts_with("a copy")), "{labels:?}");
+    assert!(labels.contains(&"copy of gossip, 3.9 s late".to_owned()), "{labels:?}");
 }

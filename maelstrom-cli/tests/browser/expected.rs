@@ -85,7 +85,12 @@ pub(crate) fn operation(data: &ReportData, index: usize) -> &Operation {
     data.operations.iter().find(|operation| operation.index == index).unwrap()
 }
 
-/// Returns the name of the client that made an operation, as the diagram has it.
-pub(crate) fn client(data: &ReportData, operation: &Operation) -> String {
-    format!("client {}", operation.process % u64::try_from(data.concurrency).unwrap())
+/// Returns a sentence as the page shows it.
+pub(crate) fn shown(sentence: &str) -> String {
+    sentence.replace('`', "")
+}
+
+/// Returns the name of the client that made an operation, as explanations have it.
+pub(crate) fn client(operation: &Operation) -> String {
+    format!("process {}", operation.process)
 }

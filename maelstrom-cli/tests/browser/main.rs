@@ -12,6 +12,7 @@ mod expected;
 mod hostile;
 mod listing;
 mod page;
+mod pictures;
 mod reading;
 mod reports;
 mod selecting;
@@ -42,6 +43,13 @@ fn main() {
         reports::a_register_that_is_not_linearizable,
         reports::a_valid_run,
         reports::a_shrunk_run,
+        pictures::twenty_five_nodes_are_legible,
+        pictures::failures_are_legible,
+        pictures::the_legend_hides_types_and_unfolds_the_set_up,
+        pictures::a_set_up_that_fails_is_not_folded_away,
+        pictures::states_stand_side_by_side_with_their_differences,
+        pictures::a_history_alone_shows_its_longest_legal_order,
+        pictures::a_lost_update_is_a_cycle,
         controls::drawings_zoom_and_pan,
         controls::controls_do_the_same_by_mouse_and_by_keyboard,
         controls::tab_reaches_every_control_and_shows_the_focus,
@@ -50,7 +58,7 @@ fn main() {
         selecting::what_is_clicked_is_selected_with_its_messages,
         selecting::states_of_a_node_are_shown_step_by_step,
         selecting::a_search_finds_types_fields_nodes_and_logs,
-        copies::a_late_copy_has_an_arrow_and_a_mark,
+        copies::a_late_copy_has_an_arrow_with_its_age,
         hostile::replies_of_nodes_are_shown_as_text,
         hostile::stored_runs_are_shown_as_text,
         hostile::large_and_deeply_nested_values_are_shown,

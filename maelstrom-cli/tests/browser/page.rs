@@ -15,7 +15,8 @@ use crate::{
 /// What the scripts of tests use of the viewer's modules.
 const IMPORTS: &str = "
     const { by } = await import('viewer/dom.js');
-    const { colours, LEFT, RIGHT } = await import('viewer/plot.js');
+    const { colours } = await import('viewer/drawing.js');
+    const { LEFT, RIGHT } = await import('viewer/plot.js');
     const { report } = await import('viewer/report.js');
     const { selection, selectionOf } = await import('viewer/selection.js');
     const { time } = await import('viewer/time.js');";

@@ -32,7 +32,9 @@ const COLOURS: &str = "
     const drawn = colours();
     for (const name of ['text', 'dim', 'accent', 'lost'])
         for (const behind of [[drawn.back], [drawn.back, drawn.fault]]) add(name, drawn[name], behind, 4.5);
-    for (const name of ['ok', 'info', 'fail', 'service']) add(name, drawn[name], [drawn.back], 3);
+    const named = (prefix) => Object.keys(drawn).filter((name) => name.startsWith(prefix));
+    for (const name of ['ok', 'info', 'fail', ...named('hue-')]) add(name, drawn[name], [drawn.back], 3);
+    for (const name of named('tint-')) add(name, drawn.text, [drawn[name]], 4.5);
     return [...found.values()];";
 
 /// Returns the relative luminance as defined by WCAG (<https://www.w3.org/TR/WCAG22/#dfn-relative-luminance>).

@@ -50,12 +50,15 @@ pub(crate) fn a_cycle_of_transactions(driver: &Driver) {
     let edges = &page.data.cycle.as_ref().unwrap().edges;
     assert!(edges.len() > 1);
     page.go("");
-    let (labels, text) = (page.labels(), page.text_of("inspector"));
+    assert_eq!(page.get::<String>("selection.tab"), "anomaly");
+
+    let mut lines: Vec<String> = page.labels().into_iter().map(|label| label.text).collect();
+    // A text with a halo is there twice.
+    lines.dedup();
     for edge in edges {
-        let kind = edge.kind.clone();
         let count = edges.iter().filter(|other| other.kind == edge.kind).count();
-        assert_eq!(labels.iter().filter(|label| label.text == kind).count(), count, "{edge:?}");
-        assert!(text.contains(&edge.why), "{text} without {}", edge.why);
+        assert_eq!(lines.iter().filter(|line| line.starts_with(&format!("{}: ", edge.kind))).count(), count);
+        assert!(lines.join(" ").contains(&edge.why), "{lines:?} without {}", edge.why);
     }
 }
 
@@ -79,14 +82,17 @@ fn assert_shows_failure<'p>(driver: &'p Driver, data: &'p ReportData) -> Page<'p
     let steps: Vec<String> =
         page.get("[...document.querySelectorAll('.story .link')].map((it) => it.textContent)");
     assert!(!steps.is_empty());
-    assert_eq!(steps, data.story.iter().map(|step| step.text.clone()).collect::<Vec<_>>());
+    assert_eq!(steps, data.story.iter().map(|step| expected::shown(&step.text)).collect::<Vec<_>>());
+    page.open_tab("diagram");
     let (labels, span) = (page.labels(), page.span());
     let [left, width] = page.get("[LEFT, by('diagram').clientWidth]");
     let lane = |name: &str| {
         let label = labels.iter().find(|label| label.text == name && label.anchor == "end");
         label.unwrap_or_else(|| panic!("there is no lane for {name}")).y
     };
-    assert!(span.meets(data.story[0].time, data.story[0].time), "{span:?} without {:?}", data.story[0]);
+    // A value is lost long before a read misses it.
+    let crucial = if data.propagation.is_some() { data.story.first() } else { data.story.last() }.unwrap();
+    assert!(span.meets(crucial.time, crucial.time), "{span:?} without {crucial:?}");
     let mut marks = 0;
     for (step, number) in data.story.iter().zip(1..) {
         if step.target == StoryTarget::Run || !span.meets(step.time, step.time) {
@@ -109,7 +115,7 @@ fn assert_shows_failure<'p>(driver: &'p Driver, data: &'p ReportData) -> Page<'p
 fn lanes_of(data: &ReportData, step: &StoryStep) -> [String; 2] {
     match &step.target {
         StoryTarget::Operation(index) => {
-            let client = expected::client(data, expected::operation(data, *index));
+            let client = expected::client(expected::operation(data, *index));
             [client.clone(), client]
         }
         StoryTarget::Message(id) => {
@@ -124,6 +130,8 @@ fn lanes_of(data: &ReportData, step: &StoryStep) -> [String; 2] {
 /// Goes through all tabs: each has everything that the data have, can be read in light and dark, and fits on a phone.
 fn assert_shows_everything(page: &Page<'_>) {
     let data = page.data;
+    page.open_tab("diagram");
+    page.click("#set-up");
     page.click("#whole");
     let span = page.span();
     assert!(span.start <= us(*data.messages.sent.first().unwrap()).min(0.0) && span.end >= us(data.end));
@@ -134,6 +142,7 @@ fn assert_shows_everything(page: &Page<'_>) {
         page.open_tab(&tab);
         match &*tab {
             "diagram" => assert_eq!(page.marks(&tab), data.messages.len()),
+            "anomaly" => assert_eq!(page.marks(&tab), data.cycle.as_ref().unwrap().transactions.len()),
             "latency" => assert_eq!(page.marks(&tab), operations),
             "throughput" => assert_eq!(page.marks(&tab), data.charts.rate.len()),
             "propagation" => assert_eq!(page.marks(&tab), data.propagation.as_ref().unwrap().values.len()),
@@ -144,7 +153,7 @@ fn assert_shows_everything(page: &Page<'_>) {
                 let text = page.text_of("tab-results");
                 let all = data.explanations.iter().chain(&data.warnings).chain(&data.errors);
                 all.chain(data.faults.iter().map(|fault| &fault.what))
-                    .for_each(|it| assert!(text.contains(it), "{it}"));
+                    .for_each(|it| assert!(text.contains(&expected::shown(it)), "{it}"));
             }
             other => panic!("the tab {other} is not tested"),
         }

@@ -96,8 +96,7 @@ pub(crate) fn what_is_clicked_is_selected_with_its_messages(driver: &Driver) {
     let operation = data.operations.iter().filter(|operation| operation.f == "broadcast").nth(20).unwrap();
     let middle = us(operation.invoked + operation.completed.unwrap()) / 2.0;
     page.show(Span { start: middle - 2e3, end: middle + 2e3 });
-    let at =
-        (places.size[0] * 0.0 + (places.left - 10.0) / 2.0, places.y(&expected::client(data, operation)));
+    let at = (places.size[0] * 0.0 + (places.left - 10.0) / 2.0, places.y(&expected::client(operation)));
     page.act(Action::Click("#diagram", rounded(at)));
     assert_eq!(page.get::<usize>("selection.item.id"), operation.index);
     assert_eq!(highlighted(&page), expected::of_operation(data, operation.index).len());

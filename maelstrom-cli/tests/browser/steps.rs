@@ -88,7 +88,7 @@ pub(crate) fn a_cluster_is_driven_by_hand_back_and_on_another_path(driver: &Driv
     begin("read", "n0");
     wait_for_steps(2);
     assert_eq!(text("#verdict"), "✓ valid");
-    assert_eq!(text("#by-hand ul:last-of-type"), "2 steps, up to c0 → n1: read {\"key\":0}");
+    assert_eq!(text("#by-hand > ul"), "2 steps, up to client → n1: read");
     for (name, node) in [("steps.txt", "n1"), ("steps-2.txt", "n0")] {
         let saved = fs::read_to_string(sandbox.path().join(name)).unwrap();
         assert_eq!(

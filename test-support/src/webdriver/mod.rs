@@ -4,9 +4,11 @@
 
 mod harness;
 mod input;
+mod legibility;
 
 pub use harness::{BrowserTest, run};
 pub use input::{Action, Key};
+pub use legibility::{Painted, Screen, on_lane};
 
 use std::{
     env, fmt, fs,

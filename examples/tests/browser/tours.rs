@@ -1,10 +1,4 @@
-//! The guided tours in a real browser. Without one the test is ignored.
-
-#![allow(clippy::unwrap_used)]
-
-#[allow(dead_code, reason = "the tours show one of the bugs")]
-#[path = "nodes/raft_bugs.rs"]
-mod raft_bugs;
+//! The guided tours in the step debugger.
 
 use std::{
     env,
@@ -14,19 +8,21 @@ use std::{
 
 use examples::raft::Paper;
 use maelstrom::testing::{Value, json};
-use test_support::webdriver::{self, Action, Browser, Driver, Key};
+use test_support::webdriver::{Action, Browser, Driver, Key, Screen, on_lane};
 
 use crate::raft_bugs::{CountsReplicas, cluster_of_figure_8};
 
-const FIGURE_8: &str = include_str!("../tours/figure_8.txt");
-const COMMIT_RULE: &str = include_str!("../tours/commit_rule.txt");
+const FIGURE_8: &str = include_str!("../../tours/figure_8.txt");
+const COMMIT_RULE: &str = include_str!("../../tours/commit_rule.txt");
 
-fn main() {
+/// Serves a tour, if this process was started for that. Returns whether it was.
+pub(crate) fn serve_if_asked() -> bool {
     match env::var("TOUR_UNDER_TEST").as_deref() {
         Ok("figure_8") => _ = cluster_of_figure_8::<CountsReplicas>().in_order(FIGURE_8),
         Ok("commit_rule") => _ = cluster_of_figure_8::<Paper>().in_order(COMMIT_RULE),
-        _ => webdriver::run(&[("the_tours_end_as_their_texts_say", the_tours_end_as_their_texts_say)]),
+        _ => return false,
     }
+    true
 }
 
 /// A child process that serves a tour, until this is dropped.
@@ -91,8 +87,8 @@ fn click_steps(browser: &Browser<'_>, order: &str) {
             _ => (line, "deliver"),
         };
         let script = "const [subject, action] = arguments;
-            const item = [...document.querySelectorAll('#next-steps li')].find((it) => it.firstChild.data === subject);
-            [...item.querySelectorAll('a')].find((it) => it.textContent === action).click();";
+            const item = [...document.querySelectorAll('#next-steps li')].find((it) => it.dataset.subject === subject);
+            [...item.querySelectorAll('a')].find((it) => it.title === action).click();";
         browser.run(script, &json!([subject, action])).unwrap();
     }
     wait_for_steps(browser, order.lines().filter(|line| !line.starts_with('#')).count());
@@ -112,7 +108,7 @@ fn follow_tour(browser: &Browser<'_>) -> usize {
     steps
 }
 
-fn the_tours_end_as_their_texts_say(driver: &Driver) {
+pub(crate) fn the_tours_end_as_their_texts_say(driver: &Driver) {
     let browser = driver.open().unwrap();
     browser.resize(800, 600).unwrap();
     let (_opened, address) = open("figure_8");
@@ -133,4 +129,33 @@ fn the_tours_end_as_their_texts_say(driver: &Driver) {
     browser.go(&address).unwrap();
     assert_eq!((follow_tour(&browser), &*text_of(&browser, "#verdict")), (8, "✓ valid"));
     assert_eq!(browser.console().unwrap().len(), 0);
+}
+
+pub(crate) fn figure_8_shows_five_logs(driver: &Driver) {
+    let screen = Screen::new(driver);
+    let (_opened, address) = open("figure_8");
+    screen.browser.go(&address).unwrap();
+    screen.wait_until_drawn();
+    follow_tour(&screen.browser);
+    screen.wait_until_drawn();
+    screen.keep("figure-8");
+
+    // Each log has one entry, of this term.
+    let column = screen.texts("#state-table thead th").iter().position(|name| name == "log").unwrap() + 2;
+    let logs = screen.texts(&format!("#state-table tbody tr > :nth-child({column})"));
+    assert_eq!(logs, ["1", "1", "2", "2", "2"]);
+
+    let labels = screen.legible_labels();
+    assert!(on_lane(&labels, "n4").iter().any(|label| label.text == "leader, term 4"), "{labels:?}");
+
+    // What can happen next is listed by link, and the fields of messages are folded.
+    let links = screen.texts("#next-steps h3");
+    assert!(links.contains(&"n0 → n3".to_owned()) && links.ends_with(&["nodes".to_owned()]), "{links:?}");
+    assert_eq!(
+        screen.browser.value("document.getElementById('next-steps').innerText.includes('{')").unwrap(),
+        false
+    );
+    assert!(screen.texts("#next-steps pre").iter().any(|fields| fields.contains("last_log_term")));
+
+    screen.assert_legible_at_any_zoom();
 }

@@ -1,0 +1,21 @@
+//! Tours and reports of the examples in a real browser. Without one the tests are ignored.
+
+#![allow(clippy::unwrap_used)]
+
+#[allow(dead_code, reason = "the tours show one of the bugs")]
+#[path = "../nodes/raft_bugs.rs"]
+mod raft_bugs;
+mod reports;
+mod tours;
+
+use test_support::webdriver;
+
+fn main() {
+    if !tours::serve_if_asked() {
+        webdriver::run(&[
+            ("the_tours_end_as_their_texts_say", tours::the_tours_end_as_their_texts_say),
+            ("figure_8_shows_five_logs", tours::figure_8_shows_five_logs),
+            ("a_long_run_of_raft_shows_who_leads", reports::a_long_run_of_raft_shows_who_leads),
+        ]);
+    }
+}

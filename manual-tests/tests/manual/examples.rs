@@ -22,6 +22,20 @@ mod faults {
     page!("docs/guide/faults.md");
 }
 
+mod reports {
+    use maelstrom::testing::{TestNode, json};
+
+    page!("docs/guide/reports.md");
+
+    #[test]
+    fn the_status_follows_the_view() {
+        let mut node = TestNode::<Replica>::new("n1", ["n1", "n2"]);
+        node.send("n2", json!({"type": "promote", "view": 2}));
+
+        assert_eq!(node.state().role(), "primary, view 2");
+    }
+}
+
 mod determinism {
     page!("docs/guide/determinism.md");
 }

@@ -4,7 +4,6 @@ mod report_file;
 mod stored_run;
 
 use std::{
-    fmt::Display,
     io::{self, IsTerminal},
     path::{Path, PathBuf},
 };
@@ -27,7 +26,7 @@ use crate::{
     },
     deprecated,
     stored::{Stored, check_version, folder},
-    style::Style,
+    style::{Style, say},
     summary::printable,
 };
 
@@ -164,11 +163,6 @@ fn announce(verdict: Verdict, headline: Option<&str>) {
             headline.map(|text| format!(": {}", style.prose(&printable(text)))).unwrap_or_default();
         eprintln!("{}{headline}", style.verdict(verdict, &verdict.to_string()));
     }
-}
-
-/// Prints a sentence on stderr.
-fn say(sentence: impl Display) {
-    eprintln!("{}", Style::of_stderr().prose(&sentence.to_string()));
 }
 
 /// Replaces the options that are not given by those of the file's run, or else by the defaults of `test`.

@@ -42,7 +42,10 @@ use maelstrom_workbench::{
     workload,
 };
 
-use crate::arguments::{ArgErrors, mistyped, warnings};
+use crate::{
+    arguments::{ArgErrors, mistyped, warnings},
+    style::Style,
+};
 
 const SIGPIPE: u8 = 13;
 /// As in shells, the status of a program that it has ended.
@@ -196,7 +199,7 @@ fn print_errors(errors: &str) {
             (Some(head), Some(tail)) if head < tail => format!("{}…{}", &line[..head], &line[tail..]),
             _ => line.to_owned(),
         };
-        eprintln!("{}", printable(&line.replace('\t', "    ")));
+        eprintln!("{}", Style::of_stderr().quoting(&printable(&line.replace('\t', "    "))));
     }
 
     let more = errors.lines().skip(MAX_ERROR_LINES).count();

@@ -2,6 +2,7 @@
 
 use std::{
     env,
+    fmt::Display,
     io::{self, IsTerminal},
 };
 
@@ -50,6 +51,11 @@ impl Style {
         text.split_inclusive('\n').map(|line| self.line(line)).collect()
     }
 
+    /// Like [`prose`](Self::prose), for a text that quotes what was typed. Without emphasis, its backticks have to show where that ends.
+    pub(crate) fn quoting(self, text: &str) -> String {
+        if self.has_colours { self.prose(text) } else { text.to_owned() }
+    }
+
     fn line(self, mut rest: &str) -> String {
         let mut line = String::new();
 
@@ -79,6 +85,11 @@ impl Style {
     fn paint(self, code: &str, text: &str) -> String {
         if self.has_colours { format!("\x1b[{code}m{text}\x1b[0m") } else { text.to_owned() }
     }
+}
+
+/// Prints a sentence on stderr.
+pub(crate) fn say(sentence: impl Display) {
+    eprintln!("{}", Style::of_stderr().prose(&sentence.to_string()));
 }
 
 /// Returns the position of the mark that ends code or a string.

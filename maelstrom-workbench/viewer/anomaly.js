@@ -8,6 +8,9 @@ import { report } from "./report.js";
 
 /** @import { LegalOrder } from "./types.js" */
 
+/** The room above the picture, and that which stays visible below the misfit, in pixels. */
+const MISFIT_MARGIN = 50;
+
 /** @param {LegalOrder} order */
 function keyOf({ object, earlier, is_longest, unplaced }) {
   const order = is_longest ? "the longest legal order" : "the longest legal order that was found";
@@ -31,13 +34,16 @@ export function newAnomaly() {
   if (!order) return null;
 
   by("anomaly-key").append(...prose(keyOf(order)));
+  const picture = new OrderPicture(order);
+
   // The failure is at the right end. The frame has a width only once its tab is open.
   const frame = by("anomaly-frame");
   const observer = new ResizeObserver(() => {
     if (!frame.clientWidth) return;
     frame.scrollLeft = frame.scrollWidth;
+    by("tab-anomaly").scrollTop = picture.misfit.y + 2 * MISFIT_MARGIN - by("tab-anomaly").clientHeight;
     observer.disconnect();
   });
   observer.observe(frame);
-  return new OrderPicture(order);
+  return picture;
 }

@@ -2,7 +2,7 @@
 
 import { by, heading, list, make, prose, section } from "./dom.js";
 import { colours } from "./drawing.js";
-import { clock, cut, duration, interval, plural } from "./format.js";
+import { clock, cut, duration, interval, plain, plural } from "./format.js";
 import { messages } from "./messages.js";
 import { clientOf, describeAt, endOf, nodeOf, operationAt, report } from "./report.js";
 import { link, propagationOf, selection, selectionOf } from "./selection.js";
@@ -47,7 +47,8 @@ function overview() {
   });
   const suspects = (report.linearization_failure?.suspects ?? []).flatMap(({ index, failed }) => {
     const operation = operationAt(index);
-    if (!operation) return [];
+    const isStep = report.story.some(({ target }) => target.kind === "operation" && target.id === index);
+    if (!operation || isStep) return [];
     const open = link(describeAt(operation), { kind: "operation", id: operation.index });
     return [make("span", {}, open, failed ? " (failed, but took effect?)" : "")];
   });
@@ -60,7 +61,7 @@ function overview() {
     ...(first && !isPictured ? [make("p", { id: "why" }, ...prose(first))] : []),
     ...(by("for-anomaly").hidden || selection.tab === "anomaly" ? [] : [linkToAnomaly()]),
     ...(steps.length ? [heading("What led to it"), make("ol", { className: "story" }, ...steps)] : []),
-    ...(suspects.length > 1 ? section("Any one of these may be wrong instead", suspects) : []),
+    ...section("These may be wrong instead", suspects),
     ...turningPoint(),
     ...section("Circumstances", others.filter(isNoStep)),
     ...section("Errors", report.errors),
@@ -152,7 +153,7 @@ function operationDetails(index) {
   const added = report.propagation?.values.find((it) => it.operation === index);
   const own = messages.where((k) => messages.all.operation[k] === index);
   const stopped = own.filter((k) => messages.isStopped(k)).length;
-  const content = [value === "null" ? "" : value, result == null ? "" : `→ ${result}`, error ?? ""];
+  const content = [value === "null" ? "" : value, result == null ? "" : `→ ${result}`, plain(error ?? "")];
   return [
     heading(report.file ? f : `${f} at ${nodeOf(operation)}`),
     make("p", {}, `${clientOf(operation)}, ${clock(invoked)}, ${took}`),

@@ -14,7 +14,10 @@ import { fillCircle, strokeCross, strokeLine } from "./shapes.js";
 const MARGIN = 96;
 const GAP = 14;
 const ROW = 44;
+const NARROW_ROW = 33;
 const BAR = 16;
+/** The number of rows from which they are narrow. */
+const MIN_NARROW = 12;
 /** The height of the middle of the row of states. */
 const STATES_Y = 24;
 
@@ -33,9 +36,11 @@ export class OrderPicture extends Drawing {
     this.processes = [...new Set(intervals.map(({ process }) => process))];
     this.processes.sort((a, b) => a.localeCompare(b, "en", { numeric: true }));
 
+    const row = this.processes.length < MIN_NARROW ? ROW : NARROW_ROW;
+
     /** @type {Bar[]} Those of the order come first, and the misfit last. */
     this.bars = intervals.map((interval) => {
-      const y = STATES_Y + (this.processes.indexOf(interval.process) + 1) * ROW + 8;
+      const y = STATES_Y + (this.processes.indexOf(interval.process) + 1) * row + 8;
       return { interval, label: cut(plain(interval.label), 60), y, left: 0, right: 0 };
     });
     this.misfit = this.bars[this.bars.length - 1];
@@ -44,7 +49,7 @@ export class OrderPicture extends Drawing {
     this.end = this.layOut();
     this.canvas.parentElement?.addEventListener("scroll", () => this.later());
     this.canvas.style.width = `${this.end + 10}px`;
-    this.canvas.style.height = `${STATES_Y + (this.processes.length + 1) * ROW}px`;
+    this.canvas.style.height = `${STATES_Y + (this.processes.length + 1) * row}px`;
   }
 
   /** Gives each event a place after the one before it, with room for the labels. Returns the right edge. */
@@ -96,7 +101,7 @@ export class OrderPicture extends Drawing {
     labels.taken.push({ left: 0, right: nameEnd + 6, top: 0, bottom: this.height });
 
     this.drawStates(nameEnd + 10);
-    for (const bar of [...this.bars].reverse()) this.drawBar(bar);
+    for (const bar of [...this.bars].reverse()) this.drawBar(bar, nameEnd + 10);
     this.drawOrder();
     c.fillStyle = colours.back;
     c.fillRect(0, 0, nameEnd + 6, this.height);
@@ -119,8 +124,11 @@ export class OrderPicture extends Drawing {
     });
   }
 
-  /** @param {Bar} bar */
-  drawBar(bar) {
+  /**
+   * @param {Bar} bar
+   * @param {number} visibleLeft where the visible part begins
+   */
+  drawBar(bar, visibleLeft) {
     const { context: c, colours } = this;
     const { interval, label, left, right, y } = bar;
     const isMisfit = bar === this.misfit;
@@ -131,7 +139,8 @@ export class OrderPicture extends Drawing {
     c.fillRect(left, y - BAR / 2, right - left, BAR);
     c.globalAlpha = 1;
 
-    this.labels.write(label, [[left, y - BAR / 2 - 4]], isMisfit ? { colour: "lost", isBold: true } : {});
+    const x = Math.max(left, Math.min(visibleLeft, right - this.labels.widthOf(label)));
+    this.labels.write(label, [[x, y - BAR / 2 - 4]], isMisfit ? { colour: "lost", isBold: true } : {});
   }
 
   /** Connects the moments at which the operations take effect, and shows that the misfit can't follow. */

@@ -1,7 +1,7 @@
 // The report's data, and lookups in its operations.
 
 import { by } from "./dom.js";
-import { axis } from "./format.js";
+import { axis, plain } from "./format.js";
 
 /** @import { Operation, Report } from "./types.js" */
 
@@ -61,9 +61,8 @@ export const isDown = (name, at) =>
 export function describe({ f, value, outcome, result, error }) {
   if (f === "crash") return "the client is replaced";
   const asked = value === "null" ? f : `${f} ${value}`;
-  const got = { ok: result ?? "ok", fail: `failed: ${error ?? ""}`, info: error ? `unknown: ${error}` : "no reply" }[
-    outcome
-  ];
+  const why = error ? `: ${plain(error)}` : "";
+  const got = { ok: result ?? "ok", fail: `failed${why}`, info: error ? `unknown${why}` : "no reply" }[outcome];
   return `${asked} → ${got}`;
 }
 

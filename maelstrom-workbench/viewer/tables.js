@@ -37,7 +37,7 @@ function operationRows() {
     nodeOf(operation),
     operation.value === "null" ? "" : cut(operation.value, 100),
     operation.outcome,
-    cut(operation.result ?? operation.error ?? "", 100),
+    cut(operation.result ?? plain(operation.error ?? ""), 100),
   ]);
 }
 

@@ -6,6 +6,8 @@ use std::{
     sync::{Mutex, MutexGuard, PoisonError},
 };
 
+use crate::style::Style;
+
 /// A sweep has some for each row of its table.
 const MAX_WARNINGS: usize = 8;
 
@@ -22,7 +24,7 @@ pub(crate) fn add(text: String) {
     let texts = &mut lock().texts;
 
     if texts.len() < MAX_WARNINGS && !texts.contains(&text) {
-        eprintln!("warning: {text}");
+        eprintln!("warning: {}", Style::of_stderr().quoting(&text));
         texts.push(text);
     }
 }

@@ -13,10 +13,11 @@ use maelstrom_workbench::{
     workload::{self, TxnOptions},
 };
 
-use super::{announce, report_file, say};
+use super::{announce, report_file};
 use crate::{
     arguments::ArgErrors,
     stored::{Stored, Unfinished},
+    style::say,
 };
 
 /// Prints the checker's result, and whether the verdict has changed.

@@ -15,7 +15,7 @@ use super::{
     reruns::{self, Transcribed},
     run_tests,
 };
-use crate::{Failure, Status, arguments::Test};
+use crate::{Failure, Status, arguments::Test, style::say};
 
 /// The options of `test` for a search.
 #[derive(Debug, Args)]
@@ -63,7 +63,7 @@ pub(super) fn run(test: &Test, runs: u64, options: &SearchOptions) -> Result<Sta
     let transcribed = Transcribed { run: found.run.clone(), transcript, options: found.options };
 
     if found.run.verdict() == Verdict::Valid {
-        found.run.all_warnings().iter().for_each(|warning| eprintln!("warning: {warning}"));
+        found.run.all_warnings().iter().for_each(|warning| say(format_args!("warning: {warning}")));
         reruns::spot_check(&transcribed.first_run(&plan), found.runs);
         println!("no failure in {} runs", found.runs);
         coverage.to_string().lines().for_each(|line| println!("  {line}"));
@@ -71,7 +71,7 @@ pub(super) fn run(test: &Test, runs: u64, options: &SearchOptions) -> Result<Sta
     }
 
     if found.run.verdict() == Verdict::Unknown {
-        found.run.warnings.iter().for_each(|warning| eprintln!("warning: {warning}"));
+        found.run.warnings.iter().for_each(|warning| say(format_args!("warning: {warning}")));
         println!("run {} of the search is undecided:\n", found.runs);
     } else {
         println!("run {} of the search fails:\n", found.runs);

@@ -139,6 +139,7 @@ fn operation(data: &ReportData, index: usize) -> Option<StoryStep> {
         }
         (None, Some(result), "ok") => format!(" → {}", text::cut(result, MAX_VALUE)),
         (None, None, "ok") => " → ok".to_owned(),
+        (None, _, "fail") if operation.error.is_none() => " failed".to_owned(),
         (None, _, "fail") => format!(" failed: {}", operation.error.as_deref().unwrap_or_default()),
         (None, ..) => format!(": {}", operation.error.as_deref().unwrap_or("no reply")),
     };

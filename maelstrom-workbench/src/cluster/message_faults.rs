@@ -1,12 +1,13 @@
 //! Faults of single messages. The history has them when they hit, with the message that they have hit.
 
-use std::time::Duration;
+use std::{collections::BTreeSet, time::Duration};
 
 use super::{Action, Cluster};
 use crate::{
     journal::{EventKind, message_kind},
-    nemesis::{Fate, Fault, MessageFault},
+    nemesis::{Fate, Fault, MessageEvent, MessageFault},
     network::Address,
+    schedule::Scheduled,
 };
 
 /// How long a fault waits for its message. One that comes later is not the one that was meant.
@@ -79,6 +80,25 @@ impl Cluster<'_> {
         let hit = hit?;
         self.record_hit(hit, self.network.next_id);
         Some(hit.fate)
+    }
+
+    /// Returns a warning if a schedule aims at a link and a kind of which it has hit no message, as with a misspelt kind.
+    pub(crate) fn missed_message_faults(&self) -> Option<String> {
+        let target = |fault: &MessageFault| (fault.kind, fault.from, fault.to);
+        let scheduled = self.options.schedule.as_ref()?.steps.iter().filter_map(|step| match &step.action {
+            Scheduled::Fault(fault) => fault.message_fault(),
+            Scheduled::Op { .. } => None,
+        });
+
+        let mut missed: BTreeSet<_> = scheduled.map(|fault| target(&fault)).collect();
+        for event in MessageEvent::of(&self.run.history) {
+            missed.remove(&target(&event.fault));
+        }
+
+        let (kind, from, to) = missed.first()?;
+        Some(format!(
+            "a fault of the schedule found no `{kind}` from {from} to {to}; check its `type` and its time"
+        ))
     }
 
     fn record_hit(&mut self, fault: MessageFault, id: u64) {

@@ -34,7 +34,10 @@ impl Run {
         cluster.report_unreadable(!is_valid || !cluster.problems().is_empty());
 
         let possible_causes = possible_causes(&cluster, &check_results);
-        let warnings = cluster.warnings();
+        let mut warnings = cluster.warnings();
+        if is_valid {
+            warnings.extend(cluster.missed_message_faults());
+        }
         let maelstrom_would = cluster.maelstrom_would.into_iter().collect();
         Self { check_results, possible_causes, maelstrom_would, warnings, ..cluster.run }
     }

@@ -225,3 +225,24 @@ fn random_latencies_shrink_like_reordering() {
     assert_eq!(operations(&shrunk), 2, "{shrunk}");
     assert!(fates.len() <= 2, "{shrunk}");
 }
+
+#[test]
+fn a_fault_that_finds_no_message_is_warned_about() {
+    let run_dropping = |kind: &str| {
+        let schedule = format!(
+            r#"{{"seed": 0, "nodes": ["n0", "n1"], "concurrency": 2, "steps": [
+                {{"time": 900000000, "fault": "drop-message", "value": {{"from": "n0", "to": "n1", "type": "{kind}"}}}},
+                {{"time": 1000000000, "worker": 0, "f": "broadcast", "value": 0}}
+            ]}}"#
+        );
+        let run =
+            Simulation::<SendsOnce>::new(Broadcast).nodes(2).schedule(schedule.parse().unwrap()).run_seed(0);
+        (
+            run.verdict(),
+            run.warnings.iter().any(|text| text.contains(&format!("found no `{kind}` from n0 to n1"))),
+        )
+    };
+
+    assert_eq!(run_dropping("gossip"), (Verdict::Invalid, false));
+    assert_eq!(run_dropping("Gossip"), (Verdict::Valid, true));
+}

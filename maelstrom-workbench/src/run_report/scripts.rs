@@ -87,7 +87,7 @@ impl Module {
 
     fn data_url(&self) -> String {
         // Nothing can be relative to a `data:` URL, so imports use the names of the import map.
-        let source = self.source.replace(" from \"./", " from \"viewer/");
+        let source = without_comments(self.source).replace(" from \"./", " from \"viewer/");
 
         // Stack traces show this name instead of the URL.
         let source = format!("{source}//# sourceURL=viewer/{}\n", self.name);
@@ -96,11 +96,37 @@ impl Module {
     }
 }
 
+/// Removes indentation and lines of comments, which are half of a module. Lines keep their numbers, for stack traces.
+fn without_comments(source: &str) -> String {
+    let mut code = String::new();
+    let mut is_in_comment = false;
+
+    for line in source.lines().map(str::trim_start) {
+        // A comment with a type may be followed by code.
+        let is_whole_comment =
+            line.starts_with("/**") && line.find("*/").is_some_and(|end| end + 2 == line.len());
+        is_in_comment |= line == "/**";
+
+        if !(is_in_comment || is_whole_comment || line.starts_with("//")) {
+            code.push_str(line);
+        }
+        is_in_comment &= !line.ends_with("*/");
+        code.push('\n');
+    }
+    code
+}
+
 #[cfg(test)]
 mod tests {
     use std::{fs, path::Path};
 
-    use super::elements;
+    use super::{elements, without_comments};
+
+    #[test]
+    fn only_lines_without_code_are_left_out() {
+        let source = "// a\n/**\n * b\n */\n  /** c */\n  /** @type {D} */ (d).e(/** f */);\n";
+        assert_eq!(without_comments(source), "\n\n\n\n\n/** @type {D} */ (d).e(/** f */);\n");
+    }
 
     #[test]
     fn every_script_of_the_viewer_is_in_a_page() {

@@ -12,6 +12,7 @@ use maelstrom_workbench::{
 use crate::{
     Failure, Status,
     arguments::{ArgErrors, program},
+    style::Style,
 };
 
 /// Arguments of `conformance`.
@@ -53,7 +54,7 @@ pub(super) fn run(arguments: &Arguments) -> Result<Status, Failure> {
     // Untried behaviours are summarised at the end, as most have the same reason.
     let print = |finding: &Finding| {
         if finding.grade != Grade::Untried {
-            println!("{finding}");
+            println!("{}", Style::of_stdout().prose(&finding.to_string()));
         }
     };
     program::find(&arguments.bin)?;

@@ -199,7 +199,7 @@ fn print_errors(errors: &str) {
             (Some(head), Some(tail)) if head < tail => format!("{}…{}", &line[..head], &line[tail..]),
             _ => line.to_owned(),
         };
-        eprintln!("{}", Style::of_stderr().quoting(&printable(&line.replace('\t', "    "))));
+        eprintln!("{}", Style::of_stderr().error(&printable(&line.replace('\t', "    "))));
     }
 
     let more = errors.lines().skip(MAX_ERROR_LINES).count();

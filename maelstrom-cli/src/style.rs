@@ -16,6 +16,7 @@ const YELLOW: &str = "1;33";
 /// How texts are written to one stream.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Style {
+    is_terminal: bool,
     has_colours: bool,
 }
 
@@ -33,7 +34,7 @@ impl Style {
         let is_capable = is_terminal && value("TERM").is_none_or(|name| name != "dumb");
         let is_forced = value("CLICOLOR_FORCE").is_some_and(|value| value != "0");
 
-        Self { has_colours: value("NO_COLOR").is_none() && (is_capable || is_forced) }
+        Self { is_terminal, has_colours: value("NO_COLOR").is_none() && (is_capable || is_forced) }
     }
 
     /// Returns a text in the colour of a verdict.
@@ -46,14 +47,14 @@ impl Style {
         self.paint(colour, text)
     }
 
-    /// Returns sentences with their code in bold, or as plain words.
+    /// Returns sentences with their code in bold, or else in quotes.
     pub(crate) fn prose(self, text: &str) -> String {
         text.split_inclusive('\n').map(|line| self.line(line)).collect()
     }
 
-    /// Like [`prose`](Self::prose), for a text that quotes what was typed. Without emphasis, its backticks have to show where that ends.
-    pub(crate) fn quoting(self, text: &str) -> String {
-        if self.has_colours { self.prose(text) } else { text.to_owned() }
+    /// Like [`prose`](Self::prose), for an error about the command line or a file. Scripts get it as it is.
+    pub(crate) fn error(self, text: &str) -> String {
+        if self.is_terminal { self.prose(text) } else { text.to_owned() }
     }
 
     fn line(self, mut rest: &str) -> String {
@@ -65,7 +66,7 @@ impl Style {
 
             rest = match closing(mark, after) {
                 Some(end) if mark == "`" => {
-                    line.push_str(&self.paint(BOLD, &after[..end]));
+                    line.push_str(&self.code(&after[..end]));
                     &after[end + 1..]
                 }
                 // A backtick in a JSON string is a node's data.
@@ -82,8 +83,12 @@ impl Style {
         line + rest
     }
 
-    fn paint(self, code: &str, text: &str) -> String {
-        if self.has_colours { format!("\x1b[{code}m{text}\x1b[0m") } else { text.to_owned() }
+    fn code(self, text: &str) -> String {
+        if self.has_colours { self.paint(BOLD, text) } else { format!("'{text}'") }
+    }
+
+    fn paint(self, attributes: &str, text: &str) -> String {
+        if self.has_colours { format!("\x1b[{attributes}m{text}\x1b[0m") } else { text.to_owned() }
     }
 }
 
@@ -110,18 +115,20 @@ fn closing(mark: &str, text: &str) -> Option<usize> {
 mod tests {
     use super::*;
 
+    const PLAIN: Style = Style { is_terminal: true, has_colours: false };
+
     #[test]
-    fn code_is_bold_or_plain() {
+    fn code_is_bold_or_quoted() {
         let text = r#"no `read {"key":1}` succeeded"#;
 
-        assert_eq!(Style { has_colours: false }.prose(text), r#"no read {"key":1} succeeded"#);
-        assert_eq!(Style { has_colours: true }.prose("a `b`"), "a \x1b[1mb\x1b[0m");
+        assert_eq!(PLAIN.prose(text), r#"no 'read {"key":1}' succeeded"#);
+        assert_eq!(Style { has_colours: true, ..PLAIN }.prose("a `b`"), "a \x1b[1mb\x1b[0m");
     }
 
     #[test]
     fn backticks_of_nodes_are_kept() {
         for text in [r#"sent "a \" `b`" to n1"#, "one ` here\nand one ` there", "empty ``", "\"open"] {
-            assert_eq!(Style { has_colours: false }.prose(text), text);
+            assert_eq!(PLAIN.prose(text), text);
         }
     }
 }

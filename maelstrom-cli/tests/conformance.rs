@@ -268,7 +268,7 @@ fn the_command_prints_a_line_for_each_behaviour() {
     let output = command(&["--bin", "NODE", "--", "--node", ""]);
     assert_eq!(output.status.code(), Some(0));
     let text = String::from_utf8(output.stdout).unwrap();
-    assert!(text.starts_with("ok    handshake        answers `init` with `init_ok`\n"), "{text}");
+    assert!(text.starts_with("ok    handshake        answers 'init' with 'init_ok'\n"), "{text}");
     assert!(text.contains(" ok, 0 FAIL, 0 note\n"), "{text}");
 
     let output = command(&["--bin", "NODE", "--timeout", "2", "-w", "none", "--", "--node", "ignores init"]);

@@ -68,13 +68,18 @@ impl fmt::Display for TurningPoint {
                 let end = curve[begin..].iter().find(|(_, chance)| *chance >= ALMOST_CERTAIN);
                 let points = curve.get(begin).into_iter().chain(end);
                 let points: Vec<_> = points
-                    .map(|(time, chance)| format!("{} at {:.3} s", percent(*chance), seconds(*time)))
+                    .map(|(time, chance)| (percent(*chance), format!("{:.3} s", seconds(*time))))
                     .collect();
-                write!(
-                    f,
-                    "failure became inevitable gradually: the chance of failure rose from {}",
-                    points.join(" to ")
-                )
+
+                let rise = match &points[..] {
+                    [(low, start), (high, end)] if start == end => format!("{low} to {high} at {end}"),
+                    _ => {
+                        let points: Vec<_> =
+                            points.iter().map(|(chance, time)| format!("{chance} at {time}")).collect();
+                        points.join(" to ")
+                    }
+                };
+                write!(f, "failure became inevitable gradually: the chance of failure rose from {rise}")
             }
         }
     }

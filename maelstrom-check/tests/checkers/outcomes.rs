@@ -354,9 +354,9 @@ fn nine_of_ten_meet_an_availability_of_nine_tenths() {
     assert_eq!(result(&ours), r#"{"ok-fraction":0.9,"valid?":true}"#);
     expect!["Maelstrom would say invalid: as a 32-bit number, 9 of 10 is 0.8999999761581421 (quirk availability-f32)"].assert_eq(&maelstrom_would(&ours).join("\n"));
     assert_eq!(judge("0.9", true).verdict(), Invalid);
-    expect!["9 of 10 operations succeeded, a fraction of 0.9; 0.95 had to"]
+    expect!["9 of 10 operations succeeded, which is 90 %; 95 % had to"]
         .assert_eq(judge("0.95", false).explanation().unwrap());
-    expect!["9 of 10 operations succeeded, a fraction of 0.9; all had to"]
+    expect!["9 of 10 operations succeeded, which is 90 %; all had to"]
         .assert_eq(judge("total", false).explanation().unwrap());
 }
 

@@ -175,7 +175,7 @@ fn a_recorded_history_has_to_meet_a_required_availability() {
     let result = rule::judge_history("lin-kv", &history, &options).unwrap();
 
     assert_eq!(result.verdict(), Invalid);
-    assert_eq!(result.explanation(), Some("1 of 2 operations succeeded, a fraction of 0.5; all had to"));
+    assert_eq!(result.explanation(), Some("1 of 2 operations succeeded, which is 50 %; all had to"));
 }
 
 #[test]

@@ -6,7 +6,7 @@ use std::{
     sync::{Mutex, MutexGuard, PoisonError},
 };
 
-use crate::style::Style;
+use crate::style::{Style, say};
 
 /// A sweep has some for each row of its table.
 const MAX_WARNINGS: usize = 8;
@@ -24,7 +24,7 @@ pub(crate) fn add(text: String) {
     let texts = &mut lock().texts;
 
     if texts.len() < MAX_WARNINGS && !texts.contains(&text) {
-        eprintln!("warning: {}", Style::of_stderr().quoting(&text));
+        say(format_args!("warning: {text}"));
         texts.push(text);
     }
 }
@@ -52,7 +52,7 @@ pub(crate) fn repeat() {
     let warnings = lock();
 
     if !warnings.are_repeated {
-        warnings.texts.iter().for_each(|text| println!("warning: {text}"));
+        warnings.texts.iter().for_each(|text| println!("warning: {}", Style::of_stdout().prose(text)));
     }
 }
 

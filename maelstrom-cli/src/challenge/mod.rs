@@ -184,7 +184,10 @@ const INDENT: usize = 4;
 
 /// Prints all challenges with their settings and criteria.
 fn list() {
-    println!("fly.io's challenges. Test a solution with `challenge 1 --bin PATH`\n");
+    println!(
+        "{}\n",
+        Style::of_stdout().prose("fly.io's challenges. Test a solution with `challenge 1 --bin PATH`")
+    );
     for challenge in &ALL {
         let mut phrases = settings(&Test::parse(challenge.options).options);
         phrases[0] = format!("{:<3} {}: {}", challenge.name, challenge.title, phrases[0]);

@@ -15,7 +15,11 @@ use super::{
     reruns::{self, Transcribed},
     run_tests,
 };
-use crate::{Failure, Status, arguments::Test, style::say};
+use crate::{
+    Failure, Status,
+    arguments::Test,
+    style::{Style, say},
+};
 
 /// The options of `test` for a search.
 #[derive(Debug, Args)]
@@ -66,7 +70,7 @@ pub(super) fn run(test: &Test, runs: u64, options: &SearchOptions) -> Result<Sta
         found.run.all_warnings().iter().for_each(|warning| say(format_args!("warning: {warning}")));
         reruns::spot_check(&transcribed.first_run(&plan), found.runs);
         println!("no failure in {} runs", found.runs);
-        coverage.to_string().lines().for_each(|line| println!("  {line}"));
+        Style::of_stdout().prose(&coverage.to_string()).lines().for_each(|line| println!("  {line}"));
         return Ok(Status::Judged(Verdict::Valid));
     }
 

@@ -15,7 +15,7 @@ use maelstrom_workbench::{
 };
 
 use super::execute::simulate;
-use crate::{arguments::Plan, summary::printable};
+use crate::{arguments::Plan, style::say, summary::printable};
 
 /// The size of the journal that a run keeps in memory, in bytes.
 const MAX_JOURNAL_BYTES: usize = 32 << 20;
@@ -111,6 +111,6 @@ pub(super) fn warning(seed: u64, text: &str) -> String {
 /// Repeats one of this many valid runs, and warns if it differs.
 pub(super) fn spot_check(first: &FirstRun<'_>, runs: u64) {
     if let Some(divergence) = first.spot_check(runs) {
-        eprintln!("{}", warning(first.run.seed, &divergence.to_string()));
+        say(warning(first.run.seed, &divergence.to_string()));
     }
 }

@@ -32,7 +32,7 @@ fn a_search_names_what_no_process_has_run() {
     let Outcome { status, stdout, stderr } = test("--find 2", &script);
 
     assert_eq!(status, 0, "{stderr}");
-    assert!(stdout.contains("\n  handlers of `node` that never ran: `undo` and `log.trim`\n"), "{stdout}");
+    assert!(stdout.contains("\n  handlers of 'node' that never ran: 'undo' and 'log.trim'\n"), "{stdout}");
 }
 
 #[test]
@@ -40,7 +40,7 @@ fn the_handlers_of_a_program_that_does_not_tell_are_not_known() {
     let Outcome { status, stdout, stderr } = test("--find 2", "");
 
     assert_eq!(status, 0, "{stderr}");
-    assert!(stdout.contains("\n  the handlers of `node` are not known\n"), "{stdout}");
+    assert!(stdout.contains("\n  the handlers of 'node' are not known\n"), "{stdout}");
 }
 
 #[test]
@@ -55,7 +55,7 @@ fn only_a_search_asks_for_them() {
 fn a_name_can_not_control_the_terminal() {
     let list = r#"[["","\u001b[2J"]]"#;
 
-    assert!(test("--find 1", &telling(list, list)).stdout.contains("never ran: `\u{fffd}[2J`\n"));
+    assert!(test("--find 1", &telling(list, list)).stdout.contains("never ran: '\u{fffd}[2J'\n"));
 }
 
 #[test]

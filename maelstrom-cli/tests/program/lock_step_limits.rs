@@ -88,7 +88,7 @@ fn a_step_that_never_ends_is_waited_for_once() {
 #[test]
 fn an_invalid_answer_is_quoted_in_short() {
     let outcome = simulate(&on_echo("text 100000; echo"), "");
-    let quoted = format!("invalid answer `{}… (100000 bytes)`", "x".repeat(200));
+    let quoted = format!("invalid answer '{}… (100000 bytes)'", "x".repeat(200));
 
     assert!(outcome.stdout.contains(&quoted), "{}", outcome.stdout);
 }

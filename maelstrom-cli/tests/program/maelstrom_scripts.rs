@@ -16,7 +16,7 @@ fn a_mistyped_option_is_warned_about_at_the_start_and_beside_the_verdict() {
     let sandbox = sandbox!();
     sandbox.node("$text");
     let warning =
-        "`–-nemesis` is passed to the node, and is no option: it has an en dash (U+2013); type `--nemesis`";
+        "'–-nemesis' is passed to the node, and is no option: it has an en dash (U+2013); type '--nemesis'";
 
     for (mode, label) in [("--simulate", "\nwarnings         "), ("--seeds 0..1", "\nwarning: ")] {
         let test = format!("test -w echo --bin ./node --node-count 1 --time-limit 1 {mode}");

@@ -150,7 +150,7 @@ fn a_simulated_sweep_and_its_shrinking_end_at_a_given_time_limit() {
 
     let shrinking = sandbox.run(&format!("{TEST} --time-limit 1 --shrink --search-time 0"));
     assert_eq!(shrinking.status, 1);
-    assert!(shrinking.stdout.starts_with("no smaller run was found"), "{}", shrinking.stdout);
+    assert!(shrinking.stdout.contains("\nshrunk           no smaller run was found"), "{}", shrinking.stdout);
 }
 
 #[test]
@@ -161,7 +161,7 @@ fn a_flaky_failure_is_shrunk_and_the_run_that_failed_is_stored() {
 
     let outcome = sandbox.run(&format!("{TEST} --node-count 1 --time-limit 1 --seed 1 --shrink --jobs 1"));
     assert_eq!(outcome.status, 1, "{}{}", outcome.stdout, outcome.stderr);
-    assert!(outcome.stdout.starts_with("shrunk           the same failure with 1 of "), "{}", outcome.stdout);
+    assert!(outcome.stdout.contains("\nshrunk           the same failure with 1 of "), "{}", outcome.stdout);
     assert_contains(&outcome.stdout, "(shrinking has nothing left to try)");
     assert_contains(&outcome.stderr, " runs: 1 operation, 0 faults, 1 node\n");
 

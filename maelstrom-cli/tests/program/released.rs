@@ -54,9 +54,9 @@ fn runs_are_explained_from_all_their_files() {
         &explain("34b5fda", SHRUNK_RUN),
         &[
             "invalid (3 nodes, simulated, seed 1)",
-            "from 25 % at 2.357 s to 100 %",
+            "from 25 % to 100 % at 2.357 s",
             "1 of 32 operations, 0 of 2 faults, 1 of 3 nodes",
-            "no `cas` succeeded: 1 failed",
+            "no 'cas' succeeded: 1 failed",
             "sent 478, received 449, lost 0, partitioned 28",
         ],
     );

@@ -30,7 +30,7 @@ fn wrong_if(condition: &str) -> String {
 fn assert_first_run_is_stored(sandbox: &Sandbox, outcome: &Outcome) {
     let said = &outcome.stdout;
     assert_eq!(outcome.status, 1, "{said}{}", outcome.stderr);
-    assert!(said.contains(DOES_NOT_REPEAT) && said.contains("n0 handled `echo` from c"), "{said}");
+    assert!(said.contains(DOES_NOT_REPEAT) && said.contains("n0 handled 'echo' from c"), "{said}");
     assert!(!said.lines().any(|line| line.trim_start().starts_with("reproduce")), "{said}");
     assert!(!said.contains("inevitable") && !said.contains("MAELSTROM_STEP"), "{said}");
 

@@ -261,7 +261,7 @@ fn a_valid_run_without_the_change_that_was_asked_for_has_a_warning() {
     let test = "test -w echo --simulate --bin ./right --upgrade-to ./wrong --nemesis upgrade=1000 --seed 1";
 
     let summary = run_to(0, &sandbox, &format!("{test} --time-limit 1")).stdout;
-    assert!(summary.contains("this run had no `upgrade`"), "{summary}");
+    assert!(summary.contains("this run had no 'upgrade'"), "{summary}");
 }
 
 #[test]
@@ -273,9 +273,9 @@ fn steps_of_a_schedule_that_do_not_fit_the_cluster_have_warnings() {
     let cluster = "--bin ./right --node-count 1 --spare-nodes 1 --role store=./right";
     let outcome = run_to(0, &sandbox, &format!("test -w echo --simulate {cluster} --schedule schedule.json"));
     expect![[r#"
-        warning: --schedule: schedule.json: line 1: step 1: `upgrade` has no effect: n0 has no later version
-        warning: --schedule: schedule.json: line 1: step 2: `disk-loss` has no effect: n1 has not joined
-        warning: --schedule: schedule.json: line 1: step 4: `join` has no effect: n1 is a member already
+        warning: --schedule: schedule.json: line 1: step 1: 'upgrade' has no effect: n0 has no later version
+        warning: --schedule: schedule.json: line 1: step 2: 'disk-loss' has no effect: n1 has not joined
+        warning: --schedule: schedule.json: line 1: step 4: 'join' has no effect: n1 is a member already
         warning: --schedule: schedule.json: line 1: step 5: worker 2 belongs to store0, which has no clients then
     "#]].assert_eq(&outcome.stderr);
 }
@@ -411,6 +411,6 @@ fn a_second_nemesis_replaces_the_first_with_a_warning() {
     let outcome = run(&sandbox, line);
 
     let warning =
-        "only the last --nemesis counts, `partition`; for all of them write `--nemesis kill,partition`";
+        "only the last --nemesis counts, 'partition'; for all of them write '--nemesis kill,partition'";
     assert!(outcome.stdout.contains(warning), "{}", outcome.stdout);
 }

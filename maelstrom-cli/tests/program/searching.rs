@@ -27,7 +27,7 @@ fn the_run_of_a_strategy_is_repeated_by_a_short_search_and_shrunk_to_its_copy() 
         "test -w echo --bin node --node-count 2 --time-limit 4 --seed 1 --survives duplicate --find 30";
     let found = sandbox.run(test);
     assert_eq!(found.status, 1, "{}{}", found.stdout, found.stderr);
-    assert_eq!(found.stdout.matches("a copy of `told` from ").count(), 2, "{}", found.stdout);
+    assert_eq!(found.stdout.matches("a copy of 'told' from ").count(), 2, "{}", found.stdout);
 
     let history = |folder: &str| sandbox.read(&format!("store/latest/{folder}history.jsonl"));
     let (whole, shrunk) = (history(""), history("shrunk/"));

@@ -15,7 +15,7 @@ fn a_run_is_found_by_path_by_name_or_as_the_latest() {
         assert_eq!(outcome.status, 0, "{}", outcome.stderr);
         for expected in [
             "broadcast        valid (2 nodes, simulated, seed 3)",
-            "1.0 of 2 operations: ok 2, failed 0",
+            "100 % of 2 operations: ok 2, failed 0",
             "broadcast: 1 ok, median 10.0 ms",
             "0.50 between nodes per operation",
             "sent 6, received 2, lost 0, partitioned 1,",

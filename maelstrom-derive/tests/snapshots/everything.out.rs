@@ -439,6 +439,11 @@ where
         >(::core::borrow::Borrow::borrow(state))
             .write_to(hasher)
     }
+    fn status_text(__node: &Self) -> ::core::option::Option<::std::string::String> {
+        ::core::option::Option::Some(
+            ::maelstrom::__private::status_text(&Self::role(__node)),
+        )
+    }
     fn timers(&self) -> ::std::vec::Vec<::maelstrom::Every<EverythingEvent<K, N>>> {
         ::core::convert::From::from([
             ::maelstrom::Every::new("tick", self.interval, || EverythingEvent::Tick)

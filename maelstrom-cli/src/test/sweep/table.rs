@@ -130,7 +130,8 @@ fn failures(records: &[Record]) -> Vec<String> {
 /// Returns the warning about the first run that did not repeat.
 fn not_repeated(records: &[Record]) -> Vec<String> {
     let differing = records.iter().filter_map(|record| Some((record.seed, record.not_repeated.as_deref()?)));
-    differing.min().map(|(seed, text)| format!("\n{}", reruns::warning(seed, text))).into_iter().collect()
+    let warning = |(seed, text)| format!("\n{}", Style::of_stdout().prose(&reruns::warning(seed, text)));
+    differing.min().map(warning).into_iter().collect()
 }
 
 fn failure(record: &Record, label: &str) -> String {

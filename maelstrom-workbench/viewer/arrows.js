@@ -104,20 +104,24 @@ export function nameArrows(plot, { path, others, named }) {
   const lines = [...path, ...(selection.related ? [] : others)].map((k) => arrowOf(plot, k));
   const isWorse = (/** @type {number} */ k) => Number(!messages.isStopped(k));
 
+  // What is sent again and again on one link is named once.
+  const done = new Set();
+
   for (const k of [...named].sort((a, b) => isWorse(a) - isWorse(b))) {
     const kind = cut(messages.word("kind", k), 30);
     const hasFields = named.length <= MAX_WITH_FIELDS && messages.word("text", k);
-    const maxCrossings = path.includes(k) ? 2 : 1;
-
     const texts = hasFields ? [cut(messages.content(k), 40), kind] : [kind];
-    texts.some((text) => {
-      const places = placesBeside(plot, text, arrowOf(plot, k), lines).filter((it) => it.crossings <= maxCrossings);
-      return plot.labels.write(
-        text,
-        places.map(({ at }) => at),
-        { area: plot.area },
-      );
-    });
+
+    const key = `${lanes.from[k]} ${lanes.to[k]} ${texts[0]}`;
+    if (done.has(key) && !path.includes(k)) continue;
+
+    const maxCrossings = path.includes(k) ? 2 : 1;
+    const write = (/** @type {string} */ text) => {
+      const places = placesBeside(plot, text, arrowOf(plot, k), lines);
+      const free = places.filter(({ crossings }) => crossings <= maxCrossings).map(({ at }) => at);
+      return plot.labels.write(text, free, { area: plot.area });
+    };
+    if (texts.some(write)) done.add(key);
   }
 }
 

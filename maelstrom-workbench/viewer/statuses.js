@@ -28,8 +28,11 @@ export const statuses = {
       this.byNode.get(change.node)?.push(change);
     }
 
-    // What nodes are at first is the least interesting, and gets grey.
-    const names = [...new Set(report.statuses.map(({ status }) => kindOf(status)))];
+    // What most nodes are at first is the least interesting, and gets grey.
+    const firsts = [...this.byNode.values()].map(([{ status }]) => kindOf(status));
+    const count = (/** @type {string} */ name) => firsts.filter((first) => first === name).length;
+    const names = [...new Set(report.statuses.map(({ status }) => kindOf(status)))].sort((a, b) => count(b) - count(a));
+
     const tintOf = (/** @type {number} */ k) => `tint-${k && 1 + ((k - 1) % (TINTS - 1))}`;
     this.tints = new Map(names.map((name, k) => [name, tintOf(k)]));
     this.kinds = names.slice(0, TINTS).map((name, k) => ({ name, tint: tintOf(k) }));

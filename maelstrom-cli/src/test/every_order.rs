@@ -123,8 +123,8 @@ pub(super) fn run(test: &Test, traces: Traces<'_>) -> Result<Status, Failure> {
         }
     };
     // Its first line is the verdict.
-    let (style, text) = (Style::of_stdout(), result.to_string());
-    let (verdict, details) = text.split_at(text.find('\n').unwrap_or(text.len()));
+    let (style, summary) = (Style::of_stdout(), result.to_string());
+    let (verdict, details) = summary.split_at(summary.find('\n').unwrap_or(summary.len()));
     println!("{}{}", style.verdict(result.verdict(), &style.prose(verdict)), style.prose(details));
 
     // The nodes of a replay share this program's stderr, so a closed pipe may be why they have failed.

@@ -180,8 +180,8 @@ impl FirstRun<'_> {
     }
 
     /// `rerun` has made the same steps.
-    fn with_details_of(&self, Run { journal, states, logs, .. }: Run) -> Run {
-        Run { journal, states, logs, ..Run::clone(self.run) }
+    fn with_details_of(&self, Run { journal, logs, states, .. }: Run) -> Run {
+        Run { journal, logs, states, ..Run::clone(self.run) }
     }
 }
 

@@ -29,11 +29,14 @@ export function drawActivity(plot, shown) {
 
   // A typed array ignores what is added outside of it.
   const bucketOf = (/** @type {number} */ us) => Math.floor((plot.x(us) - left) / BUCKET);
-  for (const k of shown) {
-    const sent = bucketOf(messages.all.sent[k]);
-    all[lanes.from[k]][sent] += 1;
-    if (messages.isStopped(k)) stopped[lanes.from[k]][sent] += 1;
-    else all[lanes.to[k]][bucketOf(messages.arrival(k))] += 1;
+  const { from, to } = lanes;
+  const { sent } = messages.all;
+  for (let at = 0; at < shown.length; at += 1) {
+    const k = shown[at];
+    const bucket = bucketOf(sent[k]);
+    all[from[k]][bucket] += 1;
+    if (messages.isStopped(k)) stopped[from[k]][bucket] += 1;
+    else all[to[k]][bucketOf(messages.arrivals[k])] += 1;
   }
 
   const [levels, stoppedLevels] = [all, stopped].map((counts) => counts.map(smoothed));

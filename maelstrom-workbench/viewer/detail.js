@@ -47,7 +47,7 @@ export function detailOf(width) {
   const inView = filter.shown(messages.within(time));
   const shown = report.by_hand ? inView.filter((k) => !messages.isInFlight(k)) : inView;
   // With long latencies, many messages only pass through any view, however short.
-  const near = shown.length <= maxArrows ? shown : shown.filter(hasEndInView);
+  const near = shown.length <= maxArrows ? shown : withEndInView(shown, maxArrows);
   const isFar = near.length > maxArrows;
 
   ofFailure ??= failurePath();
@@ -66,8 +66,19 @@ export function detailOf(width) {
   return { shown, counted: isFar ? counted : [], ticks, path, others, named };
 }
 
-/** @param {number} k */
-const hasEndInView = (k) => messages.all.sent[k] >= time.start || messages.arrival(k) <= time.end;
+/**
+ * Returns the messages that begin or end in view. It stops as soon as they are more than `most`.
+ * @param {number[]} shown
+ * @param {number} most
+ */
+function withEndInView(shown, most) {
+  const found = [];
+  for (const k of shown) {
+    if (messages.all.sent[k] >= time.start || messages.arrival(k) <= time.end) found.push(k);
+    if (found.length > most) break;
+  }
+  return found;
+}
 
 /**
  * Returns at most `most` messages between nodes whose types are rare, such as the votes among a leader's heartbeats.
@@ -76,7 +87,10 @@ const hasEndInView = (k) => messages.all.sent[k] >= time.start || messages.arriv
  */
 function rare(shown, most) {
   const counts = filter.types.map(() => 0);
-  for (const k of shown) if (!messages.hasClient(k)) counts[filter.typeOf[k]] += 1;
+  const { typeOf } = filter;
+  const { betweenNodes } = messages;
+  // Loops over all messages in view run for every frame, and an index is faster there than an iterator.
+  for (let at = 0; at < shown.length; at += 1) counts[typeOf[shown[at]]] += betweenNodes[shown[at]];
 
   const types = new Set();
   let left = most;
@@ -85,5 +99,5 @@ function rare(shown, most) {
     if (left < 0 || count > shown.length * RARE_PART) break;
     if (count) types.add(type);
   }
-  return types.size ? shown.filter((k) => types.has(filter.typeOf[k]) && !messages.hasClient(k)) : [];
+  return types.size ? shown.filter((k) => betweenNodes[k] && types.has(typeOf[k])) : [];
 }

@@ -8,6 +8,8 @@ import { clientOf, lowerBound, operationAt, report } from "./report.js";
 /** The codes of the columns `cause` and `end`, as `run_report/message_rows.rs` writes them. */
 const CAUSE_TIMER = -1;
 const ENDS = ["received", "lost", "partitioned", "receiver down", "in flight"];
+const RECEIVED = ENDS.indexOf("received");
+const IN_FLIGHT = ENDS.indexOf("in flight");
 
 /** Messages are given by their position in the report. */
 export const messages = {
@@ -15,6 +17,10 @@ export const messages = {
   all: /** @type {any} */ (null),
   count: 0,
   longest: 1,
+  /** When each arrived or was stopped. For those still in flight, it is the end of the run. */
+  arrivals: new Float64Array(),
+  /** 1 for each that has no client at either end. */
+  betweenNodes: new Uint8Array(),
   /** @type {boolean[]} For each word, whether it is the name of a client. */
   isClient: [],
   /** @type {number[]} What led to each: the message that was handled then, or the request it answers; or -1. */
@@ -23,15 +29,20 @@ export const messages = {
   read() {
     this.all = report.messages;
     this.count = this.all.id.length;
+    const { sent, took, src, dest } = this.all;
+    this.arrivals = new Float64Array(this.count).map((_, k) => (took[k] < 0 ? report.end : sent[k] + took[k]));
     for (let k = 0; k < this.count; k += 1) this.longest = Math.max(this.longest, this.arrival(k) - this.all.sent[k]);
     const { handled, cause, answers } = this.all;
     this.parents = handled.map((id, k) => this.at([id, cause[k], answers[k]].find((id) => id >= 0) ?? -1));
     this.isClient = this.all.words.map((word) => /^c\d+$/.test(word) && !report.nodes.includes(word));
+    this.betweenNodes = new Uint8Array(this.count).map((_, k) =>
+      Number(!this.isClient[src[k]] && !this.isClient[dest[k]]),
+    );
   },
 
   /** @param {number} k */
   hasClient(k) {
-    return this.isClient[this.all.src[k]] || this.isClient[this.all.dest[k]];
+    return !this.betweenNodes[k];
   },
 
   /**
@@ -43,15 +54,15 @@ export const messages = {
   },
   /** @param {number} k */
   arrival(k) {
-    return this.all.took[k] < 0 ? report.end : this.all.sent[k] + this.all.took[k];
+    return this.arrivals[k];
   },
   /** @param {number} k */
   isReceived(k) {
-    return ENDS[this.all.end[k]] === "received";
+    return this.all.end[k] === RECEIVED;
   },
   /** @param {number} k */
   isInFlight(k) {
-    return ENDS[this.all.end[k]] === "in flight";
+    return this.all.end[k] === IN_FLIGHT;
   },
   /** @param {number} k */
   isStopped(k) {
@@ -108,7 +119,7 @@ export const messages = {
     return this.all.further_ends.flatMap(([id, outcome, took]) => {
       const k = this.at(id);
       const arrival = this.all.sent[k] + took;
-      return ENDS[outcome] === "received" && arrival >= start && arrival <= end ? [{ k, arrival }] : [];
+      return outcome === RECEIVED && arrival >= start && arrival <= end ? [{ k, arrival }] : [];
     });
   },
 

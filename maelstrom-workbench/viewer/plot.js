@@ -1,7 +1,7 @@
 // A drawing over the visible time: its axis, faults, zoom and pan.
 
 import { Drawing } from "./drawing.js";
-import { clock, duration } from "./format.js";
+import { duration, roundClock } from "./format.js";
 import { report } from "./report.js";
 import { time } from "./time.js";
 
@@ -126,7 +126,7 @@ export class Plot extends Drawing {
       const x = this.x(us);
       c.moveTo(x, TOP);
       c.lineTo(x, this.bottom);
-      this.labels.write(clock(us), [[x, this.height - 6]], { colour: "dim", align: "center", area });
+      this.labels.write(roundClock(us), [[x, this.height - 6]], { colour: "dim", align: "center", area });
     }
     c.stroke();
     c.globalAlpha = 1;

@@ -6,7 +6,7 @@
 #![allow(clippy::unwrap_used)]
 
 use std::{
-    env, fs,
+    env,
     time::{Duration, Instant},
 };
 
@@ -59,8 +59,6 @@ fn make(smoke: bool) -> (usize, String) {
 
 /// Prints the time until the page is drawn completely for the first time.
 fn open(browser: &Browser<'_>, page: &str) {
-    let report = browser.directory().join("report.html");
-    fs::write(&report, page).unwrap();
     browser.resize(1400, 1000).unwrap();
     let script = "new MutationObserver((_, observer) => {
             if (!document.body?.dataset.ready) return;
@@ -69,7 +67,7 @@ fn open(browser: &Browser<'_>, page: &str) {
             requestAnimationFrame(() => requestAnimationFrame(() => { window.drawnAt = performance.now(); }));
         }).observe(document, { subtree: true, attributeFilter: ['data-ready'] });";
     browser.run_in_new_pages(script).unwrap();
-    browser.go_to_file(&report).unwrap();
+    browser.go_to_page(page).unwrap();
     browser.wait_for("window.drawnAt").unwrap();
     println!("ready in the browser   {:8.1} ms", browser.value("readyAt").unwrap().as_f64().unwrap());
     println!("drawn in the browser   {:8.1} ms", browser.value("drawnAt").unwrap().as_f64().unwrap());

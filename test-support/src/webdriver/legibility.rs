@@ -69,10 +69,7 @@ impl<'d> Screen<'d> {
     /// Opens a page from disk.
     pub fn of_page(driver: &'d Driver, html: &str) -> Self {
         let screen = Self::new(driver);
-        let file = screen.browser.directory().join("report.html");
-        fs::write(&file, html).unwrap();
-
-        screen.browser.go_to_file(&file).unwrap();
+        screen.browser.go_to_page(html).unwrap();
         screen.wait_until_drawn();
         screen
     }

@@ -243,9 +243,14 @@ impl Browser<'_> {
         self.devtools("Page.addScriptToEvaluateOnNewDocument", &json!({"source": script}))
     }
 
-    /// A directory that is deleted with the driver.
-    pub fn directory(&self) -> &Path {
-        self.driver.directory.path()
+    /// Opens a page from disk. Each gets a folder of its own, because tests run side by side.
+    pub fn go_to_page(&self, html: &str) -> Result<()> {
+        let not_saved = |error| Failure(format!("the page can't be saved: {error}"));
+        let folder = tempfile::tempdir_in(self.driver.directory.path()).map_err(not_saved)?.keep();
+        let file = folder.join("report.html");
+
+        fs::write(&file, html).map_err(not_saved)?;
+        self.go_to_file(&file)
     }
 
     /// Waits for a file that the page saves, and returns its name and its content.

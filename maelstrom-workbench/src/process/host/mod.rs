@@ -123,8 +123,8 @@ impl<'w, 'h> Host<'w, 'h> {
                 break None;
             }
             let ready = self.wait()?;
-            self.measure_lag();
             let signal = self.interrupt.signal();
+            self.measure_lag();
             if signal.is_some() || stop.load(Ordering::Relaxed) {
                 break signal;
             }
@@ -137,6 +137,8 @@ impl<'w, 'h> Host<'w, 'h> {
             }
             let now = self.start.elapsed();
             if self.next_exit_check <= now {
+                // Once this deadline has moved, a stall while the pipes were read would not show.
+                self.measure_lag();
                 self.check_exits();
                 self.next_exit_check = now + self.exit_check_interval;
                 self.exit_check_interval = (self.exit_check_interval * 2).min(MAX_EXIT_CHECK_INTERVAL);

@@ -225,6 +225,7 @@ fn a_report_without_messages_does_not_say_that_none_was_sent() {
     let run = flaky(|_| Habit::KeepsValues).run_seed(0);
     let data = ReportData::new(&run, RunInfo::new("broadcast"));
 
+    assert!(data.headline.starts_with("Value ") && data.headline.ends_with(" was lost"), "{}", data.headline);
     assert_eq!(data.explanations[0], run.explanations()[0]);
 }
 

@@ -26,7 +26,7 @@ use crate::{
     },
     deprecated,
     stored::{Stored, check_version, folder},
-    style::{Style, say},
+    style::{Style, say, warn},
     summary::printable,
 };
 
@@ -145,7 +145,7 @@ fn check_history(path: &Path, given: &CheckOptions, report: Option<&Path>) -> Re
     announce(verdict, check_result.evidence().headline.as_deref());
     println!("{}", PrettyJson(&Value::Object(check_result.result().clone())));
     check_result.explanation().into_iter().for_each(say);
-    check_result.warnings().iter().for_each(|warning| say(format_args!("warning: {warning}")));
+    check_result.warnings().iter().for_each(warn);
     check_result.maelstrom_would().iter().for_each(say);
 
     if let Some((report, (history, unit))) = report.zip(timeline) {

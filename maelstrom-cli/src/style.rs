@@ -97,6 +97,11 @@ pub(crate) fn say(sentence: impl Display) {
     eprintln!("{}", Style::of_stderr().prose(&sentence.to_string()));
 }
 
+/// Prints a warning on stderr.
+pub(crate) fn warn(warning: impl Display) {
+    say(format_args!("warning: {warning}"));
+}
+
 /// Returns the position of the mark that ends code or a string.
 fn closing(mark: &str, text: &str) -> Option<usize> {
     if mark == "`" {

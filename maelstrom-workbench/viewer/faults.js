@@ -2,7 +2,7 @@
 
 import { plain } from "./format.js";
 import { BAND, lanes } from "./lanes.js";
-import { report } from "./report.js";
+import { isKill, report } from "./report.js";
 import { fillCircle, strokeCross } from "./shapes.js";
 
 /** @import { Plot } from "./plot.js" */
@@ -10,9 +10,6 @@ import { fillCircle, strokeCross } from "./shapes.js";
 
 /** The number of faults without a length in view up to which they are named. */
 const MAX_NAMED = 6;
-
-/** @param {Fault} fault */
-const isKill = (fault) => fault.stops?.end === 3;
 
 /**
  * Returns the lanes of the smaller side of a partition, or `null` for a fault of all links.

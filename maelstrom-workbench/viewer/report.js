@@ -3,7 +3,7 @@
 import { by } from "./dom.js";
 import { axis, plain } from "./format.js";
 
-/** @import { Operation, Report } from "./types.js" */
+/** @import { Fault, Operation, Report } from "./types.js" */
 
 /** @type {Report} */
 export let report;
@@ -44,15 +44,24 @@ export const clientOf = (operation) => `process ${operation.process}`;
  */
 export const describeAt = (operation) => `${nodeOf(operation) || clientOf(operation)}: ${describe(operation)}`;
 
+/** The code of "receiver down" in the column `end` of messages. */
+const RECEIVER_DOWN = 3;
+
+/** @param {Fault} fault */
+export const isKill = (fault) => fault.stops?.end === RECEIVER_DOWN;
+
+/**
+ * Returns the times in which a node was killed.
+ * @param {string} name
+ */
+export const killsOf = (name) => report.faults.filter((fault) => fault.node === name && isKill(fault));
+
 /**
  * Whether a node is down at a time.
  * @param {string} name
  * @param {number} at
  */
-export const isDown = (name, at) =>
-  report.faults.some(
-    ({ node, stops, start, end }) => node === name && stops?.end === 3 && start <= at && at < (end ?? Infinity),
-  );
+export const isDown = (name, at) => killsOf(name).some(({ start, end }) => start <= at && at < (end ?? Infinity));
 
 /**
  * Describes an operation: `broadcast 7 → ok`.
@@ -81,3 +90,13 @@ export function lowerBound(count, key, value) {
   }
   return low;
 }
+
+/**
+ * Returns the position of the last item until a time, or -1.
+ * @template T
+ * @param {T[]} items in order of time
+ * @param {(item: T) => number} timeOf in whole µs
+ * @param {number} at
+ */
+export const lastUntil = (items, timeOf, at) =>
+  lowerBound(items.length, (k) => timeOf(items[k]), Math.floor(at) + 1) - 1;

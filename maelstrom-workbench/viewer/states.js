@@ -2,9 +2,7 @@
 
 import { fieldsOf, partsOf } from "./debug_text.js";
 import { make } from "./dom.js";
-import { lowerBound, report } from "./report.js";
-
-/** @import { Fault } from "./types.js" */
+import { killsOf, lastUntil, report } from "./report.js";
 
 /** The number of equal characters that are shown beside a change. */
 const CONTEXT = 60;
@@ -42,11 +40,10 @@ export function stepsAt(name, at) {
   stepsByNode ??= report.nodes.map((_, node) => [...steps.keys()].filter((k) => steps[k][1] === node));
 
   const own = stepsByNode[report.nodes.indexOf(name)];
-  let last = lowerBound(own.length, (k) => steps[own[k]][0], Math.floor(at) + 1) - 1;
-  const isDown = (/** @type {Fault} */ { node, stops, start }) =>
-    node === name && stops?.end === 3 && start <= at && start > (steps[own[last]]?.[0] ?? 0);
+  let last = lastUntil(own, (k) => steps[k][0], at);
+  const wasKilled = killsOf(name).some(({ start }) => start <= at && start > (steps[own[last]]?.[0] ?? 0));
   // What a node had before it was killed is not its state any more.
-  if (last + 1 < own.length && report.faults.some(isDown)) last += 1;
+  if (last + 1 < own.length && wasKilled) last += 1;
   return [last - 1, last, last + 1].map((k) => own[k] ?? -1);
 }
 

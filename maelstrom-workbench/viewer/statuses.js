@@ -2,7 +2,7 @@
 
 import { TINTS } from "./drawing.js";
 import { BAND } from "./lanes.js";
-import { isDown, lowerBound, report } from "./report.js";
+import { isDown, killsOf, lastUntil, report } from "./report.js";
 import { time } from "./time.js";
 
 /** @import { Plot } from "./plot.js" */
@@ -53,7 +53,7 @@ export const statuses = {
    */
   at(node, at) {
     const changes = this.byNode.get(node) ?? [];
-    return isDown(node, at) ? undefined : changes[lastUntil(changes, at)]?.status;
+    return isDown(node, at) ? undefined : changes[lastChange(changes, at)]?.status;
   },
 };
 
@@ -62,7 +62,7 @@ export const statuses = {
  * @param {StatusChange[]} changes
  * @param {number} at
  */
-const lastUntil = (changes, at) => lowerBound(changes.length, (k) => changes[k].time, Math.floor(at) + 1) - 1;
+const lastChange = (changes, at) => lastUntil(changes, (change) => change.time, at);
 
 /**
  * Draws the band of a node around a height.
@@ -72,11 +72,11 @@ const lastUntil = (changes, at) => lowerBound(changes.length, (k) => changes[k].
  */
 export function drawBand(plot, node, y) {
   const changes = statuses.byNode.get(node) ?? [];
-  const ends = report.faults.filter((fault) => fault.node === node && fault.stops?.end === 3).map(({ start }) => start);
-  const last = lastUntil(changes, time.end);
+  const ends = killsOf(node).map(({ start }) => start);
+  const last = lastChange(changes, time.end);
   let drawnUntil = 0;
 
-  for (let k = Math.max(lastUntil(changes, time.start), 0); k <= last; k += 1) {
+  for (let k = Math.max(lastChange(changes, time.start), 0); k <= last; k += 1) {
     const { time: start, status } = changes[k];
     const killed = ends.find((end) => end > start) ?? Infinity;
     const [from, to] = plot.edges(start, Math.min(changes[k + 1]?.time ?? time.last, killed));

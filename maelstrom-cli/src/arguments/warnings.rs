@@ -6,7 +6,7 @@ use std::{
     sync::{Mutex, MutexGuard, PoisonError},
 };
 
-use crate::style::{Style, say};
+use crate::style::{Style, warn};
 
 /// A sweep has some for each row of its table.
 const MAX_WARNINGS: usize = 8;
@@ -24,7 +24,7 @@ pub(crate) fn add(text: String) {
     let texts = &mut lock().texts;
 
     if texts.len() < MAX_WARNINGS && !texts.contains(&text) {
-        say(format_args!("warning: {text}"));
+        warn(&text);
         texts.push(text);
     }
 }

@@ -17,7 +17,7 @@ use super::{announce, report_file};
 use crate::{
     arguments::ArgErrors,
     stored::{Stored, Unfinished},
-    style::say,
+    style::{say, warn},
 };
 
 /// Prints the checker's result, and whether the verdict has changed.
@@ -47,7 +47,7 @@ pub(super) fn check(stored: &Stored, report: Option<&Path>) -> Result<Verdict, S
         println!("{}", PrettyJson(&Value::Object(check_result.result().clone())));
     }
     for (_, check_result) in &run.check_results {
-        check_result.warnings().iter().for_each(|warning| say(format_args!("warning: {warning}")));
+        check_result.warnings().iter().for_each(warn);
     }
     if run.problems.is_empty() {
         for divergence in rule::divergences(&run.check_results) {

@@ -18,7 +18,7 @@ use super::{
 use crate::{
     Failure, Status,
     arguments::Test,
-    style::{Style, say},
+    style::{Style, warn},
 };
 
 /// The options of `test` for a search.
@@ -67,7 +67,7 @@ pub(super) fn run(test: &Test, runs: u64, options: &SearchOptions) -> Result<Sta
     let transcribed = Transcribed { run: found.run.clone(), transcript, options: found.options };
 
     if found.run.verdict() == Verdict::Valid {
-        found.run.all_warnings().iter().for_each(|warning| say(format_args!("warning: {warning}")));
+        found.run.all_warnings().iter().for_each(warn);
         reruns::spot_check(&transcribed.first_run(&plan), found.runs);
         println!("no failure in {} runs", found.runs);
         Style::of_stdout().prose(&coverage.to_string()).lines().for_each(|line| println!("  {line}"));
@@ -75,7 +75,7 @@ pub(super) fn run(test: &Test, runs: u64, options: &SearchOptions) -> Result<Sta
     }
 
     if found.run.verdict() == Verdict::Unknown {
-        found.run.warnings.iter().for_each(|warning| say(format_args!("warning: {warning}")));
+        found.run.warnings.iter().for_each(warn);
         println!("run {} of the search is undecided:\n", found.runs);
     } else {
         println!("run {} of the search fails:\n", found.runs);

@@ -7,7 +7,7 @@ use crate::{
     journal::{EventKind, message_kind},
     nemesis::{Fate, Fault, MessageEvent, MessageFault},
     network::Address,
-    schedule::Scheduled,
+    schedule::Step,
 };
 
 /// How long a fault waits for its message. One that comes later is not the one that was meant.
@@ -85,10 +85,7 @@ impl Cluster<'_> {
     /// Returns a warning if a schedule aims at a link and a kind of which it has hit no message, as with a misspelt kind.
     pub(crate) fn missed_message_faults(&self) -> Option<String> {
         let target = |fault: &MessageFault| (fault.kind, fault.from, fault.to);
-        let scheduled = self.options.schedule.as_ref()?.steps.iter().filter_map(|step| match &step.action {
-            Scheduled::Fault(fault) => fault.message_fault(),
-            Scheduled::Op { .. } => None,
-        });
+        let scheduled = self.options.schedule.as_ref()?.steps.iter().filter_map(Step::message_fault);
 
         let mut missed: BTreeSet<_> = scheduled.map(|fault| target(&fault)).collect();
         for event in MessageEvent::of(&self.run.history) {

@@ -142,7 +142,7 @@ fn random_fault(step: &Step) -> Option<&Fault> {
 }
 
 /// Returns the time of the journal at which that of the schedule begins, from the first step that the history has at once.
-pub(super) fn start_of_main_phase(run: &Run) -> Option<Duration> {
+fn start_of_main_phase(run: &Run) -> Option<Duration> {
     let step = run.schedule.steps.iter().find(|step| step.message_fault().is_none())?;
     let is_its_entry = |entry: &&Operation| match &step.action {
         Scheduled::Fault(fault) => entry.process == Process::Nemesis && &*entry.f == fault.name(),

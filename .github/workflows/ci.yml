@@ -50,9 +50,9 @@ jobs:
       - uses: actions/checkout@v5
       - run: sudo apt-get update && sudo apt-get install --yes --no-install-recommends nats-server
       - run: cargo fmt --check && cargo clippy --all-targets --locked -- -D warnings
-        working-directory: nats-host
+        working-directory: examples/nats-host
       - run: cargo test --locked -- --nocapture
-        working-directory: nats-host
+        working-directory: examples/nats-host
 
   # Published consensus libraries as nodes. They are a build of their own, so they are not in `.ci/run`.
   libraries:
@@ -61,9 +61,9 @@ jobs:
     steps:
       - uses: actions/checkout@v5
       - run: cargo fmt --check && cargo clippy --all-targets --locked -- -D warnings
-        working-directory: libraries
+        working-directory: examples/libraries
       - run: cargo test --locked -- --show-output
-        working-directory: libraries
+        working-directory: examples/libraries
 
   # Renders the manual. Its examples and links are checked by `cargo test`, so `.ci/run` needs no mdBook.
   book:

@@ -42,7 +42,7 @@ fn help_and_version_are_displayed() {
 }
 
 fn lines_of_all_releases(name: &str) -> Vec<String> {
-    let data = Path::new(env!("CARGO_MANIFEST_DIR")).join("../compatibility/data");
+    let data = Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/compatibility/data");
     let files = fs::read_dir(data).unwrap().map(|release| release.unwrap().path().join(name));
     let text: String =
         files.filter(|file| file.exists()).map(|file| fs::read_to_string(file).unwrap()).collect();

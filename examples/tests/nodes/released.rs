@@ -48,7 +48,7 @@ impl Drop for Running {
 }
 
 fn data(path: &str) -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("../compatibility/data").join(path)
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/compatibility/data").join(path)
 }
 
 fn read(path: &str) -> String {

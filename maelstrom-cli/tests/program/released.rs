@@ -21,7 +21,7 @@ const RUNS: [(&str, &str, &str); 3] =
 /// Returns a sandbox with a copy of what a release has stored.
 fn sandbox_of(release: &str) -> Sandbox {
     let sandbox = sandbox!();
-    let data = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("../compatibility/data/{release}/."));
+    let data = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("../tests/compatibility/data/{release}/."));
     assert!(Command::new("cp").arg("-R").arg(data).arg(sandbox.path()).status().unwrap().success());
     sandbox
 }

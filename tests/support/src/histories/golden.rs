@@ -18,7 +18,7 @@ pub fn object(value: Value) -> Fields {
 
 /// Returns the cases of a file, one on each line.
 pub fn cases(file: &str) -> Vec<Case> {
-    let path = format!("{}/../maelstrom-check/tests/golden/{file}.jsonl", env!("CARGO_MANIFEST_DIR"));
+    let path = format!("{}/../../maelstrom-check/tests/golden/{file}.jsonl", env!("CARGO_MANIFEST_DIR"));
     let text = std::fs::read_to_string(path).unwrap();
     text.lines().map(|line| Case(object(line.parse().unwrap()))).collect()
 }

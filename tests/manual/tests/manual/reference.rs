@@ -48,6 +48,6 @@ fn every_environment_variable_is_documented() {
 
 #[test]
 fn the_storage_file_is_the_one_that_the_runtime_is_tested_with() {
-    let sample = include_str!("../../../maelstrom-node/src/storage/tests/sample.wal");
+    let sample = include_str!("../../../../maelstrom-node/src/storage/tests/sample.wal");
     assert!(Page::read("docs/formats.md").text.contains(sample));
 }

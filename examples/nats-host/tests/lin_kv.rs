@@ -98,7 +98,7 @@ async fn load(client: Client, number: usize, history: Arc<History>) {
 
 /// Builds the node and the workbench, and returns their directory.
 fn build_programs() -> PathBuf {
-    let repository = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap();
+    let repository = Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().nth(2).unwrap();
     let build = Command::new("cargo")
         .args(["build", "--profile", "quick", "--locked", "-p", "examples", "-p", "maelstrom-cli"])
         .args(["--bin", "lin-kv", "--bin", "maelstrom-workbench"])

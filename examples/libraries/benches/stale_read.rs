@@ -5,7 +5,7 @@
 #[path = "../examples/stale-read/cluster.rs"]
 mod cluster;
 #[allow(dead_code, reason = "it shares the command line with the other benchmarks")]
-#[path = "../../examples/benches/measure/mod.rs"]
+#[path = "../../benches/measure/mod.rs"]
 mod measure;
 
 use cluster::cluster;

@@ -8,8 +8,8 @@ fn main() -> io::Result<()> {
     let output = env::var_os("OUT_DIR").expect("cargo runs this script");
 
     for name in ["README.md", "docs"] {
-        println!("cargo::rerun-if-changed=../{name}");
-        extract(&Path::new("..").join(name), &Path::new(&output).join(name))?;
+        println!("cargo::rerun-if-changed=../../{name}");
+        extract(&Path::new("../..").join(name), &Path::new(&output).join(name))?;
     }
     Ok(())
 }

@@ -3,6 +3,9 @@
 
 Usage: freeze_api.py OUTPUT_DIRECTORY RUSTDOC_JSON...
 
+Name each library after those that it depends on.
+
+It also lists all paths in paths.txt, from which the test `new_api` knows what is released.
 README.md has the command that produces the JSON. What can't be frozen is listed on stderr.
 """
 
@@ -14,12 +17,17 @@ from pathlib import Path
 
 FORMAT_VERSION = 57
 
+# Nothing in a module of this name is promised.
+PRIVATE_MODULE = "__private"
+
 # Traits that a stable program can't name, or has no use for as a bound.
-IGNORED_TRAITS = {"Drop", "Freeze", "StructuralPartialEq", "UnsafeUnpin"}
+IGNORED_TRAITS = {"Drop", "Freeze", "StructuralPartialEq", "TrivialClone", "UnsafeUnpin"}
 
 # Rustdoc gives the path of a definition, which is often in a private module.
 FOREIGN_PATHS = {
     "chacha20::rng::ChaCha8Rng": "maelstrom::rand::rngs::ChaCha8Rng",
+    "core::sync::atomic::AtomicBool": "std::sync::atomic::AtomicBool",
+    "futures_core::stream::Stream": "futures_util::Stream",
     "rand_core::TryRng": "maelstrom::rand::TryRng",
     "serde_json::raw::RawValue": "serde_json::value::RawValue",
     "ulid::Ulid": "maelstrom::Ulid",
@@ -47,13 +55,14 @@ def angled(parts):
 class Crate:
     """The rustdoc JSON of one library."""
 
-    def __init__(self, file):
+    def __init__(self, file, dependencies):
         self.json = json.loads(Path(file).read_text())
         if self.json["format_version"] != FORMAT_VERSION:
             sys.exit(f"{file} has format {self.json['format_version']}; this script reads {FORMAT_VERSION}")
 
         root = self.item(self.json["root"])
         self.name = root["name"]
+        self.dependencies = list(dependencies)
         self.exports = sorted(self.walk(root, self.name), key=lambda export: export[0])
 
     def item(self, id):
@@ -64,20 +73,36 @@ class Crate:
         return "::".join(self.json["paths"].get(str(id), {}).get("path", []))
 
     def walk(self, module, prefix):
-        """Yields each public path, with its item unless that is another crate's."""
+        """Yields each public path, with the crate and the item that it names, if that crate is ours."""
         for item in map(self.item, module["inner"]["module"]["items"]):
             kind, inner = variant(item["inner"])
             name = item["name"]
+            owner = self
+            if name == PRIVATE_MODULE:
+                continue
+
             if kind == "use":
                 name = inner["name"]
-                item = self.item(inner["id"])
+                owner, item = self.find(inner["id"])
                 if inner["is_glob"]:
-                    yield from self.walk(item, prefix)
+                    yield from owner.walk(item, prefix)
                     continue
 
-            yield f"{prefix}::{name}", item
+            yield f"{prefix}::{name}", owner, item
             if item and "module" in item["inner"]:
-                yield from self.walk(item, f"{prefix}::{name}")
+                yield from owner.walk(item, f"{prefix}::{name}")
+
+    def find(self, id: int) -> "tuple[Crate, dict] | tuple[None, None]":
+        """Returns the item that a `use` names, with the crate that defines it."""
+        if self.item(id):
+            return self, self.item(id)
+
+        definition = self.definition(id)
+        for dependency in self.dependencies:
+            for _, owner, item in dependency.exports:
+                if item and owner.definition(item["id"]) == definition:
+                    return owner, item
+        return None, None
 
 
 @dataclass(frozen=True)
@@ -223,11 +248,27 @@ class Program:
         self.lines = []
         self.names = Counter()
         self.seen_impls = set()
+        self.paths = set()
 
-        for path, item in self.crate.exports:
+        for path, owner, item in self.crate.exports:
             self.lines.append(f"\nuse {path} as _;")
-            if item and printer.public_paths[self.crate.definition(item["id"])] == path:
+            self.paths.add(path)
+            if not item:
+                continue
+
+            first_path = printer.public_paths[owner.definition(item["id"])]
+            if first_path == path:
                 self.item(path, item)
+            else:
+                self.same_type(replace(printer, crate=owner), path, first_path, item)
+
+    def same_type(self, printer: Printer, path: str, first_path: str, item: dict) -> None:
+        """Keeps a second path of a type from naming another type."""
+        kind, inner = variant(item["inner"])
+        if kind in ("struct", "enum"):
+            signature = f"(it: &{applied(path, inner['generics'])})"
+            body = f"let _: &{applied(first_path, inner['generics'])} = it;"
+            self.emit(path, printer.generics(inner["generics"]), signature, body)
 
     def unique(self, path):
         name = "_".join(path.split("::")[1:])
@@ -250,7 +291,7 @@ class Program:
         elif kind == "type_alias":
             signature = f"(it: {applied(path, inner['generics'])})"
             body = f"let _: {self.printer.type(inner['type'])} = it;"
-            self.emit(path, self.printer.generics(inner["generics"]), signature, body)
+            self.emit(path, self.printer.generics(self.alias_generics(inner)), signature, body)
         elif kind in ("struct", "enum"):
             self.pattern(path, item)
             self.impls(path, inner["impls"])
@@ -258,8 +299,18 @@ class Program:
             self.trait(path, inner)
             self.impls(path, inner["implementations"])
 
+    def alias_generics(self, alias: dict) -> dict:
+        """An alias declares no bounds. If it only renames a type, it has those of that type."""
+        target = self.crate.item(alias["type"].get("resolved_path", {}).get("id"))
+        generics = variant(target["inner"])[1]["generics"] if target else alias["generics"]
+        is_renaming = applied("", generics) == applied("", alias["generics"])
+        return generics if is_renaming else alias["generics"]
+
     def constant(self, printer, path, expression, constant, generics):
-        self.emit(path, generics, "()", f"let _: &{printer.type(constant['type'])} = &{expression};")
+        try:
+            self.emit(path, generics, "()", f"let _: &{printer.type(constant['type'])} = &{expression};")
+        except Unnameable as error:
+            print(f"{path}: not frozen, since {error} has no public path", file=sys.stderr)
 
     def function(self, printer, path, callee, function, outer):
         """Forwards to a function with its own signature, so a more general one passes and a narrower fails."""
@@ -303,12 +354,14 @@ class Program:
         self.emit(path, printer.generics(inner["generics"]), f"(it: &{printer.self_type})", body)
 
     def arm(self, printer, path, item):
+        self.paths.add(path)
         kind, shape = variant(variant(item["inner"])[1]["kind"])
         if shape is None:
             return f"{path} => {{}}"
 
         ids = shape if kind == "tuple" else shape["fields"]
         fields = [self.crate.item(id) for id in ids if id is not None]
+        self.paths.update(f"{path}::{field['name']}" for field in fields)
         has_private = None in ids if kind == "tuple" else shape["has_stripped_fields"]
         bindings = [f"{field['name']}: f{number}" for number, field in enumerate(fields)]
         if has_private or "non_exhaustive" in item["attrs"]:
@@ -362,6 +415,7 @@ class Program:
 
     def members(self, printer, path, owner, members, generics):
         for member in members:
+            self.paths.add(f"{path}::{member['name']}")
             kind, inner = variant(member["inner"])
             use = {"function": self.function, "assoc_const": self.constant}.get(kind)
             if use:
@@ -398,17 +452,24 @@ def main():
     if len(sys.argv) < 3:
         sys.exit(__doc__)
 
-    crates = [Crate(file) for file in sys.argv[2:]]
+    crates = []
+    for file in sys.argv[2:]:
+        crates.append(Crate(file, crates))
+
     public_paths = {}
     for crate in crates:
-        for path, item in crate.exports:
+        for path, owner, item in crate.exports:
             if item:
-                public_paths.setdefault(crate.definition(item["id"]), path)
+                public_paths.setdefault(owner.definition(item["id"]), path)
 
+    paths = set()
     for crate in crates:
-        lines = Program(Printer(crate, public_paths)).lines
+        program = Program(Printer(crate, public_paths))
+        paths |= program.paths
         header = f"// @generated by freeze_api.py: every public item of `{crate.name}`. Do not edit."
-        Path(sys.argv[1], f"{crate.name}_api.rs").write_text("\n".join([header, *lines, ""]))
+        Path(sys.argv[1], f"{crate.name}_api.rs").write_text("\n".join([header, *program.lines, ""]))
+
+    Path(sys.argv[1], "paths.txt").write_text("\n".join([*sorted(paths), ""]))
 
 
 if __name__ == "__main__":

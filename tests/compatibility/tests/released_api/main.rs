@@ -4,4 +4,5 @@
 #![allow(warnings, clippy::all)]
 
 mod r34b5fda;
+mod ra8dd321f;
 mod rbb78a97;

@@ -37,63 +37,70 @@
 #![forbid(unsafe_code)]
 #![warn(clippy::missing_errors_doc, clippy::missing_panics_doc)]
 
-pub mod checker;
-pub mod cluster;
-mod debugger;
-mod deprecated;
-#[doc(hidden)]
-pub mod diagnose;
-#[doc(hidden)]
-pub mod format_version;
-pub mod guide;
-mod harness;
-pub mod history;
-#[doc(hidden)]
-pub mod input;
-pub mod journal;
-mod layout;
-mod model_check;
-pub mod nemesis;
-pub mod network;
-pub mod process;
-pub mod random;
-#[doc(hidden)]
-pub mod repeat;
-pub mod results;
-mod run;
-pub mod run_report;
-mod schedule;
-pub mod service;
-pub mod shrink;
-mod simulation;
-mod strategy;
-mod trace;
-pub mod turning_point;
-pub mod workload;
+// The layers, from the bottom up. Each imports only from those before it, which `tests/library/modules.rs` checks.
+mod base;
 
-pub use debugger::ByHand;
+mod harness;
+
+mod timed;
+
+mod report;
+
+mod diagnosis;
+
+mod model_check;
+
+mod programs;
+
+mod simulation;
+
+pub mod guide;
+
 #[doc(hidden)]
-pub use debugger::http;
-#[doc(hidden)]
-pub use deprecated::*;
-pub use harness::{NodeState, PossibleCause, Run, RunObserver, StaleAnswer};
-pub use history::{ErrorCount, OperationError, OperationErrors};
+pub mod diagnose {
+    pub use crate::diagnosis::{Budget, Destination, Diagnosis, Evidence, Journal, StoreError};
+}
+
 pub use maelstrom_check::{
     COMMON_CHECKERS, CheckFn, Difference, Integer, Quirk, UnknownName, Value, check, checker_of,
 };
 #[doc(hidden)]
 pub use maelstrom_check::{checker::quantile::quantile, rule};
-pub use model_check::{Bounds, Exploration, FailingOrder};
-pub use network::topology;
-pub use process::conformance;
-pub use run::{MinorityActivity, Reason, judge};
+
 #[doc(hidden)]
-pub use schedule::ScheduleReplay;
-pub use schedule::{ParseScheduleError, Schedule, Scheduled, Step};
-pub use simulation::{
-    AnyCall, NodeStates, Program, Report, ScenarioError, Simulation, TestCluster, lockstep, search::Coverage,
+pub use self::{
+    base::{format_version, input, parallel},
+    diagnosis::repeat,
+    harness::schedule::ScheduleReplay,
+    model_check::{
+        debugger::http,
+        trace::{MAX_STEPS_FILE_MIB, rewrite_steps},
+    },
+    simulation::deprecated::*,
+    timed::search,
 };
-#[doc(hidden)]
-pub use simulation::{parallel, search};
-#[doc(hidden)]
-pub use trace::{MAX_STEPS_FILE_MIB, rewrite_steps};
+pub use self::{
+    base::{
+        history::{self, ErrorCount, OperationError, OperationErrors},
+        journal, random,
+    },
+    diagnosis::{shrink, turning_point},
+    harness::{
+        checker, nemesis,
+        network::{self, topology},
+        observer::RunObserver,
+        possible_cause::{PossibleCause, StaleAnswer},
+        record::{MinorityActivity, NodeState, Reason, Run, judge},
+        schedule::{ParseScheduleError, Schedule, Scheduled, Step},
+        service, workload,
+    },
+    model_check::{Bounds, Exploration, FailingOrder, debugger::ByHand},
+    programs::{
+        lockstep,
+        process::{self, conformance},
+        program::Program,
+    },
+    report::{html as run_report, results},
+    simulation::{AnyCall, NodeStates, Report, Simulation, TestCluster},
+    timed::{cluster, host::ScenarioError, search::Coverage},
+};

@@ -9,9 +9,11 @@ use serde::Serialize;
 use super::reply::{ErrorReply, type_of};
 use crate::{
     Value,
-    layout::Roster,
-    topology::Topology,
-    workload::{RequestBody, Workload, fields},
+    base::layout::Roster,
+    harness::{
+        network::topology::Topology,
+        workload::{RequestBody, Workload, fields},
+    },
 };
 
 /// The `msg_id` of every `init`.

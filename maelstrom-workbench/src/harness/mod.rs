@@ -6,38 +6,40 @@
 //!
 //! | module | rule |
 //! | --- | --- |
+//! | [`workload`], [`checker`] | what clients do, how replies are read, and which checker decides |
+//! | [`service`], [`services`] | Maelstrom's services, and which one answers a request |
+//! | [`nemesis`], [`network`] | the faults, and the messages in flight that they act on |
+//! | [`schedule`] | the operations and faults of a run as data |
 //! | [`node`] | how a node is started and stepped |
 //! | [`handshake`] | the `init` and set-up requests, and which replies accept them |
 //! | [`operation`] | which operation a request performs, and how a reply completes it |
 //! | [`reply`] | which errors are results, definite or indefinite |
-//! | [`services`] | which service answers a request |
-//! | [`recorder`] | the entries of the history and the journal of a [`run`] |
-//! | [`status`] | how a run keeps the statuses of its nodes |
-//! | [`compatibility`] | which messages and stored values that a node can't read are bugs |
+//! | [`unreadable`] | which messages and stored values that a node can't read are bugs |
 //! | [`properties`] | invariants, liveness and reachability properties |
 //! | [`recovery`] | the time to recover, and the final operations after it |
+//! | [`recorder`], [`record`] | the entries of a history and a journal; a run with its verdict and reasons |
 //!
 //! Nothing here reads a clock or delivers a message.
 
-pub(crate) mod compatibility;
+pub mod checker;
 mod envelope;
 pub(crate) mod handler_coverage;
 pub(crate) mod handshake;
+pub mod nemesis;
+pub mod network;
 pub(crate) mod node;
 pub(crate) mod observer;
 pub(crate) mod operation;
 pub(crate) mod panics;
 pub(crate) mod possible_cause;
 pub(crate) mod properties;
+pub(crate) mod record;
 pub(crate) mod recorder;
 pub(crate) mod recovery;
 pub(crate) mod reply;
-pub(crate) mod run;
+pub(crate) mod schedule;
+pub mod service;
 pub(crate) mod services;
 pub(crate) mod status;
-
-pub use self::{
-    observer::RunObserver,
-    possible_cause::{PossibleCause, StaleAnswer},
-    run::{NodeState, Run},
-};
+pub(crate) mod unreadable;
+pub mod workload;

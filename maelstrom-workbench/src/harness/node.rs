@@ -9,7 +9,7 @@ use maelstrom::{
 };
 use rand::Rng;
 
-use crate::random::Streams;
+use crate::base::random::Streams;
 
 /// The Unix time at which every simulated run begins: 2024-01-01.
 pub(crate) const SIMULATED_EPOCH: Duration = Duration::from_secs(1_704_067_200);

@@ -2,7 +2,7 @@
 
 use std::{fmt, time::Duration};
 
-use crate::{history::Operation, journal::Event};
+use crate::base::{history::Operation, journal::Event};
 
 /// Observes the operations and messages of a run when they happen, for example to show progress or to write
 /// files.

@@ -6,8 +6,8 @@
 use super::reply::{ErrorClass, ErrorReply, type_of};
 use crate::{
     Difference, Value,
-    history::{Kind, MALFORMED_REPLY, NO_REPLY, Operation, declared_fields},
-    workload::{Op, RequestBody, Session, Workload},
+    base::history::{Kind, MALFORMED_REPLY, NO_REPLY, Operation, declared_fields},
+    harness::workload::{Op, RequestBody, Session, Workload},
 };
 
 /// A request, with the operation that the checker will see for it.

@@ -5,14 +5,15 @@ use std::{collections::BTreeMap, sync::Arc, time::Duration};
 use super::{
     observer::RunObserver,
     operation::Completion,
-    run::{Problem, Run},
+    record::{Problem, Run},
 };
 use crate::{
     Value,
-    history::{Kind, Operation, Process, nanos::nanos},
-    journal::{Event, EventKind, Trigger},
-    nemesis::Fault,
-    workload::Op,
+    base::{
+        history::{Kind, Operation, Process, nanos::nanos},
+        journal::{Event, EventKind, Trigger},
+    },
+    harness::{nemesis::Fault, workload::Op},
 };
 
 /// Additional fields of a history's entry: see [`Session::further`](crate::workload::Session::further).

@@ -3,9 +3,11 @@
 use std::{collections::BTreeMap, time::Duration};
 
 use crate::{
-    history::{History, Operation},
-    random::{Stream, Streams},
-    workload::{FinalGenerator, Op, Workload},
+    base::{
+        history::{History, Operation},
+        random::{Stream, Streams},
+    },
+    harness::workload::{FinalGenerator, Op, Workload},
 };
 
 /// The time for the cluster to recover before liveness is checked and final operations begin.

@@ -6,8 +6,8 @@ use serde::Deserialize;
 
 use crate::{
     Value,
-    random::{Stream, Streams},
-    service::{self, Answer, Service},
+    base::random::{Stream, Streams},
+    harness::service::{self, Answer, Service},
 };
 
 /// The services of one cluster.

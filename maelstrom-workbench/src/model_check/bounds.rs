@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use crate::{
-    layout::NodeChange,
-    trace::{Outcome, Settings, WarmUp},
+    base::layout::NodeChange,
+    model_check::trace::{Outcome, Settings, WarmUp},
 };
 
 /// The number of kinds of changes.

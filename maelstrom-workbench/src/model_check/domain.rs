@@ -13,8 +13,8 @@ use super::{
 };
 use crate::{
     Value,
-    random::{Dictation, Streams},
-    workload::{Domain, Op, Workload},
+    base::random::{Dictation, Streams},
+    harness::workload::{Domain, Op, Workload},
 };
 
 /// The maximum number of calls of one type that are enumerated.

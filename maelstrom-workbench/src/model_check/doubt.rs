@@ -5,8 +5,8 @@ use std::fmt;
 use super::{StateSpace, participant::Failure, state_space::ImpossibleStep};
 use crate::{
     Value,
-    trace::{Event, Trace},
-    workload::Op,
+    harness::workload::Op,
+    model_check::trace::{Event, Trace},
 };
 
 /// The usual causes of nondeterminism.

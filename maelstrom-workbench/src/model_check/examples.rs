@@ -9,13 +9,13 @@ use std::collections::BTreeMap;
 use super::scripts::generate;
 use crate::{
     Value,
+    base::random::Streams,
     harness::{
         operation::{Invocation, op_of_call},
         panics,
         reply::type_of,
+        workload::{Op, RequestBody, Workload},
     },
-    random::Streams,
-    workload::{Op, RequestBody, Workload},
 };
 
 /// The number of generated examples, which should cover all types of requests.
@@ -135,7 +135,7 @@ fn apply_edits(value: &Value, edits: &Edits<'_>) -> Value {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::workload::{Broadcast, TxnOptions, WORKLOADS};
+    use crate::harness::workload::{Broadcast, TxnOptions, WORKLOADS};
 
     #[test]
     fn a_request_with_one_field_needs_no_example() {

@@ -11,10 +11,9 @@ use super::{
 };
 use crate::{
     Value,
-    harness::{operation::op_of_call, reply::body_of},
-    journal::message_kind,
-    trace::Label,
-    workload::Op,
+    base::journal::message_kind,
+    harness::{operation::op_of_call, reply::body_of, workload::Op},
+    model_check::trace::Label,
 };
 
 #[derive(Debug)]

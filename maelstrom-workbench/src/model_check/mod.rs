@@ -22,6 +22,7 @@
 
 mod bounds;
 mod coverage;
+pub(crate) mod debugger;
 mod domain;
 mod doubt;
 mod examples;
@@ -40,6 +41,7 @@ mod search;
 mod sessions;
 mod setup;
 mod state_space;
+pub(crate) mod trace;
 mod violation;
 
 pub use self::{
@@ -50,7 +52,6 @@ pub(crate) use self::{
     hashing::Digest,
     histories::Specification,
     ids::{Address, NodeIndex},
-    prefix::Prefix,
     recording::Recording,
     replay::replay,
     scripts::{Script, Scripts},

@@ -2,27 +2,13 @@
 
 use super::{ids::MessageId, messages::Messages};
 use crate::{
-    Run,
-    harness::{node::NodePast, recorder::NumberedLine},
-    history::{Operation, Process},
-    journal::{Cause, EventKind, summary},
-    layout::Roster,
-    workload::Op,
+    base::{
+        history::{Operation, Process},
+        journal::{Cause, EventKind, summary},
+    },
+    harness::{recorder::NumberedLine, workload::Op},
+    timed::host::Prefix,
 };
-
-/// A timed run up to some step.
-#[derive(Debug)]
-pub(crate) struct Prefix {
-    /// Its history, schedule and journal.
-    pub(crate) run: Run,
-    pub(crate) nodes: Vec<NodePast>,
-    pub(crate) roster: Roster,
-    pub(crate) in_flight: Vec<NumberedLine>,
-    /// Messages that wait for a node's disk, and are not in the journal yet.
-    pub(crate) unsent: Vec<String>,
-    /// The number of client names that it has used.
-    pub(crate) clients: usize,
-}
 
 /// What a prefix left unfinished, in the model checker's ids.
 #[derive(Default)]

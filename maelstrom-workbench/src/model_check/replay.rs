@@ -5,10 +5,9 @@ use super::{
     doubt::Doubt, recording::missing_in_replay,
 };
 use crate::{
-    checker::Verdict,
-    harness::panics,
-    input::Writes,
-    trace::{Step, Trace, Version},
+    base::input::Writes,
+    harness::{checker::Verdict, panics},
+    model_check::trace::{Step, Trace, Version},
 };
 
 pub(crate) struct Replayed {

@@ -4,11 +4,12 @@ use std::{fmt, fs, io, path::PathBuf, time::Duration};
 
 use super::{Bounds, coverage::Coverage, doubt::Doubt, search::Audit};
 use crate::{
-    Run,
-    checker::{Verdict, format::count},
-    results::Store,
-    run_report::RunInfo,
-    trace::{Trace, Version, reproduce},
+    harness::{
+        checker::{Verdict, format::count},
+        record::Run,
+    },
+    model_check::trace::{Trace, Version, reproduce},
+    report::{html::RunInfo, results::Store},
 };
 
 /// The result of a model check within some [`Bounds`], or of the replay of one trace.

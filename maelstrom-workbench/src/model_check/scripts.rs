@@ -7,10 +7,12 @@ use serde::de::IgnoredAny;
 
 use super::ids::NodeIndex;
 use crate::{
-    harness::operation::Invocation,
-    random::{Stream, Streams},
-    trace::{Origin, Sample},
-    workload::{GeneratorContext, Next, Op, Workload},
+    base::random::{Stream, Streams},
+    harness::{
+        operation::Invocation,
+        workload::{GeneratorContext, Next, Op, Workload},
+    },
+    model_check::trace::{Origin, Sample},
 };
 
 /// The number of samples for each number of operations.

@@ -11,12 +11,12 @@ use super::{
     messages::{Body, Message, Messages, Role, Sender},
 };
 use crate::{
+    base::history::Kind,
     harness::{
         operation::{Completion, ReplyReader},
         recorder::Further,
+        workload::{Next, Op, RequestBody, Session},
     },
-    history::Kind,
-    workload::{Next, Op, RequestBody, Session},
 };
 
 /// The sessions of a workload that has them.

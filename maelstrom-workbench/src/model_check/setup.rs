@@ -7,17 +7,16 @@ use super::{
     domain::Domains,
     histories::Specification,
     ids::NodeIndex,
-    prefix::Prefix,
     scripts::Scripts,
 };
 use crate::{
-    checker::Options,
-    cluster::ClusterOptions,
-    harness::{node::StartNode, properties::Property},
-    input::listed,
-    layout::{Layout, Roster, role_of},
-    trace::{Origin, Sample, WarmUp},
-    workload::Workload,
+    base::{
+        input::listed,
+        layout::{Layout, Roster, role_of},
+    },
+    harness::{checker::Options, node::StartNode, properties::Property, workload::Workload},
+    model_check::trace::{Origin, Sample, WarmUp},
+    timed::{cluster::ClusterOptions, host::Prefix},
 };
 
 /// The default of [`Setup::max_running`].

@@ -3,7 +3,7 @@
 use std::{fmt, rc::Rc, time::Duration};
 
 use super::{ids::MessageId, participant::Failure};
-use crate::{harness::properties::PropertyViolation, trace::Label};
+use crate::{harness::properties::PropertyViolation, model_check::trace::Label};
 
 #[derive(Clone)]
 pub(crate) enum Violation {

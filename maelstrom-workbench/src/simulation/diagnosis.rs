@@ -7,11 +7,13 @@ use super::{
     report::{Reproduce, warn_visibly},
 };
 use crate::{
-    checker::Verdict,
-    diagnose::Journal,
-    repeat::{Divergence, FirstRun, RerunError},
-    shrink::{Effort, Shrunk},
-    turning_point::TurningPoint,
+    diagnosis::{
+        Journal,
+        repeat::{Divergence, FirstRun, RerunError},
+        shrink::{Effort, Shrunk},
+    },
+    harness::checker::Verdict,
+    report::findings::TurningPoint,
 };
 
 impl<N: Node> Simulation<N> {
@@ -21,7 +23,7 @@ impl<N: Node> Simulation<N> {
     /// less effort. The result prints as a list of events:
     ///
     #[doc = concat!("```\n", include_str!("gossip.txt"), "
-use maelstrom_workbench::nemesis::Nemesis;
+use maelstrom_workbench::harness::nemesis::Nemesis;
 
 let simulation = Simulation::<Gossip>::new(Broadcast).nemesis(Nemesis::kills());
 let failing = (0..10).find_map(|seed| simulation.shrink(seed)).unwrap();

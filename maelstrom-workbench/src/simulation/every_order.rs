@@ -5,7 +5,6 @@ use std::{
     hash::Hash,
     rc::Rc,
     sync::Arc,
-    time::Duration,
 };
 
 use maelstrom::{
@@ -16,21 +15,22 @@ use maelstrom::{
 use super::{
     Operations, Simulation,
     load::{self, AnyCall},
-    properties::PropertyChecks,
     runner::engine,
-    scenario::{self, TestCluster},
 };
 use crate::{
-    Run,
-    cluster::ClusterOptions,
-    debugger::{self, ByHand},
+    diagnosis::repeat::{Divergence, FirstRun},
     harness::node::StartNode,
     model_check::{
         self, Bounds, Digest, Exploration, NodeIndex, Oracle, Plan, Script, Scripts, Setup, TestSpec,
+        debugger::{self, ByHand, last_good_time, replay_or_debug},
+        trace::{Origin, Sample, Trace},
     },
-    repeat::{Divergence, FirstRun, Transcriber},
-    trace::{Origin, Sample, Trace},
-    turning_point::TurningPoint,
+    report::findings::TurningPoint,
+    timed::{
+        cluster::ClusterOptions,
+        host::{PropertyChecks, Scenario, ScenarioControls},
+        transcript::Transcriber,
+    },
 };
 
 impl<N: Node> Simulation<N> {
@@ -49,7 +49,7 @@ impl<N: Node> Simulation<N> {
     /// history, and its final reads come after that recovery.
     ///
     #[doc = concat!("```\n", include_str!("register.txt"), "
-use maelstrom_workbench::Bounds;
+use maelstrom_workbench::model_check::Bounds;
 
 Simulation::<Register>::model::<Model>()
     .nodes(2)
@@ -288,31 +288,10 @@ Simulation::<Register>::model::<Model>()
                 clients.push(load_script::<N>(Arc::clone(draw), nodes, sample, client));
             }
         }
-        clients.extend(self.scripts.iter().cloned().map(scenario_script::<N>));
+        clients.extend(self.scripts.iter().cloned().map(scenario_script));
 
         Scripts { clients, origin }
     }
-}
-
-/// Replays a trace. If the environment asks for the step debugger, it opens the trace there and does not
-/// return.
-pub(super) fn replay_or_debug(setup: &dyn Fn(Bounds) -> Setup, trace: &Trace) -> Exploration {
-    let replayed = model_check::replay(setup, trace);
-
-    if debugger::is_requested() {
-        let trace = Trace { version: Some(replayed.version), ..trace.clone() };
-        ByHand::new(setup(replayed.bounds)).open(&trace, None);
-    }
-    replayed.result
-}
-
-/// Returns the time right before a run's failure became inevitable, or else before it showed.
-pub(super) fn last_good_time(run: &Run, turning_point: Option<&TurningPoint>) -> Duration {
-    let first_bad_time = match turning_point.and_then(|turning_point| turning_point.event.as_ref()) {
-        Some(event) => run.history_start + Duration::from_nanos(event.time),
-        None => run.failure_time(),
-    };
-    first_bad_time.saturating_sub(Duration::from_nanos(1))
 }
 
 /// Returns a client that makes one call of the load to each of these nodes, in turn.
@@ -333,9 +312,9 @@ fn load_script<N: Node>(draw: load::Draw<N>, nodes: Vec<NodeIndex>, sample: Samp
     }))
 }
 
-fn scenario_script<N: Node>(scenario: scenario::Script<N>) -> Script {
+fn scenario_script(scenario: Scenario) -> Script {
     Script::Calls(Rc::new(move |ctx| {
-        let running = scenario(TestCluster::new(ctx, Rc::default()));
+        let running = scenario(ScenarioControls { ctx, faults: Rc::default() });
 
         Box::pin(async move {
             match running.await {

@@ -9,9 +9,11 @@ use super::{
     roles::{NodeType, Role, Roles, short_type_name},
 };
 use crate::{
-    input::listed,
-    layout::{Layout, NodeChange},
-    nemesis::FaultKind,
+    base::{
+        input::listed,
+        layout::{Layout, NodeChange},
+    },
+    harness::nemesis::FaultKind,
 };
 
 impl<N: Node> Simulation<N> {

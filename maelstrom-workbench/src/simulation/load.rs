@@ -10,9 +10,12 @@ use maelstrom::{
 };
 
 use crate::{
-    harness::{operation::op_of_call, reply::body_of},
-    random::Stream,
-    workload::{Generator, GeneratorContext},
+    base::random::Stream,
+    harness::{
+        operation::op_of_call,
+        reply::body_of,
+        workload::{Generator, GeneratorContext},
+    },
 };
 
 /// A call of a typed client, whatever it returns: `client.balance("a").into()`.

@@ -1,53 +1,49 @@
 //! Tests of nodes in simulated clusters, in one process and in virtual time.
 
+pub(crate) mod deprecated;
 mod diagnosis;
 mod every_order;
-mod host;
+
 mod interception;
 mod layout;
 mod load;
-pub mod lockstep;
+
 mod node_handlers;
 mod node_states;
-#[doc(hidden)]
-pub mod parallel;
-mod program;
-mod properties;
+
 mod report;
 mod roles;
 mod runner;
 mod scenario;
-pub mod search;
+
 mod typed;
 
 use std::{collections::BTreeSet, fmt, marker::PhantomData, ops::Range, sync::Arc, time::Duration};
 
 use maelstrom::Node;
 
-pub use self::{
-    load::AnyCall,
-    node_states::NodeStates,
-    program::Program,
-    report::Report,
-    scenario::{ScenarioError, TestCluster},
-};
+pub use self::{load::AnyCall, node_states::NodeStates, report::Report, scenario::TestCluster};
 use self::{
     node_states::DeclaredProperty,
     roles::{NodeType, Role, Roles},
-    scenario::Script,
-    search::Search,
 };
 use crate::{
     Quirk,
-    checker::{ConsistencyModels, RequiredAvailability},
-    cluster::{ClusterOptions, Layout},
+    base::layout::Layout,
+    harness::{
+        checker::{ConsistencyModels, RequiredAvailability},
+        nemesis::Nemesis,
+        network::{Distribution, SIMULATED_HOP, topology::Topology},
+        schedule::Schedule,
+        workload::{Typed, Workload},
+    },
     model_check::{HashState, Specification},
-    nemesis::Nemesis,
-    network::{Distribution, SIMULATED_HOP},
-    schedule::Schedule,
-    strategy::{Named, PLAIN},
-    topology::Topology,
-    workload::{Typed, Workload},
+    timed::{
+        cluster::ClusterOptions,
+        host::Scenario,
+        search::Search,
+        strategy::{Named, PLAIN},
+    },
 };
 
 /// A test of a node in simulated clusters: one run for each seed. The same seed reproduces the run.
@@ -95,7 +91,7 @@ use crate::{
 /// values that only the killed node had are lost.
 pub struct Simulation<N: Node> {
     operations: Operations,
-    scripts: Vec<Script<N>>,
+    scripts: Vec<Scenario>,
     /// Draws operations of the load, if there is one in the node's types.
     draw: Option<load::Draw<N>>,
     properties: Vec<DeclaredProperty>,
@@ -244,7 +240,7 @@ impl<N: Node> Simulation<N> {
     /// Adds a fault. Each has its own random streams, so that adding one does not change the others.
     ///
     #[doc = concat!("```\n", include_str!("gossip.txt"), "
-use maelstrom_workbench::nemesis::{Nemesis, Targets};
+use maelstrom_workbench::{harness::{nemesis::{Nemesis, Targets}, checker::RequiredAvailability}, Quirk};
 
 Simulation::<Gossip>::new(Broadcast)
     .nemesis(Nemesis::partitions())
@@ -299,7 +295,6 @@ assert!(report.first_failure().is_some());
     /// in that run.
     ///
     #[doc = concat!("```\n", include_str!("gossip.txt"), "
-use maelstrom_workbench::nemesis::Nemesis;
 
 let simulation = || Simulation::<Gossip>::new(Broadcast).nemesis(Nemesis::partitions());
 let run = simulation().run_seed(7);
@@ -365,7 +360,6 @@ println!(\"{gossip}\");
     /// Sets the fraction of operations that must succeed.
     ///
     #[doc = concat!("```\n", include_str!("gossip.txt"), "
-use maelstrom_workbench::{Quirk, checker::RequiredAvailability};
 
 Simulation::<Gossip>::new(Broadcast)
     .availability(RequiredAvailability::Total)

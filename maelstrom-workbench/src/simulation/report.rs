@@ -9,22 +9,28 @@ use std::{
     thread,
 };
 
-use super::{
-    diagnosis,
-    search::{Coverage, has_success},
-};
+use super::diagnosis;
 use crate::{
-    Difference, OperationErrors, Quirk, Run, Value,
-    checker::Verdict,
-    debugger::{self, write_to_terminal},
-    diagnose::{Budget, Destination, Diagnosis, Journal, StoreError},
-    repeat::{Divergence, FirstRun, Transcript},
-    results::Store,
-    run::lines_of,
-    run_report::RunInfo,
-    shrink::{Effort, Shrunk},
-    trace::reproduce::debugger_command,
-    turning_point::TurningPoint,
+    Difference, Quirk, Value,
+    base::history::OperationErrors,
+    diagnosis::{
+        Budget, Destination, Diagnosis, Journal, StoreError,
+        repeat::{Divergence, FirstRun},
+        shrink::{Effort, Shrunk},
+    },
+    harness::{
+        checker::Verdict,
+        record::{Run, lines_of},
+    },
+    model_check::{
+        debugger::{self, write_to_terminal},
+        trace::reproduce::debugger_command,
+    },
+    report::{findings::TurningPoint, html::RunInfo, results::Store},
+    timed::{
+        search::{Coverage, has_success},
+        transcript::Transcript,
+    },
 };
 
 /// The effort for the turning point after a randomized search, which may have taken many runs anyway.

@@ -11,8 +11,8 @@ use maelstrom::{
 };
 
 use crate::{
+    base::layout::{Layout, role_of},
     harness::node::{NodeStart, SimulatedNode},
-    layout::{Layout, role_of},
 };
 
 type CreateNode = Arc<dyn Fn(usize, EngineOptions) -> Box<dyn SimulatedNode> + Send + Sync>;

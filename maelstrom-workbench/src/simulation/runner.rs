@@ -18,29 +18,31 @@ use maelstrom::{
 
 use super::{
     Operations, Simulation,
-    host::{HandlerNames, Host},
     node_handlers::NodeHandlers,
-    parallel::for_each,
-    properties::PropertyChecks,
     report::{Report, Reproduce, Searched},
     roles::Roles,
-    scenario::ScenarioRun,
-    search::{Found, Rounds, Search, SearchOutcome},
 };
 use crate::{
-    Run, Value,
-    checker::{Options, Verdict},
-    cluster::{self, ClusterOptions},
+    Value,
+    base::parallel::for_each,
+    diagnosis::repeat::{Divergence, FirstRun, Simulator},
     harness::{
+        checker::{Options, Verdict},
+        nemesis::check_fitness,
         node::{NodeStart, SimulatedNode, node_seed},
         panics::without_messages,
         properties::When,
+        record::Run,
+        workload::Workload,
     },
-    nemesis::check_fitness,
-    repeat::{Divergence, FirstRun, Simulator, Transcriber, Transcript},
-    strategy::{PLAIN, SWARM},
-    turning_point::TurningPoint,
-    workload::Workload,
+    report::findings::TurningPoint,
+    timed::{
+        cluster::{self, ClusterOptions},
+        host::{HandlerNames, Host, PropertyChecks, ScenarioRun},
+        search::{Found, Rounds, Search, SearchOutcome},
+        strategy::{PLAIN, SWARM},
+        transcript::{Transcriber, Transcript},
+    },
 };
 
 impl<N: Node> Simulation<N> {
@@ -86,7 +88,7 @@ impl<N: Node> Simulation<N> {
     /// The result has the run that fails, or else a valid one. It depends on the options only, and not on the number of cores.
     ///
     #[doc = concat!("```\n", include_str!("gossip.txt"), "
-use maelstrom_workbench::nemesis::Nemesis;
+use maelstrom_workbench::harness::nemesis::Nemesis;
 
 let simulation = || Simulation::<Gossip>::new(Broadcast).time_limit(Duration::from_secs(10));
 simulation().survives([Nemesis::partitions(), Nemesis::loss()]).find(100).assert_valid();

@@ -9,14 +9,17 @@ use super::{
     load::{self, AnyCall},
     node_states::DeclaredProperty,
     roles::short_type_name,
-    scenario::{ScenarioError, Script, TestCluster},
+    scenario::TestCluster,
 };
 use crate::{
-    checker::{Model, check_model},
-    harness::properties::{Property, When},
+    base::random::Stream,
+    harness::{
+        checker::{Model, check_model},
+        properties::{Property, When},
+        workload::{CheckModel, Typed},
+    },
     model_check::Specification,
-    random::Stream,
-    workload::{CheckModel, Typed},
+    timed::host::{Scenario, ScenarioError},
 };
 
 impl<N: Node> Simulation<N> {
@@ -107,9 +110,9 @@ Simulation::<Register>::model::<Model>()
         scenario: impl AsyncFn(TestCluster<N>) -> Result<(), ScenarioError> + Send + Sync + 'static,
     ) -> Self {
         let scenario = Arc::new(scenario);
-        let script: Script<N> = Arc::new(move |cluster| {
+        let script: Scenario = Arc::new(move |controls| {
             let scenario = Arc::clone(&scenario);
-            Box::pin(async move { scenario(cluster).await })
+            Box::pin(async move { scenario(TestCluster::new(controls)).await })
         });
         self.scripts.push(script);
         self

@@ -4,9 +4,8 @@ use std::{collections::BTreeSet, fmt::Write as _};
 
 use super::Coverage;
 use crate::{
-    checker::format::count,
-    harness::compatibility::version_name,
-    layout::{NodeChange, role_of},
+    base::layout::{NodeChange, role_of},
+    harness::{checker::format::count, unreadable::version_name},
     model_check::{Setup, StateSpace},
 };
 

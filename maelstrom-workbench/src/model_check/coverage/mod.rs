@@ -5,7 +5,7 @@ pub(super) mod changes;
 use std::fmt;
 
 use super::{Address, Exploration, StateSpace, domain::Domains, doubt::Doubt, search::Audit};
-use crate::{checker::format::count, layout::NodeChange, trace::WarmUp};
+use crate::{base::layout::NodeChange, harness::checker::format::count, model_check::trace::WarmUp};
 
 /// The services that choose among several legal answers.
 const CHOOSING_SERVICES: [&str; 2] = ["seq-kv", "lww-kv"];

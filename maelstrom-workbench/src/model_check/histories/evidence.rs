@@ -6,13 +6,15 @@ use maelstrom_check::rule::{self, Gap};
 
 use super::{Exchange, Histories};
 use crate::{
-    Run, Value,
-    checker::Verdict,
+    Value,
+    base::history::{History, Kind, Operation},
     harness::{
+        checker::Verdict,
         operation::{Completion, op_of_call},
+        record::Run,
         recorder::{Further, Recorder},
+        workload::Op,
     },
-    history::{History, Kind, Operation},
     model_check::{
         Address, NodeIndex, Oracle, Setup,
         doubt::Doubt,
@@ -21,7 +23,6 @@ use crate::{
         messages::Messages,
         recording::{is_served, missing_evidence},
     },
-    workload::Op,
 };
 
 #[derive(Default)]

@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 
 use crate::{
     Value,
-    checker::{Model, ModelNode},
+    base::history::declared_fields,
     harness::{
+        checker::{Model, ModelNode},
         operation::op_of_call,
         reply::{ErrorClass, ErrorReply},
     },
-    history::declared_fields,
     model_check::{doubt::Doubt, hashing::FastMap, ids::MessageId, messages::Messages},
 };
 

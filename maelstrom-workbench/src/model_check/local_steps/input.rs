@@ -6,13 +6,13 @@ use std::{
 };
 
 use crate::{
-    layout::NodeChange,
+    base::layout::NodeChange,
     model_check::{
         ids::{InitId, MessageId},
         messages::Messages,
         participant::{Event, Firing},
+        trace::Outcome,
     },
-    trace::Outcome,
 };
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -22,7 +22,7 @@ use super::{
     messages::Messages,
     participant::{Failure, Fingerprint, Firing, Participant, StepReport},
 };
-use crate::harness::compatibility::Finding;
+use crate::harness::unreadable::Finding;
 
 /// The number of causes of [findings](LocalSteps::findings) that are kept. Their names can contain data.
 const MAX_FINDINGS: usize = 10;

@@ -5,12 +5,12 @@
 
 use super::{Edge, Input, LocalSteps};
 use crate::{
+    base::random::{Stream, Streams},
     model_check::{
         hashing::{FastMap, FastSet},
         ids::LocalStateId,
         messages::Messages,
     },
-    random::{Stream, Streams},
 };
 
 /// A probe ends after this many steps without a merge that no other has taken.

@@ -10,13 +10,12 @@ use maelstrom::{
 
 use super::{Event, Failure, Participant, StepReport};
 use crate::{
-    harness::panics,
+    harness::{panics, workload::Op},
     model_check::{
         hashing::Digest,
         scripts::{Script, ScriptFuture},
+        trace::Outcome,
     },
-    trace::Outcome,
-    workload::Op,
 };
 
 pub(crate) struct RunningClient {

@@ -18,10 +18,9 @@ pub(super) use self::{
 };
 use super::hashing::{Digest, PinnedHash};
 use crate::{
-    harness::{compatibility::Finding, handshake::HandshakeError},
-    layout::NodeChange,
-    trace::Outcome,
-    workload::Op,
+    base::layout::NodeChange,
+    harness::{handshake::HandshakeError, unreadable::Finding, workload::Op},
+    model_check::trace::Outcome,
 };
 
 pub(super) trait Participant {

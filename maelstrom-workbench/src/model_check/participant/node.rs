@@ -14,13 +14,15 @@ use super::{
     unreadable::Unreadable,
 };
 use crate::{
+    base::layout::NodeChange,
     harness::{
-        compatibility::{Finding, Weight},
         node::{NodeHashes, NodeInput, NodePast, NodeStart, SimulatedNode},
+        unreadable::{Finding, Weight},
     },
-    layout::NodeChange,
-    model_check::hashing::{Digest, PinnedHash},
-    trace::Outcome,
+    model_check::{
+        hashing::{Digest, PinnedHash},
+        trace::Outcome,
+    },
 };
 
 /// The maximum number of timers, or of tasks that continue at once, in one step.

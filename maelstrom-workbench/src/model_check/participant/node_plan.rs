@@ -4,14 +4,13 @@ use std::{cell::RefCell, collections::BTreeSet, rc::Rc, sync::Arc};
 
 use super::{Failure, unreadable::SenderVersions};
 use crate::{
+    base::{journal::message_kind, layout::Roster},
     harness::{
         handshake::{self, HandshakeError, INIT_MSG_ID, SetUp, Stage},
         node::NodeInput,
         reply::body_of,
         services::Services,
     },
-    journal::message_kind,
-    layout::Roster,
     model_check::{NodeIndex, Setup},
 };
 

@@ -6,14 +6,17 @@ use maelstrom::engine::{Output, OutputLine};
 
 use super::{Event, Failure, Fingerprint, Participant, StepReport, released_seed};
 use crate::{
-    harness::services::{Randomness, Served, ServiceRequest, Services},
-    journal::EventKind,
-    model_check::{
-        Prefix, Setup,
-        hashing::{Digest, PinnedHash},
+    base::{
+        journal::EventKind,
+        random::{Dictation, Streams},
     },
-    random::{Dictation, Streams},
-    trace::Outcome,
+    harness::services::{Randomness, Served, ServiceRequest, Services},
+    model_check::{
+        Setup,
+        hashing::{Digest, PinnedHash},
+        trace::Outcome,
+    },
+    timed::host::Prefix,
 };
 
 pub(crate) struct RunningServices {

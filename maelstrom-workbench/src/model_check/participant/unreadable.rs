@@ -6,7 +6,7 @@ use maelstrom::engine::Output;
 
 use super::NodePlan;
 use crate::{
-    harness::compatibility::{Finding, Runtime, Watch, version_name},
+    harness::unreadable::{Finding, Runtime, Watch, version_name},
     model_check::hashing::{Digest, FastMap},
 };
 

@@ -22,19 +22,22 @@ use super::{
     violation::Violation,
 };
 use crate::{
-    NodeState, Run, Schedule,
-    checker::Verdict,
+    base::{
+        history::{History, Kind, Process},
+        journal::{Cause, EventKind, Trigger},
+    },
     harness::{
+        checker::Verdict,
+        nemesis::{Fault, FaultKind},
         operation::{Completion, ReplyReader, op_of_call},
+        record::{NodeState, Run},
         recorder::{Further, Recorder, line_with_id},
         recovery::RECOVERY_TIME,
+        schedule::Schedule,
         status,
+        workload::Op,
     },
-    history::{History, Kind, Process},
-    journal::{Cause, EventKind, Trigger},
-    nemesis::{Fault, FaultKind},
-    trace::Fate,
-    workload::Op,
+    model_check::trace::Fate,
 };
 
 const STEP_TIME: Duration = Duration::from_millis(1);

@@ -10,10 +10,13 @@ use maelstrom_check::{
 };
 
 use crate::{
-    Run, Value,
-    checker::Verdict,
-    harness::{operation::malformed_reason, run::Problem},
-    history::{History, Kind},
+    Value,
+    base::history::{History, Kind},
+    harness::{
+        checker::Verdict,
+        operation::malformed_reason,
+        record::{Problem, Run},
+    },
     model_check::{Oracle, Setup},
 };
 

@@ -1,15 +1,13 @@
 //! Breadth-first search: all states within the bounds, and the shortest path to a violation.
 
 use super::frontier::Frontier;
-use crate::{
-    model_check::{
-        Action, Choice, State, StateSpace,
-        hashing::{Digest, FastSet},
-        ids::StateId,
-        state_space::Counterexample,
-        violation::Violation,
-    },
+use crate::model_check::{
+    Action, Choice, State, StateSpace,
+    hashing::{Digest, FastSet},
+    ids::StateId,
+    state_space::Counterexample,
     trace::Outcome,
+    violation::Violation,
 };
 
 /// The number of states between two looks at the clock, while all their steps are known.

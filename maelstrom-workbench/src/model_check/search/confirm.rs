@@ -1,10 +1,7 @@
 //! The confirmation of a counterexample, by runs in which no states are merged.
 
 use super::{Plan, shrink::follow};
-use crate::{
-    model_check::{Choice, FailingOrder, Recording, State, StateSpace, replay},
-    trace::Trace,
-};
+use crate::model_check::{Choice, FailingOrder, Recording, State, StateSpace, replay, trace::Trace};
 
 /// Makes these choices in a live run. Returns its trace, history and journal if it fails.
 pub(super) fn confirm(space: &mut StateSpace, choices: &[Choice]) -> Option<FailingOrder> {

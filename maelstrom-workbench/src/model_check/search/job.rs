@@ -12,14 +12,12 @@ use super::{
     random_walk::WalkCount,
     walker::Walker,
 };
-use crate::{
-    model_check::{
-        FailingOrder, StateSpace,
-        doubt::Doubt,
-        state_space::{Counterexample, Limits},
-        violation::Violation,
-    },
+use crate::model_check::{
+    FailingOrder, StateSpace,
+    doubt::Doubt,
+    state_space::{Counterexample, Limits},
     trace::Outcome,
+    violation::Violation,
 };
 
 /// The number of states that are searched before the first walk. Each further round doubles it.

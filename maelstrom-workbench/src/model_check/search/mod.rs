@@ -26,7 +26,7 @@ use self::{
     pass::Pass,
 };
 use super::{Bounds, Exploration, Setup, doubt::Doubt, local_steps::Merging, state_space::Limits};
-use crate::{harness::panics, trace::Origin};
+use crate::{harness::panics, model_check::trace::Origin};
 
 /// A longer time limit means none, and might not fit into an `Instant`.
 const MAX_TIME: Duration = Duration::from_secs(u32::MAX as u64);

@@ -6,14 +6,12 @@ use super::{
     Plan,
     job::{Findings, Job},
 };
-use crate::{
-    model_check::{
-        Address, Exploration, Oracle, StateSpace,
-        coverage::{Coverage, changes},
-        doubt::Doubt,
-        local_steps::Merging,
-        state_space::Limits,
-    },
+use crate::model_check::{
+    Address, Exploration, Oracle, StateSpace,
+    coverage::{Coverage, changes},
+    doubt::Doubt,
+    local_steps::Merging,
+    state_space::Limits,
     trace::{Origin, Outcome},
 };
 

@@ -5,11 +5,11 @@
 
 use super::shrink::shrink;
 use crate::{
+    base::random::{Stream, Streams},
     model_check::{
         Action, Address, Choice, NodeIndex, StateSpace, messages::Message, state_space::Counterexample,
+        trace::Outcome,
     },
-    random::{Stream, Streams},
-    trace::Outcome,
 };
 
 const MAX_STEPS_PER_WALK: usize = 300;

@@ -3,11 +3,11 @@
 use std::mem::discriminant;
 
 use crate::{
+    base::random::{Stream, Streams},
     model_check::{
         Action, Choice, StateSpace, hashing::FastMap, ids::MessageId, state_space::Counterexample,
         violation::Violation,
     },
-    random::{Stream, Streams},
 };
 
 /// The numbers of adjacent steps that are removed at once, in turn.

@@ -4,8 +4,7 @@ use std::{any::Any, collections::BTreeMap, mem, rc::Rc};
 
 use super::{State, StateSpace};
 use crate::{
-    checker::Verdict,
-    harness::{compatibility::Weight, properties::Moment},
+    harness::{checker::Verdict, properties::Moment, unreadable::Weight},
     model_check::{
         Oracle, Recording,
         hashing::Digest,

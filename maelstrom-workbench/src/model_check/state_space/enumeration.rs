@@ -7,6 +7,7 @@ use std::rc::Rc;
 
 use super::{State, StateSpace};
 use crate::{
+    harness::workload::{Domain, Op},
     model_check::{
         NodeIndex, Oracle,
         domain::{Domains, Earlier},
@@ -14,9 +15,8 @@ use crate::{
         ids::{ClientIndex, HistoryId, MessageId, RosterId},
         messages::{Role, Sender},
         sessions::Sessions,
+        trace::Origin,
     },
-    trace::Origin,
-    workload::{Domain, Op},
 };
 
 /// What is known about the requests that clients can choose.

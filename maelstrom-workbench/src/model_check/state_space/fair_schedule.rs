@@ -6,17 +6,15 @@
 use std::time::Duration;
 
 use super::{Action, State, StateSpace, warm_up::seeded_outcome};
-use crate::{
-    model_check::{
-        Address, NodeIndex,
-        bounds::ClientPlacement,
-        hashing::{Digest, PinnedHash},
-        ids::MessageId,
-        local_steps::Input,
-        messages::Message,
-        violation::{Defect, Violation},
-    },
+use crate::model_check::{
+    Address, NodeIndex,
+    bounds::ClientPlacement,
+    hashing::{Digest, PinnedHash},
+    ids::MessageId,
+    local_steps::Input,
+    messages::Message,
     trace::Outcome,
+    violation::{Defect, Violation},
 };
 
 /// The maximum number of messages that are delivered between two timers, and that are in flight.

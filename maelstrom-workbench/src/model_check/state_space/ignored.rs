@@ -5,7 +5,7 @@
 //! that has an effect again, as after a restart, can repair what its earlier delivery would have left broken.
 
 use super::{Action, Choice, State, StateSpace};
-use crate::{model_check::ids::MessageId, trace::Outcome};
+use crate::model_check::{ids::MessageId, trace::Outcome};
 
 impl StateSpace {
     /// Whether some end of a trace would be missed without an action that is ignored. It `may_draw` another outcome.

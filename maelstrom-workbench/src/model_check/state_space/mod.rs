@@ -41,7 +41,7 @@ use super::{
 };
 use crate::{
     harness::{properties::Monitor, services::Services},
-    trace::{Origin, Outcome, Trace, Version, WarmUp},
+    model_check::trace::{Origin, Outcome, Trace, Version, WarmUp},
 };
 
 /// The least number of clients for a person's requests, and so of those that can wait for a reply at the same

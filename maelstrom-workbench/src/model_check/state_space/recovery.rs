@@ -7,12 +7,16 @@ use super::{
     fair_schedule::{FairRun, Stop},
 };
 use crate::{
-    checker::Verdict,
-    harness::recovery::{FinalOperation, FinalOperations, RECOVERY_TIME, has_final_operations},
-    history::{History, Kind},
+    base::{
+        history::{History, Kind},
+        random::Streams,
+    },
+    harness::{
+        checker::Verdict,
+        recovery::{FinalOperation, FinalOperations, RECOVERY_TIME, has_final_operations},
+        workload::Op,
+    },
     model_check::{NodeIndex, Oracle, Recording, Setup, ids::MessageId, violation::Violation},
-    random::Streams,
-    workload::Op,
 };
 
 /// The maximum number of generated final operations at each node. They need not take any time here.

@@ -7,14 +7,16 @@ use maelstrom::ErrorCode;
 use super::{Action, State, StateSpace, Transition};
 use crate::{
     Value,
-    harness::reply::{ErrorReply, type_of},
-    input::{Writes, check_operation, excerpt, listed},
+    base::input::{Writes, check_operation, excerpt, listed},
+    harness::{
+        reply::{ErrorReply, type_of},
+        workload::Op,
+    },
     model_check::{
         Address, Oracle,
         examples::Examples,
         messages::{Body, Message, Role},
     },
-    workload::Op,
 };
 
 /// The maximum number of sent requests in which examples are sought. There are few types.

@@ -2,13 +2,13 @@
 
 use super::{State, StateSpace, transitions::Applied};
 use crate::{
-    layout::NodeChange,
+    base::layout::NodeChange,
     model_check::{
         ids::{Address, NodeIndex},
         local_steps::{Cause, Input},
         participant::init_of,
+        trace::Outcome,
     },
-    trace::Outcome,
 };
 
 impl StateSpace {

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use super::state::Allowance;
 use crate::{
-    layout::{NodeChange, Roster},
+    base::layout::{NodeChange, Roster},
     model_check::{
         Bounds,
         bounds::CHANGES,

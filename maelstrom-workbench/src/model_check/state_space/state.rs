@@ -1,13 +1,13 @@
 //! A state of the whole cluster, and the choices that lead from one to the next.
 
 use crate::{
-    layout::NodeChange,
+    base::layout::NodeChange,
     model_check::{
         Bounds,
         ids::{Address, HistoryId, LocalStateId, MessageId, NodeIndex, RosterId},
         messages::Messages,
+        trace::Outcome,
     },
-    trace::Outcome,
 };
 
 #[derive(Clone, Debug, Default, Hash)]

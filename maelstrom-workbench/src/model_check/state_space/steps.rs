@@ -4,13 +4,20 @@ use std::{error::Error, fmt, mem::discriminant};
 
 use super::{Action, Choice, RequestError, State, StateSpace};
 use crate::{
-    input::{excerpt, listed},
-    layout::NodeChange,
-    model_check::{
-        Address, NodeIndex, bounds::ClientPlacement, hashing::Digest, ids::MessageId, messages::Body,
-        participant::Shown, violation::Violation,
+    base::{
+        input::{excerpt, listed},
+        layout::NodeChange,
     },
-    trace::{Event, Fate, Label, Outcome, Settings, Step, Trace},
+    model_check::{
+        Address, NodeIndex,
+        bounds::ClientPlacement,
+        hashing::Digest,
+        ids::MessageId,
+        messages::Body,
+        participant::Shown,
+        trace::{Event, Fate, Label, Outcome, Settings, Step, Trace},
+        violation::Violation,
+    },
 };
 
 /// A choice that was made, with all that a trace and a report say about it.

@@ -3,15 +3,13 @@
 use std::time::Duration;
 
 use super::{Action, Choice, State, StateSpace, warm_up::seeded_outcome};
-use crate::{
-    model_check::{
-        Oracle,
-        bounds::ClientPlacement,
-        histories::ClientStep,
-        ids::{Address, ClientIndex, LocalStateId, MessageId, NodeIndex, RosterId},
-        local_steps::{Cause, Input},
-        messages::Role,
-    },
+use crate::model_check::{
+    Oracle,
+    bounds::ClientPlacement,
+    histories::ClientStep,
+    ids::{Address, ClientIndex, LocalStateId, MessageId, NodeIndex, RosterId},
+    local_steps::{Cause, Input},
+    messages::Role,
     trace::{Outcome, Version},
 };
 

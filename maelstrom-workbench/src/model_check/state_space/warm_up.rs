@@ -7,13 +7,11 @@ use super::{
     State, StateSpace,
     fair_schedule::{FairRun, Stop},
 };
-use crate::{
-    model_check::{
-        NodeIndex,
-        hashing::PinnedHash,
-        violation::{Defect, Violation},
-    },
+use crate::model_check::{
+    NodeIndex,
+    hashing::PinnedHash,
     trace::{Outcome, WarmUp},
+    violation::{Defect, Violation},
 };
 
 impl StateSpace {

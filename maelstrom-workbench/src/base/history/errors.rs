@@ -1,0 +1,222 @@
+//! The errors of operations, counted.
+
+use std::{cmp::Reverse, collections::BTreeMap, fmt};
+
+use maelstrom::ErrorCode;
+use serde::{Deserialize, Serialize};
+
+use crate::{
+    Value,
+    base::history::{History, Kind, Operation},
+};
+
+/// The name in histories of the error of an operation without a reply in time.
+pub(crate) const NO_REPLY: &str = "net-timeout";
+/// The name in histories of the error of an operation with a malformed reply.
+pub(crate) const MALFORMED_REPLY: &str = "malformed-reply";
+
+/// The number of different errors that are listed for a function.
+const MAX_LISTED: usize = 3;
+/// The length of an error's text, in characters.
+const MAX_TEXT: usize = 200;
+
+/// The errors of one function's operations.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct OperationErrors {
+    /// The function, such as `broadcast`.
+    pub f: String,
+    /// The number of completed operations, with and without errors.
+    pub operations: usize,
+    /// The errors, the most frequent one first.
+    pub errors: Vec<ErrorCount>,
+}
+
+/// An error, and how often it occurred.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ErrorCount {
+    /// How often it occurred.
+    pub count: usize,
+    /// The error. Those whose texts differ in numbers only are counted together, with `…` in place of the numbers.
+    pub error: OperationError,
+}
+
+/// Why an operation did not succeed.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct OperationError {
+    /// Its name in the history, such as `malformed-request`, `net-timeout` or `malformed-reply`.
+    pub name: String,
+    /// The code of an error reply, if it is one of Maelstrom's.
+    pub code: Option<i64>,
+    /// The text of the error reply, or what is wrong with the reply.
+    pub text: String,
+}
+
+impl OperationErrors {
+    /// Counts the errors of a history, by function.
+    ///
+    /// ```
+    /// use maelstrom_workbench::{OperationErrors, history::History};
+    ///
+    /// let history = r#"{"process": 0, "type": "invoke", "f": "broadcast", "value": 7, "index": 0, "time": 0}
+    /// {"process": 0, "type": "fail", "f": "broadcast", "value": 7, "index": 1, "time": 9,
+    ///  "error": ["malformed-request", "the field `value` is missing"]}"#;
+    /// let history = History::read(history.replace(",\n", ",").as_bytes())?;
+    /// assert_eq!(
+    ///     OperationErrors::of(&history)[0].to_string(),
+    ///     "1 of 1 `broadcast` did not succeed: 1 × error 12 (malformed-request): the field `value` is missing",
+    /// );
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
+    pub fn of(history: &History) -> Vec<Self> {
+        let mut functions: BTreeMap<&str, (usize, BTreeMap<OperationError, ErrorCount>)> = BTreeMap::new();
+        for operation in history.outline().client_operations().map(|(_, operation)| operation) {
+            // Clients of `kafka` crash on purpose.
+            if operation.kind == Kind::Invoke || operation.f == "crash" {
+                continue;
+            }
+            let (operations, errors) = functions.entry(&operation.f).or_default();
+            *operations += 1;
+            if operation.kind == Kind::Ok {
+                continue;
+            }
+            let error = OperationError::of(operation);
+            let alike = OperationError { text: without_numbers(&error.text), ..error.clone() };
+            let known =
+                errors.entry(alike.clone()).or_insert_with(|| ErrorCount { count: 0, error: error.clone() });
+            known.count += 1;
+            if known.error != error {
+                known.error = alike;
+            }
+        }
+        let with_errors = functions.into_iter().filter(|(_, (_, errors))| !errors.is_empty());
+        with_errors
+            .map(|(f, (operations, errors))| {
+                let mut errors: Vec<_> = errors.into_values().collect();
+                errors.sort_by_key(|error| Reverse(error.count));
+                Self { f: f.to_owned(), operations, errors }
+            })
+            .collect()
+    }
+}
+
+impl OperationError {
+    /// Returns the error of a completion. In histories it is a name, or a list that begins with a name and a text.
+    pub(crate) fn of(completion: &Operation) -> Self {
+        let plain = |value: &Value| match value {
+            Value::Null => String::new(),
+            Value::String(text) => text.chars().take(MAX_TEXT).collect(),
+            other => other.to_string().chars().take(MAX_TEXT).collect(),
+        };
+        let part = |k: usize| match &completion.error {
+            Some(Value::List(parts)) => parts.get(k).map(plain).unwrap_or_default(),
+            Some(name) if k == 0 => plain(name),
+            _ => String::new(),
+        };
+        let (name, text) = (part(0), part(1));
+        Self { code: code_of(&name), name, text }
+    }
+}
+
+/// `28 of 28 … did not succeed: 28 × …`, with the most frequent errors.
+impl fmt::Display for OperationErrors {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let all: usize = self.errors.iter().map(|error| error.count).sum();
+        write!(f, "{all} of {} `{}` did not succeed: ", self.operations, self.f)?;
+        for (k, error) in self.errors.iter().take(MAX_LISTED).enumerate() {
+            write!(f, "{}{error}", if k == 0 { "" } else { "; " })?;
+        }
+        let further: usize = self.errors.iter().skip(MAX_LISTED).map(|error| error.count).sum();
+        if further > 0 { write!(f, "; {further} × other errors") } else { Ok(()) }
+    }
+}
+
+impl fmt::Display for ErrorCount {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} × {}", self.count, self.error)
+    }
+}
+
+impl fmt::Display for OperationError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match (&*self.name, self.code) {
+            (NO_REPLY, _) => f.write_str("no reply in time")?,
+            (MALFORMED_REPLY, _) => f.write_str("malformed reply")?,
+            (name, Some(code)) => write!(f, "error {code} ({name})")?,
+            ("", None) => f.write_str("no reason given")?,
+            (name, None) => write!(f, "error `{name}`")?,
+        }
+        if self.text.is_empty() { Ok(()) } else { write!(f, ": {}", self.text) }
+    }
+}
+
+fn code_of(name: &str) -> Option<i64> {
+    // Maelstrom's codes are below 100; those without a name are `unknown`.
+    let mut codes = (0..100).map(ErrorCode::from);
+    codes.find(|code| !matches!(code, ErrorCode::Other(_)) && code.name() == name).map(ErrorCode::number)
+}
+
+/// Replaces every number by `…`, so that the text is the same for any node, key and time.
+pub(crate) fn without_numbers(text: &str) -> String {
+    let mut out = String::with_capacity(text.len());
+    for c in text.chars() {
+        if !c.is_ascii_digit() {
+            out.push(c);
+        } else if !out.ends_with('…') {
+            out.push('…');
+        }
+    }
+    out
+}
+
+#[cfg(test)]
+mod tests {
+    use expect_test::expect;
+
+    use super::*;
+    use crate::base::history::Process;
+
+    fn errors(outcomes: &[(&'static str, Kind, &str)]) -> String {
+        let mut history = History::new();
+        for (f, kind, error) in outcomes {
+            for kind in [Kind::Invoke, *kind] {
+                let mut operation =
+                    Operation::new(history.len(), 0, Process::Client(0), kind, *f, Value::Null);
+                operation.error = (kind != Kind::Invoke && !error.is_empty()).then(|| error.parse().unwrap());
+                history.push(operation).unwrap();
+            }
+        }
+        let errors = OperationErrors::of(&history);
+        let json = serde_json::to_string(&errors).unwrap();
+        assert_eq!(serde_json::from_str::<Vec<OperationErrors>>(&json).unwrap(), errors);
+        errors.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n")
+    }
+
+    #[test]
+    fn errors_are_counted_by_function_and_reason() {
+        let written = errors(&[
+            ("read", Kind::Ok, ""),
+            (
+                "read",
+                Kind::Info,
+                r#"["malformed-reply", "it lacks the member `messages`", {"type": "read_ok"}]"#,
+            ),
+            ("read", Kind::Fail, r#""net-timeout""#),
+            ("read", Kind::Fail, r#""net-timeout""#),
+            ("write", Kind::Ok, ""),
+            ("cas", Kind::Fail, r#"["precondition-failed", "current value 2 is not 13"]"#),
+            ("cas", Kind::Fail, r#"["precondition-failed", "current value 4 is not 3"]"#),
+            ("cas", Kind::Fail, r#"["precondition-failed", "the key is locked"]"#),
+            ("cas", Kind::Info, r#"["unknown", null]"#),
+            ("cas", Kind::Info, ""),
+        ]);
+        expect![[r#"
+            5 of 5 `cas` did not succeed: 2 × error 22 (precondition-failed): current value … is not …; 1 × no reason given; 1 × error 22 (precondition-failed): the key is locked; 1 × other errors
+            3 of 4 `read` did not succeed: 2 × no reply in time; 1 × malformed reply: it lacks the member `messages`"#]]
+        .assert_eq(&written);
+    }
+
+    #[test]
+    fn a_history_without_errors_has_none() {
+        assert_eq!(errors(&[("read", Kind::Ok, "")]), "");
+    }
+}

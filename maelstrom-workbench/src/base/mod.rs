@@ -1,0 +1,19 @@
+//! What every layer uses, and what knows nothing of tests: files, names, and random numbers.
+//!
+//! | module | job |
+//! | --- | --- |
+//! | [`random`] | named random streams of one seed |
+//! | [`format_version`] | the versions of stored formats, which readers check first |
+//! | [`history`] | the histories of `maelstrom-check`, with Maelstrom's error codes |
+//! | [`journal`] | the events of messages, and the one rule that names a message |
+//! | [`input`] | files that people write: bounded reading, and JSON whose parts know their lines |
+//! | [`layout`] | roles, versions and spare nodes, and the rules for changing nodes |
+//! | [`parallel`] | the pool of worker threads |
+
+pub mod format_version;
+pub mod history;
+pub mod input;
+pub mod journal;
+pub(crate) mod layout;
+pub mod parallel;
+pub mod random;

@@ -1,0 +1,113 @@
+//! What is kept of a failing run that does not repeat.
+
+use super::{Budget, Destination, Diagnosis, Journal, StoreError, is_past};
+use crate::{
+    diagnosis::{
+        repeat::{Divergence, FirstRun},
+        shrink::Failure,
+    },
+    harness::{checker::format::count, record::Run},
+    report::results::FIRST_RUN,
+};
+
+const NO_FINDINGS: &str = "so there is no turning point, no shrunk run and no step debugger";
+
+/// A failure that its seed does not reproduce.
+#[derive(Debug)]
+pub struct Evidence {
+    /// The run to show: the first one, or a rerun that fails in the same way. Its warnings begin with the `notes`.
+    pub run: Run,
+    /// How the runs differ, unless that is a problem of the run; and which of them is shown.
+    pub notes: Vec<String>,
+}
+
+/// The run that is shown.
+enum Shown {
+    First,
+    /// None of this many reruns failed in the same way.
+    FirstWithoutMessages {
+        reruns: usize,
+    },
+    Rerun,
+}
+
+impl FirstRun<'_> {
+    /// Stores a run that is not valid and does not repeat, if there is a destination.
+    pub(super) fn keep_evidence(
+        &self,
+        divergence: &Divergence,
+        budget: Budget,
+        destination: Option<&Destination<'_>>,
+    ) -> Diagnosis {
+        let has_messages = destination.is_none_or(|destination| destination.journal == Journal::Recorded)
+            || !self.run.journal.is_empty();
+        let (mut run, shown) =
+            if has_messages { (self.run.clone(), Shown::First) } else { self.with_messages(budget) };
+
+        // `check_determinism` has made a problem of it.
+        let problem = divergence.to_problem();
+        let mut notes = vec![shown.note()];
+        if !self.run.problems.contains(&problem) {
+            notes.insert(0, divergence.to_string());
+        } else if !run.problems.contains(&problem) {
+            run.problems.push(problem);
+        }
+        run.warnings.splice(..0, notes.iter().cloned());
+
+        let first = matches!(shown, Shown::Rerun).then(|| {
+            let mut first = self.run.clone();
+            first.warnings.insert(0, divergence.to_string());
+            first
+        });
+        let stored = destination.map(|destination| destination.write_evidence(&run, first.as_ref()));
+
+        let store_error = stored.and_then(Result::err).map(StoreError::Run);
+        Diagnosis { evidence: Some(Evidence { run, notes }), store_error, ..Diagnosis::default() }
+    }
+
+    /// Makes reruns with a journal, until one makes the same steps or fails in the same way.
+    fn with_messages(&self, budget: Budget) -> (Run, Shown) {
+        let mut wanted = self.run.clone();
+        wanted.problems.retain(|problem| !Divergence::is_text(&problem.text));
+        let failure = Failure::of(&wanted);
+        let is_alike = |run: &Run| {
+            let is_same_failure = failure.as_ref().is_none_or(|failure| failure.is_in(run));
+            is_same_failure && run.verdict() == wanted.verdict()
+        };
+
+        let (effort, mut reruns, mut steps) = (budget.turning_point, 0, 0);
+        while reruns < effort.runs && steps < effort.steps && !is_past(budget.deadline) {
+            let Ok((rerun, difference)) = self.compared_rerun(self.recording(Journal::Missing)) else {
+                break;
+            };
+
+            if difference.is_none() {
+                return (self.with_details_of(rerun), Shown::First);
+            }
+            if is_alike(&rerun) {
+                return (rerun, Shown::Rerun);
+            }
+            reruns += 1;
+            steps += rerun.steps;
+        }
+
+        (self.run.clone(), Shown::FirstWithoutMessages { reruns })
+    }
+}
+
+impl Shown {
+    fn note(&self) -> String {
+        match self {
+            Self::First => format!("{NO_FINDINGS}; shown is the run that failed"),
+            Self::FirstWithoutMessages { reruns } => format!(
+                "{NO_FINDINGS}; shown is the run that failed, without its messages: it kept none, and the failure did not \
+                 recur in {}",
+                count(*reruns, "rerun")
+            ),
+            Self::Rerun => format!(
+                "{NO_FINDINGS}; shown is a rerun that failed in the same way, since the first run kept no messages (its \
+                 history and logs are in `{FIRST_RUN}/`)"
+            ),
+        }
+    }
+}

@@ -1,0 +1,199 @@
+//! The diagnosis of a failing simulation: one sequence for `cargo test` and the command line.
+//!
+//! 1. [Repeat](crate::repeat) the run.
+//! 2. Search for the [turning point](crate::turning_point).
+//! 3. Rerun with the states of the nodes, and store the run.
+//! 4. [Shrink](crate::shrink) it, and repeat the shrunk run.
+//! 5. Rerun the shrunk run with a journal and states, and store that too.
+//!
+//! Each rerun is compared with the run that it repeats. If one differs, all findings are dropped, and only the
+//! [`Evidence`] is stored.
+
+mod evidence;
+mod real_clock;
+pub mod repeat;
+pub mod shrink;
+mod store;
+pub mod turning_point;
+
+use std::time::Instant;
+
+pub use self::{
+    evidence::Evidence,
+    store::{Destination, Journal, StoreError},
+};
+use crate::{
+    diagnosis::{
+        repeat::{Divergence, FirstRun, RerunError},
+        shrink::{Effort, Failure, Shrunk},
+        turning_point::turning_point,
+    },
+    harness::record::Run,
+    report::findings::TurningPoint,
+    timed::{
+        cluster::ClusterOptions,
+        transcript::{Transcriber, Transcript},
+    },
+};
+
+/// How often a run is repeated before a finding rests on it, if that takes no more steps than one of this many parts of the effort.
+/// A choice between two orders stays hidden once in 256 times.
+const REPETITIONS: u64 = 8;
+
+/// The limits of a diagnosis.
+#[derive(Clone, Copy, Debug)]
+pub struct Budget {
+    /// The effort for the turning point. A run that does not repeat has it for a rerun that fails in the same way.
+    pub turning_point: Effort,
+    /// The effort for shrinking, if the run is to be shrunk.
+    pub shrinking: Option<Effort>,
+    /// The time after which no search begins a run. With one, the result depends on the machine.
+    pub deadline: Option<Instant>,
+}
+
+/// The findings about a failing run. They are complete even if they could not be stored.
+#[derive(Debug, Default)]
+pub struct Diagnosis {
+    /// The event at which failure became inevitable.
+    pub turning_point: Option<TurningPoint>,
+    /// A smaller run that fails in the same way.
+    pub shrunk: Option<Shrunk>,
+    /// That a node reads the system's clock, if its state shows that. The stored runs have it, too.
+    pub warning: Option<String>,
+    /// What there is instead of the others, if the run does not repeat.
+    pub evidence: Option<Evidence>,
+    /// The error that left the destination incomplete.
+    pub store_error: Option<StoreError>,
+}
+
+impl FirstRun<'_> {
+    /// Diagnoses a run that is not valid, and stores it with the findings if there is a destination. `known` is a difference
+    /// that the caller has found in a rerun of its own.
+    pub fn diagnose(
+        &self,
+        known: Option<Divergence>,
+        budget: Budget,
+        destination: Option<&Destination<'_>>,
+    ) -> Diagnosis {
+        let diagnosis = known.map_or_else(|| self.diagnose_by_reruns(budget, destination), Err);
+        diagnosis.unwrap_or_else(|divergence| self.keep_evidence(&divergence, budget, destination))
+    }
+
+    fn diagnose_by_reruns(
+        &self,
+        budget: Budget,
+        destination: Option<&Destination<'_>>,
+    ) -> Result<Diagnosis, Divergence> {
+        self.confirm(budget.turning_point)?;
+        let turning_point = self.turning_point(budget.turning_point, budget.deadline)?;
+
+        // Shrinking can take minutes. A user who interrupts it still has the whole run.
+        let mut diagnosis = Diagnosis { turning_point, ..Diagnosis::default() };
+        if let Some(destination) = destination {
+            destination.write_run(self, &mut diagnosis)?;
+        }
+
+        let shrunk = budget.shrinking.map(|effort| self.shrink(effort, budget.deadline));
+        let Some((shrunk, transcript)) = shrunk.transpose()?.flatten() else { return Ok(diagnosis) };
+
+        if let Some(destination) = destination.filter(|_| diagnosis.store_error.is_none()) {
+            let smaller = self.of_shrunk(&shrunk, &transcript);
+            destination.write_shrunk(&smaller, &shrunk, &mut diagnosis).map_err(Divergence::of_shrunk_run)?;
+        }
+        Ok(Diagnosis { shrunk: Some(shrunk), ..diagnosis })
+    }
+
+    /// Repeats the run several times, if it is short, unless it is known not to repeat.
+    pub(crate) fn confirm(&self, effort: Effort) -> Result<(), Divergence> {
+        let known = self.run.problems.iter().find_map(Divergence::of_problem);
+        let times = (effort.steps / REPETITIONS / self.run.steps.max(1)).min(REPETITIONS);
+
+        known.or_else(|| self.repeat(usize::try_from(times).unwrap_or_default())).map_or(Ok(()), Err)
+    }
+
+    /// Each of its runs repeats the first one up to some time, and is compared that far.
+    pub(crate) fn turning_point(
+        &self,
+        effort: Effort,
+        deadline: Option<Instant>,
+    ) -> Result<Option<TurningPoint>, Divergence> {
+        let mut error = None;
+        let mut rerun = |options| {
+            if error.is_some() || is_past(deadline) {
+                return None;
+            }
+            self.rerun(options).map_err(|cause| error = Some(cause)).ok()
+        };
+        let found = turning_point(self.run, &self.options, effort, &mut rerun);
+
+        match error {
+            Some(RerunError::Differs(divergence)) => Err(divergence),
+            // Runs that were not made would count as runs that passed.
+            Some(RerunError::NotMade(_)) => Ok(None),
+            None => Ok(found.filter(|_| !is_past(deadline))),
+        }
+    }
+
+    /// Its attempts repeat nothing, and may reach code that the first run did not. So the last one is repeated.
+    pub(crate) fn shrink(
+        &self,
+        effort: Effort,
+        deadline: Option<Instant>,
+    ) -> Result<Option<(Shrunk, Transcript)>, Divergence> {
+        let Some(failure) = Failure::of(self.run) else { return Ok(None) };
+
+        let layout = self.simulator.layout();
+        let mut last_alike = Transcript::default();
+        let mut rerun = |options: ClusterOptions| {
+            if !layout.keeps_each_role(&self.options.nodes, &options.nodes) {
+                return None;
+            }
+
+            let mut transcriber = Transcriber::default();
+            let run = (!is_past(deadline)).then(|| self.simulator.rerun(options, &mut transcriber))?.ok()?;
+
+            if failure.is_in(&run) {
+                (last_alike, _) = transcriber.finish(&run);
+            }
+            Some(run)
+        };
+
+        // Of hundreds of attempts, only the last is worth a journal.
+        let options = ClusterOptions { journal: false, ..self.options.clone() };
+        let shrunk = shrink::shrink(self.run, &options, self.simulator.workload(), effort, &mut rerun);
+        let Some(mut shrunk) = shrunk else { return Ok(None) };
+
+        // Workers of nodes without clients do nothing.
+        let clients = |run: &Run| layout.clients(&run.schedule.nodes, run.schedule.concurrency);
+        shrunk.reduction.original.clients = clients(self.run);
+        shrunk.reduction.left.clients = clients(&shrunk.run);
+
+        self.of_shrunk(&shrunk, &last_alike).confirm(effort).map_err(Divergence::of_shrunk_run)?;
+        Ok(Some((shrunk, last_alike)))
+    }
+
+    pub(crate) fn of_shrunk<'s>(&'s self, shrunk: &'s Shrunk, transcript: &'s Transcript) -> FirstRun<'s> {
+        FirstRun { run: &shrunk.run, transcript, options: shrunk.options.clone(), simulator: self.simulator }
+    }
+
+    /// Returns the run with what a rerun has recorded: the states of its nodes around the failure, their statuses, and a
+    /// journal if it lacks one.
+    pub(crate) fn with_details(&self, journal: Journal) -> Result<Run, RerunError> {
+        let rerun = self.rerun(self.recording(journal))?;
+        Ok(self.with_details_of(rerun))
+    }
+
+    fn recording(&self, journal: Journal) -> ClusterOptions {
+        let journal = journal == Journal::Missing;
+        ClusterOptions { journal, states: Some(self.run.failure_window()), ..self.options.clone() }
+    }
+
+    /// `rerun` has made the same steps.
+    fn with_details_of(&self, Run { journal, logs, states, .. }: Run) -> Run {
+        Run { journal, logs, states, ..Run::clone(self.run) }
+    }
+}
+
+fn is_past(deadline: Option<Instant>) -> bool {
+    deadline.is_some_and(|deadline| Instant::now() >= deadline)
+}

@@ -1,0 +1,48 @@
+//! Nodes that read the system's clock. It hardly moves during a simulated run, so their runs can repeat, and fail only for that.
+
+use super::Journal;
+use crate::{
+    diagnosis::repeat::{Divergence, FirstRun, RerunError},
+    harness::record::{NodeState, Run},
+};
+
+/// How `Debug` begins the standard library's points in time.
+const TYPES: [&str; 2] = ["Instant {", "SystemTime {"];
+
+impl FirstRun<'_> {
+    /// Returns a warning if the states of a rerun hold a point in time that is another in the next rerun. One that follows virtual
+    /// time is the same.
+    pub(super) fn real_clock_warning(&self, recorded: &Run) -> Result<Option<String>, Divergence> {
+        if recorded.states.iter().all(|state| points_in_time(state).is_empty()) {
+            return Ok(None);
+        }
+
+        let again = match self.with_details(Journal::Recorded) {
+            Ok(again) => again,
+            Err(RerunError::Differs(divergence)) => return Err(divergence),
+            Err(RerunError::NotMade(_)) => return Ok(None),
+        };
+
+        // The oldest states may have been dropped.
+        let mut pairs = recorded.states.iter().rev().zip(again.states.iter().rev());
+        let differing = pairs.find(|(one, other)| points_in_time(one) != points_in_time(other));
+
+        Ok(differing.map(|(state, _)| {
+            format!(
+                "the state of {} has an `Instant` or a `SystemTime` of the system's clock, which hardly moves while virtual \
+                 time passes. If the node acts on it, that may be the cause, and a slower machine may make another run: use \
+                 `ctx.now()`, or the crate `maelstrom-deterministic` (docs/guide/determinism.md)",
+                recorded.schedule.nodes[state.node]
+            )
+        }))
+    }
+}
+
+/// Returns their texts, in an order that does not depend on that of a `HashMap`.
+fn points_in_time(NodeState { text, .. }: &NodeState) -> Vec<&str> {
+    let beginnings = TYPES.iter().flat_map(|name| text.match_indices(name));
+    let mut points: Vec<&str> = beginnings.filter_map(|(at, _)| text[at..].split('}').next()).collect();
+
+    points.sort_unstable();
+    points
+}

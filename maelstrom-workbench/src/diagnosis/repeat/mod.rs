@@ -1,0 +1,175 @@
+//! Reruns of a simulated run, compared with the first one: a seed reproduces a run only if its nodes are deterministic.
+//!
+//! A journal would slow every run, so a first run keeps a [`Transcript`]: 8 bytes for each step. A rerun compares its
+//! steps as it makes them, and describes the first that differs. Further reruns up to that step provide the other side of the
+//! [`Divergence`].
+
+mod divergence;
+
+use std::{fmt, io};
+
+pub use self::divergence::Divergence;
+pub use crate::timed::transcript::{Finding, Transcriber, Transcript};
+use crate::{
+    base::layout::Layout,
+    harness::{record::Run, workload::Workload},
+    timed::{
+        cluster::ClusterOptions,
+        transcript::{Ending, Transcribed},
+    },
+};
+
+/// The number of passing runs from which one is repeated.
+pub const MANY_RUNS: u64 = 10;
+/// The number of passing runs that pay for a whole rerun. Fewer pay for a part of one.
+const RUNS_PER_RERUN: u64 = 100;
+/// The number of steps that are repeated in any case, in a few milliseconds. The first ones are only the set-up.
+const MIN_REPEATED_STEPS: usize = 1_000;
+
+/// The limits of the reruns that look for the other side of a difference. There is at least one.
+const MAX_EXPLAINING_RUNS: usize = 12;
+const MAX_EXPLAINING_STEPS: usize = 100_000;
+
+/// A host that can repeat a test, also with other options.
+pub trait Simulator {
+    /// Returns the workload of the test.
+    fn workload(&self) -> &dyn Workload;
+
+    /// Returns what its cluster is made of.
+    fn layout(&self) -> Layout;
+
+    /// Makes a run without printing what nodes log: the first run has printed it.
+    ///
+    /// # Errors
+    /// If the nodes can't be started.
+    fn rerun(&self, options: ClusterOptions, transcriber: &mut Transcriber) -> io::Result<Run>;
+}
+
+/// A simulated run, and the means to repeat it.
+#[derive(Clone)]
+pub struct FirstRun<'a> {
+    /// The run.
+    pub run: &'a Run,
+    /// Its steps.
+    pub transcript: &'a Transcript,
+    /// The options that it was made with.
+    pub options: ClusterOptions,
+    /// The host that made it.
+    pub simulator: &'a dyn Simulator,
+}
+
+/// Why a rerun is of no use.
+#[derive(Debug)]
+pub(crate) enum RerunError {
+    NotMade(io::Error),
+    Differs(Divergence),
+}
+
+impl FirstRun<'_> {
+    /// Repeats one of this many passing runs, or the beginning of it, for about a hundredth of their work.
+    pub fn spot_check(&self, runs: u64) -> Option<Divergence> {
+        if runs < MANY_RUNS {
+            return None;
+        }
+
+        let steps = self.transcript.digests().len() as u64 * runs.min(RUNS_PER_RERUN) / RUNS_PER_RERUN;
+        self.repeat_until(usize::try_from(steps).unwrap_or(usize::MAX).max(MIN_REPEATED_STEPS))
+    }
+
+    /// Repeats the run up to this many times, until one differs.
+    pub fn repeat(&self, times: usize) -> Option<Divergence> {
+        (0..times).find_map(|_| self.repeat_until(usize::MAX))
+    }
+
+    /// Makes a rerun that has to be the same: with options that record more, or that [draw anew](ClusterOptions::redraw) from
+    /// some time on.
+    pub(crate) fn rerun(&self, options: ClusterOptions) -> Result<Run, RerunError> {
+        match self.compared_rerun(options).map_err(RerunError::NotMade)? {
+            (run, None) => Ok(run),
+            (_, Some(difference)) => Err(RerunError::Differs(self.explain(difference))),
+        }
+    }
+
+    /// Makes such a rerun to its end, and also returns the first step that differs.
+    pub(crate) fn compared_rerun(&self, options: ClusterOptions) -> io::Result<(Run, Option<Finding>)> {
+        let has_other_limit = options.journal != self.options.journal;
+        let has_other_checks = options.quick_checks != self.options.quick_checks;
+
+        let mut transcriber = Transcriber::comparing(self.transcript);
+        let run = self.simulator.rerun(options, &mut transcriber)?;
+        let (_, difference) = transcriber.finish(&run);
+
+        // A journal counts towards the limit of memory, so the run that has one can end earlier.
+        let is_expected = |difference: &Finding| {
+            let has_ended = difference.description.is_end() || self.ends_at(difference.index);
+            let is_at_limit =
+                has_other_limit && has_ended && [self.run, &run].into_iter().any(is_out_of_memory);
+
+            is_at_limit || has_other_checks && difference.is_end_of(self.transcript)
+        };
+        let difference = difference.filter(|difference| !is_expected(difference));
+        Ok((run, difference))
+    }
+
+    /// Lets `work` repeat the run up to some time, with a journal, for the step debugger to continue.
+    pub(crate) fn repeat_beginning<T>(
+        &self,
+        work: impl FnOnce(&mut Transcriber) -> T,
+    ) -> Result<T, Divergence> {
+        let mut transcriber = Transcriber::comparing(self.transcript);
+        let result = work(&mut transcriber);
+
+        // It has no properties, so it can go on where an invariant has ended the first run.
+        let difference = transcriber.difference().filter(|difference| !self.ends_at(difference.index));
+        difference.map_or(Ok(result), |difference| Err(self.explain(difference)))
+    }
+
+    /// Describes the difference that a rerun has found, or an earlier one.
+    pub fn explain(&self, mut difference: Finding) -> Divergence {
+        let attempts = (MAX_EXPLAINING_STEPS / (difference.index + 1)).clamp(1, MAX_EXPLAINING_RUNS);
+
+        for _ in 0..attempts {
+            if self.ends_at(difference.index) {
+                return Divergence::between(&difference, &Ending(self.run).describe());
+            }
+
+            match self.find_step(difference.index) {
+                Some(other) if other.index < difference.index => difference = other,
+                Some(other) if other.digest != difference.digest => {
+                    return Divergence::between(&difference, &other.description);
+                }
+                _ => {}
+            }
+        }
+
+        let first = self.transcript.digests().get(difference.index);
+        Divergence::from_first(&difference, first.copied().unwrap_or_default())
+    }
+
+    fn repeat_until(&self, last: usize) -> Option<Divergence> {
+        let difference = self.find_step(last).filter(|found| found.differs)?;
+        Some(self.explain(difference))
+    }
+
+    /// Repeats the run up to the step with this index, and returns that, or an earlier one that differs.
+    fn find_step(&self, index: usize) -> Option<Finding> {
+        let mut transcriber = Transcriber::comparing_until(self.transcript, index);
+        let run = self.simulator.rerun(self.options.clone(), &mut transcriber).ok()?;
+
+        transcriber.finish_with_last(&run).1
+    }
+
+    fn ends_at(&self, index: usize) -> bool {
+        index + 1 == self.transcript.digests().len()
+    }
+}
+
+impl fmt::Debug for FirstRun<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("FirstRun").field("options", &self.options).finish_non_exhaustive()
+    }
+}
+
+fn is_out_of_memory(run: &Run) -> bool {
+    run.problems.iter().any(|problem| problem.text.starts_with("memory limit exceeded"))
+}

@@ -1,0 +1,339 @@
+//! Shrinking: smaller runs that fail in the same way.
+//!
+//! The operations and faults of a run are its [`Schedule`], which can be replayed with parts removed. Delta debugging finds
+//! the parts that a failure does not need: first faults and operations, in halves, quarters and so on down to single ones
+//! ("Simplifying and isolating failure-inducing input", Zeller and Hildebrandt, 2002), then nodes, clients and time. This
+//! repeats until nothing more can be removed. Most failures need only the operations that the checker names, so these are
+//! tried first. Loss, duplication and reordering that a failure needs become faults of single messages, of
+//! which few are left in the end.
+//!
+//! Runs of processes are too slow and too flaky for that order, and have their own: see `real_time.rs`.
+
+mod description;
+mod failure;
+
+mod single_messages;
+pub(crate) mod smaller_schedules;
+
+use std::{fmt, sync::Arc, time::Duration};
+
+pub use self::description::describe;
+pub(crate) use self::failure::Failure;
+use self::smaller_schedules::{with_faults, with_operations};
+use crate::{
+    harness::{
+        network::Distribution,
+        record::Run,
+        schedule::{Schedule, Step},
+        workload::Workload,
+    },
+    timed::cluster::{self, ClusterOptions},
+};
+pub use crate::{
+    programs::shrink::{Attempt, RealTimeSearch},
+    report::findings::{Reduction, Size},
+};
+
+/// With fewer operations, a run is small enough without fixing its latencies.
+const FEW_OPERATIONS: usize = 6;
+
+/// Limits of the search for a smaller run. Time is not limited, so that every machine finds the same run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[doc(hidden)]
+pub struct Effort {
+    /// The maximum number of runs.
+    pub runs: usize,
+    /// The number of [steps](Run::steps) in all runs after which no further run begins.
+    pub steps: u64,
+}
+
+impl Effort {
+    /// For a failing test: a second or two in one process.
+    pub const BRIEF: Self = Self { runs: 300, steps: 400_000 };
+    /// Usually enough to find the smallest run.
+    pub const THOROUGH: Self = Self { runs: 2_000, steps: u64::MAX };
+}
+
+/// Makes a run with other options, if it can.
+#[doc(hidden)]
+pub type Rerun<'r> = &'r mut dyn FnMut(ClusterOptions) -> Option<Run>;
+
+/// A smaller run that fails in the same way as the original one.
+#[derive(Clone, Debug)]
+pub struct Shrunk {
+    /// The smaller run.
+    pub run: Run,
+    /// The options that reproduce it.
+    pub options: ClusterOptions,
+    /// How much smaller it is.
+    pub reduction: Reduction,
+}
+
+/// The [description](describe) of the smaller run.
+impl fmt::Display for Shrunk {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Run { schedule, history, .. } = &self.run;
+        f.write_str(&describe(self.reduction, schedule, history, &self.run.reasons()))
+    }
+}
+
+/// Searches for a smaller run that fails in the same way as `original`, which was made with these options.
+///
+/// Returns `None` if the run is valid, or if a replay of its schedule does not fail in the same way.
+#[doc(hidden)]
+pub fn shrink(
+    original: &Run,
+    options: &ClusterOptions,
+    workload: &dyn Workload,
+    effort: Effort,
+    rerun: Rerun<'_>,
+) -> Option<Shrunk> {
+    let failure = Failure::of(original)?;
+    let (whole, time_limit) = (&original.schedule, options.time_limit);
+    let (runs, steps, best) = (0, 0, whole.clone());
+    let mut search =
+        Search { failure, options, workload, rerun, effort, runs, steps, best, time_limit, found: None };
+    let named = smaller_schedules::named_operations(original);
+    let is_enough = !named.is_empty() && search.try_schedule(with_operations(whole, &named));
+    // One more run of this size may exceed the limits.
+    if !is_enough && (original.steps > effort.steps || !search.try_beginning(original, &named)) {
+        return None;
+    }
+    search.run();
+    let (run, options) = search.found?;
+    let reduction = Reduction { runs: search.runs, left: Size::of(&run), original: Size::of(original) };
+    Some(Shrunk { run, options, reduction })
+}
+
+struct Search<'o> {
+    failure: Failure,
+    options: &'o ClusterOptions,
+    workload: &'o dyn Workload,
+    rerun: Rerun<'o>,
+    effort: Effort,
+    runs: usize,
+    steps: u64,
+    /// The schedule and the time limit of the smallest run so far.
+    best: Schedule,
+    time_limit: Duration,
+    /// That run, if it is not the original one, with its options.
+    found: Option<(Run, ClusterOptions)>,
+}
+
+impl Search<'_> {
+    /// Makes a run, and keeps it if it fails in the same way.
+    fn try_run(&mut self, schedule: Schedule, time_limit: Duration) -> bool {
+        // The options have a copy of the schedule, which may be long.
+        if self.is_exhausted() {
+            return false;
+        }
+
+        let options = self.options_of(&schedule, time_limit);
+        let Some(run) = self.make(options.clone()) else { return false };
+        let is_alike = self.failure.is_in(&run);
+        if is_alike {
+            (self.best, self.time_limit, self.found) = (schedule, time_limit, Some((run, options)));
+        }
+        is_alike
+    }
+
+    fn options_of(&self, schedule: &Schedule, time_limit: Duration) -> ClusterOptions {
+        ClusterOptions {
+            nodes: schedule.nodes.clone(),
+            concurrency: schedule.concurrency,
+            time_limit,
+            seed: schedule.seed,
+            nemeses: Vec::new(),
+            schedule: Some(Arc::new(schedule.clone())),
+            ..self.options.clone()
+        }
+    }
+
+    /// Makes a run, if the effort allows it.
+    fn make(&mut self, options: ClusterOptions) -> Option<Run> {
+        if self.is_exhausted() {
+            return None;
+        }
+
+        let run = (self.rerun)(options)?;
+        self.runs += 1;
+        self.steps += run.steps;
+        Some(run)
+    }
+
+    /// Tries the schedule up to the first problem, or the end of the operations that show the failure, and else all of it. What follows can't
+    /// have caused it.
+    fn try_beginning(&mut self, original: &Run, named: &[Step]) -> bool {
+        let whole = &original.schedule;
+        let timeout = self.workload.timeout(&self.options.latency);
+        let end = match original.problems.first() {
+            Some(problem) => Some(problem.time.saturating_sub(original.history_start)),
+            None => named.last().map(|last| last.time + timeout),
+        };
+        let beginning = end.map(|end| smaller_schedules::ending_at(whole, end));
+
+        beginning.filter(|beginning| beginning != whole).is_some_and(|beginning| self.try_schedule(beginning))
+            || self.try_schedule(whole.clone())
+    }
+
+    /// Replaces the faults that hit messages at random by faults of the messages that they have hit. Returns whether
+    /// the run still fails.
+    fn single_out_messages(&mut self, fixes_latencies: bool) -> bool {
+        if !fixes_latencies && !single_messages::has_random_faults(&self.best) {
+            return false;
+        }
+
+        let options = ClusterOptions { journal: true, ..self.options_of(&self.best, self.time_limit) };
+        let run = self.make(options);
+        let Some(schedule) = run.and_then(|run| single_messages::with_single_messages(&run, fixes_latencies))
+        else {
+            return false;
+        };
+
+        // Messages are also hit while the last operations complete.
+        let last = schedule.steps.last().map_or(Duration::ZERO, |step| step.time);
+        let time_limit =
+            if last < self.time_limit { self.time_limit } else { Duration::from_secs(last.as_secs() + 1) };
+        self.try_run(schedule, time_limit)
+    }
+
+    fn reduce_faults(&mut self) {
+        let all = self.best.clone();
+        self.reduce(smaller_schedules::faults(&all), |faults| with_faults(&all, faults));
+    }
+
+    fn reduce_operations(&mut self) {
+        let all = self.best.clone();
+        self.reduce(smaller_schedules::operations(&all), |operations| with_operations(&all, operations));
+    }
+
+    /// Lets `work` have half of the effort that is left.
+    fn with_half_the_effort(&mut self, work: fn(&mut Self)) {
+        let whole = self.effort;
+        self.effort =
+            Effort { runs: self.runs.midpoint(whole.runs), steps: self.steps.midpoint(whole.steps) };
+
+        work(self);
+        self.effort = whole;
+    }
+
+    fn is_exhausted(&self) -> bool {
+        self.runs >= self.effort.runs || self.steps >= self.effort.steps
+    }
+
+    fn try_schedule(&mut self, schedule: Schedule) -> bool {
+        self.try_run(schedule, self.time_limit)
+    }
+
+    fn run(&mut self) {
+        let has_random_latencies = self.options.latency.distribution != Distribution::Constant;
+        let mut operations_when_fixed = usize::MAX;
+
+        loop {
+            let before = self.best.clone();
+            self.reduce_faults();
+
+            // Fixed latencies are faults that have to go again, so they have to be worth it.
+            let operations = smaller_schedules::operations(&self.best).len();
+            let fixes_latencies =
+                has_random_latencies && (FEW_OPERATIONS..operations_when_fixed).contains(&operations);
+            if fixes_latencies {
+                operations_when_fixed = operations;
+            }
+
+            if self.single_out_messages(fixes_latencies) {
+                // While all messages keep their times, operations go most easily.
+                self.with_half_the_effort(Self::reduce_operations);
+                self.reduce_faults();
+            }
+
+            self.reduce_operations();
+            // A scenario names its nodes.
+            if !self.options.scenario {
+                self.without_nodes();
+                self.without_clients();
+            }
+            self.change_steps(smaller_schedules::with_fault_on_fewer);
+            self.change_steps(smaller_schedules::with_shorter_wait);
+            self.end_earlier();
+            if self.best == before || self.is_exhausted() {
+                break;
+            }
+        }
+    }
+
+    /// Removes as many parts as possible, in smaller and smaller pieces.
+    fn reduce<T: Clone>(&mut self, mut parts: Vec<T>, with: impl Fn(&[T]) -> Schedule) {
+        let mut size = parts.len();
+        while size > 0 && !self.is_exhausted() {
+            let (mut at, before) = (0, parts.len());
+            while at < parts.len() && !self.is_exhausted() {
+                let mut fewer = parts.clone();
+                fewer.drain(at..parts.len().min(at + size));
+                let schedule = with(&fewer);
+                if !schedule.nodes.is_empty() && self.try_schedule(schedule) {
+                    parts = fewer;
+                } else {
+                    at += size;
+                }
+            }
+            if size > 1 {
+                size /= 2;
+            } else if parts.len() == before {
+                break;
+            }
+        }
+    }
+
+    /// The operations at a removed node are removed, too.
+    fn without_nodes(&mut self) {
+        let all = self.best.clone();
+        let nodes = all.nodes.len();
+        let each = all.concurrency.div_ceil(nodes.max(1));
+        let (workload, compat) = (self.workload, self.options.compat);
+        self.reduce((0..nodes).collect(), |kept| {
+            let clients = cluster::clients(workload, kept.len(), each * kept.len(), compat);
+            smaller_schedules::with_nodes(&all, kept, clients)
+        });
+    }
+
+    /// Other clients of the same node take over the operations of removed ones.
+    fn without_clients(&mut self) {
+        let Schedule { nodes, concurrency, .. } = &self.best;
+        let (nodes, concurrency) = (nodes.len(), *concurrency);
+        for each in 1..concurrency.div_ceil(nodes.max(1)) {
+            let fewer = cluster::clients(self.workload, nodes, each * nodes, self.options.compat);
+            if fewer < concurrency {
+                let schedule = smaller_schedules::with_clients(&self.best, fewer);
+                if self.try_schedule(schedule) {
+                    break;
+                }
+            }
+        }
+    }
+
+    /// Changes each step as often as possible.
+    fn change_steps(&mut self, change: fn(&Schedule, usize) -> Option<Schedule>) {
+        for step in 0..self.best.steps.len() {
+            while !self.is_exhausted()
+                && let Some(schedule) = change(&self.best, step)
+                && self.try_schedule(schedule)
+            {}
+        }
+    }
+
+    fn end_earlier(&mut self) {
+        let last = self.best.steps.last().map_or(Duration::ZERO, |step| step.time);
+        // The option takes whole seconds only.
+        let seconds = last.as_secs() + 1;
+        for time_limit in [Duration::from_secs(seconds), Duration::from_secs(2 * seconds)] {
+            if time_limit < self.time_limit && self.try_run(self.best.clone(), time_limit) {
+                break;
+            }
+        }
+    }
+}
+
+#[doc(hidden)]
+#[deprecated(note = "use `Effort::THOROUGH`")]
+pub const TRIES: usize = Effort::THOROUGH.runs;

@@ -1,0 +1,191 @@
+//! Random faults of all links, and random latencies, written as the faults of the single messages that they have hit.
+//!
+//! A random fault hits the n-th message of a link. Once an operation is removed, that is another message, and the failure is
+//! gone. The fault of a single message stays with its message, and can itself be removed.
+
+use std::{
+    collections::{BTreeMap, HashMap, HashSet},
+    time::Duration,
+};
+
+use crate::{
+    base::{
+        history::{Operation, Process, nanos::nanos},
+        journal::{Event, EventKind, Heading},
+    },
+    harness::{
+        nemesis::{Effect, Fate, Fault, FaultKind, FaultWindows, LinkFaultKind, MessageEvent, MessageFault},
+        record::Run,
+        schedule::{Schedule, Scheduled, Step},
+        service,
+    },
+};
+
+/// How much earlier than its message a drop or a delay begins to wait, at most. In a smaller run the message may come early.
+const MAX_LEAD: Duration = Duration::from_millis(50);
+
+/// A message between nodes, or between a node and a service.
+struct Message<'j> {
+    sent: Duration,
+    heading: Heading<'j>,
+    /// What became of it and of its copies, in order.
+    ends: Vec<&'j Event>,
+}
+
+/// The times at which the messages of one link and kind were sent, and at which they arrived.
+#[derive(Default)]
+struct Series {
+    sent: Vec<Duration>,
+    arrived: Vec<(Duration, u64)>,
+}
+
+/// Whether a schedule has faults that hit messages at random.
+pub(super) fn has_random_faults(schedule: &Schedule) -> bool {
+    schedule.steps.iter().any(|step| random_fault(step).is_some())
+}
+
+/// Returns the schedule of a run with a journal, with faults of single messages in place of those that hit at random. With
+/// `fixes_latencies` every message keeps its latency, too.
+pub(super) fn with_single_messages(run: &Run, fixes_latencies: bool) -> Option<Schedule> {
+    let start = start_of_main_phase(run)?;
+    let messages = messages(run);
+    let reorderings = if fixes_latencies { vec![start..Duration::MAX] } else { reorderings(run) };
+    let events = MessageEvent::of(&run.history).into_iter();
+    let delayed: HashSet<u64> =
+        events.filter(|it| matches!(it.fault.fate, Fate::Delay(_))).map(|it| it.id).collect();
+
+    let mut series: HashMap<[&str; 3], Series> = HashMap::new();
+    for (id, message) in &messages {
+        let arrivals = message.arrivals().map(|arrival| (arrival, *id));
+        series.entry(message.series()).or_default().arrived.extend(arrivals);
+    }
+
+    let mut steps = run.schedule.steps.clone();
+    // The journal also has what faults of single messages did.
+    steps.retain(|step| random_fault(step).is_none() && step.message_fault().is_none());
+    let mut add = |time: Duration, fault| {
+        steps.push(Step {
+            time: time.saturating_sub(start),
+            action: Scheduled::Fault(Fault::of_message(fault)),
+        });
+    };
+
+    for (id, message) in &messages {
+        let series = series.get_mut(&message.series())?;
+        let is_reordered =
+            delayed.contains(id) || reorderings.iter().any(|window| window.contains(&message.sent));
+
+        if let Some(fate) = message.fate(is_reordered) {
+            let (time, skip) = series.approach(message.sent);
+            add(time, MessageFault { skip, ..message.fault(fate) });
+        }
+        series.sent.push(message.sent);
+
+        let mut arrivals = message.arrivals();
+        let Some(first) = arrivals.next() else { continue };
+        for arrival in arrivals {
+            let skip = series.arrivals_before(first, *id);
+            add(arrival, MessageFault { skip, ..message.fault(Fate::Copy(arrival.saturating_sub(first))) });
+        }
+    }
+
+    steps.sort_by_key(|step| step.time);
+    Some(Schedule { steps, ..run.schedule.clone() })
+}
+
+impl Message<'_> {
+    fn series(&self) -> [&str; 3] {
+        [&self.heading.src, &self.heading.dest, &self.heading.kind]
+    }
+
+    fn fault(&self, fate: Fate) -> MessageFault {
+        let [src, dest, kind] = self.series();
+        MessageFault::new(src, dest, kind, fate)
+    }
+
+    fn arrivals(&self) -> impl Iterator<Item = Duration> {
+        self.ends.iter().filter(|end| end.kind == EventKind::Receive).map(|end| end.time)
+    }
+
+    /// Returns what has to happen to it, apart from copies. The journal does not tell which latencies a fault has changed, so
+    /// all are fixed that it may have.
+    fn fate(&self, is_reordered: bool) -> Option<Fate> {
+        let first = self.ends.first()?;
+        if first.kind == EventKind::Lost {
+            return Some(Fate::Drop);
+        }
+
+        let latency = self.arrivals().next().unwrap_or(first.time).saturating_sub(self.sent);
+        (is_reordered || self.ends.len() > 1).then_some(Fate::Delay(latency))
+    }
+}
+
+impl Series {
+    /// Returns when a fault begins to wait for the next message, and how many it passes over. That is midway from the
+    /// previous one, which allows the most change in the times of both.
+    fn approach(&self, sent: Duration) -> (Duration, u32) {
+        let earlier = self.sent.partition_point(|other| *other < sent);
+        let gap = earlier.checked_sub(1).map_or(sent, |previous| sent.saturating_sub(self.sent[previous]));
+
+        let skip = u32::try_from(self.sent.len() - earlier).unwrap_or(u32::MAX);
+        (sent.saturating_sub(MAX_LEAD.min(gap / 2)), skip)
+    }
+
+    /// Returns the number of messages that arrived at a time before the one with this id.
+    fn arrivals_before(&self, time: Duration, id: u64) -> u32 {
+        let earlier = self.arrived.iter().filter(|other| other.0 == time && other.1 < id);
+        u32::try_from(earlier.count()).unwrap_or(u32::MAX)
+    }
+}
+
+/// Returns the fault of a step that begins or ends one that hits messages at random. Slow links hit all.
+fn random_fault(step: &Step) -> Option<&Fault> {
+    let Scheduled::Fault(fault) = &step.action else { return None };
+    let is_random = matches!(fault.kind(), FaultKind::Messages(kind) if kind != LinkFaultKind::Slow);
+
+    (is_random && !fault.is_instant()).then_some(fault)
+}
+
+/// Returns the time of the journal at which that of the schedule begins, from the first step that the history has at once.
+fn start_of_main_phase(run: &Run) -> Option<Duration> {
+    let step = run.schedule.steps.iter().find(|step| step.message_fault().is_none())?;
+    let is_its_entry = |entry: &&Operation| match &step.action {
+        Scheduled::Fault(fault) => entry.process == Process::Nemesis && &*entry.f == fault.name(),
+        Scheduled::Op { worker, op } => entry.process == Process::Client(*worker as u64) && *entry.f == *op.f,
+    };
+
+    let entry = run.history.outline().operations().iter().find(is_its_entry)?;
+    Some(run.history_start + Duration::from_nanos(entry.time.checked_sub(nanos(step.time))?))
+}
+
+/// Returns the times of the journal in which messages were reordered.
+fn reorderings(run: &Run) -> Vec<std::ops::Range<Duration>> {
+    let time = |ns| run.history_start + Duration::from_nanos(ns);
+
+    let mut faults = FaultWindows::of(&run.history, &run.schedule.nodes).into_iter();
+    let windows =
+        faults.find(|fault| fault.effect == Effect::Messages(LinkFaultKind::Reorder)).map(|it| it.windows);
+    windows.into_iter().flatten().map(|(start, end)| time(start)..end.map_or(Duration::MAX, time)).collect()
+}
+
+/// Returns the messages by their ids, but for those of clients.
+fn messages(run: &Run) -> BTreeMap<u64, Message<'_>> {
+    let services = service::all(false);
+    let is_server = |name: &str| {
+        run.schedule.nodes.iter().any(|node| node == name)
+            || services.iter().any(|service| service.name() == name)
+    };
+
+    let mut messages = BTreeMap::new();
+    for event in &run.journal {
+        if event.kind == EventKind::Send {
+            let heading = Heading::of(&event.line);
+            if is_server(&heading.src) && is_server(&heading.dest) {
+                messages.insert(event.id, Message { sent: event.time, heading, ends: Vec::new() });
+            }
+        } else if let Some(message) = messages.get_mut(&event.id) {
+            message.ends.push(event);
+        }
+    }
+    messages
+}

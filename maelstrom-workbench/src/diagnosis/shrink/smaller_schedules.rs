@@ -1,0 +1,179 @@
+//! Schedules with parts removed.
+
+use std::{collections::BTreeSet, time::Duration};
+
+use crate::{
+    base::history::Kind,
+    harness::{
+        checker::Verdict,
+        nemesis::{self, BlockedLinks, Fate, Fault, MessageFault},
+        record::Run,
+        schedule::{Schedule, Scheduled, Step},
+    },
+};
+
+/// The shortest wait between two steps that is reduced.
+const MIN_WAIT: Duration = Duration::from_millis(10);
+
+/// The steps that begin and end a fault, by their numbers.
+pub(crate) type Window = (usize, Option<usize>);
+
+pub(crate) fn faults(schedule: &Schedule) -> Vec<Window> {
+    let steps = schedule.steps.iter().enumerate().filter_map(|(number, step)| match &step.action {
+        Scheduled::Fault(fault) => Some((number, fault)),
+        Scheduled::Op { .. } => None,
+    });
+    nemesis::windows(steps).into_iter().map(|(_, start, end)| (start, end)).collect()
+}
+
+pub(crate) fn with_faults(schedule: &Schedule, windows: &[Window]) -> Schedule {
+    let kept: BTreeSet<usize> =
+        windows.iter().flat_map(|(start, end)| [Some(*start), *end]).flatten().collect();
+    let steps =
+        schedule.steps.iter().enumerate().filter(|(number, step)| !step.is_fault() || kept.contains(number));
+    Schedule { steps: steps.map(|(_, step)| step.clone()).collect(), ..schedule.clone() }
+}
+
+pub(crate) fn operations(schedule: &Schedule) -> Vec<Step> {
+    schedule.steps.iter().filter(|step| !step.is_fault()).cloned().collect()
+}
+
+/// Returns the scheduled operations that show the failure, according to the checker.
+pub(crate) fn named_operations(run: &Run) -> Vec<Step> {
+    let mut check_results = run.check_results.iter().map(|(_, check_result)| check_result);
+    let check_result = check_results.find(|check_result| check_result.verdict() == Verdict::Invalid);
+    let mut evidence = check_result.map(|check_result| check_result.evidence().clone()).unwrap_or_default();
+    let positions = evidence.indices().filter_map(|index| run.history.position(*index));
+    let named: BTreeSet<usize> =
+        positions.flat_map(|position| [Some(position), run.history.other_half(position)]).flatten().collect();
+    // Both are in the order in which operations began.
+    let mut invocations = run.history.outline().client_operations();
+    let invocations = invocations.by_ref().filter(|(_, it)| it.kind == Kind::Invoke && !it.is_final);
+    let steps = invocations.zip(operations(&run.schedule));
+    steps.filter(|((position, _), _)| named.contains(position)).map(|(_, step)| step).collect()
+}
+
+pub(crate) fn with_operations(schedule: &Schedule, operations: &[Step]) -> Schedule {
+    let faults = schedule.steps.iter().filter(|step| step.is_fault());
+    let mut steps: Vec<Step> = faults.chain(operations).cloned().collect();
+    steps.sort_by_key(|step| step.time);
+    Schedule { steps, ..schedule.clone() }
+}
+
+/// Returns the schedule with only these nodes, and the operations at them.
+pub(crate) fn with_nodes(schedule: &Schedule, kept: &[usize], concurrency: usize) -> Schedule {
+    let nodes = schedule.nodes.len();
+    let number = |node: usize| kept.iter().position(|kept| *kept == node);
+    let is_on_removed_node = |fault: MessageFault| {
+        let mut removed = (0..nodes).filter(|node| number(*node).is_none());
+        removed.any(|node| [fault.from, fault.to].contains(&schedule.nodes[node].as_str()))
+    };
+    let step = |step: &Step| {
+        let action = match &step.action {
+            Scheduled::Op { worker, op } => {
+                let worker = worker / nodes * kept.len() + number(worker % nodes)?;
+                (worker < concurrency).then(|| Scheduled::Op { worker, op: op.clone() })?
+            }
+            Scheduled::Fault(fault) if fault.message_fault().is_some_and(is_on_removed_node) => return None,
+            Scheduled::Fault(fault) => Scheduled::Fault(fault_on(fault, number)?),
+        };
+        Some(Step { time: step.time, action })
+    };
+    let steps = schedule.steps.iter().filter_map(step).collect();
+    let nodes = kept.iter().map(|node| schedule.nodes[*node].clone()).collect();
+    Schedule { seed: schedule.seed, nodes, concurrency, steps }
+}
+
+pub(crate) fn with_clients(schedule: &Schedule, concurrency: usize) -> Schedule {
+    let mut fewer = Schedule { concurrency, ..schedule.clone() };
+    for step in &mut fewer.steps {
+        if let Scheduled::Op { worker, .. } = &mut step.action {
+            *worker %= concurrency;
+        }
+    }
+    fewer
+}
+
+/// Returns the schedule with a fault on one node less, if it is on several.
+pub(crate) fn with_fault_on_fewer(schedule: &Schedule, step: usize) -> Option<Schedule> {
+    let Scheduled::Fault(fault) = &schedule.steps.get(step)?.action else { return None };
+    let last = match fault {
+        Fault::Kill { nodes } | Fault::Pause { nodes } if nodes.len() > 1 => *nodes.last()?,
+        Fault::SetClocks { ahead_ms } if ahead_ms.len() > 1 => ahead_ms.last()?.0,
+        Fault::StartOneWay { blocked: links } | Fault::StartHold { held: links } => match &links[..] {
+            [_, .., (receiver, _)] => *receiver,
+            [(_, senders)] if senders.len() > 1 => *senders.last()?,
+            _ => return None,
+        },
+        _ => return None,
+    };
+    let fewer = fault_on(fault, |node| (node != last).then_some(node))?;
+    let mut schedule = schedule.clone();
+    schedule.steps[step].action = Scheduled::Fault(fewer);
+    Some(schedule)
+}
+
+/// Returns the fault with new numbers of nodes, without the nodes that have none. Nothing is left of a change of such a node.
+fn fault_on(fault: &Fault, number: impl Fn(usize) -> Option<usize>) -> Option<Fault> {
+    if let Some((change, node)) = fault.node_change() {
+        return Some(Fault::of_node(change, number(node)?));
+    }
+
+    let nodes = |nodes: &[usize]| nodes.iter().filter_map(|node| number(*node)).collect::<Vec<_>>();
+    let links = |blocked: &BlockedLinks| {
+        let links =
+            blocked.iter().filter_map(|(receiver, senders)| Some((number(*receiver)?, nodes(senders))));
+        links.filter(|(_, senders)| !senders.is_empty()).collect::<BlockedLinks>()
+    };
+    Some(match fault {
+        Fault::StartPartition { kind, blocked } => {
+            Fault::StartPartition { kind: *kind, blocked: links(blocked) }
+        }
+        Fault::StartOneWay { blocked } => Fault::StartOneWay { blocked: links(blocked) },
+        Fault::StartHold { held } => Fault::StartHold { held: links(held) },
+        Fault::Kill { nodes: all } => Fault::Kill { nodes: nodes(all) },
+        Fault::Pause { nodes: all } => Fault::Pause { nodes: nodes(all) },
+        Fault::SetClocks { ahead_ms } => Fault::SetClocks {
+            ahead_ms: ahead_ms.iter().filter_map(|(node, ms)| Some((number(*node)?, *ms))).collect(),
+        },
+        other => other.clone(),
+    })
+}
+
+/// Returns the schedule with half the wait before a step, or none if it was short. All later steps come earlier.
+pub(crate) fn with_shorter_wait(schedule: &Schedule, step: usize) -> Option<Schedule> {
+    let time = schedule.steps.get(step)?.time;
+    let before = step.checked_sub(1).map_or(Duration::ZERO, |before| schedule.steps[before].time);
+    let wait = time.checked_sub(before)?;
+    if wait < MIN_WAIT {
+        return None;
+    }
+    let less = if wait < 10 * MIN_WAIT { wait } else { wait / 2 };
+    let mut schedule = schedule.clone();
+    for later in &mut schedule.steps[step..] {
+        move_earlier(later, less, time.saturating_sub(less));
+    }
+    Some(schedule)
+}
+
+/// Moves a step earlier, since the time after `since` was shortened by `less`. A copy stays that of the same message.
+fn move_earlier(step: &mut Step, less: Duration, since: Duration) {
+    if let Some(mut fault) = step.message_fault()
+        && let Fate::Copy(age) = fault.fate
+        && step.time.saturating_sub(age) <= since
+    {
+        fault.fate = Fate::Copy(age.saturating_sub(less));
+        step.action = Scheduled::Fault(Fault::of_message(fault));
+    }
+    step.time -= less;
+}
+
+/// Returns the schedule without the operations and faults that begin after a time.
+pub(crate) fn ending_at(schedule: &Schedule, end: Duration) -> Schedule {
+    let mut windows = faults(schedule);
+    windows.retain(|(start, _)| schedule.steps[*start].time <= end);
+
+    let mut shorter = with_faults(schedule, &windows);
+    shorter.steps.retain(|step| step.is_fault() || step.time <= end);
+    shorter
+}

@@ -1,0 +1,131 @@
+//! Storing a failing run and its shrunk run, each rerun for the details that a report shows.
+
+use std::{error::Error, fmt, io};
+
+use super::Diagnosis;
+use crate::{
+    diagnosis::{
+        repeat::{Divergence, FirstRun, RerunError},
+        shrink::Shrunk,
+    },
+    harness::record::Run,
+    report::{html::RunInfo, results::Store},
+};
+
+/// The place for a diagnosis, and the descriptions of its runs.
+pub struct Destination<'a> {
+    /// The folder of the run.
+    pub store: &'a Store,
+    /// Whether the folder has the run's journal.
+    pub journal: Journal,
+    /// How the run was made, and how to reproduce it.
+    pub info: RunInfo,
+    /// Returns the same for the shrunk run.
+    pub shrunk_info: &'a dyn Fn(&Shrunk) -> RunInfo,
+}
+
+/// The source of a stored run's journal.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Journal {
+    /// It was [recorded](Store::record) during the run.
+    Recorded,
+    /// A rerun has to provide it.
+    Missing,
+}
+
+/// An error in storing a diagnosis.
+#[derive(Debug)]
+pub enum StoreError {
+    /// The run could not be repeated or written.
+    Run(io::Error),
+    /// The run is stored, but its shrunk run is not.
+    Shrunk(io::Error),
+}
+
+impl Destination<'_> {
+    /// Writes the run with what a rerun records, unless that differs. The diagnosis gets what this has shown.
+    pub(super) fn write_run(
+        &self,
+        first: &FirstRun<'_>,
+        diagnosis: &mut Diagnosis,
+    ) -> Result<(), Divergence> {
+        let info = RunInfo { turning_point: diagnosis.turning_point.clone(), ..self.info.clone() };
+
+        let written = match first.with_details(self.journal) {
+            Ok(mut run) => {
+                diagnosis.warning = first.real_clock_warning(&run)?;
+                run.warnings.extend(diagnosis.warning.clone());
+                self.store.write(&run, None, info)
+            }
+            Err(RerunError::Differs(divergence)) => return Err(divergence),
+            Err(RerunError::NotMade(error)) => {
+                // The verdict and the history are still worth having. The first error explains more.
+                let _ = self.store.write(first.run, None, info);
+                Err(error)
+            }
+        };
+
+        diagnosis.store_error = written.err().map(StoreError::Run);
+        Ok(())
+    }
+
+    /// The same for the shrunk run.
+    pub(super) fn write_shrunk(
+        &self,
+        smaller: &FirstRun<'_>,
+        shrunk: &Shrunk,
+        diagnosis: &mut Diagnosis,
+    ) -> Result<(), Divergence> {
+        let write = |mut run: Run| {
+            let (store, whole_run) = self.store.shrunk()?;
+            let info = RunInfo {
+                shrunk: Some(shrunk.reduction),
+                whole_run: Some(whole_run),
+                turning_point: diagnosis.turning_point.clone(),
+                ..(self.shrunk_info)(shrunk)
+            };
+
+            run.warnings.extend(diagnosis.warning.clone());
+            store.write(&run, None, info)
+        };
+
+        let written = match smaller.with_details(Journal::Missing) {
+            Ok(run) => write(run),
+            Err(RerunError::Differs(divergence)) => return Err(divergence),
+            Err(RerunError::NotMade(error)) => Err(error),
+        };
+
+        diagnosis.store_error = written.err().map(StoreError::Shrunk);
+        Ok(())
+    }
+
+    /// Writes a run that does not repeat, in place of what the folder has. If it is a rerun, `first` is the first run.
+    pub(super) fn write_evidence(&self, shown: &Run, first: Option<&Run>) -> io::Result<()> {
+        let info = RunInfo { reproduce: None, ..self.info.clone() };
+
+        self.store.remove_reproduce()?;
+        if self.journal == Journal::Missing {
+            self.store.clear_journal()?;
+        }
+        self.store.write(shown, None, info.clone())?;
+
+        first.map_or(Ok(()), |first| self.store.first_run()?.write(first, None, info))
+    }
+}
+
+impl fmt::Debug for Destination<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Destination").field("store", self.store).finish_non_exhaustive()
+    }
+}
+
+impl fmt::Display for StoreError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Run(error) => write!(f, "the run can't be stored ({error})"),
+            Self::Shrunk(error) => write!(f, "the shrunk run can't be stored ({error})"),
+        }
+    }
+}
+
+impl Error for StoreError {}

@@ -1,0 +1,193 @@
+//! The turning point of a failing run: the event at which the chance of failure rose most.
+//!
+//! To estimate the chance of failure at a time, the run is repeated up to then, and everything after is [drawn from another
+//! seed](ClusterOptions::redraw), several times. Bisection over the events of the run finds where the chance rises.
+
+use std::{collections::BTreeMap, time::Duration};
+
+pub use crate::report::findings::{CriticalEvent, TurningPoint};
+
+use crate::{
+    base::{
+        history::nanos::nanos,
+        journal::{Cause, Event, EventKind, summary},
+    },
+    diagnosis::shrink::{Effort, Failure, Rerun},
+    harness::{
+        checker::format,
+        nemesis::{FaultWindows, MessageEvent, NodeEvent},
+        record::Run,
+    },
+    timed::cluster::ClusterOptions,
+};
+
+/// The number of runs that a search takes at most.
+const MAX_RUNS: usize = 250;
+/// The number of runs with which a chance is estimated, at least.
+const MIN_SAMPLES: usize = 4;
+/// If the chance is at least this from the beginning, most runs fail, and no event is to blame.
+const LIKELY: f64 = 0.75;
+
+/// Smaller differences can be due to the small number of runs.
+const MIN_RISE: f64 = 0.25;
+
+/// Searches for the turning point of a failing run, which was made with these options.
+///
+/// Returns `None` if the run is valid, if most runs fail in the same way, or if the effort does not suffice.
+#[doc(hidden)]
+pub fn turning_point(
+    original: &Run,
+    options: &ClusterOptions,
+    effort: Effort,
+    rerun: Rerun<'_>,
+) -> Option<TurningPoint> {
+    let failure = Failure::of(original)?;
+    let run = rerun(ClusterOptions { journal: true, ..options.clone() })?;
+    let mut times: Vec<Duration> = run.journal.iter().map(|event| event.time).collect();
+    times.extend(
+        run.history.outline().operations().iter().map(|it| run.history_start + Duration::from_nanos(it.time)),
+    );
+    times.retain(|time| *time >= run.history_start);
+    times.sort_unstable();
+    times.dedup();
+    let runs = usize::try_from(effort.steps / run.steps.max(1)).unwrap_or(usize::MAX);
+    let runs = runs.min(effort.runs).min(MAX_RUNS).checked_sub(1)?;
+    // For the beginning, each step of the bisection, and both sides of the event, which get twice as many.
+    let max_samples = runs / (times.len().checked_ilog2()? as usize + 5);
+    if max_samples < MIN_SAMPLES {
+        return None;
+    }
+    let (mut low, mut high) = (0, times.len() - 1);
+    // After its last event the run has failed, so that needs no runs.
+    let chances = BTreeMap::from([(times[high], Chance { failed: u32::MAX, runs: u32::MAX })]);
+    let mut search = Search { failure, options, rerun, chances, runs: 1 };
+    let at_first = search.sample(times[low], max_samples, None);
+    if at_first >= LIKELY {
+        return None;
+    }
+    while high - low > 1 {
+        let middle = low.midpoint(high);
+        let threshold = search.chances[&times[low]].value().midpoint(search.chances[&times[high]].value());
+        if search.sample(times[middle], max_samples, Some(threshold)) > threshold {
+            high = middle;
+        } else {
+            low = middle;
+        }
+    }
+    // The chance can also rise between two events, while a partition does not end, for example. The later one is not to blame then.
+    let sides = [times[high].saturating_sub(Duration::from_nanos(1)), times[high]];
+    let chances @ [before, after] = sides.map(|at| search.sample(at, 2 * max_samples, None));
+    let time = |at: Duration| nanos(at.saturating_sub(run.history_start));
+    let is_sudden = after - before > ((1.0 - at_first) / 2.0).max(MIN_RISE);
+    let event = is_sudden.then(|| CriticalEvent {
+        time: time(times[high]),
+        text: describe(&run, times[high]),
+        chances,
+    });
+    let curve = search.chances.iter().map(|(at, chance)| (time(*at), chance.value())).collect();
+    Some(TurningPoint { curve, event, runs: search.runs })
+}
+
+/// How many runs have failed.
+#[derive(Clone, Copy, Default)]
+struct Chance {
+    failed: u32,
+    runs: u32,
+}
+
+impl Chance {
+    fn value(self) -> f64 {
+        f64::from(self.failed) / f64::from(self.runs.max(1))
+    }
+}
+
+struct Search<'o> {
+    failure: Failure,
+    options: &'o ClusterOptions,
+    rerun: Rerun<'o>,
+    /// By the time after which everything is drawn anew.
+    chances: BTreeMap<Duration, Chance>,
+    runs: usize,
+}
+
+impl Search<'_> {
+    /// Estimates the chance of failure after a time with `max` runs, or fewer if it is clearly above or below a threshold.
+    fn sample(&mut self, at: Duration, max: usize, threshold: Option<f64>) -> f64 {
+        let mut chance = self.chances.get(&at).copied().unwrap_or_default();
+        while (chance.runs as usize) < max {
+            let error = 1.0 / f64::from(chance.runs).sqrt();
+            if chance.runs as usize >= MIN_SAMPLES
+                && threshold.is_some_and(|it| (chance.value() - it).abs() > error)
+            {
+                break;
+            }
+            self.runs += 1;
+            let redraw = Some((at, self.runs as u64));
+            // One history with many indeterminate operations could take longer to check than all runs together.
+            let options =
+                ClusterOptions { redraw, journal: false, quick_checks: true, ..self.options.clone() };
+            chance.runs += 1;
+            chance.failed +=
+                u32::from((self.rerun)(options).is_some_and(|run| self.failure.is_likely_in(&run)));
+        }
+        self.chances.insert(at, chance);
+        chance.value()
+    }
+}
+
+/// Describes what happened at a time of a run with a journal.
+fn describe(run: &Run, time: Duration) -> String {
+    if let Some(fault) = describe_fault(run, time) {
+        return fault;
+    }
+    let events = run.journal.iter().filter(|event| event.time == time);
+    // What did not arrive matters most. An arrival decides nothing: its time was drawn when the message was sent.
+    let rank = |event: &&Event| match event.kind {
+        EventKind::Lost | EventKind::Partitioned | EventKind::ReceiverDown => 0,
+        EventKind::Send => 1,
+        EventKind::Receive => 2,
+    };
+    let Some(event) = events.min_by_key(rank) else { return "an operation ended".to_owned() };
+    if let Some(Cause::Operation(index)) = event.cause
+        && let Some(operation) = run.history.position(index).map(|at| &run.history.outline().operations()[at])
+    {
+        let process = run.history.describe_process(operation.process);
+        return format!("{process} began: {} {}", operation.f, format::value(&operation.value));
+    }
+    let [kind, src, dest] = summary(&event.line);
+    match event.kind {
+        EventKind::Send => format!("{src} sent `{kind}` to {dest}"),
+        EventKind::Receive => format!("{dest} received `{kind}` from {src}"),
+        EventKind::Lost => format!("`{kind}` from {src} to {dest} was dropped"),
+        EventKind::Partitioned => format!("a partition stopped `{kind}` from {src} to {dest}"),
+        EventKind::ReceiverDown => format!("`{kind}` from {src} arrived at {dest}, which was down"),
+    }
+}
+
+/// Describes the fault that began or ended at a time, if one did, with the first message in flight on its links.
+fn describe_fault(run: &Run, time: Duration) -> Option<String> {
+    let at = nanos(time.saturating_sub(run.history_start));
+    if let Some(event) = NodeEvent::of(&run.history).iter().find(|event| event.time == at) {
+        return Some(event.what());
+    }
+    if let Some(event) = MessageEvent::of(&run.history).iter().find(|event| event.time == at) {
+        return Some(event.what());
+    }
+
+    let (before, after) = run.journal.split_at(run.journal.partition_point(|event| event.time < time));
+    let last_sent = before.iter().map(|event| event.id).max();
+    let in_flight: Vec<_> =
+        after.iter().filter(|it| Some(it.id) <= last_sent).map(|it| summary(&it.line)).collect();
+    let faults = FaultWindows::of(&run.history, &run.schedule.nodes);
+    let changes = faults.iter().filter_map(|FaultWindows { effect, windows }| {
+        let (start, _) = windows.iter().find(|(start, end)| *start == at || *end == Some(at))?;
+        let text = if *start == at { effect.beginning() } else { effect.end() };
+        Some((text, in_flight.iter().find(|[_, src, dest]| effect.blocks(src, dest))))
+    });
+    Some(match changes.min_by_key(|(_, message)| message.is_none())? {
+        (text, Some([kind, src, dest])) => {
+            format!("{text}, while `{kind}` from {src} to {dest} was in flight")
+        }
+        (text, None) => text,
+    })
+}

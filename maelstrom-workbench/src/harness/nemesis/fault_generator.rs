@@ -1,0 +1,224 @@
+//! Faults drawn from the seed. Each kind has its own random streams.
+
+use std::time::Duration;
+
+use super::{
+    Fault, FaultKind, LinkFault, Nemesis, PartitionKind, Targets, blocked_links,
+    partition::{one_way, separation},
+};
+use crate::base::{
+    layout::Roster,
+    random::{Stream, Streams},
+};
+
+/// Generates the faults of a nemesis, and their ends.
+#[derive(Debug)]
+pub(crate) struct FaultGenerator {
+    nemesis: Nemesis,
+    times: Stream,
+    kinds: Stream,
+    next: Duration,
+    /// The latest time that could have been drawn for the next step.
+    latest: Duration,
+    is_active: bool,
+}
+
+impl FaultGenerator {
+    pub(crate) fn new(nemesis: Nemesis, streams: Streams) -> Self {
+        let kind = nemesis.kind.name();
+        let name = nemesis.role.map_or_else(|| kind.to_owned(), |role| format!("{kind}.{role}"));
+        let mut generator = Self {
+            nemesis,
+            times: streams.stream(&format!("nemesis.{name}.times")),
+            kinds: streams.stream(&format!("nemesis.{name}.kinds")),
+            next: Duration::ZERO,
+            latest: Duration::ZERO,
+            is_active: false,
+        };
+
+        // At the very beginning a node has nothing that a change could lose.
+        if generator.changes_nodes() {
+            generator.draw_next_time(Duration::ZERO);
+        }
+        generator
+    }
+
+    /// Draws everything after the time `now` from another seed. The next step is due at any of the times that are left, also a
+    /// kill that only waits for nodes to recover: if its time were certain, the event before it would get the blame.
+    pub(crate) fn redraw(&mut self, now: Duration, seed: u64) {
+        self.times.redraw(seed);
+        self.kinds.redraw(seed);
+        self.next = now + self.times.uniform(self.latest.saturating_sub(now));
+    }
+
+    /// The time at which the next step is due, from the beginning of the main phase. A kill, or a change of a node, waits
+    /// until all nodes have been up for a while; `all_up_since` is when the last one started.
+    pub(crate) fn due(&self, all_up_since: Option<Duration>) -> Option<Duration> {
+        let takes_node_down = self.changes_nodes() || self.nemesis.kind == FaultKind::Kill && !self.is_active;
+        if !takes_node_down {
+            return Some(self.next);
+        }
+        self.nemesis.ready_at(all_up_since).map(|ready| ready.max(self.next))
+    }
+
+    /// Generates the step that is due at `due`. There is none if no node is left to change.
+    pub(crate) fn next(&mut self, due: Duration, roster: &Roster) -> Option<Fault> {
+        self.draw_next_time(due);
+        self.is_active = !self.is_active;
+
+        if self.is_active || self.changes_nodes() {
+            self.begin(roster)
+        } else {
+            Some(Fault::End(self.nemesis.kind))
+        }
+    }
+
+    fn changes_nodes(&self) -> bool {
+        matches!(self.nemesis.kind, FaultKind::Node(_))
+    }
+
+    fn draw_next_time(&mut self, after: Duration) {
+        let longest = self.nemesis.max_length();
+        self.next = after + self.times.uniform(longest);
+        self.latest = after + longest;
+    }
+
+    fn begin(&mut self, roster: &Roster) -> Option<Fault> {
+        let Nemesis { kind, probability, services, role, targets, .. } = self.nemesis;
+        let n = roster.len();
+        let is_aimed_at = |node| roster.has_role(node, role);
+        let random = &mut self.kinds;
+
+        Some(match kind {
+            FaultKind::Partition if role.is_some() => {
+                let kind = if targets == Targets::One { PartitionKind::One } else { PartitionKind::Majority };
+                Fault::StartPartition { kind, blocked: separation(&self.targets(roster), n) }
+            }
+            FaultKind::Partition => {
+                let kind = PartitionKind::ALL[random.index(4)];
+                Fault::StartPartition { kind, blocked: blocked_links(kind, n, random) }
+            }
+            FaultKind::OneWay => Fault::StartOneWay { blocked: one_way(n, is_aimed_at, random) },
+            FaultKind::Hold => Fault::StartHold { held: one_way(n, is_aimed_at, random) },
+            FaultKind::Kill => Fault::Kill { nodes: self.targets(roster) },
+            FaultKind::Pause => Fault::Pause { nodes: self.targets(roster) },
+            FaultKind::Messages(kind) => Fault::StartLinkFault(LinkFault { kind, probability, services }),
+            FaultKind::OfMessage(fault) => Fault::of_message(fault),
+            FaultKind::Clock => {
+                let nodes = self.targets(roster);
+                let ahead_ms = nodes.into_iter().map(|node| (node, jump_ms(&mut self.kinds))).collect();
+                Fault::SetClocks { ahead_ms }
+            }
+            FaultKind::Node(change) | FaultKind::OfNode(change, _) => {
+                let mut candidates = roster.candidates(change, role);
+                random.shuffle(&mut candidates);
+                Fault::of_node(change, *candidates.first()?)
+            }
+        })
+    }
+
+    fn targets(&mut self, roster: &Roster) -> Vec<usize> {
+        let mut nodes: Vec<usize> =
+            roster.members().filter(|node| roster.has_role(*node, self.nemesis.role)).collect();
+        self.kinds.shuffle(&mut nodes);
+        nodes.truncate(self.nemesis.targets.count(nodes.len()));
+        nodes.sort_unstable();
+        nodes
+    }
+}
+
+/// Draws how far a clock jumps: from 4 ms to about four minutes in either direction, with small jumps as likely as
+/// large ones. Jepsen's clock nemesis draws from the same range.
+fn jump_ms(random: &mut Stream) -> i64 {
+    let magnitude = 1_i64 << (2 + random.below(16));
+    let rest = i64::try_from(random.below(magnitude.unsigned_abs())).expect("it is below a small number");
+    if random.coin() { magnitude + rest } else { -(magnitude + rest) }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::base::layout::Layout;
+
+    fn roster(nodes: usize) -> Roster {
+        let names: Vec<String> = (0..nodes).map(|number| format!("n{number}")).collect();
+        Roster::new(&names, &Layout::default())
+    }
+
+    fn generator(nemesis: Nemesis) -> FaultGenerator {
+        FaultGenerator::new(nemesis, Streams::new(1))
+    }
+
+    #[test]
+    fn beginnings_and_ends_alternate_from_the_start() {
+        let mut partitions = generator(Nemesis::partitions());
+        assert_eq!(partitions.due(None), Some(Duration::ZERO));
+        assert!(matches!(partitions.next(Duration::ZERO, &roster(5)).unwrap(), Fault::StartPartition { .. }));
+        let due = partitions.due(None).unwrap();
+        assert!(due > Duration::ZERO && due < Duration::from_secs(20));
+        assert_eq!(partitions.next(due, &roster(5)).unwrap(), Fault::End(FaultKind::Partition));
+        assert!(matches!(partitions.next(due, &roster(5)).unwrap(), Fault::StartPartition { .. }));
+    }
+
+    #[test]
+    fn a_kill_waits_until_all_nodes_have_been_up_for_a_while() {
+        let mut kills = generator(Nemesis::kills().recovery(Duration::from_secs(3)));
+        assert_eq!(kills.due(Some(Duration::ZERO)), Some(Duration::ZERO));
+        kills.next(Duration::ZERO, &roster(5)).unwrap();
+        // A restart does not wait.
+        assert!(kills.due(None).is_some());
+        kills.next(Duration::from_secs(1), &roster(5)).unwrap();
+        assert_eq!(kills.due(None), None);
+        let late = Duration::from_secs(100);
+        assert_eq!(kills.due(Some(late)), Some(late + Duration::from_secs(3)));
+    }
+
+    #[test]
+    fn the_time_of_a_kill_that_waits_for_recovery_is_drawn_anew() {
+        let due = |seed| {
+            let mut kills = generator(Nemesis::kills().recovery(Duration::from_millis(1)));
+            kills.next(Duration::ZERO, &roster(5)).unwrap();
+            kills.next(Duration::ZERO, &roster(5)).unwrap();
+            let now = kills.next;
+            kills.redraw(now, seed);
+            kills.due(Some(now))
+        };
+        assert_ne!(due(1), due(2));
+    }
+
+    #[test]
+    fn the_requested_number_of_nodes_is_hit() {
+        for (targets, of_five, of_one) in
+            [(Targets::One, 1, 1), (Targets::Minority, 2, 0), (Targets::Majority, 3, 1), (Targets::All, 5, 1)]
+        {
+            for (n, expected) in [(5, of_five), (1, of_one)] {
+                let Fault::Kill { nodes } =
+                    generator(Nemesis::kills().targets(targets)).next(Duration::ZERO, &roster(n)).unwrap()
+                else {
+                    panic!("the first step kills");
+                };
+                assert_eq!(nodes.len(), expected, "{targets} of {n}");
+            }
+        }
+    }
+
+    #[test]
+    fn clocks_jump_both_ways_within_minutes() {
+        let mut random = Streams::new(1).stream("test");
+        let jumps: Vec<i64> = (0..1000).map(|_| jump_ms(&mut random)).collect();
+        assert!(jumps.iter().any(|ms| *ms < -60_000) && jumps.iter().any(|ms| *ms > 60_000));
+        assert!(jumps.iter().all(|ms| (4..262_144).contains(&ms.abs())));
+    }
+
+    #[test]
+    fn one_fault_does_not_change_the_draws_of_another() {
+        let steps = |other: bool| {
+            let mut kills = generator(Nemesis::kills());
+            if other {
+                generator(Nemesis::pauses()).next(Duration::ZERO, &roster(5)).unwrap();
+            }
+            (0..6).map(|_| kills.next(Duration::ZERO, &roster(5)).unwrap()).collect::<Vec<_>>()
+        };
+        assert_eq!(steps(false), steps(true));
+    }
+}

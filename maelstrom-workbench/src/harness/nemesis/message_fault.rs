@@ -1,0 +1,195 @@
+//! Faults of single messages, in schedules and in histories.
+
+use std::{
+    collections::BTreeSet,
+    fmt,
+    sync::{Mutex, PoisonError},
+    time::Duration,
+};
+
+use maelstrom_check::checker::format;
+
+use super::LinkFaultKind;
+use crate::{
+    Value,
+    base::history::{History, Process, nanos::nanos},
+};
+
+/// How many faults a summary lists; earlier ones are counted.
+const MAX_LISTED: usize = 4;
+
+/// A fault of one message between nodes, or between a node and a service.
+///
+/// It finds its message by link, kind and time. Unlike the message's id, these hardly change when other steps of a
+/// schedule are removed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
+#[non_exhaustive]
+pub struct MessageFault {
+    /// The sender.
+    pub from: &'static str,
+    /// The receiver.
+    pub to: &'static str,
+    /// The message's [kind](crate::journal::message_kind).
+    pub kind: &'static str,
+    /// The number of such messages that are passed over. It tells apart those of the same time.
+    pub skip: u32,
+    /// What happens to it.
+    pub fate: Fate,
+}
+
+/// What a [`MessageFault`] does.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
+#[non_exhaustive]
+pub enum Fate {
+    /// The next such message is lost.
+    Drop,
+    /// The next such message has this latency.
+    Delay(Duration),
+    /// The message that arrived about this long ago arrives again now, also through a partition.
+    Copy(Duration),
+}
+
+/// A fault that has hit a message.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct MessageEvent {
+    /// When the message was sent, or when its copy arrived, in ns by the history's clock.
+    pub time: u64,
+    /// The message's id in the journal.
+    pub id: u64,
+    /// The fault. That of a copy has the exact age of the message.
+    pub fault: MessageFault,
+}
+
+impl MessageFault {
+    /// The names in histories and schedules.
+    pub(crate) const NAMES: [&'static str; 3] = ["drop-message", "delay-message", "copy-message"];
+
+    /// Creates the fault of the first message that fits.
+    pub fn new(from: &str, to: &str, kind: &str, fate: Fate) -> Self {
+        Self { from: interned(from), to: interned(to), kind: interned(kind), skip: 0, fate }
+    }
+
+    pub(super) fn name(&self) -> &'static str {
+        let [drop, delay, copy] = Self::NAMES;
+        match self.fate {
+            Fate::Drop => drop,
+            Fate::Delay(_) => delay,
+            Fate::Copy(_) => copy,
+        }
+    }
+
+    /// The fault of all links that does the same at random.
+    pub(super) fn link_fault(&self) -> LinkFaultKind {
+        match self.fate {
+            Fate::Drop => LinkFaultKind::Loss,
+            Fate::Delay(_) => LinkFaultKind::Reorder,
+            Fate::Copy(_) => LinkFaultKind::Duplicate,
+        }
+    }
+
+    /// Returns its value in a schedule, or with the `id` of its message that in a history.
+    pub(crate) fn details(&self, id: Option<u64>) -> Value {
+        let mut members: Vec<(&str, Value)> =
+            vec![("from", self.from.into()), ("to", self.to.into()), ("type", self.kind.into())];
+
+        match self.fate {
+            Fate::Drop => {}
+            Fate::Delay(latency) => members.push(("latency", nanos(latency).into())),
+            Fate::Copy(age) => members.push(("age", nanos(age).into())),
+        }
+        match id {
+            Some(id) => members.push(("id", id.into())),
+            None if self.skip > 0 => members.push(("skip", u64::from(self.skip).into())),
+            None => {}
+        }
+        Value::object(members)
+    }
+
+    /// Reads a fault that has one of the [names](Self::NAMES). The error is what the value lacks.
+    pub(super) fn from_details(name: &str, details: &Value) -> Result<Self, String> {
+        let text = |member: &str| {
+            let text = details.get(member).and_then(Value::as_str);
+            text.ok_or_else(|| format!("a `{member}`, which is a string"))
+        };
+        let number = |member: &str| details.get(member)?.as_i64().and_then(|it| u64::try_from(it).ok());
+        let time = |member: &str| {
+            number(member).map(Duration::from_nanos).ok_or_else(|| format!("its `{member}` in nanoseconds"))
+        };
+
+        let [_, delay, copy] = Self::NAMES;
+        let fate = match name {
+            _ if name == delay => Fate::Delay(time("latency")?),
+            _ if name == copy => Fate::Copy(time("age")?),
+            _ => Fate::Drop,
+        };
+        let skip = match details.get("skip") {
+            Some(_) => number("skip").and_then(|it| it.try_into().ok()).ok_or("a count as its `skip`")?,
+            None => 0,
+        };
+        Ok(Self { skip, ..Self::new(text("from")?, text("to")?, text("type")?, fate) })
+    }
+}
+
+impl MessageEvent {
+    /// Returns the faults of single messages in a history, in order.
+    pub fn of(history: &History) -> Vec<Self> {
+        let entries = history.outline().operations().iter().filter(|entry| entry.process == Process::Nemesis);
+
+        // Only the second entry of a step has a value.
+        let events = entries.filter(|entry| MessageFault::NAMES.contains(&&*entry.f)).filter_map(|entry| {
+            let id = entry.value.get("id")?.as_i64()?.try_into().ok()?;
+            let fault = MessageFault::from_details(&entry.f, &entry.value).ok()?;
+            Some(Self { time: entry.time, id, fault })
+        });
+        events.collect()
+    }
+
+    /// Describes the last faults of a history up to a time in ns in one sentence, if there are any.
+    pub fn summary(history: &History, until: u64) -> Option<String> {
+        let mut events = Self::of(history);
+        events.retain(|event| event.time <= until);
+
+        match events.len() {
+            0 => None,
+            1..=MAX_LISTED => Some(events.iter().map(ToString::to_string).collect::<Vec<_>>().join("; ")),
+            count => Some(format!("faults hit {count} single messages; last, {}", events[count - 1])),
+        }
+    }
+
+    /// Describes it without its own time: `` `vote` from n1 to n0 was dropped ``.
+    pub fn what(&self) -> String {
+        let MessageFault { from, to, kind, fate, .. } = self.fault;
+
+        match fate {
+            Fate::Drop => format!("`{kind}` from {from} to {to} was dropped"),
+            Fate::Delay(latency) => {
+                format!("`{kind}` from {from} to {to} took {}", format::time(nanos(latency)))
+            }
+            Fate::Copy(age) => {
+                format!("a copy of `{kind}` from {from} reached {to} {} late", format::time(nanos(age)))
+            }
+        }
+    }
+}
+
+/// ``at 2.20 s `vote` from n1 to n0 was dropped``.
+impl fmt::Display for MessageEvent {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "at {} {}", format::seconds(self.time), self.what())
+    }
+}
+
+/// Returns a name that lives as long as the program, since a fault has to be `Copy`. Each name is kept once.
+fn interned(name: &str) -> &'static str {
+    static NAMES: Mutex<BTreeSet<&'static str>> = Mutex::new(BTreeSet::new());
+
+    let mut names = NAMES.lock().unwrap_or_else(PoisonError::into_inner);
+    if let Some(known) = names.get(name) {
+        return known;
+    }
+
+    let new: &'static str = Box::leak(name.into());
+    names.insert(new);
+    new
+}

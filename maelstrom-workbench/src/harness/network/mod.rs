@@ -1,0 +1,335 @@
+//! The simulated network: addresses, latencies, faults of links, and messages in flight.
+//!
+//! Both hosts use it, simulated and with processes. It reads no clock: the time is an argument of each call.
+
+mod inboxes;
+mod latency;
+mod queue;
+pub mod topology;
+
+use std::{
+    collections::{BTreeMap, BTreeSet, HashMap},
+    sync::Arc,
+    time::Duration,
+};
+
+use foldhash::fast::FixedState;
+
+pub(crate) use self::inboxes::Inboxes;
+pub use self::latency::{Distribution, Latency, SIMULATED_HOP};
+use self::queue::Queue;
+use crate::{
+    base::{
+        journal::EventKind,
+        random::{Stream, Streams, hash},
+    },
+    harness::nemesis::{Fate, FaultKind, LinkFault, LinkFaultKind},
+};
+
+/// The address of a participant: a node, a service, or a client. Nodes come first, in the order of the test, and then
+/// services.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
+pub(crate) struct Address(pub(crate) usize);
+
+/// A message in flight. They are ordered by their arrival, then by their sending.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct InFlight {
+    /// The time at which it arrives.
+    pub(crate) at: Duration,
+    /// The network's id: 0, 1, 2, … in the order of sending. Both copies of a duplicated message have the same id.
+    pub(crate) id: u64,
+    pub(crate) src: Address,
+    pub(crate) dest: Address,
+    /// The whole message, as one line of JSON without a line break.
+    pub(crate) line: Arc<str>,
+    /// How often the receiver had been restarted. If it was restarted since, it does not get the message.
+    restarts: u32,
+}
+
+/// Blocked links, each given by its receiver and its sender. Faults of different kinds are healed independently of each other.
+type BlockedLinks = BTreeSet<(FaultKind, Address, Address)>;
+
+/// The participants, their links, and the messages in flight.
+#[derive(Debug)]
+pub(crate) struct Network {
+    participants: Vec<Participant>,
+    by_name: HashMap<Arc<str>, Address, FixedState>,
+    nodes: usize,
+    services: usize,
+    latency: Latency,
+    /// Whether it is like Maelstrom's, whose latencies are whole milliseconds.
+    compat: bool,
+    /// Whether no message overtakes another of its link, whatever the latencies and faults.
+    pub(crate) is_ordered: bool,
+    links: HashMap<(Address, Address), Link, FixedState>,
+    latencies: Stream,
+    fates: Stream,
+    pub(crate) next_id: u64,
+    queue: Queue,
+    /// Messages that have arrived on held links.
+    held: Vec<InFlight>,
+    /// The number of messages in flight, and their size.
+    pub(crate) in_flight: usize,
+    pub(crate) bytes_in_flight: u64,
+    pub(crate) blocked: BlockedLinks,
+    /// The active faults of all links. They hit messages that are sent from now on.
+    pub(crate) faults: BTreeMap<LinkFaultKind, LinkFault>,
+}
+
+#[derive(Debug)]
+struct Participant {
+    name: Arc<str>,
+    is_open: bool,
+    restarts: u32,
+}
+
+#[derive(Debug)]
+struct Link {
+    stream: u64,
+    sent: u64,
+    last: Duration,
+}
+
+impl Link {
+    /// Returns `at`, or the arrival of the previous message if that is later.
+    fn in_order(&mut self, at: Duration) -> Duration {
+        self.last = self.last.max(at);
+        self.last
+    }
+}
+
+impl Network {
+    /// Creates a network of these nodes and services, without clients. With `compat`, latencies are whole milliseconds,
+    /// and each receiver waits for one message at a time, as in Maelstrom.
+    pub(crate) fn new<N: AsRef<str>, S: AsRef<str>>(
+        nodes: &[N],
+        services: &[S],
+        latency: Latency,
+        compat: bool,
+        streams: Streams,
+    ) -> Self {
+        let mut network = Self {
+            participants: Vec::new(),
+            by_name: HashMap::default(),
+            nodes: nodes.len(),
+            services: services.len(),
+            latency,
+            compat,
+            is_ordered: false,
+            links: HashMap::default(),
+            latencies: streams.stream("links"),
+            fates: streams.stream("links.fates"),
+            next_id: 0,
+            queue: Queue::new(compat),
+            held: Vec::new(),
+            in_flight: 0,
+            bytes_in_flight: 0,
+            blocked: BlockedLinks::default(),
+            faults: BTreeMap::new(),
+        };
+        for name in nodes.iter().map(AsRef::as_ref).chain(services.iter().map(AsRef::as_ref)) {
+            network.open(name);
+        }
+        network
+    }
+
+    /// Adds a client, named c0, c1, ….
+    pub(crate) fn open_client(&mut self) -> Address {
+        self.open(&format!("c{}", self.clients()))
+    }
+
+    /// Returns the number of clients, also of disconnected ones.
+    pub(crate) fn clients(&self) -> usize {
+        self.participants.len() - self.nodes - self.services
+    }
+
+    /// Draws latencies and losses from another seed. Messages in flight keep theirs.
+    pub(crate) fn redraw(&mut self, seed: u64) {
+        self.latencies.redraw(seed);
+        self.fates.redraw(seed);
+    }
+
+    fn open(&mut self, name: &str) -> Address {
+        let address = Address(self.participants.len());
+        let name: Arc<str> = name.into();
+        self.by_name.insert(Arc::clone(&name), address);
+        self.participants.push(Participant { name, is_open: true, restarts: 0 });
+        address
+    }
+
+    /// Disconnects a participant. It does not get the messages that are in flight to it.
+    pub(crate) fn close(&mut self, address: Address) {
+        self.participants[address.0].is_open = false;
+    }
+
+    /// Connects a participant again. It only gets messages that are sent from now on.
+    pub(crate) fn reopen(&mut self, address: Address) {
+        let participant = &mut self.participants[address.0];
+        (participant.is_open, participant.restarts) = (true, participant.restarts + 1);
+    }
+
+    pub(crate) fn is_open(&self, address: Address) -> bool {
+        self.participants[address.0].is_open
+    }
+
+    /// Returns the participant with this name, connected or not.
+    pub(crate) fn find(&self, name: &str) -> Option<Address> {
+        self.by_name.get(name).copied()
+    }
+
+    pub(crate) fn name(&self, address: Address) -> &Arc<str> {
+        &self.participants[address.0].name
+    }
+
+    pub(crate) fn is_node(&self, address: Address) -> bool {
+        address.0 < self.nodes
+    }
+
+    /// Returns the index of the service at an address.
+    pub(crate) fn service(&self, address: Address) -> Option<usize> {
+        let number = address.0.checked_sub(self.nodes)?;
+        (number < self.services).then_some(number)
+    }
+
+    /// Whether an address is a client's. Maelstrom decides by the first letter, so it takes a `coordinator0` for one.
+    pub(crate) fn is_client(&self, address: Address) -> bool {
+        address.0 >= self.nodes + self.services || self.compat && self.name(address).starts_with('c')
+    }
+
+    /// Sends a message, with its `fate` if a fault has chosen it. Returns whether it is in flight; otherwise it is lost.
+    pub(crate) fn send(
+        &mut self,
+        now: Duration,
+        [src, dest]: [Address; 2],
+        line: &Arc<str>,
+        fate: Option<Fate>,
+    ) -> bool {
+        let id = self.next_id;
+        self.next_id += 1;
+        let drawn = self.arrival_times(now, src, dest);
+        let arrivals = match fate {
+            Some(Fate::Drop) => [None, None],
+            Some(Fate::Delay(latency)) => [Some(self.keep_order([src, dest], now + latency)), None],
+            Some(Fate::Copy(_)) | None => drawn,
+        };
+        let restarts = self.participants[dest.0].restarts;
+        for at in arrivals.into_iter().flatten() {
+            let message = InFlight { at, id, src, dest, line: Arc::clone(line), restarts };
+            self.in_flight += 1;
+            self.bytes_in_flight += message.line.len() as u64;
+            self.queue.push(now, message, &self.blocked);
+        }
+        arrivals[0].is_some()
+    }
+
+    /// Returns a time of arrival, or a later one if the message would overtake another on an ordered link.
+    fn keep_order(&mut self, [src, dest]: [Address; 2], at: Duration) -> Duration {
+        let link = self.links.get_mut(&(src, dest)).filter(|_| self.is_ordered);
+        link.map_or(at, |link| link.in_order(at))
+    }
+
+    /// The messages in flight, in no particular order.
+    pub(crate) fn lines_in_flight(&self) -> impl Iterator<Item = &str> {
+        self.queue.iter().chain(&self.held).map(|message| &*message.line)
+    }
+
+    /// Draws the times at which a message and its duplicate arrive. The draws depend only on the link and on the number
+    /// of messages that it has carried.
+    fn arrival_times(&mut self, now: Duration, src: Address, dest: Address) -> [Option<Duration>; 2] {
+        let is_client = self.is_client(src) || self.is_client(dest);
+        let is_service = self.service(src).or(self.service(dest)).is_some();
+        let participants = &self.participants;
+        let link = self.links.entry((src, dest)).or_insert_with(|| {
+            let (src, dest) = (&participants[src.0].name, &participants[dest.0].name);
+            Link { stream: hash(format!("{src}>{dest}").as_bytes()), sent: 0, last: Duration::ZERO }
+        });
+        let latency @ Latency { mean, distribution, hop } = self.latency;
+        let (stream, number) = (link.stream, link.sent);
+        link.sent += 1;
+        let faults = &self.faults;
+        let has_faults = !is_client && !faults.is_empty();
+        let fault = |kind: LinkFaultKind| faults.get(&kind).filter(|fault| fault.services || !is_service);
+        let is_slow = has_faults && fault(LinkFaultKind::Slow).is_some();
+        let mean = if is_slow { (mean * 10).max(Duration::from_millis(100)) } else { mean };
+        let is_constant = is_client || distribution == Distribution::Constant;
+        let in_order = is_constant || self.is_ordered;
+        if !is_constant || !hop.is_zero() {
+            self.latencies.seek(stream, number);
+        }
+        let (whole_ms, latencies) = (self.compat, &mut self.latencies);
+        let mut draw = || {
+            let between = if is_client { Duration::ZERO } else { latency.draw(mean, whole_ms, latencies) };
+            let extra = if hop.is_zero() { Duration::ZERO } else { latencies.exponential(hop) };
+            now + between + extra
+        };
+        let mut first = draw();
+        if !has_faults {
+            return [Some(if in_order { link.in_order(first) } else { first }), None];
+        }
+
+        let fates = &mut self.fates;
+        fates.seek(stream, number);
+        // All of them are drawn for each message, so that one fault does not change the draws of another.
+        let mut is_hit_by = |kind| {
+            let drawn = fates.fraction();
+            fault(kind).is_some_and(|fault| drawn < fault.probability)
+        };
+        let is_lost = is_hit_by(LinkFaultKind::Loss);
+        let is_duplicated = is_hit_by(LinkFaultKind::Duplicate);
+        let is_reordered = is_hit_by(LinkFaultKind::Reorder);
+        let max_delay = mean * 2 + Duration::from_millis(20);
+        let delay = fates.uniform(max_delay);
+        if is_reordered {
+            first += delay;
+        }
+        if self.is_ordered || in_order && !is_reordered {
+            first = link.in_order(first);
+        }
+
+        let duplicate_time = || if self.is_ordered { first } else { draw() + fates.uniform(max_delay) };
+        let duplicate = is_duplicated.then(duplicate_time);
+        if is_lost { [None, None] } else { [Some(first), duplicate] }
+    }
+
+    pub(crate) fn deadline(&self) -> Option<Duration> {
+        self.queue.deadline()
+    }
+
+    /// Ends a fault that blocks links. Held messages arrive now, in the order in which they would have.
+    pub(crate) fn heal(&mut self, now: Duration, fault: FaultKind) {
+        self.blocked.retain(|(kind, ..)| *kind != fault);
+        if fault == FaultKind::Hold {
+            for message in self.held.drain(..) {
+                self.queue.push(now, message, &self.blocked);
+            }
+        }
+    }
+
+    /// Removes the next message that was due by `now`, and returns what happened to it.
+    pub(crate) fn arrive(&mut self, now: Duration) -> Option<(EventKind, InFlight)> {
+        let (mut kind, message) = loop {
+            let (kind, message) = self.queue.pop(now, &self.blocked)?;
+            let is_held = self.blocked.contains(&(FaultKind::Hold, message.dest, message.src));
+            if kind != EventKind::Receive || !is_held {
+                break (kind, message);
+            }
+            self.held.push(message);
+        };
+        self.in_flight -= 1;
+        self.bytes_in_flight -= message.line.len() as u64;
+        let receiver = &self.participants[message.dest.0];
+        let is_down = !receiver.is_open || receiver.restarts != message.restarts;
+        if is_down && kind == EventKind::Receive {
+            kind = EventKind::ReceiverDown;
+        }
+        Some((kind, message))
+    }
+}
+
+#[doc(hidden)]
+#[deprecated(note = "use `nemesis::LinkFault`")]
+pub type Disturbance = LinkFault;
+
+#[doc(hidden)]
+#[deprecated(note = "use `nemesis::LinkFaultKind`")]
+pub type DisturbanceKind = LinkFaultKind;

@@ -1,0 +1,190 @@
+//! Schedules: the operations and faults of a run as data, which can be saved, edited and replayed.
+
+mod read;
+mod replay;
+
+use std::{fmt, io, str::FromStr, time::Duration};
+
+use self::read::Parsed;
+pub use self::replay::ScheduleReplay;
+use crate::{
+    Value,
+    base::format_version::{self, Format},
+    harness::{
+        nemesis::{Fault, MessageFault},
+        workload::Op,
+    },
+};
+
+/// The operations and faults of a run's main phase, with their times. The set-up and the final operations follow from
+/// the workload, and the latencies of messages from the seed.
+///
+/// In JSON each step has its own line, so that it can be removed by deleting the line:
+///
+/// ```
+/// use maelstrom_workbench::Schedule;
+///
+/// let text = r#"{
+///   "seed": 7,
+///   "nodes": ["n0", "n1"],
+///   "concurrency": 2,
+///   "steps": [
+///     {"time": 0, "fault": "kill", "value": ["n1"]},
+///     {"time": 250000000, "worker": 0, "f": "broadcast", "value": 0},
+///     {"time": 900000000, "fault": "start", "value": null}
+///   ]
+/// }
+/// "#;
+/// let mut schedule: Schedule = text.parse()?;
+/// assert_eq!(schedule.to_string(), text);
+/// schedule.steps.retain(|step| !step.is_fault());
+/// assert_eq!(schedule.steps.len(), 1);
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct Schedule {
+    /// The seed of the run, which determines latencies.
+    pub seed: u64,
+    /// The nodes.
+    pub nodes: Vec<String>,
+    /// The number of workers. Worker k talks to node k modulo the number of nodes: see [`node_of`](Self::node_of).
+    pub concurrency: usize,
+    /// The steps, in the order of their times.
+    pub steps: Vec<Step>,
+}
+
+/// One entry of a [`Schedule`].
+#[derive(Clone, Debug, PartialEq)]
+pub struct Step {
+    /// The time since the beginning of the main phase.
+    pub time: Duration,
+    /// The operation or fault.
+    pub action: Scheduled,
+}
+
+/// The action of a [`Step`].
+#[derive(Clone, Debug, PartialEq)]
+pub enum Scheduled {
+    /// A worker begins an operation, as soon as it is free.
+    Op {
+        /// The worker.
+        worker: usize,
+        /// The operation.
+        op: Op,
+    },
+    /// The nemesis begins or ends a fault.
+    Fault(Fault),
+}
+
+impl Step {
+    /// Whether it is a step of the nemesis.
+    pub fn is_fault(&self) -> bool {
+        matches!(self.action, Scheduled::Fault(_))
+    }
+
+    /// Returns its fault, if that is of a single message.
+    pub fn message_fault(&self) -> Option<MessageFault> {
+        match &self.action {
+            Scheduled::Fault(fault) => fault.message_fault(),
+            Scheduled::Op { .. } => None,
+        }
+    }
+}
+
+impl Schedule {
+    /// Returns the worker of a process. When its process ends, a worker continues with a new one, whose number is
+    /// greater by the number of workers.
+    ///
+    /// ```
+    /// use maelstrom_workbench::Schedule;
+    ///
+    /// let nodes = ["n0", "n1", "n2"].map(str::to_owned).to_vec();
+    /// let schedule = Schedule { nodes, concurrency: 6, ..Schedule::default() };
+    /// assert_eq!((schedule.worker_of(17), schedule.node_of(17)), (Some(5), Some(2)));
+    /// ```
+    pub fn worker_of(&self, process: u64) -> Option<usize> {
+        let concurrency = u64::try_from(self.concurrency).ok()?;
+        usize::try_from(process.checked_rem(concurrency)?).ok()
+    }
+
+    /// Returns the index of the node that a process talks to.
+    pub fn node_of(&self, process: u64) -> Option<usize> {
+        self.worker_of(process)?.checked_rem(self.nodes.len())
+    }
+
+    /// Returns the name of the node that a process talks to.
+    pub fn node_name_of(&self, process: u64) -> Option<&str> {
+        self.node_of(process).map(|node| &*self.nodes[node])
+    }
+
+    /// The names of the nodes that the workers talk to, one for each worker.
+    pub fn nodes_of_workers(&self) -> impl Iterator<Item = String> {
+        self.nodes.iter().cycle().take(self.concurrency).cloned()
+    }
+
+    /// Writes it as a file: its [`Display`](fmt::Display) form, with the version of the format.
+    ///
+    /// # Errors
+    /// If writing to `output` fails.
+    pub fn write(&self, mut output: impl io::Write) -> io::Result<()> {
+        let opening = format!("{{\n  \"{}\": {},", format_version::KEY, Format::Schedule.version());
+        output.write_all(self.to_string().replacen('{', &opening, 1).as_bytes())
+    }
+}
+
+impl fmt::Display for Schedule {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let nodes: Vec<String> =
+            self.nodes.iter().map(|name| Value::from(name.as_str()).to_string()).collect();
+        writeln!(f, "{{\n  \"seed\": {},\n  \"nodes\": [{}],", self.seed, nodes.join(", "))?;
+        write!(f, "  \"concurrency\": {},\n  \"steps\": [", self.concurrency)?;
+        let mut before = "";
+        for Step { time, action } in &self.steps {
+            write!(f, "{before}\n    {{\"time\": {}, ", time.as_nanos())?;
+            match action {
+                Scheduled::Op { worker, op } => {
+                    let name = Value::from(&*op.f);
+                    write!(f, r#""worker": {worker}, "f": {name}, "value": {}}}"#, op.value)?;
+                }
+                Scheduled::Fault(fault) => {
+                    let value = fault.details(&self.nodes);
+                    write!(f, r#""fault": "{}", "value": {value}}}"#, fault.name())?;
+                }
+            }
+            before = ",";
+        }
+        f.write_str(if self.steps.is_empty() { "]\n}\n" } else { "\n  ]\n}\n" })
+    }
+}
+
+impl FromStr for Schedule {
+    type Err = ParseScheduleError;
+
+    fn from_str(text: &str) -> Result<Self, ParseScheduleError> {
+        let parsed = Parsed::new(text, usize::MAX).map_err(|error| ParseScheduleError(error.to_string()))?;
+        Ok(parsed.schedule)
+    }
+}
+
+/// The text is not a schedule. The message has the line and the cause.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ParseScheduleError(String);
+
+impl fmt::Display for ParseScheduleError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.0)
+    }
+}
+
+impl std::error::Error for ParseScheduleError {}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_schedule_without_steps_is_read_back() {
+        let empty = Schedule { nodes: vec!["a\"b".to_owned()], concurrency: 3, ..Schedule::default() };
+        assert_eq!(empty.to_string().parse(), Ok(empty));
+    }
+}

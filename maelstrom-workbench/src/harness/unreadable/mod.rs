@@ -1,0 +1,292 @@
+//! Messages and stored values that a node can't read, in a cluster with several versions or roles.
+//!
+//! | What can't be read | Weight | Why |
+//! | --- | --- | --- |
+//! | a one-way message, unless it is of an unknown type and optional | problem | neither node learns of it |
+//! | the fields of a request, a reply, or the detail of an error | problem | both nodes claim to know the type |
+//! | a request of an unknown type | explanation | that is how a new version finds out what its peer supports |
+//! | … and the sender passes the error on to a client | problem | it was not prepared for it |
+//! | a stored value | warning | the node may discard it on purpose |
+//! | a value in a service | explanation | the node may read it again, as another type |
+//! | … and a handler or `init` fails with either error | problem | it needed the value |
+
+mod finding;
+mod symptom;
+
+use std::collections::{BTreeSet, VecDeque};
+
+use maelstrom::{Error, ErrorCode, RawMessage};
+use smol_str::{SmolStr, format_smolstr};
+
+pub(crate) use self::finding::{Finding, Weight};
+use self::{
+    finding::Subject,
+    symptom::{BadMessage, Flaw},
+};
+use crate::base::{
+    journal::is_client,
+    layout::{Layout, role_of},
+};
+
+/// The number of received messages that are remembered. A node that is paused or slow handles them late.
+const MAX_RECEIVED: usize = 10_000;
+/// The number of types of requests that are remembered, of clients and of the node.
+const MAX_OPERATIONS: usize = 100;
+/// The length of a type, and of a text that is examined, in bytes.
+const MAX_TYPE: usize = 200;
+const MAX_TEXT: usize = 4_000;
+/// The field that `#[message(optional)]` adds.
+const OPTIONAL: &str = "$optional";
+
+/// Watches the input and the output of one node for things that it can't read.
+#[derive(Clone, Debug)]
+pub(crate) struct Watch {
+    node: Peer,
+    /// The version that it had before.
+    before: Option<SmolStr>,
+    /// The latest messages from other nodes.
+    received: VecDeque<Received>,
+    /// The types of the requests that it got from clients.
+    operations: BTreeSet<SmolStr>,
+    /// The types of the requests that it has sent.
+    requests: BTreeSet<SmolStr>,
+}
+
+/// A node, with the name of its version, or an empty one if that is unknown.
+#[derive(Clone, Debug)]
+struct Peer {
+    name: SmolStr,
+    version: SmolStr,
+}
+
+#[derive(Clone, Debug)]
+struct Received {
+    sender: Peer,
+    kind: SmolStr,
+    msg_id: Option<u64>,
+    is_optional: bool,
+    /// If it is an error that refuses a request of an unknown type: that type.
+    refused: Option<SmolStr>,
+}
+
+/// Whether a node's errors are known to have the runtime's texts if they come from decoding.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Runtime {
+    Ours,
+    Unknown,
+}
+
+impl Watch {
+    /// Whether the nodes of a cluster are to be watched. Within one version, what can't be read shows in its effects.
+    pub(crate) fn is_needed(layout: &Layout) -> bool {
+        layout.versions.len() > 1 || layout.has_upgrades()
+    }
+
+    pub(crate) fn new(name: &str) -> Self {
+        Self {
+            node: Peer { name: name.into(), version: SmolStr::default() },
+            before: None,
+            received: VecDeque::new(),
+            operations: BTreeSet::new(),
+            requests: BTreeSet::new(),
+        }
+    }
+
+    /// Notes that the node has started, in the version with this name.
+    pub(crate) fn started(&mut self, version: &str) {
+        if self.node.version != version {
+            let before = std::mem::replace(&mut self.node.version, version.into());
+            self.before = (!before.is_empty()).then_some(before);
+        }
+    }
+
+    /// Notes a message for the node. If its sender is a node, `version` returns the name of the version that has sent it.
+    pub(crate) fn received(&mut self, line: &str, version: impl FnOnce(&str) -> Option<SmolStr>) {
+        let Ok(message) = RawMessage::from_line(line) else { return };
+        let kind = SmolStr::new(cut(message.kind(), MAX_TYPE));
+
+        let Some(version) = version(&message.src) else {
+            if is_client(&message.src) && self.operations.len() < MAX_OPERATIONS {
+                self.operations.insert(kind);
+            }
+            return;
+        };
+
+        let error = error_in(&message);
+        let refused = error.as_ref().and_then(|error| symptom::unknown_type_within(error.text()));
+        if self.received.len() == MAX_RECEIVED {
+            self.received.pop_front();
+        }
+        self.received.push_back(Received {
+            sender: Peer { name: message.src.as_str().into(), version },
+            kind,
+            msg_id: message.body.msg_id.filter(|_| message.expects_reply()),
+            is_optional: message.body.payload.get(OPTIONAL).is_some_and(|value| value.get() == "true"),
+            refused: refused.map(|kind| cut(kind, MAX_TYPE).into()),
+        });
+    }
+
+    /// Examines a message that the node has sent.
+    pub(crate) fn sent(&mut self, line: &str, runtime: Runtime) -> Option<Finding> {
+        let message = RawMessage::from_line(line).ok()?;
+        if message.expects_reply() && self.requests.len() < MAX_OPERATIONS {
+            self.requests.insert(cut(message.kind(), MAX_TYPE).into());
+        }
+
+        let error = error_in(&message)?;
+        let text = cut(error.text(), MAX_TEXT);
+
+        let direct = if is_client(&message.dest) {
+            self.unhandled_refusal(text, Weight::Problem)
+        } else {
+            self.refusal(&message, error.code(), text, runtime)
+        };
+        direct.or_else(|| self.failure(text))
+    }
+
+    /// Examines a line of the node's log, without its time and name.
+    pub(crate) fn logged(&self, text: &str) -> Option<Finding> {
+        let text = cut(text, MAX_TEXT);
+
+        if let Some((sender, kind, refused)) = symptom::dropped(text)
+            && let Some(finding) = self.dropped(sender, kind, refused.flaw)
+        {
+            Some(finding)
+        } else if text.starts_with("failed while ") || text.starts_with("panicked while ") {
+            // A timer may probe with `?` until its peer is upgraded.
+            self.failure(text).or_else(|| self.unhandled_refusal(text, Weight::Warning))
+        } else if text.starts_with("invalid reply from ") {
+            self.bad_reply(text, Weight::Explanation)
+        } else if text.starts_with("reading ") {
+            self.bad_value(text, Weight::Warning)
+        } else {
+            None
+        }
+    }
+
+    /// Examines a one-way message that the runtime has refused.
+    fn dropped(&self, sender: &str, kind: &str, flaw: Flaw) -> Option<Finding> {
+        let is_it = |it: &Received| it.sender.name == sender && it.kind == kind && it.msg_id.is_none();
+        let message = self.latest(is_it)?;
+
+        // A handler that has forwarded the message as a request fails with the same text.
+        let is_excused =
+            flaw == Flaw::UnknownType && (message.is_optional || self.refusal_of(kind).is_some());
+        let subject = Subject::OneWay { kind: kind.to_owned(), sender: message.sender.describe() };
+        (!is_excused).then(|| self.finding(Weight::Problem, subject, flaw))
+    }
+
+    /// Examines an error with which the node answers another one.
+    fn refusal(
+        &self,
+        reply: &RawMessage<'_>,
+        code: ErrorCode,
+        text: &str,
+        runtime: Runtime,
+    ) -> Option<Finding> {
+        if !matches!(code, ErrorCode::NotSupported | ErrorCode::MalformedRequest) {
+            return None;
+        }
+
+        let id = reply.body.in_reply_to?;
+        let request = self.latest(|it| it.msg_id == Some(id) && it.sender.name == reply.dest.as_str())?;
+        let (weight, flaw) = match symptom::refusal(text) {
+            // The error of a further request, which the handler has passed on.
+            Some(refused) if !request.kind.ends_with(refused.kind) => return None,
+            Some(BadMessage { flaw: Flaw::UnknownType, .. }) => (Weight::Explanation, Flaw::UnknownType),
+            Some(BadMessage { flaw, .. }) => (Weight::Problem, flaw),
+            None if request.sender.version == self.node.version => return None,
+            None if code == ErrorCode::NotSupported => (Weight::Explanation, Flaw::UnknownType),
+            None => {
+                // Handlers use this code too, such as for a client's bad request that was forwarded.
+                let may_be_own = runtime == Runtime::Ours || self.operations.contains(&request.kind);
+                let weight = if may_be_own { Weight::Explanation } else { Weight::Problem };
+                (weight, Flaw::Invalid { field: String::new(), reason: format!("{code}: {text}") })
+            }
+        };
+
+        let subject = Subject::Request { kind: request.kind.to_string(), sender: request.sender.describe() };
+        Some(self.finding(weight, subject, flaw))
+    }
+
+    /// Examines an error with which a handler has failed, for another node's refusal of an unknown type.
+    fn unhandled_refusal(&self, text: &str, weight: Weight) -> Option<Finding> {
+        let kind = symptom::unknown_type_within(text)?;
+        // If a client's own request was forwarded, it is the client that has probed.
+        if self.operations.contains(kind) {
+            return None;
+        }
+
+        // The error may have been passed on before, and then this node knows neither end of the request.
+        let source = self.refusal_of(kind)?.sender.describe();
+        let (reader, sender) = if self.requests.iter().any(|request| request.ends_with(kind)) {
+            (source, self.node.describe())
+        } else {
+            (format!("a node behind {source}"), "its caller".to_owned())
+        };
+
+        let subject = Subject::Request { kind: kind.to_owned(), sender };
+        Some(Finding { weight, reader, subject, flaw: Flaw::UnknownType })
+    }
+
+    /// Examines an error with which a handler has failed, for a value or a reply that it has needed.
+    fn failure(&self, text: &str) -> Option<Finding> {
+        self.bad_value(text, Weight::Problem).or_else(|| self.bad_reply(text, Weight::Problem))
+    }
+
+    fn bad_value(&self, text: &str, weight: Weight) -> Option<Finding> {
+        let (place, flaw) = symptom::bad_value(text)?;
+        let before = self.before.as_ref().map(SmolStr::to_string);
+        Some(self.finding(weight, Subject::Stored { place, before }, flaw))
+    }
+
+    /// `of_service` is the weight if the reply is none of a node.
+    fn bad_reply(&self, text: &str, of_service: Weight) -> Option<Finding> {
+        let (sender, BadMessage { kind, flaw }) = symptom::bad_reply(text)?;
+        let (weight, sender) = match self.latest(|it| it.sender.name == sender && it.kind == kind) {
+            Some(reply) => (Weight::Problem, reply.sender.describe()),
+            None => (of_service, sender.to_owned()),
+        };
+        Some(self.finding(weight, Subject::Reply { kind: kind.to_owned(), sender }, flaw))
+    }
+
+    fn refusal_of(&self, kind: &str) -> Option<&Received> {
+        self.latest(|it| it.refused.as_deref() == Some(kind))
+    }
+
+    fn latest(&self, is_wanted: impl Fn(&Received) -> bool) -> Option<&Received> {
+        self.received.iter().rfind(|received| is_wanted(received))
+    }
+
+    fn finding(&self, weight: Weight, subject: Subject, flaw: Flaw) -> Finding {
+        Finding { weight, reader: self.node.describe(), subject, flaw }
+    }
+}
+
+impl Peer {
+    /// Returns `n1 (Old)`.
+    fn describe(&self) -> String {
+        match &*self.version {
+            "" => self.name.to_string(),
+            version => format!("{} ({version})", self.name),
+        }
+    }
+}
+
+/// Returns the name of a version of a node: its type or its program, and its number if another has the same.
+pub(crate) fn version_name(layout: &Layout, node: &str, version: usize) -> SmolStr {
+    let Some(name) = layout.version_name(node, version) else { return SmolStr::default() };
+    let namesakes = layout.versions[&role_of(node)].iter().filter(|other| *other == name).count();
+
+    if namesakes > 1 { format_smolstr!("{name}, version {}", version + 1) } else { name.into() }
+}
+
+fn error_in(message: &RawMessage<'_>) -> Option<Error> {
+    if message.kind() == "error" { message.body.payload.parse().ok() } else { None }
+}
+
+/// Returns the beginning of the first line of a text.
+fn cut(text: &str, max_bytes: usize) -> &str {
+    let end = (0..=max_bytes.min(text.len())).rfind(|end| text.is_char_boundary(*end)).unwrap_or(0);
+    text[..end].lines().next().unwrap_or_default()
+}

@@ -1,0 +1,281 @@
+//! Workloads: what clients do, how they read replies, and how a run is checked.
+//!
+//! A [`Workload`] can be written for any protocol:
+//!
+//! ```
+//! use maelstrom_workbench::{
+//!     Simulation, Value,
+//!     checker::{CheckResult, Options, Verdict},
+//!     history::{History, Kind},
+//!     random::Stream,
+//!     workload::{Generator, GeneratorContext, Op, RequestBody, Workload, fields},
+//! };
+//!
+//! /// Clients send numbers to nodes, which reply with the number doubled.
+//! struct Doubling;
+//!
+//! impl Workload for Doubling {
+//!     fn name(&self) -> &'static str { "doubling" }
+//!
+//!     fn generator(&self) -> Box<dyn Generator> {
+//!         Box::new(|random: &mut Stream, _: &GeneratorContext| Op::new("double", random.below(100)))
+//!     }
+//!
+//!     fn request(&self, op: &Op) -> RequestBody {
+//!         RequestBody::new().with("type", "double").with("number", &op.value)
+//!     }
+//!
+//!     fn response(&self, _op: &Op, reply: &Value) -> Result<Value, String> {
+//!         fields(reply, "double_ok", ["number"]).map(|[number]| number.clone())
+//!     }
+//!
+//!     fn check(&self, history: &History, _options: &Options) -> CheckResult {
+//!         let is_wrong = |request: &Value, reply: &Value| reply.as_i64() != request.as_i64().map(|n| 2 * n);
+//!         let mut completed = history.invocations().filter_map(|(invocation, completion)| {
+//!             completion.filter(|it| it.kind == Kind::Ok).map(|it| (&invocation.value, &it.value))
+//!         });
+//!         let wrong = completed.find(|(request, reply)| is_wrong(request, reply));
+//!         let verdict = if wrong.is_some() { Verdict::Invalid } else { Verdict::Valid };
+//!         let explanation = wrong.map(|(request, reply)| format!("{request} was doubled to {reply}"));
+//!         CheckResult::new(verdict, [("is-doubled", wrong.is_none().into())]).explain(explanation)
+//!     }
+//! }
+//!
+//! #[derive(Default)]
+//! struct Doubler;
+//!
+//! #[maelstrom::node]
+//! impl Doubler {
+//!     #[rpc(reply(number))]
+//!     fn double(&self, number: u64) -> u64 { 2 * number }
+//! }
+//!
+//! Simulation::<Doubler>::new(Doubling).run().assert_valid();
+//! ```
+
+mod broadcast;
+mod counters;
+mod domain;
+mod echo;
+mod g_set;
+mod generator;
+mod kafka;
+mod lin_kv;
+mod registry;
+mod session;
+mod txn;
+mod typed;
+mod unique_ids;
+
+use std::{borrow::Cow, fmt, time::Duration};
+
+use maelstrom_check::checker::{CheckResult, Options};
+
+pub(crate) use self::typed::{CheckModel, Typed};
+pub use maelstrom_check::{COMMON_CHECKERS, CheckFn, check, checker_of};
+
+pub use self::{
+    broadcast::Broadcast,
+    counters::{GCounter, PnCounter},
+    domain::Domain,
+    echo::Echo,
+    g_set::GSet,
+    generator::{FinalGenerator, Generator, GeneratorContext},
+    kafka::Kafka,
+    lin_kv::LinKv,
+    registry::{WORKLOADS, WorkloadEntry, find},
+    session::{Next, RequestBody, Session},
+    txn::{TxnListAppend, TxnOptions, TxnRwRegister},
+    unique_ids::UniqueIds,
+};
+use crate::{
+    Difference, Value,
+    base::history::History,
+    harness::network::{Latency, topology::Topology},
+};
+
+/// An operation for a client to perform.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Op {
+    /// The function, as histories name it: `read`.
+    pub f: Cow<'static, str>,
+    /// Its argument.
+    pub value: Value,
+    /// Whether it belongs to the final phase, by which checkers judge.
+    pub is_final: bool,
+}
+
+impl Op {
+    /// An operation of the main phase.
+    pub fn new(f: &'static str, value: impl Into<Value>) -> Self {
+        Self { f: Cow::Borrowed(f), value: value.into(), is_final: false }
+    }
+
+    /// The same operation, marked as one of the final phase.
+    #[must_use]
+    pub fn as_final(self) -> Self {
+        Self { is_final: true, ..self }
+    }
+}
+
+/// What clients do with a cluster, and how the run is checked.
+pub trait Workload {
+    /// The name on the command line and in results.
+    fn name(&self) -> &'static str;
+
+    /// Returns a new generator of operations, for the main phase of one run.
+    fn generator(&self) -> Box<dyn Generator>;
+
+    /// Returns the request for an operation. For clients with a [`session`](Self::session), only conformance checks call it,
+    /// for the first request of a new client.
+    fn request(&self, op: &Op) -> RequestBody;
+
+    /// Returns the value of the completed operation, from the body of a reply that is not an error.
+    ///
+    /// # Errors
+    /// If the reply is malformed. The error describes what is wrong with it, and makes the operation's outcome
+    /// indeterminate.
+    fn response(&self, op: &Op, reply: &Value) -> Result<Value, String>;
+
+    /// Checks the history of a run.
+    fn check(&self, history: &History, options: &Options) -> CheckResult;
+
+    /// Returns the operation for the body of a request that a person wrote, in a trace or in the step debugger.
+    /// It is the inverse of [`request`](Self::request). Simulation and model checking do not need it.
+    ///
+    /// Without it, a person can send the generator's requests, and change those of their values that are copied
+    /// from the operation.
+    fn operation_of(&self, request: &Value) -> Option<Op> {
+        let _ = request;
+        None
+    }
+
+    /// Returns the few operations of which the model checker tries each at each node, after the `earlier` ones have
+    /// been invoked. Without them, it only samples scripts from the [generator](Self::generator).
+    ///
+    /// Leave out operations that differ from another only by a renaming of unused keys or values.
+    fn domain(&self, earlier: &[Op]) -> Option<Domain> {
+        let _ = earlier;
+        None
+    }
+
+    /// Returns the state of a new client, for clients that remember something or need several requests for an
+    /// operation. Without one, each operation is one [`request`](Self::request).
+    fn session(&self) -> Option<Box<dyn Session>> {
+        None
+    }
+
+    /// Returns the request that every node gets before the first operation, and the type of its reply.
+    fn set_up(&self, nodes: &[String], topology: Topology) -> Option<(RequestBody, &'static str)> {
+        let _ = (nodes, topology);
+        None
+    }
+
+    /// Returns the operation that each client performs after the main phase, when the cluster has had time to recover.
+    fn final_op(&self) -> Option<Op> {
+        None
+    }
+
+    /// Returns a generator of final operations, for workloads that need more than one [`final_op`](Self::final_op) for
+    /// each client.
+    fn final_generator(&self, history: &History) -> Option<Box<dyn FinalGenerator>> {
+        let _ = history;
+        self.final_op().map(|op| Box::new(generator::one_each(op)) as _)
+    }
+
+    /// How long a client waits for a reply.
+    fn timeout(&self, latency: &Latency) -> Duration {
+        let _ = latency;
+        Duration::from_secs(5)
+    }
+
+    /// Whether this function changes nothing, so that it counts as failed if it got no reply.
+    fn is_idempotent(&self, f: &str) -> bool {
+        let _ = f;
+        false
+    }
+
+    /// Whether a [search](crate::Simulation::find) may leave out operations that the generator has returned. It leaves out
+    /// writes at some nodes, which are all that are not [idempotent](Self::is_idempotent).
+    fn has_optional_operations(&self) -> bool {
+        false
+    }
+
+    /// Returns the number of clients to use when `requested` are asked for.
+    fn clients(&self, nodes: usize, requested: usize) -> usize {
+        let _ = nodes;
+        requested
+    }
+
+    /// Returns what Maelstrom would do differently before the first operation, when `requested` clients are asked for
+    /// and `actual` are used here.
+    fn maelstrom_would(&self, nodes: usize, requested: usize, actual: usize) -> Vec<Difference> {
+        let _ = (nodes, requested, actual);
+        Vec::new()
+    }
+
+    /// Whether a client can be used again after an operation with an indeterminate outcome. Otherwise a new client
+    /// replaces it.
+    fn has_reusable_clients(&self) -> bool {
+        false
+    }
+
+    /// Whether definite errors make operations fail, as in Maelstrom's client for this workload. Otherwise all errors
+    /// count as indeterminate.
+    fn has_definite_errors(&self) -> bool {
+        true
+    }
+}
+
+impl fmt::Debug for dyn Workload + '_ {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.name())
+    }
+}
+
+impl fmt::Debug for dyn Workload + Send + Sync + '_ {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.name())
+    }
+}
+
+/// Returns the named fields of a reply's body.
+///
+/// # Errors
+/// If the body does not have this type and exactly these fields (besides `in_reply_to` and an optional integer `msg_id`).
+/// Maelstrom's schemas require the same.
+pub fn fields<'r, const N: usize>(
+    reply: &'r Value,
+    kind: &str,
+    names: [&str; N],
+) -> Result<[&'r Value; N], String> {
+    let Value::Object(body) = reply else { return Err("the body is not an object".to_owned()) };
+    if body.get("type").and_then(Value::as_str) != Some(kind) {
+        let found = body.get("type").unwrap_or(&Value::Null);
+        return Err(format!("its type is {found}, expected \"{kind}\""));
+    }
+    let is_known = |name: &str| ["type", "in_reply_to", "msg_id"].contains(&name) || names.contains(&name);
+    let unknown = body.keys().find(|name| !is_known(name));
+    let mut found = [reply; N];
+    for (field, name) in found.iter_mut().zip(names) {
+        *field = body.get(name).ok_or_else(|| match unknown {
+            Some(unknown) => format!("it has the field `{unknown}` instead of `{name}`"),
+            None => format!("the field `{name}` is missing"),
+        })?;
+    }
+    if let Some(unknown) = unknown {
+        return Err(format!("it has the field `{unknown}`, which a {kind} does not have: leave it out"));
+    }
+    if let Some(msg_id) = body.get("msg_id").filter(|msg_id| msg_id.as_integer().is_none()) {
+        return Err(format!("its `msg_id` is {msg_id}: make it an integer, or leave it out"));
+    }
+    Ok(found)
+}
+
+// Names of release bb78a97. A trait has no alias that could be deprecated.
+#[doc(hidden)]
+pub use self::{FinalGenerator as Finale, Generator as Operations};
+
+#[doc(hidden)]
+#[deprecated(note = "use `GeneratorContext`")]
+pub type Turn = GeneratorContext;

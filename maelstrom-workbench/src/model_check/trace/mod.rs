@@ -1,0 +1,194 @@
+//! Traces: the steps of a counterexample, of a session in the step debugger, or of a guided tour.
+//!
+//! A trace names nodes and messages as a person would, without ids, so it can be replayed after the node has
+//! changed. [`text`] alone reads and writes its lines.
+
+pub(crate) mod reproduce;
+mod text;
+mod typed;
+
+use std::time::Duration;
+
+use crate::{
+    base::{input::InputError, layout::NodeChange},
+    timed::strategy::Named,
+};
+
+/// The size of a file with steps, in MiB.
+pub const MAX_STEPS_FILE_MIB: u64 = 16;
+
+/// Reads steps, and writes them as a search does. For the fuzz target.
+///
+/// # Errors
+/// If a line is no step.
+pub fn rewrite_steps(text: &str) -> Result<String, InputError> {
+    Ok(text.parse::<Trace>()?.to_string())
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Trace {
+    /// `None` if it begins with a new cluster, and has no clients but the test's scenarios.
+    pub(crate) origin: Option<Origin>,
+    pub(crate) settings: Settings,
+    /// `None` if its text names no version.
+    pub(crate) version: Option<Version>,
+    pub(crate) steps: Vec<Step>,
+    pub(crate) captions: Vec<Caption>,
+    pub(crate) lines: LineNumbers,
+}
+
+/// Where the parts of a trace are in the text from which it was read.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct LineNumbers {
+    pub(crate) origin: Option<usize>,
+    pub(crate) start_outcomes: Option<usize>,
+    pub(crate) warm_up: Option<usize>,
+    /// Empty if the trace was not read.
+    pub(crate) steps: Vec<usize>,
+}
+
+/// The version of the format, which decides what nodes and services draw.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Version {
+    /// Version 1: a hash of the state and of the input seeds each step.
+    Released,
+    /// Version 2: each step names its [`Outcome`].
+    Current,
+}
+
+/// The options of a search that change what its steps mean.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Settings {
+    pub(crate) has_remote_clients: bool,
+    pub(crate) has_synchronized_clocks: bool,
+    /// The outcome of each node's first start. Empty if all have the first.
+    pub(crate) start_outcomes: Vec<Outcome>,
+    pub(crate) warm_up: Option<WarmUp>,
+}
+
+/// The time for which nodes run before the first step, without clients and faults.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct WarmUp {
+    /// Whole milliseconds.
+    pub(crate) time: Duration,
+    /// It decides what nodes and services draw meanwhile.
+    pub(crate) seed: u64,
+}
+
+/// Selects one result of a step that has several: the random numbers of a node, or the answer of a service.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub(crate) struct Outcome(pub(crate) u16);
+
+/// What has to be set up before the first step.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Origin {
+    /// Each operation of a client is a choice.
+    Enumerated,
+    /// Clients follow sampled scripts.
+    Sample(Sample),
+    /// A timed simulation runs up to a time. A strategy of `Simulation::find` has chosen its options.
+    TimedRun { seed: u64, strategy: &'static Named, until: Duration },
+}
+
+/// Identifies one sample of client scripts.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Sample {
+    /// The number of operations of all clients together.
+    pub(crate) operations: usize,
+    pub(crate) seed: u64,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Step {
+    pub(crate) event: Event,
+    pub(crate) outcome: Outcome,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Event {
+    /// Something happens to a message. Delivering a client's request that is not in flight invokes it.
+    Message {
+        label: Label,
+        fate: Fate,
+        /// The number of messages in flight that have the same label and were sent earlier.
+        skip: usize,
+    },
+    /// A node's timers fire until one has a visible effect.
+    Timer {
+        node: String,
+    },
+    NextTimer {
+        node: String,
+    },
+    Kill {
+        node: String,
+    },
+    Change {
+        node: String,
+        change: NodeChange,
+    },
+    /// A line of an edited counterexample that is no step. It is written as it is.
+    Unrecognized(String),
+}
+
+/// What happens to a message in flight.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Fate {
+    Delivered,
+    /// A copy is delivered, and it stays in flight.
+    Duplicated,
+    Lost,
+}
+
+/// A message without its ids.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Label {
+    pub(crate) src: String,
+    pub(crate) dest: String,
+    /// Its [kind](crate::journal::message_kind). In a trace that was read, it may be the `type` alone.
+    pub(crate) kind: String,
+    /// The other fields as a JSON object, if there are any.
+    pub(crate) fields: Option<String>,
+}
+
+/// A tour's text about the steps up to the next caption.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Caption {
+    /// The number of steps before it.
+    pub(crate) position: usize,
+    /// A line for each paragraph.
+    pub(crate) text: String,
+}
+
+impl Trace {
+    /// Returns a trace without steps.
+    pub(crate) fn starting_at(origin: Option<Origin>) -> Self {
+        Self { origin, ..Self::default() }
+    }
+
+    /// Returns its origin if that says what clients do.
+    pub(crate) fn origin_of_scripts(&self) -> Option<Origin> {
+        self.origin.filter(|origin| !matches!(origin, Origin::TimedRun { .. }))
+    }
+}
+
+impl WarmUp {
+    /// Each node that is rebuilt repeats the warm-up, and no time limit interrupts that of a replay.
+    pub(crate) const MAX_TIME: Duration = Duration::from_secs(600);
+}
+
+impl Outcome {
+    /// Of a service, this is the newest answer.
+    pub(crate) const FIRST: Self = Self(0);
+    /// The most stale answer of a service, however many it has.
+    pub(crate) const STALEST: Self = Self(u16::MAX - 1);
+    /// The only one in traces of [`Version::Released`].
+    pub(crate) const RELEASED: Self = Self(u16::MAX);
+    /// The maximum number of outcomes of a step.
+    pub(crate) const MAX_COUNT: u16 = Self::STALEST.0;
+
+    /// Returns the outcome that a random number selects.
+    pub(crate) fn drawn(random: u64) -> Self {
+        Self(u16::try_from(random % u64::from(Self::MAX_COUNT)).expect("it is below a `u16`"))
+    }
+}

@@ -1,0 +1,507 @@
+//! Simulating programs: their processes are driven in lock step, in virtual time.
+//!
+//! It works with every program that is built on [`maelstrom::run`]. The program finds `MAELSTROM_LOCKSTEP` in its
+//! environment, and then takes commands instead of messages; `maelstrom`'s module `lockstep` describes them.
+
+mod connection;
+mod handlers;
+mod shared_core;
+
+use std::{
+    cell::RefCell,
+    collections::{BTreeMap, BTreeSet},
+    io,
+    path::Path,
+    process::{Command, Stdio},
+    rc::Rc,
+    time::Duration,
+};
+
+use maelstrom::{
+    NodeId,
+    engine::{BlockingHandler, Failure, LogLine, Output, OutputLine, RuntimeHashes, StateHash, StepUses},
+    storage::Batch,
+};
+use serde::de::IgnoredAny;
+
+use self::{
+    connection::{AT_LIMIT, BUFFER_BYTES, Connection, MAX_STEP_ITEMS, beyond_limit},
+    handlers::{ProcessHandlers, ProgramHandlers},
+    shared_core::SharedCore,
+};
+use crate::{
+    base::{format_version::Format, layout::role_of},
+    harness::{
+        checker::Options,
+        node::{NodeHashes, NodeInput, NodeStart, SimulatedNode, StartNode, node_seed},
+        record::Run,
+        workload::Workload,
+    },
+    model_check::Bounds,
+    programs::process::Programs,
+    timed::{
+        cluster::{ClusterOptions, excerpt},
+        host::{AT_CAPACITY, Host},
+        transcript::Transcriber,
+    },
+};
+
+/// The environment variable that says when a program is to tell its node's status.
+const STATUS_VARIABLE: &str = "MAELSTROM_LOCKSTEP_STATUS";
+/// The maximum length of a quotation from a program, in characters.
+const MAX_EXCERPT: usize = 200;
+/// The maximum number of blocking handlers that a run warns of.
+const MAX_BLOCKING_HANDLERS: usize = 100;
+
+/// Runs a program as every node of a simulated cluster. `options.latency.hop` should be
+/// [`SIMULATED_HOP`](crate::network::SIMULATED_HOP).
+///
+/// `stderr` creates the standard error of a node, such as `Stdio::inherit`.
+///
+/// # Errors
+/// If the program can't be started, or does not support lock step. Later failures are problems of the run.
+pub fn simulate(
+    program: &Path,
+    args: &[String],
+    stderr: fn() -> Stdio,
+    options: ClusterOptions,
+    workload: &dyn Workload,
+    checks: &Options,
+) -> io::Result<Run> {
+    simulate_programs(&Programs::only(program, args), stderr, options, workload, checks)
+}
+
+/// Like [`simulate`], for a cluster with roles, versions, spare nodes or ordered links.
+///
+/// # Errors
+/// If any of the programs can't be started, or does not support lock step, or if a fault can't happen in this cluster.
+pub fn simulate_programs(
+    programs: &Programs,
+    stderr: fn() -> Stdio,
+    options: ClusterOptions,
+    workload: &dyn Workload,
+    checks: &Options,
+) -> io::Result<Run> {
+    programs.check(&options)?;
+    if programs.are_several() {
+        try_each(programs, stderr, &options)?;
+    }
+    simulate_unchecked(programs, stderr, options, workload, checks, &mut Transcriber::default())
+}
+
+/// Simulates a run of a test that was checked, with any of its nodes and faults.
+///
+/// # Errors
+/// If a node can't be started at the beginning.
+#[doc(hidden)]
+pub fn simulate_unchecked(
+    programs: &Programs,
+    stderr: fn() -> Stdio,
+    options: ClusterOptions,
+    workload: &dyn Workload,
+    checks: &Options,
+    transcriber: &mut Transcriber,
+) -> io::Result<Run> {
+    let blocking = BlockingHandlers::default();
+    let handlers = transcriber.handlers.is_some().then(ProgramHandlers::default);
+    let core = SharedCore::new().map(Rc::new);
+    let timed = Timed { blocking: Rc::clone(&blocking), core, is_for_report: options.is_for_report() };
+    let start = start_node(programs, stderr, &options, Mode::Timed(timed), handlers.clone());
+    let host = Host::new(options, programs.layout(), workload, Box::new(move |node| start(node)))?;
+
+    let mut run = host.run(checks, transcriber);
+    run.warnings.extend(blocking.borrow().values().map(ToString::to_string));
+    transcriber.handlers = handlers.map(|handlers| handlers.coverage(programs));
+    Ok(run)
+}
+
+/// Whether a run has ended at the limit of a step or of a disk. Each rerun would take as long to reach it again.
+#[doc(hidden)]
+pub fn has_hit_limit(run: &Run) -> bool {
+    run.problems.iter().any(|problem| problem.text.ends_with(AT_LIMIT) || problem.text.ends_with(AT_CAPACITY))
+}
+
+/// The kind of cluster that a node is part of.
+pub(super) enum Mode {
+    Timed(Timed),
+    /// Its states have fingerprints.
+    Untimed(Bounds),
+}
+
+/// What the nodes of a timed run share.
+#[derive(Clone, Default)]
+pub(super) struct Timed {
+    blocking: BlockingHandlers,
+    core: Option<Rc<SharedCore>>,
+    is_for_report: bool,
+}
+
+/// Returns how programs are started as the nodes of a run with these options.
+pub(super) fn start_node(
+    programs: &Programs,
+    stderr: fn() -> Stdio,
+    options: &ClusterOptions,
+    mode: Mode,
+    handlers: Option<ProgramHandlers>,
+) -> StartNode {
+    let programs = programs.clone();
+    let (names, seed) = (options.nodes.clone(), options.seed);
+    Rc::new(move |start| {
+        let name = &names[start.node];
+        let program = &programs.versions_of(name)[start.version];
+        let mut command = program.command();
+        command.stderr(stderr());
+        let handlers = handlers.as_ref().map(|handlers| handlers.ask(program, &mut command));
+
+        let mut process = LockstepProcess::start(&mut command, name, seed, &start, &mode, handlers)?;
+        process.program = programs.are_several().then(|| program.name());
+        Ok(Box::new(process))
+    })
+}
+
+/// Starts each program once. Otherwise one that can't be started would be a node that has failed.
+pub(super) fn try_each(
+    programs: &Programs,
+    stderr: fn() -> Stdio,
+    options: &ClusterOptions,
+) -> io::Result<()> {
+    let start = start_node(programs, stderr, options, Mode::Timed(Timed::default()), None);
+    let mut roles = BTreeSet::new();
+
+    for (node, name) in options.nodes.iter().enumerate().filter(|(_, name)| roles.insert(role_of(name))) {
+        for version in 0..programs.versions_of(name).len() {
+            start(NodeStart { version, ..NodeStart::first(node) })?;
+        }
+    }
+    Ok(())
+}
+
+/// The handlers that have blocked any of the nodes, by name.
+type BlockingHandlers = Rc<RefCell<BTreeMap<String, BlockingHandler>>>;
+
+pub(super) struct LockstepProcess {
+    name: NodeId,
+    /// The name of its program, if the cluster has several.
+    program: Option<String>,
+    connection: Connection,
+    /// Reused for its answers.
+    line: Vec<u8>,
+    /// Whether it takes the command `idle`.
+    can_idle: bool,
+    /// The error of an earlier step, after which its answers are out of step.
+    failure: Option<io::Error>,
+    epoch: Duration,
+    now: Duration,
+    deadline: Option<Duration>,
+    output: Output,
+    /// The number of messages that it has received, and the index of the one that it is handling.
+    received: u64,
+    handled: Option<u64>,
+    handlers: Option<ProcessHandlers>,
+    run: Timed,
+    /// The answers to the last questions for its state.
+    state: Option<String>,
+    status: Option<String>,
+    released_state_hash: Option<u64>,
+    hashes: Option<NodeHashes>,
+    /// `None` unless it makes observed steps.
+    uses: Option<StepUses>,
+}
+
+impl LockstepProcess {
+    pub(super) fn start(
+        program: &mut Command,
+        name: &str,
+        seed: u64,
+        start: &NodeStart,
+        mode: &Mode,
+        handlers: Option<ProcessHandlers>,
+    ) -> io::Result<Self> {
+        let (seed, run, fingerprints) = match mode {
+            Mode::Timed(run) => {
+                program.env("MAELSTROM_LOCKSTEP_IDLE", "1");
+                if run.is_for_report {
+                    program.env(STATUS_VARIABLE, "changes");
+                }
+                (node_seed(seed, name, start.restarts), run.clone(), None)
+            }
+            Mode::Untimed(bounds) => {
+                program.env("MAELSTROM_LOCKSTEP_OBSERVE", "1");
+                program.env(STATUS_VARIABLE, "with-state");
+                let command = format!("fingerprints {}", u8::from(bounds.has_unique_ids()));
+                (start.untimed_seed(), Timed::default(), Some(command))
+            }
+        };
+        program.env("MAELSTROM_LOCKSTEP", Format::Lockstep.version().to_string());
+        program.env("MAELSTROM_LOCKSTEP_STARTED", start.started_at.as_nanos().to_string());
+
+        if let Some(core) = &run.core {
+            core.leave();
+        }
+        let path = program.get_program().display().to_string();
+        let connection = Connection::open(program)
+            .map_err(|error| wrap(&error, format_args!("{path} can't be started")))?;
+
+        let mut node = Self {
+            name: name.into(),
+            program: None,
+            connection,
+            line: Vec::new(),
+            can_idle: false,
+            failure: None,
+            epoch: start.epoch,
+            now: Duration::ZERO,
+            deadline: None,
+            output: Output::default(),
+            received: 0,
+            handled: None,
+            handlers,
+            run,
+            state: None,
+            status: None,
+            released_state_hash: None,
+            hashes: None,
+            uses: None,
+        };
+        let stored = start.stored.to_batches().map(|batch| format!("stored {batch}"));
+        let mut commands =
+            stored.chain(fingerprints).chain([format!("start {seed} {}", start.epoch.as_nanos())]);
+        match commands.try_for_each(|command| node.step(&[&command])) {
+            Ok(()) => Ok(node),
+            Err(error) => Err(node.explain_failed_start(&path, &error)),
+        }
+    }
+
+    fn explain_failed_start(&mut self, path: &str, error: &io::Error) -> io::Error {
+        let refusal = format!("{path} can't be simulated");
+
+        if error.kind() == io::ErrorKind::UnexpectedEof
+            && let Some(status) = self.connection.exit_status().filter(|status| !status.success())
+        {
+            let text =
+                format!("{refusal}: it ended at its start, before it answered in lock step ({status})");
+            return io::Error::new(error.kind(), text);
+        }
+
+        let hint = match error.kind() {
+            io::ErrorKind::Unsupported | io::ErrorKind::QuotaExceeded => "",
+            _ => ": it does not support lock step, as programs that use `maelstrom::run` do",
+        };
+        wrap(error, format_args!("{refusal}{hint}"))
+    }
+
+    /// Sends the words of a command, and reads the answers to it.
+    fn step(&mut self, command: &[&str]) -> io::Result<()> {
+        if self.failure.is_none() {
+            self.failure = self.exchange(command).err();
+        }
+
+        let Some(error) = &self.failure else { return Ok(()) };
+        self.output = Output::default();
+
+        let program = self.program.as_ref().map(|program| format!("{program}: ")).unwrap_or_default();
+        Err(io::Error::new(error.kind(), format!("{program}{error}")))
+    }
+
+    fn exchange(&mut self, command: &[&str]) -> io::Result<()> {
+        self.handled = matches!(command, ["receive", ..]).then_some(self.received);
+        self.received += u64::from(self.handled.is_some());
+        self.connection.queue(command);
+        self.connection.send()?;
+
+        let mut line = std::mem::take(&mut self.line);
+        loop {
+            let answer = self.connection.receive(&mut line)?;
+            if self.answer(answer)? {
+                break;
+            }
+        }
+        line.clear();
+        line.shrink_to(BUFFER_BYTES);
+        self.line = line;
+
+        // Not before `init`: the threads that it starts, and counts cores for, are to have all of them.
+        if self.received > 0
+            && let Some(core) = self.run.core.take()
+        {
+            self.connection.share(core);
+        }
+        Ok(())
+    }
+
+    /// Whether a step without a message would do nothing but advance its clock, as after most syncs of its disk.
+    fn is_idle_at(&self, now: Duration) -> bool {
+        self.can_idle && self.failure.is_none() && self.deadline.is_none_or(|deadline| now < deadline)
+    }
+
+    /// Handles one answer. Returns whether it was the last.
+    fn answer(&mut self, line: &str) -> io::Result<bool> {
+        let unknown = || {
+            let quoted = excerpt(line.trim_end(), MAX_EXCERPT).replace(char::is_control, "\u{fffd}");
+            io::Error::new(io::ErrorKind::InvalidData, format!("invalid answer `{quoted}`"))
+        };
+        let (word, rest) = line.split_once(' ').unwrap_or((line.trim_end(), ""));
+        match word {
+            "send" => {
+                let (length, rest) = rest.split_once(' ').ok_or_else(unknown)?;
+                let length: usize = length.parse().ok().ok_or_else(unknown)?;
+                let dest = rest.get(..length).ok_or_else(unknown)?;
+                let message = rest.get(length + 1..).ok_or_else(unknown)?;
+                let start = self.output.bytes.len();
+                self.output.bytes.extend_from_slice(message.as_bytes());
+                let range = start..self.output.bytes.len();
+                self.output.lines.push(OutputLine { dest: dest.into(), range, handled: self.handled });
+            }
+            "version" => Format::Lockstep.check(rest.trim())?,
+            "idles" => self.can_idle = true,
+            "handled" => self.handled = number_or_dash(rest).ok().ok_or_else(unknown)?,
+            "write" => self.output.writes = parse_batch(rest)?.ok_or_else(unknown)?,
+            "log" => {
+                let text = serde_json::from_str(rest)?;
+                let log = LogLine { time: self.epoch + self.now, node: Some(self.name.clone()), text };
+                self.output.logs.push(log);
+            }
+            "blocked" => {
+                let (time, handler) = rest.split_once(' ').ok_or_else(unknown)?;
+                let time = Duration::from_nanos(time.parse().ok().ok_or_else(unknown)?);
+                let handler: String = serde_json::from_str(handler)?;
+                let handler = excerpt(&handler, MAX_EXCERPT).into_owned();
+
+                let mut blocking = self.run.blocking.borrow_mut();
+                if blocking.len() < MAX_BLOCKING_HANDLERS {
+                    blocking.entry(handler.clone()).or_insert(BlockingHandler { handler, time });
+                }
+            }
+            "unrun" => self.handlers.as_ref().and_then(|handlers| handlers.read(rest)).ok_or_else(unknown)?,
+            "state" => self.state = serde_json::from_str(rest)?,
+            "status" => {
+                let status: Option<String> = serde_json::from_str(rest)?;
+                self.status = status.map(|status| excerpt(&status, MAX_EXCERPT).into_owned());
+            }
+            "fingerprint" => {
+                let hashes: Option<[u64; 2]> = serde_json::from_str(rest)?;
+                self.released_state_hash = hashes.map(|[state, _]| state);
+            }
+            "hashes" => self.hashes = parse_hashes(rest)?,
+            "uses" => {
+                let (clock, rng) = rest.trim_end().split_once(' ').ok_or_else(unknown)?;
+                self.uses = Some(StepUses { clock: clock == "true", rng: rng == "true" });
+            }
+            "failure" | "ended" => {
+                // A node that has ended says so in each step.
+                self.can_idle &= word != "ended";
+
+                let text: String = serde_json::from_str(rest)?;
+                self.output.failures.push(Failure { doing: "being simulated".to_owned(), text, panic: None });
+            }
+            "ready" => {
+                let deadline = number_or_dash(rest).ok().ok_or_else(unknown)?;
+                self.deadline = deadline.map(Duration::from_nanos);
+                return Ok(true);
+            }
+            _ => return Err(unknown()),
+        }
+        Ok(false)
+    }
+}
+
+impl SimulatedNode for LockstepProcess {
+    fn give(&mut self, now: Duration, input: &NodeInput) -> io::Result<()> {
+        self.now = now;
+        let mut number = itoa::Buffer::new();
+
+        match input {
+            NodeInput::Message(line) => self.step(&["receive", number.format(now.as_nanos()), line]),
+            NodeInput::Time if self.is_idle_at(now) => {
+                self.connection.queue(&["idle", number.format(now.as_nanos())]);
+                Ok(())
+            }
+            NodeInput::Time => self.step(&["advance", number.format(now.as_nanos())]),
+            NodeInput::Epoch(epoch) => self.step(&["clock", number.format(epoch.as_nanos())]),
+            NodeInput::Seed(seed) => self.step(&["seed", number.format(*seed)]),
+        }
+    }
+
+    fn take_output(&mut self, output: &mut Output) {
+        output.clear();
+        std::mem::swap(output, &mut self.output);
+    }
+
+    fn output_len(&self) -> usize {
+        self.output.bytes.len()
+    }
+
+    fn deadline(&self) -> Option<Duration> {
+        self.deadline
+    }
+
+    fn debug_state(&mut self) -> io::Result<Option<String>> {
+        self.step(&["state"])?;
+        Ok(self.state.take())
+    }
+
+    fn status(&self) -> Option<String> {
+        self.status.clone()
+    }
+
+    fn begin_step(&mut self, name: u64) -> io::Result<()> {
+        self.step(&["step", &name.to_string()])
+    }
+
+    fn released_state_hash(&mut self) -> Option<u64> {
+        // A program that has ended fails in its next step.
+        self.step(&["fingerprint"]).ok()?;
+        self.released_state_hash.take()
+    }
+
+    fn is_observable(&self) -> bool {
+        self.uses.is_some()
+    }
+
+    fn begin_observed_step(&mut self, name: u64, outcome: u16) -> io::Result<()> {
+        self.step(&["observe", &name.to_string(), &outcome.to_string()])
+    }
+
+    fn step_uses(&self) -> StepUses {
+        self.uses.unwrap_or_default()
+    }
+
+    fn hashes(&mut self, now: Duration) -> Option<NodeHashes> {
+        self.uses?;
+        self.step(&["hashes", &now.as_nanos().to_string()]).ok()?;
+        self.hashes.take()
+    }
+}
+
+/// Returns `None` if the text is no batch.
+fn parse_batch(text: &str) -> io::Result<Option<Batch>> {
+    // Small records take many times the memory of their text, so they are counted first.
+    let count = || serde_json::from_str::<Vec<IgnoredAny>>(text).map_or(0, |records| records.len());
+    if text.len() > MAX_STEP_ITEMS && count() > MAX_STEP_ITEMS {
+        return Err(beyond_limit(format_args!("more than {MAX_STEP_ITEMS} records to store")));
+    }
+
+    Ok(text.trim_end().parse().ok())
+}
+
+fn parse_hashes(json: &str) -> serde_json::Result<Option<NodeHashes>> {
+    let Some((state, is_exact, storage, pending)) = serde_json::from_str(json)? else { return Ok(None) };
+
+    let state = match state {
+        Some(hash) if is_exact => StateHash::Exact(hash),
+        Some(hash) => StateHash::Shown(hash),
+        None => StateHash::Hidden,
+    };
+    Ok(Some(NodeHashes { state, runtime: RuntimeHashes { storage, pending } }))
+}
+
+fn number_or_dash(text: &str) -> Result<Option<u64>, std::num::ParseIntError> {
+    match text.trim_end() {
+        "-" => Ok(None),
+        number => number.parse().map(Some),
+    }
+}
+
+fn wrap(error: &io::Error, what: std::fmt::Arguments<'_>) -> io::Error {
+    io::Error::new(error.kind(), format!("{what} ({error})"))
+}

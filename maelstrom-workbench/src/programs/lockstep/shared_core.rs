@@ -1,0 +1,139 @@
+//! Keeps a run's thread and its programs on one core.
+//!
+//! Only one of them works at a time, yet the system wakes each on an idle core, if there is one. The interrupt for that
+//! costs more than most steps. Only Linux lets a process choose; elsewhere, and wherever it refuses, nothing is moved.
+
+use std::{
+    cell::Cell,
+    sync::{Mutex, PoisonError},
+    time::{Duration, Instant},
+};
+
+use rustix::process::Pid;
+
+/// The time after which the system chooses the core again, since another program may be using this one.
+const STAY: Duration = Duration::from_millis(100);
+
+/// The cores on which runs of this process are, once for each.
+static OCCUPIED: Mutex<Vec<usize>> = Mutex::new(Vec::new());
+
+/// The core of the run on this thread. When it is dropped, the thread may use all of its cores again.
+pub(in crate::programs) struct SharedCore {
+    allowed: Vec<usize>,
+    stay: Cell<Option<Stay>>,
+}
+
+#[derive(Clone, Copy)]
+struct Stay {
+    core: usize,
+    until: Instant,
+}
+
+impl SharedCore {
+    /// Returns `None` if the thread has no choice of cores.
+    pub(super) fn new() -> Option<Self> {
+        let allowed = system::allowed_cores();
+        (allowed.len() > 1).then(|| Self { allowed, stay: Cell::new(None) })
+    }
+
+    /// Prepares a step of a program, whose main thread is kept on the core in `place`.
+    pub(super) fn bring(&self, program: Pid, place: &mut Option<usize>, now: Instant) {
+        let stay = self.stay.get().unwrap_or_else(|| self.settle(now));
+
+        if place.replace(stay.core) != Some(stay.core) {
+            system::restrict(Some(program), &[stay.core]);
+        }
+        // The system then wakes this thread for the answer wherever there is room.
+        if now >= stay.until {
+            self.leave();
+        }
+    }
+
+    /// Lets this thread use all of its cores until the next step. Programs that it starts meanwhile inherit them.
+    pub(super) fn leave(&self) {
+        let Some(stay) = self.stay.take() else { return };
+        system::restrict(None, &self.allowed);
+
+        let mut occupied = OCCUPIED.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(index) = occupied.iter().position(|core| *core == stay.core) {
+            occupied.swap_remove(index);
+        }
+    }
+
+    fn settle(&self, now: Instant) -> Stay {
+        let core = {
+            let mut occupied = OCCUPIED.lock().unwrap_or_else(PoisonError::into_inner);
+            let core = least_occupied(&self.allowed, &occupied, system::current_core());
+            occupied.push(core);
+            core
+        };
+        system::restrict(None, &[core]);
+
+        let stay = Stay { core, until: now + STAY };
+        self.stay.set(Some(stay));
+        stay
+    }
+}
+
+impl Drop for SharedCore {
+    fn drop(&mut self) {
+        self.leave();
+    }
+}
+
+/// Returns the current core, unless another has fewer runs.
+fn least_occupied(allowed: &[usize], occupied: &[usize], current: usize) -> usize {
+    let runs_on = |core: usize| occupied.iter().filter(|other| **other == core).count();
+    allowed.iter().copied().min_by_key(|core| (runs_on(*core), *core != current)).unwrap_or(current)
+}
+
+#[cfg(target_os = "linux")]
+mod system {
+    pub(super) use rustix::thread::sched_getcpu as current_core;
+    use rustix::{
+        process::Pid,
+        thread::{CpuSet, sched_getaffinity, sched_setaffinity},
+    };
+
+    pub(super) fn allowed_cores() -> Vec<usize> {
+        let Ok(set) = sched_getaffinity(None) else { return Vec::new() };
+        (0..CpuSet::MAX_CPU).filter(|core| set.is_set(*core)).collect()
+    }
+
+    /// Restricts the main thread of a process, or with `None` this thread, to these cores.
+    pub(super) fn restrict(process: Option<Pid>, cores: &[usize]) {
+        let mut set = CpuSet::new();
+        for core in cores {
+            set.set(*core);
+        }
+
+        // A refusal only costs time, and a program that has ended is reported by its step.
+        let _ = sched_setaffinity(process, &set);
+    }
+}
+
+#[cfg(not(target_os = "linux"))]
+mod system {
+    pub(super) fn current_core() -> usize {
+        0
+    }
+
+    pub(super) fn allowed_cores() -> Vec<usize> {
+        Vec::new()
+    }
+
+    pub(super) fn restrict(_: Option<rustix::process::Pid>, _: &[usize]) {}
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_run_stays_where_it_is_unless_another_core_has_fewer_runs() {
+        assert_eq!(least_occupied(&[2, 3, 5], &[], 3), 3);
+        assert_eq!(least_occupied(&[2, 3, 5], &[3, 2], 3), 5);
+        assert_eq!(least_occupied(&[2, 3, 5], &[5, 3, 2], 3), 3);
+        assert_eq!(least_occupied(&[2, 3], &[2], 7), 3);
+    }
+}

@@ -1,0 +1,143 @@
+//! A node that has ended by itself, described for a person.
+
+use std::{fmt, path::PathBuf};
+
+use super::stack_trace::StackTrace;
+use crate::timed::cluster::excerpt;
+
+/// The number of last lines of stdout in a description, and of lines of stderr before a stack trace.
+const CONTEXT: usize = 3;
+/// The length of a line there, in characters.
+const MAX_SHOWN: usize = 300;
+
+/// A node that has ended by itself, with any exit status: nodes must run until they are killed.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Crash {
+    /// The name of the node.
+    pub node: String,
+    /// How the process ended.
+    pub exit: Exit,
+    /// Up to 32 last lines of stdout.
+    pub stdout: Vec<String>,
+    /// Up to 32 last lines of stderr.
+    pub stderr: Vec<String>,
+    /// The file with all of its stderr.
+    pub log: Option<PathBuf>,
+}
+
+/// How a process ended.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Exit {
+    /// It exited with this status.
+    Status(i32),
+    /// The signal of this number has killed it.
+    Signal(i32),
+}
+
+impl Crash {
+    /// Returns one line: the node with its program, how it ended, and why, if that is known.
+    pub(super) fn headline(&self, program: Option<&str>, trace: &StackTrace) -> String {
+        let Self { node, exit, .. } = self;
+        let node = program.map_or_else(|| node.clone(), |program| format!("{node} ({program})"));
+        let last_line =
+            || self.stderr.iter().rev().find(|line| line.starts_with(|c: char| !c.is_whitespace()));
+
+        let cause = match exit {
+            Exit::Status(0) => Some("a node has to keep reading its input until it is killed"),
+            Exit::Status(_) => trace.cause().or_else(|| last_line().map(String::as_str)),
+            Exit::Signal(_) => trace.cause(),
+        };
+        match cause {
+            Some(cause) => format!("Node {node} crashed with {exit}: {}", excerpt(cause, MAX_SHOWN)),
+            None => format!("Node {node} crashed with {exit}"),
+        }
+    }
+
+    /// Returns the headline, and below it what the node wrote last.
+    pub(super) fn describe(&self, program: Option<&str>, trace: &StackTrace) -> String {
+        let mut lines = vec![self.headline(program, trace)];
+        lines.extend(self.hint().map(str::to_owned));
+
+        // The last lines have the whole trace, unless it is long. What the node logged long before it would only hide it.
+        let (beginning, further) = trace.lines();
+        let length = beginning.len() + further;
+        if length > self.stderr.len() {
+            lines.extend(section("its stack trace:", beginning, beginning.len()));
+            lines.push(format!("  … and {further} more lines"));
+        } else {
+            let count = if length > 0 { length + CONTEXT } else { self.stderr.len() };
+            lines.extend(section("last on stderr:", &self.stderr, count));
+        }
+
+        lines.extend(section("last on stdout:", &self.stdout, CONTEXT));
+        lines.extend(self.log.iter().map(|log| format!("all of its stderr is in {}", log.display())));
+        lines.join("\n")
+    }
+
+    /// Returns the fix for a crash that comes from how Maelstrom runs programs.
+    fn hint(&self) -> Option<&'static str> {
+        const NOT_FOUND: [&str; 5] = [
+            "No such file",
+            "not found",
+            "Cannot find module",
+            "Unable to access jarfile",
+            "could not find `Cargo.toml`",
+        ];
+        let has_logged = |part: &str| self.stderr.iter().any(|line| line.contains(part));
+
+        if self.exit == Exit::Status(127) && has_logged("\\r") {
+            Some("the script has Windows line endings: convert them, for example with `dos2unix`")
+        } else if self.stdout.is_empty() && NOT_FOUND.into_iter().any(has_logged) {
+            Some(
+                "nodes run in the system's temporary directory, as in Maelstrom: name files by absolute paths",
+            )
+        } else if has_logged("No handler for") && has_logged("_ok") {
+            Some(
+                "a reply to a message without `msg_id` has no `in_reply_to`: send it as a call, or handle the reply's type",
+            )
+        } else {
+            None
+        }
+    }
+}
+
+/// In Maelstrom's words.
+impl fmt::Display for Crash {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(
+            f,
+            "Node {} crashed with {}. Before crashing, it wrote to STDOUT:\n\n{}\n\nAnd to STDERR:\n\n{}",
+            self.node,
+            self.exit,
+            self.stdout.join("\n"),
+            self.stderr.join("\n"),
+        )?;
+        match &self.log {
+            Some(path) => write!(f, "\n\nFull STDERR logs are available in {}", path.display()),
+            None => Ok(()),
+        }
+    }
+}
+
+impl fmt::Display for Exit {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Status(status) => write!(f, "exit status {status}"),
+            Self::Signal(signal) => match signal_hook::low_level::signal_name(*signal) {
+                Some(name) => write!(f, "signal {signal} ({name})"),
+                None => write!(f, "signal {signal}"),
+            },
+        }
+    }
+}
+
+/// Returns a title and the last lines below it, or nothing if there are no lines.
+fn section(title: &str, lines: &[String], count: usize) -> Vec<String> {
+    if lines.is_empty() {
+        return Vec::new();
+    }
+
+    let last = &lines[lines.len().saturating_sub(count)..];
+    let indented = last.iter().map(|line| format!("  {}", excerpt(line, MAX_SHOWN)));
+    [title.to_owned()].into_iter().chain(indented).collect()
+}

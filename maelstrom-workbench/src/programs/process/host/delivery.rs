@@ -1,0 +1,75 @@
+//! Messages for nodes: those that wait for a node to start, and those that are queued for its input.
+
+use std::sync::Arc;
+
+use super::Host;
+use crate::{
+    base::journal::summary,
+    programs::process::startup::Waiting,
+    timed::cluster::{Delivery, shown_name},
+};
+
+impl Host<'_, '_> {
+    pub(super) fn deliver(&mut self, Delivery { node, line, .. }: Delivery) {
+        self.release_if_due(node);
+
+        if self.nodes[node].waiting.is_some() {
+            self.deliver_to_starting_node(node, line);
+        } else {
+            self.enqueue(node, &line);
+        }
+    }
+
+    /// Delivers its `init`, and the answers of services, which it has asked for. Any other message waits.
+    fn deliver_to_starting_node(&mut self, node: usize, line: Arc<str>) {
+        let [kind, src, _] = summary(&line);
+        let network = &self.cluster.network;
+        let sender = network.find(&src).filter(|sender| network.service(*sender).is_none());
+        let Some(sender) = sender.filter(|sender| network.is_node(*sender) || kind != "init") else {
+            return self.enqueue(node, &line);
+        };
+
+        // After a restart, other nodes can't know that this one is not ready.
+        if network.is_node(sender) && !self.cluster.has_begun() {
+            let (kind, to) = (shown_name(&kind), &self.nodes[node].process.name);
+            let deed = format!(
+                "sent `{kind}` to {to} before {to} had answered its `init`. It waited here, but would not in Maelstrom"
+            );
+            self.cluster.warn_of_early_message(sender.0, &deed);
+        }
+
+        if let Some(waiting) = &mut self.nodes[node].waiting {
+            waiting.push(line);
+        }
+    }
+
+    pub(super) fn release_if_due(&mut self, node: usize) {
+        if let Some(waiting) = &self.nodes[node].waiting
+            && (self.cluster.is_up(node) || waiting.is_overdue(self.start.elapsed()))
+        {
+            self.release(node);
+        }
+    }
+
+    /// Delivers the messages that have waited for a node to start.
+    pub(super) fn release(&mut self, node: usize) {
+        for line in self.nodes[node].waiting.take().map(Waiting::into_lines).unwrap_or_default() {
+            self.enqueue(node, &line);
+        }
+    }
+
+    fn enqueue(&mut self, node: usize, line: &str) {
+        let hosted = &mut self.nodes[node];
+        // Messages to a dead node are discarded, as in Maelstrom.
+        if hosted.process.stdin.is_none() || hosted.process.input.push(line) {
+            return;
+        }
+        hosted.dropped += 1;
+        if hosted.dropped == 1 {
+            let name = &hosted.process.name;
+            self.cluster.problem(format!(
+                "{name} does not read its input: its queue is full, and further messages are dropped"
+            ));
+        }
+    }
+}

@@ -1,0 +1,349 @@
+//! The event loop of a run with processes: one thread that polls all pipes.
+
+mod delivery;
+mod lifecycle;
+mod output;
+
+use std::{
+    io,
+    sync::atomic::{AtomicBool, Ordering},
+    time::{Duration, Instant},
+};
+
+use rustix::process::Signal;
+
+pub(super) use self::lifecycle::Launch;
+use super::{
+    Crash,
+    interrupt::Interrupt,
+    lag::{Lag, time_without_processor},
+    lines::Fill,
+    node::{NodeProcess, Pipe},
+    startup::Waiting,
+    unresponsive,
+};
+use crate::timed::cluster::{Action, Cluster};
+
+/// Interval between checks whether a node is still running.
+const MAX_EXIT_CHECK_INTERVAL: Duration = Duration::from_millis(250);
+/// The first interval after a node has closed a pipe, since it will probably exit. Each further one is twice as long.
+const MIN_EXIT_CHECK_INTERVAL: Duration = Duration::from_millis(1);
+/// Number of messages in flight from which on the output of nodes is not read, and their size in bytes.
+const MAX_IN_FLIGHT: usize = 1_000_000;
+const MAX_BYTES_IN_FLIGHT: u64 = 128 << 20;
+/// Maximum number of reads of the remaining output of a dead node. Its child processes may still be writing.
+const MAX_FINAL_READS: usize = 64;
+
+/// Starts the process of a node.
+pub(super) type Starter<'h> = Box<dyn Fn(Launch) -> io::Result<NodeProcess> + 'h>;
+
+pub(super) struct Host<'w, 'h> {
+    cluster: Cluster<'w>,
+    nodes: Vec<HostedNode>,
+    start_node: Starter<'h>,
+    interrupt: &'h Interrupt,
+    start: Instant,
+    /// The time of the next check whether nodes are still running, and the interval to the one after.
+    next_exit_check: Duration,
+    exit_check_interval: Duration,
+    crashes: Vec<Crash>,
+    lag: Lag,
+    lag_measured_at: Duration,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum State {
+    /// It has not joined, and has no process.
+    Spare,
+    Alive,
+    /// Killed by the nemesis at this time. It will be restarted, unless it has left.
+    Killed(Instant),
+    /// Ended by itself.
+    Crashed,
+    /// Its input was closed after the run, to see why it did not answer.
+    Examined,
+}
+
+struct HostedNode {
+    process: NodeProcess,
+    state: State,
+    /// Number of messages dropped since its queue was full.
+    dropped: u64,
+    /// The messages that wait for it, until it is ready.
+    waiting: Option<Waiting>,
+    /// Whether its last line ended within an object, so that the next lines are the rest of it.
+    is_within_object: bool,
+}
+
+impl HostedNode {
+    fn new(process: NodeProcess, waiting: Option<Waiting>) -> Self {
+        Self { process, state: State::Alive, dropped: 0, waiting, is_within_object: false }
+    }
+
+    fn spare(name: &str) -> Self {
+        Self { state: State::Spare, ..Self::new(NodeProcess::absent(name), None) }
+    }
+}
+
+impl<'w, 'h> Host<'w, 'h> {
+    pub(super) fn new(
+        cluster: Cluster<'w>,
+        start_node: Starter<'h>,
+        interrupt: &'h Interrupt,
+    ) -> io::Result<Self> {
+        let hosted = |node: usize| {
+            if !cluster.is_founder(node) {
+                return Ok(HostedNode::spare(&cluster.options.nodes[node]));
+            }
+
+            let waiting = Waiting::unless_compat(&cluster.options, Duration::ZERO);
+            start_node(Launch::first(node)).map(|process| HostedNode::new(process, waiting))
+        };
+        Ok(Self {
+            nodes: (0..cluster.options.nodes.len()).map(hosted).collect::<io::Result<_>>()?,
+            cluster,
+            start_node,
+            interrupt,
+            start: Instant::now(),
+            next_exit_check: MAX_EXIT_CHECK_INTERVAL,
+            exit_check_interval: MAX_EXIT_CHECK_INTERVAL,
+            crashes: Vec::new(),
+            lag: Lag::default(),
+            lag_measured_at: Duration::ZERO,
+        })
+    }
+
+    /// Runs until the cluster is done, a signal comes or `stop` is set. Returns the cluster, the crashes, and the signal.
+    pub(super) fn run(mut self, stop: &AtomicBool) -> io::Result<(Cluster<'w>, Vec<Crash>, Option<i32>)> {
+        self.cluster.start();
+        let signal = loop {
+            self.measure_lag();
+            self.advance();
+            if self.cluster.is_done() {
+                break None;
+            }
+            let ready = self.wait()?;
+            let signal = self.interrupt.signal();
+            self.measure_lag();
+            if signal.is_some() || stop.load(Ordering::Relaxed) {
+                break signal;
+            }
+            for (node, pipe) in ready {
+                match pipe {
+                    Pipe::Input => self.write(node),
+                    Pipe::Errors => _ = self.read_errors(node),
+                    Pipe::Output => _ = self.read_output(node),
+                }
+            }
+            let now = self.start.elapsed();
+            if self.next_exit_check <= now {
+                // Once this deadline has moved, a stall while the pipes were read would not show.
+                self.measure_lag();
+                self.check_exits();
+                self.next_exit_check = now + self.exit_check_interval;
+                self.exit_check_interval = (self.exit_check_interval * 2).min(MAX_EXIT_CHECK_INTERVAL);
+            }
+        };
+        self.cluster.run.duration = self.start.elapsed();
+        // Notices nodes that have crashed just before the end.
+        self.check_exits();
+        self.report_lag();
+        self.cluster.check_for_flood();
+        if signal.is_none() && !stop.load(Ordering::Relaxed) {
+            self.examine_unresponsive_node();
+            self.cluster.warn_of_unanswered_types();
+        }
+        self.stop();
+        Ok((self.cluster, self.crashes, signal))
+    }
+
+    /// Notes how late the host is for what was due next, leaving out the time that it has already noted.
+    fn measure_lag(&mut self) {
+        let now = self.start.elapsed();
+        let due = self.deadline().max(self.lag_measured_at);
+
+        self.lag.missed_by(now.saturating_sub(due));
+        self.lag_measured_at = now;
+    }
+
+    fn report_lag(&mut self) {
+        for HostedNode { process, .. } in self.nodes.iter().filter(|hosted| hosted.state == State::Alive) {
+            self.lag
+                .starved(&process.name, process.group.and_then(time_without_processor).unwrap_or_default());
+        }
+
+        if let Some(warning) = self.lag.warning(self.cluster.run.duration) {
+            self.cluster.warn(warning);
+        }
+    }
+
+    fn examine_unresponsive_node(&mut self) {
+        let Some(unresponsive) = self.cluster.unresponsive_node() else { return };
+        let hosted = &mut self.nodes[unresponsive.node];
+        if hosted.state != State::Alive || hosted.process.stdin.is_none() || hosted.process.stdout.is_none() {
+            return;
+        }
+
+        hosted.state = State::Examined;
+        if let Some(mistake) = unresponsive::examine(&mut hosted.process, unresponsive) {
+            self.cluster.mistake(mistake);
+        }
+    }
+
+    /// Returns the time at which the host has to act, even if no node does.
+    fn deadline(&self) -> Duration {
+        self.cluster.deadline().into_iter().fold(self.next_exit_check, Duration::min)
+    }
+
+    /// Advances the cluster to the current time, and performs its actions.
+    fn advance(&mut self) {
+        let mut actions = Vec::new();
+        loop {
+            let now = self.start.elapsed();
+            self.cluster.advance(now, &mut actions);
+            for action in actions.drain(..) {
+                self.act(action);
+            }
+            if self.cluster.deadline().is_none_or(|deadline| deadline > now) {
+                break;
+            }
+        }
+        for node in 0..self.nodes.len() {
+            self.release_if_due(node);
+            if !self.nodes[node].process.input.is_empty() {
+                self.write(node);
+            }
+        }
+    }
+
+    fn act(&mut self, action: Action) {
+        match action {
+            Action::Deliver(delivery) => self.deliver(delivery),
+            Action::Kill(node) => self.kill(node),
+            Action::Start(node) => self.start(node),
+            Action::Pause(node) => self.nodes[node].process.signal(Signal::STOP),
+            Action::Resume(node) => self.nodes[node].process.signal(Signal::CONT),
+            // Only a schedule can have this fault.
+            Action::Clock { .. } => {
+                self.cluster.warn(
+                    "faults of clocks had no effect, since processes use the machine's clock".to_owned(),
+                );
+            }
+        }
+    }
+
+    /// Waits for pipes, a signal, or the next deadline. Returns the pipes that are ready, each with its node.
+    fn wait(&mut self) -> io::Result<Vec<(usize, Pipe)>> {
+        let read_output = self.cluster.network.in_flight < MAX_IN_FLIGHT
+            && self.cluster.bytes_in_flight() < MAX_BYTES_IN_FLIGHT;
+        if !read_output {
+            let mib = MAX_BYTES_IN_FLIGHT >> 20;
+            self.cluster.warn(format!(
+                "nodes had to wait while {MAX_IN_FLIGHT} messages or {mib} MiB were in flight"
+            ));
+        }
+        let (mut pipes, mut polled) = (Vec::new(), Vec::new());
+        for (node, HostedNode { process, .. }) in self.nodes.iter().enumerate() {
+            for (pipe, fd) in process.pipes().filter(|(pipe, _)| read_output || *pipe != Pipe::Output) {
+                pipes.push((node, pipe));
+                polled.push(fd);
+            }
+        }
+        self.interrupt.wait(&mut polled, self.deadline().saturating_sub(self.start.elapsed()))?;
+        // Errors and hang-ups show when the pipe is used.
+        let mut is_ready = polled.iter().map(|fd| !fd.revents().is_empty());
+        pipes.retain(|_| is_ready.next().unwrap_or(false));
+        Ok(pipes)
+    }
+
+    fn write(&mut self, node: usize) {
+        if self.nodes[node].process.write().is_err() {
+            self.check_exits_soon();
+        }
+    }
+
+    fn check_exits_soon(&mut self) {
+        (self.next_exit_check, self.exit_check_interval) = (self.start.elapsed(), MIN_EXIT_CHECK_INTERVAL);
+    }
+
+    fn check_exits(&mut self) {
+        for node in 0..self.nodes.len() {
+            self.check_exit(node);
+        }
+    }
+
+    fn check_exit(&mut self, node: usize) {
+        let hosted = &mut self.nodes[node];
+        if hosted.state != State::Alive {
+            return;
+        }
+        let Some(exit) = hosted.process.exit() else { return };
+        hosted.state = State::Crashed;
+        // Its last messages are delivered.
+        self.read_remaining_output(node);
+        self.nodes[node].process.close();
+        self.advance();
+        let process = &self.nodes[node].process;
+        let crash = Crash {
+            node: process.name.clone(),
+            exit,
+            stdout: process.last_output.lines(),
+            stderr: process.last_errors.lines(),
+            log: process.log_path.clone(),
+        };
+        let program = process.program.as_deref();
+        let text = if !self.crashes.is_empty() {
+            // Other nodes mostly crash for the same reason, so only the first problem has the node's output.
+            crash.headline(program, &process.stack_trace)
+        } else if self.cluster.options.compat {
+            crash.to_string()
+        } else {
+            crash.describe(program, &process.stack_trace)
+        };
+        self.crashes.push(crash);
+        // The crash may be noticed just after the end.
+        if self.cluster.has_begun() || self.cluster.is_done() {
+            self.cluster.problem(text);
+        } else {
+            self.cluster.give_up(text);
+        }
+        if !self.cluster.is_done() && self.have_all_crashed() {
+            self.cluster.give_up("all nodes have crashed, so the run ends".to_owned());
+        }
+    }
+
+    fn have_all_crashed(&self) -> bool {
+        let mut members = (0..self.nodes.len()).filter(|node| self.cluster.is_member(*node));
+        members.all(|node| self.nodes[node].state == State::Crashed)
+    }
+
+    /// Kills all nodes, and completes their logs.
+    fn stop(&mut self) {
+        for hosted in &self.nodes {
+            hosted.process.signal(Signal::KILL);
+        }
+        for node in 0..self.nodes.len() {
+            let process = &mut self.nodes[node].process;
+            if let Err(error) = process.reap() {
+                self.cluster.problem(error.to_string());
+            }
+            for _ in 0..MAX_FINAL_READS {
+                if !matches!(self.read_errors(node), Fill::Bytes(_)) {
+                    break;
+                }
+            }
+            let HostedNode { process, state, dropped, .. } = &self.nodes[node];
+            let alive = *state == State::Alive;
+            if alive && process.stdin.is_none() {
+                self.cluster
+                    .warn(format!("{} had closed its standard input, and missed messages", process.name));
+            }
+            if alive && process.stdout.is_none() {
+                self.cluster.warn(format!("{} had closed its standard output", process.name));
+            }
+            if *dropped > 0 {
+                self.cluster.warn(format!("{dropped} messages for {} were dropped", process.name));
+            }
+        }
+    }
+}

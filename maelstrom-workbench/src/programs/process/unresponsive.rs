@@ -1,0 +1,106 @@
+//! Why a node does not answer, as far as its pipes tell. It is examined after the run, before it is killed.
+
+use std::{
+    thread,
+    time::{Duration, Instant},
+};
+
+use super::{
+    envelope,
+    lines::{Fill, Line, excerpt},
+    node::NodeProcess,
+};
+use crate::{
+    base::layout::role_of,
+    harness::reply::{body_of, type_of},
+    timed::cluster::{Mistake, Unresponsive},
+};
+
+/// How long a node gets to show that it is only slow.
+const PATIENCE: Duration = Duration::from_millis(300);
+/// How long it gets to end after its input, which flushes its output.
+const EXIT_TIMEOUT: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_millis(5);
+
+/// Returns the mistake that keeps a node from answering, if one shows. May close its input.
+pub(super) fn examine(process: &mut NodeProcess, Unresponsive { node, f }: Unresponsive) -> Option<Mistake> {
+    if let Some(line) = unended_message(process) {
+        let deed = "wrote a message without a line end";
+        let fix = "end each message with a newline (\\n)";
+        return Some(Mistake::new(node, deed, fix).shown_by(&line).cause_of(f));
+    }
+
+    let is_in_handshake = f.is_none();
+    let has_written = !process.last_output.is_empty();
+    if next_reply(process, PATIENCE).is_some() {
+        return None;
+    }
+    let has_unread_input = process.has_unread_input();
+    let logged_reply = process.last_errors.lines().into_iter().find(|line| is_reply(line));
+    let logged_cause = process.stack_trace.cause().map(str::to_owned);
+
+    process.stdin = None;
+    let flushed = next_reply(process, EXIT_TIMEOUT).filter(|_| !has_unread_input);
+
+    if let Some(line) = flushed {
+        let deed = "wrote its reply only when its input was closed after the run";
+        let fix = "flush stdout after each message, and handle each line as it arrives instead of reading all input first";
+        Some(Mistake::new(node, deed, fix).shown_by(&line))
+    } else if let Some(cause) = logged_cause {
+        let fix = "see its log, since a handler that fails sends no reply";
+        Some(Mistake::new(node, "logged a stack trace", fix).shown_by(&cause))
+    } else if let Some(line) = logged_reply.filter(|_| !has_written) {
+        let fix = "messages go to stdout, and only logs to stderr";
+        Some(Mistake::new(node, "wrote its reply to stderr", fix).shown_by(&line))
+    } else if has_unread_input && has_written {
+        let fix = "a handler that waits, as for a reply, must not block the loop that reads stdin";
+        Some(Mistake::new(node, "stopped reading its input", fix))
+    } else if has_unread_input {
+        let fix =
+            "read one message from each line of stdin, and start within ten seconds, without compiling first";
+        Some(Mistake::new(node, "did not read its input", fix))
+    } else if is_in_handshake && !has_written {
+        let fix = "reply to `init` with `init_ok` on stdout, end the line with a newline, and flush";
+        Some(Mistake::new(node, "read its `init`, but wrote nothing", fix))
+    } else {
+        None
+    }
+}
+
+/// Returns what follows the last line break of its output, if that begins with a whole message.
+fn unended_message(process: &NodeProcess) -> Option<String> {
+    let rest = process.unended_output();
+    envelope::read(rest).is_ok().then(|| excerpt(rest))
+}
+
+/// Waits for a successful reply to a client. Errors do not count, since the end of input makes pending calls fail.
+fn next_reply(process: &mut NodeProcess, timeout: Duration) -> Option<String> {
+    let deadline = Instant::now() + timeout;
+
+    while Instant::now() < deadline {
+        // A full pipe would block the node. The log can fail to be written, which the run has reported.
+        let _ = process.read_errors();
+        let fill = process.read_output();
+
+        while let Some(line) = process.next_line() {
+            let Line::Whole(line) = line else { continue };
+            if str::from_utf8(line).is_ok_and(is_reply) {
+                return Some(excerpt(line));
+            }
+        }
+
+        match fill {
+            Fill::Bytes(_) => {}
+            Fill::Nothing => thread::sleep(POLL_INTERVAL),
+            Fill::End => break,
+        }
+    }
+    None
+}
+
+fn is_reply(line: &str) -> bool {
+    let Ok(message) = envelope::read(line.as_bytes()) else { return false };
+    let is_success = |body| type_of(&body).is_some_and(|kind| kind != "error");
+
+    role_of(&message.dest) == "c" && body_of(&message.line).is_some_and(is_success)
+}

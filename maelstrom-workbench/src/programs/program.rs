@@ -1,0 +1,172 @@
+//! A program in lock step in the model checker: searched, replayed, or opened in the step debugger.
+
+use std::{
+    io,
+    path::{Path, PathBuf},
+    process::Stdio,
+    sync::Arc,
+    time::Duration,
+};
+
+use super::lockstep::{Mode, Timed, start_node, try_each};
+use crate::{
+    diagnosis::repeat::FirstRun,
+    harness::{checker::Options, record::Run, workload::Workload},
+    model_check::{
+        self, Bounds, Exploration, Oracle, Plan, Setup, TestSpec,
+        debugger::{self, ByHand, last_good_time, replay_or_debug},
+        trace::{Origin, Trace},
+    },
+    programs::process::Programs,
+    report::findings::TurningPoint,
+    timed::{cluster::ClusterOptions, host::Host, transcript::Transcriber},
+};
+
+/// The maximum number of processes that are kept running for each node, each in another state.
+const MAX_PROCESSES: usize = 8;
+/// The number of steps in each optional part of the audit. Every few of them cost a process.
+const AUDIT_STEPS: usize = 1_500;
+
+/// A program that is built on [`maelstrom::run`], or [several](Self::of), and their test.
+#[derive(Debug)]
+pub struct Program {
+    programs: Programs,
+    test: TestSpec,
+}
+
+impl Program {
+    /// Creates a test in which the program is each node.
+    ///
+    /// # Errors
+    /// If the program can't be started, or does not support lock step.
+    pub fn new(
+        path: PathBuf,
+        args: Vec<String>,
+        options: ClusterOptions,
+        workload: Arc<dyn Workload + Send + Sync>,
+        checks: Options,
+    ) -> io::Result<Self> {
+        Self::of(Programs::only(path, args), options, workload, checks)
+    }
+
+    /// Like [`new`](Self::new), for a cluster with roles, versions, spare nodes or ordered links.
+    ///
+    /// # Errors
+    /// If any of the programs can't be started or does not support lock step, or if a role has no node.
+    pub fn of(
+        programs: Programs,
+        options: ClusterOptions,
+        workload: Arc<dyn Workload + Send + Sync>,
+        checks: Options,
+    ) -> io::Result<Self> {
+        // A search has the faults of its bounds.
+        programs.check(&ClusterOptions { nemeses: Vec::new(), ..options.clone() })?;
+        try_each(&programs, Stdio::inherit, &options)?;
+
+        let layout = programs.layout();
+        Ok(Self { programs, test: TestSpec { workload, options, layout, checks } })
+    }
+
+    /// Like [`Simulation::every_order`](crate::Simulation::every_order), but slower: most new steps of a node
+    /// need a new process.
+    ///
+    /// # Errors
+    /// If the bounds allow no operations, or name a role that no node has.
+    #[doc(alias = "model_check")]
+    pub fn every_order(&self, bounds: Bounds) -> io::Result<Exploration> {
+        let origins = self.test.origins(Oracle::EveryHistory, bounds).map_err(io::Error::other)?;
+
+        let create_setup =
+            &|bounds, origins: &[Origin]| self.setup(Mode::Untimed(bounds), Stdio::null, origins);
+        let result = model_check::check(Plan { create_setup, origins: &origins, bounds });
+
+        Ok(match &result.failure {
+            Some(failure) if debugger::is_requested() => self.replay(&failure.trace()),
+            _ => result,
+        })
+    }
+
+    /// Like [`Simulation::in_order`](crate::Simulation::in_order).
+    #[doc(alias = "replay")]
+    pub fn in_order(&self, order: &str) -> Exploration {
+        match order.parse() {
+            Ok(trace) => self.replay(&trace),
+            Err(error) => Exploration::unsupported(self.test.workload.name(), error),
+        }
+    }
+
+    /// Returns the step debugger, with the clients that a trace needs.
+    #[doc(alias = "debugger")]
+    pub fn by_hand(&self, order: &str) -> ByHand {
+        // `ByHand::serve` reports a trace that can't be read.
+        let trace: Trace = order.parse().unwrap_or_default();
+        ByHand::new(self.setup_of_trace(&trace, Bounds::for_trace(&trace.settings)))
+    }
+
+    /// Opens a failing run that was [simulated](super::lockstep::simulate) in the step debugger, at its last
+    /// good step, if `MAELSTROM_STEP` is set. Then it does not return, and saves steps in the folder.
+    ///
+    /// # Errors
+    /// If the program can't be started.
+    pub fn open_by_hand(
+        &self,
+        run: &Run,
+        turning_point: Option<&TurningPoint>,
+        folder: &Path,
+    ) -> io::Result<()> {
+        self.open_at(last_good_time(run, turning_point), None, folder)
+    }
+
+    /// Like [`open_by_hand`](Self::open_by_hand), and compares the steps that it repeats.
+    ///
+    /// # Errors
+    /// If the program can't be started, or if the steps differ.
+    #[doc(hidden)]
+    pub fn open_first_run(
+        &self,
+        first: &FirstRun<'_>,
+        turning_point: Option<&TurningPoint>,
+        folder: &Path,
+    ) -> io::Result<()> {
+        self.open_at(last_good_time(first.run, turning_point), Some(first), folder)
+    }
+
+    fn open_at(&self, time: Duration, first: Option<&FirstRun<'_>>, folder: &Path) -> io::Result<()> {
+        if !debugger::is_requested() {
+            return Ok(());
+        }
+
+        let setup = self.setup(Mode::Timed(Timed::default()), Stdio::null, &[]);
+        let options = ClusterOptions { journal: true, ..self.test.options.clone() };
+        let host =
+            Host::new(options, self.test.layout.clone(), &*self.test.workload, Box::new(&*setup.start_node))?;
+        let prefix = match first {
+            Some(first) => first.repeat_beginning(|transcriber| host.run_until(time, transcriber))?,
+            None => host.run_until(time, &mut Transcriber::default()),
+        };
+
+        ByHand::new(Setup { prefix: Some(prefix), ..setup }).open(&Trace::default(), Some(folder))
+    }
+
+    fn replay(&self, trace: &Trace) -> Exploration {
+        replay_or_debug(&|bounds| self.setup_of_trace(trace, bounds), trace)
+    }
+
+    fn setup_of_trace(&self, trace: &Trace, bounds: Bounds) -> Setup {
+        self.setup(Mode::Untimed(bounds), Stdio::inherit, trace.origin_of_scripts().as_slice())
+    }
+
+    fn setup(&self, mode: Mode, stderr: fn() -> Stdio, origins: &[Origin]) -> Setup {
+        let bounds = match mode {
+            Mode::Untimed(bounds) => bounds,
+            Mode::Timed(_) => Bounds::default().without_limits(),
+        };
+        let start = start_node(&self.programs, stderr, &self.test.options, mode, None);
+
+        Setup {
+            max_running: MAX_PROCESSES,
+            audit_steps: AUDIT_STEPS,
+            ..Setup::of_workload(self.test.clone(), start, bounds, origins)
+        }
+    }
+}

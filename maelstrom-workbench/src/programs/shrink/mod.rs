@@ -1,0 +1,177 @@
+//! Shrinking with processes in real time, where a run takes seconds and may pass by chance.
+//!
+//! There is time for dozens of runs, not for thousands. So [changes](super::changes) of all kinds compete:
+//! those that remove most come first, several are tried at once, and one that has missed is put back but not
+//! ruled out. The caller makes the runs, and decides when time is up.
+
+mod changes;
+
+use std::{collections::BTreeMap, sync::Arc, time::Duration};
+
+use super::shrink::changes::{Change, MIN_WAIT};
+use crate::{
+    base::history::without_numbers,
+    diagnosis::shrink::{Failure, Shrunk},
+    harness::{record::Run, workload::Workload},
+    programs::process::{Crash, Exit, Outcome},
+    report::findings::{Reduction, Size},
+    timed::cluster::ClusterOptions,
+};
+
+/// How often a change of the same run has to miss before it is given up.
+const MAX_TRIES: u32 = 3;
+
+/// A search for a smaller run of processes. Its best run has really failed, and is never repeated.
+#[derive(Debug)]
+pub struct RealTimeSearch<'w> {
+    workload: &'w dyn Workload,
+    symptom: Symptom,
+    /// The smallest failing run so far; at first the original one.
+    best: Shrunk,
+    is_smaller: bool,
+    /// How often each change was tried: on the best run, and on any run without success.
+    tries: BTreeMap<Change, u32>,
+    misses: BTreeMap<Change, u32>,
+}
+
+/// A run that the search asks for.
+#[derive(Debug)]
+pub struct Attempt {
+    /// The options of the run.
+    pub options: ClusterOptions,
+    change: Change,
+}
+
+/// What a smaller run has to show.
+#[derive(Debug)]
+enum Symptom {
+    /// How the first node ended, and the first word of its last line on stderr, such as `KeyError:`.
+    Crash(Exit, String),
+    Other(Failure),
+}
+
+impl<'w> RealTimeSearch<'w> {
+    /// Begins with a run that was made with these options. Returns `None` if it shows no failure.
+    pub fn new(
+        original: &Run,
+        crashes: &[Crash],
+        options: &ClusterOptions,
+        workload: &'w dyn Workload,
+    ) -> Option<Self> {
+        let symptom = match crashes.first() {
+            Some(crash) => Symptom::Crash(crash.exit, last_word(crash)),
+            None => Symptom::Other(Failure::of(original)?),
+        };
+
+        let size = Size::of(original);
+        let reduction = Reduction { runs: 0, left: size, original: size };
+        let best = Shrunk { run: original.clone(), options: options.clone(), reduction };
+
+        Some(Self {
+            workload,
+            symptom,
+            best,
+            is_smaller: false,
+            tries: BTreeMap::new(),
+            misses: BTreeMap::new(),
+        })
+    }
+
+    /// Returns up to `count` runs to make next, or none if the search is over.
+    pub fn next_attempts(&mut self, count: usize) -> Vec<Attempt> {
+        let Shrunk { run, options, .. } = &self.best;
+        let count_of =
+            |counts: &BTreeMap<Change, u32>, change: &Change| counts.get(change).copied().unwrap_or(0);
+
+        let mut changes = Change::all(run);
+        changes.retain(|(change, _)| count_of(&self.tries, change) < MAX_TRIES);
+        // Each miss puts a change behind those that remove a quarter as much.
+        changes.sort_by_key(|(change, parts)| {
+            parts.saturating_mul(4_usize.saturating_pow(count_of(&self.misses, change)))
+        });
+
+        let mut attempts: Vec<Attempt> = Vec::new();
+        for (change, _) in changes {
+            if attempts.len() == count {
+                break;
+            }
+            let Some(schedule) = change.apply(run, self.workload, options.compat) else { continue };
+
+            // Different changes can have the same result. It is tried once, for all of them.
+            *self.tries.entry(change.clone()).or_default() += 1;
+            if attempts.iter().any(|attempt| attempt.options.schedule.as_deref() == Some(&schedule)) {
+                *self.misses.entry(change).or_default() += 1;
+                continue;
+            }
+
+            let options = ClusterOptions {
+                nodes: schedule.nodes.clone(),
+                concurrency: schedule.concurrency,
+                nemeses: Vec::new(),
+                schedule: Some(Arc::new(schedule)),
+                ..options.clone()
+            };
+            attempts.push(Attempt { options, change });
+        }
+        attempts
+    }
+
+    /// Takes the outcome of an attempt. Returns whether its run is the best one now.
+    pub fn record(&mut self, attempt: Attempt, outcome: Outcome) -> bool {
+        self.best.reduction.runs += 1;
+
+        let is_alike = self.symptom.is_in(&outcome);
+        if !is_alike || extent(&outcome.run) >= extent(&self.best.run) {
+            // A change that only lost to a better one of the same round may still apply.
+            let is_outdone = is_alike && !self.tries.contains_key(&attempt.change);
+            *self.misses.entry(attempt.change).or_default() += u32::from(!is_outdone);
+            return false;
+        }
+
+        let reduction = Reduction { left: Size::of(&outcome.run), ..self.best.reduction };
+        self.best = Shrunk { run: outcome.run, options: attempt.options, reduction };
+        self.is_smaller = true;
+        self.tries.clear();
+        true
+    }
+
+    /// Returns the size of the best run, and the number of runs so far.
+    pub fn reduction(&self) -> Reduction {
+        self.best.reduction
+    }
+
+    /// Returns the best run, unless it is the original one.
+    pub fn finish(self) -> Option<Shrunk> {
+        self.is_smaller.then_some(self.best)
+    }
+}
+
+impl Symptom {
+    fn is_in(&self, Outcome { run, crashes, .. }: &Outcome) -> bool {
+        // A node that does not start with fewer peers, or on a busy machine, is another matter.
+        if run.set_up_failed {
+            return false;
+        }
+
+        match self {
+            Self::Crash(exit, word) => {
+                crashes.first().is_some_and(|crash| crash.exit == *exit && last_word(crash) == *word)
+            }
+            Self::Other(failure) => crashes.is_empty() && failure.is_in(run),
+        }
+    }
+}
+
+/// The rest of a crash's output depends on the messages before it, so no two runs have the same.
+fn last_word(crash: &Crash) -> String {
+    let word = crash.stderr.iter().rev().find_map(|line| line.split_whitespace().next());
+    without_numbers(word.unwrap_or_default())
+}
+
+/// Returns what orders runs by size. Time is rounded, so that its noise is no progress.
+fn extent(run: &Run) -> (usize, usize, usize, u128) {
+    let schedule = &run.schedule;
+    let end = schedule.steps.last().map_or(Duration::ZERO, |step| step.time);
+
+    (schedule.steps.len(), schedule.nodes.len(), schedule.concurrency, end.as_millis() / MIN_WAIT.as_millis())
+}

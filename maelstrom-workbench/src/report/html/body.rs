@@ -1,0 +1,188 @@
+//! The parts of a message that a report has.
+
+use std::{borrow::Cow, fmt, sync::Arc};
+
+use serde::{
+    Deserialize, Deserializer,
+    de::{MapAccess, Visitor},
+};
+use serde_json::value::RawValue;
+
+use super::{compact_json::compact_json, text};
+use crate::base::journal::Clues;
+
+/// The length of a body, and of a name, in bytes.
+const MAX_TEXT: usize = 160;
+/// The length of a body that is shown whole, in bytes.
+const MAX_BODY: usize = 4_000;
+/// The type of a message that has none.
+const NO_TYPE: &str = "?";
+
+/// A message of the journal. Values are not parsed, however deep they are.
+#[derive(Deserialize)]
+pub(super) struct Line<'l> {
+    #[serde(borrow)]
+    pub(super) src: Cow<'l, str>,
+    #[serde(borrow)]
+    pub(super) dest: Cow<'l, str>,
+    #[serde(borrow)]
+    body: Fields<'l>,
+}
+
+impl<'l> Line<'l> {
+    pub(super) fn read(line: &'l str) -> Option<Self> {
+        serde_json::from_str(line).ok()
+    }
+
+    /// Returns the type as JSON.
+    pub(super) fn raw_type(&self) -> &str {
+        self.field("type").unwrap_or_default()
+    }
+
+    /// Returns a field of the body as JSON.
+    fn field(&self, name: &str) -> Option<&str> {
+        self.body.0.iter().rfind(|(known, _)| known == name).map(|(_, value)| value.get())
+    }
+
+    pub(super) fn id(&self, name: &str) -> Option<u64> {
+        self.field(name)?.parse().ok()
+    }
+
+    fn json(&self) -> String {
+        let fields =
+            self.body.0.iter().map(|(name, value)| format!("{}:{value}", serde_json::Value::from(&**name)));
+        format!("{{{}}}", fields.collect::<Vec<_>>().join(","))
+    }
+
+    /// Returns the [kind](crate::journal::message_kind), cut if it is long.
+    pub(super) fn kind(&self) -> String {
+        let Some(json) = self.field("type") else { return NO_TYPE.to_owned() };
+        let mut kind: Cow<'_, str> = serde_json::from_str(json).unwrap_or(json.into());
+
+        let mut clues = Clues::default();
+        for (name, value) in &self.body.0 {
+            clues.take(name, value);
+        }
+        clues.add_variants([&self.src, &self.dest], &mut kind);
+
+        text::cut(&kind, MAX_TEXT)
+    }
+
+    /// Returns the fields of its body besides the type and the ids, as JSON.
+    pub(super) fn fields(&self) -> impl Iterator<Item = (&str, &str)> {
+        let fields = self.body.0.iter().map(|(name, value)| (&**name, value.get()));
+        fields.filter(|(name, _)| !matches!(*name, "type" | "msg_id" | "in_reply_to"))
+    }
+
+    /// Returns these fields as text, cut: `message: 7, seen: [1,2]`.
+    fn text(&self) -> String {
+        let mut fields = String::new();
+        for (name, value) in self.fields() {
+            if fields.len() >= MAX_TEXT {
+                break;
+            }
+            let before = if fields.is_empty() { "" } else { ", " };
+            let room = MAX_TEXT - fields.len();
+            fields.extend([before, &text::cut(name, room), ": ", &compact_json(value, room)]);
+        }
+        fields
+    }
+
+    /// Returns the sender and the receiver, cut if they are long.
+    pub(super) fn names(&self) -> [String; 2] {
+        [&self.src, &self.dest].map(|name| text::cut(name, MAX_TEXT))
+    }
+
+    fn caption(&self) -> Caption {
+        Caption { names: self.names(), kind: self.kind(), text: self.text() }
+    }
+}
+
+/// The texts that a report has for every message that it shows.
+#[derive(Debug)]
+pub(super) struct Caption {
+    pub(super) names: [String; 2],
+    pub(super) kind: String,
+    pub(super) text: String,
+}
+
+/// What is kept of a message until the report is made.
+#[derive(Debug)]
+pub(super) enum Kept {
+    /// The whole message, as JSON. Most are never shown, and so need no caption.
+    Line(Arc<str>),
+    /// One whose body is too long to be shown whole.
+    Caption(Box<Caption>),
+}
+
+impl Kept {
+    /// `line` was read from `json`.
+    pub(super) fn new(json: &Arc<str>, line: &Line<'_>) -> Self {
+        let values: usize = line.body.0.iter().map(|(_, value)| value.get().len()).sum();
+        if values > MAX_BODY { Self::Caption(Box::new(line.caption())) } else { Self::Line(Arc::clone(json)) }
+    }
+
+    pub(super) fn into_caption(self) -> Caption {
+        match self {
+            Self::Line(json) => Line::read(&json).expect("it was read when it was sent").caption(),
+            Self::Caption(caption) => *caption,
+        }
+    }
+
+    /// Returns the body as JSON, unless it is too long.
+    pub(super) fn body(&self) -> Option<String> {
+        let Self::Line(json) = self else { return None };
+        Some(Line::read(json)?.json()).filter(|body| body.len() <= MAX_BODY)
+    }
+}
+
+/// The fields of an object in their order.
+struct Fields<'l>(Vec<(Cow<'l, str>, &'l RawValue)>);
+
+impl<'de: 'l, 'l> Deserialize<'de> for Fields<'l> {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        struct Members;
+        /// Borrowed if it has no escapes.
+        #[derive(Deserialize)]
+        struct Name<'l>(#[serde(borrow)] Cow<'l, str>);
+        impl<'l> Visitor<'l> for Members {
+            type Value = Fields<'l>;
+
+            fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+                f.write_str("an object")
+            }
+
+            fn visit_map<A: MapAccess<'l>>(self, mut map: A) -> Result<Self::Value, A::Error> {
+                let mut fields = Vec::new();
+                while let Some((Name(name), value)) = map.next_entry()? {
+                    fields.push((name, value));
+                }
+                Ok(Fields(fields))
+            }
+        }
+        deserializer.deserialize_map(Members)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_first_fields_are_shown() {
+        let line = r#"{"id":4,"src":"n0","dest":"c1","body":{"type":"read_ok","messages":[1, 2],"at":null,"in_reply_to":3}}"#;
+        let line = Line::read(line).unwrap();
+        assert_eq!(line.text(), "messages: [1,2], at: null");
+        let ids = ["in_reply_to", "msg_id"].map(|name| line.id(name));
+        assert_eq!((&*line.kind(), ids), ("read_ok", [Some(3), None]));
+    }
+
+    #[test]
+    fn deep_and_long_bodies_are_cut() {
+        let (open, close) = ("[".repeat(100_000), "]".repeat(100_000));
+        let line =
+            format!(r#"{{"src":"n0","dest":"n1","body":{{"type":"x","deep":{open}{close},"more":1}}}}"#);
+        let text = Line::read(&line).unwrap().text();
+        assert!(text.starts_with("deep: [[[") && text.len() < 2 * MAX_TEXT, "{text}");
+    }
+}

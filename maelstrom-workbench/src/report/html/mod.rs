@@ -1,0 +1,86 @@
+//! The HTML report of a run. `docs/guide/reports.md` in the repository explains how to read one.
+//!
+//! A failing test writes its own report. This makes one for any run; it shows messages only if the run has a
+//! [journal](crate::Simulation::journal):
+//!
+//! ```
+//! use maelstrom_workbench::{Simulation, run_report::{ReportPage, RunInfo}, workload::Echo};
+//!
+//! #[derive(Default)]
+//! struct EchoNode;
+//!
+//! #[maelstrom::node]
+//! impl EchoNode {
+//!     #[rpc(reply(echo))]
+//!     fn echo(&self, echo: String) -> String { echo }
+//! }
+//!
+//! let run = Simulation::<EchoNode>::new(Echo).journal().run_seed(0);
+//! let page = ReportPage::new(&run, RunInfo::new("echo"));
+//! let data = page.data();
+//! assert_eq!(data.operations.len(), run.history.invocations().count());
+//! assert!(data.messages.types.iter().any(|of| of.kind == "echo_ok"));
+//!
+//! assert!(page.html().starts_with("<!doctype html>"));
+//! ```
+
+mod body;
+mod causality;
+mod charts;
+mod compact_json;
+mod data;
+mod evidence;
+mod figures;
+mod headline;
+mod message_rows;
+mod messages;
+mod operations;
+mod page;
+mod propagation;
+mod sample;
+mod scripts;
+mod steps;
+mod story;
+mod text;
+mod untagged_requests;
+
+pub(crate) use charts::latency_quantiles;
+pub use data::{ReportData, RunInfo};
+pub use page::ReportPage;
+use text::escape_html;
+
+// The columns and limits of the page, which the program also reads.
+#[doc(hidden)]
+pub use self::{
+    charts::{Charts, Quantile, Rate, latencies},
+    data::{Controls, FaultWindow, StoppedMessages},
+    evidence::MissingValues,
+    message_rows::{Delivery, MessageRow},
+    messages::{Messages, TypeCounts},
+    operations::{MAX_OPERATIONS, Operation},
+    page::{HistoryOrigin, MAX_PAGE_SIZE, runs_page},
+    propagation::{PropagatedValue, Propagation, ValueTrace},
+    sample::MAX_MESSAGES,
+    steps::{LogEntry, States},
+    story::{StoryStep, StoryTarget},
+};
+
+use std::{ops::Range, time::Duration};
+
+use crate::base::history::nanos::nanos;
+
+/// Converts a time since the beginning of a run to µs by the history's clock.
+fn history_time(time: Duration, history_start: Duration) -> i64 {
+    let [time, start] = [time, history_start].map(|time| i64::try_from(nanos(time)).unwrap_or(i64::MAX));
+    time.saturating_sub(start).div_euclid(1_000)
+}
+
+/// Returns the places of at most `max` things out of `count`, most of them before `at`: what came before explains most.
+fn window(at: usize, count: usize, max: usize) -> Range<usize> {
+    let start = at.saturating_sub(max / 4 * 3).min(count.saturating_sub(max));
+    start..count.min(start + max)
+}
+
+fn micros(ns: u64) -> i64 {
+    i64::try_from(ns / 1_000).unwrap_or(i64::MAX)
+}

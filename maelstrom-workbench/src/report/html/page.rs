@@ -1,0 +1,122 @@
+//! The HTML page of a report: one file, which needs no network and no server.
+
+use std::time::Duration;
+
+use base64::{Engine as _, engine::general_purpose::STANDARD};
+use miniz_oxide::deflate::compress_to_vec;
+use serde::Serialize;
+
+use super::{
+    ReportData, RunInfo, escape_html,
+    evidence::Focus,
+    scripts,
+    steps::{self, StatusChange},
+};
+use crate::{
+    base::history::History,
+    harness::{
+        checker::{CheckResult, LegalOrder},
+        record::Run,
+        schedule::Schedule,
+    },
+};
+
+/// The size of a page, in bytes.
+pub const MAX_PAGE_SIZE: usize = 5_000_000;
+/// Higher levels take twice the time, and save a tenth.
+const COMPRESSION_LEVEL: u8 = 4;
+
+/// Returns the page that lists the runs of a store. It reads them from `/runs.json`; `viewer/runs.js` has their type.
+pub fn runs_page() -> String {
+    include_str!("../../../viewer/runs.html")
+        .replacen(
+            "{{style}}",
+            concat!(include_str!("../../../viewer/page.css"), include_str!("../../../viewer/runs.css")),
+            1,
+        )
+        .replacen("{{scripts}}", &scripts::elements("runs.js"), 1)
+}
+
+/// The page of a report: its [data](ReportData), the statuses of nodes, and the picture of a linearizability failure.
+#[derive(Clone, Debug, Serialize)]
+pub struct ReportPage {
+    #[serde(flatten)]
+    data: ReportData,
+    statuses: Vec<StatusChange>,
+    legal_order: Option<LegalOrder>,
+    /// Set if it shows a history alone.
+    file: Option<HistoryOrigin>,
+}
+
+/// The file of a history that is shown without its run.
+#[derive(Clone, Debug, Serialize)]
+pub struct HistoryOrigin {
+    /// Its name.
+    pub name: String,
+    /// What a millisecond stands for if it has no times: `line` or `operation`.
+    pub unit: Option<&'static str>,
+}
+
+impl ReportPage {
+    /// The page of a run that has its journal.
+    pub fn new(run: &Run, info: RunInfo) -> Self {
+        Self::of(run, ReportData::new(run, info))
+    }
+
+    /// The page of a run, given its data.
+    pub fn of(run: &Run, data: ReportData) -> Self {
+        let statuses = steps::statuses(run);
+        Self { data, statuses, legal_order: Focus::of(run).evidence.legal_order, file: None }
+    }
+
+    /// The page of a history that a checker has judged.
+    #[doc(hidden)]
+    pub fn of_history(history: History, workload: &str, result: CheckResult, file: HistoryOrigin) -> Self {
+        let mut run = Run::unjudged(history, Schedule::default(), Duration::ZERO);
+        run.check_results.push(("workload".to_owned(), result));
+
+        let info = RunInfo { is_simulated: false, ..RunInfo::new(workload) };
+        Self { file: Some(file), ..Self::new(&run, info) }
+    }
+
+    /// The data that it shows.
+    pub fn data(&self) -> &ReportData {
+        &self.data
+    }
+
+    /// Returns the page as HTML. It is never larger than [`MAX_PAGE_SIZE`]: operations and messages that do not fit are left out,
+    /// and the page says so.
+    pub fn html(mut self) -> String {
+        loop {
+            self.data.left_out = self.data.omissions();
+            let page = self.data.html(&self.packed());
+            if page.len() <= MAX_PAGE_SIZE || self.data.messages.is_empty() && self.data.operations.is_empty()
+            {
+                return page;
+            }
+
+            self.data.thin();
+        }
+    }
+
+    fn packed(&self) -> String {
+        let json = serde_json::to_vec(self).expect("JSON can hold all of it");
+        STANDARD.encode(compress_to_vec(&json, COMPRESSION_LEVEL))
+    }
+}
+
+impl ReportData {
+    /// Returns a page of these data alone. That of a [`ReportPage`] shows more.
+    pub fn page(self) -> String {
+        ReportPage { data: self, statuses: Vec::new(), legal_order: None, file: None }.html()
+    }
+
+    fn html(&self, data: &str) -> String {
+        // What nodes and clients wrote is in `data` only, as base64. The script shows it as text, so no markup can get out.
+        include_str!("../../../viewer/page.html")
+            .replacen("{{workload}}", &escape_html(&self.info.workload), 1)
+            .replacen("{{style}}", include_str!("../../../viewer/page.css"), 1)
+            .replacen("{{scripts}}", &scripts::elements("main.js"), 1)
+            .replacen("{{data}}", data, 1)
+    }
+}

@@ -1,0 +1,99 @@
+//! What nodes did, step by step: their states, their statuses and their log lines.
+
+use std::collections::HashMap;
+
+use maelstrom::engine::LogLine;
+use serde::{Deserialize, Serialize};
+
+use super::{history_time, micros, text, window};
+use crate::{
+    base::journal::Cause,
+    harness::{node::SIMULATED_EPOCH, record::Run, status},
+};
+
+/// The number of log lines, and the length of one, in bytes.
+const MAX_LOGS: usize = 3_000;
+const MAX_LOG: usize = 500;
+/// The length of a status, in bytes.
+const MAX_STATUS: usize = 100;
+/// The length of a state, and of all states, in bytes.
+const MAX_STATE: usize = 10_000;
+const MAX_STATES_SIZE: usize = 8_000_000;
+
+/// A log line of a node.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct LogEntry {
+    /// When it was written, in µs by the history's clock.
+    pub time: i64,
+    /// The node.
+    pub node: String,
+    /// The text.
+    pub text: String,
+}
+
+/// The states of nodes after their steps.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct States {
+    /// The states, formatted with `Debug`.
+    pub texts: Vec<String>,
+    /// The steps: the time in µs by the history's clock, the node's index, the number of the message that it handled or -1 for
+    /// a timer, and the index of its state.
+    pub steps: Vec<(i64, usize, i64, usize)>,
+}
+
+/// The status that a node has from a time on, in µs by the history's clock.
+#[derive(Clone, Debug, Serialize)]
+pub(super) struct StatusChange {
+    time: i64,
+    node: String,
+    status: String,
+}
+
+pub(super) fn statuses(run: &Run) -> Vec<StatusChange> {
+    let change = |line: &LogLine| {
+        let status = text::cut(status::of_line(line)?, MAX_STATUS);
+        Some(StatusChange { time: time_of(run, line), node: line.node.as_deref()?.to_owned(), status })
+    };
+    run.logs.iter().filter_map(change).collect()
+}
+
+fn time_of(run: &Run, line: &LogLine) -> i64 {
+    history_time(line.time.saturating_sub(SIMULATED_EPOCH), run.history_start)
+}
+
+/// Returns the log lines around a time, in ns by the history's clock, or the last ones.
+pub(super) fn logs(run: &Run, focus: Option<u64>) -> Vec<LogEntry> {
+    let entries = run.logs.iter().filter(|log| status::of_line(log).is_none()).map(|log| LogEntry {
+        time: time_of(run, log),
+        node: log.node.as_deref().unwrap_or("?").to_owned(),
+        text: text::cut(&log.text, MAX_LOG),
+    });
+    let mut all: Vec<_> = entries.collect();
+    let at = focus.map_or(all.len(), |focus| all.partition_point(|log| log.time <= micros(focus)));
+    all.drain(window(at, all.len(), MAX_LOGS)).collect()
+}
+
+impl States {
+    /// The last states of a run that fit.
+    pub(super) fn of(run: &Run) -> Self {
+        let mut size = 0;
+        let fits = |state: &&crate::harness::record::NodeState| {
+            size += state.text.len().min(MAX_STATE);
+            size <= MAX_STATES_SIZE
+        };
+        let count = run.states.iter().rev().take_while(fits).count();
+        let (mut states, mut known) = (Self::default(), HashMap::new());
+        for state in &run.states[run.states.len() - count..] {
+            let text = *known.entry(&*state.text).or_insert_with(|| {
+                states.texts.push(text::cut(&state.text, MAX_STATE));
+                states.texts.len() - 1
+            });
+            let message = match state.cause {
+                Cause::Message(id) => i64::try_from(id).unwrap_or(i64::MAX),
+                _ => -1,
+            };
+            states.steps.push((history_time(state.time, run.history_start), state.node, message, text));
+        }
+        states
+    }
+}

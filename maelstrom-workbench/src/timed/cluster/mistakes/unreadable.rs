@@ -1,0 +1,119 @@
+//! What nodes can't read of each other's messages, or of what they have stored as another version.
+
+use std::collections::BTreeMap;
+
+use smol_str::SmolStr;
+
+use crate::{
+    base::{journal::message_kind, layout::Layout},
+    harness::{
+        network::InFlight,
+        unreadable::{Finding, Runtime, Watch, Weight, version_name},
+    },
+    timed::cluster::Cluster,
+};
+
+/// The number of causes of each weight that are reported. Names in a path can be data, so there may be any number.
+const MAX_CAUSES: usize = 10;
+
+/// The watches of a cluster's nodes, and what they have found.
+#[derive(Debug, Default)]
+pub(crate) struct Unreadable {
+    /// One for each node, or none if all nodes are alike.
+    nodes: Vec<WatchedNode>,
+    /// The gravest finding of each cause.
+    findings: BTreeMap<String, Finding>,
+}
+
+#[derive(Debug)]
+struct WatchedNode {
+    watch: Watch,
+    /// Each start: the number of the network's next message then, and the name of the version.
+    starts: Vec<(u64, SmolStr)>,
+}
+
+impl Unreadable {
+    pub(crate) fn new(names: &[String], layout: &Layout) -> Self {
+        let watched = names.iter().filter(|_| Watch::is_needed(layout));
+        let nodes = watched.map(|name| WatchedNode { watch: Watch::new(name), starts: Vec::new() });
+        Self { nodes: nodes.collect(), findings: BTreeMap::new() }
+    }
+}
+
+impl Cluster<'_> {
+    /// Whether it looks for what nodes can't read, and so needs their logs.
+    #[inline]
+    pub(crate) fn checks_compatibility(&self) -> bool {
+        !self.unreadable.nodes.is_empty()
+    }
+
+    /// Notes a message that is delivered to a node.
+    pub(in crate::timed::cluster) fn watch_delivery(&mut self, message: &InFlight) {
+        let (node, nodes) = (message.dest.0, &mut self.unreadable.nodes);
+
+        // Until its `init`, what a node writes is still from its last process.
+        if self.network.is_client(message.src) && message_kind(&message.line) == "init" {
+            let version = version_name(&self.layout, &self.options.nodes[node], self.roster.version(node));
+            nodes[node].watch.started(&version);
+            nodes[node].starts.push((self.network.next_id, version));
+        }
+
+        // The sender may have been upgraded while the message was in flight.
+        let version = self.network.is_node(message.src).then(|| {
+            let start = nodes[message.src.0].starts.iter().rfind(|(first, _)| *first <= message.id);
+            start.map(|(_, version)| version.clone()).unwrap_or_default()
+        });
+        nodes[node].watch.received(&message.line, |_| version);
+    }
+
+    /// Examines a message that a node has sent.
+    pub(in crate::timed::cluster) fn watch_message(&mut self, node: usize, line: &str, runtime: Runtime) {
+        let finding = self.unreadable.nodes[node].watch.sent(line, runtime);
+        self.record_finding(finding);
+    }
+
+    /// Examines a log line of a node, with or without the time and the name that the runtime begins it with.
+    pub(crate) fn watch_log(&mut self, node: usize, line: &str) {
+        let Some(WatchedNode { watch, .. }) = self.unreadable.nodes.get(node) else { return };
+
+        let after_time = line.split_once(' ').map(|(_, rest)| rest);
+        let text =
+            after_time.and_then(|rest| rest.strip_prefix(&self.options.nodes[node])?.strip_prefix(' '));
+        let finding = watch.logged(text.unwrap_or(line));
+        self.record_finding(finding);
+    }
+
+    /// Turns the findings that are no problems into warnings, when the run has ended.
+    pub(crate) fn report_unreadable(&mut self, has_failed: bool) {
+        let is_shown = |finding: &&Finding| match finding.weight {
+            Weight::Explanation => has_failed,
+            Weight::Warning => true,
+            Weight::Problem => false,
+        };
+        self.warnings.extend(self.unreadable.findings.values().filter(is_shown).map(Finding::to_string));
+    }
+
+    fn record_finding(&mut self, finding: Option<Finding>) {
+        let Some(finding) = finding else { return };
+        let (cause, findings) = (finding.cause(), &self.unreadable.findings);
+
+        let is_known = findings.get(&cause).is_some_and(|known| known.weight >= finding.weight);
+        if is_known || findings.values().filter(|known| known.weight == finding.weight).count() >= MAX_CAUSES
+        {
+            return;
+        }
+
+        // The node that could not read it has named both ends, which one that passes its error on may not know.
+        let finding = match findings.get(&cause) {
+            Some(known) if known.is_refusal() && finding.is_refusal() => {
+                known.clone().with_weight(finding.weight)
+            }
+            _ => finding,
+        };
+
+        if finding.weight == Weight::Problem {
+            self.problem(finding.to_string());
+        }
+        self.unreadable.findings.insert(cause, finding);
+    }
+}

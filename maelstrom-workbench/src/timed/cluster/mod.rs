@@ -1,0 +1,382 @@
+//! The timed scheduler: a run without its nodes, with its phases, clients and faults on top of the network.
+//!
+//! [`Cluster`] is a state machine that hosts drive, simulated ones and those of processes. A host passes in the time
+//! and what nodes have sent. It gets back [`Action`]s for its nodes, and the time of the next call.
+
+mod changes;
+mod clients;
+mod faults;
+mod handshake;
+mod invalid_line;
+mod judging;
+mod message_faults;
+mod messages;
+mod mistakes;
+mod options;
+mod phases;
+mod reactions;
+mod scenario;
+mod state;
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fmt,
+    sync::Arc,
+    time::Duration,
+};
+
+use maelstrom_check::WORKLOAD_CHECKERS;
+
+pub use self::options::{ClusterOptions, RunLimits, clients};
+use self::{
+    clients::Worker,
+    message_faults::WaitingFault,
+    mistakes::{PeerCalls, Unreadable},
+    phases::Phase,
+    scenario::ScenarioClient,
+    state::{MainPhase, Nodes, Observations, PendingRequests, Silence, Silent, Strays, Volume},
+};
+pub(crate) use self::{
+    invalid_line::InvalidLine,
+    messages::{excerpt, shown_name},
+    mistakes::{Mistake, Unresponsive},
+};
+use crate::{
+    Difference,
+    base::{
+        history::{History, nanos::nanos},
+        layout::Roster,
+        random::Streams,
+    },
+    harness::{
+        nemesis::FaultKind,
+        network::{Address, Inboxes, Network},
+        recorder::Recorder,
+        recovery::RECOVERY_TIME,
+        schedule::Schedule,
+        services::{ServiceStreams, Services},
+        workload::Workload,
+    },
+};
+pub use crate::{
+    base::layout::{Layout, role_of},
+    harness::{
+        observer::RunObserver,
+        possible_cause::{PossibleCause, StaleAnswer},
+        record::{NodeState, Problem, Run, Traffic},
+        recovery::FINAL_PHASE_LIMIT,
+    },
+};
+
+/// The number of mean latencies that a reply may take, besides the time to recover, before its node counts as silent.
+const MAX_HOPS_OF_REPLY: u32 = 100;
+
+/// An instruction to the host of the nodes, which are given by their indices.
+#[derive(Clone, Debug)]
+pub enum Action {
+    /// Deliver a message.
+    Deliver(Delivery),
+    /// Kill a node. The messages that it has already written are sent; those that it has not read are lost.
+    Kill(usize),
+    /// Restart a killed node, without its memory, or start one that joins.
+    Start(usize),
+    /// Pause a node. Deliveries wait until it is resumed.
+    Pause(usize),
+    /// Resume a paused node.
+    Resume(usize),
+    /// Set the wall clock of a node.
+    Clock {
+        /// The node.
+        node: usize,
+        /// By how many milliseconds the clock is fast.
+        ahead_ms: i64,
+    },
+}
+
+/// A message for a node.
+#[derive(Clone, Debug)]
+pub struct Delivery {
+    /// The node's index.
+    pub node: usize,
+    /// The network's id of the message.
+    pub id: u64,
+    /// The message, as one line of JSON without a line break.
+    pub line: Arc<str>,
+}
+
+/// A run in progress.
+pub struct Cluster<'w> {
+    pub(crate) options: ClusterOptions,
+    layout: Layout,
+    pub(crate) roster: Roster,
+    pub(crate) workload: &'w dyn Workload,
+    /// The run so far. Its schedule lacks the steps of a scenario.
+    pub(crate) run: Run,
+    /// The time since its beginning.
+    now: Duration,
+    phase: Phase,
+    main_phase: MainPhase,
+    pub(crate) network: Network,
+    nodes: Nodes,
+    services: Services,
+    service_streams: ServiceStreams,
+    workers: Vec<Worker>,
+    requests: PendingRequests,
+    silence: Silence,
+    strays: Strays,
+    peer_calls: PeerCalls,
+    unreadable: Unreadable,
+    mistakes: Vec<Mistake>,
+    /// The first reply to a request that had its reply.
+    second_reply: Option<Mistake>,
+    /// The memory that the journal takes, in bytes.
+    journal_bytes: u64,
+    volume: Volume,
+    pub(crate) observations: Observations,
+    warnings: BTreeSet<String>,
+    pub(crate) maelstrom_would: BTreeSet<Difference>,
+    /// The number of invalid lines of each node that wrote any.
+    invalid_lines: BTreeMap<String, u64>,
+    scenario: Option<ScenarioClient>,
+    /// The kinds of faults so far.
+    fault_kinds: Vec<FaultKind>,
+    waiting_faults: Vec<WaitingFault>,
+    /// They are kept only if copies of messages can arrive late.
+    inboxes: Option<Inboxes>,
+    /// Reused for writing messages.
+    line_buffer: String,
+}
+
+impl<'w> Cluster<'w> {
+    /// Creates a run, which [`start`](Self::start) begins.
+    pub fn new(options: ClusterOptions, workload: &'w dyn Workload) -> Self {
+        Self::with_layout(options, Layout::default(), workload)
+    }
+
+    /// Like [`new`](Self::new), for nodes that are not all alike.
+    pub fn with_layout(mut options: ClusterOptions, layout: Layout, workload: &'w dyn Workload) -> Self {
+        let scheduled = options.schedule.as_ref().map(|schedule| schedule.concurrency);
+        let requested = scheduled.unwrap_or(options.concurrency);
+        options.concurrency = options.clients(workload);
+        let streams = Streams::new(options.seed);
+        let services = Services::new(options.compat);
+        let service_names: Vec<&str> = services.names().collect();
+        let mut network =
+            Network::new(&options.nodes, &service_names, options.latency, options.compat, streams);
+        network.is_ordered = layout.ordered_links;
+
+        let roster = Roster::new(&options.nodes, &layout);
+        for spare in (0..roster.len()).filter(|node| !roster.is_member(*node)) {
+            network.close(Address(spare));
+        }
+
+        let scenario = options.scenario.then(|| ScenarioClient::new(network.open_client()));
+        let schedule = Schedule {
+            seed: options.seed,
+            nodes: options.nodes.clone(),
+            concurrency: options.concurrency,
+            steps: Vec::new(),
+        };
+        let main_phase = MainPhase::new(&options, &layout, &roster, workload, streams);
+        let mut cluster = Self {
+            run: Run::unjudged(History::new(), schedule, Duration::ZERO),
+            workload,
+            now: Duration::ZERO,
+            phase: Phase::Handshake,
+            inboxes: main_phase.may_copy(&layout).then(Inboxes::default),
+            waiting_faults: Vec::new(),
+            main_phase,
+            network,
+            nodes: Nodes::new(&options.nodes, &roster, &mut streams.stream("setup.order")),
+            service_streams: services.streams(streams),
+            services,
+            workers: (0..options.concurrency as u64).map(Worker::new).collect(),
+            requests: PendingRequests::default(),
+            silence: Silence::default(),
+            strays: Strays::default(),
+            peer_calls: PeerCalls::default(),
+            unreadable: Unreadable::new(&options.nodes, &layout),
+            mistakes: Vec::new(),
+            second_reply: None,
+            journal_bytes: 0,
+            volume: Volume::default(),
+            observations: Observations::default(),
+            warnings: BTreeSet::new(),
+            maelstrom_would: BTreeSet::new(),
+            invalid_lines: BTreeMap::new(),
+            scenario,
+            fault_kinds: Vec::new(),
+            line_buffer: String::new(),
+            options,
+            layout,
+            roster,
+        };
+        let (nodes, clients) = (cluster.options.nodes.len(), cluster.options.concurrency);
+        // Maelstrom has no idle workers, so its rules for their number don't apply.
+        let are_all_clients = (0..nodes).all(|node| cluster.roster.has_clients(node));
+        let differences = are_all_clients.then(|| workload.maelstrom_would(nodes, requested, clients));
+        for difference in differences.unwrap_or_default() {
+            if cluster.options.compat {
+                cluster.problem(format!("Maelstrom would {}", difference.text));
+            } else {
+                cluster.maelstrom_would.insert(difference);
+            }
+        }
+        cluster
+    }
+
+    /// Begins the run.
+    pub fn start(&mut self) {
+        self.compare_network();
+        self.start_due_nodes();
+    }
+
+    /// Returns the time at which [`advance`](Self::advance) has to be called next; `None` when the run is over.
+    pub fn deadline(&self) -> Option<Duration> {
+        let of_messages = earlier(self.network.deadline(), self.requests.deadline());
+        earlier(of_messages, self.phase_deadline()).filter(|_| !self.is_done())
+    }
+
+    /// Advances the run to the time `now`. Actions for nodes are appended to `actions`, to be performed in this order.
+    pub fn advance(&mut self, now: Duration, actions: &mut Vec<Action>) {
+        self.now = now;
+        while !self.is_done() {
+            let has_arrivals = self.handle_arrivals(actions);
+            let has_timeouts = self.handle_timeouts();
+            if !(self.step_phase(actions) || has_arrivals || has_timeouts) {
+                break;
+            }
+        }
+    }
+
+    /// Draws everything after the time `now` from another seed.
+    pub(crate) fn redraw(&mut self, now: Duration, seed: u64) {
+        self.options.seed = seed;
+        self.network.redraw(seed);
+        self.main_phase.redraw(now.saturating_sub(self.main_phase.start), seed);
+        self.service_streams.redraw(seed);
+    }
+
+    /// Whether the run is over.
+    pub fn is_done(&self) -> bool {
+        matches!(self.phase, Phase::Done | Phase::Aborted)
+    }
+
+    /// Whether the run was aborted, or is not over yet.
+    pub fn is_interrupted(&self) -> bool {
+        !matches!(self.phase, Phase::Done)
+    }
+
+    /// Whether all nodes have completed their handshakes and the workload's set-up.
+    pub fn has_begun(&self) -> bool {
+        !self.set_up_failed() && !matches!(self.phase, Phase::Handshake | Phase::SetUp { .. })
+    }
+
+    /// Whether the run was aborted before the first operation, since a node did not start.
+    pub fn set_up_failed(&self) -> bool {
+        self.run.set_up_failed
+    }
+
+    /// Reports a problem that the run can't continue after, and aborts it.
+    pub fn give_up(&mut self, text: String) {
+        self.problem(text);
+        self.run.set_up_failed = !self.has_begun();
+        self.phase = Phase::Aborted;
+    }
+
+    /// Reports a problem, which makes the run invalid.
+    pub fn problem(&mut self, text: String) {
+        self.recorder().problem(text);
+    }
+
+    /// Reports a warning, which does not change the verdict.
+    pub fn warn(&mut self, text: String) {
+        self.warnings.insert(text);
+    }
+
+    /// Reports the nodes, and the types of requests, that gave no reply to any of several requests, though there were no
+    /// faults. Only the types count for which a reply `is_due`: others may rightly block, as a request for a lock does.
+    pub(crate) fn report_silent_nodes(&mut self, is_due: impl Fn(&str) -> bool) {
+        if self.is_interrupted() || !self.fault_kinds.is_empty() {
+            return;
+        }
+
+        // A short run can end during the first election, or while replies are in flight.
+        let hops = self.options.latency.mean.saturating_mul(MAX_HOPS_OF_REPLY);
+        let Some(sent_by) = self.now.checked_sub(RECOVERY_TIME.saturating_add(hops)) else { return };
+
+        let describe = |(silent, count)| match silent {
+            Silent::Node(node) => {
+                format!("{} did not reply to any of {count} requests", self.options.nodes[node])
+            }
+            Silent::Kind(kind) => format!("no node replied to any of {count} `{kind}` requests"),
+        };
+        let texts: Vec<String> = self.silence.silent(sent_by, is_due).into_iter().map(describe).collect();
+
+        for text in texts {
+            self.problem(format!("{text}, though there were no faults"));
+        }
+    }
+
+    /// Whether the workload is one of Maelstrom's, in which clients get nothing but one reply to each request.
+    pub(crate) fn has_maelstroms_workload(&self) -> bool {
+        WORKLOAD_CHECKERS.iter().any(|(name, _)| *name == self.workload.name())
+    }
+
+    /// The history so far.
+    pub fn history(&self) -> &History {
+        &self.run.history
+    }
+
+    /// The problems so far.
+    pub fn problems(&self) -> &[Problem] {
+        &self.run.problems
+    }
+
+    fn recorder(&mut self) -> Recorder<'_> {
+        Recorder {
+            run: &mut self.run,
+            now: self.now,
+            keeps_journal: self.options.journal,
+            observer: self.options.observer.as_deref(),
+        }
+    }
+
+    /// Returns the time by the history's clock, in ns.
+    fn history_time(&self) -> u64 {
+        nanos(self.now.saturating_sub(self.run.history_start))
+    }
+
+    fn main_elapsed(&self) -> Duration {
+        self.now.saturating_sub(self.main_phase.start)
+    }
+}
+
+impl fmt::Debug for Cluster<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Cluster")
+            .field("options", &self.options)
+            .field("now", &self.now)
+            .finish_non_exhaustive()
+    }
+}
+
+/// Returns the earlier of two deadlines. Runs ask after each event, and iterators over options are several times slower.
+fn earlier(one: Option<Duration>, other: Option<Duration>) -> Option<Duration> {
+    match (one, other) {
+        (Some(one), Some(other)) => Some(one.min(other)),
+        _ => one.or(other),
+    }
+}
+
+#[doc(hidden)]
+#[deprecated(note = "use `RunLimits`")]
+pub type Budget = RunLimits;
+
+#[doc(hidden)]
+#[deprecated(note = "use `FINAL_PHASE_LIMIT`")]
+pub const FINALE: Duration = FINAL_PHASE_LIMIT;
+
+#[doc(hidden)]
+#[deprecated(note = "the time to recover is internal to the cluster")]
+pub const RECOVERY: Duration = RECOVERY_TIME;

@@ -1,0 +1,136 @@
+//! The options of a run.
+
+use std::{ops::RangeInclusive, sync::Arc, time::Duration};
+
+use crate::harness::{
+    nemesis::Nemesis,
+    network::{Latency, topology::Topology},
+    observer::RunObserver,
+    schedule::Schedule,
+    workload::Workload,
+};
+
+/// The options of a run.
+///
+/// ```
+/// use std::time::Duration;
+/// use maelstrom_workbench::{cluster::ClusterOptions, nemesis::Nemesis};
+///
+/// let options = ClusterOptions {
+///     rate: 100.0,
+///     time_limit: Duration::from_secs(20),
+///     nemeses: vec![Nemesis::partitions()],
+///     ..ClusterOptions::new(["n0", "n1", "n2"])
+/// };
+/// assert_eq!(options.concurrency, 3);
+/// ```
+#[derive(Clone, Debug)]
+#[expect(clippy::struct_excessive_bools, reason = "each is an option of its own")]
+pub struct ClusterOptions {
+    /// The nodes' names, in order.
+    pub nodes: Vec<String>,
+    /// The number of clients.
+    pub concurrency: usize,
+    /// The number of operations per second of all clients together. If it is zero, there are only final operations.
+    pub rate: f64,
+    /// The length of the main phase.
+    pub time_limit: Duration,
+    /// The latencies of messages.
+    pub latency: Latency,
+    /// The faults.
+    pub nemeses: Vec<Nemesis>,
+    /// The topology that workloads such as broadcast propose to the nodes.
+    pub topology: Topology,
+    /// The random seed. In simulations the same seed reproduces the run.
+    pub seed: u64,
+    /// The operations and faults of the main phase, if they are not to be drawn from the seed.
+    pub schedule: Option<Arc<Schedule>>,
+    /// The time after which a simulation draws from another seed, and that seed. Messages in flight keep their latencies.
+    #[doc(hidden)]
+    pub redraw: Option<(Duration, u64)>,
+    /// Whether to record a journal of all messages.
+    pub journal: bool,
+    /// When simulated nodes record their [states](crate::Run::states), if they do, by the journal's clock.
+    pub states: Option<RangeInclusive<Duration>>,
+    /// Whether the host runs a scenario, which has one client at each node. Then the main phase lasts until it ends.
+    pub scenario: bool,
+    /// Whether faults end, and the cluster has time to recover, even if the workload has no final operations.
+    pub recovers: bool,
+    /// Whether checks are [quick](crate::checker::Options::quick).
+    #[doc(hidden)]
+    pub quick_checks: bool,
+    /// The limits at which a run ends as invalid.
+    pub limits: RunLimits,
+    /// Whether to do exactly what Maelstrom does, including its quirks.
+    pub compat: bool,
+    /// An observer of operations and messages.
+    pub observer: Option<Arc<dyn RunObserver>>,
+}
+
+/// The limits at which a run ends as invalid, since its nodes send messages without end.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct RunLimits {
+    /// The maximum number of delivered messages.
+    pub messages: u64,
+    /// The maximum size of the messages in flight and the journal together, in bytes.
+    pub bytes: u64,
+}
+
+impl RunLimits {
+    /// No limits, for runs with processes, which end by the wall clock.
+    pub const NONE: Self = Self { messages: u64::MAX, bytes: u64::MAX };
+}
+
+impl Default for RunLimits {
+    /// Ten million messages, and 1 GiB.
+    fn default() -> Self {
+        Self { messages: 10_000_000, bytes: 1 << 30 }
+    }
+}
+
+impl ClusterOptions {
+    /// Maelstrom's defaults: one client per node, no latency, five operations per second for sixty seconds, no faults,
+    /// and the grid topology; with seed 0.
+    pub fn new<S: Into<String>>(nodes: impl IntoIterator<Item = S>) -> Self {
+        let nodes: Vec<String> = nodes.into_iter().map(Into::into).collect();
+        Self {
+            concurrency: nodes.len(),
+            nodes,
+            rate: 5.0,
+            time_limit: Duration::from_secs(60),
+            latency: Latency::default(),
+            nemeses: Vec::new(),
+            topology: Topology::default(),
+            seed: 0,
+            schedule: None,
+            redraw: None,
+            journal: false,
+            states: None,
+            scenario: false,
+            recovers: false,
+            quick_checks: false,
+            limits: RunLimits::default(),
+            compat: false,
+            observer: None,
+        }
+    }
+
+    /// Whether the run records what only a report shows.
+    pub(crate) fn is_for_report(&self) -> bool {
+        self.journal || self.states.is_some() || self.observer.as_ref().is_some_and(|it| it.makes_report())
+    }
+
+    /// Returns the number of clients for a workload, which may need more than [`concurrency`](Self::concurrency).
+    #[doc(hidden)]
+    pub fn clients(&self, workload: &dyn Workload) -> usize {
+        let scheduled = self.schedule.as_ref().map(|schedule| schedule.concurrency);
+        scheduled.unwrap_or_else(|| clients(workload, self.nodes.len(), self.concurrency, self.compat))
+    }
+}
+
+/// Returns the number of clients to use when `requested` are asked for. With `compat` these are the same, as in
+/// Maelstrom; otherwise some workloads need more.
+#[doc(hidden)]
+pub fn clients(workload: &dyn Workload, nodes: usize, requested: usize, compat: bool) -> usize {
+    if compat { requested } else { workload.clients(nodes, requested) }
+}

@@ -1,0 +1,177 @@
+//! The phases of a run: handshakes, set-up, main phase, recovery, final operations.
+
+use std::time::Duration;
+
+use super::{Action, Cluster, earlier};
+use crate::{
+    Difference, Quirk,
+    base::random::Streams,
+    harness::{
+        nemesis::{Fault, FaultKind, Nemesis},
+        network::{Distribution, Latency},
+        recovery::{FinalOperation, FinalOperations, RECOVERY_TIME, has_final_operations},
+        schedule::{Scheduled, Step},
+        workload::GeneratorContext,
+    },
+};
+
+pub(super) enum Phase {
+    /// Nodes are started, and answer their `init`.
+    Handshake,
+    /// Nodes answer the workload's set-up request.
+    SetUp { missing: usize },
+    /// Clients perform operations, and the nemesis causes faults.
+    Main,
+    /// Outstanding operations are completed.
+    Draining,
+    /// Faults have ended, and the cluster recovers.
+    Recovering { until: Duration },
+    /// Clients perform final operations.
+    Final(Box<FinalOperations>),
+    /// The run has ended normally, or at a limit.
+    Done,
+    /// The run has ended early.
+    Aborted,
+}
+
+impl Cluster<'_> {
+    pub(super) fn phase_deadline(&self) -> Option<Duration> {
+        match &self.phase {
+            Phase::Handshake => self.nodes.next_start(),
+            Phase::Main => {
+                let due = self.main_phase.deadline(self.main_elapsed());
+                let limit = self.is_scenario_running().then_some(self.options.time_limit);
+                earlier(due, limit).map(|due| self.main_phase.start + due)
+            }
+            Phase::Recovering { until } => Some(self.now.max(*until)).filter(|_| !self.requests.has_init()),
+            Phase::Final(phase) => phase.deadline(),
+            _ => None,
+        }
+    }
+
+    /// Performs the next step of the phase, or begins the next phase. Returns whether there was anything to do.
+    pub(super) fn step_phase(&mut self, actions: &mut Vec<Action>) -> bool {
+        match &mut self.phase {
+            Phase::Handshake if self.nodes.up.len() < self.roster.members().count() => {
+                return self.start_due_nodes();
+            }
+            Phase::Handshake => {
+                self.run.history_start = self.now;
+                if let Some(observer) = &self.options.observer {
+                    observer.history_begins(self.now);
+                }
+                self.set_up();
+            }
+            Phase::SetUp { missing: 0 } => {
+                self.main_phase.start = self.now;
+                self.phase = Phase::Main;
+            }
+            Phase::Main => return self.step_main(actions),
+            Phase::Draining if self.main_phase.workers.are_all_free() => {
+                // Only a recovery shows whether faults kept a node from starting.
+                let is_init_overdue = self.nodes.was_init_extended && self.requests.has_init();
+                let recovers = self.options.recovers || is_init_overdue;
+
+                if !recovers && !has_final_operations(self.workload, &self.run.history) {
+                    self.phase = Phase::Done;
+                } else {
+                    for kind in self.possible_faults() {
+                        self.inject(&Fault::End(kind), actions);
+                    }
+                    self.phase = Phase::Recovering { until: self.now + RECOVERY_TIME };
+                }
+            }
+            Phase::Recovering { until } if *until <= self.now && !self.requests.has_init() => {
+                let streams = Streams::new(self.options.seed);
+                let workers = self.workers.len();
+                let operations =
+                    FinalOperations::begin(self.workload, &self.run.history, workers, streams, self.now);
+                self.phase = operations.map(Box::new).map_or(Phase::Done, Phase::Final);
+            }
+            Phase::Final(phase) => {
+                if let Some(FinalOperation { worker, op, .. }) = phase.take(self.now) {
+                    // If no node is left, their time-outs show that nothing was read.
+                    let workers = &self.main_phase.workers;
+                    if !workers.is_idle(worker) || workers.are_all_idle() {
+                        self.invoke(worker, op);
+                    }
+                } else if phase.is_over() && self.main_phase.workers.are_all_free() {
+                    self.phase = Phase::Done;
+                } else {
+                    return false;
+                }
+            }
+            _ => return false,
+        }
+        true
+    }
+
+    fn step_main(&mut self, actions: &mut Vec<Action>) -> bool {
+        let time = self.main_elapsed();
+        if let Some(fault) = self.main_phase.take_fault(time, &self.roster).or_else(|| self.take_reaction()) {
+            self.inject(&fault, actions);
+            self.run.schedule.steps.push(Step { time, action: Scheduled::Fault(fault) });
+            return true;
+        }
+        // A generator knows only the nodes that are for clients, and their workers.
+        let nodes = self.roster.len();
+        let clients_before = |worker: usize| {
+            let below = |end: usize| (0..end).filter(|node| self.roster.is_for_clients(*node)).count();
+            if self.layout.client_roles.is_empty() {
+                worker
+            } else {
+                worker / nodes * below(nodes) + below(worker % nodes)
+            }
+        };
+        let context = |worker: usize| GeneratorContext {
+            worker: clients_before(worker),
+            process: self.workers[worker].process,
+            nodes: clients_before(nodes),
+            concurrency: clients_before(self.workers.len()),
+            compat: self.options.compat,
+        };
+        if let Some((worker, op)) = self.main_phase.take_op(time, context) {
+            if !self.is_left_out(worker, &op) {
+                self.run.schedule.steps.push(Step { time, action: Scheduled::Op { worker, op: op.clone() } });
+                self.invoke(worker, op);
+            }
+            return true;
+        }
+        let is_over = self.main_phase.is_over(time) && !self.waits_for_scenario(time);
+        if is_over {
+            self.phase = Phase::Draining;
+        }
+        is_over
+    }
+
+    /// Returns the kinds of faults that can be active, also by a schedule or a scenario.
+    fn possible_faults(&self) -> Vec<FaultKind> {
+        let recurring = self.options.nemeses.iter().filter(|nemesis| nemesis.strategy().is_none());
+        let mut kinds: Vec<FaultKind> = recurring.map(Nemesis::kind).collect();
+        let others = self.fault_kinds.iter().filter(|kind| !kinds.contains(kind));
+        kinds.extend(others.copied().collect::<Vec<_>>());
+
+        kinds.retain(|kind| !matches!(kind, FaultKind::Node(_)));
+        kinds
+    }
+
+    /// Reports the differences between Maelstrom's network and this one.
+    pub(super) fn compare_network(&mut self) {
+        let Latency { mean, distribution, .. } = self.options.latency;
+        if self.options.compat {
+            return;
+        }
+        if !mean.is_zero() {
+            let ms = mean.as_millis();
+            let text = format!(
+                "deliver the messages of each receiver one after the other, so that latencies may be up to {ms} ms \
+                 shorter, and time-outs may come earlier"
+            );
+            self.maelstrom_would.insert(Difference { quirk: Quirk::OneMessageAtATime, text });
+        } else if distribution != Distribution::Constant {
+            let text = "stop at once: all latency distributions but the constant one need a mean above zero";
+            self.maelstrom_would
+                .insert(Difference { quirk: Quirk::WholeMilliseconds, text: text.to_owned() });
+        }
+    }
+}

@@ -1,0 +1,256 @@
+//! The operations and faults of the main phase, with their times: drawn from the seed, or given by a schedule.
+
+use std::{collections::VecDeque, time::Duration};
+
+use super::workers::FreeWorkers;
+use crate::{
+    base::{
+        history::Operation,
+        layout::{Layout, Roster},
+        random::{Stream, Streams},
+    },
+    harness::{
+        nemesis::{Fate, Fault, FaultGenerator},
+        schedule::{Schedule, Scheduled, Step},
+        workload::{Generator, GeneratorContext, Op, Workload},
+    },
+    timed::{
+        cluster::{ClusterOptions, earlier},
+        strategy::Reactor,
+    },
+};
+
+/// The main phase. Times count from its beginning.
+pub(crate) struct MainPhase {
+    /// The time in the run at which it began.
+    pub(crate) start: Duration,
+    /// The time since which all nodes are up; `None` while one is not.
+    all_up_since: Option<Duration>,
+    pub(crate) workers: FreeWorkers,
+    /// The strategy of a search that causes faults, if one does.
+    pub(crate) reactor: Option<Box<Reactor>>,
+    ops: Ops,
+    /// Faults are drawn, or given by a schedule.
+    generators: Vec<FaultGenerator>,
+    faults: VecDeque<(Duration, Fault)>,
+    /// When the first of either is due. It is asked for after each event of a run, and seldom changes.
+    first_fault: Option<Duration>,
+    rate: f64,
+    time_limit: Duration,
+}
+
+enum Ops {
+    /// One stream of operations for all workers.
+    Drawn(Box<DrawnOps>),
+    /// Each worker's own operations.
+    Scheduled(Vec<VecDeque<(Duration, Op)>>),
+}
+
+struct DrawnOps {
+    generator: Box<dyn Generator>,
+    due: Stream,
+    content: Stream,
+    next_due: Duration,
+    /// The latest time that could have been drawn for it.
+    latest: Duration,
+    /// Whether an operation was due while no worker was free.
+    is_late: bool,
+}
+
+impl MainPhase {
+    pub(crate) fn new(
+        options: &ClusterOptions,
+        layout: &Layout,
+        roster: &Roster,
+        workload: &dyn Workload,
+        streams: Streams,
+    ) -> Self {
+        let (ops, faults) = if let Some(schedule) = options.schedule.as_deref() {
+            scheduled(schedule, options.concurrency)
+        } else {
+            let ops = DrawnOps {
+                generator: workload.generator(),
+                due: streams.stream("operations.due"),
+                content: streams.stream("operations.content"),
+                next_due: Duration::ZERO,
+                latest: Duration::ZERO,
+                is_late: false,
+            };
+            (Ops::Drawn(Box::new(ops)), VecDeque::new())
+        };
+        let nemeses = if options.schedule.is_none() { &options.nemeses[..] } else { &[] };
+        let recurring = nemeses.iter().filter(|nemesis| nemesis.strategy().is_none());
+        let generators = recurring.map(|nemesis| FaultGenerator::new(*nemesis, streams)).collect();
+        let scenario_workers =
+            if options.scenario && !layout.has_administration { options.nodes.len() } else { 0 };
+        let mut phase = Self {
+            start: Duration::ZERO,
+            all_up_since: Some(Duration::ZERO),
+            workers: FreeWorkers::new(options.concurrency - scenario_workers, roster),
+            reactor: Reactor::of(nemeses, options.time_limit, streams).map(Box::new),
+            ops,
+            generators,
+            faults,
+            first_fault: None,
+            rate: options.rate,
+            time_limit: options.time_limit,
+        };
+
+        phase.find_first_fault();
+        phase
+    }
+
+    pub(crate) fn all_up_since(&self) -> Option<Duration> {
+        self.all_up_since
+    }
+
+    pub(crate) fn set_all_up_since(&mut self, since: Option<Duration>) {
+        self.all_up_since = since;
+        self.find_first_fault();
+    }
+
+    /// Draws everything after a time from another seed, also the times for which operations and faults wait.
+    pub(crate) fn redraw(&mut self, elapsed: Duration, seed: u64) {
+        if let Ops::Drawn(ops) = &mut self.ops {
+            ops.due.redraw(seed);
+            ops.content.redraw(seed);
+            if ops.next_due > elapsed {
+                ops.next_due = elapsed + ops.due.uniform(ops.latest.saturating_sub(elapsed));
+            }
+        }
+        self.generators.iter_mut().for_each(|generator| generator.redraw(elapsed, seed));
+        self.find_first_fault();
+        if let Some(reactor) = &mut self.reactor {
+            reactor.redraw(seed);
+        }
+    }
+
+    /// Whether copies of messages can arrive late. A strategy makes none on ordered links.
+    pub(crate) fn may_copy(&self, layout: &Layout) -> bool {
+        let mut scheduled = self.faults.iter().filter_map(|(_, fault)| fault.message_fault());
+        let by_strategy = self.reactor.as_ref().is_some_and(|reactor| reactor.may_copy());
+
+        (by_strategy && !layout.ordered_links) || scheduled.any(|fault| matches!(fault.fate, Fate::Copy(_)))
+    }
+
+    /// The time at which the next operation or fault is due.
+    pub(crate) fn deadline(&self, elapsed: Duration) -> Option<Duration> {
+        let op = match &self.ops {
+            _ if !self.has_ops(elapsed) => None,
+            Ops::Drawn(ops) if self.workers.has_available() => Some(ops.next_due),
+            // If no operation is about to complete, no node has clients.
+            Ops::Drawn(_) => self.workers.are_all_free().then_some(self.time_limit),
+            Ops::Scheduled(ops) => {
+                self.workers.free.iter().filter_map(|worker| Some(ops[*worker].front()?.0)).min()
+            }
+        };
+        // Without operations and faults, the phase still lasts until its time limit.
+        let end = self.is_idle(elapsed).then_some(self.time_limit);
+        earlier(earlier(self.next_fault(), self.next_reaction()), earlier(op, end))
+    }
+
+    /// Removes the next fault, if it is due.
+    pub(crate) fn take_fault(&mut self, elapsed: Duration, roster: &Roster) -> Option<Fault> {
+        let due = self.next_fault().filter(|due| *due <= elapsed)?;
+        self.workers.cursor += 1;
+        let generator = self.generators.iter_mut().find(|it| it.due(self.all_up_since) == Some(due));
+        let fault = match generator {
+            Some(generator) => generator.next(due, roster),
+            None => self.faults.pop_front().map(|(_, fault)| fault),
+        };
+
+        self.find_first_fault();
+        fault
+    }
+
+    /// Removes the next operation, if it is due and a worker is free.
+    pub(crate) fn take_op(
+        &mut self,
+        elapsed: Duration,
+        context: impl FnOnce(usize) -> GeneratorContext,
+    ) -> Option<(usize, Op)> {
+        if !self.has_ops(elapsed) {
+            return None;
+        }
+        match &mut self.ops {
+            Ops::Drawn(ops) if ops.next_due > elapsed => None,
+            Ops::Drawn(ops) => {
+                let Some(worker) = self.workers.next() else {
+                    ops.is_late = true;
+                    return None;
+                };
+                if std::mem::take(&mut ops.is_late) {
+                    // Missed operations are not made up for.
+                    ops.next_due = elapsed;
+                }
+                // At a very low rate, the time does not fit a duration.
+                let twice_the_mean = Duration::try_from_secs_f64(2.0 / self.rate).unwrap_or(Duration::MAX);
+                ops.latest = ops.next_due.saturating_add(twice_the_mean);
+                ops.next_due += ops.due.uniform(twice_the_mean);
+                Some((worker, ops.generator.next(&mut ops.content, &context(worker), elapsed)))
+            }
+            Ops::Scheduled(ops) => {
+                let due = |worker: &usize| Some((ops[*worker].front()?.0, *worker));
+                let (at, worker) = self.workers.free.iter().filter_map(due).min()?;
+                (at <= elapsed).then(|| ops[worker].pop_front())?.map(|(_, op)| (worker, op))
+            }
+        }
+    }
+
+    pub(crate) fn completed(&mut self, operation: &Operation) {
+        if let Ops::Drawn(ops) = &mut self.ops {
+            ops.generator.completed(operation);
+        }
+    }
+
+    pub(crate) fn end(&mut self, elapsed: Duration) {
+        self.time_limit = elapsed;
+    }
+
+    pub(crate) fn is_over(&self, elapsed: Duration) -> bool {
+        let has_faults = self.next_fault().is_some() || self.next_reaction().is_some();
+        !self.has_ops(elapsed) && !has_faults && !self.is_idle(elapsed)
+    }
+
+    /// Whether there is another operation. One that was due in time, but found no free worker before the time limit,
+    /// does not count.
+    fn has_ops(&self, elapsed: Duration) -> bool {
+        let has_next = match &self.ops {
+            Ops::Drawn(ops) => self.rate > 0.0 && ops.next_due < self.time_limit,
+            Ops::Scheduled(ops) => ops.iter().any(|ops| !ops.is_empty()),
+        };
+        has_next && elapsed < self.time_limit
+    }
+
+    /// Whether the phase lasts until its time limit because the rate is zero.
+    fn is_idle(&self, elapsed: Duration) -> bool {
+        self.rate <= 0.0 && elapsed < self.time_limit
+    }
+
+    fn next_reaction(&self) -> Option<Duration> {
+        self.reactor.as_ref()?.deadline()
+    }
+
+    fn next_fault(&self) -> Option<Duration> {
+        self.first_fault.filter(|due| *due < self.time_limit)
+    }
+
+    fn find_first_fault(&mut self) {
+        let drawn = self.generators.iter().filter_map(|it| it.due(self.all_up_since));
+        self.first_fault = drawn.chain(self.faults.front().map(|(due, _)| *due)).min();
+    }
+}
+
+/// Splits the steps of a schedule by worker, in the order of their times.
+fn scheduled(schedule: &Schedule, concurrency: usize) -> (Ops, VecDeque<(Duration, Fault)>) {
+    let mut steps: Vec<&Step> = schedule.steps.iter().collect();
+    steps.sort_by_key(|step| step.time);
+    let (mut ops, mut faults) = (vec![VecDeque::new(); concurrency], VecDeque::new());
+    for Step { time, action } in steps {
+        match action {
+            Scheduled::Op { worker, op } => ops[worker % concurrency].push_back((*time, op.clone())),
+            Scheduled::Fault(fault) => faults.push_back((*time, fault.clone())),
+        }
+    }
+    (Ops::Scheduled(ops), faults)
+}

@@ -1,0 +1,497 @@
+//! The discrete-event loop of a simulated run: the cluster, and the nodes that it steps.
+
+mod deadlines;
+mod disk;
+mod node;
+mod prefix;
+mod properties;
+mod recent;
+mod scenario;
+mod statuses;
+mod transcribing;
+
+use std::{any::Any, cell::RefCell, io, rc::Rc, time::Duration};
+
+use maelstrom::engine::{LogLine, Output, OutputLine};
+
+pub use self::scenario::ScenarioError;
+use self::{deadlines::Deadlines, node::HostedNode, recent::Recent, statuses::Statuses};
+pub(crate) use self::{
+    disk::AT_CAPACITY,
+    prefix::Prefix,
+    properties::PropertyChecks,
+    scenario::{Scenario, ScenarioControls, ScenarioRun},
+    transcribing::HandlerNames,
+};
+use crate::{
+    base::{
+        journal::{Cause, Trigger, summary},
+        layout::Layout,
+        random::Streams,
+    },
+    harness::{
+        checker::Options,
+        node::{NodeInput, NodePast, NodeStart, SIMULATED_EPOCH, SimulatedNode, node_seed},
+        properties::PropertyViolation,
+        record::{NodeState, Run},
+        recorder::NumberedLine,
+        workload::Workload,
+    },
+    timed::{
+        cluster::{Action, Cluster, ClusterOptions, Delivery, excerpt},
+        transcript::Transcriber,
+    },
+};
+
+/// The maximum number of log lines that a run keeps. Older ones are dropped.
+const MAX_LOG_LINES: usize = 10_000;
+/// The maximum number of states that a run keeps. Older ones are dropped.
+const MAX_STATES: usize = 5_000;
+/// The number of failures of nodes, such as panics, at which a run ends.
+const MAX_FAILURES: usize = 10_000;
+/// The maximum length of a failure's text, in characters.
+const MAX_FAILURE_CHARS: usize = 4_000;
+/// The maximum number of steps at the same virtual time. Only a livelock has more.
+const MAX_STEPS_AT_ONCE: u32 = 100_000;
+
+pub(crate) type Starter<'h> = Box<dyn FnMut(NodeStart) -> io::Result<Box<dyn SimulatedNode>> + 'h>;
+
+/// Called after each step with the states of all nodes that are up, the time, and a description of the step. A
+/// violation ends the run.
+pub(crate) type Observer<'h> =
+    Box<dyn FnMut(&[&dyn Any], Duration, &dyn Fn() -> String) -> Result<(), PropertyViolation> + 'h>;
+
+/// A simulated run: the cluster, and its nodes. It has no type parameter, so that it is compiled once and not for each node.
+pub(crate) struct Host<'h> {
+    pub(crate) cluster: Cluster<'h>,
+    names: Vec<String>,
+    start: Starter<'h>,
+    pub(crate) scenario: Option<ScenarioRun>,
+    pub(crate) observer: Option<Observer<'h>>,
+    /// The name of the last handler, for the observer.
+    pub(crate) last_handler: Rc<RefCell<String>>,
+    pub(crate) handlers: Rc<HandlerNames>,
+    transcriber: Transcriber,
+    /// The number of the history's entries that it has seen.
+    transcribed_entries: usize,
+    nodes: Vec<HostedNode>,
+    deadlines: Deadlines,
+    output: Output,
+    logs: Recent<LogLine>,
+    failures: usize,
+    redraw: Option<(Duration, u64)>,
+    /// The other seed, once the run draws from it.
+    other_seed: Option<u64>,
+    /// The time after which it is left.
+    until: Duration,
+    states: Recent<NodeState>,
+    /// Only in a run for a report.
+    statuses: Option<Statuses>,
+    now: Duration,
+}
+
+impl<'h> Host<'h> {
+    /// Creates a run of nodes that `start` starts.
+    pub(crate) fn new(
+        options: ClusterOptions,
+        layout: Layout,
+        workload: &'h dyn Workload,
+        start: Starter<'h>,
+    ) -> io::Result<Self> {
+        let (names, streams) = (options.nodes.clone(), Streams::new(options.seed));
+        let mut host = Self {
+            nodes: names.iter().map(|name| HostedNode::new(name, streams)).collect(),
+            redraw: options.redraw,
+            other_seed: None,
+            until: Duration::MAX,
+            states: Recent::new(MAX_STATES, |state| &mut state.text),
+            statuses: options.is_for_report().then(|| Statuses::new(&names)),
+            cluster: Cluster::with_layout(options, layout, workload),
+            deadlines: Deadlines::new(names.len()),
+            names,
+            start,
+            scenario: None,
+            observer: None,
+            last_handler: Rc::default(),
+            handlers: Rc::default(),
+            transcriber: Transcriber::default(),
+            transcribed_entries: 0,
+            output: Output::default(),
+            logs: Recent::new(MAX_LOG_LINES, |line| &mut line.text),
+            failures: 0,
+            now: Duration::ZERO,
+        };
+        for node in (0..host.nodes.len()).filter(|node| host.cluster.is_founder(*node)) {
+            host.nodes[node].node = Some((host.start)(host.nodes[node].start(node))?);
+        }
+        Ok(host)
+    }
+
+    /// Runs to the end, and checks the run, unless the transcriber stops it before.
+    pub(crate) fn run(self, options: &Options, transcriber: &mut Transcriber) -> Run {
+        let Self { mut cluster, now, logs, states, statuses, .. } = self.run_to_end(transcriber);
+        if transcriber.is_stopped() {
+            return cluster.run;
+        }
+
+        cluster.run.duration = now;
+        (cluster.run.logs, cluster.run.states) = (logs.into_vec(), states.into_vec());
+        if let Some(statuses) = statuses {
+            statuses.add_to(&mut cluster.run.logs);
+        }
+        Run::judge(cluster, options)
+    }
+
+    /// Runs up to a time, from which a trace or the step debugger continues.
+    pub(crate) fn run_until(mut self, time: Duration, transcriber: &mut Transcriber) -> Prefix {
+        for (node, hosted) in self.nodes.iter_mut().enumerate() {
+            hosted.past = Some(NodePast::new(hosted.start(node)));
+        }
+        self.until = time;
+        let Self { mut cluster, mut nodes, statuses, .. } = self.run_to_end(transcriber);
+
+        // A node that has lost its disk while it was down has nothing left of its past.
+        for (node, hosted) in nodes.iter_mut().enumerate().filter(|(node, _)| cluster.take_disk_loss(*node)) {
+            hosted.disk.erase();
+            hosted.past = Some(NodePast::new(hosted.start(node)));
+        }
+
+        let Run { history_start, history, schedule, journal, .. } = cluster.run;
+        let mut prefix = Prefix {
+            run: Run { journal, duration: time, ..Run::unjudged(history, schedule, history_start) },
+            nodes: Vec::new(),
+            roster: cluster.roster,
+            in_flight: cluster.network.lines_in_flight().filter_map(NumberedLine::parse).collect(),
+            unsent: Vec::new(),
+            clients: cluster.network.clients(),
+        };
+
+        if let Some(statuses) = statuses {
+            statuses.add_to(&mut prefix.run.logs);
+        }
+
+        for hosted in nodes {
+            // A node that is paused, or that waits for its disk, goes on.
+            let undelivered = hosted.undelivered.iter().map(|delivery| &*delivery.line);
+            prefix.in_flight.extend(undelivered.filter_map(NumberedLine::parse));
+            prefix.unsent.extend(hosted.unsent.into_iter().map(|(_, line, _)| line));
+
+            let now = time.saturating_sub(hosted.started_at);
+            let is_down = hosted.node.is_none();
+            prefix.nodes.extend(hosted.past.map(|past| NodePast { now, is_down, ..past }));
+        }
+        prefix
+    }
+
+    fn run_to_end(mut self, transcriber: &mut Transcriber) -> Self {
+        self.handlers.reset(transcriber.is_comparing());
+        self.transcriber = std::mem::take(transcriber);
+
+        self.cluster.start();
+        let mut actions = Vec::new();
+        let mut steps_at_once = 0;
+        while let Some(deadline) = self.cluster.deadline() {
+            let timer = self.deadlines.first();
+            let next = timer.map_or(deadline, |(at, _)| at.min(deadline));
+            // One that has outlasted the time limit is not continued.
+            let scenario = self.scenario.as_ref().filter(|_| self.cluster.is_scenario_running());
+            let next = scenario.and_then(ScenarioRun::deadline).map_or(next, |at| at.min(next));
+            if next > self.until || self.transcriber.is_stopped() {
+                break;
+            }
+            if let Some((after, seed)) = self.redraw.take_if(|(after, _)| *after < next) {
+                self.transcriber.stop_comparing();
+                self.cluster.redraw(after, seed);
+                self.nodes.iter_mut().for_each(|node| node.disk.random.redraw(seed));
+                self.other_seed = Some(seed);
+                (0..self.nodes.len()).for_each(|node| self.reseed(node));
+                continue;
+            }
+            steps_at_once = if next > self.now { 0 } else { steps_at_once + 1 };
+            self.now = next.max(self.now);
+            if steps_at_once > MAX_STEPS_AT_ONCE {
+                let node = timer.map_or("the cluster", |(_, node)| &self.names[node]);
+                self.cluster.give_up(format!(
+                    "livelock: {node} keeps scheduling work at the same virtual time (a timer with zero delay, or a \
+                     task that never yields?)"
+                ));
+            }
+            self.run_timers();
+            self.cluster.advance(self.now, &mut actions);
+            self.transcribe_history();
+            for action in actions.drain(..) {
+                self.act(action);
+            }
+            self.run_scenario();
+        }
+
+        *transcriber = std::mem::take(&mut self.transcriber);
+        self
+    }
+
+    /// Continues the scenario, if it has replies or is due.
+    fn run_scenario(&mut self) {
+        let Some(scenario) = self.scenario.as_mut().filter(|_| self.cluster.is_scenario_running()) else {
+            return;
+        };
+        let replies = self.cluster.take_scenario_replies();
+        if replies.is_empty() && !scenario.is_due(self.now) {
+            return;
+        }
+        let result = scenario.step(self.now, &replies);
+        let faults = scenario.take_output(&mut self.output);
+        let deadline = scenario.deadline();
+        self.transcribe_scenario(deadline, result.as_ref());
+        for (dest, line) in self.output.messages() {
+            self.cluster.send_of_scenario(dest, line);
+        }
+        let mut actions = Vec::new();
+        // They are not in the schedule, as a replay runs the scenario, too.
+        for fault in &faults {
+            if let Some((change, node)) = fault.node_change()
+                && let Some(obstacle) = self.cluster.obstacle(change, node)
+            {
+                return self
+                    .cluster
+                    .give_up(format!("the scenario's `{}` is impossible: {obstacle}", change.name()));
+            }
+            self.cluster.inject(fault, &mut actions);
+        }
+        self.transcribe_history();
+        for action in actions {
+            self.act(action);
+        }
+        match result {
+            None => return,
+            Some(Ok(())) => self.cluster.end_scenario(),
+            Some(Err(problem)) => self.cluster.give_up(problem),
+        }
+        self.scenario = None;
+    }
+
+    fn act(&mut self, action: Action) {
+        match action {
+            Action::Deliver(delivery) => {
+                let node = delivery.node;
+                self.deliver(delivery);
+                self.reschedule(node);
+            }
+            Action::Kill(node) => self.kill(node),
+            Action::Start(node) => self.restart(node),
+            Action::Pause(node) => {
+                self.nodes[node].is_paused = true;
+                self.reschedule(node);
+            }
+            Action::Resume(node) => {
+                self.nodes[node].is_paused = false;
+                self.wake(node);
+            }
+            Action::Clock { node, ahead_ms } => {
+                self.nodes[node].ahead_ms = ahead_ms;
+                let epoch = self.nodes[node].epoch();
+                self.step(node, Cause::Timer, NodeInput::Epoch(epoch));
+                self.reschedule(node);
+            }
+        }
+    }
+
+    fn kill(&mut self, node: usize) {
+        let hosted = &mut self.nodes[node];
+        (hosted.node, hosted.is_paused, hosted.sync_end) = (None, false, None);
+        hosted.timer = None;
+        hosted.unsent.clear();
+        hosted.undelivered.clear();
+        hosted.disk.crash();
+        if let Some(statuses) = &mut self.statuses {
+            statuses.forget(node);
+        }
+        self.reschedule(node);
+    }
+
+    fn restart(&mut self, node: usize) {
+        let hosted = &mut self.nodes[node];
+        if self.cluster.take_disk_loss(node) {
+            hosted.disk.erase();
+        }
+
+        hosted.version = self.cluster.version_of(node);
+        hosted.restarts += 1;
+        hosted.received.clear();
+        hosted.started_at = self.now;
+        let start = hosted.start(node);
+        if let Some(past) = &mut hosted.past {
+            *past = NodePast::new(start.clone());
+        }
+        match (self.start)(start) {
+            Ok(started) => hosted.node = Some(started),
+            Err(error) => self.give_up(node, &error),
+        }
+        self.reseed(node);
+    }
+
+    /// Lets a node draw from the other seed, if the run does.
+    fn reseed(&mut self, node: usize) {
+        let Some(seed) = self.other_seed else { return };
+        // The other seed may equal that of the run.
+        let seed = !node_seed(seed, &self.names[node], self.nodes[node].restarts);
+        self.step(node, Cause::Timer, NodeInput::Seed(seed));
+    }
+
+    fn deliver(&mut self, delivery: Delivery) {
+        let hosted = &mut self.nodes[delivery.node];
+        if hosted.is_waiting() {
+            hosted.undelivered.push_back(delivery);
+            return;
+        }
+        let Delivery { node, id, line } = delivery;
+        hosted.received.push(id);
+        self.step(node, Cause::Message(id), NodeInput::Message(line));
+    }
+
+    /// Runs the timers that are due. If a node sets another one for the same time, it runs after the messages of that
+    /// time.
+    fn run_timers(&mut self) {
+        while let Some((at, node)) = self.deadlines.first().filter(|(at, _)| *at <= self.now) {
+            self.wake(node);
+            if self.nodes[node].deadline == Some(at) {
+                break;
+            }
+        }
+    }
+
+    /// Completes the sync of a node's disk if it is due, and continues with undelivered messages and timers.
+    fn wake(&mut self, node: usize) {
+        let hosted = &mut self.nodes[node];
+        if hosted.sync_end.is_some_and(|until| until <= self.now) {
+            hosted.sync_end = None;
+            hosted.disk.sync();
+            for (dest, line, trigger) in hosted.unsent.drain(..) {
+                self.cluster.sent(self.now, node, &dest, &line, Some(trigger));
+            }
+        }
+        // All of these messages share the next sync.
+        if !self.nodes[node].is_waiting() {
+            for delivery in std::mem::take(&mut self.nodes[node].undelivered) {
+                self.deliver(delivery);
+            }
+            self.step(node, Cause::Timer, NodeInput::Time);
+        }
+        self.reschedule(node);
+    }
+
+    /// Performs a step of a node, and handles its output.
+    fn step(&mut self, node: usize, cause: Cause, input: NodeInput) {
+        let hosted = &mut self.nodes[node];
+        let Some(stepped) = &mut hosted.node else { return };
+        self.cluster.run.steps += 1;
+        let recording = &self.cluster.options.states;
+        let is_recorded = recording.as_ref().is_some_and(|recording| recording.contains(&self.now));
+        let now = self.now.saturating_sub(hosted.started_at);
+        let done = stepped.give(now, &input);
+        // A program can fail to show its state, which the first run did not ask for.
+        let mut debug_state = || stepped.debug_state().inspect_err(|_| self.transcriber.stop_comparing());
+        let state = done.and_then(|()| if is_recorded { debug_state() } else { Ok(None) });
+        let state = match state {
+            Ok(state) => state,
+            Err(error) => return self.give_up(node, &error),
+        };
+        if let Some(text) = state {
+            self.states.push(NodeState { time: self.now, node, cause, text });
+        }
+        if let Some(statuses) = &mut self.statuses {
+            statuses.after_step(self.now, node, &**stepped);
+        }
+        stepped.take_output(&mut self.output);
+        hosted.timer = stepped.deadline();
+        self.transcribe_node(node, &input);
+
+        let hosted = &mut self.nodes[node];
+        if !self.output.writes.is_empty()
+            && let Err(error) = hosted.disk.write(std::mem::take(&mut self.output.writes))
+        {
+            return self.give_up(node, &error);
+        }
+        for ((dest, line), OutputLine { handled, .. }) in self.output.messages().zip(&self.output.lines) {
+            // This may be the message of a timer that was kept back until the end of the set-up, which was this step.
+            let cause = if handled.is_none() { Cause::Timer } else { cause };
+            let handled =
+                handled.and_then(|number| hosted.received.get(usize::try_from(number).ok()?).copied());
+            let trigger = Trigger { cause, handled: handled.filter(|id| cause != Cause::Message(*id)) };
+            if hosted.disk.is_synced() {
+                self.cluster.sent(self.now, node, dest, line, Some(trigger));
+            } else {
+                hosted.unsent.push((dest.into(), line.to_owned(), trigger));
+            }
+        }
+        if !self.output.logs.is_empty() {
+            self.keep_logs(node);
+        }
+        if !self.output.failures.is_empty() {
+            self.report_failures(node);
+        }
+        if let Some(observer) = &mut self.observer
+            && self.cluster.has_begun()
+            && !self.cluster.is_done()
+        {
+            let states: Vec<&dyn Any> =
+                self.nodes.iter().filter_map(|hosted| hosted.node.as_ref()?.state()).collect();
+            let step = || describe_step(&self.names[node], &input, &self.last_handler.borrow());
+            if let Err(violation) = observer(&states, self.now, &step) {
+                self.cluster.give_up(violation.to_string());
+            }
+        }
+        if let Some(past) = &mut self.nodes[node].past {
+            past.inputs.push((now, input));
+        }
+    }
+
+    fn keep_logs(&mut self, node: usize) {
+        // A node that was restarted with a wrong clock knows no other time.
+        let time = SIMULATED_EPOCH + self.now;
+
+        for line in self.output.logs.drain(..) {
+            self.cluster.watch_log(node, &line.text);
+            self.logs.push(LogLine { time, ..line });
+        }
+    }
+
+    /// Makes problems of the failures in a node's output.
+    #[cold]
+    fn report_failures(&mut self, node: usize) {
+        for failure in self.output.failures.drain(..).take(MAX_FAILURES - self.failures) {
+            let text = format!("{} {failure}", self.names[node]);
+            self.cluster.problem(excerpt(&text, MAX_FAILURE_CHARS).into_owned());
+
+            self.failures += 1;
+            if self.failures == MAX_FAILURES {
+                self.cluster.give_up(format!("the nodes have failed {MAX_FAILURES} times, so the run ends"));
+            }
+        }
+    }
+
+    /// Begins to sync the disk if there are new writes, and updates the deadline of the node.
+    fn reschedule(&mut self, node: usize) {
+        let hosted = &mut self.nodes[node];
+        if !hosted.disk.is_synced() && hosted.sync_end.is_none() {
+            hosted.sync_end = Some(self.now + hosted.disk.sync_time());
+        }
+        let deadline = hosted.next_deadline();
+        if deadline != hosted.deadline {
+            self.deadlines.set(node, deadline);
+            hosted.deadline = deadline;
+        }
+    }
+
+    /// Ends the run, since a node can't be driven any more.
+    #[cold]
+    fn give_up(&mut self, node: usize, error: &io::Error) {
+        self.cluster.give_up(format!("{} has failed: {error}", self.names[node]));
+    }
+}
+
+/// Describes a step: "n1 handled `vote` from n2", "n1 handled the event `Tick`".
+fn describe_step(node: &str, input: &NodeInput, handler: &str) -> String {
+    let NodeInput::Message(message) = input else { return format!("{node} handled {handler}") };
+    let [kind, src, _] = summary(message);
+    format!("{node} handled `{kind}` from {src}")
+}

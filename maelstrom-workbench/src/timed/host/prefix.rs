@@ -1,0 +1,20 @@
+//! The beginning of a timed run, which the model checker can continue.
+
+use crate::{
+    base::layout::Roster,
+    harness::{node::NodePast, record::Run, recorder::NumberedLine},
+};
+
+/// A timed run up to some step.
+#[derive(Debug)]
+pub(crate) struct Prefix {
+    /// Its history, schedule and journal.
+    pub(crate) run: Run,
+    pub(crate) nodes: Vec<NodePast>,
+    pub(crate) roster: Roster,
+    pub(crate) in_flight: Vec<NumberedLine>,
+    /// Messages that wait for a node's disk, and are not in the journal yet.
+    pub(crate) unsent: Vec<String>,
+    /// The number of client names that it has used.
+    pub(crate) clients: usize,
+}

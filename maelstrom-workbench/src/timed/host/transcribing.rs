@@ -1,0 +1,111 @@
+//! The steps of a run that go into its [transcript](crate::repeat).
+
+use std::{
+    cell::{Cell, RefCell},
+    fmt,
+    time::Duration,
+};
+
+use super::Host;
+use crate::{
+    base::{
+        history::{Kind, Process},
+        journal::summary,
+    },
+    harness::{checker::format, node::NodeInput},
+    timed::transcript::{Actor, Beginning, EngineStep},
+};
+
+/// The handlers that have run in the current step of a rerun. A program in lock step does not tell them.
+#[derive(Default)]
+pub(crate) struct HandlerNames {
+    is_wanted: Cell<bool>,
+    names: RefCell<Vec<String>>,
+}
+
+impl HandlerNames {
+    #[inline]
+    pub(crate) fn add(&self, handler: &dyn fmt::Display) {
+        if self.is_wanted.get() {
+            self.add_name(handler.to_string());
+        }
+    }
+
+    pub(super) fn reset(&self, is_wanted: bool) {
+        self.is_wanted.set(is_wanted);
+        self.names.borrow_mut().clear();
+    }
+
+    fn add_name(&self, name: String) {
+        let mut names = self.names.borrow_mut();
+        if !names.contains(&name) {
+            names.push(name);
+        }
+    }
+}
+
+impl Host<'_> {
+    /// Transcribes the step whose output has just been taken.
+    #[inline]
+    pub(super) fn transcribe_node(&mut self, node: usize, input: &NodeInput) {
+        self.transcriber.record(&EngineStep {
+            actor: Actor::Node,
+            time: self.now,
+            event: || describe(&self.names[node], input, &self.handlers.names.borrow()),
+            output: &self.output,
+            deadline: self.nodes[node].timer,
+            started_at: self.nodes[node].started_at,
+            outcome: None,
+        });
+
+        if self.handlers.is_wanted.get() {
+            self.handlers.reset(self.transcriber.is_comparing());
+        }
+    }
+
+    /// Transcribes the step of the scenario whose output has just been taken.
+    pub(super) fn transcribe_scenario(
+        &mut self,
+        deadline: Option<Duration>,
+        outcome: Option<&Result<(), String>>,
+    ) {
+        self.transcriber.record(&EngineStep {
+            actor: Actor::Scenario,
+            time: self.now,
+            event: || "the scenario continued".to_owned(),
+            output: &self.output,
+            deadline,
+            started_at: Duration::ZERO,
+            outcome,
+        });
+    }
+
+    /// Transcribes the operations and faults that have begun since the last call.
+    #[inline]
+    pub(super) fn transcribe_history(&mut self) {
+        let entries = self.cluster.run.history.outline().operations();
+
+        for operation in &entries[self.transcribed_entries..] {
+            if operation.kind == Kind::Invoke || operation.process == Process::Nemesis {
+                self.transcriber.record(&Beginning { time: self.now, operation });
+            }
+        }
+        self.transcribed_entries = entries.len();
+    }
+}
+
+/// Describes a step: "n1 handled the event `Tick`", "n1 handled `read_ok` from lin-kv, in `add`".
+fn describe(node: &str, input: &NodeInput, handlers: &[String]) -> String {
+    let NodeInput::Message(message) = input else {
+        let handlers = if handlers.is_empty() { "a timer".to_owned() } else { format::list(handlers, "and") };
+        return format!("{node} handled {handlers}");
+    };
+
+    let [kind, src, _] = summary(message);
+    let is_other = |name: &&String| !kind.starts_with(name.trim_matches('`')) || kind.ends_with("_ok");
+    let others: Vec<String> = handlers.iter().filter(is_other).cloned().collect();
+
+    let place =
+        if others.is_empty() { String::new() } else { format!(", in {}", format::list(&others, "and")) };
+    format!("{node} handled `{kind}` from {src}{place}")
+}

@@ -1,0 +1,15 @@
+//! The timed scheduler: one run that a seed draws, and its event loop in virtual time.
+//!
+//! | module | job |
+//! | --- | --- |
+//! | [`cluster`] | a run without its nodes: phases, clients, and faults on top of the network |
+//! | [`host`] | the event loop of a simulation, which steps nodes and their disks |
+//! | [`transcript`] | a digest of each step, by which reruns are compared |
+//! | [`strategy`] | ways to choose the load and the faults of a run, a file for each |
+//! | [`search`] | randomized search: the order of its runs, and what they have covered |
+
+pub mod cluster;
+pub(crate) mod host;
+pub mod search;
+pub(crate) mod strategy;
+pub(crate) mod transcript;

@@ -1,0 +1,100 @@
+//! What the runs of a search have covered.
+
+use std::{collections::BTreeSet, fmt};
+
+use super::round::Rounds;
+use crate::{
+    harness::{checker::format, handler_coverage::HandlerCoverage, record::Run},
+    timed::transcript::Transcript,
+};
+
+/// What the runs of a [search](crate::Simulation::find) have covered, and what they have not. It prints as a line for each.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Coverage {
+    strategies: Vec<StrategyRuns>,
+    /// The properties that have to hold sometimes, and those that did.
+    sometimes: Vec<String>,
+    reached: BTreeSet<String>,
+    handlers: HandlerCoverage,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+struct StrategyRuns {
+    name: &'static str,
+    runs: u64,
+    /// What the test lacks for it.
+    lack: Option<&'static str>,
+}
+
+impl Coverage {
+    pub(super) fn new(rounds: &Rounds<'_>) -> Self {
+        let strategies = rounds.strategies().map(|(name, lack)| StrategyRuns { name, runs: 0, lack });
+        Self { strategies: strategies.collect(), ..Self::default() }
+    }
+
+    pub(super) fn add(&mut self, strategy: &str, run: &Run, transcript: &Transcript) {
+        if let Some(counted) = self.strategies.iter_mut().find(|counted| counted.name == strategy) {
+            counted.runs += 1;
+        }
+        self.reached.extend(run.reached.iter().cloned());
+        self.handlers.add(&transcript.handlers);
+    }
+
+    /// Sets the properties that have to hold sometimes.
+    pub(crate) fn expect(&mut self, sometimes: Vec<String>) {
+        self.sometimes = sometimes;
+    }
+
+    pub(super) fn reached(&self) -> Vec<String> {
+        self.reached.iter().cloned().collect()
+    }
+
+    /// Returns the name of each strategy that suits the test, with the number of its runs.
+    pub fn runs_by_strategy(&self) -> impl Iterator<Item = (&'static str, u64)> {
+        let used = self.strategies.iter().filter(|strategy| strategy.lack.is_none());
+        used.map(|strategy| (strategy.name, strategy.runs))
+    }
+
+    /// Returns the properties that have to hold [sometimes](crate::Simulation::sometimes), but held in no run.
+    pub fn unmet_properties(&self) -> impl Iterator<Item = &str> {
+        self.sometimes.iter().filter(|name| !self.reached.contains(*name)).map(String::as_str)
+    }
+
+    /// Returns the handlers that no message, event or timer has reached at any node: `Type::method`, or
+    /// `Type::part.method` in a part. The method is `*` if they are not known, as for a [`Node`](maelstrom::Node) that is
+    /// written by hand, and for a version that never started. So the list is empty only if all have run.
+    pub fn unrun_handlers(&self) -> Vec<String> {
+        self.handlers.unrun()
+    }
+
+    /// `20 plain, 10 swarm`.
+    pub(super) fn runs(&self) -> String {
+        let counts: Vec<String> =
+            self.runs_by_strategy().map(|(name, runs)| format!("{runs} {name}")).collect();
+        counts.join(", ")
+    }
+}
+
+impl fmt::Display for Coverage {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "runs by strategy: {}", self.runs())?;
+
+        // Strategies with the same lack share a line.
+        for same in self.strategies.chunk_by(|one, other| one.lack == other.lack) {
+            if let Some(lack) = same[0].lack {
+                let names: Vec<&str> = same.iter().map(|strategy| strategy.name).collect();
+                write!(f, "\nnot used: {}, for lack of {lack}", format::list(&names, "and"))?;
+            }
+        }
+
+        for line in self.handlers.lines() {
+            write!(f, "\n{line}")?;
+        }
+
+        let unmet: Vec<String> = self.unmet_properties().map(|name| format!("\"{name}\"")).collect();
+        if !unmet.is_empty() {
+            write!(f, "\nproperties that never held: {}", unmet.join(", "))?;
+        }
+        Ok(())
+    }
+}

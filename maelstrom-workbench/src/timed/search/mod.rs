@@ -1,0 +1,247 @@
+//! Randomized search: many runs, whose load and faults several strategies choose, all derived from one seed.
+
+mod coverage;
+mod judging;
+mod progress;
+mod round;
+#[cfg(test)]
+mod tests;
+
+use std::{
+    collections::BTreeSet,
+    io,
+    ops::ControlFlow,
+    sync::{Mutex, PoisonError},
+    time::{Duration, Instant},
+};
+
+pub use self::{coverage::Coverage, round::RUNS_PER_ROUND};
+pub(crate) use self::{judging::has_success, round::Rounds};
+use self::{judging::is_wrong, progress::Progress};
+use crate::{
+    base::{
+        layout::Layout,
+        parallel::{cores, for_each},
+    },
+    harness::{
+        checker::{Verdict, format::count},
+        nemesis::Nemesis,
+        panics::without_messages,
+        record::Run,
+    },
+    timed::{
+        cluster::ClusterOptions,
+        strategy::{Named, PLAIN, SWARM},
+        transcript::Transcript,
+    },
+};
+
+/// The number of runs after which a search ends if no operation has succeeded in any.
+const MAX_RUNS_WITHOUT_SUCCESS: u64 = 30;
+
+/// A search for the first run that fails.
+#[derive(Clone, Debug, Default)]
+pub struct Search {
+    /// The maximum number of runs.
+    pub runs: u64,
+    /// The time after which no further run begins, by the wall clock.
+    pub time_limit: Option<Duration>,
+    /// The faults that the nodes tolerate, besides those of the options.
+    pub survives: Vec<Nemesis>,
+}
+
+/// The result of a [`Search`].
+#[derive(Debug)]
+pub struct Found {
+    /// The first run that fails, or else a valid one, or else an undecided one. What it has [reached](Run::reached), others may have.
+    pub run: Run,
+    /// The options of this run.
+    pub options: ClusterOptions,
+    /// Whether they were varied, and are not as given.
+    pub is_varied: bool,
+    /// The number of runs up to it, or of all.
+    pub runs: u64,
+}
+
+/// All that a [`Search`] has to tell.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct SearchOutcome {
+    /// The run that it has found.
+    pub found: Found,
+    /// The steps of that run.
+    pub transcript: Transcript,
+    /// The number of runs with which a search that begins with the seed of that run repeats it.
+    pub runs_to_repeat: u64,
+    /// What its runs have covered. After a failure, that may include a few later runs.
+    pub coverage: Coverage,
+    pub(crate) strategy: &'static Named,
+}
+
+/// A run with its transcript, if it could be made.
+type Attempt = io::Result<(Run, Transcript)>;
+
+/// What the runs of a search have shown so far.
+struct Findings {
+    runs: u64,
+    coverage: Coverage,
+    progress: Progress,
+    /// The numbers of the runs that were skipped, as they are neither valid nor wrong. Strategies that react starve some
+    /// runs on purpose, so theirs do not count.
+    undecided: BTreeSet<u64>,
+    has_success: bool,
+    /// The run to return, with its number.
+    best: Option<(Rank, u64, Attempt)>,
+}
+
+/// A search returns the first run of the first rank that it has.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Rank {
+    Failure,
+    ValidAsGiven,
+    ValidVaried,
+    Undecided,
+}
+
+impl Findings {
+    fn add(&mut self, number: u64, strategy: &Named, run: Attempt) {
+        self.runs += 1;
+        let is_as_given = strategy == PLAIN;
+
+        let rank = match &run {
+            Ok((run, transcript)) if !is_wrong(run, is_as_given) => {
+                self.coverage.add(strategy.name, run, transcript);
+                self.has_success |= has_success(run);
+
+                match run.verdict() {
+                    Verdict::Valid if is_as_given => Rank::ValidAsGiven,
+                    Verdict::Valid => Rank::ValidVaried,
+                    _ => Rank::Undecided,
+                }
+            }
+            _ => Rank::Failure,
+        };
+
+        if rank == Rank::Undecided && [PLAIN, SWARM].contains(&strategy) {
+            self.undecided.insert(number);
+        }
+        if self.best.as_ref().is_none_or(|best| (rank, number) < (best.0, best.1)) {
+            self.best = Some((rank, number, run));
+        }
+        if self.first_failure().is_none() {
+            self.progress.show(&self.coverage);
+        }
+    }
+
+    fn first_failure(&self) -> Option<u64> {
+        self.best.as_ref().filter(|(rank, ..)| *rank == Rank::Failure).map(|(_, number, _)| *number)
+    }
+
+    fn conclude(self, rounds: &Rounds<'_>) -> io::Result<SearchOutcome> {
+        let Self { mut runs, coverage, undecided, best, .. } = self;
+        let (rank, number, run) = best.expect("the first run was added");
+        let (mut run, transcript) = run?;
+
+        if rank != Rank::Failure
+            && let Some(&first) = undecided.first()
+        {
+            let skipped = count(undecided.len(), "undecided run");
+            let seed = rounds.seed_of(first);
+            let varied = if rounds.strategy_of(first) == PLAIN { "" } else { " and varied options" };
+            run.warnings.push(format!("the search skipped {skipped}, the first with seed {seed}{varied}"));
+        }
+        if rank != Rank::Failure {
+            run.reached = coverage.reached();
+        }
+        if matches!(rank, Rank::Failure | Rank::Undecided) {
+            runs = number + 1;
+        }
+
+        let strategy = rounds.strategy_of(number);
+        let found = Found { run, options: rounds.options_of(number), is_varied: strategy != PLAIN, runs };
+        Ok(SearchOutcome {
+            found,
+            transcript,
+            runs_to_repeat: rounds.runs_until(strategy),
+            coverage,
+            strategy,
+        })
+    }
+}
+
+impl Search {
+    /// Makes runs on all cores, up to the first that fails. All options but the seed, the faults, the load and the latency are as given. How many
+    /// cores there are makes no difference to the result, and neither does the time limit, unless it ends the search.
+    ///
+    /// # Errors
+    /// If `run` returns one.
+    ///
+    /// # Panics
+    /// If `run` does.
+    pub fn run(
+        &self,
+        options: &ClusterOptions,
+        run: &(dyn Fn(ClusterOptions) -> io::Result<Run> + Sync),
+    ) -> io::Result<Found> {
+        let transcribed = |options| Ok((run(options)?, Transcript::default()));
+        Ok(self.run_transcribed(options, &Layout::default(), &transcribed)?.found)
+    }
+
+    /// Like [`run`](Self::run), for any cluster, and with all that the search has to tell.
+    ///
+    /// # Errors
+    /// If `run` returns one.
+    ///
+    /// # Panics
+    /// If `run` does.
+    #[doc(hidden)]
+    pub fn run_transcribed(
+        &self,
+        options: &ClusterOptions,
+        layout: &Layout,
+        run: &(dyn Fn(ClusterOptions) -> io::Result<(Run, Transcript)> + Sync),
+    ) -> io::Result<SearchOutcome> {
+        let start = Instant::now();
+        let rounds = Rounds::new(options, layout, &self.survives);
+        let findings = Mutex::new(Findings {
+            runs: 0,
+            coverage: Coverage::new(&rounds),
+            progress: Progress::new(start),
+            undecided: BTreeSet::new(),
+            has_success: false,
+            best: None,
+        });
+        let lock = || findings.lock().unwrap_or_else(PoisonError::into_inner);
+
+        let make = |number| {
+            let run = without_messages(|| run(rounds.options_of(number)));
+            lock().add(number, rounds.strategy_of(number), run);
+        };
+        let work = |number| {
+            let is_late = self.time_limit.is_some_and(|limit| start.elapsed() >= limit);
+            if is_late || lock().first_failure().is_some_and(|failure| failure < number) {
+                return ControlFlow::Break(());
+            }
+            make(number);
+            ControlFlow::Continue(())
+        };
+
+        // Many bugs show at once. Then runs on other cores would be wasted.
+        make(0);
+
+        // The runs have batches of growing size. Otherwise, while one thread waits for a core, others get far beyond its failing run.
+        let mut next = 1;
+        while lock().first_failure().is_none() && next < self.runs {
+            let mut end = (next + (next / 2).max(cores() as u64)).min(self.runs);
+            if !lock().has_success {
+                end = end.min(MAX_RUNS_WITHOUT_SUCCESS);
+            }
+            if next == end || for_each(next..end, work).is_break() {
+                break;
+            }
+            next = end;
+        }
+
+        findings.into_inner().unwrap_or_else(PoisonError::into_inner).conclude(&rounds)
+    }
+}

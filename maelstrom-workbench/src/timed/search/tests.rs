@@ -1,0 +1,202 @@
+//! The runs of the strategies that react: they replay, and stay within what the nodes tolerate.
+
+use std::{collections::BTreeSet, time::Duration};
+
+use maelstrom::Context;
+
+use crate::{
+    base::journal::{EventKind, summary},
+    harness::{
+        nemesis::{Effect, Fate, Fault, FaultKind, FaultWindows, MessageEvent, Nemesis, Targets},
+        record::Run,
+        schedule::Scheduled,
+        workload::Broadcast,
+    },
+    simulation::Simulation,
+    timed::strategy::{AFTER_ACK, LATE_COPIES, NEW_LEADER, Named},
+};
+
+const fn ms(millis: u64) -> Duration {
+    Duration::from_millis(millis)
+}
+
+/// Passes new values on at once, which is a broadcast in answer to a message, and all values now and then.
+#[derive(Default)]
+struct Gossip {
+    seen: BTreeSet<u64>,
+}
+
+#[maelstrom::node]
+impl Gossip {
+    #[rpc]
+    fn topology(&mut self) {}
+
+    #[rpc]
+    fn broadcast(&mut self, ctx: &Context<Self>, message: u64) {
+        self.seen.insert(message);
+        ctx.peers(ctx.others()).news(message);
+    }
+
+    #[rpc(reply(messages))]
+    fn read(&self) -> &BTreeSet<u64> {
+        &self.seen
+    }
+
+    #[message]
+    fn news(&mut self, message: u64) {
+        self.seen.insert(message);
+    }
+
+    #[message]
+    fn gossip(&mut self, seen: &BTreeSet<u64>) {
+        self.seen.extend(seen);
+    }
+
+    #[every(400ms)]
+    fn spread(&self, ctx: &Context<Self>) {
+        ctx.peers(ctx.others()).gossip(&self.seen);
+    }
+}
+
+fn cluster() -> Simulation<Gossip> {
+    Simulation::new(Broadcast).nodes(4).rate(15.0).latency(ms(10)).time_limit(ms(5_000))
+}
+
+/// Returns some runs of each strategy that reacts, each with its test.
+fn runs(simulation: &Simulation<Gossip>) -> Vec<(Simulation<Gossip>, Run)> {
+    let of = |strategy: &'static Named| {
+        let simulation = Simulation { strategy, ..simulation.clone() };
+        (0..12).map(move |seed| (simulation.clone(), simulation.run_seed(seed)))
+    };
+    [AFTER_ACK, LATE_COPIES, NEW_LEADER].into_iter().flat_map(of).collect()
+}
+
+fn faults(run: &Run) -> impl Iterator<Item = (Duration, &Fault)> {
+    run.schedule.steps.iter().filter_map(|step| match &step.action {
+        Scheduled::Fault(fault) => Some((step.time, fault)),
+        Scheduled::Op { .. } => None,
+    })
+}
+
+fn fault_names(simulation: &Simulation<Gossip>) -> Vec<&'static str> {
+    let runs = runs(simulation);
+    let names = runs.iter().flat_map(|(_, run)| faults(run)).map(|(_, fault)| fault.name());
+    names.collect::<BTreeSet<_>>().into_iter().collect()
+}
+
+#[test]
+fn the_schedule_of_a_run_replays_it_to_the_byte() {
+    let survives = [Nemesis::partitions(), Nemesis::kills(), Nemesis::duplication(), Nemesis::loss()];
+    let mut copies = 0;
+
+    for (simulation, run) in runs(&cluster().survives(survives).journal()) {
+        let varied = simulation.options_of(run.seed, true);
+        let plain = cluster().journal().latency(varied.latency.mean).time_limit(varied.time_limit);
+
+        let again = plain.schedule(run.schedule.to_string().parse().unwrap()).run_seed(run.seed);
+        assert!(
+            again
+                .journal
+                .iter()
+                .map(|it| (it.time, &it.line))
+                .eq(run.journal.iter().map(|it| (it.time, &it.line)))
+        );
+        assert_eq!(MessageEvent::of(&again.history), MessageEvent::of(&run.history));
+        copies += MessageEvent::of(&run.history).len();
+    }
+    assert!(copies > 100, "{copies}");
+}
+
+#[test]
+fn only_the_faults_are_used_that_nodes_survive() {
+    assert_eq!(fault_names(&cluster()), ["start-hold", "stop-hold"]);
+    assert_eq!(
+        fault_names(&cluster().survives([Nemesis::kills()])),
+        ["kill", "start", "start-hold", "stop-hold"]
+    );
+    assert_eq!(
+        fault_names(&cluster().nemesis(Nemesis::partitions())),
+        ["start-hold", "start-partition", "stop-hold", "stop-partition"]
+    );
+    assert!(fault_names(&cluster().survives([Nemesis::duplication()])).contains(&"copy-message"));
+}
+
+#[test]
+fn nothing_overtakes_on_ordered_links() {
+    let survives = [Nemesis::partitions(), Nemesis::duplication(), Nemesis::kills()];
+
+    for (_, run) in runs(&cluster().ordered_links().survives(survives).journal()) {
+        let mut last = std::collections::BTreeMap::new();
+        for event in run.journal.iter().filter(|event| event.kind == EventKind::Receive) {
+            let [_, src, dest] = summary(&event.line);
+            assert!(last.insert((src, dest), event.id) <= Some(event.id), "seed {}: {event}", run.seed);
+        }
+    }
+}
+
+#[test]
+fn kills_keep_to_their_targets_and_wait_for_recovery() {
+    for (targets, limit) in [(Targets::One, 1), (Targets::Majority, 3)] {
+        let kills = Nemesis::kills().targets(targets).recovery(ms(700));
+        let (mut most, mut repeated) = (0, 0);
+
+        for (_, run) in runs(&cluster().rate(100.0).survives([kills])) {
+            let mut restarted = None;
+            for (time, fault) in faults(&run) {
+                match fault {
+                    Fault::End(FaultKind::Kill) => restarted = Some(time),
+                    Fault::Kill { nodes } => {
+                        assert!(restarted.is_none_or(|restarted| time >= restarted + ms(700)));
+                        most = most.max(nodes.len());
+                        repeated += usize::from(restarted.is_some());
+                    }
+                    _ => {}
+                }
+            }
+        }
+        assert_eq!(most, limit);
+        assert!(repeated > 0);
+    }
+}
+
+#[test]
+fn faults_keep_to_their_roles() {
+    let aimed = [Nemesis::kills().targets(Targets::All), Nemesis::partitions(), Nemesis::holds()];
+    let simulation = cluster().role::<Gossip>("store", 3).survives(aimed.map(|fault| fault.role("store")));
+    let mut hit = BTreeSet::new();
+
+    for (_, run) in runs(&simulation.clients_at("store").rate(60.0)) {
+        for fault in FaultWindows::of(&run.history, &run.schedule.nodes) {
+            match fault.effect {
+                Effect::Killed(node) => hit.extend([node]),
+                Effect::Partition([isolated, _]) => hit.extend(isolated),
+                Effect::Held { receiver, senders } if senders.len() > 1 => hit.extend([receiver]),
+                _ => {}
+            }
+        }
+    }
+    assert_eq!(Vec::from_iter(hit), ["store0", "store1", "store2"]);
+}
+
+#[test]
+fn no_cut_and_no_copy_exceeds_twice_the_interval() {
+    let short = [Nemesis::partitions(), Nemesis::holds()].map(|fault| fault.interval(ms(300)));
+    let (mut longest, mut oldest) = (Duration::ZERO, Duration::ZERO);
+
+    for (_, run) in runs(&cluster().survives(short).survives([Nemesis::duplication()])) {
+        let mut faults = FaultWindows::of(&run.history, &run.schedule.nodes);
+        faults.retain(|fault| !matches!(fault.effect, Effect::Messages(_)));
+
+        for (start, end) in faults.into_iter().flat_map(|fault| fault.windows) {
+            longest = longest.max(Duration::from_nanos(end.unwrap() - start));
+        }
+        for event in MessageEvent::of(&run.history) {
+            if let Fate::Copy(age) = event.fault.fate {
+                oldest = oldest.max(age);
+            }
+        }
+    }
+
+    assert!((ms(500)..=ms(600)).contains(&longest), "{longest:?}");
+    assert!((ms(500)..=ms(600)).contains(&oldest), "{oldest:?}");
+}

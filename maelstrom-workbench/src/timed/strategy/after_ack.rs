@@ -1,0 +1,86 @@
+//! Faults right after a client was told that its operation succeeded: is that true, whatever happens next?
+
+use std::time::Duration;
+
+use super::{Conditions, Controls, Event, Named, Strategy, Test, one_of};
+use crate::{base::random::Stream, harness::nemesis::FaultKind};
+
+pub(crate) const AFTER_ACK: &Named = &Named { name: "after-ack", lack: Test::lack_for_cuts, draw };
+
+/// The number of a victim's last messages to a node of which one arrives again.
+const LAST_WORDS: usize = 10;
+
+/// Cuts off the busiest node after some successes, so that others have to take over from it.
+struct AfterAck {
+    /// The share of the successes that a cut follows.
+    probability: f64,
+    max_cut: Duration,
+    /// A partition, or a hold.
+    kind_of_cut: FaultKind,
+    /// The probability that nodes crash when the cut moves, and whether all do that are not cut off then.
+    crash_probability: f64,
+    crashes_all: bool,
+    share_of_writes: f64,
+}
+
+fn draw(random: &mut Stream) -> Box<dyn Strategy> {
+    Box::new(AfterAck {
+        probability: one_of(random, &[0.05, 0.2]),
+        max_cut: Duration::from_millis(one_of(random, &[1_400, 6_000])),
+        kind_of_cut: one_of(random, &[FaultKind::Hold, FaultKind::Partition]),
+        crash_probability: one_of(random, &[0.0, 0.5, 1.0]),
+        crashes_all: random.coin(),
+        share_of_writes: one_of(random, &[0.2, 1.0]),
+    })
+}
+
+impl Strategy for AfterAck {
+    fn conditions(&self, test: &Test, random: &mut Stream) -> Conditions {
+        test.steered_by(AFTER_ACK.name, random)
+    }
+
+    fn react(&mut self, event: Event<'_>, controls: &mut Controls<'_>) {
+        if !matches!(event, Event::Success { .. }) || !controls.chance(self.probability) {
+            return;
+        }
+
+        let previous = controls.victim();
+        let victim = controls.busiest();
+        if !controls.cut(victim, self.max_cut, self.kind_of_cut) {
+            return;
+        }
+        self.repeat_last_words(victim, controls);
+
+        if let Some(previous) = previous
+            && controls.chance(self.crash_probability)
+        {
+            let mut nodes = vec![previous];
+            if self.crashes_all {
+                nodes
+                    .extend(controls.members().into_iter().filter(|node| ![previous, victim].contains(node)));
+            }
+            controls.crash(&nodes);
+        }
+    }
+
+    fn share_of_writes(&self) -> f64 {
+        self.share_of_writes
+    }
+}
+
+impl AfterAck {
+    /// Gives each node a copy of one of the last messages that it had from the victim. What that undoes, the victim can't
+    /// repair.
+    fn repeat_last_words(&self, victim: usize, controls: &mut Controls<'_>) {
+        for node in controls.members() {
+            let mut messages = controls.inbox(node);
+            messages.retain(|(_, sender)| *sender == victim);
+
+            let last = &messages[messages.len().saturating_sub(LAST_WORDS)..];
+            if !last.is_empty() {
+                let (place, _) = last[controls.random().index(last.len())];
+                controls.copy(node, place, Duration::from_micros(1));
+            }
+        }
+    }
+}

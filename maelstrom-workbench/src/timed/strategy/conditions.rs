@@ -1,0 +1,97 @@
+//! What strategies know of a test, and what they choose before a run.
+
+use std::time::Duration;
+
+use super::{Tolerance, one_of};
+use crate::{
+    base::random::Stream,
+    harness::nemesis::{FaultKind, Nemesis},
+};
+
+/// The maximum rate of a varied run. The program accepts no higher one.
+const MAX_RATE: f64 = 1_000_000.0;
+
+/// The test that is searched.
+#[derive(Clone, Debug)]
+pub(crate) struct Test {
+    pub(crate) given: Conditions,
+    pub(crate) tolerance: Tolerance,
+    pub(crate) nodes: usize,
+    pub(crate) has_ordered_links: bool,
+    /// Whether a scenario or a schedule gives the times of operations.
+    pub(crate) is_scripted: bool,
+}
+
+/// The options that differ between the runs of a search. Times are whole seconds and milliseconds, so that the command line
+/// can repeat a run.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct Conditions {
+    pub(crate) nemeses: Vec<Nemesis>,
+    pub(crate) rate: f64,
+    pub(crate) time_limit: Duration,
+    /// The mean latency.
+    pub(crate) latency: Duration,
+}
+
+impl Test {
+    /// Whether it has operations whose times a strategy may choose.
+    pub(super) fn has_free_load(&self) -> bool {
+        !self.is_scripted && self.given.rate > 0.0
+    }
+
+    /// Returns what it lacks for a strategy that cuts nodes off, if anything.
+    pub(super) fn lack_for_cuts(&self) -> Option<&'static str> {
+        if !self.has_free_load() {
+            Some("a random load without a scenario")
+        } else if self.nodes < 2 {
+            Some("two nodes")
+        } else {
+            None
+        }
+    }
+
+    /// Returns the conditions for a strategy that reacts. It steers the kinds of faults that [`Controls`](super::Controls)
+    /// cause. A third of its runs also have some of the other faults, at random times, and a third another load.
+    pub(super) fn steered_by(&self, strategy: &'static str, random: &mut Stream) -> Conditions {
+        let is_controlled = |fault: &Nemesis| {
+            matches!(
+                fault.kind(),
+                FaultKind::Partition | FaultKind::OneWay | FaultKind::Hold | FaultKind::Kill
+            )
+        };
+
+        let mut conditions = Conditions { nemeses: Vec::new(), ..self.given };
+        let share = one_of(random, &[0.0, 0.0, 0.5]);
+        let interval = Duration::from_millis(one_of(random, &[150, 600, 2_500]));
+        for fault in self.tolerance.faults().iter().filter(|fault| !is_controlled(fault)) {
+            if random.fraction() < share {
+                conditions.set(fault.interval_at_most(interval));
+            }
+        }
+
+        conditions.nemeses.extend(self.tolerance.faults().iter().map(|fault| fault.steered_by(strategy)));
+        if random.below(3) == 0 {
+            conditions.vary_load(random);
+        }
+        conditions
+    }
+}
+
+impl Conditions {
+    /// Adds a fault, in place of an earlier one of its kind and role.
+    pub(super) fn set(&mut self, fault: Nemesis) {
+        self.nemeses.retain(|other| (other.kind(), other.aimed_at()) != (fault.kind(), fault.aimed_at()));
+        self.nemeses.push(fault);
+    }
+
+    /// Draws the rate, the length and the latency. Operations overlap more if they follow each other sooner, and if they
+    /// take longer.
+    pub(super) fn vary_load(&mut self, random: &mut Stream) {
+        let seconds = self.time_limit.as_secs().div_ceil(one_of(random, &[1, 3, 5, 10])).max(1);
+        let operations = self.rate * self.time_limit.as_secs_f64() * one_of(random, &[0.25, 1.0, 2.0]);
+
+        self.time_limit = Duration::from_secs(seconds);
+        self.rate = (operations / self.time_limit.as_secs_f64()).ceil().clamp(1.0, MAX_RATE);
+        self.latency += Duration::from_millis(one_of(random, &[0, 5, 25]));
+    }
+}

@@ -1,0 +1,282 @@
+//! What a strategy can do to a run. This is the one place that keeps it within what the nodes tolerate.
+
+use std::{
+    collections::{BTreeMap, VecDeque, btree_map::OccupiedEntry},
+    time::Duration,
+};
+
+use super::{Surroundings, Tolerance};
+use crate::{
+    base::random::Stream,
+    harness::{
+        nemesis::{Fate, Fault, FaultKind, MessageFault, PartitionKind, Targets, isolation},
+        network::Address,
+    },
+};
+
+/// A fault follows its reason by this much. At the same instant, a replay of the schedule could order them differently.
+const INSTANT: Duration = Duration::from_nanos(1);
+/// How long a killed node is down: its peers are not to notice.
+const DOWNTIME: Duration = Duration::from_millis(1);
+/// The number of last messages, per node, that tell which node is the busiest.
+const RECENT_MESSAGES: usize = 4;
+
+/// The faults that a strategy has caused and planned.
+pub(super) struct State {
+    pub(super) tolerance: Tolerance,
+    pub(super) random: Stream,
+    /// By their times, and then in the order in which they were given.
+    orders: BTreeMap<(Duration, u64), Order>,
+    order_count: u64,
+    /// The time of the last step of the main phase.
+    end: Duration,
+    cut: Option<Cut>,
+    /// Nodes that each cut isolates as well.
+    bystanders: Vec<usize>,
+    /// The senders of the last messages between nodes.
+    senders: VecDeque<usize>,
+    /// The time of the last kill.
+    killed_at: Option<Duration>,
+}
+
+/// A node that is isolated from all others.
+struct Cut {
+    node: usize,
+    /// That node, and the bystanders that are isolated with it.
+    isolated: Vec<usize>,
+    /// A partition, or a hold.
+    kind: FaultKind,
+    until: Duration,
+}
+
+/// Something that is to happen later.
+pub(super) enum Order {
+    Alarm,
+    Fault(Fault),
+    /// The end of the cut, unless another has replaced it.
+    Heal,
+    /// A step at the end of the main phase, so that a replay lasts as long.
+    End,
+}
+
+impl State {
+    pub(super) fn new(tolerance: Tolerance, time_limit: Duration, random: Stream) -> Self {
+        let end = time_limit.saturating_sub(INSTANT);
+        let orders = BTreeMap::from([((end, u64::MAX), Order::End)]);
+        Self {
+            tolerance,
+            random,
+            orders,
+            order_count: 0,
+            end,
+            cut: None,
+            bystanders: Vec::new(),
+            senders: VecDeque::new(),
+            killed_at: None,
+        }
+    }
+
+    pub(super) fn deadline(&self) -> Option<Duration> {
+        self.orders.first_key_value().map(|((time, _), _)| *time)
+    }
+
+    pub(super) fn take_order(&mut self, now: Duration) -> Option<Order> {
+        self.orders.first_entry().filter(|first| first.key().0 <= now).map(OccupiedEntry::remove)
+    }
+
+    pub(super) fn victim(&self) -> Option<usize> {
+        self.cut.as_ref().map(|cut| cut.node)
+    }
+}
+
+/// The means of a strategy. What the nodes do not tolerate is left out or cut short.
+pub(crate) struct Controls<'c> {
+    state: &'c mut State,
+    run: Surroundings<'c>,
+}
+
+impl<'c> Controls<'c> {
+    pub(super) fn new(state: &'c mut State, run: Surroundings<'c>) -> Self {
+        Self { state, run }
+    }
+
+    /// The time since the main phase began.
+    pub(super) fn now(&self) -> Duration {
+        self.run.now
+    }
+
+    pub(super) fn random(&mut self) -> &mut Stream {
+        &mut self.state.random
+    }
+
+    /// Draws `true` with this probability.
+    pub(super) fn chance(&mut self, probability: f64) -> bool {
+        self.state.random.fraction() < probability
+    }
+
+    pub(super) fn members(&self) -> Vec<usize> {
+        self.run.roster.members().collect()
+    }
+
+    /// The node that is cut off, if one is.
+    pub(super) fn victim(&self) -> Option<usize> {
+        self.state.victim()
+    }
+
+    fn is_cut_off(&self, node: usize) -> bool {
+        self.state.cut.as_ref().is_some_and(|cut| cut.isolated.contains(&node))
+    }
+
+    /// Returns the node that has sent most of the last messages while it was not cut off. If there is a leader, it is that.
+    pub(super) fn busiest(&mut self) -> usize {
+        let mut counts = vec![0_usize; self.run.roster.len()];
+        for sender in &self.state.senders {
+            counts[*sender] += 1;
+        }
+
+        let mut nodes = self.members();
+        self.state.random.shuffle(&mut nodes);
+        nodes.into_iter().max_by_key(|node| counts[*node]).unwrap_or_default()
+    }
+
+    /// Asks for [`Event::Alarm`](super::Event::Alarm) after a random time of less than this.
+    pub(super) fn set_alarm(&mut self, max_wait: Duration) {
+        let wait = self.state.random.uniform(max_wait);
+        self.order(INSTANT + wait, Order::Alarm);
+    }
+
+    /// Lets each further cut isolate other nodes too, always the same ones, so that a bare majority is left. Then every node
+    /// of it counts, and a large cluster has as few ways out as one of three.
+    pub(super) fn leave_bare_majority(&mut self) {
+        let mut nodes = self.members();
+        self.state.random.shuffle(&mut nodes);
+
+        nodes.truncate(Targets::Minority.count(nodes.len()).saturating_sub(1));
+        self.state.bystanders = nodes;
+    }
+
+    /// Isolates a node from all others for a random time of less than `max_length`, also from the messages in flight. That
+    /// ends the previous cut. It is a partition or a hold, and the latter if the nodes tolerate no
+    /// partitions. Returns whether the node was newly cut off.
+    pub(super) fn cut(&mut self, node: usize, max_length: Duration, kind: FaultKind) -> bool {
+        let Surroundings { now, roster, .. } = self.run;
+        let allowed = |kind| self.state.tolerance.at(kind, node, roster).copied();
+        let fault = allowed(kind).or_else(|| allowed(FaultKind::Hold));
+        let Some(fault) = fault.filter(|_| self.victim() != Some(node)) else { return false };
+
+        // It ends an instant before this one begins, so what it has held arrives in between.
+        if let Some(previous) = self.state.cut.take() {
+            self.order(INSTANT, Order::Fault(Fault::End(previous.kind)));
+        }
+
+        let mut isolated = vec![node];
+        if fault.aimed_at().is_none() {
+            isolated.extend(self.state.bystanders.iter().filter(|other| **other != node));
+        }
+
+        let links = isolation(&isolated, roster.len());
+        let shape = if isolated.len() == 1 { PartitionKind::One } else { PartitionKind::Majority };
+        let start = match fault.kind() {
+            FaultKind::Partition => Fault::StartPartition { kind: shape, blocked: links },
+            _ => Fault::StartHold { held: links },
+        };
+        self.order(2 * INSTANT, Order::Fault(start));
+
+        let length = 3 * INSTANT + self.state.random.uniform(max_length.min(fault.max_length()));
+        self.order(length, Order::Heal);
+        self.state.cut = Some(Cut { node, isolated, kind: fault.kind(), until: now + length });
+        true
+    }
+
+    /// Kills as many of these nodes as may be killed at once, the first ones first, and restarts them at once. Does nothing
+    /// while the cluster recovers from a restart.
+    pub(super) fn crash(&mut self, nodes: &[usize]) {
+        let Surroundings { now, roster, all_up_since, .. } = self.run;
+        let first = nodes.iter().find_map(|node| self.state.tolerance.at(FaultKind::Kill, *node, roster));
+        let Some(kills) = first.copied() else { return };
+
+        let is_planned = self.state.killed_at.is_some_and(|at| now <= at + DOWNTIME);
+        if is_planned || kills.ready_at(all_up_since).is_none_or(|ready| now < ready) {
+            return;
+        }
+
+        let is_aimed_at = |node: &usize| roster.is_member(*node) && roster.has_role(*node, kills.aimed_at());
+        let limit = kills.target_count(roster.members().filter(is_aimed_at).count());
+        let mut nodes: Vec<usize> = nodes.iter().copied().filter(is_aimed_at).take(limit).collect();
+        nodes.sort_unstable();
+
+        if !nodes.is_empty() {
+            self.state.killed_at = Some(now + 2 * INSTANT);
+            self.order(2 * INSTANT, Order::Fault(Fault::Kill { nodes }));
+            self.order(DOWNTIME, Order::Fault(Fault::End(FaultKind::Kill)));
+        }
+    }
+
+    /// Returns the messages from other nodes of which a node may get a copy now, oldest first: their places in its inbox, and
+    /// their senders.
+    pub(super) fn inbox(&self, node: usize) -> Vec<(usize, usize)> {
+        let Surroundings { now, start, roster, inboxes, .. } = self.run;
+        let (Some(inboxes), Some(max_age)) = (inboxes, self.state.tolerance.max_age_of_copies(node, roster))
+        else {
+            return Vec::new();
+        };
+
+        let oldest = (start + now).saturating_sub(max_age);
+        let messages = inboxes.of(Address(node)).iter().map(|received| &received.message).enumerate();
+        let usable = messages.filter(|(_, message)| message.at > oldest && message.src.0 < roster.len());
+        usable.map(|(place, message)| (place, message.src.0)).collect()
+    }
+
+    /// Delivers the message at a place of a node's [inbox](Self::inbox) again, after a wait, and also through a cut.
+    pub(super) fn copy(&mut self, node: usize, place: usize, wait: Duration) {
+        let Surroundings { now, start, names, roster, inboxes, .. } = self.run;
+        let Some(inboxes) = inboxes else { return };
+        let received = &inboxes.of(Address(node))[place];
+
+        // The message gets older during the wait.
+        let wait = wait.max(INSTANT);
+        let age = (start + now + wait).saturating_sub(received.message.at);
+        if self.state.tolerance.max_age_of_copies(node, roster).is_none_or(|max_age| age > max_age) {
+            return;
+        }
+
+        let fate = Fate::Copy(age);
+        let mut fault =
+            MessageFault::new(&names[received.message.src.0], &names[node], received.kind(), fate);
+        fault.skip = inboxes.skip_of(Address(node), place);
+        self.order(wait, Order::Fault(Fault::of_message(fault)));
+    }
+
+    pub(super) fn count_message(&mut self, sender: usize) {
+        if self.is_cut_off(sender) {
+            return;
+        }
+
+        self.state.senders.push_back(sender);
+        if self.state.senders.len() > RECENT_MESSAGES * self.run.roster.len() {
+            self.state.senders.pop_front();
+        }
+    }
+
+    /// Returns the fault of an order that is due.
+    pub(super) fn carry_out(&mut self, order: Order) -> Option<Fault> {
+        let now = self.run.now;
+
+        match order {
+            Order::Alarm => None,
+            Order::Fault(fault) => Some(fault),
+            Order::Heal => self.state.cut.take_if(|cut| cut.until <= now).map(|cut| Fault::End(cut.kind)),
+            Order::End => Some(Fault::End(self.state.cut.take().map_or(FaultKind::Hold, |cut| cut.kind))),
+        }
+    }
+
+    /// Orders that would come after the main phase are left out.
+    fn order(&mut self, wait: Duration, order: Order) {
+        let time = self.run.now + wait;
+
+        if time < self.state.end {
+            self.state.order_count += 1;
+            self.state.orders.insert((time, self.state.order_count), order);
+        }
+    }
+}

@@ -1,0 +1,71 @@
+//! Old messages for a node that is out of date: does it take them for news?
+
+use std::time::Duration;
+
+use super::{Conditions, Controls, Event, Named, Strategy, Test, one_of};
+use crate::{base::random::Stream, harness::nemesis::FaultKind};
+
+pub(crate) const LATE_COPIES: &Named = &Named { name: "late-copies", lack, draw };
+
+/// The maximum time between two cuts, and the maximum length of one.
+const MAX_WAIT: Duration = Duration::from_secs(2);
+const MAX_CUT: Duration = Duration::from_secs(6);
+
+/// Cuts off the busiest node now and then. For half of the requests to that node, a stretch of its inbox arrives again, in order.
+/// Single messages rarely do harm: it takes a request together with its replies.
+struct LateCopies {
+    /// The number of messages in a stretch.
+    length: usize,
+}
+
+fn lack(test: &Test) -> Option<&'static str> {
+    if !test.tolerance.has_duplicates() {
+        Some("nodes that survive duplication")
+    } else if test.has_ordered_links {
+        Some("links that are not ordered")
+    } else {
+        test.lack_for_cuts()
+    }
+}
+
+fn draw(random: &mut Stream) -> Box<dyn Strategy> {
+    Box::new(LateCopies { length: one_of(random, &[16, 64]) })
+}
+
+impl Strategy for LateCopies {
+    fn conditions(&self, test: &Test, random: &mut Stream) -> Conditions {
+        test.steered_by(LATE_COPIES.name, random)
+    }
+
+    fn react(&mut self, event: Event<'_>, controls: &mut Controls<'_>) {
+        match event {
+            Event::Start => controls.set_alarm(MAX_WAIT),
+            Event::Alarm => {
+                let busiest = controls.busiest();
+                controls.cut(busiest, MAX_CUT, FaultKind::Partition);
+                controls.set_alarm(MAX_WAIT);
+            }
+            Event::Request { node } if controls.victim() == Some(node) && controls.random().coin() => {
+                self.replay(node, controls);
+            }
+            _ => {}
+        }
+    }
+}
+
+impl LateCopies {
+    fn replay(&self, node: usize, controls: &mut Controls<'_>) {
+        let inbox = controls.inbox(node);
+        if inbox.is_empty() {
+            return;
+        }
+
+        // The request has to arrive first, also in a replay in which it takes longer.
+        let mut wait = Duration::from_millis(5);
+        let first = controls.random().index(inbox.len());
+        for (place, _) in inbox[first..].iter().take(self.length) {
+            controls.copy(node, *place, wait);
+            wait += Duration::from_micros(1);
+        }
+    }
+}

@@ -1,0 +1,100 @@
+//! The strategies of a [search](crate::Simulation::find): ways to choose the load and the faults of a run.
+//!
+//! Each is a [`Strategy`] in a file of its own. None knows the messages of a protocol. Those that react to a run act through
+//! [`Controls`], which allow only what the nodes [tolerate](Tolerance), and turn it into ordinary faults. So their runs are
+//! replayed, shrunk and drawn like any other.
+
+mod after_ack;
+mod conditions;
+mod controls;
+mod late_copies;
+mod new_leader;
+mod plain;
+mod reactor;
+mod swarm;
+mod tolerance;
+
+use self::controls::Controls;
+pub(crate) use self::{
+    after_ack::AFTER_ACK,
+    conditions::{Conditions, Test},
+    late_copies::LATE_COPIES,
+    new_leader::NEW_LEADER,
+    plain::PLAIN,
+    reactor::{Reactor, Surroundings},
+    swarm::SWARM,
+    tolerance::Tolerance,
+};
+use crate::base::random::Stream;
+
+/// A way to choose the load and the faults of one run. All its choices follow from the run's seed.
+trait Strategy {
+    /// Returns the conditions of the run. If they have [steered](crate::nemesis::Nemesis::steered_by) faults, it is told
+    /// what happens.
+    fn conditions(&self, test: &Test, random: &mut Stream) -> Conditions;
+
+    /// Called with each event of the main phase.
+    fn react(&mut self, event: Event<'_>, controls: &mut Controls<'_>) {
+        let _ = (event, controls);
+    }
+
+    /// Returns the share of the writes that are made at nodes which are not cut off. The others are left out.
+    fn share_of_writes(&self) -> f64 {
+        1.0
+    }
+}
+
+/// Something that has happened in a run. Nodes are given by their indices.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Event<'m> {
+    /// The main phase has begun.
+    Start,
+    /// The [alarm](Controls::set_alarm) is due.
+    Alarm,
+    /// A client has sent a request to a node.
+    Request { node: usize },
+    /// A node has sent a client a reply that is no error.
+    Success { node: usize },
+    /// A node has sent a message to another.
+    Message { node: usize, peer: usize, line: &'m str },
+    /// A message of another node has reached a node.
+    Arrival { node: usize },
+}
+
+/// A strategy by its name.
+#[derive(Debug)]
+pub(crate) struct Named {
+    pub(crate) name: &'static str,
+    /// Returns what a test lacks for it, if anything.
+    pub(crate) lack: fn(&Test) -> Option<&'static str>,
+    /// Draws its settings for one run.
+    draw: fn(&mut Stream) -> Box<dyn Strategy>,
+}
+
+impl Named {
+    /// Draws the conditions of a run.
+    pub(crate) fn conditions(&self, test: &Test, random: &mut Stream) -> Conditions {
+        (self.draw)(random).conditions(test, random)
+    }
+}
+
+impl PartialEq for Named {
+    fn eq(&self, other: &Self) -> bool {
+        self.name == other.name
+    }
+}
+
+impl Eq for Named {}
+
+/// All strategies.
+pub(crate) const ALL: [&Named; 5] = [PLAIN, SWARM, AFTER_ACK, LATE_COPIES, NEW_LEADER];
+
+/// Returns the strategy with this name.
+pub(crate) fn named(name: &str) -> Option<&'static Named> {
+    ALL.into_iter().find(|strategy| strategy.name == name)
+}
+
+/// Draws one of these values.
+fn one_of<T: Copy>(random: &mut Stream, values: &[T]) -> T {
+    values[random.index(values.len())]
+}

@@ -1,0 +1,113 @@
+//! Faults right after a node has taken the initiative, when its work is half done.
+
+use std::{collections::HashMap, time::Duration};
+
+use foldhash::fast::FixedState;
+
+use super::{Conditions, Controls, Event, Named, Strategy, Test};
+use crate::{
+    base::{
+        journal::message_kind,
+        random::{Stream, hash},
+    },
+    harness::nemesis::FaultKind,
+};
+
+pub(crate) const NEW_LEADER: &Named = &Named { name: "new-leader", lack, draw };
+
+/// The time without a message of some kind after which the next one is new.
+const PAUSE: Duration = Duration::from_millis(300);
+/// The time after an arrival in which a message counts as caused by it. A node may have to sync its disk first.
+const REACTION_TIME: Duration = Duration::from_millis(10);
+const MAX_CUT: Duration = Duration::from_secs(8);
+/// The maximum time until the busiest node is cut off, if no node is. A quiet cluster gets no new leader.
+const MAX_QUIET: Duration = Duration::from_secs(1);
+
+/// Cuts off half of the nodes that answer a message with a broadcast which they have not made for a while, as a new leader
+/// or coordinator does. Either way it cuts off the next node that acknowledges an operation. Only nodes that are cut off get
+/// writes, so that nothing covers up what they leave unfinished.
+#[derive(Default)]
+struct NewLeader {
+    /// The last message of each node and kind.
+    sent: HashMap<(usize, u64), Sent, FixedState>,
+    /// When each node has last heard from another.
+    heard: HashMap<usize, Duration, FixedState>,
+    /// Whether there was such a broadcast since the last success.
+    awaits_success: bool,
+}
+
+struct Sent {
+    time: Duration,
+    peer: usize,
+    /// Whether it was the first after a pause.
+    is_new: bool,
+}
+
+fn lack(test: &Test) -> Option<&'static str> {
+    test.lack_for_cuts().or((test.nodes < 3).then_some("three nodes"))
+}
+
+fn draw(_: &mut Stream) -> Box<dyn Strategy> {
+    Box::<NewLeader>::default()
+}
+
+impl Strategy for NewLeader {
+    fn conditions(&self, test: &Test, random: &mut Stream) -> Conditions {
+        test.steered_by(NEW_LEADER.name, random)
+    }
+
+    fn react(&mut self, event: Event<'_>, controls: &mut Controls<'_>) {
+        let now = controls.now();
+
+        match event {
+            Event::Start => {
+                controls.leave_bare_majority();
+                controls.set_alarm(MAX_QUIET);
+            }
+            Event::Alarm => {
+                if controls.victim().is_none() {
+                    let busiest = controls.busiest();
+                    controls.cut(busiest, MAX_CUT, FaultKind::Partition);
+                }
+                controls.set_alarm(MAX_QUIET);
+            }
+            Event::Arrival { node } => {
+                self.heard.insert(node, now);
+            }
+            Event::Message { node, peer, line } => {
+                let is_reaction = self.heard.get(&node).is_some_and(|heard| now <= *heard + REACTION_TIME);
+
+                if self.is_new_broadcast(now, node, peer, line) && is_reaction {
+                    self.awaits_success = true;
+                    if controls.random().coin() {
+                        controls.cut(node, MAX_CUT, FaultKind::Partition);
+                    }
+                }
+            }
+            Event::Success { node } if self.awaits_success => {
+                self.awaits_success = false;
+                controls.cut(node, MAX_CUT, FaultKind::Partition);
+            }
+            Event::Success { .. } | Event::Request { .. } => {}
+        }
+    }
+
+    fn share_of_writes(&self) -> f64 {
+        0.0
+    }
+}
+
+impl NewLeader {
+    /// Notes a message. Returns whether it is the second of a new broadcast.
+    fn is_new_broadcast(&mut self, time: Duration, node: usize, peer: usize, line: &str) -> bool {
+        let key = (node, hash(message_kind(line).as_bytes()));
+        let previous = self.sent.get(&key);
+
+        let is_new = previous.is_none_or(|previous| time > previous.time + PAUSE);
+        let is_second =
+            previous.is_some_and(|first| first.is_new && first.time == time && first.peer != peer);
+
+        self.sent.insert(key, Sent { time, peer, is_new });
+        is_second
+    }
+}

@@ -1,0 +1,15 @@
+//! Runs with the test's own options.
+
+use super::{Conditions, Named, Strategy, Test};
+use crate::base::random::Stream;
+
+pub(crate) const PLAIN: &Named = &Named { name: "plain", lack: |_| None, draw: |_| Box::new(Plain) };
+
+/// Changes nothing. Users write a test for the bugs that they fear, and other strategies miss some of these.
+struct Plain;
+
+impl Strategy for Plain {
+    fn conditions(&self, test: &Test, _: &mut Stream) -> Conditions {
+        test.given.clone()
+    }
+}

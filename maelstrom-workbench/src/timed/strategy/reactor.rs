@@ -1,0 +1,97 @@
+//! A strategy in a run: it gets the run's events, and the run gets its faults.
+
+use std::time::Duration;
+
+use super::{
+    Event, Strategy, Tolerance,
+    controls::{Controls, Order, State},
+    named,
+};
+use crate::{
+    base::{layout::Roster, random::Streams},
+    harness::{
+        nemesis::{Fault, Nemesis},
+        network::Inboxes,
+    },
+};
+
+/// A strategy that reacts to a run.
+pub(crate) struct Reactor {
+    strategy: Box<dyn Strategy>,
+    state: State,
+    has_started: bool,
+}
+
+/// What a strategy's faults depend on.
+#[derive(Clone, Copy)]
+pub(crate) struct Surroundings<'r> {
+    /// The time since the main phase began.
+    pub(crate) now: Duration,
+    /// The time in the run at which it began.
+    pub(crate) start: Duration,
+    /// The time of the main phase since which all nodes are up; `None` while one is not.
+    pub(crate) all_up_since: Option<Duration>,
+    pub(crate) names: &'r [String],
+    pub(crate) roster: &'r Roster,
+    /// They are missing unless copies may arrive late.
+    pub(crate) inboxes: Option<&'r Inboxes>,
+}
+
+impl Reactor {
+    /// Returns the strategy that steers some of these faults, if one does.
+    pub(crate) fn of(nemeses: &[Nemesis], time_limit: Duration, streams: Streams) -> Option<Self> {
+        let name = nemeses.iter().find_map(Nemesis::strategy)?;
+        let steered = nemeses.iter().filter(|fault| fault.strategy().is_some());
+
+        let mut random = streams.stream(&format!("strategy.{name}"));
+        let strategy = (named(name)?.draw)(&mut random);
+        let state = State::new(Tolerance::new(steered.copied().collect()), time_limit, random);
+        Some(Self { strategy, state, has_started: false })
+    }
+
+    pub(crate) fn may_copy(&self) -> bool {
+        self.state.tolerance.has_duplicates()
+    }
+
+    /// Draws all further choices from another seed.
+    pub(crate) fn redraw(&mut self, seed: u64) {
+        self.state.random.redraw(seed);
+    }
+
+    /// The time at which [`take_fault`](Self::take_fault) has to be called next.
+    pub(crate) fn deadline(&self) -> Option<Duration> {
+        self.state.deadline()
+    }
+
+    pub(crate) fn react(&mut self, event: Event<'_>, run: Surroundings<'_>) {
+        let mut controls = Controls::new(&mut self.state, run);
+        if let Event::Message { node, .. } = event {
+            controls.count_message(node);
+        }
+        self.strategy.react(event, &mut controls);
+    }
+
+    /// Removes the next fault, if it is due.
+    pub(crate) fn take_fault(&mut self, run: Surroundings<'_>) -> Option<Fault> {
+        if !std::mem::replace(&mut self.has_started, true) {
+            self.react(Event::Start, run);
+        }
+
+        loop {
+            match self.state.take_order(run.now)? {
+                Order::Alarm => self.react(Event::Alarm, run),
+                order => {
+                    if let Some(fault) = Controls::new(&mut self.state, run).carry_out(order) {
+                        return Some(fault);
+                    }
+                }
+            }
+        }
+    }
+
+    /// Draws whether a client makes a write at a node.
+    pub(crate) fn allows_write(&mut self, node: usize) -> bool {
+        let share = self.strategy.share_of_writes();
+        self.state.victim() == Some(node) || self.state.random.fraction() < share
+    }
+}

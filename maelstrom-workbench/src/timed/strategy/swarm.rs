@@ -1,0 +1,38 @@
+//! Swarm testing: A. Groce et al., "Swarm Testing", 2012.
+
+use std::time::Duration;
+
+use super::{Conditions, Named, Strategy, Test, one_of};
+use crate::{base::random::Stream, harness::nemesis::Nemesis};
+
+pub(crate) const SWARM: &Named = &Named { name: "swarm", lack: |_| None, draw: |_| Box::new(Swarm) };
+
+/// Draws the faults and the load of each run. Some bugs need several faults at once, others many operations at once, and
+/// others a cluster that makes progress. No single mix finds all.
+///
+/// Steps files name its runs by their seeds, so what it draws must not change.
+struct Swarm;
+
+impl Strategy for Swarm {
+    fn conditions(&self, test: &Test, random: &mut Stream) -> Conditions {
+        let all = test.tolerance.faults().iter().copied();
+
+        // Some bugs need several faults at once, but one fault can also hide what another causes.
+        let faults: Vec<Nemesis> = match random.below(4) {
+            0 => test.given.nemeses.clone(),
+            1 => all.filter(|_| random.coin()).collect(),
+            _ => all.collect(),
+        };
+
+        let interval = Duration::from_millis(one_of(random, &[30, 150, 600, 2_500]));
+        let mut conditions = Conditions { nemeses: Vec::new(), ..test.given };
+        for fault in faults {
+            conditions.set(fault.interval_at_most(interval));
+        }
+
+        if test.has_free_load() {
+            conditions.vary_load(random);
+        }
+        conditions
+    }
+}

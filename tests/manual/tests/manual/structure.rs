@@ -66,6 +66,21 @@ fn pages_named_in_code_and_prose_exist() {
 }
 
 #[test]
+fn only_the_page_on_upgrading_names_releases() {
+    let mut pages = book();
+    pages.extend(["README.md", "CHANGELOG.md"].map(Page::read));
+    pages.retain(|page| !page.path.ends_with("upgrading.md"));
+
+    // Each frozen release has a folder there, named after its commit.
+    for entry in fs::read_dir(root().join("tests/compatibility/data")).unwrap() {
+        let release = entry.unwrap().file_name().into_string().unwrap();
+        for page in &pages {
+            assert!(!page.text.contains(&release), "{} names {release}", page.path.display());
+        }
+    }
+}
+
+#[test]
 fn the_summary_lists_every_page() {
     let summary = Page::read("docs/SUMMARY.md");
     let listed: BTreeSet<_> = summary.links.iter().map(|link| Path::new("docs").join(link)).collect();

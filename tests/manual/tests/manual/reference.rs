@@ -1,6 +1,6 @@
 //! Reference pages agree with the code.
 
-use std::fs;
+use std::{collections::BTreeSet, fs};
 
 use maelstrom_workbench::{Quirk, nemesis::FaultKind};
 
@@ -27,6 +27,46 @@ fn every_fault_is_documented() {
     faults.sort();
     documented.sort();
     assert_eq!(documented, faults);
+}
+
+/// Returns the public methods of `Simulation` in a source file, without the hidden ones. It relies on rustfmt's layout.
+fn simulation_methods(source: &str) -> Vec<String> {
+    let mut methods = Vec::new();
+    let mut is_in_impl = false;
+    let mut is_hidden = false;
+
+    for line in source.lines() {
+        if line.starts_with("impl") {
+            is_in_impl = line.contains("> Simulation<");
+        } else if line == "}" {
+            is_in_impl = false;
+        } else if line == "    #[doc(hidden)]" {
+            is_hidden = true;
+        } else if line == "    }" {
+            is_hidden = false;
+        } else if let Some(signature) = line.strip_prefix("    pub fn ")
+            && is_in_impl
+            && !is_hidden
+        {
+            methods.push(signature.split(['(', '<']).next().unwrap().to_owned());
+        }
+    }
+    methods
+}
+
+#[test]
+fn every_method_of_a_simulation_is_documented() {
+    let mut methods = BTreeSet::new();
+    for path in files("maelstrom-workbench/src", "rs") {
+        methods.extend(simulation_methods(&fs::read_to_string(root().join(path)).unwrap()));
+    }
+
+    let cells = first_cells("docs/options.md");
+    let quoted = cells.iter().flat_map(|cell| cell.split('`').skip(1).step_by(2));
+    let documented: BTreeSet<_> = quoted.map(str::to_owned).collect();
+
+    let differing: Vec<_> = methods.symmetric_difference(&documented).collect();
+    assert!(differing.is_empty(), "only `Simulation` or only docs/options.md has {differing:?}");
 }
 
 #[test]

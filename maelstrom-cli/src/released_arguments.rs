@@ -34,6 +34,14 @@ fn released_values_of_options_are_accepted() {
 }
 
 #[test]
+fn released_sets_of_options_are_accepted() {
+    for line in lines_of_all_releases("option_sets.txt") {
+        let test = Test::parse(&format!("--simulate {line}"));
+        assert_eq!(Plan::new(&test).err(), None, "{line}");
+    }
+}
+
+#[test]
 fn help_and_version_are_displayed() {
     let kind = |argument| Cli::try_parse_from(["workbench", argument]).unwrap_err().kind();
 

@@ -32,6 +32,7 @@ use crate::raft_bugs::{CountsReplicas, with_properties};
 
 const BROADCAST: &str = env!("CARGO_BIN_EXE_3b-multi-node-broadcast");
 const COUNTER: &str = env!("CARGO_BIN_EXE_durable-counter");
+const LIN_KV: &str = env!("CARGO_BIN_EXE_lin-kv");
 
 const INIT: &str =
     r#"{"src":"c0","dest":"n0","body":{"type":"init","msg_id":1,"node_id":"n0","node_ids":["n0"]}}"#;
@@ -69,22 +70,27 @@ fn replay_broadcast(trace: &str) -> Exploration {
 #[test]
 fn tours_and_traces_are_replayed_to_their_end() {
     let assert_replayed = |replay: fn(&str) -> Exploration, file: &str, verdict: Verdict| {
-        let trace = read(&format!("34b5fda/{file}"));
-        let steps = trace.lines().filter(|line| !line.starts_with('#') && !line.starts_with("the load"));
+        let trace = read(file);
+        let steps = trace.lines().filter(|line| !line.starts_with('#') && !line.starts_with("the "));
 
         let result = replay(&trace);
         assert_eq!(result.verdict(), verdict, "{result}");
         assert_eq!(result.depth, steps.count(), "{result}");
     };
 
-    assert_replayed(replay_raft::<Paper>, "tours/commit_rule.txt", Verdict::Valid);
-    assert_replayed(replay_broadcast, "tours/lost_broadcast.txt", Verdict::Invalid);
-    assert_replayed(replay_broadcast, "store/broadcast/20261225T093840.336Z/steps.txt", Verdict::Invalid);
+    for (release, run) in [("34b5fda", "20261225T093840.336Z"), ("a8dd321f", "20261226T111214.635Z")] {
+        let tour = |name| format!("{release}/tours/{name}.txt");
+        let trace = format!("{release}/store/broadcast/{run}/steps.txt");
 
-    // A replay stops at the step that violates an invariant, though this tour goes on.
-    let failure = replay_raft::<CountsReplicas>(&read("34b5fda/tours/figure_8.txt")).failure.unwrap();
-    assert_eq!(failure.steps.len(), 45);
-    assert!(failure.reason.contains("a leader has all entries"), "{}", failure.reason);
+        assert_replayed(replay_raft::<Paper>, &tour("commit_rule"), Verdict::Valid);
+        assert_replayed(replay_broadcast, &tour("lost_broadcast"), Verdict::Invalid);
+        assert_replayed(replay_broadcast, &trace, Verdict::Invalid);
+
+        // A replay stops at the step that violates an invariant, though this tour goes on.
+        let failure = replay_raft::<CountsReplicas>(&read(&tour("figure_8"))).failure.unwrap();
+        assert_eq!(failure.steps.len(), 45);
+        assert!(failure.reason.contains("a leader has all entries"), "{}", failure.reason);
+    }
 }
 
 #[test]
@@ -136,7 +142,7 @@ fn operations_are_inferred_as_they_would_have_been_recorded() {
 
 #[test]
 fn maelstrom_data_names_the_storage_of_any_release() {
-    for release in ["bb78a97", "34b5fda"] {
+    for release in ["bb78a97", "34b5fda", "a8dd321f"] {
         let folder = Sandbox::new(COUNTER);
         fs::copy(data(release).join("storage/storage.wal"), folder.path().join("storage.wal")).unwrap();
 
@@ -149,7 +155,7 @@ fn maelstrom_data_names_the_storage_of_any_release() {
 #[test]
 fn raft_keeps_what_it_stored_as_a_whole_node() {
     for (name, program, read, expected) in [
-        ("lin-kv", env!("CARGO_BIN_EXE_lin-kv"), r#""read","key":1"#, r#""value":3"#),
+        ("lin-kv", LIN_KV, r#""read","key":1"#, r#""value":3"#),
         ("txn-list-append", env!("CARGO_BIN_EXE_txn-list-append"), r#""txn","txn":[["r",1,null]]"#, "[2,3]"),
     ] {
         let folder = Sandbox::new(program);
@@ -179,6 +185,29 @@ fn maelstrom_lockstep_gives_a_released_simulation_the_answers_it_knows() {
     let answers: Vec<_> = outcome.stdout.lines().map(|line| line.split(' ').next().unwrap()).collect();
     let expected = "ready ready ready ready send ready ready ready ready state ready fingerprint ready";
     assert_eq!(answers.join(" "), expected, "{}", outcome.stderr);
+}
+
+#[test]
+fn further_variables_of_the_lock_step_protocol_add_their_answers() {
+    let observed = "fingerprints 0\nstart 1 0\nobserve 1 0\nhashes 0\n";
+    let asked = format!("start 1 0\nreceive 0 {INIT}\nstate\n");
+
+    for (variable, value, commands, expected) in [
+        ("HANDLERS", "1", "start 1 0\n", "unrun ready"),
+        ("IDLE", "1", "start 1 0\nidle 1\nadvance 2\n", "idles ready ready"),
+        ("OBSERVE", "1", observed, "ready uses ready uses ready hashes uses ready"),
+        ("STATUS", "changes", &asked, "ready status send ready state ready"),
+        ("STATUS", "with-state", &asked, "ready send ready status state ready"),
+    ] {
+        let mut node = Command::new(LIN_KV);
+        node.env("MAELSTROM_LOCKSTEP", "1").env(format!("MAELSTROM_LOCKSTEP_{variable}"), value);
+        let outcome = sandbox::run(&mut node, commands);
+
+        // On an overloaded machine any handler can seem to block.
+        let lines = outcome.stdout.lines().filter(|line| !line.starts_with("blocked "));
+        let answers: Vec<_> = lines.map(|line| line.split(' ').next().unwrap()).collect();
+        assert_eq!(answers.join(" "), expected, "{variable}={value}: {}", outcome.stderr);
+    }
 }
 
 #[test]

@@ -13,10 +13,17 @@ use test_support::{
 const FIRST_RUN: &str = "store/lin-kv/20261225T093836.820Z";
 const SHRUNK_RUN: &str = "store/lin-kv/20261225T093837.033Z";
 const TRACE_RUN: &str = "store/broadcast/20261225T093840.336Z";
+const DISK_LOSS_RUN: &str = "store/lin-kv/20261226T111221.822Z";
+const VERSION_2_TRACE_RUN: &str = "store/broadcast/20261226T111214.635Z";
 
 /// Each stored run, with its release and its verdict.
-const RUNS: [(&str, &str, &str); 3] =
-    [("bb78a97", FIRST_RUN, "valid"), ("34b5fda", SHRUNK_RUN, "invalid"), ("34b5fda", TRACE_RUN, "invalid")];
+const RUNS: [(&str, &str, &str); 5] = [
+    ("bb78a97", FIRST_RUN, "valid"),
+    ("34b5fda", SHRUNK_RUN, "invalid"),
+    ("34b5fda", TRACE_RUN, "invalid"),
+    ("a8dd321f", DISK_LOSS_RUN, "invalid"),
+    ("a8dd321f", VERSION_2_TRACE_RUN, "invalid"),
+];
 
 /// Returns a sandbox with a copy of what a release has stored.
 fn sandbox_of(release: &str) -> Sandbox {
@@ -61,6 +68,43 @@ fn runs_are_explained_from_all_their_files() {
         ],
     );
     assert_contains(&explain("34b5fda", TRACE_RUN), &["2 of 3 final reads", "sent 10, received 9, lost 1"]);
+}
+
+#[test]
+fn runs_with_changed_nodes_and_traces_of_version_2_are_explained() {
+    let sandbox = sandbox_of("a8dd321f");
+    let explain = |run| sandbox.run(&format!("explain {run}")).stdout;
+
+    assert_contains(
+        &explain(DISK_LOSS_RUN),
+        &[
+            "invalid (3 nodes, simulated, seed 2345255906)",
+            "from 0 % at 0.000 s to 94 % at 3.599 s",
+            "5 of 35 operations, 2 of 6 faults, 3 of 3 nodes",
+            "n1 lost its disk at 1.13 s",
+            "35 operations: ok 19, failed 14, indeterminate 2",
+            "sent 469, received 429, lost 0, partitioned 31, receiver down 9",
+            "n0 was killed and stayed down from 0.00 s to 0.26 s and from 2.26 s to 2.62 s",
+            "separated n0 from n1 and n2 from 2.95 s to 3.81 s",
+            "n2 lost its disk at 3.62 s",
+        ],
+    );
+    assert_contains(&explain(VERSION_2_TRACE_RUN), &["2 of 3 final reads", "sent 10, received 9, lost 1"]);
+}
+
+#[test]
+fn histories_in_edn_are_checked() {
+    let sandbox = sandbox_of("a8dd321f");
+
+    for (workload, run, reason) in [
+        ("lin-kv", DISK_LOSS_RUN, "[0,[0,3]] of process 3"),
+        ("broadcast", VERSION_2_TRACE_RUN, "2 of 3 final reads"),
+    ] {
+        let outcome = sandbox.run(&format!("check -w {workload} {run}/history.edn"));
+
+        assert_eq!(outcome.status, 1, "{}", outcome.stderr);
+        assert_contains(&outcome.stderr, &[reason]);
+    }
 }
 
 #[test]
@@ -136,18 +180,23 @@ fn a_check_keeps_what_the_first_release_noted_during_the_run() {
 fn schedules_are_read_without_loss() {
     for (release, run, _) in RUNS {
         let text = sandbox_of(release).read(&format!("{run}/schedule.json"));
-        assert_eq!(text.parse::<Schedule>().unwrap().to_string(), text);
+
+        // Only `Schedule::write` adds the version.
+        let without_version = text.replace("  \"format-version\": 1,\n", "");
+        assert_eq!(text.parse::<Schedule>().unwrap().to_string(), without_version);
     }
 }
 
 #[test]
 fn aborted_runs_have_a_report_and_their_command() {
-    for (release, run) in [("bb78a97", FIRST_RUN), ("34b5fda", SHRUNK_RUN)] {
+    for (release, run, seed) in
+        [("bb78a97", FIRST_RUN, "1"), ("34b5fda", SHRUNK_RUN, "1"), ("a8dd321f", DISK_LOSS_RUN, "2345255906")]
+    {
         let sandbox = sandbox_of(release);
         fs::remove_file(sandbox.path().join(run).join("results.json")).unwrap();
 
         let header: RunHeader = sandbox.read(&format!("{run}/run.json")).parse().unwrap();
-        assert_contains(&header.reproduce.unwrap(), &["test -w lin-kv", "--seed 1"]);
+        assert_contains(&header.reproduce.unwrap(), &["test -w lin-kv", &format!("--seed {seed}")]);
 
         let report = format!("{}/report.html", run.trim_start_matches("store"));
         assert_eq!(Server::start(&sandbox).get(&report).0, 200);
@@ -172,7 +221,7 @@ fn runs_are_served_on_the_same_routes() {
 
 #[test]
 fn sweeps_give_their_table() {
-    for (release, messages) in [("bb78a97", 4.87), ("34b5fda", 5.07)] {
+    for (release, messages) in [("bb78a97", 4.87), ("34b5fda", 5.07), ("a8dd321f", 5.07)] {
         let table = sandbox_of(release).run("test --table sweep.jsonl").stdout;
         let row: Vec<_> = table.lines().nth(1).unwrap().split_whitespace().collect();
         assert_eq!(row.join(" "), format!("g-set 5 5 0 ms 3 of 3 100.0 % {messages} 0.0 / 76.0 0.8 / 3.7"));

@@ -2,6 +2,8 @@
 #![forbid(unsafe_code)]
 #![warn(clippy::missing_errors_doc, clippy::missing_panics_doc)]
 
+#[doc(hidden)]
+pub mod __private;
 pub mod checker;
 mod deprecated;
 #[cfg(feature = "edn")]

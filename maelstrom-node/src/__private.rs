@@ -1,4 +1,7 @@
-//! Used by generated code. Not part of the public interface.
+//! Items for generated code and for this project's other crates. **Not part of the public interface.**
+//!
+//! Any release may change or remove what is in here. Our crates can rely on it, because they depend on each other's exact
+//! versions. Some of these items also have a hidden path outside this module, which was released and keeps working.
 
 use std::{
     fmt,
@@ -15,6 +18,16 @@ use crate::{
     part::{NodeState, Part},
     wire::Encode,
 };
+// For hosts of engines: `maelstrom-workbench` and `maelstrom-deterministic`.
+pub use crate::{
+    driver::run_intercepted,
+    engine::{
+        DeclaredHandler, Interception, NodeThread, RuntimeHashes, StateHash, StatusWatch, StepUses,
+        Surroundings, UnrunHandlers,
+    },
+    logging::is_silenced,
+};
+// For generated code, like all that is defined below.
 pub use crate::{
     part::{BoundPart, Handlers, Messages, PartMessages, SameState},
     returned::{Fallible, Otherwise, Outcome, Probe, require_plain_value},

@@ -57,9 +57,17 @@ pub struct CheckResult {
     verdict: Verdict,
     result: BTreeMap<String, Value>,
     explanation: Option<String>,
+    cause: Option<Cause>,
     evidence: Evidence,
     warnings: Vec<Warning>,
     maelstrom_would: Vec<Divergence>,
+}
+
+/// The cause of a verdict, for code that depends on it. Causes that only people need are in the explanation alone.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Cause {
+    /// The checker needs a read that is marked as final, and none succeeded.
+    NoFinalRead,
 }
 
 impl CheckResult {
@@ -71,6 +79,7 @@ impl CheckResult {
             verdict,
             result,
             explanation: None,
+            cause: None,
             evidence: Evidence::default(),
             warnings: Vec::new(),
             maelstrom_would: Vec::new(),
@@ -96,6 +105,13 @@ impl CheckResult {
     #[must_use]
     pub fn explain(mut self, explanation: Option<String>) -> Self {
         self.explanation = explanation;
+        self
+    }
+
+    /// Sets the cause that the explanation describes.
+    #[must_use]
+    pub(crate) fn caused_by(mut self, cause: Option<Cause>) -> Self {
+        self.cause = cause;
         self
     }
 
@@ -151,6 +167,11 @@ impl CheckResult {
     /// The reason for the verdict: one sentence without a full stop. Every verdict but valid has one.
     pub fn explanation(&self) -> Option<&str> {
         self.explanation.as_deref()
+    }
+
+    /// The cause that the explanation describes, if any code depends on it.
+    pub(crate) fn cause(&self) -> Option<Cause> {
+        self.cause
     }
 
     /// The evidence for the explanation. Empty if there is no explanation.

@@ -8,7 +8,7 @@ use super::{
 };
 use crate::{
     UnknownName, check,
-    checker::{CheckError, CheckResult, Options, Verdict, format},
+    checker::{Cause, CheckError, CheckResult, Options, Verdict, format},
     checker_of,
     history::{History, Kind, Operation},
     registry::{LOCK, Workload},
@@ -124,7 +124,7 @@ impl HistoryFile {
 
         let explanation = match entry.filter(|_| result.result().contains_key("error")) {
             Some(position) => format!("{}: {explanation}", self.place_in_file(position)),
-            None if self.syntax == Syntax::Text && explanation.starts_with("no final read") => {
+            None if self.syntax == Syntax::Text && result.cause() == Some(Cause::NoFinalRead) => {
                 format!("{explanation}; a log does not say which reads are final, so check the history.edn")
             }
             None if self.may_be_cut_off && names_last => {

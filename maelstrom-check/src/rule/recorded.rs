@@ -67,6 +67,7 @@ pub(crate) fn judge_recorded(
 
     CheckResult::new(worst.verdict(), own.result().clone())
         .explain(worst.explanation().map(|text| format!("{text}{remark}")))
+        .caused_by(worst.cause())
         .prove(worst.evidence().clone())
         .warn(own.warnings().iter().cloned())
         .diverge(divergences(&results).into_iter().cloned())

@@ -8,7 +8,7 @@ mod sums;
 use std::collections::BTreeMap;
 
 use self::sums::Sums;
-use super::{CheckError, CheckResult, Evidence, Options, Verdict, Warning, format};
+use super::{Cause, CheckError, CheckResult, Evidence, Options, Verdict, Warning, format};
 use crate::{
     Integer, Quirk, Value,
     history::{History, Kind, Operation},
@@ -39,6 +39,7 @@ fn check(history: &History) -> Result<CheckResult, CheckError> {
         } else if finals.reads.is_empty() {
             let text = "no final read succeeded";
             result = finals.result(Verdict::Unknown).explain(Some(text.to_owned()));
+            result = result.caused_by(Some(Cause::NoFinalRead));
             divergence = Some(text);
         }
     }

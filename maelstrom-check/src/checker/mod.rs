@@ -32,6 +32,8 @@ pub use linearizability::check_lin_kv;
 #[doc(hidden)]
 pub use linearizability::model;
 pub(crate) use linearizability::refusals::first_wrong_refusal;
+#[cfg(feature = "edn")]
+pub(crate) use linearizability::{SingleObject, check_single_object};
 pub(crate) use result::Cause;
 pub use result::{CheckError, CheckResult, Divergence, Verdict, Warning};
 pub use set_full::check_set_full;

@@ -136,10 +136,10 @@ impl CheckResult {
         self
     }
 
-    /// Changes the explanation, and the texts of its evidence, of errors, warnings and divergences.
+    /// Truncates the explanation, and the texts of its evidence, of errors, warnings and divergences.
     #[cfg(feature = "edn")]
     #[must_use]
-    pub(crate) fn reword(mut self, reword: impl Fn(&str) -> String) -> Self {
+    pub(crate) fn truncate_texts(mut self, max_chars: usize) -> Self {
         let error = match self.result.get_mut("error") {
             Some(Value::String(error)) => Some(error),
             _ => None,
@@ -149,7 +149,7 @@ impl CheckResult {
 
         let texts = self.explanation.iter_mut().chain(self.evidence.texts());
         for text in texts.chain(error).chain(warnings).chain(divergences) {
-            *text = reword(text);
+            *text = super::format::truncated(text, max_chars);
         }
         self
     }

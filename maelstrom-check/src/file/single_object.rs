@@ -4,35 +4,11 @@ use std::mem;
 
 use crate::{
     Value,
-    checker::{CheckError, format},
+    checker::{CheckError, SingleObject, format},
     history::{History, Kind, Operation, Process},
 };
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum SingleObject {
-    /// `read` and `write` of a value, and `cas` of `[from to]`.
-    Register,
-    /// `acquire` and `release`. It is a register that is null while it is free.
-    Lock,
-}
-
 const HELD: &str = "held";
-
-/// What the checker says of the key of a register, and the same in the terms of the file.
-const OF_REGISTER: &[(&str, &str)] = &[(r#"key "register""#, "the register")];
-
-/// The same for a lock. Longer phrases come before their parts.
-const OF_LOCK: &[(&str, &str)] = &[
-    (r#"changed key "lock" from null to "held""#, "acquired the lock"),
-    (r#"changed key "lock" from "held" to null"#, "released the lock"),
-    (r#"the cas from null to "held""#, "the acquire"),
-    (r#"the cas from "held" to null"#, "the release"),
-    (r#"cas null → "held""#, "acquire"),
-    (r#"cas "held" → null"#, "release"),
-    (r#"its value could only be "held""#, "it was held"),
-    ("its value could only be null", "it was free"),
-    (r#"key "lock""#, "the lock"),
-];
 
 impl SingleObject {
     /// Returns the object of a history of `lin-kv`, or `None` if it has keys. `place` says where an entry is in the file.
@@ -87,12 +63,6 @@ impl SingleObject {
                 operation.f = "cas".into();
             }
         }
-    }
-
-    /// Puts a text of the checker into the terms of the file.
-    pub(super) fn reword(self, text: &str) -> String {
-        let phrases = if self == Self::Lock { OF_LOCK } else { OF_REGISTER };
-        phrases.iter().fold(text.to_owned(), |text, (of_key, of_object)| text.replace(of_key, of_object))
     }
 }
 

@@ -1,14 +1,9 @@
 //! The verdict on a file: validates it for its workload, checks it, and explains the result in the file's terms.
 
-use super::{
-    HistoryFile,
-    layout::Syntax,
-    single_object::{self, SingleObject},
-    times,
-};
+use super::{HistoryFile, layout::Syntax, single_object, times};
 use crate::{
-    UnknownName, check,
-    checker::{Cause, CheckError, CheckResult, Options, Verdict, format},
+    UnknownName,
+    checker::{Cause, CheckError, CheckResult, Options, SingleObject, Verdict, check_single_object, format},
     checker_of,
     history::{History, Kind, Operation},
     registry::{LOCK, Workload},
@@ -34,14 +29,14 @@ impl HistoryFile {
 
         let object = match self.validate(workload, options) {
             Ok(object) => object,
-            Err(error) => return Ok(self.finish(CheckResult::failed(error), None)),
+            Err(error) => return Ok(self.finish(CheckResult::failed(error))),
         };
         if !self.has_times {
             self.use_places_as_times();
         }
 
         let result = judge(&mut self.history, workload, object, options)?;
-        let result = self.finish(result, object);
+        let result = self.finish(result);
 
         // Maelstrom does not look at times.
         let is_decided = result.verdict() != Verdict::Unknown && !options.compat;
@@ -110,11 +105,8 @@ impl HistoryFile {
     }
 
     /// Puts the texts of a result into the terms of the file.
-    fn finish(&self, result: CheckResult, object: Option<SingleObject>) -> CheckResult {
-        let result = result.reword(|text| {
-            let text = format::truncated(text, MAX_CHARS);
-            object.map_or_else(|| text.clone(), |object| object.reword(&text))
-        });
+    fn finish(&self, result: CheckResult) -> CheckResult {
+        let result = result.truncate_texts(MAX_CHARS);
 
         let Some(explanation) = result.explanation() else { return result };
         let entry = result.evidence().operations.first().and_then(|index| self.history.position(*index));
@@ -160,16 +152,28 @@ fn judge(
     object: Option<SingleObject>,
     options: &Options,
 ) -> Result<CheckResult, UnknownName> {
-    if object != Some(SingleObject::Lock) {
-        return judge_history(workload, history, options);
+    match object {
+        None => judge_history(workload, history, options),
+        Some(SingleObject::Register) => Ok(judge_register(history, options)),
+        Some(SingleObject::Lock) => Ok(judge_lock(history, options)),
     }
+}
 
+/// Judges a single register, which has been given its key.
+fn judge_register(history: &History, options: &Options) -> CheckResult {
+    let workload = Workload::find(LIN_KV).expect("it is one of Maelstrom's workloads");
+    let own = check_single_object(SingleObject::Register, history, options);
+
+    judge_recorded(workload, own, history, options)
+}
+
+fn judge_lock(history: &mut History, options: &Options) -> CheckResult {
     // Only the search needs a key. Whether there was enough to check is asked of `acquire` and `release`.
     SingleObject::Lock.add_key(history);
-    let own = check(workload, history, options)?;
+    let own = check_single_object(SingleObject::Lock, history, options);
     single_object::restore_lock(history);
 
-    Ok(judge_recorded(&LOCK, own, history, options))
+    judge_recorded(&LOCK, own, history, options)
 }
 
 /// Whether a read that is invoked with `[key nil]` returns the value of another key.

@@ -15,6 +15,7 @@ mod long_reads;
 mod outcomes;
 mod properties;
 mod rule;
+mod single_objects;
 mod txn;
 mod txn_golden;
 mod txn_registers;

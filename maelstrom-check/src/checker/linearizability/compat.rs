@@ -46,15 +46,18 @@ pub(super) fn divergence(
 
     let theirs = keys.iter().zip(results).map(|(key, ours)| verdict(key, ours.verdict, budget, share));
     let theirs: Vec<Verdict> = theirs.collect();
-    let differing = results.iter().zip(&theirs).filter(|(ours, theirs)| ours.verdict != **theirs);
-    let differing: Vec<_> = differing.map(|(ours, _)| format::value(ours.key)).collect();
-    if differing.is_empty() {
-        return None;
-    }
-    let keys = if differing.len() == 1 { "key" } else { "keys" };
-    let text = format!(
-        "it accepts a read of null whatever was written, and so finds nothing wrong with {keys} {}",
-        format::list(&differing, "and")
-    );
+
+    let differing: Vec<usize> = (0..keys.len()).filter(|key| results[*key].verdict != theirs[*key]).collect();
+    let names = match differing[..] {
+        [] => return None,
+        [only] => keys[only].name.clone(),
+        _ => {
+            let values: Vec<_> = differing.iter().map(|key| format::value(results[*key].key)).collect();
+            format!("keys {}", format::list(&values, "and"))
+        }
+    };
+
+    let text =
+        format!("it accepts a read of null whatever was written, and so finds nothing wrong with {names}");
     Some(Divergence::new(Quirk::NullReads, Verdict::all(theirs), text))
 }

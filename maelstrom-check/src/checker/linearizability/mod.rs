@@ -15,11 +15,14 @@ pub(super) mod refusals;
 mod register;
 mod register_search;
 mod search;
+mod single_object;
 mod specification;
 
+#[cfg(feature = "edn")]
+pub(crate) use self::single_object::SingleObject;
 use self::{
     budget::{Budget, SharedBudget},
-    objects::check_objects,
+    objects::{Object, check_objects},
     register::Register,
 };
 use super::{CheckError, CheckResult, Options};
@@ -41,15 +44,32 @@ use crate::history::History;
 /// copes with many clients and time-outs. The budget is counted in steps and bytes, so that verdicts do not depend on the
 /// machine. Keys get what others leave of it, and one that exhausts it is unknown.
 pub fn check_lin_kv(history: &History, options: &Options) -> CheckResult {
-    // A call takes some tens of steps with few clients, and some hundreds with many.
-    let budget =
-        SharedBudget { total: Budget::default(), per_object: 0, per_call: 1_000, is_quick: options.quick };
+    check(history, options, budget(options)).unwrap_or_else(CheckResult::failed)
+}
 
-    check(history, options, budget).unwrap_or_else(CheckResult::failed)
+/// Like [`check_lin_kv`], for a history whose one key stands for this object. Explanations speak of the object.
+#[cfg(feature = "edn")]
+pub(crate) fn check_single_object(object: SingleObject, history: &History, options: &Options) -> CheckResult {
+    Register::of_history(history, Some(object))
+        .and_then(|keys| check_registers(history, keys, options, budget(options)))
+        .unwrap_or_else(CheckResult::failed)
+}
+
+fn budget(options: &Options) -> SharedBudget {
+    // A call takes some tens of steps with few clients, and some hundreds with many.
+    SharedBudget { total: Budget::default(), per_object: 0, per_call: 1_000, is_quick: options.quick }
 }
 
 fn check(history: &History, options: &Options, budget: SharedBudget) -> Result<CheckResult, CheckError> {
-    let mut keys = Register::of_keys(history)?;
+    check_registers(history, Register::of_keys(history)?, options, budget)
+}
+
+fn check_registers<'h>(
+    history: &'h History,
+    mut keys: Vec<Object<'h, Register<'h>>>,
+    options: &Options,
+    budget: SharedBudget,
+) -> Result<CheckResult, CheckError> {
     if options.compat {
         for key in &mut keys {
             compat::remove_null_reads(&mut key.calls, &key.data);
@@ -113,6 +133,19 @@ mod tests {
 
         assert_eq!(check_within(&history, 1 << 40, 500).verdict(), Verdict::Unknown);
         assert_eq!(check_within(&history, 1 << 40, 1 << 30).verdict(), Verdict::Valid);
+    }
+
+    #[test]
+    fn an_undecided_single_register_has_no_key_in_its_error() {
+        let history = history(300, (0..300).rev(), 0);
+        let keys = Register::of_history(&history, Some(single_object::SingleObject::Register)).unwrap();
+        let total = Budget { steps: 1_000, bytes: 1 << 30 };
+        let budget = SharedBudget { total, per_object: 0, per_call: 0, is_quick: false };
+
+        let result = check_registers(&history, keys, &Options::default(), budget).unwrap();
+
+        let error = result.result()["errors"].get("0").and_then(Value::as_str).unwrap();
+        assert!(error.starts_with("the register is undecided: "), "{error}");
     }
 
     #[test]

@@ -7,6 +7,7 @@ use super::{
     objects::Object,
     register_search::{self, Problem},
     search::{Call, Calls, Outcome},
+    single_object::{LockCall, SingleObject, lock_state},
     specification::{Effect, Numbers, Specification, State, one_of},
 };
 use crate::{
@@ -21,6 +22,8 @@ static NULL: Value = Value::Null;
 /// A register: its values are numbered as states of the search, and what calls do to it as effects. Null is 0.
 pub(super) struct Register<'h> {
     key: &'h Value,
+    /// What it stands for, if the history had no keys. Then explanations don't mention the key.
+    single: Option<SingleObject>,
     values: Numbers<&'h Value>,
     accesses: Numbers<Access>,
 }
@@ -58,15 +61,22 @@ impl Access {
 impl<'h> Register<'h> {
     /// Returns the registers of all keys that occur in a history, with their calls.
     pub(super) fn of_keys(history: &'h History) -> Result<Vec<Object<'h, Self>>, CheckError> {
+        Self::of_history(history, None)
+    }
+
+    /// Like [`of_keys`](Self::of_keys). With `single`, the history has one key, which stands for that object.
+    pub(super) fn of_history(
+        history: &'h History,
+        single: Option<SingleObject>,
+    ) -> Result<Vec<Object<'h, Self>>, CheckError> {
         let mut registers: BTreeMap<&Value, Object<'h, Self>> = BTreeMap::new();
         for (position, operation) in history.client_operations() {
             let (key, _) = pair(operation)?;
             let object = registers.entry(key).or_insert_with(|| {
                 let mut values = Numbers::default();
                 values.number(&NULL);
-                let data = Self { key, values, accesses: Numbers::default() };
-                let name = format!("key {}", format::value(key));
-                Object { key, name, calls: Calls::default(), failed: Vec::new(), data }
+                let data = Self { key, single, values, accesses: Numbers::default() };
+                Object { key, name: data.name(), calls: Calls::default(), failed: Vec::new(), data }
             });
             if operation.kind == Kind::Invoke {
                 add(object, position, history)?;
@@ -81,6 +91,23 @@ impl<'h> Register<'h> {
 
     fn problem<'p>(&'p self, calls: &'p Calls) -> Problem<'p> {
         Problem { calls, accesses: self.accesses.items(), value_count: self.values.items().len() }
+    }
+
+    /// Its name in explanations: `key 0`, `the register`.
+    fn name(&self) -> String {
+        match self.single {
+            Some(object) => object.name().to_owned(),
+            None => format!("key {}", format::value(self.key)),
+        }
+    }
+
+    fn is_lock(&self) -> bool {
+        self.single == Some(SingleObject::Lock)
+    }
+
+    /// Returns what a call does, if the register stands for a lock.
+    fn lock_call(&self, effect: Effect) -> Option<LockCall> {
+        self.is_lock().then(|| LockCall::leading_to(self.accesses.get(effect).result()))
     }
 
     fn text(&self, state: State) -> String {
@@ -114,17 +141,25 @@ impl Specification for &Register<'_> {
     }
 
     fn action(&self, effect: Effect) -> String {
-        let key = format::value(self.key);
+        let name = self.name();
+        if let Some(call) = self.lock_call(effect) {
+            return format!("{} {name}", call.past_tense());
+        }
+
         match self.accesses.get(effect) {
-            Access::Read(value) => format!("read {} from key {key}", self.text(value)),
-            Access::Write(value) => format!("wrote {} to key {key}", self.text(value)),
+            Access::Read(value) => format!("read {} from {name}", self.text(value)),
+            Access::Write(value) => format!("wrote {} to {name}", self.text(value)),
             Access::Cas(from, to) => {
-                format!("changed key {key} from {} to {}", self.text(from), self.text(to))
+                format!("changed {name} from {} to {}", self.text(from), self.text(to))
             }
         }
     }
 
     fn noun(&self, effect: Effect) -> String {
+        if let Some(call) = self.lock_call(effect) {
+            return format!("the {}", call.name());
+        }
+
         match self.accesses.get(effect) {
             Access::Read(value) => format!("the read of {}", self.text(value)),
             Access::Write(value) => format!("the write of {}", self.text(value)),
@@ -133,6 +168,10 @@ impl Specification for &Register<'_> {
     }
 
     fn label(&self, effect: Effect) -> String {
+        if let Some(call) = self.lock_call(effect) {
+            return call.name().to_owned();
+        }
+
         match self.accesses.get(effect) {
             Access::Read(value) => format!("read {}", self.text(value)),
             Access::Write(value) => format!("write {}", self.text(value)),
@@ -153,6 +192,10 @@ impl Specification for &Register<'_> {
         if states.is_empty() {
             return "no value was possible".to_owned();
         }
+        if self.is_lock() {
+            return format!("it was {}", one_of(states.iter().copied().map(lock_state)));
+        }
+
         let values: BTreeSet<Value> = states.iter().map(|state| self.value(*state)).collect();
         format!("its value could only be {}", one_of(values.iter().map(format::value)))
     }

@@ -186,7 +186,7 @@ fn run(words: &[String]) -> Result<Status, Failure> {
                 Ok(Status::Judged(Verdict::Valid))
             }
             ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand => Err(Failure::bad_argument(error)),
-            _ => Err(Failure::bad_argument(describe(&error))),
+            _ => Err(Failure::bad_argument(describe(&error, words))),
         },
     }
 }
@@ -208,8 +208,8 @@ fn print_errors(errors: &str) {
     }
 }
 
-/// Returns what was probably meant by a command or an option that does not exist.
-fn intended(error: &clap::Error) -> Option<String> {
+/// Returns what was probably meant by a command or an option that does not exist. `words` are the arguments.
+fn intended(error: &clap::Error, words: &[String]) -> Option<String> {
     let context = |kind| match error.get(kind) {
         Some(ContextValue::String(name)) => Some(name.as_str()),
         _ => None,
@@ -221,30 +221,35 @@ fn intended(error: &clap::Error) -> Option<String> {
         }
         return workload::find(command).ok().map(|_| format!("test -w {command}"));
     }
+
     let option = context(ContextKind::InvalidArg).filter(|_| error.kind() == ErrorKind::UnknownArgument)?;
-    let usage = error.get(ContextKind::Usage)?.to_string();
-    if usage.contains("<COMMAND>") {
+
+    // The program has no options of its own but `--help` and `--version`, so a command is the first word.
+    let program = Cli::command();
+    let Some(command) = words.first().and_then(|word| program.find_subcommand(word)) else {
         return option.starts_with('-').then(|| format!("test {option} …"));
-    }
+    };
 
     // Maelstrom's `demo` takes the options of `test`, and so does `analyze` in its earlier releases.
-    let program = Cli::command();
-    let is_of_test = |name| {
-        program
-            .find_subcommand("test")
-            .is_some_and(|test| test.get_arguments().any(|it| it.get_long() == Some(name)))
-    };
-    if option == "-w" || option.strip_prefix("--").is_some_and(is_of_test) {
-        if usage.contains(" demo") {
-            return Some(format!("test --bin PATH {option} …"));
-        } else if usage.contains(" analyze") {
-            return Some(format!("check {option} …"));
-        }
+    match command.get_name() {
+        "demo" if is_option_of_test(&program, option) => Some(format!("test --bin PATH {option} …")),
+        "analyze" if is_option_of_test(&program, option) => Some(format!("check {option} …")),
+        "test" => options_for_fault(option),
+        _ => None,
     }
+}
 
+fn is_option_of_test(program: &clap::Command, option: &str) -> bool {
+    let Some(name) = option.strip_prefix("--") else { return option == "-w" };
+    let Some(test) = program.find_subcommand("test") else { return false };
+
+    test.get_arguments().any(|argument| argument.get_long() == Some(name))
+}
+
+/// Returns the options that inject a fault, given an option that is named after it, such as `--partitions`.
+fn options_for_fault(option: &str) -> Option<String> {
     let name = option.trim_start_matches('-').trim_end_matches('s');
-    let fault = FaultKind::all().find(|fault| fault.name().trim_end_matches('s') == name);
-    let fault = fault.filter(|_| usage.contains(" test "))?;
+    let fault = FaultKind::all().find(|fault| fault.name().trim_end_matches('s') == name)?;
 
     let needed = match fault {
         FaultKind::Node(NodeChange::Upgrade) => "--upgrade-to PROGRAM ",
@@ -255,13 +260,13 @@ fn intended(error: &clap::Error) -> Option<String> {
 }
 
 /// Returns clap's error and its suggestion on one line, without the usage.
-fn describe(error: &clap::Error) -> String {
+fn describe(error: &clap::Error, words: &[String]) -> String {
     let text = error.to_string();
     let lines = text.lines().map(str::trim).take_while(|line| !line.starts_with("Usage:"));
     let text = lines.filter(|line| !line.is_empty()).collect::<Vec<_>>().join(" ");
     let text = text.split(" For more information").next().unwrap_or_default().replace(" tip: ", "; ");
     let text = text.strip_prefix("error: ").unwrap_or(&text);
-    match intended(error) {
+    match intended(error, words) {
         Some(intended) => {
             format!("{}; did you mean `{intended}`?", text.split(';').next().unwrap_or_default())
         }
@@ -279,7 +284,8 @@ mod tests {
     fn invalid_arguments_are_described_on_one_line() {
         let describe = |line: &str| {
             let error = Cli::try_parse_from(["workbench"].into_iter().chain(line.split(' ')));
-            format!("{line}\n  {}\n", describe(&error.expect_err("it is invalid")))
+            let words: Vec<String> = line.split(' ').map(str::to_owned).collect();
+            format!("{line}\n  {}\n", describe(&error.expect_err("it is invalid"), &words))
         };
         let lines = [
             "test --workloads echo",

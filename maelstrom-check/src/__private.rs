@@ -3,11 +3,11 @@
 //! Any release may change or remove what is in here. Our crates can rely on it, because they depend on each other's exact
 //! versions.
 //!
-//! The items below also have a hidden path outside this module, which was released and keeps working. So a new item does not
+//! Most items below also have a hidden path outside this module, which was released and keeps working. So a new item does not
 //! go into one of these modules: define it in a private one, and export it here.
 
 pub use crate::{
     checker::{format, model, quantile},
-    history::{Outline, version},
+    history::{Outline, node_changes::NODE_CHANGE_NAMES, version},
     rule,
 };

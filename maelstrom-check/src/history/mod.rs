@@ -5,6 +5,7 @@
 
 mod lines;
 mod moment;
+pub(crate) mod node_changes;
 mod operation;
 mod outline;
 mod packed;

@@ -8,7 +8,7 @@ use std::{
 
 use crate::{
     checker::{EXEMPT, Options, Verdict, format, model::is_error_about_state},
-    history::{History, Kind, Operation, Process},
+    history::{History, Kind, Operation, Process, node_changes::NODE_CHANGE_NAMES},
     registry::{Refusals, Workload},
 };
 
@@ -221,12 +221,8 @@ fn has_faults(history: &History) -> bool {
 /// Whether nodes were replaced, or lost their disks. A store that loses a key then, and is not written again, shows that
 /// only by refusals.
 fn has_changed_nodes(history: &History) -> bool {
-    let is_change = |f: &str| ["upgrade", "downgrade", "disk-loss", "join", "leave"].contains(&f);
-    history
-        .outline()
-        .operations()
-        .iter()
-        .any(|entry| entry.process == Process::Nemesis && is_change(&entry.f))
+    let mut entries = history.outline().operations().iter();
+    entries.any(|entry| entry.process == Process::Nemesis && NODE_CHANGE_NAMES.contains(&entry.f.as_str()))
 }
 
 /// Whether any operation succeeded.

@@ -88,5 +88,6 @@ fn a_name_from_the_file_is_quoted_unchanged() {
 
     expect![[r#"
         line 3: operation 2 is `key "register"`; expected read, write or cas
-    "#]].assert_eq(&texts_of(&log));
+    "#]]
+    .assert_eq(&texts_of(&log));
 }

@@ -11,11 +11,11 @@ use std::{
 use clap::Args;
 use maelstrom_check::HistoryFile;
 use maelstrom_workbench::{
+    __private::{html::HistoryOrigin, results::PrettyJson},
     Value,
     checker::{self, Verdict},
     checker_of,
-    results::PrettyJson,
-    run_report::{HistoryOrigin, ReportPage},
+    run_report::ReportPage,
 };
 
 use crate::{

@@ -4,10 +4,8 @@ use std::{io::ErrorKind, path::PathBuf, process};
 
 use clap::Args;
 use maelstrom_workbench::{
-    MAX_STEPS_FILE_MIB, Program,
+    __private::{MAX_STEPS_FILE_MIB, Program, RunConfig, input::read_regular},
     checker::{Options, Verdict},
-    cluster::ClusterOptions,
-    input::read_regular,
     workload::{self, TxnOptions},
 };
 
@@ -71,8 +69,7 @@ pub(super) fn run(step: &Step) -> Result<Status, Failure> {
     }
 
     let workload = workload.expect("there was no error").create(TxnOptions::default());
-    let program =
-        Program::of(programs, ClusterOptions::new(roles.nodes), workload.into(), Options::default())?;
+    let program = Program::new(programs, RunConfig::new(roles.nodes), workload.into(), Options::default())?;
 
     // Steps are saved to the file, so it can't be a pipe.
     let steps = match read_regular(&step.steps, MAX_STEPS_FILE_MIB) {

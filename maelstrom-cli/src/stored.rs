@@ -10,12 +10,15 @@ use std::{
 };
 
 use maelstrom_workbench::{
-    Reason, Run, Schedule, Value,
+    __private::{
+        Reason, RunRecord, Schedule,
+        format_version::Format,
+        input::{open_regular, read_regular},
+        results::{is_running, member, stored_run},
+    },
+    Value,
     checker::Verdict,
-    format_version::Format,
     history::History,
-    input::{open_regular, read_regular},
-    results::{is_running, member, stored_run},
     run_report::{ReportData, RunInfo},
 };
 
@@ -68,7 +71,7 @@ pub(super) struct Stored {
     /// `results.json`, or `run.json` if there are no results yet.
     pub(super) results: Value,
     /// The run as it was before it was checked.
-    pub(super) run: Run,
+    pub(super) run: RunRecord,
     is_history_cut_off: bool,
     pub(super) unfinished: Option<Unfinished>,
 }
@@ -117,10 +120,7 @@ impl Stored {
     pub(super) fn report_data(&self, operation: Option<usize>) -> Result<Option<ReportData>, String> {
         let Some(journal) = self.journal()? else { return Ok(None) };
 
-        let data = match operation {
-            Some(index) => ReportData::read_operation(&self.run, RunInfo::default(), index, journal),
-            None => ReportData::read(&self.run, RunInfo::default(), journal),
-        };
+        let data = self.run.read_report_data(RunInfo::default(), operation, journal);
         data.map(Some).map_err(|error| self.in_journal(&error))
     }
 
@@ -156,7 +156,7 @@ impl Stored {
     pub(super) fn reasons(&self) -> Vec<Reason> {
         // A run that could not be started has a text only.
         let texts = || self.texts("explanation").into_iter().map(Reason::Finding).collect();
-        member(&self.results, "reasons").unwrap_or_else(texts)
+        self.run.read_back_reasons(member(&self.results, "reasons").unwrap_or_else(texts))
     }
 
     /// Returns the smaller run that fails in the same way, if there is one.

@@ -2,9 +2,11 @@
 
 use std::{fmt::Write, fs};
 
-use maelstrom_check::checker::format;
+use maelstrom_check::__private::format;
 use maelstrom_workbench::{
-    OperationErrors, Value, checker::Verdict, nemesis::NodeEvent, process::FELL_BEHIND, results,
+    __private::{WarningKind, results},
+    OperationErrors, Value,
+    checker::Verdict,
     run_report::RunInfo,
 };
 
@@ -76,8 +78,8 @@ pub(super) fn figures(plan: &Plan, outcome: &Outcome) -> String {
     let mut lines = Lines::default();
     let host = if test.simulate { "simulated" } else { "processes" };
     let nodes = count(plan.cluster.nodes.len(), "node");
-    let fell_behind = run.warnings.iter().any(|warning| warning.starts_with(FELL_BEHIND));
-    let caveat = if fell_behind { format!(", but {FELL_BEHIND}") } else { String::new() };
+    let fell_behind = run.warning(WarningKind::FellBehind).is_some();
+    let caveat = if fell_behind { ", but the run fell behind" } else { "" };
     let verdict_colour = if outcome.status == Status::Failed { Verdict::Invalid } else { run.verdict() };
     lines.verdict(
         plan.workload.name(),
@@ -94,7 +96,7 @@ pub(super) fn figures(plan: &Plan, outcome: &Outcome) -> String {
     lines.rows("warnings", &[warnings::for_summary(), run.all_warnings()].concat());
     if run.verdict() == Verdict::Valid {
         // Otherwise they are among the reasons.
-        lines.rows("changes", NodeEvent::summary(&run.history, u64::MAX).as_slice());
+        lines.rows("changes", run.faults.summary_of_changes(u64::MAX).as_slice());
     }
     lines.rows("errors", &OperationErrors::of(&run.history));
     if !run.set_up_failed {
@@ -115,8 +117,9 @@ pub(super) fn figures(plan: &Plan, outcome: &Outcome) -> String {
     lines.verbatim("results", &outcome.store.path().display().to_string());
     lines.verbatim("report", &outcome.store.report().display().to_string());
     let clients = Some(run.schedule.concurrency).filter(|clients| *clients != plan.cluster.concurrency);
-    // It has one program for all nodes, and takes some names for those of clients.
-    if !plan.has_layout() && !plan.cluster.nodes.iter().any(|node| node.starts_with('c')) {
+    // It has one program for all nodes and fixed waits, and takes some names for those of clients.
+    let has_own_waits = plan.cluster.client_timeout.or(plan.cluster.recovery_time).is_some();
+    if !plan.has_layout() && !has_own_waits && !plan.cluster.nodes.iter().any(|node| node.starts_with('c')) {
         lines.verbatim("in Maelstrom", &command_line::for_maelstrom(plan, clients));
     }
     if outcome.diagnosis.evidence.is_some() {

@@ -14,7 +14,7 @@ mod watcher;
 use std::{path::Path, time::Duration};
 
 use clap::{ArgGroup, Args};
-use maelstrom_workbench::{checker::Verdict, shrink::Effort, workload};
+use maelstrom_workbench::{__private::Effort, checker::Verdict, workload};
 
 pub(crate) use self::execute::{Outcome, execute};
 use self::{
@@ -170,9 +170,9 @@ fn open_debugger(plan: &Plan, outcome: &Outcome) {
     let first = outcome.first_run(plan);
     let turning_point = outcome.diagnosis.turning_point.as_ref();
 
-    let opened = plan
-        .program()
-        .and_then(|program| program.open_first_run(&first, turning_point, outcome.store.path()));
+    let opened = plan.program().and_then(|program| {
+        program.open_by_hand(first.run, Some(&first), turning_point, outcome.store.path())
+    });
     if let Err(error) = opened {
         eprintln!("the run can't be opened: {error}");
     }

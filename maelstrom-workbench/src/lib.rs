@@ -52,55 +52,40 @@ mod model_check;
 
 mod programs;
 
+mod released;
+
 mod simulation;
 
-pub mod guide;
-
 #[doc(hidden)]
-pub mod diagnose {
-    pub use crate::diagnosis::{Budget, Destination, Diagnosis, Evidence, Journal, StoreError};
-}
+pub mod __private;
+pub mod guide;
 
 pub use maelstrom_check::{
     COMMON_CHECKERS, CheckFn, Difference, Integer, Quirk, UnknownName, Value, check, checker_of,
 };
-#[doc(hidden)]
-pub use maelstrom_check::{checker::quantile::quantile, rule};
 
 #[doc(hidden)]
-pub use self::{
-    base::{format_version, input, parallel},
-    diagnosis::repeat,
-    harness::schedule::ScheduleReplay,
-    model_check::{
-        debugger::http,
-        trace::{MAX_STEPS_FILE_MIB, rewrite_steps},
-    },
-    simulation::deprecated::*,
-    timed::search,
-};
+pub use self::released::{diagnose, hidden::*, repeat, search};
 pub use self::{
     base::{
         history::{self, ErrorCount, OperationError, OperationErrors},
         journal, random,
     },
-    diagnosis::{shrink, turning_point},
     harness::{
-        checker, nemesis,
+        checker,
         network::{self, topology},
         observer::RunObserver,
         possible_cause::{PossibleCause, StaleAnswer},
-        record::{MinorityActivity, NodeState, Reason, Run, judge},
-        schedule::{ParseScheduleError, Schedule, Scheduled, Step},
+        record::{MinorityActivity, NodeState, judge},
+        schedule::ParseScheduleError,
         service, workload,
     },
-    model_check::{Bounds, Exploration, FailingOrder, debugger::ByHand},
-    programs::{
-        lockstep,
-        process::{self, conformance},
-        program::Program,
+    model_check::{Bounds, debugger::ByHand},
+    programs::process::conformance,
+    released::{
+        Exploration, FailingOrder, Program, Reason, Run, Schedule, Scheduled, Step, cluster, lockstep,
+        nemesis, process, results, run_report, shrink, turning_point,
     },
-    report::{html as run_report, results},
     simulation::{AnyCall, NodeStates, Report, Simulation, TestCluster},
-    timed::{cluster, host::ScenarioError, search::Coverage},
+    timed::{host::ScenarioError, search::Coverage},
 };

@@ -97,7 +97,7 @@ function drawBar(plot, operation, isProminent) {
 function name(plot, operation) {
   const transaction = report.cycle?.transactions.find(({ index }) => index === operation.index);
   // Of an error, its name is enough here.
-  const described = describe(operation).replace(/ → \w+: error \d+ \(([\w-]+)\).*/s, " → $1");
+  const described = describe(operation, report.labels.errors[operation.index]);
   const text = (transaction ? `${transaction.name}: ` : "") + cut(described, 46);
   const width = plot.labels.widthOf(text);
 

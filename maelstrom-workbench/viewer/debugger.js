@@ -4,72 +4,49 @@ import { by, make, prose, section } from "./dom.js";
 import { cut } from "./format.js";
 import { report } from "./report.js";
 
-/** @import { Controls } from "./types.js" */
-
-/** A message as traces have it: its link, its kind, and its fields. */
-const MESSAGE = /^(\S+ → \S+): (\S+)(?: (.*))?$/s;
-
-/** The words on the links of actions. Their titles have the full text. */
-const SHORT = new Map([
-  ["deliver a copy", "copy"],
-  ["lose", "drop"],
-  ["fire a timer", "timer"],
-  ["fire only the next", "next timer"],
-  ["kill and restart", "kill"],
-  ["cut off", "isolate"],
-  ["connect again", "reconnect"],
-]);
-
-/**
- * Traces number their clients, which the history knows as processes. One name is enough.
- * @param {string} text
- */
-const withoutClients = (text) =>
-  text.replace(/(?<=^|up to | → )c\d+(?= → |: )/g, (name) => (report.nodes.includes(name) ? name : "client"));
+/** @import { Anchor, MenuEntry } from "./types.js" */
 
 /** @param {[string, string]} link */
 const anchor = ([text, href]) => make("a", { href }, text);
 
 /**
  * Creates the link to a step. Its fields are in its title.
- * @param {[string, string]} link
+ * @param {Anchor} link
  */
-const stepAnchor = ([text, href]) => make("a", { href, title: text }, withoutClients(text).replace(/ \{.*/s, ""));
+const stepAnchor = ({ label, title, address }) => make("a", { href: address, title }, label);
 
 /**
  * Creates the row of a message or a node, with what can happen to it. The fields of a message unfold.
- * @param {Controls["next"][number]} entry
+ * @param {MenuEntry} entry
  */
-function row([subject, actions]) {
-  const [, , kind = subject, fields] = MESSAGE.exec(subject) ?? [];
-  const name = fields
-    ? make("details", {}, make("summary", { title: cut(fields, 500) }, kind), make("pre", {}, fields))
-    : make("span", {}, kind);
+function row({ subject, name, fields, actions }) {
+  const heading = fields
+    ? make("details", {}, make("summary", { title: cut(fields, 500) }, name), make("pre", {}, fields))
+    : make("span", {}, name);
 
-  const links = actions.map(([title, href]) => {
-    const text = SHORT.get(title) ?? title.replace("deliver with ", "");
-    return make("a", { href, title, ariaLabel: `${title}: ${subject}` }, text);
-  });
+  const links = actions.map(({ label, title, address }) =>
+    make("a", { href: address, title, ariaLabel: `${title}: ${subject}` }, label),
+  );
 
-  const item = make("li", {}, name, make("span", { className: "actions" }, ...links));
+  const item = make("li", {}, heading, make("span", { className: "actions" }, ...links));
   item.dataset.subject = subject;
   return item;
 }
 
 /**
  * Creates a list for the messages of each link, and one for the nodes.
- * @param {Controls["next"]} next
+ * @param {MenuEntry[]} next
  */
 function nextSteps(next) {
-  const linkOf = (/** @type {Controls["next"][number]} */ [subject]) => MESSAGE.exec(subject)?.[1] ?? "";
+  const linkOf = (/** @type {MenuEntry} */ { route }) => route?.id ?? "";
   const links = [...new Set(next.map(linkOf))].sort(
     (a, b) => Number(!a) - Number(!b) || a.localeCompare(b, "en", { numeric: true }),
   );
 
   return links.map((link) => {
-    const rows = next.filter((entry) => linkOf(entry) === link).map(row);
-    const name = make("h3", {}, withoutClients(`${link}: `).slice(0, -2) || "nodes");
-    return make("div", {}, name, make("ul", {}, ...rows));
+    const entries = next.filter((entry) => linkOf(entry) === link);
+    const name = make("h3", {}, entries[0].route?.label ?? "nodes");
+    return make("div", {}, name, make("ul", {}, ...entries.map(row)));
   });
 }
 
@@ -114,10 +91,11 @@ function operationForm(at, examples) {
 
 /** Shows the controls, if this page is the step debugger. */
 export function showControls() {
-  const controls = report.by_hand;
+  const { by_hand: controls, menu } = report;
   by("by-hand").hidden = !controls;
-  if (!controls) return;
-  const { at, first_step, further, next, others, path, problem, requests, test, text } = controls;
+  if (!controls || !menu) return;
+  const { at, first_step, further, problem, requests, test, text } = controls;
+  const { next, others, path } = menu;
   const [about, after] = text ?? [];
   const parts = [
     ...(problem ? [make("p", { className: "lost" }, ...prose(problem))] : []),

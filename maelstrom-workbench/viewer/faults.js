@@ -2,7 +2,7 @@
 
 import { plain } from "./format.js";
 import { BAND, lanes } from "./lanes.js";
-import { isKill, report } from "./report.js";
+import { isKill, labelOf, report } from "./report.js";
 import { fillCircle, strokeCross } from "./shapes.js";
 
 /** @import { Plot } from "./plot.js" */
@@ -104,8 +104,9 @@ function name(plot, fault, [from, to], y) {
   }
 
   // The arrow of a copy has its own name.
-  if (fault.what.startsWith("a copy of ")) return;
-  const text = plain(fault.what).replace(`${fault.node} was `, "").replace(`${fault.node} received `, "");
+  const { kind, label } = labelOf(fault);
+  if (kind === "copy") return;
+  const text = plain(label);
   labels.write(labels.fitted(text, fault.start === fault.end ? 300 : to - from - 8), beside, { colour: "lost", area });
 }
 

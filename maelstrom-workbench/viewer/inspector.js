@@ -30,7 +30,8 @@ function detailsOf(item) {
 }
 
 /** @param {string} text */
-const isHeadline = (text) => text.replace(/ \(at [\d.]+ s\)$/, "").toLowerCase() === report.headline.toLowerCase();
+const isHeadline = (text) =>
+  text.toLowerCase() === report.headline.toLowerCase() || report.labels.same_as_headline.includes(text);
 
 /** @param {string} text */
 const isNoStep = (text) => report.story.every((step) => !text.includes(step.text));

@@ -44,7 +44,7 @@ function header() {
     const whole = info.whole_run ? [" of ", make("a", { href: info.whole_run }, "the original run")] : [];
     by("run").append(`; shrunk to ${left.operations} of ${plural(original.operations, "operation")}`, ...whole);
   }
-  if (report.warnings.some((text) => text.startsWith("this run does not repeat"))) {
+  if (report.labels.does_not_repeat) {
     by("run").append("; this run does not repeat: see the warnings");
   }
   if (!info.reproduce) return;

@@ -2,7 +2,7 @@
 
 import { Drawing } from "./drawing.js";
 import { duration, roundClock } from "./format.js";
-import { report } from "./report.js";
+import { labelOf, report } from "./report.js";
 import { time } from "./time.js";
 
 /** @import { Found } from "./drawing.js" */
@@ -109,7 +109,7 @@ export class Plot extends Drawing {
 
       const reach = this.content.reach?.(fault) ?? [[TOP, this.bottom]];
       for (const [top, bottom] of [[0, TOP], ...reach]) c.rect(from, top, to - from, bottom - top);
-      const name = this.labels.fitted(fault.what.replace("a partition separated", "partition:"), to - from - 6);
+      const name = this.labels.fitted(labelOf(fault).label, to - from - 6);
       this.labels.write(name, [[from + 3, 12]], { colour: "lost", isOnShape: true });
     }
     c.fill();

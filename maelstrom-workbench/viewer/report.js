@@ -44,6 +44,12 @@ export const clientOf = (operation) => `process ${operation.process}`;
  */
 export const describeAt = (operation) => `${nodeOf(operation) || clientOf(operation)}: ${describe(operation)}`;
 
+/**
+ * Returns how a fault is drawn, and its short name. A page that was made of data alone has only descriptions.
+ * @param {Fault} fault
+ */
+export const labelOf = ({ what }) => report.labels.faults[what] ?? { kind: "window", label: what };
+
 /** The code of "receiver down" in the column `end` of messages. */
 const RECEIVER_DOWN = 3;
 
@@ -66,13 +72,14 @@ export const isDown = (name, at) => killsOf(name).some(({ start, end }) => start
 /**
  * Describes an operation: `broadcast 7 → ok`.
  * @param {Operation} operation
+ * @param {string} [answer] what to say instead of its outcome
  */
-export function describe({ f, value, outcome, result, error }) {
+export function describe({ f, value, outcome, result, error }, answer) {
   if (f === "crash") return "the client is replaced";
   const asked = value === "null" ? f : `${f} ${value}`;
   const why = error ? `: ${plain(error)}` : "";
   const got = { ok: result ?? "ok", fail: `failed${why}`, info: error ? `unknown${why}` : "no reply" }[outcome];
-  return `${asked} → ${got}`;
+  return `${asked} → ${answer ?? got}`;
 }
 
 /**

@@ -1,4 +1,4 @@
-// The data of a report that the page reads. `ReportData` and `ReportPage` in `run_report` document the fields.
+// The data of a report that the page reads. `ReportData` and `ReportPage` in `report/html` document the fields.
 
 export type Time = number;
 
@@ -50,7 +50,30 @@ export interface Report {
   left_out: string[];
   statuses: StatusChange[];
   legal_order: LegalOrder | null;
+  labels: Labels;
+  menu: { next: MenuEntry[]; path: Anchor[]; others: Anchor[] } | null;
   file: { name: string; unit: string | null } | null;
+}
+
+export interface Labels {
+  faults: Partial<Record<string, { kind: "window" | "change" | "message" | "copy"; label: string }>>;
+  errors: Partial<Record<number, string>>;
+  same_as_headline: string[];
+  does_not_repeat: boolean;
+}
+
+export interface MenuEntry {
+  subject: string;
+  name: string;
+  route: { id: string; label: string } | null;
+  fields: string | null;
+  actions: Anchor[];
+}
+
+export interface Anchor {
+  label: string;
+  title: string;
+  address: string;
 }
 
 export interface StatusChange {
@@ -86,11 +109,8 @@ export interface Interval {
 export interface Controls {
   at: string;
   text: [string, string | null] | null;
-  next: [string, [string, string][]][];
   further: [string, string][];
   first_step: number;
-  path: [string, string][];
-  others: [string, string][];
   requests: string[];
   test: string;
   problem: string;

@@ -24,7 +24,7 @@ pub(crate) fn for_maelstrom(plan: &Plan, clients: Option<usize>) -> String {
     let mut line = CommandLine::new(&["maelstrom", "test"], plan, clients);
 
     // Maelstrom has no other faults.
-    if plan.cluster.nemeses.iter().any(|fault| fault.kind() == FaultKind::Partition) {
+    if plan.cluster.all_faults().any(|fault| fault.kind() == FaultKind::Partition) {
         line.option("--nemesis", "partition", "");
     }
     // It needs white space around the commas.
@@ -76,6 +76,8 @@ fn replaying(plan: &Plan, replay: Replay<'_>) -> String {
     line.option("--partition-targets", &options.partition_targets, "one");
     line.option("--fault-probability", &options.fault_probability, "0.2");
     line.flag("--fault-services", options.fault_services);
+    line.option("--client-timeout", options.client_timeout.as_deref().unwrap_or_default(), "");
+    line.option("--recovery-time", options.recovery_time.as_deref().unwrap_or_default(), "");
     line.path("--schedule", schedule);
     line.option("--store", &test.store.display().to_string(), "store");
     match replay {

@@ -2,7 +2,7 @@
 
 use std::{fmt::Display, ops::RangeInclusive, str::FromStr};
 
-use maelstrom_workbench::input::excerpt;
+use maelstrom_workbench::__private::input::excerpt;
 
 /// Errors of arguments, each a line that begins with the option.
 #[derive(Debug, Default, PartialEq, Eq)]

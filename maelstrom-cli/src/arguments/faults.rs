@@ -3,8 +3,9 @@
 use std::time::Duration;
 
 use maelstrom_workbench::{
+    __private::{Lack, Unfit, check_fitness},
     cluster::{Layout, role_of},
-    nemesis::{FaultKind, Nemesis, NodeChange, check_fitness},
+    nemesis::{FaultKind, Nemesis, NodeChange},
 };
 
 use super::{ArgErrors, Test, plan::seconds};
@@ -100,12 +101,10 @@ pub(super) fn check_possible(
 ) {
     let Err(error) = check_fitness(nodes, layout, faults) else { return };
 
-    let hint = if error.ends_with("version of the node") {
-        ": add `--upgrade-to PROGRAM`, or `--upgrade-to ROLE=PROGRAM`"
-    } else if error.ends_with("spare nodes") {
-        ": add `--spare-nodes N`, or `--spare-nodes ROLE=N`"
-    } else {
-        ""
+    let hint = match error {
+        Unfit::Fault(_, Lack::Version) => ": add `--upgrade-to PROGRAM`, or `--upgrade-to ROLE=PROGRAM`",
+        Unfit::Fault(_, Lack::SpareNodes) => ": add `--spare-nodes N`, or `--spare-nodes ROLE=N`",
+        _ => "",
     };
     errors.add(option, &format!("{error}{hint}"));
 }

@@ -7,8 +7,8 @@ use std::slice;
 
 use clap::{Arg, Command};
 use maelstrom_workbench::{
+    __private::input::{excerpt, is_dash, is_invisible, is_quote, pasted_character, without_colours},
     checker::ConsistencyModels,
-    input::{excerpt, is_dash, is_invisible, is_quote, pasted_character, without_colours},
     nemesis::FaultKind,
 };
 

@@ -5,7 +5,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use maelstrom_workbench::{input::excerpt, process::NodeProgram};
+use maelstrom_workbench::{__private::input::excerpt, process::NodeProgram};
 
 use super::{command_line::quoted, program};
 

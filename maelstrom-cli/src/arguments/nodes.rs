@@ -3,8 +3,8 @@
 use std::path::Path;
 
 use maelstrom_workbench::{
+    __private::input::{excerpt, numbered_lines, pasted_character, read_file},
     cluster::role_of,
-    input::{excerpt, numbered_lines, pasted_character, read_file},
     service,
 };
 

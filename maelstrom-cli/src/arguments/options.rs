@@ -172,6 +172,14 @@ pub(crate) struct Options {
     #[arg(long, value_name = "FILE", help_heading = OURS)]
     pub(crate) schedule: Option<PathBuf>,
 
+    /// Time that a client waits for a reply, in seconds [default: 5; for lin-kv 1, or ten times the latency]
+    #[arg(long, value_name = "S", help_heading = OURS)]
+    pub(crate) client_timeout: Option<String>,
+
+    /// Time from the end of all faults to the final operations, in seconds [default: 10]
+    #[arg(long, value_name = "S", help_heading = OURS)]
+    pub(crate) recovery_time: Option<String>,
+
     /// Number of nodes to kill at a time: one, minority, majority or all
     #[arg(long, value_name = "T", default_value = "one", help_heading = OURS)]
     pub(crate) kill_targets: String,

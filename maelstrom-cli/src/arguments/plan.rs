@@ -11,15 +11,12 @@ use std::{
 };
 
 use maelstrom_workbench::{
-    Program, Schedule, ScheduleReplay,
+    __private::{Found, Program, RunConfig, Schedule, ScheduleReplay, Shrunk, clients, input::read_file},
     checker::{self, RequiredAvailability},
-    cluster::{self, ClusterOptions, Layout, RunLimits},
-    input::read_file,
+    cluster::{Layout, RunLimits},
     nemesis::Nemesis,
     network::{Latency, SIMULATED_HOP},
     results::Store,
-    search::SearchOutcome,
-    shrink::Shrunk,
     workload::{self, TxnOptions, Workload},
 };
 use rand::{TryRng, rngs::SysRng};
@@ -39,15 +36,17 @@ const MAX_CLIENTS: usize = 100_000;
 const MAX_COUNT: u64 = 1_000_000_000;
 const MAX_SCHEDULE_MIB: u64 = 64;
 
+const NOT_IN_MAELSTROM: &str = "Maelstrom has no such option, so it can't be used with --maelstrom-compat";
+
 /// A test with valid options, and what they say.
 #[derive(Clone)]
 pub(crate) struct Plan {
     /// The arguments as they were typed.
     pub(crate) test: Test,
     pub(crate) workload: Arc<dyn Workload + Send + Sync>,
-    pub(crate) cluster: ClusterOptions,
+    pub(crate) cluster: RunConfig,
     pub(crate) roles: Roles,
-    pub(crate) layout: Layout,
+
     /// All faults that the test names, with only their kinds and roles. A run may have fewer.
     pub(super) named_faults: Vec<Nemesis>,
     pub(crate) checks: checker::Options,
@@ -66,20 +65,20 @@ pub(super) enum Source {
     Search,
     /// A strategy of such a search that reacts to the run. No option stands for that, but a search with the `given` options
     /// makes the same run.
-    Reaction { given: Box<ClusterOptions>, survives: String, runs: u64 },
+    Reaction { given: Box<RunConfig>, survives: String, runs: u64 },
     /// Shrinking, which chose the nodes, the clients and the schedule in this file.
     Shrinking { schedule: PathBuf },
 }
 
 impl Plan {
     /// Returns the plan of the run that a randomized search has found.
-    pub(crate) fn of_found(&self, outcome: &SearchOutcome, survives: Option<&str>) -> Self {
+    pub(crate) fn of_found(&self, found: &Found, survives: Option<&str>) -> Self {
         // The run is checked in full, as it is by the command that reproduces it.
-        let cluster = ClusterOptions { quick_checks: false, ..outcome.found.options.clone() };
+        let cluster = RunConfig { quick_checks: false, ..found.config.clone() };
 
-        let source = if cluster.nemeses.iter().any(|fault| fault.strategy().is_some()) {
+        let source = if cluster.steering.is_some() {
             let (given, survives) = (Box::new(self.cluster.clone()), survives.unwrap_or_default().to_owned());
-            Source::Reaction { given, survives, runs: outcome.runs_to_repeat }
+            Source::Reaction { given, survives, runs: found.runs_to_repeat }
         } else {
             Source::Search
         };
@@ -89,7 +88,7 @@ impl Plan {
     /// Returns the plan of a shrunk run. `store` is the folder of the whole run.
     pub(crate) fn of_shrunk(&self, shrunk: &Shrunk, store: &Store) -> Self {
         let source = Source::Shrinking { schedule: store.shrunk_schedule() };
-        Self { cluster: shrunk.options.clone(), source, ..self.clone() }
+        Self { cluster: shrunk.config.clone(), source, ..self.clone() }
     }
 
     /// Parses a further list of faults. They get the same targets, probability and interval as `--nemesis`.
@@ -111,17 +110,17 @@ impl Plan {
                 option,
                 &self.named_faults,
                 &self.cluster.nodes,
-                &self.layout,
+                &self.cluster.layout,
                 &mut errors,
             );
-            faults::check_used(&self.named_faults, &self.layout, &mut errors);
+            faults::check_used(&self.named_faults, &self.cluster.layout, &mut errors);
         }
         errors.into_result()
     }
 
     /// The number of clients. `cluster.concurrency` also counts the idle workers of nodes that have none.
     pub(crate) fn clients(&self) -> usize {
-        self.layout.clients(&self.cluster.nodes, self.cluster.concurrency)
+        self.cluster.layout.clients(&self.cluster.nodes, self.cluster.concurrency)
     }
 
     /// Whether the test has any of the options for roles, versions, spare nodes and ordered links.
@@ -132,7 +131,7 @@ impl Plan {
     /// Returns the test for an untimed cluster.
     pub(crate) fn program(&self) -> io::Result<Program> {
         let Self { roles, workload, cluster, checks, .. } = self;
-        Program::of(roles.programs()?, cluster.clone(), Arc::clone(workload), *checks)
+        Program::new(roles.programs()?, cluster.clone(), Arc::clone(workload), *checks)
     }
 
     /// Parses the options. The error has a line for each invalid one.
@@ -167,6 +166,10 @@ impl Plan {
             nemesis_interval_s,
             &mut errors,
         );
+        let client_timeout =
+            wait(&mut errors, "--client-timeout", options.client_timeout.as_deref(), 0.001, options);
+        let recovery_time =
+            wait(&mut errors, "--recovery-time", options.recovery_time.as_deref(), 0.0, options);
         let test_count = whole(&mut errors, "--test-count", &options.test_count, 1..=MAX_COUNT);
 
         // A schedule is compared with the other options, so they have to be valid.
@@ -177,12 +180,7 @@ impl Plan {
             let replay = ScheduleReplay {
                 workload: workload.name(),
                 nodes: &nodes,
-                concurrency: cluster::clients(
-                    &**workload,
-                    nodes.len(),
-                    concurrency,
-                    options.checks.maelstrom_compat,
-                ),
+                concurrency: clients(&**workload, nodes.len(), concurrency, options.checks.maelstrom_compat),
                 time_limit: Duration::from_secs(time_limit),
                 is_simulated: simulate,
             };
@@ -197,7 +195,7 @@ impl Plan {
 
         errors.into_result()?;
         let all = "an invalid option has added an error";
-        let cluster = ClusterOptions {
+        let cluster = RunConfig {
             concurrency: concurrency.expect(all),
             rate,
             time_limit: Duration::from_secs(time_limit),
@@ -206,6 +204,9 @@ impl Plan {
                 distribution,
                 hop: if simulate { SIMULATED_HOP } else { Duration::ZERO },
             },
+            layout,
+            client_timeout,
+            recovery_time,
             nemeses: faults.active,
             topology,
             seed,
@@ -213,7 +214,7 @@ impl Plan {
             // A run of processes ends by its time limit.
             limits: if simulate { RunLimits::default() } else { RunLimits::NONE },
             compat: options.checks.maelstrom_compat,
-            ..ClusterOptions::new(nodes)
+            ..RunConfig::new(nodes)
         };
 
         let mut errors = ArgErrors::default();
@@ -225,7 +226,6 @@ impl Plan {
             workload: workload.expect(all),
             cluster,
             roles,
-            layout,
             named_faults: faults.named,
             checks,
             transactions,
@@ -261,7 +261,7 @@ fn roles(test: &Test, errors: &mut ArgErrors) -> Roles {
     let options = &test.options;
 
     if let Some(option) = options.roles.first_given().filter(|_| options.checks.maelstrom_compat) {
-        errors.add(option, "Maelstrom has no such option, so it can't be used with --maelstrom-compat");
+        errors.add(option, NOT_IN_MAELSTROM);
     }
 
     if options.bin.is_none() && options.roles.has_roles() {
@@ -307,6 +307,23 @@ pub(super) fn seconds(errors: &mut ArgErrors, option: &str, text: &str) -> f64 {
     errors.number(option, text, range, "a number of seconds")
 }
 
+/// Parses a time in seconds that Maelstrom has no option for, if it is given.
+fn wait(
+    errors: &mut ArgErrors,
+    option: &str,
+    text: Option<&str>,
+    min_s: f64,
+    options: &Options,
+) -> Option<Duration> {
+    let range = min_s..=Duration::from_secs(MAX_SECONDS).as_secs_f64();
+    let seconds = errors.number(option, text?, range, "a number of seconds");
+
+    if options.checks.maelstrom_compat {
+        errors.add(option, NOT_IN_MAELSTROM);
+    }
+    Some(Duration::from_secs_f64(seconds))
+}
+
 /// Returns the number of workers for a value of `--concurrency`.
 fn workers(text: &str, nodes: &[String], layout: &Layout) -> Result<usize, String> {
     let serving = layout.clients(nodes, nodes.len()).max(1);
@@ -341,7 +358,7 @@ fn concurrency(text: &str, nodes: usize) -> Result<usize, String> {
 fn read_schedule(file: &Path, replay: ScheduleReplay<'_>, layout: &Layout) -> Result<Schedule, String> {
     let text = read_file(file, MAX_SCHEDULE_MIB).map_err(|error| error.to_string())?;
     let (schedule, remarks) =
-        replay.read_for(&text, layout).map_err(|error| format!("{}: {error}", file.display()))?;
+        Schedule::read_for(&text, replay, layout).map_err(|error| format!("{}: {error}", file.display()))?;
 
     for remark in remarks {
         warnings::add(format!("--schedule: {}: {remark}", file.display()));

@@ -1,7 +1,7 @@
 //! The options for clusters whose nodes are not all alike, and the forms of their values.
 
 use clap::Args;
-use maelstrom_workbench::input::excerpt;
+use maelstrom_workbench::__private::input::excerpt;
 
 use super::{
     NodeCommand,

@@ -3,8 +3,8 @@
 use std::io;
 
 use maelstrom_workbench::{
+    __private::input::{excerpt, listed},
     cluster::{Layout, role_of},
-    input::{excerpt, listed},
     process::{NodeProgram, Programs},
 };
 

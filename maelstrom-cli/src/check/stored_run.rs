@@ -3,13 +3,15 @@
 use std::{fs, io, path::Path};
 
 use maelstrom_workbench::{
-    Run, Value,
+    __private::{
+        RunRecord, WarningKind,
+        results::{PrettyJson, verdict_members},
+        rule,
+    },
+    Value,
     checker::{self, Verdict},
     judge,
-    process::WITHOUT_LOAD,
-    results::{PrettyJson, verdict_members},
-    rule,
-    run_report::{ReportData, ReportPage, RunInfo},
+    run_report::{ReportPage, RunInfo},
     workload::{self, TxnOptions},
 };
 
@@ -37,7 +39,7 @@ pub(super) fn check(stored: &Stored, report: Option<&Path>) -> Result<Verdict, S
     // Results without `during-run` have the warnings of the last check among those of the run.
     for warning in run.check_results.iter().flat_map(|(_, check_result)| check_result.warnings()) {
         let warning = warning.to_string();
-        run.warnings.retain(|stored| *stored != warning);
+        run.warnings.retain(|stored| stored.text != warning);
     }
 
     let headline = run.check_results.iter().find_map(|(_, result)| result.evidence().headline.as_deref());
@@ -83,16 +85,16 @@ pub(super) fn check(stored: &Stored, report: Option<&Path>) -> Result<Verdict, S
 }
 
 /// Returns the report of a run that was checked again. It has messages, but not what only reruns record.
-fn page(stored: &Stored, run: &Run) -> Result<ReportPage, String> {
+fn page(stored: &Stored, run: &RunRecord) -> Result<ReportPage, String> {
     let info = RunInfo {
         is_simulated: stored.option("simulate") == Some(&true.into()),
         options: stored.results.get("options").cloned().unwrap_or_default(),
         ..RunInfo::new(&stored.workload())
     };
 
-    let Some(journal) = stored.journal()? else { return Ok(ReportPage::new(run, info)) };
-    let data = ReportData::read(run, info, journal).map_err(|error| stored.in_journal(&error))?;
-    Ok(ReportPage::of(run, data))
+    let Some(journal) = stored.journal()? else { return Ok(run.page(run.report_data(info))) };
+    let data = run.read_report_data(info, None, journal).map_err(|error| stored.in_journal(&error))?;
+    Ok(run.page(data))
 }
 
 /// Returns the options by which the run was checked. Those that results of older versions lack have their defaults.
@@ -113,7 +115,7 @@ fn checks(stored: &Stored) -> Result<checker::Options, String> {
         .consistency_models(models)
         .interrupted(interrupted);
 
-    checks.may_fail = stored.run.warnings.iter().any(|warning| warning == WITHOUT_LOAD);
+    checks.may_fail = stored.run.warning(WarningKind::WithoutLoad).is_some();
     Ok(checks)
 }
 

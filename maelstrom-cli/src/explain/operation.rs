@@ -3,11 +3,11 @@
 use std::{collections::BTreeMap, time::Duration};
 
 use maelstrom_workbench::{
+    __private::html::{Delivery, MessageRow, Messages},
     Value,
     history::{Kind, Operation, Process},
     journal::Cause,
-    nemesis::{FaultWindows, MessageEvent, NodeEvent},
-    run_report::{Delivery, MessageRow, Messages, ReportData},
+    run_report::ReportData,
 };
 
 use super::{
@@ -76,13 +76,13 @@ fn find(stored: &Stored, target: Target) -> Result<usize, String> {
 }
 
 fn faults(stored: &Stored, from: u64, to: u64) -> String {
-    let faults = FaultWindows::of(&stored.run.history, &stored.run.schedule.nodes);
+    let faults = stored.run.fault_windows();
     let mut faults: Vec<_> =
         faults.iter().filter_map(|fault| fault.during(&(from..=to))).map(|fault| fault.to_string()).collect();
 
     // A change of a node has no end, so the earlier ones still apply.
-    faults.extend(NodeEvent::summary(&stored.run.history, to));
-    faults.extend(MessageEvent::summary(&stored.run.history, to));
+    faults.extend(stored.run.faults.summary_of_changes(to));
+    faults.extend(stored.run.faults.summary_of_messages(to));
     if faults.is_empty() { "none".to_owned() } else { faults.join("\n") }
 }
 

@@ -3,8 +3,9 @@
 use std::collections::BTreeMap;
 
 use maelstrom_workbench::{
+    __private::html::{Delivery, Messages},
     journal::Cause,
-    run_report::{Delivery, Messages, ReportData},
+    run_report::ReportData,
 };
 
 use super::{super::summary::count, ms_of_us};

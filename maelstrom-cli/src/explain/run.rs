@@ -1,13 +1,14 @@
 //! The verdict of a stored run, with its reasons and key figures.
 
 use maelstrom_workbench::{
-    OperationErrors, Reason, Value,
+    __private::{
+        Reason, describe_shrunk,
+        html::{Messages, latencies},
+        quantile,
+        results::member,
+    },
+    OperationErrors, Value,
     history::History,
-    nemesis::{FaultWindows, MessageEvent, NodeEvent},
-    quantile,
-    results::member,
-    run_report::{Messages, latencies},
-    shrink,
     turning_point::TurningPoint,
 };
 
@@ -42,8 +43,7 @@ pub(super) fn describe(stored: &Stored) -> Result<String, String> {
     let smaller = stored.smaller()?;
     let shrunk = smaller.as_ref().unwrap_or(stored);
     if let Some(reduction) = member(&shrunk.results, "shrunk") {
-        let run = &shrunk.run;
-        let text = shrink::describe(reduction, &run.schedule, &run.history, &shrunk.reasons());
+        let text = describe_shrunk(reduction, &shrunk.run, &shrunk.reasons());
         lines.row("shrunk", &text);
         lines.verbatim("its files", &shrunk.folder.display().to_string());
         lines.rows("whole run", &stored.run.possible_causes);
@@ -63,13 +63,13 @@ pub(super) fn describe(stored: &Stored) -> Result<String, String> {
         lines.rows("journal", &messages(&data.messages));
         lines.row("", if data.is_journal_cut_off { maelstrom_workbench::journal::CUT_OFF } else { "" });
     }
-    let faults = FaultWindows::of(history, &stored.run.schedule.nodes).into_iter().map(Reason::Fault);
+    let faults = stored.run.fault_windows().into_iter().map(Reason::Fault);
     // The others are among the reasons.
     let faults: Vec<String> = faults.filter(|it| !reasons.contains(it)).map(|it| it.to_string()).collect();
     lines.row("faults", &faults.join("\n"));
-    let changes: Vec<String> = NodeEvent::of(history).iter().map(ToString::to_string).collect();
+    let changes: Vec<String> = stored.run.faults.changes.iter().map(ToString::to_string).collect();
     lines.row("changes", &changes.join("\n"));
-    lines.rows("single messages", MessageEvent::summary(history, u64::MAX).as_slice());
+    lines.rows("single messages", stored.run.faults.summary_of_messages(u64::MAX).as_slice());
     lines.rows("warnings", &stored.warnings());
     lines.rows("Maelstrom would", &stored.texts("maelstrom-would"));
     lines.verbatim("results", &stored.folder.display().to_string());

@@ -8,7 +8,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use maelstrom_workbench::http::{HTML, JSON, Response, TEXT, percent_decoded};
+use maelstrom_workbench::__private::http::{HTML, JSON, Response, TEXT, percent_decoded};
 
 /// Returns the file or folder for a path such as `/broadcast/latest`. `store` is a canonical path.
 pub(super) fn find(store: &Path, path: &str) -> io::Result<PathBuf> {

@@ -7,10 +7,12 @@ use std::{
 };
 
 use maelstrom_workbench::{
+    __private::{
+        http::{HTML, Response},
+        input::{in_file, open_regular},
+        results::{RunHeader, is_running},
+    },
     history::History,
-    http::{HTML, Response},
-    input::{in_file, open_regular},
-    results::{RunHeader, is_running},
 };
 
 use super::{file, wait_for_turn};

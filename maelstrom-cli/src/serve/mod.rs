@@ -15,9 +15,11 @@ use std::{
 
 use clap::Args;
 use maelstrom_workbench::{
+    __private::{
+        html::runs_page,
+        http::{HTML, JSON, Request, Response, Server},
+    },
     checker::Verdict,
-    http::{HTML, JSON, Request, Response, Server},
-    run_report::runs_page,
 };
 
 use super::{Failure, Status, output};

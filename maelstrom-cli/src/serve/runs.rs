@@ -9,11 +9,9 @@ use std::{
 };
 
 use maelstrom_workbench::{
+    __private::{format_version::Format, input::read_regular, results::is_running},
     Value,
-    format_version::Format,
     history::{History, Kind, Operation},
-    input::read_regular,
-    results::is_running,
 };
 use serde::{Deserialize, Serialize, de::IgnoredAny};
 use serde_json::Value as Json;

@@ -6,10 +6,12 @@ use std::{
 };
 
 use maelstrom_workbench::{
+    __private::{
+        Problem,
+        format_version::Format,
+        input::{InputError, Json, Members, in_file, read_regular},
+    },
     Value,
-    cluster::Problem,
-    format_version::Format,
-    input::{InputError, Json, Members, in_file, read_regular},
 };
 
 /// The size of `results.json`, `run.json` and `schedule.json`, in MiB.

@@ -7,9 +7,12 @@ use std::{
 
 use clap::Args;
 use maelstrom_workbench::{
-    Bounds, MAX_STEPS_FILE_MIB,
+    __private::{
+        MAX_STEPS_FILE_MIB,
+        input::{excerpt, read_file},
+    },
+    Bounds,
     checker::Verdict,
-    input::{excerpt, read_file},
     results::Store,
     run_report::RunInfo,
 };
@@ -23,7 +26,7 @@ use crate::{
 };
 
 /// Options that are about time, faults or many runs. A trace has none of these.
-const TIMED: [&str; 14] = [
+const TIMED: [&str; 15] = [
     "find",
     "shrink",
     "seeds",
@@ -35,6 +38,7 @@ const TIMED: [&str; 14] = [
     "latency",
     "rate",
     "time_limit",
+    "client_timeout",
     "concurrency",
     "test_count",
     "availability",
@@ -139,8 +143,9 @@ pub(super) fn run(test: &Test, traces: Traces<'_>) -> Result<Status, Failure> {
         let reproduce = command_line::for_trace(&plan, &failure.write_steps(&store).map_err(in_store)?);
 
         plan.cluster.concurrency = failure.run.schedule.concurrency;
-        store
-            .write(&failure.run, None, RunInfo { reproduce: Some(reproduce.clone()), ..run_info(&plan) })
+        failure
+            .run
+            .write(&store, None, RunInfo { reproduce: Some(reproduce.clone()), ..run_info(&plan) })
             .map_err(in_store)?;
         println!("  reproduce: {reproduce}\n  report: {}", store.report().display());
     }

@@ -10,17 +10,16 @@ use std::{
 };
 
 use maelstrom_workbench::{
-    Run, Value,
+    __private::{
+        Budget, Destination, Diagnosis, Divergence, Effort, FirstRun, Journal, ProcessRecord, ProcessRun,
+        RunConfig, RunRecord, StoreError, Transcriber, Transcript, Warning, lockstep,
+    },
+    Value,
     checker::Verdict,
-    cluster::ClusterOptions,
-    diagnose::{Budget, Destination, Diagnosis, Journal, StoreError},
-    lockstep,
-    nemesis::{FaultKind, Nemesis, NodeEvent},
-    process::{self, Crash, Processes},
-    repeat::{Divergence, FirstRun, Transcriber, Transcript},
-    results::{RunHeader, Store},
+    nemesis::{FaultKind, Nemesis},
+    process::Crash,
+    results::Store,
     run_report::RunInfo,
-    shrink::Effort,
 };
 
 use super::{lock_step, progress::Progress, reruns::Transcribed, watcher::Watcher};
@@ -31,7 +30,7 @@ use crate::{
 
 /// A run that has ended and is stored.
 pub(crate) struct Outcome {
-    pub(crate) run: Run,
+    pub(crate) run: RunRecord,
     /// How the program ends after it.
     pub(crate) status: Status,
     /// Empty, unless it is a failing simulation.
@@ -48,7 +47,7 @@ impl Outcome {
         FirstRun {
             run: &self.run,
             transcript: &self.transcript,
-            options: plan.cluster.clone(),
+            config: plan.cluster.clone(),
             simulator: plan,
         }
     }
@@ -107,15 +106,15 @@ pub(super) fn execute_with(
         // The directory shows the error as well, if it can be written.
         let _ = store.write_failure(error, plan.cluster.seed, options(plan));
     })?;
-    let process::Outcome { mut run, crashes, interrupted } = hosted;
+    let ProcessRecord { mut run, crashes, interrupted } = hosted;
     warn_of_missing_changes(plan, &mut run);
-    let (transcript, difference) = transcriber.finish(&run);
+    let (transcript, difference) = run.transcribe_end(transcriber);
 
     // If this run is not the one that was found, it may even be valid.
     let divergence = found.as_ref().zip(difference).and_then(|(found, at)| found.divergence(plan, at));
     let (first, known, source) = match found.zip(divergence) {
         Some((found, divergence)) => (found, Some(divergence), Journal::Missing),
-        None => (Transcribed { run, transcript, options: plan.cluster.clone() }, None, Journal::Recorded),
+        None => (Transcribed { run, transcript, config: plan.cluster.clone() }, None, Journal::Recorded),
     };
     let run = &first.run;
 
@@ -129,14 +128,14 @@ pub(super) fn execute_with(
 
     let is_diagnosed = test.simulate
         && run.verdict() != Verdict::Valid
-        && (diagnosing.is_requested || known.is_some() || !lockstep::has_hit_limit(run));
+        && (diagnosing.is_requested || known.is_some() || !run.has_hit_slow_limit());
     let stored = if is_diagnosed {
         let budget = diagnosing.budget(status == Status::Judged(Verdict::Invalid));
         diagnose(plan, &first.first_run(plan), known, (&store, source), budget)
     } else if source == Journal::Recorded && journal.is_ok() {
-        store.write_recorded(run, interrupted, run_info(plan)).map(|()| Diagnosis::default())
+        run.write_recorded(&store, interrupted, run_info(plan)).map(|()| Diagnosis::default())
     } else {
-        store.write(run, interrupted, run_info(plan)).map(|()| Diagnosis::default())
+        run.write(&store, interrupted, run_info(plan)).map(|()| Diagnosis::default())
     };
 
     // The first error explains a missing report.
@@ -152,21 +151,20 @@ pub(super) fn execute_with(
 }
 
 /// Warns of a valid run that lacks a change of nodes that was asked for. Unlike other faults, none comes at the beginning.
-fn warn_of_missing_changes(plan: &Plan, run: &mut Run) {
-    let recurring = plan.cluster.nemeses.iter().filter(|fault| fault.strategy().is_none());
-    let asked_for: BTreeSet<FaultKind> = recurring.map(Nemesis::kind).collect();
+fn warn_of_missing_changes(plan: &Plan, run: &mut RunRecord) {
+    let asked_for: BTreeSet<FaultKind> = plan.cluster.nemeses.iter().map(Nemesis::kind).collect();
     if plan.cluster.schedule.is_some() || run.verdict() != Verdict::Valid {
         return;
     }
 
     for kind in asked_for {
         if let FaultKind::Node(change) = kind
-            && NodeEvent::of(&run.history).iter().all(|event| event.change != change)
+            && run.faults.changes.iter().all(|event| event.change != change)
         {
             let name = change.name();
-            run.warnings.push(format!(
-                "this run had no `{name}`: raise --time-limit, or shorten the interval, as in `--nemesis {name}=2`"
-            ));
+            run.warnings.push(Warning::remark(format!(
+"this run had no `{name}`: raise --time-limit, or shorten the interval, as in `--nemesis {name}=2`"
+)));
         }
     }
 }
@@ -201,11 +199,11 @@ pub(super) fn diagnose(
 pub(super) fn simulate(
     plan: &Plan,
     stderr: fn() -> Stdio,
-    cluster: ClusterOptions,
+    cluster: RunConfig,
     transcriber: &mut Transcriber,
-) -> io::Result<Run> {
+) -> io::Result<RunRecord> {
     let Plan { roles, workload, checks, .. } = plan;
-    lockstep::simulate_unchecked(&roles.programs()?, stderr, cluster, &**workload, checks, transcriber)
+    lockstep::simulate(&roles.programs()?, stderr, cluster, &**workload, checks, transcriber)
 }
 
 /// Describes how a run was made, for its report.
@@ -224,27 +222,27 @@ fn host(
     plan: &Plan,
     store: &Store,
     transcriber: &mut Transcriber,
-) -> io::Result<(process::Outcome, io::Result<()>)> {
+) -> io::Result<(ProcessRecord, io::Result<()>)> {
     let test = &plan.test;
     let workload = &*plan.workload;
     let mut cluster = plan.cluster.clone();
 
     let progress = Progress::new(cluster.time_limit, !test.simulate);
-    let header = RunHeader::new(&run_info(plan), &cluster, workload);
+    let header = cluster.header(&run_info(plan), workload);
     let watcher = Arc::new(Watcher::new(store.record(header)?, &test.options, progress));
     cluster.observer = Some(Arc::clone(&watcher) as _);
 
-    let outcome = watcher.with_progress(|| -> io::Result<process::Outcome> {
+    let outcome = watcher.with_progress(|| -> io::Result<ProcessRecord> {
         if test.simulate {
             let run = simulate(plan, crate::output::for_nodes, cluster, transcriber)?;
-            return Ok(process::Outcome { run, crashes: Vec::new(), interrupted: None });
+            return Ok(ProcessRecord { run, crashes: Vec::new(), interrupted: None });
         }
 
         processes(plan, cluster, store)?.run()
     })?;
 
     if test.simulate && test.options.log_stderr {
-        let logs = &outcome.run.logs;
+        let logs = outcome.run.log_with_statuses();
         eprintln!("the last {} log lines of the nodes, in virtual time:", logs.len());
         for line in logs {
             eprintln!("{line}");
@@ -254,17 +252,14 @@ fn host(
 }
 
 /// Returns a run of processes whose logs and data go to the store.
-pub(super) fn processes<'p>(
-    plan: &'p Plan,
-    cluster: ClusterOptions,
-    store: &Store,
-) -> io::Result<Processes<'p>> {
-    let processes = Processes::of(plan.roles.programs()?, cluster, &*plan.workload)
-        .node_logs(std::path::absolute(store.node_logs())?)
-        .data(std::path::absolute(store.data())?)
-        .checks(plan.checks);
+pub(super) fn processes<'p>(plan: &'p Plan, cluster: RunConfig, store: &Store) -> io::Result<ProcessRun<'p>> {
+    let mut processes = ProcessRun::new(plan.roles.programs()?, cluster, &*plan.workload);
 
-    Ok(if plan.test.options.log_stderr { processes.echo_stderr() } else { processes })
+    processes.node_logs = Some(std::path::absolute(store.node_logs())?);
+    processes.data = Some(std::path::absolute(store.data())?);
+    processes.checks = plan.checks;
+    processes.echo_stderr = plan.test.options.log_stderr;
+    Ok(processes)
 }
 
 pub(super) fn context(error: &io::Error, what: &str) -> io::Error {
@@ -275,7 +270,7 @@ pub(super) fn context(error: &io::Error, what: &str) -> io::Error {
 fn options(plan: &Plan) -> Value {
     let Plan { test, cluster, transactions, .. } = plan;
     let options = &test.options;
-    let nemesis = cluster.nemeses.iter().map(|nemesis| Value::from(faults::name_of(nemesis)));
+    let nemesis = cluster.all_faults().map(|nemesis| Value::from(faults::name_of(nemesis)));
 
     let common = [
         ("workload", options.checks.workload.as_str().into()),
@@ -301,6 +296,10 @@ fn options(plan: &Plan) -> Value {
 
     let lists =
         options.roles.lists().map(|(name, values)| (name.trim_start_matches('-'), values.to_vec().into()));
-    let ordered_links = plan.layout.ordered_links.then(|| ("ordered-links", true.into()));
-    Value::object(common.into_iter().chain(lists).chain(ordered_links))
+    let ordered_links = plan.cluster.layout.ordered_links.then(|| ("ordered-links", true.into()));
+
+    let waits = [("client-timeout", cluster.client_timeout), ("recovery-time", cluster.recovery_time)];
+    let waits = waits.into_iter().filter_map(|(name, time)| Some((name, time?.as_secs_f64().into())));
+
+    Value::object(common.into_iter().chain(lists).chain(ordered_links).chain(waits))
 }

@@ -4,10 +4,8 @@ use std::{process::Stdio, time::Duration};
 
 use clap::Args;
 use maelstrom_workbench::{
+    __private::{Effort, Found, Search, Transcriber, find},
     checker::Verdict,
-    repeat::Transcriber,
-    search::{Search, SearchOutcome},
-    shrink::Effort,
 };
 
 use super::{
@@ -57,28 +55,28 @@ pub(super) fn run(test: &Test, runs: u64, options: &SearchOptions) -> Result<Sta
     plan.check_faults(if options.survives.is_some() { "--nemesis and --survives" } else { "--nemesis" })?;
     lock_step::require_for(test, lock_step::FIND)?;
 
-    let outcome = search.run_transcribed(&plan.cluster, &plan.layout, &|options| {
-        Transcribed::simulate(&plan, Stdio::null, options, Transcriber::for_search())
+    let found = find(&search, &plan.cluster, &|config| {
+        Transcribed::simulate(&plan, Stdio::null, config, Transcriber::for_search())
             .map(|it| (it.run, it.transcript))
     })?;
 
-    let plan_of_found = plan.of_found(&outcome, options.survives.as_deref());
-    let SearchOutcome { found, transcript, coverage, .. } = outcome;
-    let transcribed = Transcribed { run: found.run.clone(), transcript, options: found.options };
+    let plan_of_found = plan.of_found(&found, options.survives.as_deref());
+    let Found { run, config, transcript, runs, coverage, .. } = found;
+    let transcribed = Transcribed { run, transcript, config };
 
-    if found.run.verdict() == Verdict::Valid {
-        found.run.all_warnings().iter().for_each(warn);
-        reruns::spot_check(&transcribed.first_run(&plan), found.runs);
-        println!("no failure in {} runs", found.runs);
+    if transcribed.run.verdict() == Verdict::Valid {
+        transcribed.run.all_warnings().iter().for_each(warn);
+        reruns::spot_check(&transcribed.first_run(&plan), runs);
+        println!("no failure in {runs} runs");
         Style::of_stdout().prose(&coverage.to_string()).lines().for_each(|line| println!("  {line}"));
         return Ok(Status::Judged(Verdict::Valid));
     }
 
-    if found.run.verdict() == Verdict::Unknown {
-        found.run.warnings.iter().for_each(warn);
-        println!("run {} of the search is undecided:\n", found.runs);
+    if transcribed.run.verdict() == Verdict::Unknown {
+        transcribed.run.warnings.iter().for_each(warn);
+        println!("run {runs} of the search is undecided:\n");
     } else {
-        println!("run {} of the search fails:\n", found.runs);
+        println!("run {runs} of the search fails:\n");
     }
     run_tests(plan_of_found, Diagnosing::with(EFFORT), Some(transcribed))
 }

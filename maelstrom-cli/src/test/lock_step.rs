@@ -2,7 +2,7 @@
 
 use std::io;
 
-use maelstrom_workbench::process::{ProgramKind, probe};
+use maelstrom_workbench::__private::{ProgramKind, probe};
 
 use crate::arguments::{NodeCommand, Test};
 

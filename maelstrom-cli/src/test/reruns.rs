@@ -7,10 +7,9 @@ use std::{
 };
 
 use maelstrom_workbench::{
-    Run, RunObserver,
-    cluster::{ClusterOptions, Layout},
+    __private::{Divergence, Finding, FirstRun, RunConfig, RunRecord, Simulator, Transcriber, Transcript},
+    RunObserver,
     journal::Event,
-    repeat::{Divergence, Finding, FirstRun, Simulator, Transcriber, Transcript},
     workload::Workload,
 };
 
@@ -23,14 +22,14 @@ const MAX_JOURNAL_BYTES: usize = 32 << 20;
 /// A run that has ended, with what it takes to repeat it.
 #[derive(Clone)]
 pub(super) struct Transcribed {
-    pub(super) run: Run,
+    pub(super) run: RunRecord,
     /// Empty unless it was simulated.
     pub(super) transcript: Transcript,
-    pub(super) options: ClusterOptions,
+    pub(super) config: RunConfig,
 }
 
 /// The journal of a run that is not stored unless it fails and does not repeat. Beside the exchange with a process it costs
-/// nothing, and unlike [`ClusterOptions::journal`] it never ends a run at its limit of memory.
+/// nothing, and unlike [`RunConfig::journal`] it never ends a run at its limit of memory.
 #[derive(Debug, Default)]
 struct SpareJournal(Mutex<(Vec<Event>, usize)>);
 
@@ -39,22 +38,22 @@ impl Transcribed {
     pub(super) fn simulate(
         plan: &Plan,
         stderr: fn() -> Stdio,
-        options: ClusterOptions,
+        config: RunConfig,
         mut transcriber: Transcriber,
     ) -> io::Result<Self> {
         let journal = Arc::new(SpareJournal::default());
-        let observed = ClusterOptions { observer: Some(Arc::clone(&journal) as _), ..options.clone() };
+        let observed = RunConfig { observer: Some(Arc::clone(&journal) as _), ..config.clone() };
 
         let mut run = simulate(plan, stderr, observed, &mut transcriber)?;
-        let (transcript, _) = transcriber.finish(&run);
+        let (transcript, _) = run.transcribe_end(transcriber);
 
         run.journal = journal.take();
-        Ok(Self { run, transcript, options })
+        Ok(Self { run, transcript, config })
     }
 
     /// Describes how a rerun with full checks differs from this run, unless it is only by their verdict.
     pub(super) fn divergence(&self, plan: &Plan, difference: Finding) -> Option<Divergence> {
-        let is_expected = self.options.quick_checks && difference.is_end_of(&self.transcript);
+        let is_expected = self.config.quick_checks && difference.is_end_of(&self.transcript);
         (!is_expected).then(|| self.first_run(plan).explain(difference))
     }
 
@@ -62,7 +61,7 @@ impl Transcribed {
         FirstRun {
             run: &self.run,
             transcript: &self.transcript,
-            options: self.options.clone(),
+            config: self.config.clone(),
             simulator: plan,
         }
     }
@@ -73,12 +72,8 @@ impl Simulator for Plan {
         &*self.workload
     }
 
-    fn layout(&self) -> Layout {
-        self.layout.clone()
-    }
-
-    fn rerun(&self, options: ClusterOptions, transcriber: &mut Transcriber) -> io::Result<Run> {
-        simulate(self, Stdio::null, options, transcriber)
+    fn rerun(&self, config: RunConfig, transcriber: &mut Transcriber) -> io::Result<RunRecord> {
+        simulate(self, Stdio::null, config, transcriber)
     }
 }
 

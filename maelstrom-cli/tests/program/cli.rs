@@ -86,7 +86,7 @@ fn misplaced_values_get_a_suggestion() {
 }
 
 /// Commands with a numeric option, whose value is `_`.
-const NUMERIC_OPTIONS: [&str; 24] = [
+const NUMERIC_OPTIONS: [&str; 26] = [
     "test -w echo --bin node --simulate --time-limit 1 --node-count _",
     "test -w echo --bin node --simulate --time-limit 1 --node-count 1 --concurrency _",
     "test -w echo --bin node --simulate --time-limit 1 --node-count 1 --concurrency _n",
@@ -102,6 +102,8 @@ const NUMERIC_OPTIONS: [&str; 24] = [
     "test -w txn-list-append --bin node --simulate --time-limit 1 --node-count 1 --key-count _",
     "test -w txn-list-append --bin node --simulate --time-limit 1 --node-count 1 --max-txn-length _",
     "test -w txn-list-append --bin node --simulate --time-limit 1 --node-count 1 --max-writes-per-key _",
+    "test -w echo --bin node --simulate --time-limit 1 --node-count 1 --client-timeout _",
+    "test -w broadcast --bin missing --recovery-time _",
     "test -w echo --bin missing --test-count _",
     "challenge 1 --bin node --simulate --seed _",
     "test -w echo --bin missing --seeds 0.._",

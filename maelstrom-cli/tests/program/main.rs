@@ -26,3 +26,4 @@ mod searching;
 mod serve;
 mod stored_runs;
 mod terminal;
+mod waits;

@@ -10,9 +10,9 @@
 //! assert!(Format::Run.check_json(r#"{"format-version": 99}"#).unwrap_err().is_newer());
 //! ```
 
-use maelstrom_check::history::version::Version;
-pub use maelstrom_check::history::version::VersionError;
-pub(crate) use maelstrom_check::history::version::{KEY, without_bom};
+use maelstrom_check::__private::version::Version;
+pub use maelstrom_check::__private::version::VersionError;
+pub(crate) use maelstrom_check::__private::version::{KEY, without_bom};
 use serde::Serialize;
 
 /// A format that has a version of its own.

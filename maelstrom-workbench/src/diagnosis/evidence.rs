@@ -6,7 +6,10 @@ use crate::{
         repeat::{Divergence, FirstRun},
         shrink::Failure,
     },
-    harness::{checker::format::count, record::Run},
+    harness::{
+        checker::format::count,
+        record::{ProblemKind, RunRecord, Warning},
+    },
     report::results::FIRST_RUN,
 };
 
@@ -16,9 +19,9 @@ const NO_FINDINGS: &str = "so there is no turning point, no shrunk run and no st
 #[derive(Debug)]
 pub struct Evidence {
     /// The run to show: the first one, or a rerun that fails in the same way. Its warnings begin with the `notes`.
-    pub run: Run,
+    pub run: RunRecord,
     /// How the runs differ, unless that is a problem of the run; and which of them is shown.
-    pub notes: Vec<String>,
+    pub notes: Vec<Warning>,
 }
 
 /// The run that is shown.
@@ -46,9 +49,9 @@ impl FirstRun<'_> {
 
         // `check_determinism` has made a problem of it.
         let problem = divergence.to_problem();
-        let mut notes = vec![shown.note()];
+        let mut notes = vec![Warning::remark(shown.note())];
         if !self.run.problems.contains(&problem) {
-            notes.insert(0, divergence.to_string());
+            notes.insert(0, divergence.to_warning());
         } else if !run.problems.contains(&problem) {
             run.problems.push(problem);
         }
@@ -56,7 +59,7 @@ impl FirstRun<'_> {
 
         let first = matches!(shown, Shown::Rerun).then(|| {
             let mut first = self.run.clone();
-            first.warnings.insert(0, divergence.to_string());
+            first.warnings.insert(0, divergence.to_warning());
             first
         });
         let stored = destination.map(|destination| destination.write_evidence(&run, first.as_ref()));
@@ -66,11 +69,11 @@ impl FirstRun<'_> {
     }
 
     /// Makes reruns with a journal, until one makes the same steps or fails in the same way.
-    fn with_messages(&self, budget: Budget) -> (Run, Shown) {
+    fn with_messages(&self, budget: Budget) -> (RunRecord, Shown) {
         let mut wanted = self.run.clone();
-        wanted.problems.retain(|problem| !Divergence::is_text(&problem.text));
+        wanted.problems.retain(|problem| problem.kind != ProblemKind::DoesNotRepeat);
         let failure = Failure::of(&wanted);
-        let is_alike = |run: &Run| {
+        let is_alike = |run: &RunRecord| {
             let is_same_failure = failure.as_ref().is_none_or(|failure| failure.is_in(run));
             is_same_failure && run.verdict() == wanted.verdict()
         };

@@ -1,9 +1,9 @@
 //! The diagnosis of a failing simulation: one sequence for `cargo test` and the command line.
 //!
-//! 1. [Repeat](crate::repeat) the run.
-//! 2. Search for the [turning point](crate::turning_point).
+//! 1. [Repeat](mod@repeat) the run.
+//! 2. Search for the [turning point](mod@turning_point).
 //! 3. Rerun with the states of the nodes, and store the run.
-//! 4. [Shrink](crate::shrink) it, and repeat the shrunk run.
+//! 4. [Shrink](mod@shrink) it, and repeat the shrunk run.
 //! 5. Rerun the shrunk run with a journal and states, and store that too.
 //!
 //! Each rerun is compared with the run that it repeats. If one differs, all findings are dropped, and only the
@@ -11,10 +11,10 @@
 
 mod evidence;
 mod real_clock;
-pub mod repeat;
-pub mod shrink;
+pub(crate) mod repeat;
+pub(crate) mod shrink;
 mod store;
-pub mod turning_point;
+pub(crate) mod turning_point;
 
 use std::time::Instant;
 
@@ -28,10 +28,10 @@ use crate::{
         shrink::{Effort, Failure, Shrunk},
         turning_point::turning_point,
     },
-    harness::record::Run,
+    harness::record::{RunRecord, Warning},
     report::findings::TurningPoint,
     timed::{
-        cluster::ClusterOptions,
+        config::RunConfig,
         transcript::{Transcriber, Transcript},
     },
 };
@@ -59,7 +59,7 @@ pub struct Diagnosis {
     /// A smaller run that fails in the same way.
     pub shrunk: Option<Shrunk>,
     /// That a node reads the system's clock, if its state shows that. The stored runs have it, too.
-    pub warning: Option<String>,
+    pub warning: Option<Warning>,
     /// What there is instead of the others, if the run does not repeat.
     pub evidence: Option<Evidence>,
     /// The error that left the destination incomplete.
@@ -118,13 +118,13 @@ impl FirstRun<'_> {
         deadline: Option<Instant>,
     ) -> Result<Option<TurningPoint>, Divergence> {
         let mut error = None;
-        let mut rerun = |options| {
+        let mut rerun = |config| {
             if error.is_some() || is_past(deadline) {
                 return None;
             }
-            self.rerun(options).map_err(|cause| error = Some(cause)).ok()
+            self.rerun(config).map_err(|cause| error = Some(cause)).ok()
         };
-        let found = turning_point(self.run, &self.options, effort, &mut rerun);
+        let found = turning_point(self.run, &self.config, effort, &mut rerun);
 
         match error {
             Some(RerunError::Differs(divergence)) => Err(divergence),
@@ -142,29 +142,29 @@ impl FirstRun<'_> {
     ) -> Result<Option<(Shrunk, Transcript)>, Divergence> {
         let Some(failure) = Failure::of(self.run) else { return Ok(None) };
 
-        let layout = self.simulator.layout();
+        let layout = &self.config.layout;
         let mut last_alike = Transcript::default();
-        let mut rerun = |options: ClusterOptions| {
-            if !layout.keeps_each_role(&self.options.nodes, &options.nodes) {
+        let mut rerun = |config: RunConfig| {
+            if !layout.keeps_each_role(&self.config.nodes, &config.nodes) {
                 return None;
             }
 
             let mut transcriber = Transcriber::default();
-            let run = (!is_past(deadline)).then(|| self.simulator.rerun(options, &mut transcriber))?.ok()?;
+            let run = (!is_past(deadline)).then(|| self.simulator.rerun(config, &mut transcriber))?.ok()?;
 
             if failure.is_in(&run) {
-                (last_alike, _) = transcriber.finish(&run);
+                (last_alike, _) = run.transcribe_end(transcriber);
             }
             Some(run)
         };
 
         // Of hundreds of attempts, only the last is worth a journal.
-        let options = ClusterOptions { journal: false, ..self.options.clone() };
-        let shrunk = shrink::shrink(self.run, &options, self.simulator.workload(), effort, &mut rerun);
+        let config = RunConfig { journal: false, ..self.config.clone() };
+        let shrunk = shrink::shrink(self.run, &config, self.simulator.workload(), effort, &mut rerun);
         let Some(mut shrunk) = shrunk else { return Ok(None) };
 
         // Workers of nodes without clients do nothing.
-        let clients = |run: &Run| layout.clients(&run.schedule.nodes, run.schedule.concurrency);
+        let clients = |run: &RunRecord| layout.clients(&run.schedule.nodes, run.schedule.concurrency);
         shrunk.reduction.original.clients = clients(self.run);
         shrunk.reduction.left.clients = clients(&shrunk.run);
 
@@ -173,24 +173,24 @@ impl FirstRun<'_> {
     }
 
     pub(crate) fn of_shrunk<'s>(&'s self, shrunk: &'s Shrunk, transcript: &'s Transcript) -> FirstRun<'s> {
-        FirstRun { run: &shrunk.run, transcript, options: shrunk.options.clone(), simulator: self.simulator }
+        FirstRun { run: &shrunk.run, transcript, config: shrunk.config.clone(), simulator: self.simulator }
     }
 
     /// Returns the run with what a rerun has recorded: the states of its nodes around the failure, their statuses, and a
     /// journal if it lacks one.
-    pub(crate) fn with_details(&self, journal: Journal) -> Result<Run, RerunError> {
+    pub(crate) fn with_details(&self, journal: Journal) -> Result<RunRecord, RerunError> {
         let rerun = self.rerun(self.recording(journal))?;
         Ok(self.with_details_of(rerun))
     }
 
-    fn recording(&self, journal: Journal) -> ClusterOptions {
+    fn recording(&self, journal: Journal) -> RunConfig {
         let journal = journal == Journal::Missing;
-        ClusterOptions { journal, states: Some(self.run.failure_window()), ..self.options.clone() }
+        RunConfig { journal, states: Some(self.run.failure_window()), ..self.config.clone() }
     }
 
     /// `rerun` has made the same steps.
-    fn with_details_of(&self, Run { journal, logs, states, .. }: Run) -> Run {
-        Run { journal, logs, states, ..Run::clone(self.run) }
+    fn with_details_of(&self, RunRecord { journal, logs, statuses, states, .. }: RunRecord) -> RunRecord {
+        RunRecord { journal, logs, statuses, states, ..RunRecord::clone(self.run) }
     }
 }
 

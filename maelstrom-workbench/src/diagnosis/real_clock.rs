@@ -3,7 +3,7 @@
 use super::Journal;
 use crate::{
     diagnosis::repeat::{Divergence, FirstRun, RerunError},
-    harness::record::{NodeState, Run},
+    harness::record::{NodeState, RunRecord, Warning},
 };
 
 /// How `Debug` begins the standard library's points in time.
@@ -12,7 +12,7 @@ const TYPES: [&str; 2] = ["Instant {", "SystemTime {"];
 impl FirstRun<'_> {
     /// Returns a warning if the states of a rerun hold a point in time that is another in the next rerun. One that follows virtual
     /// time is the same.
-    pub(super) fn real_clock_warning(&self, recorded: &Run) -> Result<Option<String>, Divergence> {
+    pub(super) fn real_clock_warning(&self, recorded: &RunRecord) -> Result<Option<Warning>, Divergence> {
         if recorded.states.iter().all(|state| points_in_time(state).is_empty()) {
             return Ok(None);
         }
@@ -28,12 +28,10 @@ impl FirstRun<'_> {
         let differing = pairs.find(|(one, other)| points_in_time(one) != points_in_time(other));
 
         Ok(differing.map(|(state, _)| {
-            format!(
-                "the state of {} has an `Instant` or a `SystemTime` of the system's clock, which hardly moves while virtual \
+            Warning::remark(format!("the state of {} has an `Instant` or a `SystemTime` of the system's clock, which hardly moves while virtual \
                  time passes. If the node acts on it, that may be the cause, and a slower machine may make another run: use \
                  `ctx.now()`, or the crate `maelstrom-deterministic` (docs/guide/determinism.md)",
-                recorded.schedule.nodes[state.node]
-            )
+                recorded.schedule.nodes[state.node]))
         }))
     }
 }

@@ -8,7 +8,7 @@ use crate::{
         repeat::{Divergence, FirstRun, RerunError},
         shrink::Shrunk,
     },
-    harness::record::Run,
+    harness::record::RunRecord,
     report::{html::RunInfo, results::Store},
 };
 
@@ -55,12 +55,12 @@ impl Destination<'_> {
             Ok(mut run) => {
                 diagnosis.warning = first.real_clock_warning(&run)?;
                 run.warnings.extend(diagnosis.warning.clone());
-                self.store.write(&run, None, info)
+                run.write(self.store, None, info)
             }
             Err(RerunError::Differs(divergence)) => return Err(divergence),
             Err(RerunError::NotMade(error)) => {
                 // The verdict and the history are still worth having. The first error explains more.
-                let _ = self.store.write(first.run, None, info);
+                let _ = first.run.write(self.store, None, info);
                 Err(error)
             }
         };
@@ -76,7 +76,7 @@ impl Destination<'_> {
         shrunk: &Shrunk,
         diagnosis: &mut Diagnosis,
     ) -> Result<(), Divergence> {
-        let write = |mut run: Run| {
+        let write = |mut run: RunRecord| {
             let (store, whole_run) = self.store.shrunk()?;
             let info = RunInfo {
                 shrunk: Some(shrunk.reduction),
@@ -86,7 +86,7 @@ impl Destination<'_> {
             };
 
             run.warnings.extend(diagnosis.warning.clone());
-            store.write(&run, None, info)
+            run.write(&store, None, info)
         };
 
         let written = match smaller.with_details(Journal::Missing) {
@@ -100,16 +100,16 @@ impl Destination<'_> {
     }
 
     /// Writes a run that does not repeat, in place of what the folder has. If it is a rerun, `first` is the first run.
-    pub(super) fn write_evidence(&self, shown: &Run, first: Option<&Run>) -> io::Result<()> {
+    pub(super) fn write_evidence(&self, shown: &RunRecord, first: Option<&RunRecord>) -> io::Result<()> {
         let info = RunInfo { reproduce: None, ..self.info.clone() };
 
         self.store.remove_reproduce()?;
         if self.journal == Journal::Missing {
             self.store.clear_journal()?;
         }
-        self.store.write(shown, None, info.clone())?;
+        shown.write(self.store, None, info.clone())?;
 
-        first.map_or(Ok(()), |first| self.store.first_run()?.write(first, None, info))
+        first.map_or(Ok(()), |first| first.write(&self.store.first_run()?, None, info))
     }
 }
 

@@ -1,11 +1,9 @@
 //! The turning point of a failing run: the event at which the chance of failure rose most.
 //!
 //! To estimate the chance of failure at a time, the run is repeated up to then, and everything after is [drawn from another
-//! seed](ClusterOptions::redraw), several times. Bisection over the events of the run finds where the chance rises.
+//! seed](RunConfig::redraw), several times. Bisection over the events of the run finds where the chance rises.
 
 use std::{collections::BTreeMap, time::Duration};
-
-pub use crate::report::findings::{CriticalEvent, TurningPoint};
 
 use crate::{
     base::{
@@ -13,12 +11,9 @@ use crate::{
         journal::{Cause, Event, EventKind, summary},
     },
     diagnosis::shrink::{Effort, Failure, Rerun},
-    harness::{
-        checker::format,
-        nemesis::{FaultWindows, MessageEvent, NodeEvent},
-        record::Run,
-    },
-    timed::cluster::ClusterOptions,
+    harness::{checker::format, nemesis::FaultWindows, record::RunRecord},
+    report::findings::{CriticalEvent, TurningPoint},
+    timed::config::RunConfig,
 };
 
 /// The number of runs that a search takes at most.
@@ -34,15 +29,14 @@ const MIN_RISE: f64 = 0.25;
 /// Searches for the turning point of a failing run, which was made with these options.
 ///
 /// Returns `None` if the run is valid, if most runs fail in the same way, or if the effort does not suffice.
-#[doc(hidden)]
-pub fn turning_point(
-    original: &Run,
-    options: &ClusterOptions,
+pub(crate) fn turning_point(
+    original: &RunRecord,
+    config: &RunConfig,
     effort: Effort,
     rerun: Rerun<'_>,
 ) -> Option<TurningPoint> {
     let failure = Failure::of(original)?;
-    let run = rerun(ClusterOptions { journal: true, ..options.clone() })?;
+    let run = rerun(RunConfig { journal: true, ..config.clone() })?;
     let mut times: Vec<Duration> = run.journal.iter().map(|event| event.time).collect();
     times.extend(
         run.history.outline().operations().iter().map(|it| run.history_start + Duration::from_nanos(it.time)),
@@ -60,7 +54,7 @@ pub fn turning_point(
     let (mut low, mut high) = (0, times.len() - 1);
     // After its last event the run has failed, so that needs no runs.
     let chances = BTreeMap::from([(times[high], Chance { failed: u32::MAX, runs: u32::MAX })]);
-    let mut search = Search { failure, options, rerun, chances, runs: 1 };
+    let mut search = Search { failure, config, rerun, chances, runs: 1 };
     let at_first = search.sample(times[low], max_samples, None);
     if at_first >= LIKELY {
         return None;
@@ -103,7 +97,7 @@ impl Chance {
 
 struct Search<'o> {
     failure: Failure,
-    options: &'o ClusterOptions,
+    config: &'o RunConfig,
     rerun: Rerun<'o>,
     /// By the time after which everything is drawn anew.
     chances: BTreeMap<Duration, Chance>,
@@ -124,11 +118,10 @@ impl Search<'_> {
             self.runs += 1;
             let redraw = Some((at, self.runs as u64));
             // One history with many indeterminate operations could take longer to check than all runs together.
-            let options =
-                ClusterOptions { redraw, journal: false, quick_checks: true, ..self.options.clone() };
+            let config = RunConfig { redraw, journal: false, quick_checks: true, ..self.config.clone() };
             chance.runs += 1;
             chance.failed +=
-                u32::from((self.rerun)(options).is_some_and(|run| self.failure.is_likely_in(&run)));
+                u32::from((self.rerun)(config).is_some_and(|run| self.failure.is_likely_in(&run)));
         }
         self.chances.insert(at, chance);
         chance.value()
@@ -136,7 +129,7 @@ impl Search<'_> {
 }
 
 /// Describes what happened at a time of a run with a journal.
-fn describe(run: &Run, time: Duration) -> String {
+fn describe(run: &RunRecord, time: Duration) -> String {
     if let Some(fault) = describe_fault(run, time) {
         return fault;
     }
@@ -165,12 +158,12 @@ fn describe(run: &Run, time: Duration) -> String {
 }
 
 /// Describes the fault that began or ended at a time, if one did, with the first message in flight on its links.
-fn describe_fault(run: &Run, time: Duration) -> Option<String> {
+fn describe_fault(run: &RunRecord, time: Duration) -> Option<String> {
     let at = nanos(time.saturating_sub(run.history_start));
-    if let Some(event) = NodeEvent::of(&run.history).iter().find(|event| event.time == at) {
+    if let Some(event) = run.faults.changes.iter().find(|event| event.time == at) {
         return Some(event.what());
     }
-    if let Some(event) = MessageEvent::of(&run.history).iter().find(|event| event.time == at) {
+    if let Some(event) = run.faults.messages.iter().find(|event| event.time == at) {
         return Some(event.what());
     }
 
@@ -178,7 +171,7 @@ fn describe_fault(run: &Run, time: Duration) -> Option<String> {
     let last_sent = before.iter().map(|event| event.id).max();
     let in_flight: Vec<_> =
         after.iter().filter(|it| Some(it.id) <= last_sent).map(|it| summary(&it.line)).collect();
-    let faults = FaultWindows::of(&run.history, &run.schedule.nodes);
+    let faults = run.fault_windows();
     let changes = faults.iter().filter_map(|FaultWindows { effect, windows }| {
         let (start, _) = windows.iter().find(|(start, end)| *start == at || *end == Some(at))?;
         let text = if *start == at { effect.beginning() } else { effect.end() };

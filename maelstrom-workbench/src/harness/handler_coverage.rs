@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use maelstrom::engine::DeclaredHandler;
-use maelstrom_check::checker::format::list;
+use maelstrom::__private::DeclaredHandler;
+use maelstrom_check::__private::format::list;
 
 /// Which handlers no message, event or timer has reached, for each type of node or each program.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

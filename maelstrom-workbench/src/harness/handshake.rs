@@ -3,10 +3,13 @@
 use std::{error::Error, fmt, time::Duration};
 
 use maelstrom::ErrorCode;
-use maelstrom_check::checker::format;
+use maelstrom_check::__private::format;
 use serde::Serialize;
 
-use super::reply::{ErrorReply, type_of};
+use super::{
+    record::ProblemKind,
+    reply::{ErrorReply, type_of},
+};
 use crate::{
     Value,
     base::layout::Roster,
@@ -122,6 +125,10 @@ impl SetUp {
 impl HandshakeError {
     pub(crate) fn is_timeout(&self) -> bool {
         self.reply.is_none()
+    }
+
+    pub(crate) fn kind(&self) -> ProblemKind {
+        ProblemKind::Handshake { reply_type: self.stage.reply_type(), is_timeout: self.is_timeout() }
     }
 }
 

@@ -25,7 +25,7 @@ pub mod checker;
 mod envelope;
 pub(crate) mod handler_coverage;
 pub(crate) mod handshake;
-pub mod nemesis;
+pub(crate) mod nemesis;
 pub mod network;
 pub(crate) mod node;
 pub(crate) mod observer;
@@ -40,6 +40,6 @@ pub(crate) mod reply;
 pub(crate) mod schedule;
 pub mod service;
 pub(crate) mod services;
-pub(crate) mod status;
+
 pub(crate) mod unreadable;
 pub mod workload;

@@ -3,8 +3,9 @@
 use std::{any::Any, borrow::Borrow, io, rc::Rc, sync::Arc, time::Duration};
 
 use maelstrom::{
+    __private::{RuntimeHashes, StateHash, StepUses},
     Node,
-    engine::{Engine, Output, RuntimeHashes, StateHash, StepUses},
+    engine::{Engine, Output},
     storage::Snapshot,
 };
 use rand::Rng;

@@ -26,7 +26,7 @@ fn without_panic_messages<T>(work: impl FnOnce() -> T) -> T {
             let location = info.location().map(ToString::to_string).unwrap_or_default();
             LAST_LOCATION.replace(location);
             // An intercepted node runs on a thread of its own, which inherits only the latter.
-            if !IS_QUIET.get() && !maelstrom::logging::is_silenced() {
+            if !IS_QUIET.get() && !maelstrom::__private::is_silenced() {
                 print(info);
             }
         }));

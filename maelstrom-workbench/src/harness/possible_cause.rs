@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use maelstrom_check::checker::format;
+use maelstrom_check::__private::format;
 use serde::{Deserialize, Serialize};
 
 /// An event that may have led to a wrong result. Times are in ns by the history's clock.

@@ -2,7 +2,7 @@
 
 use std::{any::Any, error::Error, fmt, sync::Arc, time::Duration};
 
-use crate::harness::panics;
+use crate::harness::{panics, record::ProblemKind};
 
 /// When a property has to hold.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -155,6 +155,12 @@ impl Property {
 
     fn violation(&self, kind: ViolationKind) -> PropertyViolation {
         PropertyViolation { name: Arc::clone(&self.name), kind }
+    }
+}
+
+impl PropertyViolation {
+    pub(crate) fn kind(&self) -> ProblemKind {
+        ProblemKind::Property(Arc::clone(&self.name))
     }
 }
 

@@ -5,7 +5,7 @@ use std::{collections::BTreeMap, sync::Arc, time::Duration};
 use super::{
     observer::RunObserver,
     operation::Completion,
-    record::{Problem, Run},
+    record::{Problem, ProblemKind, RunRecord},
 };
 use crate::{
     Value,
@@ -13,7 +13,12 @@ use crate::{
         history::{Kind, Operation, Process, nanos::nanos},
         journal::{Event, EventKind, Trigger},
     },
-    harness::{nemesis::Fault, workload::Op},
+    harness::{
+        nemesis::{
+            Fault, FaultKind, FaultStep, MessageEvent, MessageFault, NodeChange, NodeEvent, links_to_json,
+        },
+        workload::Op,
+    },
 };
 
 /// Additional fields of a history's entry: see [`Session::further`](crate::workload::Session::further).
@@ -21,7 +26,7 @@ pub(crate) type Further = BTreeMap<String, Value>;
 
 /// Writes what happens at one instant into a run, and tells the run's observer.
 pub(crate) struct Recorder<'r> {
-    pub(crate) run: &'r mut Run,
+    pub(crate) run: &'r mut RunRecord,
     /// The time by the journal's clock.
     pub(crate) now: Duration,
     pub(crate) keeps_journal: bool,
@@ -58,13 +63,48 @@ impl Recorder<'_> {
         self.push(Operation { is_final: op.is_final, error, further, ..entry });
     }
 
-    /// Records both entries of a step of the nemesis. `affected` names the nodes, if the fault does not.
-    pub(crate) fn fault(&mut self, fault: &Fault, affected: Option<Value>) {
-        let outcome = affected.unwrap_or_else(|| fault.completion(&self.run.schedule.nodes));
+    /// Records the beginning of a fault, as it took effect.
+    pub(crate) fn fault_began(&mut self, fault: Fault) {
+        let nodes = &self.run.schedule.nodes;
 
-        for value in [fault.invocation(), outcome] {
-            self.push(self.entry(Process::Nemesis, Kind::Info, fault.name(), value));
-        }
+        // Partitions have Jepsen's form.
+        let isolated = |blocked| Value::List(vec!["isolated".into(), links_to_json(blocked, nodes)]);
+        let (asked, done) = match &fault {
+            Fault::Partition(kind, blocked) => (kind.name().into(), isolated(blocked)),
+            Fault::OneWay(blocked) => (Value::Null, isolated(blocked)),
+            _ => (Value::Null, fault.details(nodes)),
+        };
+
+        self.lasting_fault(FaultStep::Begin(fault), asked, done);
+    }
+
+    /// Records the end of the faults of a kind, with the nodes that it has restarted or resumed, if it is such a kind.
+    pub(crate) fn faults_ended(&mut self, kind: FaultKind, nodes: Option<&[usize]>) {
+        let done = match (kind, nodes) {
+            (_, Some(nodes)) => nodes.iter().map(|node| self.run.schedule.nodes[*node].as_str()).collect(),
+            (FaultKind::Partition | FaultKind::OneWay, None) => "network-healed".into(),
+            (_, None) => Value::Null,
+        };
+
+        self.lasting_fault(FaultStep::End(kind), Value::Null, done);
+    }
+
+    /// Records a change of a node, or without one a change that was impossible.
+    pub(crate) fn node_changed(&mut self, change: NodeChange, node: Option<usize>) {
+        let name = node.map(|node| self.run.schedule.nodes[node].clone());
+        self.nemesis_entries(change.name(), Value::Null, name.as_deref().map_or(Value::Null, Value::from));
+
+        let time = self.history_time();
+        self.run.faults.changes.extend(name.map(|node| NodeEvent { time, node, change }));
+    }
+
+    /// Records that a fault has hit the message with this id.
+    pub(crate) fn message_hit(&mut self, fault: MessageFault, id: u64) {
+        self.nemesis_entries(fault.fate.name(), Value::Null, fault.details(Some(id)));
+
+        // The id has taken the place of the count.
+        let fault = MessageFault { skip: 0, ..fault };
+        self.run.faults.messages.push(MessageEvent { time: self.history_time(), id, fault });
     }
 
     /// Records that a message was sent, delivered or lost. `line` [has its id](line_with_id).
@@ -82,13 +122,28 @@ impl Recorder<'_> {
     }
 
     /// Records something that makes the run invalid whatever its history says.
-    pub(crate) fn problem(&mut self, text: String) {
-        self.run.problems.push(Problem { time: self.now, text });
+    pub(crate) fn problem(&mut self, kind: ProblemKind, text: String) {
+        self.run.problems.push(Problem { time: self.now, kind, text });
+    }
+
+    fn lasting_fault(&mut self, step: FaultStep, asked: Value, done: Value) {
+        self.nemesis_entries(step.name(), asked, done);
+        self.run.faults.lasting.push((self.history_time(), step));
+    }
+
+    /// Each step of the nemesis has two entries: what was asked for, and what was done.
+    fn nemesis_entries(&mut self, name: &str, asked: Value, done: Value) {
+        for value in [asked, done] {
+            self.push(self.entry(Process::Nemesis, Kind::Info, name, value));
+        }
+    }
+
+    fn history_time(&self) -> u64 {
+        nanos(self.now.saturating_sub(self.run.history_start))
     }
 
     fn entry(&self, process: Process, kind: Kind, f: &str, value: Value) -> Operation {
-        let time = nanos(self.now.saturating_sub(self.run.history_start));
-        Operation::new(self.run.history.len(), time, process, kind, f, value)
+        Operation::new(self.run.history.len(), self.history_time(), process, kind, f, value)
     }
 
     fn push(&mut self, entry: Operation) {

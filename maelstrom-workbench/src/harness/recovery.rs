@@ -10,7 +10,7 @@ use crate::{
     harness::workload::{FinalGenerator, Op, Workload},
 };
 
-/// The time for the cluster to recover before liveness is checked and final operations begin.
+/// The default time for the cluster to recover before liveness is checked and final operations begin.
 pub(crate) const RECOVERY_TIME: Duration = Duration::from_secs(10);
 
 /// The length of the final phase. Later operations are not begun.

@@ -1,7 +1,7 @@
 //! The meaning of a reply: a success, or one of three classes of errors.
 
 use maelstrom::ErrorCode;
-use maelstrom_check::checker::model::is_error_about_state;
+use maelstrom_check::__private::model::is_error_about_state;
 use serde::Deserialize;
 
 use super::envelope::usual_body;

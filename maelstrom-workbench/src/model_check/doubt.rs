@@ -6,7 +6,7 @@ use super::{StateSpace, participant::Failure, state_space::ImpossibleStep};
 use crate::{
     Value,
     harness::workload::Op,
-    model_check::trace::{Event, Trace},
+    model_check::trace::{Trace, TraceEvent},
 };
 
 /// The usual causes of nondeterminism.
@@ -38,7 +38,7 @@ pub(crate) enum Doubt {
     /// A trace can't be read, or has a line that no run of this cluster can have.
     Mistake(String),
     /// A trace can't be followed to its end.
-    Diverged { at: ImpossibleStep, possible: Vec<Event> },
+    Diverged { at: ImpossibleStep, possible: Vec<TraceEvent> },
 }
 
 impl Doubt {

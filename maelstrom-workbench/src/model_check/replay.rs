@@ -6,8 +6,8 @@ use super::{
 };
 use crate::{
     base::input::Writes,
-    harness::{checker::Verdict, panics},
-    model_check::trace::{Step, Trace, Version},
+    harness::{checker::Verdict, panics, record::Warning},
+    model_check::trace::{Trace, TraceStep, Version},
 };
 
 pub(crate) struct Replayed {
@@ -56,7 +56,7 @@ struct Replay {
     state: State,
     recording: Recording,
     /// The steps that were made.
-    steps: Vec<Step>,
+    steps: Vec<TraceStep>,
 }
 
 impl Replay {
@@ -87,7 +87,7 @@ impl Replay {
             recording.into_checked_run_at(&mut space, &state)
         };
         if run.verdict() == Verdict::Invalid {
-            run.warnings.extend(space.take_warnings(true));
+            run.warnings.extend(space.take_warnings(true).into_iter().map(Warning::remark));
             result.failure = Some(FailingOrder::new(&Trace { steps, ..space.empty_trace() }, run));
         } else if result.doubt.is_none() {
             let reason = missing_in_replay(&space.setup, &run, result.depth);

@@ -6,7 +6,7 @@ use super::{Bounds, coverage::Coverage, doubt::Doubt, search::Audit};
 use crate::{
     harness::{
         checker::{Verdict, format::count},
-        record::Run,
+        record::{RunRecord, Warning},
     },
     model_check::trace::{Trace, Version, reproduce},
     report::{html::RunInfo, results::Store},
@@ -14,7 +14,7 @@ use crate::{
 
 /// The result of a model check within some [`Bounds`], or of the replay of one trace.
 #[derive(Clone, Debug, Default)]
-#[doc(alias = "ModelCheck")]
+
 pub struct Exploration {
     name: String,
     /// The number of different states that were found.
@@ -52,7 +52,7 @@ pub struct Exploration {
 
 /// A counterexample: a trace that fails.
 #[derive(Clone, Debug)]
-#[doc(alias = "Counterexample", alias = "Trace")]
+
 pub struct FailingOrder {
     /// The steps, one line each, after any lines that say how the clients and the cluster were set up.
     /// [`Simulation::in_order`](crate::Simulation::in_order) replays them.
@@ -63,7 +63,7 @@ pub struct FailingOrder {
     /// client scripts, final reads or liveness properties, nor after a random walk.
     pub is_shortest: bool,
     /// The same as a run, with a step in each millisecond.
-    pub run: Run,
+    pub run: RunRecord,
     /// Whether the trace passes if all nodes [share one clock](Bounds::synchronized_clocks).
     pub needs_clock_drift: bool,
     /// The number of lines before the first step.
@@ -87,7 +87,7 @@ pub(super) struct ScriptCount {
 }
 
 impl FailingOrder {
-    pub(super) fn new(trace: &Trace, run: Run) -> Self {
+    pub(super) fn new(trace: &Trace, run: RunRecord) -> Self {
         let reason = match run.problems.first() {
             Some(problem) => problem.text.clone(),
             None => run.explanations().into_iter().next().unwrap_or_default(),
@@ -136,7 +136,6 @@ impl Exploration {
     }
 
     /// Returns the line and the cause, if a trace was not replayed because its text is wrong.
-    #[doc(hidden)]
     pub fn mistake(&self) -> Option<&str> {
         if let Some(Doubt::Mistake(error)) = &self.doubt { Some(error) } else { None }
     }
@@ -156,14 +155,8 @@ impl Exploration {
     }
 
     /// Panics unless every trace within the bounds is valid.
-    ///
-    /// # Panics
-    /// With the counterexample, what reproduces it, and the path of its report, which is a [stored
-    /// run](crate::results). Or, if there were more states than the bounds allow, with how far the search
-    /// got: then use smaller bounds or scripts, or be content with
-    /// [`assert_not_found`](Self::assert_not_found).
     #[track_caller]
-    pub fn assert_valid(&self) {
+    pub(crate) fn assert_valid(&self) {
         self.assert_not_found();
 
         let hint = if self.is_complete { "" } else { "\n  `assert_not_found` accepts an incomplete search" };
@@ -171,11 +164,8 @@ impl Exploration {
     }
 
     /// Panics if there is a counterexample, or if the result can't be trusted. The search may be incomplete.
-    ///
-    /// # Panics
-    /// Like [`assert_valid`](Self::assert_valid).
     #[track_caller]
-    pub fn assert_not_found(&self) {
+    pub(crate) fn assert_not_found(&self) {
         let Some(failure) = &self.failure else {
             assert!(self.doubt.is_none(), "{self}");
             return;
@@ -193,7 +183,7 @@ impl Exploration {
         let store = Store::of_test(&format!("{}-in-order", self.name))?;
         let steps = failure.write_steps(&store)?;
         let reproduce = Some("`.in_order(…)` with the lines of `steps.txt`".to_owned());
-        store.write(&failure.run, None, RunInfo { reproduce, ..RunInfo::new(&self.name) })?;
+        failure.run.write(&store, None, RunInfo { reproduce, ..RunInfo::new(&self.name) })?;
 
         let test = reproduce::test_of_file(&steps).trim_end().replace('\n', "\n    ");
         Ok(format!(
@@ -218,7 +208,7 @@ impl Exploration {
 
         // A value that a node can't read is a warning before `init` fails with it.
         let headline = failure.reason.lines().next().filter(|_| failure.reason.contains('\n'));
-        let is_new = |warning: &&String| headline.is_none_or(|headline| !warning.starts_with(headline));
+        let is_new = |warning: &&Warning| headline.is_none_or(|headline| !warning.text.starts_with(headline));
 
         for warning in failure.run.warnings.iter().filter(is_new) {
             write!(f, "\n  {warning}")?;

@@ -79,7 +79,7 @@ impl Sessions {
 
     fn replay<'m>(&self, events: impl Iterator<Item = &'m Message>) -> Replayed {
         let workload = self.0.workload();
-        let reader = ReplyReader { workload, compat: self.0.test.options.compat };
+        let reader = ReplyReader { workload, compat: self.0.test.config.compat };
         let new_session = || workload.session().expect("the workload has sessions");
         let mut replayed = Replayed { session: new_session(), last: None, request: None };
 

@@ -12,11 +12,11 @@ use super::{
 use crate::{
     base::{
         input::listed,
-        layout::{Layout, Roster, role_of},
+        layout::{Roster, role_of},
     },
     harness::{checker::Options, node::StartNode, properties::Property, workload::Workload},
     model_check::trace::{Origin, Sample, WarmUp},
-    timed::{cluster::ClusterOptions, host::Prefix},
+    timed::{config::RunConfig, host::Prefix},
 };
 
 /// The default of [`Setup::max_running`].
@@ -32,8 +32,7 @@ pub(crate) type HashState = Arc<dyn Fn(&dyn Any) -> Option<u64> + Send + Sync>;
 #[derive(Clone, Debug)]
 pub(crate) struct TestSpec {
     pub(crate) workload: Arc<dyn Workload + Send + Sync>,
-    pub(crate) options: ClusterOptions,
-    pub(crate) layout: Layout,
+    pub(crate) config: RunConfig,
     pub(crate) checks: Options,
 }
 
@@ -79,7 +78,7 @@ pub(crate) enum UnfitBounds {
 impl TestSpec {
     /// Checks that the cluster has the role that the bounds name.
     pub(crate) fn check_role(&self, bounds: Bounds) -> Result<(), UnfitBounds> {
-        let known: BTreeSet<String> = self.options.nodes.iter().map(|node| role_of(node)).collect();
+        let known: BTreeSet<String> = self.config.nodes.iter().map(|node| role_of(node)).collect();
 
         match bounds.faults_at.filter(|role| !known.contains(*role)) {
             Some(role) => Err(UnfitBounds::UnknownRole { role, known: known.into_iter().collect() }),
@@ -89,7 +88,7 @@ impl TestSpec {
 
     /// Returns the nodes that have clients from the beginning.
     pub(crate) fn nodes_with_clients(&self) -> Vec<NodeIndex> {
-        let roster = Roster::new(&self.options.nodes, &self.layout);
+        let roster = Roster::new(&self.config.nodes, &self.config.layout);
         (0..roster.len()).filter(|node| roster.has_clients(*node)).map(NodeIndex::new).collect()
     }
 
@@ -118,7 +117,8 @@ impl Setup {
     /// Returns a setup without clients and properties.
     pub(crate) fn new(test: TestSpec, start_node: StartNode, oracle: Oracle, bounds: Bounds) -> Self {
         // A node that joins without the administration that goes with it would fail for no fault of its own.
-        let bounds = if test.layout.has_administration { bounds.without_default_changes() } else { bounds };
+        let bounds =
+            if test.config.layout.has_administration { bounds.without_default_changes() } else { bounds };
 
         Self {
             test,
@@ -157,20 +157,20 @@ impl Setup {
     }
 
     pub(crate) fn nodes(&self) -> &[String] {
-        &self.test.options.nodes
+        &self.test.config.nodes
     }
 
     /// Returns the roster before the first step.
     pub(super) fn roster(&self) -> Roster {
         match &self.prefix {
             Some(prefix) => prefix.roster.clone(),
-            None => Roster::new(self.nodes(), &self.test.layout),
+            None => Roster::new(self.nodes(), &self.test.config.layout),
         }
     }
 
     /// Returns the names of the types or programs of all roles and versions. A plain cluster may have none.
     pub(super) fn node_types(&self) -> BTreeSet<&str> {
-        self.test.layout.versions.values().flatten().map(String::as_str).collect()
+        self.test.config.layout.versions.values().flatten().map(String::as_str).collect()
     }
 
     pub(super) fn workload(&self) -> &dyn Workload {
@@ -180,7 +180,7 @@ impl Setup {
     /// Returns the warm-up of a search. A trace names its own.
     pub(super) fn warm_up(&self) -> Option<WarmUp> {
         let time = self.bounds.after;
-        (!time.is_zero()).then_some(WarmUp { time, seed: self.test.options.seed })
+        (!time.is_zero()).then_some(WarmUp { time, seed: self.test.config.seed })
     }
 
     /// Whether clients keep state between the requests of a workload.

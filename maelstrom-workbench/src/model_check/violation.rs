@@ -3,7 +3,13 @@
 use std::{fmt, rc::Rc, time::Duration};
 
 use super::{ids::MessageId, participant::Failure};
-use crate::{harness::properties::PropertyViolation, model_check::trace::Label};
+use crate::{
+    harness::{
+        properties::PropertyViolation,
+        record::{Gist, Limit, ProblemKind},
+    },
+    model_check::trace::Label,
+};
 
 #[derive(Clone)]
 pub(crate) enum Violation {
@@ -32,6 +38,17 @@ pub(crate) enum Defect {
         defect: Box<Defect>,
         time: Duration,
     },
+}
+
+impl Defect {
+    pub(crate) fn kind(&self) -> ProblemKind {
+        match self {
+            Self::Participant(failure) => ProblemKind::NodeFailure(Gist::of(&failure.to_string())),
+            Self::Property(violation) => violation.kind(),
+            Self::Flood { .. } => ProblemKind::Limit(Limit::Messages),
+            Self::DuringRecovery(defect) | Self::DuringWarmUp { defect, .. } => defect.kind(),
+        }
+    }
 }
 
 impl From<Defect> for Violation {

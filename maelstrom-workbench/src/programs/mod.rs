@@ -8,6 +8,6 @@
 //! | [`shrink`] | shrinking in real time, where runs are slow and may pass by chance |
 
 pub mod lockstep;
-pub mod process;
+pub(crate) mod process;
 pub(crate) mod program;
 pub(crate) mod shrink;

@@ -1,17 +1,11 @@
 //! A program in lock step in the model checker: searched, replayed, or opened in the step debugger.
 
-use std::{
-    io,
-    path::{Path, PathBuf},
-    process::Stdio,
-    sync::Arc,
-    time::Duration,
-};
+use std::{io, path::Path, process::Stdio, sync::Arc};
 
 use super::lockstep::{Mode, Timed, start_node, try_each};
 use crate::{
     diagnosis::repeat::FirstRun,
-    harness::{checker::Options, record::Run, workload::Workload},
+    harness::{checker::Options, record::RunRecord, workload::Workload},
     model_check::{
         self, Bounds, Exploration, Oracle, Plan, Setup, TestSpec,
         debugger::{self, ByHand, last_good_time, replay_or_debug},
@@ -19,7 +13,7 @@ use crate::{
     },
     programs::process::Programs,
     report::findings::TurningPoint,
-    timed::{cluster::ClusterOptions, host::Host, transcript::Transcriber},
+    timed::{config::RunConfig, host::Host, transcript::Transcriber},
 };
 
 /// The maximum number of processes that are kept running for each node, each in another state.
@@ -27,7 +21,7 @@ const MAX_PROCESSES: usize = 8;
 /// The number of steps in each optional part of the audit. Every few of them cost a process.
 const AUDIT_STEPS: usize = 1_500;
 
-/// A program that is built on [`maelstrom::run`], or [several](Self::of), and their test.
+/// A program that is built on [`maelstrom::run`], or several, and their test.
 #[derive(Debug)]
 pub struct Program {
     programs: Programs,
@@ -35,36 +29,22 @@ pub struct Program {
 }
 
 impl Program {
-    /// Creates a test in which the program is each node.
-    ///
-    /// # Errors
-    /// If the program can't be started, or does not support lock step.
-    pub fn new(
-        path: PathBuf,
-        args: Vec<String>,
-        options: ClusterOptions,
-        workload: Arc<dyn Workload + Send + Sync>,
-        checks: Options,
-    ) -> io::Result<Self> {
-        Self::of(Programs::only(path, args), options, workload, checks)
-    }
-
-    /// Like [`new`](Self::new), for a cluster with roles, versions, spare nodes or ordered links.
+    /// Creates a test.
     ///
     /// # Errors
     /// If any of the programs can't be started or does not support lock step, or if a role has no node.
-    pub fn of(
+    pub fn new(
         programs: Programs,
-        options: ClusterOptions,
+        config: RunConfig,
         workload: Arc<dyn Workload + Send + Sync>,
         checks: Options,
     ) -> io::Result<Self> {
         // A search has the faults of its bounds.
-        programs.check(&ClusterOptions { nemeses: Vec::new(), ..options.clone() })?;
-        try_each(&programs, Stdio::inherit, &options)?;
+        programs.check(&RunConfig { nemeses: Vec::new(), steering: None, ..config.clone() })?;
+        try_each(&programs, Stdio::inherit, &config)?;
 
-        let layout = programs.layout();
-        Ok(Self { programs, test: TestSpec { workload, options, layout, checks } })
+        let config = RunConfig { layout: programs.layout(), ..config };
+        Ok(Self { programs, test: TestSpec { workload, config, checks } })
     }
 
     /// Like [`Simulation::every_order`](crate::Simulation::every_order), but slower: most new steps of a node
@@ -72,7 +52,6 @@ impl Program {
     ///
     /// # Errors
     /// If the bounds allow no operations, or name a role that no node has.
-    #[doc(alias = "model_check")]
     pub fn every_order(&self, bounds: Bounds) -> io::Result<Exploration> {
         let origins = self.test.origins(Oracle::EveryHistory, bounds).map_err(io::Error::other)?;
 
@@ -87,7 +66,6 @@ impl Program {
     }
 
     /// Like [`Simulation::in_order`](crate::Simulation::in_order).
-    #[doc(alias = "replay")]
     pub fn in_order(&self, order: &str) -> Exploration {
         match order.parse() {
             Ok(trace) => self.replay(&trace),
@@ -96,50 +74,33 @@ impl Program {
     }
 
     /// Returns the step debugger, with the clients that a trace needs.
-    #[doc(alias = "debugger")]
     pub fn by_hand(&self, order: &str) -> ByHand {
         // `ByHand::serve` reports a trace that can't be read.
         let trace: Trace = order.parse().unwrap_or_default();
         ByHand::new(self.setup_of_trace(&trace, Bounds::for_trace(&trace.settings)))
     }
 
-    /// Opens a failing run that was [simulated](super::lockstep::simulate) in the step debugger, at its last
-    /// good step, if `MAELSTROM_STEP` is set. Then it does not return, and saves steps in the folder.
-    ///
-    /// # Errors
-    /// If the program can't be started.
-    pub fn open_by_hand(
-        &self,
-        run: &Run,
-        turning_point: Option<&TurningPoint>,
-        folder: &Path,
-    ) -> io::Result<()> {
-        self.open_at(last_good_time(run, turning_point), None, folder)
-    }
-
-    /// Like [`open_by_hand`](Self::open_by_hand), and compares the steps that it repeats.
+    /// Opens a failing run in the step debugger, at its last good step, if `MAELSTROM_STEP` is set. Then it does not
+    /// return, and saves steps in the folder. With `first` it compares the steps that it repeats.
     ///
     /// # Errors
     /// If the program can't be started, or if the steps differ.
-    #[doc(hidden)]
-    pub fn open_first_run(
+    pub fn open_by_hand(
         &self,
-        first: &FirstRun<'_>,
+        run: &RunRecord,
+        first: Option<&FirstRun<'_>>,
         turning_point: Option<&TurningPoint>,
         folder: &Path,
     ) -> io::Result<()> {
-        self.open_at(last_good_time(first.run, turning_point), Some(first), folder)
-    }
-
-    fn open_at(&self, time: Duration, first: Option<&FirstRun<'_>>, folder: &Path) -> io::Result<()> {
         if !debugger::is_requested() {
             return Ok(());
         }
 
         let setup = self.setup(Mode::Timed(Timed::default()), Stdio::null, &[]);
-        let options = ClusterOptions { journal: true, ..self.test.options.clone() };
-        let host =
-            Host::new(options, self.test.layout.clone(), &*self.test.workload, Box::new(&*setup.start_node))?;
+        let config = RunConfig { journal: true, ..self.test.config.clone() };
+        let host = Host::new(config, &*self.test.workload, Box::new(&*setup.start_node))?;
+
+        let time = last_good_time(run, turning_point);
         let prefix = match first {
             Some(first) => first.repeat_beginning(|transcriber| host.run_until(time, transcriber))?,
             None => host.run_until(time, &mut Transcriber::default()),
@@ -161,7 +122,7 @@ impl Program {
             Mode::Untimed(bounds) => bounds,
             Mode::Timed(_) => Bounds::default().without_limits(),
         };
-        let start = start_node(&self.programs, stderr, &self.test.options, mode, None);
+        let start = start_node(&self.programs, stderr, &self.test.config, mode, None);
 
         Setup {
             max_running: MAX_PROCESSES,

@@ -1,43 +1,17 @@
-//! Names of release bb78a97, forwarded to what replaced them.
-//!
-//! Those that belong to a public module are at the end of that module, which must not depend on this one.
+//! What only earlier releases need of the builder. It would be in `released`, if that were not below the builder.
 
-use std::{fs, io, path::Path, time::Duration};
+use std::io;
 
 use maelstrom::Node;
 
+use super::Simulation;
 use crate::{
-    UnknownName,
-    base::journal::EventKind,
-    harness::{
-        nemesis::{Fault, FaultKind},
-        record::Run,
-        workload::{Op, Workload},
-    },
-    programs::process::conformance::{self, Conformance, Finding},
-    report::html::{ReportData, RunInfo},
-    simulation::Simulation,
-    timed::cluster::Cluster,
+    base::layout::Layout,
+    diagnosis::repeat as inner,
+    harness::workload::Workload,
+    released::{Run, cluster::ClusterOptions, repeat::Simulator},
+    timed::{config::RunConfig, transcript::Transcriber},
 };
-
-// A trait has no alias that could be deprecated.
-#[doc(hidden)]
-pub use crate::harness::observer::RunObserver as Watch;
-
-#[doc(hidden)]
-#[deprecated(note = "use `UnknownName`")]
-pub type UnknownWorkload = UnknownName;
-
-#[doc(hidden)]
-#[deprecated(note = "use `run_report`")]
-pub mod visual {
-    pub use crate::report::html::{
-        Charts, FaultWindow as Window, MAX_MESSAGES as MOST_MESSAGES, MAX_OPERATIONS as MOST_OPERATIONS,
-        MAX_PAGE_SIZE as MOST_BYTES, Messages, MissingValues as Shortfall, Operation,
-        PropagatedValue as Spreading, Propagation as Spread, Quantile, Rate, ReportData as Data,
-        RunInfo as About, StoppedMessages as Stops, TypeCounts as OfType, ValueTrace as Trail,
-    };
-}
 
 impl<N: Node> Simulation<N> {
     #[doc(hidden)]
@@ -64,84 +38,21 @@ impl<N: Node> Simulation<N> {
     }
 }
 
-impl Run {
-    #[doc(hidden)]
-    #[deprecated(note = "use `ReportData::new(run, info).page()`")]
-    pub fn report(&self, info: RunInfo) -> String {
-        ReportData::new(self, info).page()
+impl<N: Node> Simulator for Simulation<N> {
+    fn workload(&self) -> &dyn Workload {
+        self.test.workload()
     }
 
-    #[doc(hidden)]
-    #[deprecated(note = "use `ReportData::new(run, info).page()`")]
-    pub fn write_report(&self, info: RunInfo, path: &Path) -> io::Result<()> {
-        fs::write(path, ReportData::new(self, info).page())
-    }
-}
-
-impl Conformance<'_> {
-    #[doc(hidden)]
-    #[deprecated(note = "use `timeout`")]
-    #[must_use]
-    pub fn patience(self, timeout: Duration) -> Self {
-        self.timeout(timeout)
+    fn layout(&self) -> Layout {
+        self.test.layout()
     }
 
-    #[doc(hidden)]
-    #[deprecated(note = "use `run_with`")]
-    pub fn run_and_tell(&self, report: impl FnMut(&Finding)) -> io::Result<conformance::Report> {
-        self.run_with(report)
-    }
-}
+    fn rerun(&self, options: ClusterOptions, transcriber: &mut Transcriber) -> io::Result<Run> {
+        // The options can't have these.
+        let RunConfig { client_timeout, recovery_time, .. } = self.test.config;
+        let config =
+            RunConfig { layout: self.test.layout(), client_timeout, recovery_time, ..options.into() };
 
-impl Cluster<'_> {
-    #[doc(hidden)]
-    #[deprecated(note = "use `spoofed_source`")]
-    pub fn forged(&mut self, node: usize, src: &str) -> bool {
-        self.spoofed_source(node, src)
-    }
-}
-
-impl Op {
-    #[doc(hidden)]
-    #[deprecated(note = "use `as_final`")]
-    #[must_use]
-    pub fn last(self) -> Self {
-        self.as_final()
-    }
-}
-
-#[expect(non_upper_case_globals, reason = "constants stand in for variants, also in patterns")]
-impl EventKind {
-    #[doc(hidden)]
-    #[deprecated(note = "use `ReceiverDown`")]
-    pub const Gone: Self = Self::ReceiverDown;
-}
-
-#[expect(non_upper_case_globals, reason = "constants stand in for variants, also in patterns")]
-impl Fault {
-    #[doc(hidden)]
-    #[deprecated(note = "use `Fault::End(FaultKind::Partition)`")]
-    pub const StopPartition: Self = Self::End(FaultKind::Partition);
-
-    #[doc(hidden)]
-    #[deprecated(note = "use `Fault::End(FaultKind::OneWay)`")]
-    pub const StopOneWay: Self = Self::End(FaultKind::OneWay);
-
-    #[doc(hidden)]
-    #[deprecated(note = "use `Fault::End(FaultKind::Kill)`")]
-    pub const Start: Self = Self::End(FaultKind::Kill);
-
-    #[doc(hidden)]
-    #[deprecated(note = "use `Fault::End(FaultKind::Pause)`")]
-    pub const Resume: Self = Self::End(FaultKind::Pause);
-
-    #[doc(hidden)]
-    #[deprecated(note = "use `Fault::End(FaultKind::Clock)`")]
-    pub const ResetClocks: Self = Self::End(FaultKind::Clock);
-
-    #[doc(hidden)]
-    #[deprecated(note = "use `Fault::End`")]
-    pub fn end_of(kind: FaultKind) -> Self {
-        Self::End(kind)
+        inner::Simulator::rerun(&self.test, config, transcriber).map(Run::from)
     }
 }

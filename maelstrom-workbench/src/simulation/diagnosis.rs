@@ -2,10 +2,7 @@
 
 use maelstrom::Node;
 
-use super::{
-    Simulation,
-    report::{Reproduce, warn_visibly},
-};
+use super::{Simulation, TestDefinition, report::warn_visibly};
 use crate::{
     diagnosis::{
         Journal,
@@ -13,6 +10,7 @@ use crate::{
         shrink::{Effort, Shrunk},
     },
     harness::checker::Verdict,
+    released,
     report::findings::TurningPoint,
 };
 
@@ -30,20 +28,22 @@ let failing = (0..10).find_map(|seed| simulation.shrink(seed)).unwrap();
 println!(\"{failing}\");
 assert!(failing.run.schedule.steps.len() <= 4);
 ```")]
-    pub fn shrink(&self, seed: u64) -> Option<Shrunk> {
-        self.diagnose_seed(seed, shrink)
+    pub fn shrink(&self, seed: u64) -> Option<released::Shrunk> {
+        self.test.diagnose_seed(seed, shrink).map(Into::into)
     }
 
     /// Searches for the event at which failure became inevitable: see [`turning_point`](crate::turning_point). Returns `None` if
     /// the run of this seed is valid, if most runs fail in the same way, or, with a warning, if it does not repeat.
     pub fn turning_point(&self, seed: u64) -> Option<TurningPoint> {
-        self.diagnose_seed(seed, |first| if_it_repeats(first, || first.turning_point(Effort::THOROUGH, None)))
+        self.test.diagnose_seed(seed, turning_point)
     }
+}
 
+impl TestDefinition {
     /// Makes a run, and searches if it is not valid.
-    fn diagnose_seed<T>(&self, seed: u64, search: impl FnOnce(&FirstRun<'_>) -> Option<T>) -> Option<T> {
+    fn diagnose_seed<T>(&self, seed: u64, search: fn(&FirstRun<'_>) -> Option<T>) -> Option<T> {
         self.check_setup();
-        let (run, transcript) = self.run_checked(self.options_of(seed, self.options.journal));
+        let (run, transcript) = self.run_checked(self.config_of(seed, self.config.journal));
         if run.verdict() == Verdict::Valid {
             return None;
         }
@@ -57,7 +57,7 @@ pub(super) fn shrink(first: &FirstRun<'_>) -> Option<Shrunk> {
     if_it_repeats(first, || {
         let Some((mut shrunk, transcript)) = first.shrink(Effort::THOROUGH, None)? else { return Ok(None) };
 
-        if first.options.journal {
+        if first.config.journal {
             shrunk.run = match first.of_shrunk(&shrunk, &transcript).with_details(Journal::Missing) {
                 Ok(run) => run,
                 Err(RerunError::Differs(divergence)) => return Err(divergence.of_shrunk_run()),
@@ -66,6 +66,10 @@ pub(super) fn shrink(first: &FirstRun<'_>) -> Option<Shrunk> {
         }
         Ok(Some(shrunk))
     })
+}
+
+fn turning_point(first: &FirstRun<'_>) -> Option<TurningPoint> {
+    if_it_repeats(first, || first.turning_point(Effort::THOROUGH, None))
 }
 
 /// Returns the result of a search that reruns a run, or warns that the run does not repeat.

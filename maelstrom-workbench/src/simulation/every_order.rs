@@ -1,11 +1,6 @@
 //! A `Simulation` in the model checker: searched, replayed, or opened in the step debugger.
 
-use std::{
-    any::{Any, type_name},
-    hash::Hash,
-    rc::Rc,
-    sync::Arc,
-};
+use std::{any::Any, hash::Hash, rc::Rc, sync::Arc};
 
 use maelstrom::{
     Node,
@@ -13,8 +8,8 @@ use maelstrom::{
 };
 
 use super::{
-    Operations, Simulation,
-    load::{self, AnyCall},
+    Operations, Simulation, TestDefinition,
+    load::{AnyCall, Draw},
     runner::engine,
 };
 use crate::{
@@ -25,9 +20,10 @@ use crate::{
         debugger::{self, ByHand, last_good_time, replay_or_debug},
         trace::{Origin, Sample, Trace},
     },
+    released,
     report::findings::TurningPoint,
     timed::{
-        cluster::ClusterOptions,
+        config::RunConfig,
         host::{PropertyChecks, Scenario, ScenarioControls},
         transcript::Transcriber,
     },
@@ -67,30 +63,8 @@ Simulation::<Register>::model::<Model>()
     /// If there is neither a scenario nor a load with operations, or if the bounds name a role that no node has.
     #[track_caller]
     #[doc(alias = "model_check")]
-    pub fn every_order(&self, bounds: Bounds) -> Exploration {
-        if let Err(mistake) = self.test_spec().check_role(bounds) {
-            panic!("{mistake}");
-        }
-
-        let origins =
-            if self.has_no_load() { None } else { self.test_spec().origins(self.oracle(), bounds).ok() };
-        let origins = origins.unwrap_or_default();
-        assert!(
-            !origins.is_empty() || !self.scripts.is_empty() && !self.has_administration(),
-            "model checking needs scenarios, or a load with operations"
-        );
-        self.check_setup();
-
-        let create_setup = &|bounds, origins: &[Origin]| self.setup(bounds, origins);
-        let mut result = model_check::check(Plan { create_setup, origins: &origins, bounds });
-        result.ignored_options = self.ignored_options();
-
-        if let Some(failure) = &result.failure
-            && debugger::is_requested()
-        {
-            return self.replay(&failure.trace());
-        }
-        result
+    pub fn every_order(&self, bounds: Bounds) -> released::Exploration {
+        self.test.every_order(bounds).into()
     }
 
     /// Gives the model checker an exact fingerprint of a node: states are merged if this returns equal values,
@@ -130,13 +104,13 @@ Simulation::<Register>::model::<Model>()
         mut self,
         of_node: impl Fn(&M) -> H + Send + Sync + 'static,
     ) -> Self {
-        let of_others = self.fingerprint.take();
+        let of_others = self.test.fingerprint.take();
         let hash = move |state: &dyn Any| match state.downcast_ref() {
             Some(node) => Some(Digest::of(of_node(node)).bits()),
             None => of_others.as_ref()?(state),
         };
 
-        self.fingerprint = Some(Arc::new(hash));
+        self.test.fingerprint = Some(Arc::new(hash));
         self
     }
 
@@ -155,7 +129,40 @@ Simulation::<Register>::model::<Model>()
 ```")]
     #[track_caller]
     #[doc(alias = "replay")]
-    pub fn in_order(&self, order: &str) -> Exploration {
+    pub fn in_order(&self, order: &str) -> released::Exploration {
+        self.test.in_order(order).into()
+    }
+}
+
+impl TestDefinition {
+    #[track_caller]
+    fn every_order(&self, bounds: Bounds) -> Exploration {
+        if let Err(mistake) = self.test_spec().check_role(bounds) {
+            panic!("{mistake}");
+        }
+
+        let origins =
+            if self.has_no_load() { None } else { self.test_spec().origins(self.oracle(), bounds).ok() };
+        let origins = origins.unwrap_or_default();
+        assert!(
+            !origins.is_empty() || !self.scripts.is_empty() && !self.has_administration(),
+            "model checking needs scenarios, or a load with operations"
+        );
+        self.check_setup();
+
+        let create_setup = &|bounds, origins: &[Origin]| self.setup(bounds, origins);
+        let mut result = model_check::check(Plan { create_setup, origins: &origins, bounds });
+        result.ignored_options = self.ignored_options();
+
+        if let Some(failure) = &result.failure
+            && debugger::is_requested()
+        {
+            return self.replay(&failure.trace());
+        }
+        result
+    }
+
+    fn in_order(&self, order: &str) -> Exploration {
         match order.parse() {
             Ok(trace) => self.replay(&trace),
             Err(error) => Exploration::unsupported(self.workload().name(), error),
@@ -182,24 +189,25 @@ Simulation::<Register>::model::<Model>()
 
     /// Returns the builder's methods that have changed an option which a search does not use.
     fn ignored_options(&self) -> Vec<&'static str> {
-        let default = Self::with_operations(self.operations.clone());
-        let given = &self.options;
+        let default = Self::new(self.operations.clone(), self.roles.own().versions[0].clone());
+        let given = &self.config;
 
         let options = [
             ("nemesis", !given.nemeses.is_empty()),
             ("scenario", self.has_administration()),
             ("survives", !self.search.survives.is_empty()),
             ("schedule", given.schedule.is_some()),
-            ("latency", given.latency.mean != default.options.latency.mean),
-            ("distribution", given.latency.distribution != default.options.latency.distribution),
-            ("rate", given.rate.total_cmp(&default.options.rate).is_ne()),
-            ("time_limit", given.time_limit != default.options.time_limit),
+            ("latency", given.latency.mean != default.config.latency.mean),
+            ("distribution", given.latency.distribution != default.config.latency.distribution),
+            ("rate", given.rate.total_cmp(&default.config.rate).is_ne()),
+            ("time_limit", given.time_limit != default.config.time_limit),
+            ("client_timeout", given.client_timeout.is_some()),
             ("search_time", self.search.time_limit != default.search.time_limit),
             ("concurrency", self.clients_per_node.is_none()),
             ("clients_per_node", self.clients_per_node.is_some_and(|clients| clients != 1)),
             ("availability", self.availability.is_some()),
-            ("message_limit", given.limits.messages != default.options.limits.messages),
-            ("memory_limit", given.limits.bytes != default.options.limits.bytes),
+            ("message_limit", given.limits.messages != default.config.limits.messages),
+            ("memory_limit", given.limits.bytes != default.config.limits.bytes),
             ("check_determinism", self.check_determinism),
         ];
         options.into_iter().filter_map(|(name, is_set)| is_set.then_some(name)).collect()
@@ -213,14 +221,14 @@ Simulation::<Register>::model::<Model>()
         let setup = self.setup(bounds, trace.origin_of_scripts().as_slice());
         let Some(Origin::TimedRun { seed, strategy, until }) = trace.origin else { return setup };
 
-        let options = Self { strategy, ..self.clone() }.options_of(seed, true);
+        let config = Self { strategy, ..self.clone() }.config_of(seed, true);
         let prefix = self
-            .host(options, &Stopwatch::new(), &mut PropertyChecks::new(&[]), None)
+            .host(config, &Stopwatch::new(), &mut PropertyChecks::new(&[]), None)
             .run_until(until, transcriber);
 
         // The nodes repeat their past, so they have to draw what they drew in the timed run.
         let roles = self.roles.clone();
-        let names = self.options.nodes.clone();
+        let names = self.config.nodes.clone();
         let start_node: StartNode =
             Rc::new(move |start| Ok(engine(&roles, start, &names, seed, |options| options)));
 
@@ -230,7 +238,7 @@ Simulation::<Register>::model::<Model>()
 
     fn setup(&self, bounds: Bounds, origins: &[Origin]) -> Setup {
         let roles = self.roles.clone();
-        let names = self.options.nodes.clone();
+        let names = self.config.nodes.clone();
         let start_node: StartNode = Rc::new(move |start| {
             let options = EngineOptions::new(start.untimed_seed()).fingerprints(bounds.has_unique_ids());
             Ok(roles.create(&names, start, options))
@@ -250,7 +258,7 @@ Simulation::<Register>::model::<Model>()
         };
 
         Setup {
-            node_type: format!("`{}`", type_name::<N>()),
+            node_type: format!("`{}`", self.roles.own().versions[0].path),
             properties: self.checked_properties(),
             fingerprint: self.fingerprint.clone(),
             ..setup
@@ -271,9 +279,9 @@ Simulation::<Register>::model::<Model>()
             Operations::Workload(workload) => Arc::clone(workload),
             Operations::Typed(typed) => Arc::new(typed.clone()),
         };
-        let options = ClusterOptions { seed: self.seeds.start, ..self.options.clone() };
+        let config = RunConfig { seed: self.seeds.start, layout: self.layout(), ..self.config.clone() };
 
-        TestSpec { workload, options, layout: self.layout(), checks: self.checks() }
+        TestSpec { workload, config, checks: self.checks() }
     }
 
     /// Returns the clients that perform a sample of the load, if that is the origin, followed by the scenarios.
@@ -285,7 +293,7 @@ Simulation::<Register>::model::<Model>()
         {
             let with_clients = self.test_spec().nodes_with_clients();
             for (client, nodes) in sample.nodes_of_clients(&with_clients).into_iter().enumerate() {
-                clients.push(load_script::<N>(Arc::clone(draw), nodes, sample, client));
+                clients.push(load_script(Arc::clone(draw), nodes, sample, client));
             }
         }
         clients.extend(self.scripts.iter().cloned().map(scenario_script));
@@ -295,7 +303,7 @@ Simulation::<Register>::model::<Model>()
 }
 
 /// Returns a client that makes one call of the load to each of these nodes, in turn.
-fn load_script<N: Node>(draw: load::Draw<N>, nodes: Vec<NodeIndex>, sample: Sample, client: usize) -> Script {
+fn load_script(draw: Draw, nodes: Vec<NodeIndex>, sample: Sample, client: usize) -> Script {
     Script::Calls(Rc::new(move |ctx| {
         let draw = Arc::clone(&draw);
         let nodes = nodes.clone();
@@ -303,8 +311,8 @@ fn load_script<N: Node>(draw: load::Draw<N>, nodes: Vec<NodeIndex>, sample: Samp
 
         Box::pin(async move {
             for node in nodes {
-                let peer = ctx.peer_as::<N>(ctx.node_ids()[node.index()].clone());
-                let AnyCall(call) = draw(peer, &mut random);
+                let name = ctx.node_ids()[node.index()].clone();
+                let AnyCall(call) = draw(&ctx, name, &mut random);
                 call.await;
             }
             Ok(())

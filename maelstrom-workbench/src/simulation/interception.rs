@@ -1,9 +1,6 @@
 //! Nodes that get virtual time and seeded entropy also when they ask the system.
 
-use maelstrom::{
-    Node,
-    engine::{Interception, Interceptor},
-};
+use maelstrom::{__private::Interception, Node, engine::Interceptor};
 
 use super::Simulation;
 
@@ -23,7 +20,7 @@ impl<N: Node> Simulation<N> {
             panic!("{reason}");
         }
 
-        self.roles.interception = Some(interception);
+        self.test.roles.interception = Some(interception);
         self
     }
 }

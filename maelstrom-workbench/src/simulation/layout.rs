@@ -5,15 +5,15 @@ use std::any::TypeId;
 use maelstrom::Node;
 
 use super::{
-    Operations, Simulation,
-    roles::{NodeType, Role, Roles, short_type_name},
+    Simulation, TestDefinition,
+    roles::{NodeType, Role, short_type_name},
 };
 use crate::{
     base::{
         input::listed,
         layout::{Layout, NodeChange},
     },
-    harness::nemesis::FaultKind,
+    harness::{nemesis::FaultKind, record::Warning},
 };
 
 impl<N: Node> Simulation<N> {
@@ -23,11 +23,9 @@ impl<N: Node> Simulation<N> {
     /// Like [`role`](Self::role).
     #[must_use]
     #[track_caller]
-    pub fn named(self, role: &str) -> Self {
-        if role != self.roles.own().name {
-            self.check_new_role(role);
-        }
-        self.with_roles(|roles| role.clone_into(&mut roles.own_mut().name))
+    pub fn named(mut self, role: &str) -> Self {
+        self.test.name_own_role(role);
+        self
     }
 
     /// Adds `count` nodes of another type. They are named after their role: `store0`, `store1`, …. Nodes find them with
@@ -37,27 +35,29 @@ impl<N: Node> Simulation<N> {
     /// If there is such a role already, or if the name is empty, ends in a digit, or is `c`, which clients have.
     #[must_use]
     #[track_caller]
-    pub fn role<M: Node>(self, role: &str, count: usize) -> Self {
-        self.add_role(role, count, NodeType::without_config::<M>("role_with"))
+    pub fn role<M: Node>(mut self, role: &str, count: usize) -> Self {
+        self.test.add_role(role, count, NodeType::without_config::<M>("role_with"));
+        self
     }
 
     /// Like [`role`](Self::role), with the configuration of each node, given its index within the role.
     #[must_use]
     #[track_caller]
     pub fn role_with<M: Node>(
-        self,
+        mut self,
         role: &str,
         count: usize,
         config: impl Fn(usize) -> M::Config + Send + Sync + 'static,
     ) -> Self {
-        self.add_role(role, count, NodeType::new::<M>(config))
+        self.test.add_role(role, count, NodeType::new::<M>(config));
+        self
     }
 
     /// Lets clients talk to the nodes of this role, and of those in further calls. By default they talk to the test's
     /// own nodes.
     #[must_use]
     pub fn clients_at(mut self, role: &str) -> Self {
-        self.layout.client_roles.insert(role.to_owned());
+        self.test.config.layout.client_roles.insert(role.to_owned());
         self
     }
 
@@ -69,8 +69,10 @@ impl<N: Node> Simulation<N> {
     /// If `Old` is not the latest version of any role so far.
     #[must_use]
     #[track_caller]
-    pub fn upgrade<Old: Node, New: Node>(self) -> Self {
-        self.add_version::<Old>(&NodeType::without_config::<New>("upgrade_with"))
+    pub fn upgrade<Old: Node, New: Node>(mut self) -> Self {
+        let new = NodeType::without_config::<New>("upgrade_with");
+        self.test.add_version(TypeId::of::<Old>(), short_type_name::<Old>(), &new);
+        self
     }
 
     /// Like [`upgrade`](Self::upgrade), with the configuration of each upgraded node, given its index within its role.
@@ -78,10 +80,11 @@ impl<N: Node> Simulation<N> {
     #[must_use]
     #[track_caller]
     pub fn upgrade_with<Old: Node, New: Node>(
-        self,
+        mut self,
         config: impl Fn(usize) -> New::Config + Send + Sync + 'static,
     ) -> Self {
-        self.add_version::<Old>(&NodeType::new::<New>(config))
+        self.test.add_version(TypeId::of::<Old>(), short_type_name::<Old>(), &NodeType::new::<New>(config));
+        self
     }
 
     /// Gives a role further nodes, which are absent until [`Nemesis::joins`](crate::nemesis::Nemesis::joins) or a
@@ -92,15 +95,9 @@ impl<N: Node> Simulation<N> {
     /// If there is no such role so far.
     #[must_use]
     #[track_caller]
-    pub fn spare_nodes(self, role: &str, count: usize) -> Self {
-        let known: Vec<&str> = self.roles.iter().map(|known| &*known.name).collect();
-        assert!(known.contains(&role), "there is no role `{role}` so far; there are {}", listed(&known));
-
-        self.with_roles(|roles| {
-            for known in roles.iter_mut().filter(|known| known.name == role) {
-                known.spares = count;
-            }
-        })
+    pub fn spare_nodes(mut self, role: &str, count: usize) -> Self {
+        self.test.set_spares(role, count);
+        self
     }
 
     /// Lets the messages of each link arrive in the order in which they were sent, as over TCP, with any
@@ -109,25 +106,23 @@ impl<N: Node> Simulation<N> {
     #[must_use]
     #[doc(alias("fifo", "tcp"))]
     pub fn ordered_links(mut self) -> Self {
-        self.layout.ordered_links = true;
+        self.test.config.layout.ordered_links = true;
         self
     }
+}
 
+impl TestDefinition {
     /// Returns what the cluster is made of.
     pub(super) fn layout(&self) -> Layout {
         let has_administration = self.has_administration();
-        Layout { has_administration, ..self.roles.layout(&self.layout) }
-    }
-
-    /// Whether there are scenarios beside a workload, whose checker would not know their calls.
-    pub(super) fn has_administration(&self) -> bool {
-        !self.scripts.is_empty() && matches!(self.operations, Operations::Workload(_))
+        Layout { has_administration, ..self.roles.layout(&self.config.layout) }
     }
 
     /// Panics if a property would stop seeing nodes when they are upgraded, and then hold of none.
     #[track_caller]
     pub(super) fn check_properties_see_all_versions(&self) {
-        let other = self.roles.own().versions.iter().find(|version| version.id != TypeId::of::<N>());
+        let versions = &self.roles.own().versions;
+        let other = versions.iter().find(|version| version.id != versions[0].id);
         let blind = self.properties.iter().find(|property| property.is_of_own_type);
 
         if let (Some(other), Some(blind)) = (other, blind) {
@@ -139,7 +134,7 @@ impl<N: Node> Simulation<N> {
     }
 
     /// Returns a warning if the test declares versions or spare nodes, and has nothing that could use them.
-    pub(super) fn unused_declarations(&self) -> impl Iterator<Item = String> {
+    pub(super) fn unused_declarations(&self) -> impl Iterator<Item = Warning> {
         let has_versions = self.roles.iter().any(|role| role.versions.len() > 1);
         let has_spares = self.roles.iter().any(|role| role.spares > 0);
         let declarations = [
@@ -152,27 +147,53 @@ impl<N: Node> Simulation<N> {
         ];
 
         let can_happen = |change| {
-            let mut nemeses = self.options.nemeses.iter().chain(&self.search.survives);
-            let is_scripted = !self.scripts.is_empty() || self.options.schedule.is_some();
-            is_scripted || nemeses.any(|nemesis| nemesis.kind() == FaultKind::Node(change))
+            let mut nemeses = self.config.nemeses.iter().chain(&self.search.survives);
+            let is_scripted = !self.scripts.is_empty() || self.config.schedule.is_some();
+            is_scripted || nemeses.any(|nemesis| nemesis.kind == FaultKind::Node(change))
         };
         let unused = declarations
             .into_iter()
             .filter(move |(is_declared, change, _)| *is_declared && !can_happen(*change));
-        unused.map(|(.., warning)| warning.to_owned())
+        unused.map(|(.., warning)| Warning::remark(warning))
     }
 
-    /// Changes the roles, and with them the names of the nodes.
-    pub(super) fn with_roles(mut self, change: impl FnOnce(&mut Roles)) -> Self {
-        change(&mut self.roles);
-        self.options.nodes = self.roles.node_names();
-        self
+    pub(super) fn set_nodes(&mut self, count: usize) {
+        self.roles.own_mut().founders = count;
+        self.rename_nodes();
     }
 
     #[track_caller]
-    fn add_role(self, role: &str, count: usize, node_type: NodeType) -> Self {
+    fn name_own_role(&mut self, role: &str) {
+        if role != self.roles.own().name {
+            self.check_new_role(role);
+        }
+
+        role.clone_into(&mut self.roles.own_mut().name);
+        self.rename_nodes();
+    }
+
+    #[track_caller]
+    fn add_role(&mut self, role: &str, count: usize, node_type: NodeType) {
         self.check_new_role(role);
-        self.with_roles(|roles| roles.add(Role::new(role, count, node_type)))
+
+        self.roles.add(Role::new(role, count, node_type));
+        self.rename_nodes();
+    }
+
+    #[track_caller]
+    fn set_spares(&mut self, role: &str, count: usize) {
+        let known: Vec<&str> = self.roles.iter().map(|known| &*known.name).collect();
+        assert!(known.contains(&role), "there is no role `{role}` so far; there are {}", listed(&known));
+
+        for known in self.roles.iter_mut().filter(|known| known.name == role) {
+            known.spares = count;
+        }
+        self.rename_nodes();
+    }
+
+    /// The names of the nodes follow from their roles.
+    fn rename_nodes(&mut self) {
+        self.config.nodes = self.roles.node_names();
     }
 
     #[track_caller]
@@ -189,19 +210,15 @@ impl<N: Node> Simulation<N> {
     }
 
     #[track_caller]
-    fn add_version<Old: Node>(self, new: &NodeType) -> Self {
-        let ends_with_old =
-            |role: &Role| role.versions.last().is_some_and(|last| last.id == TypeId::of::<Old>());
+    fn add_version(&mut self, old: TypeId, old_name: &str, new: &NodeType) {
+        let ends_with_old = |role: &Role| role.versions.last().is_some_and(|last| last.id == old);
         assert!(
             self.roles.iter().any(ends_with_old),
-            "`{}` is not the latest version of any role: add its role first, and upgrades in their order",
-            short_type_name::<Old>()
+            "`{old_name}` is not the latest version of any role: add its role first, and upgrades in their order"
         );
 
-        self.with_roles(|roles| {
-            for role in roles.iter_mut().filter(|role| ends_with_old(role)) {
-                role.versions.push(new.clone());
-            }
-        })
+        for role in self.roles.iter_mut().filter(|role| ends_with_old(role)) {
+            role.versions.push(new.clone());
+        }
     }
 }

@@ -3,7 +3,7 @@
 use std::{fmt, pin::Pin, sync::Arc};
 
 use maelstrom::{
-    Call, Error, Node, NodeId,
+    Call, Context, Error, NodeId,
     engine::{EngineOptions, Output},
     reply::Shape,
     testing::Participant,
@@ -33,17 +33,18 @@ impl fmt::Debug for AnyCall {
     }
 }
 
-pub(super) type Draw<N> = Arc<dyn Fn(<N as Node>::Client<'_, NodeId>, &mut Stream) -> AnyCall + Send + Sync>;
+/// Draws a call to a node, with a client in this context.
+pub(super) type Draw = Arc<dyn Fn(&Context<Participant>, NodeId, &mut Stream) -> AnyCall + Send + Sync>;
 
 /// Returns a generator of the operations that `draw` returns. The calls themselves are dropped: their requests are what
 /// clients send.
-pub(super) fn generator<N: Node>(draw: Draw<N>) -> Box<dyn Generator> {
+pub(super) fn generator(draw: Draw) -> Box<dyn Generator> {
     let node = NodeId::from("n0");
     let (mut engine, ctx) =
         Participant::start(&"c0".into(), std::slice::from_ref(&node), EngineOptions::new(0));
     let mut output = Output::default();
     Box::new(move |random: &mut Stream, _: &GeneratorContext| {
-        let AnyCall(mut call) = draw(ctx.peer_as::<N>(node.clone()), random);
+        let AnyCall(mut call) = draw(&ctx, node.clone(), random);
         // The first poll writes the request.
         let _ = Participant::poll(call.as_mut());
         engine.take_output(&mut output);

@@ -1,6 +1,15 @@
-//! Tests of nodes in simulated clusters, in one process and in virtual time.
+//! The builder of tests, [`Simulation`]. Its methods only fill in a [`TestDefinition`], which has no type parameter, so
+//! that the code which runs a test is compiled once, and not for each type of node.
+//!
+//! | module | job |
+//! | --- | --- |
+//! | [`definition`], [`roles`], [`layout`] | what a test is; the one place that creates simulated nodes; roles and versions |
+//! | [`typed`], [`load`], [`scenario`], [`node_states`] | models, loads, scenarios and properties in a node's own types |
+//! | [`runner`], [`every_order`], [`diagnosis`] | seeds and searches; the model checker; shrinking on request |
+//! | [`report`] | the runs of a test, and how it fails |
 
-pub(crate) mod deprecated;
+mod definition;
+mod deprecated;
 mod diagnosis;
 mod every_order;
 
@@ -16,35 +25,32 @@ mod roles;
 mod runner;
 mod scenario;
 
+#[cfg(test)]
+mod strategy_tests;
 mod typed;
 
-use std::{collections::BTreeSet, fmt, marker::PhantomData, ops::Range, sync::Arc, time::Duration};
+use std::{fmt, marker::PhantomData, ops::Range, sync::Arc, time::Duration};
 
 use maelstrom::Node;
 
-pub use self::{load::AnyCall, node_states::NodeStates, report::Report, scenario::TestCluster};
 use self::{
-    node_states::DeclaredProperty,
-    roles::{NodeType, Role, Roles},
+    definition::{Operations, TestDefinition},
+    roles::NodeType,
 };
+pub use self::{load::AnyCall, node_states::NodeStates, report::Report, scenario::TestCluster};
 use crate::{
     Quirk,
-    base::layout::Layout,
     harness::{
         checker::{ConsistencyModels, RequiredAvailability},
         nemesis::Nemesis,
-        network::{Distribution, SIMULATED_HOP, topology::Topology},
-        schedule::Schedule,
-        workload::{Typed, Workload},
+        network::{Distribution, topology::Topology},
+        workload::Workload,
     },
-    model_check::{HashState, Specification},
-    timed::{
-        cluster::ClusterOptions,
-        host::Scenario,
-        search::Search,
-        strategy::{Named, PLAIN},
-    },
+    released::Schedule,
 };
+
+/// The longest wait that an option can ask for, as on the command line.
+const MAX_WAIT: Duration = Duration::from_secs(7 * 24 * 60 * 60);
 
 /// A test of a node in simulated clusters: one run for each seed. The same seed reproduces the run.
 ///
@@ -90,37 +96,8 @@ use crate::{
 /// The examples of the methods below use the same node. It tolerates partitions and lost messages, but not kills:
 /// values that only the killed node had are lost.
 pub struct Simulation<N: Node> {
-    operations: Operations,
-    scripts: Vec<Scenario>,
-    /// Draws operations of the load, if there is one in the node's types.
-    draw: Option<load::Draw<N>>,
-    properties: Vec<DeclaredProperty>,
-    /// Creates the model for the model checker.
-    specification: Option<fn() -> Specification>,
-    fingerprint: Option<HashState>,
-    roles: Roles,
-    /// It lacks what follows from the roles.
-    layout: Layout,
-    options: ClusterOptions,
-    /// If it is not set, `options` has the total number of clients.
-    clients_per_node: Option<usize>,
-    seeds: Range<u64>,
-    search: Search,
-    /// The strategy of the search that its runs are of.
-    strategy: &'static Named,
-    check_determinism: bool,
-    availability: Option<RequiredAvailability>,
-    consistency_models: ConsistencyModels,
-    allowed: BTreeSet<Quirk>,
+    test: TestDefinition,
     node: PhantomData<fn() -> N>,
-}
-
-/// The operations of clients, and how they are checked.
-#[derive(Clone)]
-enum Operations {
-    Workload(Arc<dyn Workload + Send + Sync>),
-    /// In the node's own types.
-    Typed(Typed),
 }
 
 impl<N: Node> Simulation<N> {
@@ -131,27 +108,8 @@ impl<N: Node> Simulation<N> {
     }
 
     fn with_operations(operations: Operations) -> Self {
-        let roles = Roles::new(Role::new("n", 5, NodeType::without_config::<N>("config")));
-        let mut options = ClusterOptions::new(roles.node_names());
-        options.latency.hop = SIMULATED_HOP;
         Self {
-            operations,
-            scripts: Vec::new(),
-            draw: None,
-            properties: Vec::new(),
-            specification: None,
-            fingerprint: None,
-            roles,
-            layout: Layout::default(),
-            options,
-            clients_per_node: Some(1),
-            seeds: 0..1,
-            search: Search::default(),
-            strategy: PLAIN,
-            check_determinism: false,
-            availability: None,
-            consistency_models: ConsistencyModels::default(),
-            allowed: BTreeSet::new(),
+            test: TestDefinition::new(operations, NodeType::without_config::<N>("config")),
             node: PhantomData,
         }
     }
@@ -178,62 +136,92 @@ impl<N: Node> Simulation<N> {
     /// ```
     #[must_use]
     pub fn config(mut self, config: impl Fn(usize) -> N::Config + Send + Sync + 'static) -> Self {
-        self.roles.own_mut().versions[0] = NodeType::new::<N>(config);
+        self.test.roles.own_mut().versions[0] = NodeType::new::<N>(config);
         self
     }
 
     /// Sets the number of nodes. Their names are n0, n1, …. Those of other [roles](Self::role) do not count.
     #[must_use]
-    pub fn nodes(self, nodes: usize) -> Self {
-        self.with_roles(|roles| roles.own_mut().founders = nodes)
+    pub fn nodes(mut self, nodes: usize) -> Self {
+        self.test.set_nodes(nodes);
+        self
     }
 
     /// Sets the topology that workloads such as broadcast propose to the nodes. The default is the grid.
     #[must_use]
     pub fn topology(mut self, topology: Topology) -> Self {
-        self.options.topology = topology;
+        self.test.config.topology = topology;
         self
     }
 
     /// Sets the number of clients per node: `3` is Maelstrom's `--concurrency 3n`.
     #[must_use]
     pub fn clients_per_node(mut self, clients: usize) -> Self {
-        self.clients_per_node = Some(clients);
+        self.test.clients_per_node = Some(clients);
         self
     }
 
     /// Sets the total number of clients: `10` is Maelstrom's `--concurrency 10`.
     #[must_use]
     pub fn concurrency(mut self, clients: usize) -> Self {
-        (self.clients_per_node, self.options.concurrency) = (None, clients);
+        (self.test.clients_per_node, self.test.config.concurrency) = (None, clients);
         self
     }
 
     /// Sets the mean latency between nodes, and between nodes and services.
     #[must_use]
     pub fn latency(mut self, mean: Duration) -> Self {
-        self.options.latency.mean = mean;
+        self.test.config.latency.mean = mean;
         self
     }
 
     /// Sets the distribution of latencies around their mean.
     #[must_use]
     pub fn distribution(mut self, distribution: Distribution) -> Self {
-        self.options.latency.distribution = distribution;
+        self.test.config.latency.distribution = distribution;
         self
     }
 
     /// Sets the number of operations per second of all clients together. The default is 5.
     #[must_use]
     pub fn rate(mut self, per_second: f64) -> Self {
-        self.options.rate = per_second;
+        self.test.config.rate = per_second;
         self
     }
 
     /// Sets the length of the main phase, in virtual time. The default is 60 s.
     #[must_use]
     pub fn time_limit(mut self, limit: Duration) -> Self {
-        self.options.time_limit = limit;
+        self.test.config.time_limit = limit;
+        self
+    }
+
+    /// Sets how long a client waits for a reply, before its operation counts as indeterminate. It is also the default
+    /// for the calls of a [scenario](Self::scenario). Otherwise the workload decides: see `docs/guide/faults.md`.
+    ///
+    /// # Panics
+    /// If it is zero, or longer than a week.
+    #[must_use]
+    #[track_caller]
+    pub fn client_timeout(mut self, timeout: Duration) -> Self {
+        assert!(!timeout.is_zero(), "`client_timeout` is zero, so every operation would time out");
+        assert!(timeout <= MAX_WAIT, "`client_timeout` is {timeout:?}, more than the limit of a week");
+
+        self.test.config.client_timeout = Some(timeout);
+        self
+    }
+
+    /// Sets how long the cluster has to recover after the last fault, before final operations begin and
+    /// [liveness properties](Self::eventually) have to hold. The default is 10 s. The model checker keeps to it, too.
+    ///
+    /// # Panics
+    /// If it is longer than a week.
+    #[must_use]
+    #[track_caller]
+    pub fn recovery_time(mut self, time: Duration) -> Self {
+        assert!(time <= MAX_WAIT, "`recovery_time` is {time:?}, more than the limit of a week");
+
+        self.test.config.recovery_time = Some(time);
         self
     }
 
@@ -256,21 +244,21 @@ assert!(report.first_failure().is_some());
 ```")]
     #[must_use]
     pub fn nemesis(mut self, nemesis: Nemesis) -> Self {
-        self.options.nemeses.push(nemesis);
+        self.test.config.nemeses.push(nemesis);
         self
     }
 
     /// Adds several faults.
     #[must_use]
     pub fn nemeses(mut self, nemeses: impl IntoIterator<Item = Nemesis>) -> Self {
-        self.options.nemeses.extend(nemeses);
+        self.test.config.nemeses.extend(nemeses);
         self
     }
 
     /// Sets the seeds. There is one run for each, on all cores. By default, there is only seed 0.
     #[must_use]
     pub fn seeds(mut self, seeds: Range<u64>) -> Self {
-        self.seeds = seeds;
+        self.test.seeds = seeds;
         self
     }
 
@@ -278,14 +266,14 @@ assert!(report.first_failure().is_some());
     /// runs: see [`find`](Self::find).
     #[must_use]
     pub fn survives(mut self, faults: impl IntoIterator<Item = Nemesis>) -> Self {
-        self.search.survives.extend(faults);
+        self.test.search.survives.extend(faults);
         self
     }
 
     /// Sets the time after which [`find`](Self::find) begins no further run, by the wall clock.
     #[must_use]
     pub fn search_time(mut self, limit: Duration) -> Self {
-        self.search.time_limit = Some(limit);
+        self.test.search.time_limit = Some(limit);
         self
     }
 
@@ -311,8 +299,8 @@ simulation().schedule(schedule).run().assert_valid();
     /// [`run`](Self::run) panics if the schedule is for other nodes, or for another number of clients.
     #[must_use]
     pub fn schedule(mut self, schedule: Schedule) -> Self {
-        self.seeds = schedule.seed..schedule.seed + 1;
-        self.options.schedule = Some(Arc::new(schedule));
+        self.test.seeds = schedule.seed..schedule.seed + 1;
+        self.test.config.schedule = Some(Arc::new(schedule.into()));
         self
     }
 
@@ -324,7 +312,7 @@ assert!(run.explanations()[0].starts_with(\"message limit exceeded: 1000 deliver
 ```")]
     #[must_use]
     pub fn message_limit(mut self, messages: u64) -> Self {
-        self.options.limits.messages = messages;
+        self.test.config.limits.messages = messages;
         self
     }
 
@@ -332,7 +320,7 @@ assert!(run.explanations()[0].starts_with(\"message limit exceeded: 1000 deliver
     /// The default is 1 GiB. The memory of nodes is not counted.
     #[must_use]
     pub fn memory_limit(mut self, bytes: u64) -> Self {
-        self.options.limits.bytes = bytes;
+        self.test.config.limits.bytes = bytes;
         self
     }
 
@@ -345,7 +333,7 @@ println!(\"{gossip}\");
 ```")]
     #[must_use]
     pub fn journal(mut self) -> Self {
-        self.options.journal = true;
+        self.test.config.journal = true;
         self
     }
 
@@ -353,7 +341,7 @@ println!(\"{gossip}\");
     /// source of time or randomness than its [`Context`](maelstrom::Context).
     #[must_use]
     pub fn check_determinism(mut self) -> Self {
-        self.check_determinism = true;
+        self.test.check_determinism = true;
         self
     }
 
@@ -369,7 +357,7 @@ Simulation::<Gossip>::new(Broadcast)
 ```")]
     #[must_use]
     pub fn availability(mut self, required: RequiredAvailability) -> Self {
-        self.availability = Some(required);
+        self.test.availability = Some(required);
         self
     }
 
@@ -384,50 +372,33 @@ Simulation::<Gossip>::new(Broadcast)
         mut self,
         models: impl TryInto<ConsistencyModels, Error: fmt::Display>,
     ) -> Self {
-        self.consistency_models = models.try_into().unwrap_or_else(|error| panic!("{error}"));
+        self.test.consistency_models = models.try_into().unwrap_or_else(|error| panic!("{error}"));
         self
     }
 
     /// Behaves exactly like Maelstrom, including its quirks.
     #[must_use]
     pub fn maelstrom_compat(mut self) -> Self {
-        self.options.compat = true;
+        self.test.config.compat = true;
         self
     }
 
     /// Accepts runs whose verdict would be different in Maelstrom because of this quirk.
     #[must_use]
     pub fn allow(mut self, quirk: Quirk) -> Self {
-        self.allowed.insert(quirk);
+        self.test.allowed.insert(quirk);
         self
     }
 }
 
 impl<N: Node> Clone for Simulation<N> {
     fn clone(&self) -> Self {
-        Self {
-            operations: self.operations.clone(),
-            scripts: self.scripts.clone(),
-            draw: self.draw.clone(),
-            properties: self.properties.clone(),
-            fingerprint: self.fingerprint.clone(),
-            roles: self.roles.clone(),
-            layout: self.layout.clone(),
-            options: self.options.clone(),
-            allowed: self.allowed.clone(),
-            seeds: self.seeds.clone(),
-            search: self.search.clone(),
-            ..*self
-        }
+        Self { test: self.test.clone(), node: PhantomData }
     }
 }
 
 impl<N: Node> fmt::Debug for Simulation<N> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Simulation")
-            .field("workload", &self.workload().name())
-            .field("options", &self.options)
-            .field("seeds", &self.seeds)
-            .finish_non_exhaustive()
+        self.test.fmt(f)
     }
 }

@@ -1,7 +1,6 @@
 //! The runs of a test, and how the test fails.
 
 use std::{
-    collections::BTreeSet,
     fmt,
     panic::{AssertUnwindSafe, Location},
     path::PathBuf,
@@ -9,24 +8,25 @@ use std::{
     thread,
 };
 
-use super::diagnosis;
+use super::{TestDefinition, diagnosis};
 use crate::{
-    Difference, Quirk, Value,
+    Difference, Quirk,
     base::history::OperationErrors,
     diagnosis::{
         Budget, Destination, Diagnosis, Journal, StoreError,
         repeat::{Divergence, FirstRun},
-        shrink::{Effort, Shrunk},
+        shrink::Effort,
     },
     harness::{
         checker::Verdict,
-        record::{Run, lines_of},
+        record::{RunRecord, WarningKind, all_warnings, lines_of},
     },
     model_check::{
         debugger::{self, write_to_terminal},
         trace::reproduce::debugger_command,
     },
-    report::{findings::TurningPoint, html::RunInfo, results::Store},
+    released::{Run, Shrunk},
+    report::{html::RunInfo, results::Store},
     timed::{
         search::{Coverage, has_success},
         transcript::Transcript,
@@ -42,16 +42,16 @@ const SHRINKING_AFTER_SEARCH: Effort = Effort { steps: 5_000_000, ..Effort::THOR
 /// The runs of a [`Simulation`](crate::Simulation), one for each seed.
 #[derive(Clone, Debug)]
 pub struct Report {
-    pub(super) workload: String,
-    pub(super) runs: Vec<Run>,
+    runs: Vec<Run>,
+    /// The first run that is not valid, with its steps.
+    failure: Option<(RunRecord, Transcript)>,
+    /// The warnings of the first run that has any to print, with its seed.
+    warnings: Option<(u64, Vec<String>)>,
     /// The properties that have to hold in one of the runs.
-    pub(super) sometimes: Vec<String>,
-    pub(super) allowed: BTreeSet<Quirk>,
-    pub(super) searched: Option<Searched>,
-    /// The steps of the first run that is not valid.
-    pub(super) transcript: Transcript,
+    sometimes: Vec<String>,
+    searched: Option<Searched>,
     /// Its runs share no state that a panic could leave inconsistent.
-    pub(super) simulation: Arc<AssertUnwindSafe<Box<dyn Reproduce + Send + Sync>>>,
+    test: Arc<AssertUnwindSafe<TestDefinition>>,
 }
 
 /// The runs of a [search](crate::Simulation::find), of which only one was kept.
@@ -63,22 +63,36 @@ pub(super) struct Searched {
     pub(super) coverage: Coverage,
 }
 
-/// What a report needs of the simulation that it belongs to.
-pub(super) trait Reproduce: fmt::Debug {
-    /// Returns the options for `results.json`.
-    fn options(&self) -> Value;
-
-    /// Opens a failing run at its last good step, for a person to go on. Returns only if the steps up to there differ.
-    fn open_by_hand(&self, first: &FirstRun<'_>, turning_point: Option<&TurningPoint>) -> Divergence;
-
-    /// Describes the options of a run, if a search has varied them.
-    fn variation(&self, run: &Run) -> Option<String>;
-
-    /// Prepares one of its runs for reruns.
-    fn first_run<'a>(&'a self, run: &'a Run, transcript: &'a Transcript) -> FirstRun<'a>;
-}
-
 impl Report {
+    /// `transcript` belongs to the first run that is not valid.
+    pub(super) fn new(
+        test: TestDefinition,
+        runs: Vec<RunRecord>,
+        transcript: Transcript,
+        searched: Option<Searched>,
+    ) -> Self {
+        let failure = runs.iter().find(|run| run.verdict() != Verdict::Valid);
+
+        // A run that fails is repeated, too, and then says the same.
+        if let Some(run) = runs.first().filter(|_| failure.is_none())
+            && let Some(warning) = run.warning(WarningKind::DoesNotRepeat)
+        {
+            warn_visibly(run.seed, warning);
+        }
+
+        Self {
+            failure: failure.map(|run| (run.clone(), transcript)),
+            warnings: runs
+                .iter()
+                .map(|run| (run.seed, other_warnings(run)))
+                .find(|(_, texts)| !texts.is_empty()),
+            runs: runs.into_iter().map(Run::from).collect(),
+            sometimes: test.sometimes_properties(),
+            searched,
+            test: Arc::new(AssertUnwindSafe(test)),
+        }
+    }
+
     /// The runs, by seed.
     pub fn runs(&self) -> &[Run] {
         &self.runs
@@ -110,8 +124,8 @@ impl Report {
 
     /// Shrinks the first run that is not valid, also one of a search: see [`Simulation::shrink`](crate::Simulation::shrink).
     pub fn shrink(&self) -> Option<Shrunk> {
-        let run = self.first_failure()?;
-        diagnosis::shrink(&self.simulation.0.first_run(run, &self.transcript))
+        let (run, transcript) = self.failure.as_ref()?;
+        diagnosis::shrink(&self.test.first_run(run, transcript)).map(Shrunk::from)
     }
 
     /// Fails the test unless every run is valid, and would be so under Maelstrom, too.
@@ -124,10 +138,12 @@ impl Report {
     #[track_caller]
     pub fn assert_valid(&self) {
         let caller = Location::caller();
-        self.print_warnings();
 
-        if let Some(run) = self.first_failure() {
-            panic!("{}", self.failure(run, caller));
+        if let Some((seed, warnings)) = &self.warnings {
+            warnings.iter().for_each(|warning| eprintln!("warning, with seed {seed}: {warning}"));
+        }
+        if let Some((run, transcript)) = &self.failure {
+            panic!("{}", self.describe_failure(run, transcript, caller));
         }
         if let Some(Searched { runs, coverage, .. }) = &self.searched {
             println!("no failure in {runs} runs\n  {}", coverage.to_string().replace('\n', "\n  "));
@@ -142,34 +158,15 @@ impl Report {
             if let Some(difference) = self.unaccepted_difference(run) {
                 panic!(
                     "seed {} of the {} test is valid here, but Maelstrom would {difference}; `.allow(…)` accepts that",
-                    run.seed, self.workload
+                    run.seed,
+                    self.workload()
                 );
             }
         }
     }
 
-    /// Warns if the run that was repeated differs, unless another fails: that is repeated, too.
-    pub(super) fn warn_if_not_repeated(&self) {
-        let Some(run) = self.runs.first().filter(|_| self.first_failure().is_none()) else { return };
-
-        if let Some(warning) = run.warnings.iter().find(|warning| Divergence::is_text(warning)) {
-            warn_visibly(run.seed, warning);
-        }
-    }
-
-    /// Prints the other warnings of the first run that has any.
-    fn print_warnings(&self) {
-        for run in &self.runs {
-            let mut warnings = run.all_warnings();
-            warnings.retain(|warning| !Divergence::is_text(warning));
-
-            for warning in &warnings {
-                eprintln!("warning, with seed {}: {warning}", run.seed);
-            }
-            if !warnings.is_empty() {
-                return;
-            }
-        }
+    fn workload(&self) -> &'static str {
+        self.test.workload().name()
     }
 
     /// Returns what Maelstrom would have held against a valid run.
@@ -184,13 +181,13 @@ impl Report {
         let unrelated = [Quirk::OneMessageAtATime, Quirk::GroupsOfClients, Quirk::KeysOfManyNodes];
         let during = run.maelstrom_would.iter().filter(|difference| !unrelated.contains(&difference.quirk));
         let mut differences = stricter.map(Difference::from).chain(during.cloned());
-        differences.find(|difference| !self.allowed.contains(&difference.quirk))
+        differences.find(|difference| !self.test.allowed.contains(&difference.quirk))
     }
 
     /// Returns the message of a failing assertion.
-    fn failure(&self, run: &Run, caller: &Location<'_>) -> String {
+    fn describe_failure(&self, run: &RunRecord, transcript: &Transcript, caller: &Location<'_>) -> String {
         let seeds = format!(".seeds({}..{})", run.seed, run.seed + 1);
-        let variation = self.simulation.0.variation(run);
+        let variation = self.test.variation(run);
         let (seeds, count) = if let Some(Searched { runs, runs_to_repeat, .. }) = &self.searched {
             (format!("{seeds}.find({runs_to_repeat})"), format!("run {runs} of the search"))
         } else {
@@ -204,9 +201,9 @@ impl Report {
             Verdict::Invalid => "invalid",
             _ => "undecided",
         };
-        let heading = format!("the {} test is {verdict} with seed {} ({count})", self.workload, run.seed);
+        let heading = format!("the {} test is {verdict} with seed {} ({count})", self.workload(), run.seed);
 
-        let first = self.simulation.0.first_run(run, &self.transcript);
+        let first = self.test.first_run(run, transcript);
         let reproduce = format!("`{seeds}` at {caller}");
         let describe = |diagnosis: &Diagnosis| {
             let mut lines = vec![heading.clone()];
@@ -219,7 +216,7 @@ impl Report {
 
         if debugger::is_requested() && diagnosis.evidence.is_none() {
             write_to_terminal(&describe(&diagnosis).join("\n  "));
-            let divergence = self.simulation.0.open_by_hand(&first, diagnosis.turning_point.as_ref());
+            let divergence = self.test.open_by_hand(&first, diagnosis.turning_point.as_ref());
             (diagnosis, report) = self.diagnose(&first, &command, Some(divergence));
         }
 
@@ -244,7 +241,7 @@ impl Report {
             deadline: None,
         };
 
-        let store = match Store::of_test(&format!("{}-seed-{}", self.workload, first.run.seed)) {
+        let store = match Store::of_test(&format!("{}-seed-{}", self.workload(), first.run.seed)) {
             Ok(store) => store,
             Err(error) => {
                 let store_error = Some(StoreError::Run(error));
@@ -254,8 +251,8 @@ impl Report {
 
         let info = RunInfo {
             reproduce: Some(reproduce.to_owned()),
-            options: self.simulation.0.options(),
-            ..RunInfo::new(&self.workload)
+            options: self.test.stored_options(),
+            ..RunInfo::new(self.workload())
         };
         let destination = Destination {
             store: &store,
@@ -270,6 +267,12 @@ impl Report {
     }
 }
 
+/// Returns the warnings of a run, except that it does not repeat: that is shown at once.
+fn other_warnings(run: &RunRecord) -> Vec<String> {
+    let others = run.warnings.iter().filter(|warning| warning.kind != WarningKind::DoesNotRepeat);
+    all_warnings(others.map(ToString::to_string).collect(), &run.check_results)
+}
+
 /// Writes a warning that also shows in a passing test, whose output is captured.
 pub(super) fn warn_visibly(seed: u64, warning: &dyn fmt::Display) {
     let thread = thread::current();
@@ -279,7 +282,7 @@ pub(super) fn warn_visibly(seed: u64, warning: &dyn fmt::Display) {
 }
 
 /// Returns the lines that explain a failing run.
-fn findings(run: &Run, diagnosis: &Diagnosis, variation: Option<&str>, reproduce: &str) -> Vec<String> {
+fn findings(run: &RunRecord, diagnosis: &Diagnosis, variation: Option<&str>, reproduce: &str) -> Vec<String> {
     let Diagnosis { turning_point, shrunk, warning, evidence, .. } = diagnosis;
     let mut lines = Vec::new();
 
@@ -298,7 +301,7 @@ fn findings(run: &Run, diagnosis: &Diagnosis, variation: Option<&str>, reproduce
 
     match evidence {
         Some(evidence) => {
-            lines.extend(evidence.notes.iter().flat_map(|note| note.lines()).map(str::to_owned));
+            lines.extend(evidence.notes.iter().flat_map(|note| note.text.lines()).map(str::to_owned));
         }
         None => lines.push(format!("reproduce: {reproduce}")),
     }

@@ -6,8 +6,9 @@ use std::{
 };
 
 use maelstrom::{
+    __private::{Interception, UnrunHandlers},
     Node,
-    engine::{Engine, EngineOptions, Interception, UnrunHandlers},
+    engine::{Engine, EngineOptions},
 };
 
 use crate::{

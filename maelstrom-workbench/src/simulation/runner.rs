@@ -6,9 +6,8 @@ use std::{
     fmt::{self, Write as _},
     io,
     ops::ControlFlow,
-    panic::AssertUnwindSafe,
     rc::Rc,
-    sync::{Arc, Mutex, PoisonError},
+    sync::{Mutex, PoisonError},
 };
 
 use maelstrom::{
@@ -17,9 +16,9 @@ use maelstrom::{
 };
 
 use super::{
-    Operations, Simulation,
+    Operations, Simulation, TestDefinition,
     node_handlers::NodeHandlers,
-    report::{Report, Reproduce, Searched},
+    report::{Report, Searched},
     roles::Roles,
 };
 use crate::{
@@ -32,14 +31,14 @@ use crate::{
         node::{NodeStart, SimulatedNode, node_seed},
         panics::without_messages,
         properties::When,
-        record::Run,
+        record::{RunRecord, Warning},
         workload::Workload,
     },
-    report::findings::TurningPoint,
+    released::Run,
     timed::{
-        cluster::{self, ClusterOptions},
+        config::{self, RunConfig},
         host::{HandlerNames, Host, PropertyChecks, ScenarioRun},
-        search::{Found, Rounds, Search, SearchOutcome},
+        search::{self, Found, Rounds, Search},
         strategy::{PLAIN, SWARM},
         transcript::{Transcriber, Transcript},
     },
@@ -54,26 +53,7 @@ impl<N: Node> Simulation<N> {
     /// node's own types does nothing or checks nothing.
     #[track_caller]
     pub fn run(&self) -> Report {
-        self.check_setup();
-        let count = self.seeds.end.saturating_sub(self.seeds.start);
-        let ended = Mutex::new(EndedRuns::default());
-
-        let ControlFlow::<Infallible>::Continue(()) = for_each(self.seeds.clone(), |seed| {
-            let (mut run, transcript) = self.run_checked(self.options_of(seed, self.options.journal));
-            // The other cores have work meanwhile.
-            if seed == self.seeds.start {
-                self.spot_check(&mut run, &transcript, count);
-            }
-
-            // The list is consistent even if another thread has panicked.
-            ended.lock().unwrap_or_else(PoisonError::into_inner).add(run, transcript);
-            ControlFlow::Continue(())
-        });
-
-        let EndedRuns { mut runs, first_failure } =
-            ended.into_inner().unwrap_or_else(PoisonError::into_inner);
-        runs.sort_by_key(|run| run.seed);
-        self.report(runs, first_failure.map(|(_, transcript)| transcript).unwrap_or_default(), None)
+        self.test.run()
     }
 
     /// Randomized search for a rare bug: makes up to `runs` runs, and stops at the first that fails. From the first of the
@@ -102,50 +82,7 @@ assert!(report.first_failure().is_some());
     #[doc(alias("randomized search", "swarm testing"))]
     #[track_caller]
     pub fn find(&self, runs: u64) -> Report {
-        self.check_setup();
-        let search = Search { runs, ..self.search.clone() };
-        let options = self.options_of(self.seeds.start, self.options.journal);
-        let outcome = search.run_transcribed(&options, &self.layout(), &|options| {
-            Ok(self.run_transcribed(options, Transcriber::for_search()))
-        });
-        let SearchOutcome { found, transcript, runs_to_repeat, mut coverage, strategy } =
-            outcome.expect("no run returns an error");
-        let Found { mut run, runs, .. } = found;
-
-        let simulation = Self { strategy, ..self.clone() };
-        simulation.spot_check(&mut run, &transcript, runs);
-
-        coverage.expect(self.sometimes_properties());
-        simulation.report(vec![run], transcript, Some(Searched { runs, runs_to_repeat, coverage }))
-    }
-
-    fn sometimes_properties(&self) -> Vec<String> {
-        let sometimes = self.properties.iter().filter(|property| property.when == When::Sometimes);
-        sometimes.map(|property| property.name.to_string()).collect()
-    }
-
-    /// Repeats a valid run that is one of many, and adds a warning to it if the rerun differs.
-    fn spot_check(&self, run: &mut Run, transcript: &Transcript, runs: u64) {
-        if run.verdict() == Verdict::Valid && !self.check_determinism {
-            let divergence = self.first_run(run, transcript).spot_check(runs);
-            run.warnings.extend(divergence.as_ref().map(ToString::to_string));
-        }
-    }
-
-    /// `transcript` is that of the first run that is not valid.
-    fn report(&self, runs: Vec<Run>, transcript: Transcript, searched: Option<Searched>) -> Report {
-        let report = Report {
-            workload: self.workload().name().to_owned(),
-            runs,
-            sometimes: self.sometimes_properties(),
-            allowed: self.allowed.clone(),
-            searched,
-            transcript,
-            simulation: Arc::new(AssertUnwindSafe(Box::new(self.clone()) as _)),
-        };
-
-        report.warn_if_not_repeated();
-        report
+        self.test.find(runs)
     }
 
     /// Runs one seed.
@@ -154,46 +91,100 @@ assert!(report.first_failure().is_some());
     /// Like [`run`](Self::run).
     #[track_caller]
     pub fn run_seed(&self, seed: u64) -> Run {
+        self.test.run_seed(seed).into()
+    }
+}
+
+impl TestDefinition {
+    #[track_caller]
+    fn run(&self) -> Report {
         self.check_setup();
-        self.run_checked(self.options_of(seed, self.options.journal)).0
+        let count = self.seeds.end.saturating_sub(self.seeds.start);
+        let ended = Mutex::new(EndedRuns::default());
+
+        let ControlFlow::<Infallible>::Continue(()) = for_each(self.seeds.clone(), |seed| {
+            let (mut run, transcript) = self.run_checked(self.config_of(seed, self.config.journal));
+            // The other cores have work meanwhile.
+            if seed == self.seeds.start {
+                self.spot_check(&mut run, &transcript, count);
+            }
+
+            // The list is consistent even if another thread has panicked.
+            ended.lock().unwrap_or_else(PoisonError::into_inner).add(run, transcript);
+            ControlFlow::Continue(())
+        });
+
+        let EndedRuns { mut runs, first_failure } =
+            ended.into_inner().unwrap_or_else(PoisonError::into_inner);
+        runs.sort_by_key(|run| run.seed);
+        self.report(runs, first_failure.map(|(_, transcript)| transcript).unwrap_or_default(), None)
+    }
+
+    #[track_caller]
+    fn find(&self, runs: u64) -> Report {
+        self.check_setup();
+        let search = Search { runs, ..self.search.clone() };
+        let config = self.config_of(self.seeds.start, self.config.journal);
+        let found = search::find(&search, &config, &|config| {
+            Ok(self.run_transcribed(config, Transcriber::for_search()))
+        });
+        let Found { mut run, transcript, runs, runs_to_repeat, mut coverage, strategy, .. } =
+            found.expect("no run returns an error");
+
+        let simulation = Self { strategy, ..self.clone() };
+        simulation.spot_check(&mut run, &transcript, runs);
+
+        coverage.expect(self.sometimes_properties());
+        simulation.report(vec![run], transcript, Some(Searched { runs, runs_to_repeat, coverage }))
+    }
+
+    #[track_caller]
+    pub(super) fn run_seed(&self, seed: u64) -> RunRecord {
+        self.check_setup();
+        self.run_checked(self.config_of(seed, self.config.journal)).0
+    }
+
+    pub(super) fn sometimes_properties(&self) -> Vec<String> {
+        let sometimes = self.properties.iter().filter(|property| property.when == When::Sometimes);
+        sometimes.map(|property| property.name.to_string()).collect()
+    }
+
+    /// Repeats a valid run that is one of many, and adds a warning to it if the rerun differs.
+    fn spot_check(&self, run: &mut RunRecord, transcript: &Transcript, runs: u64) {
+        if run.verdict() == Verdict::Valid && !self.check_determinism {
+            let divergence = self.first_run(run, transcript).spot_check(runs);
+            run.warnings.extend(divergence.as_ref().map(Divergence::to_warning));
+        }
+    }
+
+    /// `transcript` is that of the first run that is not valid.
+    fn report(&self, runs: Vec<RunRecord>, transcript: Transcript, searched: Option<Searched>) -> Report {
+        Report::new(self.clone(), runs, transcript, searched)
     }
 
     /// Makes a run, twice if determinism is checked.
-    pub(super) fn run_checked(&self, options: ClusterOptions) -> (Run, Transcript) {
-        self.run_transcribed(options, Transcriber::default())
+    pub(super) fn run_checked(&self, config: RunConfig) -> (RunRecord, Transcript) {
+        self.run_transcribed(config, Transcriber::default())
     }
 
-    fn run_transcribed(&self, options: ClusterOptions, mut transcriber: Transcriber) -> (Run, Transcript) {
-        let mut run = self.run_with(options.clone(), &mut transcriber);
-        let (transcript, _) = transcriber.finish(&run);
+    fn run_transcribed(&self, config: RunConfig, mut transcriber: Transcriber) -> (RunRecord, Transcript) {
+        let mut run = self.run_with(config.clone(), &mut transcriber);
+        let (transcript, _) = run.transcribe_end(transcriber);
 
         if self.check_determinism {
             let divergence =
-                FirstRun { run: &run, transcript: &transcript, options, simulator: self }.repeat(1);
+                FirstRun { run: &run, transcript: &transcript, config, simulator: self }.repeat(1);
             run.problems.extend(divergence.as_ref().map(Divergence::to_problem));
         }
         (run, transcript)
     }
 
-    /// What clients do, and how they are checked.
-    pub(super) fn workload(&self) -> &dyn Workload {
-        match &self.operations {
-            Operations::Workload(workload) => &**workload,
-            Operations::Typed(typed) => typed,
-        }
-    }
-
-    /// Whether only scenarios have operations.
-    pub(super) fn has_no_load(&self) -> bool {
-        matches!(&self.operations, Operations::Typed(typed) if typed.load.is_none())
-    }
-
     fn client_count(&self) -> usize {
-        let nodes = self.options.nodes.len();
+        let nodes = self.config.nodes.len();
         let clients = match self.clients_per_node {
             _ if self.has_no_load() => 0,
             Some(clients) => nodes * clients,
-            None => self.layout().workers(&self.options.nodes, self.options.concurrency),
+            None => self.layout().workers(&self.config.nodes, self.config.concurrency),
         };
         if self.scripts.is_empty() || self.has_administration() { clients } else { clients + nodes }
     }
@@ -204,8 +195,8 @@ assert!(report.first_failure().is_some());
         self.roles.check_configurations();
         self.check_properties_see_all_versions();
 
-        let nemeses = [&self.options.nemeses[..], &self.search.survives].concat();
-        if let Err(mistake) = check_fitness(&self.options.nodes, &self.layout(), &nemeses) {
+        let nemeses = [&self.config.nemeses[..], &self.search.survives].concat();
+        if let Err(mistake) = check_fitness(&self.config.nodes, &self.layout(), &nemeses) {
             panic!("{mistake}");
         }
 
@@ -218,10 +209,9 @@ assert!(report.first_failure().is_some());
                 "the model has nothing to check: add a load or a scenario"
             );
         }
-        let Some(schedule) = &self.options.schedule else { return };
-        let nodes = &self.options.nodes;
-        let clients =
-            cluster::clients(self.workload(), nodes.len(), self.client_count(), self.options.compat);
+        let Some(schedule) = &self.config.schedule else { return };
+        let nodes = &self.config.nodes;
+        let clients = config::clients(self.workload(), nodes.len(), self.client_count(), self.config.compat);
         assert!(
             schedule.nodes == *nodes && schedule.concurrency == clients,
             "the schedule is for {} clients of {:?}, but this test has {clients} of {nodes:?}",
@@ -230,49 +220,56 @@ assert!(report.first_failure().is_some());
         );
     }
 
-    fn run_with(&self, options: ClusterOptions, transcriber: &mut Transcriber) -> Run {
+    fn run_with(&self, config: RunConfig, transcriber: &mut Transcriber) -> RunRecord {
         // It only finds handlers that block.
         let stopwatch = Stopwatch::new();
         let mut properties = PropertyChecks::new(&self.checked_properties());
         let handlers = transcriber.handlers.is_some().then(NodeHandlers::default);
-        let mut run = self
-            .host(options, &stopwatch, &mut properties, handlers.clone())
-            .run(&self.checks(), transcriber);
+        let mut run =
+            self.host(config, &stopwatch, &mut properties, handlers.clone()).run(&self.checks(), transcriber);
         transcriber.handlers = handlers.map(|handlers| handlers.coverage(&self.roles));
         properties.conclude(&mut run);
         run.warnings.extend(self.unused_declarations());
-        run.warnings.extend(stopwatch.take().iter().map(ToString::to_string));
+        run.warnings.extend(stopwatch.take().iter().map(Warning::remark));
         run
     }
 
     pub(super) fn checks(&self) -> Options {
-        let mut options = Options::default()
-            .compat(self.options.compat)
+        let mut checks = Options::default()
+            .compat(self.config.compat)
             .availability(self.availability)
             .consistency_models(self.consistency_models);
-        options.may_fail = !self.scripts.is_empty() && !self.has_administration() || self.has_no_load();
-        options
+        checks.may_fail = !self.scripts.is_empty() && !self.has_administration() || self.has_no_load();
+        checks
     }
 
-    pub(super) fn options_of(&self, seed: u64, journal: bool) -> ClusterOptions {
-        let rate = if self.has_no_load() { 0.0 } else { self.options.rate };
+    pub(super) fn config_of(&self, seed: u64, journal: bool) -> RunConfig {
+        let rate = if self.has_no_load() { 0.0 } else { self.config.rate };
         let (concurrency, scenario) = (self.client_count(), !self.scripts.is_empty());
-        let options = ClusterOptions { concurrency, rate, seed, journal, scenario, ..self.options.clone() };
+        let config = RunConfig {
+            concurrency,
+            rate,
+            seed,
+            journal,
+            scenario,
+            layout: self.layout(),
+            ..self.config.clone()
+        };
         if self.strategy == PLAIN {
-            return options;
+            return config;
         }
-        Rounds::new(&options, &self.layout(), &self.search.survives).options(self.strategy, seed)
+        Rounds::new(&config, &self.search.survives).config_for(self.strategy, seed)
     }
 
     pub(super) fn host<'h>(
         &'h self,
-        options: ClusterOptions,
+        config: RunConfig,
         stopwatch: &Stopwatch,
         properties: &'h mut PropertyChecks,
         unrun: Option<NodeHandlers>,
     ) -> Host<'h> {
-        let (seed, names, stopwatch) = (options.seed, options.nodes.clone(), stopwatch.clone());
-        let nodes = names.clone();
+        let (seed, names, stopwatch) = (config.seed, config.nodes.clone(), stopwatch.clone());
+
         let (last_handler, has_properties) = (Rc::<RefCell<String>>::default(), !self.properties.is_empty());
         let handled = Rc::clone(&last_handler);
         let handlers = Rc::<HandlerNames>::default();
@@ -295,11 +292,11 @@ assert!(report.first_failure().is_some());
                 options.after_handler(after_handler).unrun_handlers(unrun)
             }))
         };
-        let host = Host::new(options, self.layout(), self.workload(), Box::new(start));
+        let host = Host::new(config, self.workload(), Box::new(start));
         let mut host = host.expect("an engine always starts");
         host.handlers = handlers;
         if let Some(client) = host.cluster.scenario_client() {
-            host.scenario = Some(ScenarioRun::new(&self.scripts, client, &nodes, seed));
+            host.scenario = Some(ScenarioRun::new(&self.scripts, client, &host.cluster.config));
         }
         if has_properties {
             host.last_handler = last_handler;
@@ -312,13 +309,13 @@ assert!(report.first_failure().is_some());
 /// The runs of a test, in the order in which they have ended.
 #[derive(Default)]
 struct EndedRuns {
-    runs: Vec<Run>,
+    runs: Vec<RunRecord>,
     /// The lowest seed that is not valid. Only its run is diagnosed.
     first_failure: Option<(u64, Transcript)>,
 }
 
 impl EndedRuns {
-    fn add(&mut self, run: Run, transcript: Transcript) {
+    fn add(&mut self, run: RunRecord, transcript: Transcript) {
         let is_first = self.first_failure.as_ref().is_none_or(|(seed, _)| run.seed < *seed);
         if is_first && run.verdict() != Verdict::Valid {
             self.first_failure = Some((run.seed, transcript));
@@ -339,12 +336,9 @@ pub(super) fn engine(
     roles.create(names, start, further(options.starts_with_cluster()))
 }
 
-impl<N: Node> Reproduce for Simulation<N> {
-    fn open_by_hand(&self, first: &FirstRun<'_>, turning_point: Option<&TurningPoint>) -> Divergence {
-        Simulation::open_by_hand(self, first, turning_point)
-    }
-
-    fn options(&self) -> Value {
+impl TestDefinition {
+    /// Returns the options for `results.json`.
+    pub(super) fn stored_options(&self) -> Value {
         let Options { compat, availability, consistency_models, .. } = self.checks();
         Value::object([
             ("workload", self.workload().name().into()),
@@ -355,8 +349,9 @@ impl<N: Node> Reproduce for Simulation<N> {
         ])
     }
 
-    fn variation(&self, run: &Run) -> Option<String> {
-        let ClusterOptions { rate, time_limit, latency, nemeses, .. } = self.options_of(run.seed, false);
+    /// Describes the options of a run, if a search has varied them.
+    pub(super) fn variation(&self, run: &RunRecord) -> Option<String> {
+        let RunConfig { rate, time_limit, latency, nemeses, .. } = self.config_of(run.seed, false);
         let faults: Vec<String> = nemeses.iter().map(ToString::to_string).collect();
         let faults = if faults.is_empty() { "none".to_owned() } else { faults.join(", ") };
         let load =
@@ -373,26 +368,18 @@ impl<N: Node> Reproduce for Simulation<N> {
         }
     }
 
-    fn first_run<'a>(&'a self, run: &'a Run, transcript: &'a Transcript) -> FirstRun<'a> {
-        FirstRun {
-            run,
-            transcript,
-            options: self.options_of(run.seed, self.options.journal),
-            simulator: self,
-        }
+    /// Prepares one of its runs for reruns.
+    pub(super) fn first_run<'a>(&'a self, run: &'a RunRecord, transcript: &'a Transcript) -> FirstRun<'a> {
+        FirstRun { run, transcript, config: self.config_of(run.seed, self.config.journal), simulator: self }
     }
 }
 
-impl<N: Node> Simulator for Simulation<N> {
+impl Simulator for TestDefinition {
     fn workload(&self) -> &dyn Workload {
-        Simulation::workload(self)
+        Self::workload(self)
     }
 
-    fn layout(&self) -> cluster::Layout {
-        Simulation::layout(self)
-    }
-
-    fn rerun(&self, options: ClusterOptions, transcriber: &mut Transcriber) -> io::Result<Run> {
-        Ok(without_messages(|| self.run_with(options, transcriber)))
+    fn rerun(&self, config: RunConfig, transcriber: &mut Transcriber) -> io::Result<RunRecord> {
+        Ok(without_messages(|| self.run_with(config, transcriber)))
     }
 }

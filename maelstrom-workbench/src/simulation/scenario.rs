@@ -5,7 +5,8 @@ use std::{cell::RefCell, fmt, marker::PhantomData, rc::Rc, time::Duration};
 use maelstrom::{Context, Node, NodeId, Rng, testing::Participant};
 
 use crate::{
-    harness::nemesis::{BlockedLinks, Fault, FaultKind, NodeChange},
+    harness::nemesis::{BlockedLinks, Fault, FaultKind, FaultStep, NodeChange},
+    released,
     timed::host::ScenarioControls,
 };
 
@@ -15,7 +16,7 @@ use crate::{
 pub struct TestCluster<N> {
     ctx: Context<Participant>,
     /// The faults that the host has to cause.
-    faults: Rc<RefCell<Vec<Fault>>>,
+    faults: Rc<RefCell<Vec<FaultStep>>>,
     node: PhantomData<fn() -> N>,
 }
 
@@ -77,34 +78,34 @@ impl<N: Node> TestCluster<N> {
             |node: usize| (0..group_of.len()).filter(|other| group_of[*other] != group_of[node]).collect();
         let blocked: BlockedLinks = (0..group_of.len()).map(|node| (node, others(node))).collect();
         // Links that are blocked in one direction each, so that the end of a drawn partition does not heal them.
-        self.inject(Fault::StartOneWay { blocked })
+        self.make(FaultStep::Begin(Fault::OneWay(blocked)))
     }
 
     /// Ends the partitions of the scenario.
     pub async fn heal(&self) {
-        self.inject(Fault::End(FaultKind::OneWay)).await;
+        self.make(FaultStep::End(FaultKind::OneWay)).await;
     }
 
     /// Kills a node. It loses its memory, but not its storage.
     #[track_caller]
     pub fn kill(&self, node: &str) -> impl Future<Output = ()> + use<'_, N> {
-        self.inject(Fault::Kill { nodes: vec![self.index(node)] })
+        self.make(FaultStep::Begin(Fault::Kill(vec![self.index(node)])))
     }
 
     /// Restarts all killed nodes.
     pub async fn restart(&self) {
-        self.inject(Fault::End(FaultKind::Kill)).await;
+        self.make(FaultStep::End(FaultKind::Kill)).await;
     }
 
     /// Pauses a node. Messages to it wait.
     #[track_caller]
     pub fn pause(&self, node: &str) -> impl Future<Output = ()> + use<'_, N> {
-        self.inject(Fault::Pause { nodes: vec![self.index(node)] })
+        self.make(FaultStep::Begin(Fault::Pause(vec![self.index(node)])))
     }
 
     /// Resumes all paused nodes.
     pub async fn resume(&self) {
-        self.inject(Fault::End(FaultKind::Pause)).await;
+        self.make(FaultStep::End(FaultKind::Pause)).await;
     }
 
     /// Restarts a node as its [next version](crate::Simulation::upgrade), with its storage. A node that is killed or
@@ -113,36 +114,40 @@ impl<N: Node> TestCluster<N> {
     /// The run fails if this change, or one of those below, is impossible.
     #[track_caller]
     pub fn upgrade(&self, node: &str) -> impl Future<Output = ()> + use<'_, N> {
-        self.inject(Fault::of_node(NodeChange::Upgrade, self.index(node)))
+        self.make(FaultStep::Node(NodeChange::Upgrade, self.index(node)))
     }
 
     /// Restarts a node as its previous version, with its storage.
     #[track_caller]
     pub fn downgrade(&self, node: &str) -> impl Future<Output = ()> + use<'_, N> {
-        self.inject(Fault::of_node(NodeChange::Downgrade, self.index(node)))
+        self.make(FaultStep::Node(NodeChange::Downgrade, self.index(node)))
     }
 
     /// Restarts a node with empty storage.
     #[track_caller]
     pub fn lose_disk(&self, node: &str) -> impl Future<Output = ()> + use<'_, N> {
-        self.inject(Fault::of_node(NodeChange::DiskLoss, self.index(node)))
+        self.make(FaultStep::Node(NodeChange::DiskLoss, self.index(node)))
     }
 
     /// Starts a [spare node](crate::Simulation::spare_nodes). Other nodes are not told.
     #[track_caller]
     pub fn join(&self, node: &str) -> impl Future<Output = ()> + use<'_, N> {
-        self.inject(Fault::of_node(NodeChange::Join, self.index(node)))
+        self.make(FaultStep::Node(NodeChange::Join, self.index(node)))
     }
 
     /// Stops a node for good. Other nodes are not told.
     #[track_caller]
     pub fn leave(&self, node: &str) -> impl Future<Output = ()> + use<'_, N> {
-        self.inject(Fault::of_node(NodeChange::Leave, self.index(node)))
+        self.make(FaultStep::Node(NodeChange::Leave, self.index(node)))
     }
 
     /// Causes or ends any fault.
-    pub async fn inject(&self, fault: Fault) {
-        self.faults.borrow_mut().push(fault);
+    pub async fn inject(&self, fault: released::Fault) {
+        self.make(fault.into()).await;
+    }
+
+    async fn make(&self, step: FaultStep) {
+        self.faults.borrow_mut().push(step);
         // The host causes it after this step.
         self.ctx.sleep(Duration::ZERO).await;
     }

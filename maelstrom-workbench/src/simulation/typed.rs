@@ -5,8 +5,8 @@ use std::sync::Arc;
 use maelstrom::{Node, NodeId};
 
 use super::{
-    NodeStates, Operations, Simulation,
-    load::{self, AnyCall},
+    NodeStates, Operations, Simulation, TestDefinition,
+    load::{self, AnyCall, Draw},
     node_states::DeclaredProperty,
     roles::short_type_name,
     scenario::TestCluster,
@@ -29,7 +29,9 @@ impl<N: Node> Simulation<N> {
     /// Operations come from a random [`load`](Self::load) and from [scenarios](Self::scenario). See the
     /// [guide](crate::guide::own_protocol).
     pub fn model<M: Model>() -> Self {
-        Self { specification: Some(Specification::new::<M>), ..Self::typed(Some(check_model::<M>)) }
+        let mut simulation = Self::typed(Some(check_model::<M>));
+        simulation.test.specification = Some(Specification::new::<M>);
+        simulation
     }
 
     /// Like [`model`](Self::model), for a protocol without a sequential specification. Scenarios and properties check it.
@@ -47,7 +49,7 @@ impl<N: Node> Simulation<N> {
     #[must_use]
     #[track_caller]
     pub fn independent_by(mut self, field: &str) -> Self {
-        self.typed_mut().independent_by = Some(field.to_owned());
+        self.test.typed_mut().independent_by = Some(field.to_owned());
         self
     }
 
@@ -71,9 +73,7 @@ Simulation::<Register>::model::<Model>()
         mut self,
         draw: impl Fn(N::Client<'_, NodeId>, &mut Stream) -> AnyCall + Send + Sync + 'static,
     ) -> Self {
-        let draw: load::Draw<N> = Arc::new(draw);
-        self.draw = Some(Arc::clone(&draw));
-        self.typed_mut().load = Some(Arc::new(move || load::generator::<N>(Arc::clone(&draw))));
+        self.test.set_load(Arc::new(move |ctx, node, random| draw(ctx.peer_as::<N>(node), random)));
         self
     }
 
@@ -114,7 +114,7 @@ Simulation::<Register>::model::<Model>()
             let scenario = Arc::clone(&scenario);
             Box::pin(async move { scenario(TestCluster::new(controls)).await })
         });
-        self.scripts.push(script);
+        self.test.scripts.push(script);
         self
     }
 
@@ -139,7 +139,7 @@ Simulation::<Gossip>::new(Broadcast)
     }
 
     /// Adds a liveness property. It has to hold at the end of each run, when faults have ended and the cluster
-    /// has had 10 s to recover.
+    /// has had its [time to recover](Self::recovery_time).
     #[must_use]
     #[doc(alias = "liveness")]
     pub fn eventually(self, name: &str, holds: impl Fn(&[&N]) -> bool + Send + Sync + 'static) -> Self {
@@ -171,7 +171,7 @@ Simulation::<Gossip>::new(Broadcast)
         name: &str,
         holds: impl Fn(NodeStates<'_>) -> bool + Send + Sync + 'static,
     ) -> Self {
-        self.options.recovers = true;
+        self.test.config.recovers = true;
         self.property(When::Eventually, name, holds)
     }
 
@@ -192,14 +192,22 @@ Simulation::<Gossip>::new(Broadcast)
         holds: impl Fn(NodeStates<'_>) -> bool + Send + Sync + 'static,
     ) -> Self {
         let holds = Arc::new(holds);
-        self.properties.push(DeclaredProperty { when, name: name.into(), holds, is_of_own_type: false });
+        self.test.properties.push(DeclaredProperty { when, name: name.into(), holds, is_of_own_type: false });
         self
     }
 
     /// Marks the last property.
     fn of_own_type(mut self) -> Self {
-        self.properties.last_mut().expect("one was just added").is_of_own_type = true;
+        self.test.properties.last_mut().expect("one was just added").is_of_own_type = true;
         self
+    }
+}
+
+impl TestDefinition {
+    #[track_caller]
+    fn set_load(&mut self, draw: Draw) {
+        self.draw = Some(Arc::clone(&draw));
+        self.typed_mut().load = Some(Arc::new(move || load::generator(Arc::clone(&draw))));
     }
 
     /// Returns the properties as schedulers check them.

@@ -2,14 +2,16 @@
 //!
 //! | module | job |
 //! | --- | --- |
+//! | [`config`] | all that decides a run, besides its nodes and its workload |
 //! | [`cluster`] | a run without its nodes: phases, clients, and faults on top of the network |
 //! | [`host`] | the event loop of a simulation, which steps nodes and their disks |
 //! | [`transcript`] | a digest of each step, by which reruns are compared |
 //! | [`strategy`] | ways to choose the load and the faults of a run, a file for each |
 //! | [`search`] | randomized search: the order of its runs, and what they have covered |
 
-pub mod cluster;
+pub(crate) mod cluster;
+pub(crate) mod config;
 pub(crate) mod host;
-pub mod search;
+pub(crate) mod search;
 pub(crate) mod strategy;
 pub(crate) mod transcript;

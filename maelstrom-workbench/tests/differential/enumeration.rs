@@ -28,8 +28,6 @@ const SAMPLE_STEPS: u32 = 40;
 /// A protocol with fewer steps has hardly any choice.
 const MIN_STEPS: u32 = 12;
 
-const RECOVERY_TIME: Grains = 100;
-
 /// All that can be observed within the bounds.
 pub(crate) struct Reachable {
     pub(crate) observations: BTreeMap<Observation, Reach>,
@@ -75,7 +73,7 @@ struct Recovery {
     ends: BTreeSet<Vec<NodeView>>,
 }
 
-/// Ten seconds of a recovery. Another round follows if a client has got a reply in it.
+/// The time to recover, once. Another round follows if a client has got a reply in it.
 #[derive(Clone, Copy)]
 struct Round {
     /// The time since the beginning of the recovery.
@@ -254,7 +252,7 @@ impl Enumeration<'_> {
         self.findings.note(Feature::Recovery);
 
         let mut recovery = Recovery { starts: self.clocks(world), ends: BTreeSet::new() };
-        let round = Round { end: RECOVERY_TIME, earlier_replies: world.reply_count() };
+        let round = Round { end: self.protocol.recovery_time(), earlier_replies: world.reply_count() };
         self.continue_recovery(&mut recovery, world, round, 0, Reach::InRecovery)?;
 
         let reach = if recovery.ends.len() == 1 { Reach::InRecovery } else { Reach::Possibly };
@@ -282,7 +280,10 @@ impl Enumeration<'_> {
             elapsed = due.iter().flatten().copied().min().unwrap_or(Grains::MAX);
         }
         if elapsed > round.end && world.reply_count() > round.earlier_replies {
-            round = Round { end: round.end + RECOVERY_TIME, earlier_replies: world.reply_count() };
+            round = Round {
+                end: round.end + self.protocol.recovery_time(),
+                earlier_replies: world.reply_count(),
+            };
         }
         if elapsed == round.end {
             return Err(Unsuitable::Tie);

@@ -164,9 +164,12 @@ impl Generator<'_> {
             clients: (0..self.pick(&[1, 2, 2])).map(|client| self.client(client == 0)).collect(),
             budget: self.budget(),
             recovers,
+            own_recovery_time: None,
             has_ordered_links,
         };
         self.aim_at_goal(&mut protocol);
+
+        protocol.own_recovery_time = self.pick(&[None, Some(30), Some(130)]);
         protocol
     }
 

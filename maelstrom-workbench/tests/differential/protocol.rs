@@ -15,6 +15,8 @@ const GRAIN: Duration = Duration::from_millis(100);
 
 pub(crate) const NODE_NAMES: [&str; 3] = ["n0", "n1", "n2"];
 
+const DEFAULT_RECOVERY_TIME: Grains = 100;
+
 /// A time or a duration, in multiples of [`GRAIN`].
 pub(crate) type Grains = u64;
 
@@ -41,6 +43,8 @@ pub(crate) struct Protocol {
     pub(crate) budget: Budget,
     /// Whether the test has a liveness property, and thus a recovery.
     pub(crate) recovers: bool,
+    /// The time for that, unless it is the default.
+    pub(crate) own_recovery_time: Option<Grains>,
     pub(crate) has_ordered_links: bool,
 }
 
@@ -164,6 +168,10 @@ pub(crate) enum KeyOperation {
 }
 
 impl Protocol {
+    pub(crate) fn recovery_time(&self) -> Grains {
+        self.own_recovery_time.unwrap_or(DEFAULT_RECOVERY_TIME)
+    }
+
     /// Returns the interval of a node's recurring timer. They differ, so that a recovery has few ties between nodes.
     pub(crate) fn interval_of(&self, node: usize) -> Grains {
         self.interval + 4 * node as Grains
@@ -189,7 +197,7 @@ impl ClientCall {
 impl fmt::Display for Protocol {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         writeln!(f, "{} × {:?}, {:?} clock, times in {GRAIN:?}", self.nodes, self.node_type, self.clock)?;
-        writeln!(f, "{:?}, recovery: {}", self.budget, self.recovers)?;
+        writeln!(f, "{:?}, recovery: {} for {}", self.budget, self.recovers, self.recovery_time())?;
         writeln!(f, "ordered links: {}", self.has_ordered_links)?;
 
         writeln!(f, "  on init: {:?}", self.on_init)?;

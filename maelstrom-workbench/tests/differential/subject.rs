@@ -9,7 +9,7 @@ use crate::{
     interpreter::{Config, Interpreter},
     nodes::AnyNode,
     observation::{NodeView, Observation},
-    protocol::{NODE_NAMES, NodeType, Protocol, Request},
+    protocol::{NODE_NAMES, NodeType, Protocol, Request, duration},
     replica::AnyEngine,
     timed::Timing,
     witness::SharedFindings,
@@ -57,7 +57,12 @@ impl<N: Interpreter> Subject for SubjectOf<N> {
     }
 
     fn simulate(&self, test: &Test, timing: Timing, findings: &SharedFindings) {
-        simulation::<N>(test, Some(findings.clone()))
+        let mut simulation = simulation::<N>(test, Some(findings.clone()));
+        if let Some(timeout) = timing.client_timeout {
+            simulation = simulation.client_timeout(timeout);
+        }
+
+        simulation
             .scenario(async move |cluster| timing.direct(cluster).await)
             .latency(timing.latency)
             .distribution(timing.distribution)
@@ -83,6 +88,9 @@ fn simulation<N: Interpreter>(test: &Test, findings: Option<SharedFindings>) -> 
         .config(move |node| Config { protocol: Arc::clone(&protocol), node, findings: findings.clone() })
         .always("the state is allowed", move |nodes| check(Observation::Nodes(views(nodes))));
 
+    if let Some(grains) = test.protocol.own_recovery_time {
+        simulation = simulation.recovery_time(duration(grains));
+    }
     if test.protocol.has_ordered_links {
         simulation = simulation.ordered_links();
     }

@@ -25,6 +25,9 @@ use crate::{
 /// From far below all timers to longer than the time-out of calls.
 const LATENCIES_MS: [u64; 5] = [0, 2, 10, 150, 700];
 
+/// The default, and some that are shorter and longer than a call takes.
+const CLIENT_TIMEOUTS_MS: [Option<u64>; 4] = [None, None, Some(300), Some(20_000)];
+
 /// The least length of a run, so that timers fire after the clients have finished.
 const MIN_RUN_TIME: Duration = Duration::from_secs(3);
 
@@ -33,6 +36,8 @@ pub(crate) struct Timing {
     pub(crate) seed: u64,
     pub(crate) latency: Duration,
     pub(crate) distribution: Distribution,
+    /// A client that gives up ends its script, so the run stays within the traces.
+    pub(crate) client_timeout: Option<Duration>,
     kill: Option<Kill>,
 }
 
@@ -59,7 +64,11 @@ impl Timing {
         let kill =
             has_kill.then(|| Kill { node: random.index(protocol.nodes), at: random.uniform(busy_time) });
 
-        Self { seed: random.below(1 << 32), latency, distribution, kill }
+        let seed = random.below(1 << 32);
+        let client_timeout =
+            CLIENT_TIMEOUTS_MS[random.index(CLIENT_TIMEOUTS_MS.len())].map(Duration::from_millis);
+
+        Self { seed, latency, distribution, client_timeout, kill }
     }
 
     /// The scenario that causes the fault, and keeps the run going.

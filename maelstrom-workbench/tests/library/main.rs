@@ -44,4 +44,5 @@ mod topologies;
 mod trace_verdicts;
 mod txn;
 mod txn_orders;
+mod waits;
 mod warm_up;

@@ -1,4 +1,4 @@
-//! Dependencies between the library's modules point one way.
+//! The structure of the library: layers import only downwards, and disguises stay in `released`.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -6,123 +6,294 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use proc_macro2::{Delimiter, TokenStream, TokenTree};
+use proc_macro2::{TokenStream, TokenTree};
 
-/// The modules that each top-level module depends on, with a file that does.
-type Dependencies = BTreeMap<String, BTreeMap<String, PathBuf>>;
+/// From the bottom up.
+const LAYERS: [&str; 9] =
+    ["base", "harness", "timed", "report", "diagnosis", "model_check", "programs", "released", "simulation"];
+
+/// The layers that are one module, split into files. The others consist of modules.
+const SINGLE_MODULES: [&str; 4] = ["diagnosis", "model_check", "released", "simulation"];
+
+/// What the root of the crate has from `maelstrom-check`.
+const FROM_CHECK: [&str; 5] = ["Difference", "Integer", "Quirk", "UnknownName", "Value"];
+
+/// The released types in the signatures of the builder.
+const IN_SIGNATURES: [&str; 5] = ["Exploration", "Fault", "Run", "Schedule", "Shrunk"];
+
+/// The names by which newer things travel in released types.
+const DISGUISES: [&str; 9] = [
+    "ClusterOptions",
+    "FELL_BEHIND",
+    "Newer",
+    "OfMessage",
+    "OfNode",
+    "is_text",
+    "of_message",
+    "of_node",
+    "steered_by",
+];
+
+/// A source file without its unit tests.
+struct Source {
+    /// Below `src`.
+    path: String,
+    module: Vec<String>,
+    tokens: Vec<TokenTree>,
+}
 
 #[test]
-fn no_top_level_modules_use_each_other_in_a_cycle() {
-    let src = Path::new(env!("CARGO_MANIFEST_DIR")).join("src");
-    let exports = exports(&src);
-    let mut dependencies = Dependencies::new();
-    for file in rust_files(&src) {
-        let path = file.strip_prefix(&src).expect("it was found there");
-        let module = path.iter().next().expect("a file has a name").to_string_lossy();
-        let module = module.trim_end_matches(".rs").to_owned();
-        let mut names = BTreeSet::new();
-        let depth = path.with_extension("").iter().filter(|part| *part != "mod").count();
-        collect(tokens(&file), depth, &mut names);
-        for name in names {
-            let used = exports.get(&name).unwrap_or(&name);
-            if *used != module && module != "lib" {
-                dependencies.entry(module.clone()).or_default().insert(used.clone(), path.to_owned());
-            }
+fn the_library_consists_of_its_layers() {
+    let folders: BTreeSet<String> =
+        sources().iter().filter_map(|file| Some(file.path.split_once('/')?.0.to_owned())).collect();
+
+    assert_eq!(folders, LAYERS.map(str::to_owned).into());
+}
+
+#[test]
+fn layers_import_only_from_those_below_them() {
+    let mut imports = 0;
+
+    for file in sources() {
+        let Some(own) = height(file.module.first()) else { continue };
+
+        for path in file.imports().iter().filter(|path| !FROM_CHECK.contains(&&*path[0])) {
+            // A public path would hide the layer that it comes from.
+            let other = height(path.first())
+                .unwrap_or_else(|| panic!("{} imports {path:?} from the root", file.path));
+
+            assert!(other <= own, "{} imports {path:?}", file.path);
+            imports += 1;
         }
     }
-    assert!(dependencies.len() > 10, "the modules were not found: {dependencies:?}");
-    // A module that uses none of the others, or that none of them uses, is in no cycle.
-    loop {
-        let using: BTreeSet<String> = dependencies.keys().cloned().collect();
-        for others in dependencies.values_mut() {
-            others.retain(|name, _| using.contains(name));
-        }
-        let used: BTreeSet<String> = dependencies.values().flat_map(BTreeMap::keys).cloned().collect();
-        dependencies.retain(|name, others| !others.is_empty() && used.contains(name));
-        if dependencies.len() == using.len() {
-            break;
-        }
+    assert!(imports > 1_000, "only {imports} imports were found");
+}
+
+#[test]
+fn no_modules_of_a_layer_use_each_other_in_a_cycle() {
+    let mut uses: BTreeMap<Vec<String>, BTreeSet<Vec<String>>> = BTreeMap::new();
+
+    for file in
+        sources().iter().filter(|file| file.module.len() > 1 && !SINGLE_MODULES.contains(&&*file.module[0]))
+    {
+        let own = file.module[..2].to_vec();
+        let others = file.imports().into_iter().filter_map(|path| Some(path.get(..2)?.to_vec()));
+
+        uses.entry(own.clone()).or_default().extend(others.filter(|other| *other != own));
     }
-    assert!(
-        dependencies.is_empty(),
-        "modules that use each other in a cycle, each with a file that does: {dependencies:#?}"
+    assert!(uses.len() > 30, "the modules were not found: {uses:?}");
+
+    // A module that uses none of those that are left is in no cycle.
+    while let Some(free) =
+        uses.iter().find(|(_, used)| used.iter().all(|it| !uses.contains_key(it))).map(|(it, _)| it.clone())
+    {
+        uses.remove(&free);
+    }
+    assert!(uses.is_empty(), "modules that are in a cycle, or use one: {uses:#?}");
+}
+
+#[test]
+fn the_builder_takes_only_the_types_of_its_signatures_from_released() {
+    let mut taken = BTreeSet::new();
+
+    for file in
+        sources().iter().filter(|file| file.path.starts_with("simulation/") && !file.is_for_releases())
+    {
+        let imported = file.imports().into_iter().filter(|path| path[0] == "released");
+        taken.extend(imported.filter_map(|path| path.get(1).cloned()));
+
+        let words = file.words();
+        let qualified = words.windows(4).filter(|it| it[..3] == ["released", ":", ":"] && it[3] != "{");
+        taken.extend(qualified.map(|it| it[3].clone()));
+    }
+    assert_eq!(taken, IN_SIGNATURES.map(str::to_owned).into());
+}
+
+#[test]
+fn only_released_knows_the_disguises() {
+    let mut found = Vec::new();
+
+    for file in sources().iter().chain(&sources_of_program()).filter(|file| !file.is_for_releases()) {
+        let words = file.words();
+
+        // A use is a path, a call or an access, and not a declaration or a local name.
+        let uses = words.windows(2).filter(|it| {
+            DISGUISES.contains(&&*it[1])
+                && (it[0] == "." || it[0] == ":" || it[1].starts_with(char::is_uppercase))
+        });
+        found.extend(uses.map(|it| format!("{}: {}", file.path, it[1])));
+    }
+
+    // The words of that warning are written in one place, and read back in one.
+    found.retain(|it| {
+        !it.ends_with("FELL_BEHIND")
+            || !["harness/record/", "programs/process/lag.rs"].iter().any(|place| it.starts_with(place))
+    });
+    assert_eq!(found, [""; 0]);
+}
+
+#[test]
+fn only_stored_runs_are_read_back() {
+    let readers =
+        sources().into_iter().filter(|file| file.words().iter().any(|word| word.starts_with("read_back")));
+    let readers: Vec<String> =
+        readers.map(|file| file.path).filter(|path| !path.starts_with("released/")).collect();
+
+    assert_eq!(
+        readers,
+        [
+            "harness/record/mod.rs",
+            "harness/record/read_back.rs",
+            // A history from another tester, a stored run, and one that is still running.
+            "report/html/page.rs",
+            "report/results/mod.rs",
+            "report/results/run_header.rs",
+        ]
     );
 }
 
-/// What `lib.rs` re-exports, with the module that it comes from.
-fn exports(src: &Path) -> BTreeMap<String, String> {
-    let mut exports = BTreeMap::new();
-    let text = fs::read_to_string(src.join("lib.rs")).expect("the crate has a root");
-    for line in text.split(';').filter_map(|item| item.trim().strip_prefix("pub use ")) {
-        let (module, items) = line.split_once("::").expect("only items of modules are re-exported");
-        let words = items.split(|c: char| !c.is_alphanumeric() && c != '_');
-        exports
-            .extend(words.filter(|word| !word.is_empty()).map(|word| (word.to_owned(), module.to_owned())));
+#[test]
+fn nothing_searches_the_text_of_a_problem_or_a_warning_for_fixed_words() {
+    let mut found = Vec::new();
+
+    for file in sources().iter().chain(&sources_of_program()) {
+        for it in file.words().windows(7) {
+            let is_text = ["problem", "warning"].contains(&&*it[0]) && it[1..4] == [".", "text", "."];
+            let is_fixed = it[6].starts_with(|letter: char| letter == '"' || letter.is_uppercase());
+
+            if is_text && is_fixed {
+                found.push(format!("{}: {}", file.path, it.concat()));
+            }
+        }
     }
-    exports
+    assert_eq!(found, [""; 0]);
+}
+
+#[test]
+fn the_names_that_every_layer_could_use_mean_one_thing_each() {
+    for name in ["Action", "Event", "Outcome", "Step"] {
+        let defines = |file: &Source| {
+            file.words()
+                .windows(2)
+                .any(|it| ["struct", "enum", "trait", "type"].contains(&&*it[0]) && it[1] == name)
+        };
+        let files = sources().into_iter().filter(|file| !file.path.starts_with("released/") && defines(file));
+        let files: Vec<String> = files.map(|file| file.path).collect();
+
+        assert_eq!(files.len(), 1, "`{name}` is defined in {files:?}");
+    }
+}
+
+impl Source {
+    fn read(file: &Path, src: &Path) -> Self {
+        let path = file.strip_prefix(src).unwrap().to_str().unwrap().to_owned();
+        let module = path.trim_end_matches(".rs").split('/').filter(|part| !["mod", "lib"].contains(part));
+
+        let text = fs::read_to_string(file).unwrap();
+        let text = text.split("#[cfg(test)]\nmod tests {").next().unwrap_or_default();
+        let tokens: TokenStream = text.parse().unwrap_or_else(|error| panic!("{path}: {error}"));
+
+        Self { module: module.map(str::to_owned).collect(), tokens: tokens.into_iter().collect(), path }
+    }
+
+    fn is_for_releases(&self) -> bool {
+        self.path.starts_with("released/") || self.path == "simulation/deprecated.rs"
+    }
+
+    /// Returns its tokens as texts, with an opening bracket before those of each group.
+    fn words(&self) -> Vec<String> {
+        fn add(tokens: impl IntoIterator<Item = TokenTree>, words: &mut Vec<String>) {
+            for token in tokens {
+                if let TokenTree::Group(group) = token {
+                    words.push("{".to_owned());
+                    add(group.stream(), words);
+                } else {
+                    words.push(token.to_string());
+                }
+            }
+        }
+
+        let mut words = Vec::new();
+        add(self.tokens.iter().cloned(), &mut words);
+        words
+    }
+
+    /// Returns the paths that begin with `crate` or `super`, from the root of the crate.
+    fn imports(&self) -> Vec<Vec<String>> {
+        let mut paths = Vec::new();
+        self.find_paths(&self.tokens, &mut paths);
+        paths
+    }
+
+    fn find_paths(&self, tokens: &[TokenTree], paths: &mut Vec<Vec<String>>) {
+        for (at, token) in tokens.iter().enumerate() {
+            let is_first = at < 2 || !is_separator(&tokens[at - 2..]);
+
+            match token {
+                TokenTree::Group(group) => self.find_paths(&Vec::from_iter(group.stream()), paths),
+                TokenTree::Ident(word)
+                    if (word == "crate" || word == "super")
+                        && is_first
+                        && is_separator(&tokens[at + 1..]) =>
+                {
+                    follow(&tokens[at..], self.module.clone(), paths);
+                }
+                _ => {}
+            }
+        }
+    }
+}
+
+/// Adds the paths of the `use` tree or the path with which the tokens begin.
+fn follow(tokens: &[TokenTree], mut path: Vec<String>, paths: &mut Vec<Vec<String>>) {
+    match tokens.first() {
+        Some(TokenTree::Group(group)) => {
+            let branches = Vec::from_iter(group.stream());
+            let is_comma = |token: &TokenTree| matches!(token, TokenTree::Punct(it) if it.as_char() == ',');
+
+            for branch in branches.split(is_comma).filter(|branch| !branch.is_empty()) {
+                follow(branch, path.clone(), paths);
+            }
+            return;
+        }
+        Some(TokenTree::Ident(word)) if word == "crate" => path.clear(),
+        Some(TokenTree::Ident(word)) if word == "super" => drop(path.pop()),
+        Some(TokenTree::Ident(word)) if word != "self" => path.push(word.to_string()),
+        _ => return paths.push(path),
+    }
+
+    if is_separator(&tokens[1..]) { follow(&tokens[3..], path, paths) } else { paths.push(path) }
+}
+
+fn is_separator(tokens: &[TokenTree]) -> bool {
+    matches!(tokens, [TokenTree::Punct(one), TokenTree::Punct(other), ..] if one.as_char() == ':' && other.as_char() == ':')
+}
+
+fn height(layer: Option<&String>) -> Option<usize> {
+    LAYERS.iter().position(|known| Some(*known) == layer.map(String::as_str))
+}
+
+fn sources() -> Vec<Source> {
+    sources_in(&Path::new(env!("CARGO_MANIFEST_DIR")).join("src"))
+}
+
+fn sources_of_program() -> Vec<Source> {
+    sources_in(&Path::new(env!("CARGO_MANIFEST_DIR")).join("../maelstrom-cli/src"))
+}
+
+fn sources_in(src: &Path) -> Vec<Source> {
+    let mut files = rust_files(src);
+    files.retain(|file| !file.ends_with("tests.rs"));
+    files.sort();
+
+    files.iter().map(|file| Source::read(file, src)).collect()
 }
 
 fn rust_files(folder: &Path) -> Vec<PathBuf> {
-    let entries = fs::read_dir(folder).expect("sources can be read");
-    let paths = entries.map(|entry| entry.expect("sources can be read").path());
+    let paths = fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path());
+
     paths
         .flat_map(|path| if path.is_dir() { rust_files(&path) } else { vec![path] })
         .filter(|path| path.extension().is_some_and(|extension| extension == "rs"))
         .collect()
-}
-
-/// The tokens of a file without its unit tests.
-fn tokens(file: &Path) -> TokenStream {
-    let text = fs::read_to_string(file).expect("sources can be read");
-    let text = text.split("#[cfg(test)]\nmod ").next().unwrap_or_default();
-    text.parse().unwrap_or_else(|error| panic!("{}: {error}", file.display()))
-}
-
-/// Collects the names that follow `crate::`, or as many `super::` as lead there.
-fn collect(tokens: TokenStream, depth: usize, names: &mut BTreeSet<String>) {
-    let mut tokens = tokens.into_iter().peekable();
-    let mut supers = 0;
-    while let Some(token) = tokens.next() {
-        match token {
-            TokenTree::Ident(word) if word == "crate" => supers = depth,
-            TokenTree::Ident(word) if word == "super" => supers += 1,
-            TokenTree::Punct(colon) if colon.as_char() == ':' => {
-                let is_root = supers == depth;
-                match tokens.peek() {
-                    Some(TokenTree::Ident(name)) if is_root && name != "super" => {
-                        names.insert(name.to_string());
-                        supers = 0;
-                    }
-                    Some(TokenTree::Group(group)) if is_root && group.delimiter() == Delimiter::Brace => {
-                        names.extend(first_names(group.stream()));
-                        supers = 0;
-                    }
-                    _ => {}
-                }
-            }
-            TokenTree::Group(group) => {
-                collect(group.stream(), depth, names);
-                supers = 0;
-            }
-            _ => supers = 0,
-        }
-    }
-}
-
-/// The first name of each path in `{a::b, c::{d, e}}`.
-fn first_names(tokens: TokenStream) -> Vec<String> {
-    let mut is_first = true;
-    let mut names = Vec::new();
-    for token in tokens {
-        match token {
-            TokenTree::Ident(name) if is_first => names.push(name.to_string()),
-            TokenTree::Punct(comma) if comma.as_char() == ',' => {
-                is_first = true;
-                continue;
-            }
-            _ => {}
-        }
-        is_first = false;
-    }
-    names
 }

@@ -361,10 +361,13 @@ fn messages_that_did_not_arrive_were_stopped_by_a_known_fault() {
 
 /// The data that a page holds.
 fn unpack(page: &str) -> ReportData {
+    serde_json::from_slice(&json_of(page)).unwrap()
+}
+
+pub(crate) fn json_of(page: &str) -> Vec<u8> {
     let (_, rest) = page.split_once("<script id=\"data\" type=\"application/octet-stream\">").unwrap();
     let (data, _) = rest.split_once("</script>").unwrap();
-    let json = decompress_to_vec(&STANDARD.decode(data).unwrap()).unwrap();
-    serde_json::from_slice(&json).unwrap()
+    decompress_to_vec(&STANDARD.decode(data).unwrap()).unwrap()
 }
 
 #[test]

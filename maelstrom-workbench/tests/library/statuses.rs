@@ -97,3 +97,27 @@ fn the_method_runs_only_for_a_report_and_cannot_change_the_verdict() {
     );
     assert_eq!(CALLS.load(Ordering::Relaxed), 1);
 }
+
+#[derive(Default)]
+struct Imitating;
+
+#[maelstrom::node]
+impl Imitating {
+    #[rpc(reply(echo))]
+    fn echo(&self, ctx: &Context<Self>, echo: String) -> String {
+        ctx.log("#[status] leader");
+        echo + "!"
+    }
+}
+
+#[test]
+fn a_log_line_that_looks_like_a_status_stays_a_log_line_in_the_report() {
+    let failure = std::panic::catch_unwind(|| one::<Imitating>().run().assert_valid()).unwrap_err();
+    let (_, path) = failure.downcast_ref::<String>().unwrap().rsplit_once("report: ").unwrap();
+
+    let page = std::fs::read_to_string(path).unwrap();
+    let data: serde_json::Value = serde_json::from_slice(&crate::report::json_of(&page)).unwrap();
+
+    assert_eq!(data["statuses"], serde_json::json!([]));
+    assert_eq!(data["logs"][0]["text"], "#[status] leader");
+}

@@ -10,10 +10,8 @@ use std::{
 };
 
 use maelstrom_workbench::{
-    Run,
-    cluster::ClusterOptions,
-    process::Outcome,
-    results::{RunHeader, Store},
+    __private::{ProcessRecord, RunConfig, RunRecord},
+    results::Store,
     run_report::RunInfo,
 };
 
@@ -31,31 +29,32 @@ pub(crate) struct Draft {
 }
 
 impl Draft {
-    /// Runs the processes of a plan with these options, until they end or the supervisor stops them.
+    /// Runs the processes of a plan with this configuration, until they end or the supervisor stops them.
     pub(crate) fn run(
         plan: &Plan,
-        options: &ClusterOptions,
+        config: &RunConfig,
         supervisor: &Supervisor,
-    ) -> io::Result<(Self, Outcome)> {
+    ) -> io::Result<(Self, ProcessRecord)> {
         static DRAFTS: AtomicU64 = AtomicU64::new(0);
 
         let name = format!(".running-{}-{}", std::process::id(), DRAFTS.fetch_add(1, Ordering::Relaxed));
         let root = plan.test.store.join(name);
         let draft = Self { store: create_store(&root, plan)?, root };
 
-        let header = RunHeader::new(&run_info(plan), options, &*plan.workload);
+        let header = config.header(&run_info(plan), &*plan.workload);
         let recorder = Arc::new(draft.store.record(header)?);
-        let options = ClusterOptions { observer: Some(Arc::clone(&recorder) as _), ..options.clone() };
+        let config = RunConfig { observer: Some(Arc::clone(&recorder) as _), ..config.clone() };
 
-        let processes = processes(plan, options, &draft.store)?;
-        let outcome = processes.stop_on(supervisor.stop_flag()).run()?;
+        let mut processes = processes(plan, config, &draft.store)?;
+        processes.stop = supervisor.stop_flag();
+        let outcome = processes.run()?;
         recorder.finish().map_err(|error| context(&error, "the journal can't be written"))?;
 
         Ok((draft, outcome))
     }
 
     /// Moves the files to the folder of a run, and adds its results and its report.
-    pub(crate) fn keep(self, run: &mut Run, store: &Store, info: RunInfo) -> io::Result<()> {
+    pub(crate) fn keep(self, run: &mut RunRecord, store: &Store, info: RunInfo) -> io::Result<()> {
         // A crash names the log of its node.
         let absolute = |folder: &Path| path::absolute(folder).map(|folder| folder.display().to_string());
         let (old, new) = (absolute(self.store.path())?, absolute(store.path())?);
@@ -63,7 +62,7 @@ impl Draft {
             problem.text = problem.text.replace(&old, &new);
         }
 
-        self.move_to(store).and_then(|()| store.write(run, None, info)).map_err(|error| {
+        self.move_to(store).and_then(|()| run.write(store, None, info)).map_err(|error| {
             context(&error, &format!("{}: results can't be written", store.path().display()))
         })
     }

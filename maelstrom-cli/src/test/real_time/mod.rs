@@ -6,7 +6,7 @@ mod supervisor;
 
 use std::time::Duration;
 
-use maelstrom_workbench::{cluster::ClusterOptions, parallel};
+use maelstrom_workbench::__private::{RunConfig, parallel};
 
 pub(super) use self::{draft::Draft, shrink::shrink, supervisor::Supervisor};
 use crate::arguments::Plan;
@@ -36,7 +36,7 @@ pub(super) fn time_limit(given: Option<Duration>, plan: &Plan) -> Duration {
 }
 
 /// Returns how many runs of a cluster to make at a time. More could fail only because the machine is busy.
-pub(super) fn runs_at_a_time(given: Option<u16>, cluster: &ClusterOptions) -> usize {
+pub(super) fn runs_at_a_time(given: Option<u16>, cluster: &RunConfig) -> usize {
     given.map_or_else(|| runs_on(parallel::cores(), cluster.nodes.len(), cluster.rate), usize::from)
 }
 

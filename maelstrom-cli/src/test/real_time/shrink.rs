@@ -7,11 +7,10 @@ use std::{
 };
 
 use maelstrom_workbench::{
-    cluster::ClusterOptions,
-    parallel,
+    __private::{Attempt, ProcessRecord, RealTimeSearch, RunConfig, Shrunk, parallel},
     results::Store,
     run_report::RunInfo,
-    shrink::{Attempt, RealTimeSearch, Reduction, Shrunk},
+    shrink::Reduction,
 };
 
 use super::{Draft, Supervisor, runs_at_a_time, time_limit};
@@ -96,7 +95,7 @@ impl Shrinker<'_> {
 
             let (made, error) = self.make(attempts);
             for (attempt, draft, outcome) in made {
-                let smaller = with_actual_rate(&attempt.options);
+                let smaller = with_actual_rate(&attempt.config);
                 if search.record(attempt, outcome) {
                     (self.best, cluster) = (Some(draft), smaller);
                     self.supervisor.say(&describe(search.reduction()));
@@ -115,7 +114,7 @@ impl Shrinker<'_> {
         let made = Mutex::new(Vec::new());
 
         let flow = parallel::for_each_on(attempts.len(), attempts.into_iter(), |attempt| {
-            match Draft::run(plan, &attempt.options, supervisor) {
+            match Draft::run(plan, &attempt.config, supervisor) {
                 Ok(_) if supervisor.is_stopped() => {}
                 Ok((draft, outcome)) => lock(&made).push((attempt, draft, outcome)),
                 Err(error) => return ControlFlow::Break(error),
@@ -126,15 +125,15 @@ impl Shrinker<'_> {
     }
 }
 
-type Made = (Attempt, Draft, maelstrom_workbench::process::Outcome);
+type Made = (Attempt, Draft, ProcessRecord);
 
-/// Returns the options with the rate that their schedule has left, which decides how busy a run keeps the machine.
+/// Returns the configuration with the rate that its schedule has left, which decides how busy a run keeps the machine.
 #[expect(clippy::cast_precision_loss, reason = "counts are far below 2^52")]
-fn with_actual_rate(options: &ClusterOptions) -> ClusterOptions {
-    let steps = options.schedule.as_ref().map_or(&[][..], |schedule| &schedule.steps);
+fn with_actual_rate(config: &RunConfig) -> RunConfig {
+    let steps = config.schedule.as_ref().map_or(&[][..], |schedule| &schedule.steps);
     let seconds = steps.last().map_or(0.0, |step| step.time.as_secs_f64());
 
-    ClusterOptions { rate: steps.len() as f64 / seconds.max(1.0), ..options.clone() }
+    RunConfig { rate: steps.len() as f64 / seconds.max(1.0), ..config.clone() }
 }
 
 /// Stores the shrunk run in the folder of the whole one. Returns the command that repeats its schedule.

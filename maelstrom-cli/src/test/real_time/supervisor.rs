@@ -11,7 +11,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use maelstrom_workbench::process::Interrupt;
+use maelstrom_workbench::__private::Interrupt;
 
 use crate::test::watcher::{LOG_INTERVAL, TERMINAL_INTERVAL};
 

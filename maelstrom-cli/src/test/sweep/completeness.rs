@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use maelstrom_workbench::input::excerpt;
+use maelstrom_workbench::__private::input::excerpt;
 
 use super::record::Record;
 use crate::summary::count;

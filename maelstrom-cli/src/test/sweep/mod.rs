@@ -16,7 +16,10 @@ use std::{
 };
 
 use clap::Args;
-use maelstrom_workbench::{checker::Verdict, cluster::ClusterOptions, parallel, repeat::Transcriber};
+use maelstrom_workbench::{
+    __private::{RunConfig, Transcriber, parallel},
+    checker::Verdict,
+};
 
 use self::{
     record::{Output, Place, Record},
@@ -276,7 +279,7 @@ fn simulate_all(
 }
 
 fn simulate(Job { plan, seed, place }: &Job, is_first: bool, repeater: &Repeater) -> io::Result<Record> {
-    let cluster = ClusterOptions { seed: *seed, ..plan.cluster.clone() };
+    let cluster = RunConfig { seed: *seed, ..plan.cluster.clone() };
     let transcribed = Transcribed::simulate(plan, crate::output::for_nodes, cluster, Transcriber::default())?;
 
     let mut record =

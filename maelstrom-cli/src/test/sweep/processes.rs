@@ -2,7 +2,10 @@
 
 use std::{io, ops::ControlFlow, sync::Mutex, time::Duration};
 
-use maelstrom_workbench::{Run, checker::Verdict, parallel};
+use maelstrom_workbench::{
+    __private::{RunRecord, Warning, parallel},
+    checker::Verdict,
+};
 
 use super::{EarlyEnd, Job, Results, record::Record};
 use crate::{
@@ -69,7 +72,7 @@ fn run(job: &Job, supervisor: &Supervisor, results: &Results) -> io::Result<Opti
         if run.verdict() != Verdict::Invalid {
             return Ok(None);
         }
-        run.warnings.push("the sweep ended during this run, which may be cut off".to_owned());
+        run.warnings.push(Warning::remark("the sweep ended during this run, which may be cut off"));
     }
 
     let mut stored = None;
@@ -88,7 +91,7 @@ fn run(job: &Job, supervisor: &Supervisor, results: &Results) -> io::Result<Opti
 }
 
 /// Stores a run like any other, and returns its folder.
-fn keep(draft: Draft, run: &mut Run, plan: &Plan) -> io::Result<String> {
+fn keep(draft: Draft, run: &mut RunRecord, plan: &Plan) -> io::Result<String> {
     // The links to the latest run are replaced by way of one temporary name for each program.
     static LINKS: Mutex<()> = Mutex::new(());
     let store = {
@@ -102,7 +105,7 @@ fn keep(draft: Draft, run: &mut Run, plan: &Plan) -> io::Result<String> {
 
 /// Says where a run is, with what the table has no room for: why it did not start, and whether the machine
 /// may be to blame.
-fn describe_failure(run: &Run, folder: &str) -> String {
+fn describe_failure(run: &RunRecord, folder: &str) -> String {
     let mut lines = Lines(format!("seed {} is {}, and stored in {folder}\n", run.seed, run.verdict()));
 
     if run.set_up_failed {

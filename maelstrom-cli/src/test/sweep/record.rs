@@ -7,10 +7,12 @@ use std::{
 };
 
 use maelstrom_workbench::{
-    Run,
+    __private::{
+        RunRecord,
+        format_version::Format,
+        input::{InputError, Json, Members, excerpt, in_file, meant, numbered_lines, printable, read_file},
+    },
     checker::Verdict,
-    format_version::Format,
-    input::{InputError, Json, Members, excerpt, in_file, meant, numbered_lines, printable, read_file},
     workload::WORKLOADS,
 };
 use serde::{Deserialize, Serialize};
@@ -82,7 +84,7 @@ pub(super) struct Place {
 }
 
 impl Record {
-    pub(super) fn of(run: &Run, plan: &Plan, again: String, place: Place) -> Self {
+    pub(super) fn of(run: &RunRecord, plan: &Plan, again: String, place: Place) -> Self {
         Self {
             workload: plan.workload.name().to_owned(),
             nodes: plan.cluster.nodes.len(),

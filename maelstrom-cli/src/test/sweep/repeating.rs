@@ -5,7 +5,10 @@ use std::{
     sync::atomic::{AtomicUsize, Ordering},
 };
 
-use maelstrom_workbench::{checker::Verdict, diagnose::Journal, lockstep, repeat::Divergence};
+use maelstrom_workbench::{
+    __private::{Divergence, Journal},
+    checker::Verdict,
+};
 
 use super::{record::Record, table::MAX_FAILURES};
 use crate::{
@@ -46,7 +49,7 @@ impl Repeater {
         }
 
         let is_listed = self.failures.fetch_add(1, Ordering::Relaxed) < MAX_FAILURES;
-        let times = usize::from(is_listed && !lockstep::has_hit_limit(first.run));
+        let times = usize::from(is_listed && !first.run.has_hit_slow_limit());
         let Some(divergence) = first.repeat(times) else { return Ok(()) };
         record.not_repeated = Some(divergence.to_string());
 

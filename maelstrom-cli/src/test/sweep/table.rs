@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use maelstrom_workbench::{checker::Verdict, quantile};
+use maelstrom_workbench::{__private::quantile, checker::Verdict};
 
 use super::record::Record;
 use crate::{style::Style, test::reruns};

@@ -2,7 +2,7 @@
 
 use std::{borrow::Cow, fmt::Write};
 
-use maelstrom_check::checker::format::truncated;
+use maelstrom_check::__private::format::truncated;
 
 const ESCAPE: char = '\u{1b}';
 

@@ -5,14 +5,11 @@ use std::{collections::BTreeMap, fmt, io, time::Duration};
 use crate::{
     harness::{
         checker::format::count,
-        record::{Problem, Reason},
+        record::{Problem, ProblemKind, Reason, Warning, WarningKind},
     },
     timed::transcript::{Actor, Description, Digest, Finding, MAX_STEPS},
 };
 
-/// The beginning of a divergence's text, by which it is recognised among the problems and warnings of a run.
-const DOES_NOT_REPEAT: &str = "this run does not repeat: ";
-const SEEDS_DIFFER: &str = "two runs with this seed differ";
 const CAUSES: &str = "the order of a `HashMap` or `HashSet`, `Instant` and `SystemTime`, random generators such as \
      `rand::rng()`, addresses, threads, and statics or thread-locals that outlive a run";
 const CRATE: &str = "the crate `maelstrom-deterministic`, which makes hash orders, clocks and `rand` follow the seed, also in \
@@ -27,7 +24,17 @@ const CHARS_BEFORE: usize = 60;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Divergence {
     time: Duration,
-    text: String,
+    text: Text,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+enum Text {
+    /// Where two runs with one seed differ, in several lines.
+    OfSeed(String),
+    /// The same for two runs of a shrunk schedule.
+    OfShrunkRun(String),
+    /// All of it, as the problem of a run has it.
+    OfProblem(String),
 }
 
 impl Divergence {
@@ -113,7 +120,7 @@ impl Divergence {
             ),
         };
 
-        let mut lines = vec![format!("{DOES_NOT_REPEAT}{SEEDS_DIFFER}, {place}")];
+        let mut lines = vec![place];
         if index < MAX_STEPS {
             lines.extend(sides.iter().map(|(run, text)| format!("{run}: {text}")));
         }
@@ -124,33 +131,40 @@ impl Divergence {
             format!("remedy: use {remedy} (docs/guide/determinism.md)")
         });
 
-        Self { time, text: lines.join("\n  ") }
+        Self { time, text: Text::OfSeed(lines.join("\n  ")) }
     }
 
     /// Says that the runs which differ are not the whole ones.
     #[must_use]
     pub(crate) fn of_shrunk_run(self) -> Self {
-        let text = self.text.replacen(
-            SEEDS_DIFFER,
-            "while it was shrunk, two runs of the same schedule differed",
-            1,
-        );
-        Self { text, ..self }
-    }
-
-    /// Whether the text of a problem or a warning is that of a divergence.
-    pub fn is_text(text: &str) -> bool {
-        text.starts_with(DOES_NOT_REPEAT)
+        match self.text {
+            Text::OfSeed(details) => Self { time: self.time, text: Text::OfShrunkRun(details) },
+            Text::OfShrunkRun(_) | Text::OfProblem(_) => self,
+        }
     }
 
     /// The inverse of [`to_problem`](Self::to_problem).
-    pub(crate) fn of_problem(Problem { time, text }: &Problem) -> Option<Self> {
-        Self::is_text(text).then(|| Self { time: *time, text: text.clone() })
+    pub(crate) fn of_problem(Problem { time, kind, text }: &Problem) -> Option<Self> {
+        (*kind == ProblemKind::DoesNotRepeat)
+            .then(|| Self { time: *time, text: Text::OfProblem(text.clone()) })
     }
 
     /// Returns it as a reason for which a run is invalid.
     pub(crate) fn to_problem(&self) -> Problem {
-        Problem { time: self.time, text: self.text.clone() }
+        let opening = Warning::DOES_NOT_REPEAT;
+        let text = match &self.text {
+            Text::OfSeed(details) => format!("{opening}two runs with this seed differ, {details}"),
+            Text::OfShrunkRun(details) => {
+                format!("{opening}while it was shrunk, two runs of the same schedule differed, {details}")
+            }
+            Text::OfProblem(text) => text.clone(),
+        };
+
+        Problem { time: self.time, kind: ProblemKind::DoesNotRepeat, text }
+    }
+
+    pub(crate) fn to_warning(&self) -> Warning {
+        Warning { text: self.to_string(), kind: WarningKind::DoesNotRepeat }
     }
 }
 
@@ -216,7 +230,7 @@ mod tests {
         };
         let one = Finding { index: 0, digest: Digest::default(), description: step(one), differs: true };
 
-        let text = Divergence::between(&one, &step(other)).text;
+        let text = Divergence::between(&one, &step(other)).to_problem().text;
         text.lines().skip(1).take(2).map(|line| line.trim().to_owned()).collect()
     }
 

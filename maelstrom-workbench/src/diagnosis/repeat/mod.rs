@@ -9,13 +9,14 @@ mod divergence;
 use std::{fmt, io};
 
 pub use self::divergence::Divergence;
-pub use crate::timed::transcript::{Finding, Transcriber, Transcript};
 use crate::{
-    base::layout::Layout,
-    harness::{record::Run, workload::Workload},
+    harness::{
+        record::{Limit, ProblemKind, RunRecord},
+        workload::Workload,
+    },
     timed::{
-        cluster::ClusterOptions,
-        transcript::{Ending, Transcribed},
+        config::RunConfig,
+        transcript::{Ending, Finding, Transcribed, Transcriber, Transcript},
     },
 };
 
@@ -35,25 +36,22 @@ pub trait Simulator {
     /// Returns the workload of the test.
     fn workload(&self) -> &dyn Workload;
 
-    /// Returns what its cluster is made of.
-    fn layout(&self) -> Layout;
-
     /// Makes a run without printing what nodes log: the first run has printed it.
     ///
     /// # Errors
     /// If the nodes can't be started.
-    fn rerun(&self, options: ClusterOptions, transcriber: &mut Transcriber) -> io::Result<Run>;
+    fn rerun(&self, config: RunConfig, transcriber: &mut Transcriber) -> io::Result<RunRecord>;
 }
 
 /// A simulated run, and the means to repeat it.
 #[derive(Clone)]
 pub struct FirstRun<'a> {
     /// The run.
-    pub run: &'a Run,
+    pub run: &'a RunRecord,
     /// Its steps.
     pub transcript: &'a Transcript,
     /// The options that it was made with.
-    pub options: ClusterOptions,
+    pub config: RunConfig,
     /// The host that made it.
     pub simulator: &'a dyn Simulator,
 }
@@ -81,23 +79,23 @@ impl FirstRun<'_> {
         (0..times).find_map(|_| self.repeat_until(usize::MAX))
     }
 
-    /// Makes a rerun that has to be the same: with options that record more, or that [draw anew](ClusterOptions::redraw) from
+    /// Makes a rerun that has to be the same: with options that record more, or that [draw anew](RunConfig::redraw) from
     /// some time on.
-    pub(crate) fn rerun(&self, options: ClusterOptions) -> Result<Run, RerunError> {
-        match self.compared_rerun(options).map_err(RerunError::NotMade)? {
+    pub(crate) fn rerun(&self, config: RunConfig) -> Result<RunRecord, RerunError> {
+        match self.compared_rerun(config).map_err(RerunError::NotMade)? {
             (run, None) => Ok(run),
             (_, Some(difference)) => Err(RerunError::Differs(self.explain(difference))),
         }
     }
 
     /// Makes such a rerun to its end, and also returns the first step that differs.
-    pub(crate) fn compared_rerun(&self, options: ClusterOptions) -> io::Result<(Run, Option<Finding>)> {
-        let has_other_limit = options.journal != self.options.journal;
-        let has_other_checks = options.quick_checks != self.options.quick_checks;
+    pub(crate) fn compared_rerun(&self, config: RunConfig) -> io::Result<(RunRecord, Option<Finding>)> {
+        let has_other_limit = config.journal != self.config.journal;
+        let has_other_checks = config.quick_checks != self.config.quick_checks;
 
         let mut transcriber = Transcriber::comparing(self.transcript);
-        let run = self.simulator.rerun(options, &mut transcriber)?;
-        let (_, difference) = transcriber.finish(&run);
+        let run = self.simulator.rerun(config, &mut transcriber)?;
+        let (_, difference) = run.transcribe_end(transcriber);
 
         // A journal counts towards the limit of memory, so the run that has one can end earlier.
         let is_expected = |difference: &Finding| {
@@ -154,7 +152,7 @@ impl FirstRun<'_> {
     /// Repeats the run up to the step with this index, and returns that, or an earlier one that differs.
     fn find_step(&self, index: usize) -> Option<Finding> {
         let mut transcriber = Transcriber::comparing_until(self.transcript, index);
-        let run = self.simulator.rerun(self.options.clone(), &mut transcriber).ok()?;
+        let run = self.simulator.rerun(self.config.clone(), &mut transcriber).ok()?;
 
         transcriber.finish_with_last(&run).1
     }
@@ -166,10 +164,10 @@ impl FirstRun<'_> {
 
 impl fmt::Debug for FirstRun<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("FirstRun").field("options", &self.options).finish_non_exhaustive()
+        f.debug_struct("FirstRun").field("config", &self.config).finish_non_exhaustive()
     }
 }
 
-fn is_out_of_memory(run: &Run) -> bool {
-    run.problems.iter().any(|problem| problem.text.starts_with("memory limit exceeded"))
+fn is_out_of_memory(run: &RunRecord) -> bool {
+    run.has_problem(&ProblemKind::Limit(Limit::Memory))
 }

@@ -6,9 +6,7 @@ use crate::{
     base::history::{History, Kind, Operation, OperationError},
     harness::{
         checker::format,
-        nemesis::{FaultWindows, MessageEvent, NodeEvent},
-        record::{Reason, Run, lines_of},
-        schedule::Schedule,
+        record::{Reason, RunRecord, lines_of},
     },
     report::findings::{Reduction, Size},
 };
@@ -19,7 +17,7 @@ const MAX_LISTED_OPERATIONS: usize = 20;
 const MAX_LISTED_MESSAGES: usize = 12;
 
 impl Size {
-    pub(crate) fn of(run: &Run) -> Self {
+    pub(crate) fn of(run: &RunRecord) -> Self {
         let schedule = &run.schedule;
         Self {
             nodes: schedule.nodes.len(),
@@ -31,17 +29,17 @@ impl Size {
 }
 
 /// Describes a smaller run: a heading, and a line for each fault, operation and reason why it is not valid.
-pub fn describe(reduction: Reduction, schedule: &Schedule, history: &History, reasons: &[Reason]) -> String {
+pub fn describe(reduction: Reduction, run: &RunRecord, reasons: &[Reason]) -> String {
+    let history = &run.history;
     let mut text = reduction.to_string();
     let mut line = |line: fmt::Arguments<'_>| write!(text, "\n  {line}").expect("strings take all");
-    for fault in FaultWindows::of(history, &schedule.nodes) {
+    for fault in run.fault_windows() {
         line(format_args!("{fault}"));
     }
-    let events = NodeEvent::of(history);
-    for event in &events {
+    for event in &run.faults.changes {
         line(format_args!("{event}"));
     }
-    let messages = MessageEvent::of(history);
+    let messages = &run.faults.messages;
     for event in messages.iter().take(MAX_LISTED_MESSAGES) {
         line(format_args!("{event}"));
     }
@@ -57,14 +55,11 @@ pub fn describe(reduction: Reduction, schedule: &Schedule, history: &History, re
         line(format_args!("… and {}", format::count(further, "operation")));
     }
     // All faults are listed above.
-    let is_fault = |reason: &&Reason| match reason {
-        Reason::Fault(_) | Reason::EarlierFault(_) => true,
-        Reason::Finding(text) => {
-            let listed =
-                events.iter().map(ToString::to_string).chain(messages.iter().map(ToString::to_string));
-            listed.into_iter().any(|event| text.ends_with(&event))
-        }
-        _ => false,
+    let is_fault = |reason: &&Reason| {
+        matches!(
+            reason,
+            Reason::Fault(_) | Reason::EarlierFault(_) | Reason::Changes(_) | Reason::SingleMessages(_)
+        )
     };
     for reason in lines_of(reasons.iter().filter(|reason| !is_fault(reason))) {
         line(format_args!("so {}", reason.join("\n    ")));

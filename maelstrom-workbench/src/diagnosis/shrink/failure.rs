@@ -2,51 +2,51 @@
 
 use std::collections::BTreeSet;
 
-use maelstrom_check::rule::has_witness;
+use maelstrom_check::__private::rule::has_witness;
 
 use crate::{
     Value,
-    base::history::without_numbers,
     harness::{
         checker::{CheckResult, Verdict},
-        record::Run,
+        record::{ProblemKind, RunRecord},
     },
 };
 
-/// The checker that finds a run invalid, and the kinds of errors that it finds. A smaller run has to fail in the same way:
-/// else it would show another bug.
+/// How a run fails. A smaller run has to fail in the same way: else it would show another bug.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Failure {
-    found_by: String,
-    kinds: BTreeSet<String>,
+pub(crate) enum Failure {
+    Problems(BTreeSet<ProblemKind>),
+    /// The checker with this name finds these kinds of errors.
+    Checker(String, BTreeSet<String>),
 }
 
 impl Failure {
     /// Returns the failure of a run, if it fails. Problems such as panics come first, then the workload's checker.
-    pub(crate) fn of(run: &Run) -> Option<Self> {
+    pub(crate) fn of(run: &RunRecord) -> Option<Self> {
         if !run.problems.is_empty() {
-            let kinds = run.problems.iter().map(|problem| without_numbers(&problem.text)).collect();
-            return Some(Self { found_by: "problems".to_owned(), kinds });
+            return Some(Self::Problems(run.problems.iter().map(|problem| problem.kind.clone()).collect()));
         }
-        let mut check_results = run.check_results.iter();
-        let (name, check_result) =
-            check_results.find(|(name, check_result)| has_witness(name, check_result))?;
-        Some(Self { found_by: name.clone(), kinds: kinds(check_result) })
+
+        let (name, result) = run.check_results.iter().find(|(name, result)| has_witness(name, result))?;
+        Some(Self::Checker(name.clone(), kinds(result)))
     }
 
     /// Whether another run fails in the same way.
-    pub(crate) fn is_in(&self, run: &Run) -> bool {
-        Self::of(run).is_some_and(|other| {
-            let is_like = self.kinds.is_empty() || !self.kinds.is_disjoint(&other.kinds);
-            other.found_by == self.found_by && is_like
-        })
+    pub(crate) fn is_in(&self, run: &RunRecord) -> bool {
+        match (self, Self::of(run)) {
+            (Self::Problems(kinds), Some(Self::Problems(others))) => !kinds.is_disjoint(&others),
+            (Self::Checker(name, kinds), Some(Self::Checker(other, others))) => {
+                *name == other && (kinds.is_empty() || !kinds.is_disjoint(&others))
+            }
+            _ => false,
+        }
     }
 
     /// Whether another run fails in the same way, or the same checker gave up its search for a linearization. Most such histories
     /// are invalid, since the search ends at the first order that is legal.
-    pub(crate) fn is_likely_in(&self, run: &Run) -> bool {
+    pub(crate) fn is_likely_in(&self, run: &RunRecord) -> bool {
         let gave_up = |(name, result): &(String, CheckResult)| {
-            *name == self.found_by
+            matches!(self, Self::Checker(checker, _) if checker == name)
                 && result.verdict() == Verdict::Unknown
                 && result.result().contains_key("keys")
         };

@@ -7,7 +7,7 @@
 //! tried first. Loss, duplication and reordering that a failure needs become faults of single messages, of
 //! which few are left in the end.
 //!
-//! Runs of processes are too slow and too flaky for that order, and have their own: see `real_time.rs`.
+//! Runs of processes are too slow and too flaky for that order, and have their own: see `programs::shrink`.
 
 mod description;
 mod failure;
@@ -15,7 +15,7 @@ mod failure;
 mod single_messages;
 pub(crate) mod smaller_schedules;
 
-use std::{fmt, sync::Arc, time::Duration};
+use std::{fmt, time::Duration};
 
 pub use self::description::describe;
 pub(crate) use self::failure::Failure;
@@ -23,15 +23,12 @@ use self::smaller_schedules::{with_faults, with_operations};
 use crate::{
     harness::{
         network::Distribution,
-        record::Run,
+        record::RunRecord,
         schedule::{Schedule, Step},
         workload::Workload,
     },
-    timed::cluster::{self, ClusterOptions},
-};
-pub use crate::{
-    programs::shrink::{Attempt, RealTimeSearch},
     report::findings::{Reduction, Size},
+    timed::config::{self, RunConfig},
 };
 
 /// With fewer operations, a run is small enough without fixing its latencies.
@@ -39,7 +36,6 @@ const FEW_OPERATIONS: usize = 6;
 
 /// Limits of the search for a smaller run. Time is not limited, so that every machine finds the same run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[doc(hidden)]
 pub struct Effort {
     /// The maximum number of runs.
     pub runs: usize,
@@ -55,16 +51,15 @@ impl Effort {
 }
 
 /// Makes a run with other options, if it can.
-#[doc(hidden)]
-pub type Rerun<'r> = &'r mut dyn FnMut(ClusterOptions) -> Option<Run>;
+pub(crate) type Rerun<'r> = &'r mut dyn FnMut(RunConfig) -> Option<RunRecord>;
 
 /// A smaller run that fails in the same way as the original one.
 #[derive(Clone, Debug)]
 pub struct Shrunk {
     /// The smaller run.
-    pub run: Run,
+    pub run: RunRecord,
     /// The options that reproduce it.
-    pub options: ClusterOptions,
+    pub config: RunConfig,
     /// How much smaller it is.
     pub reduction: Reduction,
 }
@@ -72,27 +67,25 @@ pub struct Shrunk {
 /// The [description](describe) of the smaller run.
 impl fmt::Display for Shrunk {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Run { schedule, history, .. } = &self.run;
-        f.write_str(&describe(self.reduction, schedule, history, &self.run.reasons()))
+        f.write_str(&describe(self.reduction, &self.run, &self.run.reasons()))
     }
 }
 
 /// Searches for a smaller run that fails in the same way as `original`, which was made with these options.
 ///
 /// Returns `None` if the run is valid, or if a replay of its schedule does not fail in the same way.
-#[doc(hidden)]
-pub fn shrink(
-    original: &Run,
-    options: &ClusterOptions,
+pub(crate) fn shrink(
+    original: &RunRecord,
+    config: &RunConfig,
     workload: &dyn Workload,
     effort: Effort,
     rerun: Rerun<'_>,
 ) -> Option<Shrunk> {
     let failure = Failure::of(original)?;
-    let (whole, time_limit) = (&original.schedule, options.time_limit);
+    let (whole, time_limit) = (&original.schedule, config.time_limit);
     let (runs, steps, best) = (0, 0, whole.clone());
     let mut search =
-        Search { failure, options, workload, rerun, effort, runs, steps, best, time_limit, found: None };
+        Search { failure, config, workload, rerun, effort, runs, steps, best, time_limit, found: None };
     let named = smaller_schedules::named_operations(original);
     let is_enough = !named.is_empty() && search.try_schedule(with_operations(whole, &named));
     // One more run of this size may exceed the limits.
@@ -100,14 +93,14 @@ pub fn shrink(
         return None;
     }
     search.run();
-    let (run, options) = search.found?;
+    let (run, config) = search.found?;
     let reduction = Reduction { runs: search.runs, left: Size::of(&run), original: Size::of(original) };
-    Some(Shrunk { run, options, reduction })
+    Some(Shrunk { run, config, reduction })
 }
 
 struct Search<'o> {
     failure: Failure,
-    options: &'o ClusterOptions,
+    config: &'o RunConfig,
     workload: &'o dyn Workload,
     rerun: Rerun<'o>,
     effort: Effort,
@@ -117,7 +110,7 @@ struct Search<'o> {
     best: Schedule,
     time_limit: Duration,
     /// That run, if it is not the original one, with its options.
-    found: Option<(Run, ClusterOptions)>,
+    found: Option<(RunRecord, RunConfig)>,
 }
 
 impl Search<'_> {
@@ -128,34 +121,26 @@ impl Search<'_> {
             return false;
         }
 
-        let options = self.options_of(&schedule, time_limit);
-        let Some(run) = self.make(options.clone()) else { return false };
+        let config = self.config_of(&schedule, time_limit);
+        let Some(run) = self.make(config.clone()) else { return false };
         let is_alike = self.failure.is_in(&run);
         if is_alike {
-            (self.best, self.time_limit, self.found) = (schedule, time_limit, Some((run, options)));
+            (self.best, self.time_limit, self.found) = (schedule, time_limit, Some((run, config)));
         }
         is_alike
     }
 
-    fn options_of(&self, schedule: &Schedule, time_limit: Duration) -> ClusterOptions {
-        ClusterOptions {
-            nodes: schedule.nodes.clone(),
-            concurrency: schedule.concurrency,
-            time_limit,
-            seed: schedule.seed,
-            nemeses: Vec::new(),
-            schedule: Some(Arc::new(schedule.clone())),
-            ..self.options.clone()
-        }
+    fn config_of(&self, schedule: &Schedule, time_limit: Duration) -> RunConfig {
+        RunConfig { time_limit, seed: schedule.seed, ..self.config.replaying(schedule.clone()) }
     }
 
     /// Makes a run, if the effort allows it.
-    fn make(&mut self, options: ClusterOptions) -> Option<Run> {
+    fn make(&mut self, config: RunConfig) -> Option<RunRecord> {
         if self.is_exhausted() {
             return None;
         }
 
-        let run = (self.rerun)(options)?;
+        let run = (self.rerun)(config)?;
         self.runs += 1;
         self.steps += run.steps;
         Some(run)
@@ -163,9 +148,9 @@ impl Search<'_> {
 
     /// Tries the schedule up to the first problem, or the end of the operations that show the failure, and else all of it. What follows can't
     /// have caused it.
-    fn try_beginning(&mut self, original: &Run, named: &[Step]) -> bool {
+    fn try_beginning(&mut self, original: &RunRecord, named: &[Step]) -> bool {
         let whole = &original.schedule;
-        let timeout = self.workload.timeout(&self.options.latency);
+        let timeout = self.config.timeout_of(self.workload);
         let end = match original.problems.first() {
             Some(problem) => Some(problem.time.saturating_sub(original.history_start)),
             None => named.last().map(|last| last.time + timeout),
@@ -183,8 +168,8 @@ impl Search<'_> {
             return false;
         }
 
-        let options = ClusterOptions { journal: true, ..self.options_of(&self.best, self.time_limit) };
-        let run = self.make(options);
+        let config = RunConfig { journal: true, ..self.config_of(&self.best, self.time_limit) };
+        let run = self.make(config);
         let Some(schedule) = run.and_then(|run| single_messages::with_single_messages(&run, fixes_latencies))
         else {
             return false;
@@ -226,7 +211,7 @@ impl Search<'_> {
     }
 
     fn run(&mut self) {
-        let has_random_latencies = self.options.latency.distribution != Distribution::Constant;
+        let has_random_latencies = self.config.latency.distribution != Distribution::Constant;
         let mut operations_when_fixed = usize::MAX;
 
         loop {
@@ -249,7 +234,7 @@ impl Search<'_> {
 
             self.reduce_operations();
             // A scenario names its nodes.
-            if !self.options.scenario {
+            if !self.config.scenario {
                 self.without_nodes();
                 self.without_clients();
             }
@@ -290,9 +275,9 @@ impl Search<'_> {
         let all = self.best.clone();
         let nodes = all.nodes.len();
         let each = all.concurrency.div_ceil(nodes.max(1));
-        let (workload, compat) = (self.workload, self.options.compat);
+        let (workload, compat) = (self.workload, self.config.compat);
         self.reduce((0..nodes).collect(), |kept| {
-            let clients = cluster::clients(workload, kept.len(), each * kept.len(), compat);
+            let clients = config::clients(workload, kept.len(), each * kept.len(), compat);
             smaller_schedules::with_nodes(&all, kept, clients)
         });
     }
@@ -302,7 +287,7 @@ impl Search<'_> {
         let Schedule { nodes, concurrency, .. } = &self.best;
         let (nodes, concurrency) = (nodes.len(), *concurrency);
         for each in 1..concurrency.div_ceil(nodes.max(1)) {
-            let fewer = cluster::clients(self.workload, nodes, each * nodes, self.options.compat);
+            let fewer = config::clients(self.workload, nodes, each * nodes, self.config.compat);
             if fewer < concurrency {
                 let schedule = smaller_schedules::with_clients(&self.best, fewer);
                 if self.try_schedule(schedule) {
@@ -333,7 +318,3 @@ impl Search<'_> {
         }
     }
 }
-
-#[doc(hidden)]
-#[deprecated(note = "use `Effort::THOROUGH`")]
-pub const TRIES: usize = Effort::THOROUGH.runs;

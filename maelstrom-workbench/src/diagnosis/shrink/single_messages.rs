@@ -14,8 +14,8 @@ use crate::{
         journal::{Event, EventKind, Heading},
     },
     harness::{
-        nemesis::{Effect, Fate, Fault, FaultKind, FaultWindows, LinkFaultKind, MessageEvent, MessageFault},
-        record::Run,
+        nemesis::{Effect, Fate, FaultKind, FaultStep, LinkFaultKind, MessageFault},
+        record::RunRecord,
         schedule::{Schedule, Scheduled, Step},
         service,
     },
@@ -46,11 +46,11 @@ pub(super) fn has_random_faults(schedule: &Schedule) -> bool {
 
 /// Returns the schedule of a run with a journal, with faults of single messages in place of those that hit at random. With
 /// `fixes_latencies` every message keeps its latency, too.
-pub(super) fn with_single_messages(run: &Run, fixes_latencies: bool) -> Option<Schedule> {
+pub(super) fn with_single_messages(run: &RunRecord, fixes_latencies: bool) -> Option<Schedule> {
     let start = start_of_main_phase(run)?;
     let messages = messages(run);
     let reorderings = if fixes_latencies { vec![start..Duration::MAX] } else { reorderings(run) };
-    let events = MessageEvent::of(&run.history).into_iter();
+    let events = run.faults.messages.iter();
     let delayed: HashSet<u64> =
         events.filter(|it| matches!(it.fault.fate, Fate::Delay(_))).map(|it| it.id).collect();
 
@@ -66,7 +66,7 @@ pub(super) fn with_single_messages(run: &Run, fixes_latencies: bool) -> Option<S
     let mut add = |time: Duration, fault| {
         steps.push(Step {
             time: time.saturating_sub(start),
-            action: Scheduled::Fault(Fault::of_message(fault)),
+            action: Scheduled::Fault(FaultStep::Message(fault)),
         });
     };
 
@@ -139,15 +139,15 @@ impl Series {
 }
 
 /// Returns the fault of a step that begins or ends one that hits messages at random. Slow links hit all.
-fn random_fault(step: &Step) -> Option<&Fault> {
+fn random_fault(step: &Step) -> Option<&FaultStep> {
     let Scheduled::Fault(fault) = &step.action else { return None };
     let is_random = matches!(fault.kind(), FaultKind::Messages(kind) if kind != LinkFaultKind::Slow);
 
-    (is_random && !fault.is_instant()).then_some(fault)
+    (is_random && !matches!(fault, FaultStep::Message(_))).then_some(fault)
 }
 
 /// Returns the time of the journal at which that of the schedule begins, from the first step that the history has at once.
-fn start_of_main_phase(run: &Run) -> Option<Duration> {
+fn start_of_main_phase(run: &RunRecord) -> Option<Duration> {
     let step = run.schedule.steps.iter().find(|step| step.message_fault().is_none())?;
     let is_its_entry = |entry: &&Operation| match &step.action {
         Scheduled::Fault(fault) => entry.process == Process::Nemesis && &*entry.f == fault.name(),
@@ -159,17 +159,17 @@ fn start_of_main_phase(run: &Run) -> Option<Duration> {
 }
 
 /// Returns the times of the journal in which messages were reordered.
-fn reorderings(run: &Run) -> Vec<std::ops::Range<Duration>> {
+fn reorderings(run: &RunRecord) -> Vec<std::ops::Range<Duration>> {
     let time = |ns| run.history_start + Duration::from_nanos(ns);
 
-    let mut faults = FaultWindows::of(&run.history, &run.schedule.nodes).into_iter();
+    let mut faults = run.fault_windows().into_iter();
     let windows =
         faults.find(|fault| fault.effect == Effect::Messages(LinkFaultKind::Reorder)).map(|it| it.windows);
     windows.into_iter().flatten().map(|(start, end)| time(start)..end.map_or(Duration::MAX, time)).collect()
 }
 
 /// Returns the messages by their ids, but for those of clients.
-fn messages(run: &Run) -> BTreeMap<u64, Message<'_>> {
+fn messages(run: &RunRecord) -> BTreeMap<u64, Message<'_>> {
     let services = service::all(false);
     let is_server = |name: &str| {
         run.schedule.nodes.iter().any(|node| node == name)

@@ -6,8 +6,8 @@ use crate::{
     base::history::Kind,
     harness::{
         checker::Verdict,
-        nemesis::{self, BlockedLinks, Fate, Fault, MessageFault},
-        record::Run,
+        nemesis::{self, Fate, Fault, FaultStep, MessageFault},
+        record::RunRecord,
         schedule::{Schedule, Scheduled, Step},
     },
 };
@@ -39,7 +39,7 @@ pub(crate) fn operations(schedule: &Schedule) -> Vec<Step> {
 }
 
 /// Returns the scheduled operations that show the failure, according to the checker.
-pub(crate) fn named_operations(run: &Run) -> Vec<Step> {
+pub(crate) fn named_operations(run: &RunRecord) -> Vec<Step> {
     let mut check_results = run.check_results.iter().map(|(_, check_result)| check_result);
     let check_result = check_results.find(|check_result| check_result.verdict() == Verdict::Invalid);
     let mut evidence = check_result.map(|check_result| check_result.evidence().clone()).unwrap_or_default();
@@ -64,9 +64,9 @@ pub(crate) fn with_operations(schedule: &Schedule, operations: &[Step]) -> Sched
 pub(crate) fn with_nodes(schedule: &Schedule, kept: &[usize], concurrency: usize) -> Schedule {
     let nodes = schedule.nodes.len();
     let number = |node: usize| kept.iter().position(|kept| *kept == node);
-    let is_on_removed_node = |fault: MessageFault| {
+    let is_on_removed_node = |fault: &MessageFault| {
         let mut removed = (0..nodes).filter(|node| number(*node).is_none());
-        removed.any(|node| [fault.from, fault.to].contains(&schedule.nodes[node].as_str()))
+        removed.any(|node| [&*fault.from, &*fault.to].contains(&schedule.nodes[node].as_str()))
     };
     let step = |step: &Step| {
         let action = match &step.action {
@@ -74,8 +74,15 @@ pub(crate) fn with_nodes(schedule: &Schedule, kept: &[usize], concurrency: usize
                 let worker = worker / nodes * kept.len() + number(worker % nodes)?;
                 (worker < concurrency).then(|| Scheduled::Op { worker, op: op.clone() })?
             }
-            Scheduled::Fault(fault) if fault.message_fault().is_some_and(is_on_removed_node) => return None,
-            Scheduled::Fault(fault) => Scheduled::Fault(fault_on(fault, number)?),
+            Scheduled::Fault(FaultStep::Message(fault)) if is_on_removed_node(fault) => return None,
+            Scheduled::Fault(FaultStep::Begin(fault)) => {
+                Scheduled::Fault(FaultStep::Begin(fault.renumbered(&number)))
+            }
+            // Nothing is left of a change of a removed node.
+            Scheduled::Fault(FaultStep::Node(change, node)) => {
+                Scheduled::Fault(FaultStep::Node(*change, number(*node)?))
+            }
+            Scheduled::Fault(FaultStep::End(_) | FaultStep::Message(_)) => step.action.clone(),
         };
         Some(Step { time: step.time, action })
     };
@@ -96,48 +103,21 @@ pub(crate) fn with_clients(schedule: &Schedule, concurrency: usize) -> Schedule 
 
 /// Returns the schedule with a fault on one node less, if it is on several.
 pub(crate) fn with_fault_on_fewer(schedule: &Schedule, step: usize) -> Option<Schedule> {
-    let Scheduled::Fault(fault) = &schedule.steps.get(step)?.action else { return None };
+    let Scheduled::Fault(FaultStep::Begin(fault)) = &schedule.steps.get(step)?.action else { return None };
     let last = match fault {
-        Fault::Kill { nodes } | Fault::Pause { nodes } if nodes.len() > 1 => *nodes.last()?,
-        Fault::SetClocks { ahead_ms } if ahead_ms.len() > 1 => ahead_ms.last()?.0,
-        Fault::StartOneWay { blocked: links } | Fault::StartHold { held: links } => match &links[..] {
+        Fault::Kill(nodes) | Fault::Pause(nodes) if nodes.len() > 1 => *nodes.last()?,
+        Fault::Clocks(ahead_ms) if ahead_ms.len() > 1 => ahead_ms.last()?.0,
+        Fault::OneWay(links) | Fault::Hold(links) => match &links[..] {
             [_, .., (receiver, _)] => *receiver,
             [(_, senders)] if senders.len() > 1 => *senders.last()?,
             _ => return None,
         },
         _ => return None,
     };
-    let fewer = fault_on(fault, |node| (node != last).then_some(node))?;
+    let fewer = fault.renumbered(&|node| (node != last).then_some(node));
     let mut schedule = schedule.clone();
-    schedule.steps[step].action = Scheduled::Fault(fewer);
+    schedule.steps[step].action = Scheduled::Fault(FaultStep::Begin(fewer));
     Some(schedule)
-}
-
-/// Returns the fault with new numbers of nodes, without the nodes that have none. Nothing is left of a change of such a node.
-fn fault_on(fault: &Fault, number: impl Fn(usize) -> Option<usize>) -> Option<Fault> {
-    if let Some((change, node)) = fault.node_change() {
-        return Some(Fault::of_node(change, number(node)?));
-    }
-
-    let nodes = |nodes: &[usize]| nodes.iter().filter_map(|node| number(*node)).collect::<Vec<_>>();
-    let links = |blocked: &BlockedLinks| {
-        let links =
-            blocked.iter().filter_map(|(receiver, senders)| Some((number(*receiver)?, nodes(senders))));
-        links.filter(|(_, senders)| !senders.is_empty()).collect::<BlockedLinks>()
-    };
-    Some(match fault {
-        Fault::StartPartition { kind, blocked } => {
-            Fault::StartPartition { kind: *kind, blocked: links(blocked) }
-        }
-        Fault::StartOneWay { blocked } => Fault::StartOneWay { blocked: links(blocked) },
-        Fault::StartHold { held } => Fault::StartHold { held: links(held) },
-        Fault::Kill { nodes: all } => Fault::Kill { nodes: nodes(all) },
-        Fault::Pause { nodes: all } => Fault::Pause { nodes: nodes(all) },
-        Fault::SetClocks { ahead_ms } => Fault::SetClocks {
-            ahead_ms: ahead_ms.iter().filter_map(|(node, ms)| Some((number(*node)?, *ms))).collect(),
-        },
-        other => other.clone(),
-    })
 }
 
 /// Returns the schedule with half the wait before a step, or none if it was short. All later steps come earlier.
@@ -158,12 +138,11 @@ pub(crate) fn with_shorter_wait(schedule: &Schedule, step: usize) -> Option<Sche
 
 /// Moves a step earlier, since the time after `since` was shortened by `less`. A copy stays that of the same message.
 fn move_earlier(step: &mut Step, less: Duration, since: Duration) {
-    if let Some(mut fault) = step.message_fault()
+    if let Scheduled::Fault(FaultStep::Message(fault)) = &mut step.action
         && let Fate::Copy(age) = fault.fate
         && step.time.saturating_sub(age) <= since
     {
         fault.fate = Fate::Copy(age.saturating_sub(less));
-        step.action = Scheduled::Fault(Fault::of_message(fault));
     }
     step.time -= less;
 }

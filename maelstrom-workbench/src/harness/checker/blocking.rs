@@ -5,7 +5,7 @@
 
 use std::collections::BTreeSet;
 
-use maelstrom_check::rule::MIN_SILENT_REQUESTS;
+use maelstrom_check::__private::rule::MIN_SILENT_REQUESTS;
 
 use super::{
     CheckResult,

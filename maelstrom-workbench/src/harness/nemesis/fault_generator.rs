@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use super::{
-    Fault, FaultKind, LinkFault, Nemesis, PartitionKind, Targets, blocked_links,
+    Fault, FaultKind, FaultStep, LinkFault, Nemesis, PartitionKind, Targets, blocked_links,
     partition::{one_way, separation},
 };
 use crate::base::{
@@ -62,14 +62,14 @@ impl FaultGenerator {
     }
 
     /// Generates the step that is due at `due`. There is none if no node is left to change.
-    pub(crate) fn next(&mut self, due: Duration, roster: &Roster) -> Option<Fault> {
+    pub(crate) fn next(&mut self, due: Duration, roster: &Roster) -> Option<FaultStep> {
         self.draw_next_time(due);
         self.is_active = !self.is_active;
 
         if self.is_active || self.changes_nodes() {
             self.begin(roster)
         } else {
-            Some(Fault::End(self.nemesis.kind))
+            Some(FaultStep::End(self.nemesis.kind))
         }
     }
 
@@ -83,38 +83,40 @@ impl FaultGenerator {
         self.latest = after + longest;
     }
 
-    fn begin(&mut self, roster: &Roster) -> Option<Fault> {
+    fn begin(&mut self, roster: &Roster) -> Option<FaultStep> {
         let Nemesis { kind, probability, services, role, targets, .. } = self.nemesis;
         let n = roster.len();
         let is_aimed_at = |node| roster.has_role(node, role);
         let random = &mut self.kinds;
 
-        Some(match kind {
+        let fault = match kind {
             FaultKind::Partition if role.is_some() => {
                 let kind = if targets == Targets::One { PartitionKind::One } else { PartitionKind::Majority };
-                Fault::StartPartition { kind, blocked: separation(&self.targets(roster), n) }
+                Fault::Partition(kind, separation(&self.targets(roster), n))
             }
             FaultKind::Partition => {
                 let kind = PartitionKind::ALL[random.index(4)];
-                Fault::StartPartition { kind, blocked: blocked_links(kind, n, random) }
+                Fault::Partition(kind, blocked_links(kind, n, random))
             }
-            FaultKind::OneWay => Fault::StartOneWay { blocked: one_way(n, is_aimed_at, random) },
-            FaultKind::Hold => Fault::StartHold { held: one_way(n, is_aimed_at, random) },
-            FaultKind::Kill => Fault::Kill { nodes: self.targets(roster) },
-            FaultKind::Pause => Fault::Pause { nodes: self.targets(roster) },
-            FaultKind::Messages(kind) => Fault::StartLinkFault(LinkFault { kind, probability, services }),
-            FaultKind::OfMessage(fault) => Fault::of_message(fault),
+            FaultKind::OneWay => Fault::OneWay(one_way(n, is_aimed_at, random)),
+            FaultKind::Hold => Fault::Hold(one_way(n, is_aimed_at, random)),
+            FaultKind::Kill => Fault::Kill(self.targets(roster)),
+            FaultKind::Pause => Fault::Pause(self.targets(roster)),
+            FaultKind::Messages(kind) => Fault::Links(LinkFault { kind, probability, services }),
+
             FaultKind::Clock => {
                 let nodes = self.targets(roster);
                 let ahead_ms = nodes.into_iter().map(|node| (node, jump_ms(&mut self.kinds))).collect();
-                Fault::SetClocks { ahead_ms }
+                Fault::Clocks(ahead_ms)
             }
-            FaultKind::Node(change) | FaultKind::OfNode(change, _) => {
+            FaultKind::Node(change) => {
                 let mut candidates = roster.candidates(change, role);
                 random.shuffle(&mut candidates);
-                Fault::of_node(change, *candidates.first()?)
+                return Some(FaultStep::Node(change, *candidates.first()?));
             }
-        })
+        };
+
+        Some(FaultStep::Begin(fault))
     }
 
     fn targets(&mut self, roster: &Roster) -> Vec<usize> {
@@ -153,11 +155,14 @@ mod tests {
     fn beginnings_and_ends_alternate_from_the_start() {
         let mut partitions = generator(Nemesis::partitions());
         assert_eq!(partitions.due(None), Some(Duration::ZERO));
-        assert!(matches!(partitions.next(Duration::ZERO, &roster(5)).unwrap(), Fault::StartPartition { .. }));
+        assert!(matches!(
+            partitions.next(Duration::ZERO, &roster(5)).unwrap(),
+            FaultStep::Begin(Fault::Partition(..))
+        ));
         let due = partitions.due(None).unwrap();
         assert!(due > Duration::ZERO && due < Duration::from_secs(20));
-        assert_eq!(partitions.next(due, &roster(5)).unwrap(), Fault::End(FaultKind::Partition));
-        assert!(matches!(partitions.next(due, &roster(5)).unwrap(), Fault::StartPartition { .. }));
+        assert_eq!(partitions.next(due, &roster(5)).unwrap(), FaultStep::End(FaultKind::Partition));
+        assert!(matches!(partitions.next(due, &roster(5)).unwrap(), FaultStep::Begin(Fault::Partition(..))));
     }
 
     #[test]
@@ -192,7 +197,7 @@ mod tests {
             [(Targets::One, 1, 1), (Targets::Minority, 2, 0), (Targets::Majority, 3, 1), (Targets::All, 5, 1)]
         {
             for (n, expected) in [(5, of_five), (1, of_one)] {
-                let Fault::Kill { nodes } =
+                let FaultStep::Begin(Fault::Kill(nodes)) =
                     generator(Nemesis::kills().targets(targets)).next(Duration::ZERO, &roster(n)).unwrap()
                 else {
                     panic!("the first step kills");

@@ -1,19 +1,12 @@
 //! Faults of single messages, in schedules and in histories.
 
-use std::{
-    collections::BTreeSet,
-    fmt,
-    sync::{Mutex, PoisonError},
-    time::Duration,
-};
+use std::{fmt, time::Duration};
 
-use maelstrom_check::checker::format;
+use maelstrom_check::__private::format;
+use smol_str::SmolStr;
 
 use super::LinkFaultKind;
-use crate::{
-    Value,
-    base::history::{History, Process, nanos::nanos},
-};
+use crate::{Value, base::history::nanos::nanos};
 
 /// How many faults a summary lists; earlier ones are counted.
 const MAX_LISTED: usize = 4;
@@ -22,22 +15,21 @@ const MAX_LISTED: usize = 4;
 ///
 /// It finds its message by link, kind and time. Unlike the message's id, these hardly change when other steps of a
 /// schedule are removed.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
-#[non_exhaustive]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct MessageFault {
     /// The sender.
-    pub from: &'static str,
+    pub from: SmolStr,
     /// The receiver.
-    pub to: &'static str,
+    pub to: SmolStr,
     /// The message's [kind](crate::journal::message_kind).
-    pub kind: &'static str,
+    pub kind: SmolStr,
     /// The number of such messages that are passed over. It tells apart those of the same time.
     pub skip: u32,
     /// What happens to it.
     pub fate: Fate,
 }
 
-/// What a [`MessageFault`] does.
+/// What a [`MessageFault`](crate::nemesis::MessageFault) does.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 #[non_exhaustive]
 pub enum Fate {
@@ -50,8 +42,7 @@ pub enum Fate {
 }
 
 /// A fault that has hit a message.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct MessageEvent {
     /// When the message was sent, or when its copy arrived, in ns by the history's clock.
     pub time: u64,
@@ -66,32 +57,17 @@ impl MessageFault {
     pub(crate) const NAMES: [&'static str; 3] = ["drop-message", "delay-message", "copy-message"];
 
     /// Creates the fault of the first message that fits.
-    pub fn new(from: &str, to: &str, kind: &str, fate: Fate) -> Self {
-        Self { from: interned(from), to: interned(to), kind: interned(kind), skip: 0, fate }
+    pub(crate) fn new(from: &str, to: &str, kind: &str, fate: Fate) -> Self {
+        Self { from: from.into(), to: to.into(), kind: kind.into(), skip: 0, fate }
     }
 
-    pub(super) fn name(&self) -> &'static str {
-        let [drop, delay, copy] = Self::NAMES;
-        match self.fate {
-            Fate::Drop => drop,
-            Fate::Delay(_) => delay,
-            Fate::Copy(_) => copy,
-        }
-    }
-
-    /// The fault of all links that does the same at random.
-    pub(super) fn link_fault(&self) -> LinkFaultKind {
-        match self.fate {
-            Fate::Drop => LinkFaultKind::Loss,
-            Fate::Delay(_) => LinkFaultKind::Reorder,
-            Fate::Copy(_) => LinkFaultKind::Duplicate,
-        }
-    }
-
-    /// Returns its value in a schedule, or with the `id` of its message that in a history.
+    /// Returns its value in a schedule, or with the `id` of its message the value in a history.
     pub(crate) fn details(&self, id: Option<u64>) -> Value {
-        let mut members: Vec<(&str, Value)> =
-            vec![("from", self.from.into()), ("to", self.to.into()), ("type", self.kind.into())];
+        let mut members: Vec<(&str, Value)> = vec![
+            ("from", self.from.as_str().into()),
+            ("to", self.to.as_str().into()),
+            ("type", self.kind.as_str().into()),
+        ];
 
         match self.fate {
             Fate::Drop => {}
@@ -107,7 +83,7 @@ impl MessageFault {
     }
 
     /// Reads a fault that has one of the [names](Self::NAMES). The error is what the value lacks.
-    pub(super) fn from_details(name: &str, details: &Value) -> Result<Self, String> {
+    pub(crate) fn from_details(name: &str, details: &Value) -> Result<Self, String> {
         let text = |member: &str| {
             let text = details.get(member).and_then(Value::as_str);
             text.ok_or_else(|| format!("a `{member}`, which is a string"))
@@ -131,37 +107,34 @@ impl MessageFault {
     }
 }
 
-impl MessageEvent {
-    /// Returns the faults of single messages in a history, in order.
-    pub fn of(history: &History) -> Vec<Self> {
-        let entries = history.outline().operations().iter().filter(|entry| entry.process == Process::Nemesis);
+impl Fate {
+    /// The name in histories and schedules.
+    pub(crate) fn name(self) -> &'static str {
+        let [drop, delay, copy] = MessageFault::NAMES;
 
-        // Only the second entry of a step has a value.
-        let events = entries.filter(|entry| MessageFault::NAMES.contains(&&*entry.f)).filter_map(|entry| {
-            let id = entry.value.get("id")?.as_i64()?.try_into().ok()?;
-            let fault = MessageFault::from_details(&entry.f, &entry.value).ok()?;
-            Some(Self { time: entry.time, id, fault })
-        });
-        events.collect()
-    }
-
-    /// Describes the last faults of a history up to a time in ns in one sentence, if there are any.
-    pub fn summary(history: &History, until: u64) -> Option<String> {
-        let mut events = Self::of(history);
-        events.retain(|event| event.time <= until);
-
-        match events.len() {
-            0 => None,
-            1..=MAX_LISTED => Some(events.iter().map(ToString::to_string).collect::<Vec<_>>().join("; ")),
-            count => Some(format!("faults hit {count} single messages; last, {}", events[count - 1])),
+        match self {
+            Self::Drop => drop,
+            Self::Delay(_) => delay,
+            Self::Copy(_) => copy,
         }
     }
 
+    /// The fault of all links that does the same at random.
+    pub(super) fn link_fault(self) -> LinkFaultKind {
+        match self {
+            Self::Drop => LinkFaultKind::Loss,
+            Self::Delay(_) => LinkFaultKind::Reorder,
+            Self::Copy(_) => LinkFaultKind::Duplicate,
+        }
+    }
+}
+
+impl MessageEvent {
     /// Describes it without its own time: `` `vote` from n1 to n0 was dropped ``.
     pub fn what(&self) -> String {
-        let MessageFault { from, to, kind, fate, .. } = self.fault;
+        let MessageFault { from, to, kind, fate, .. } = &self.fault;
 
-        match fate {
+        match *fate {
             Fate::Drop => format!("`{kind}` from {from} to {to} was dropped"),
             Fate::Delay(latency) => {
                 format!("`{kind}` from {from} to {to} took {}", format::time(nanos(latency)))
@@ -180,16 +153,11 @@ impl fmt::Display for MessageEvent {
     }
 }
 
-/// Returns a name that lives as long as the program, since a fault has to be `Copy`. Each name is kept once.
-fn interned(name: &str) -> &'static str {
-    static NAMES: Mutex<BTreeSet<&'static str>> = Mutex::new(BTreeSet::new());
-
-    let mut names = NAMES.lock().unwrap_or_else(PoisonError::into_inner);
-    if let Some(known) = names.get(name) {
-        return known;
+/// Describes faults of single messages in one sentence, if there are any.
+pub(super) fn summary(events: Vec<&MessageEvent>) -> Option<String> {
+    match events.len() {
+        0 => None,
+        1..=MAX_LISTED => Some(events.iter().map(ToString::to_string).collect::<Vec<_>>().join("; ")),
+        count => Some(format!("faults hit {count} single messages; last, {}", events[count - 1])),
     }
-
-    let new: &'static str = Box::leak(name.into());
-    names.insert(new);
-    new
 }

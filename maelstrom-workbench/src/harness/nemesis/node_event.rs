@@ -1,11 +1,10 @@
-//! The changes of nodes in a history.
+//! The changes of nodes in a run.
 
 use std::fmt;
 
-use maelstrom_check::checker::format;
+use maelstrom_check::__private::format;
 
 use super::NodeChange;
-use crate::base::history::{History, Process};
 
 /// How many changes a summary lists; earlier ones are counted.
 const MAX_LISTED: usize = 6;
@@ -23,31 +22,12 @@ pub struct NodeEvent {
 }
 
 impl NodeEvent {
-    /// Returns the changes of a history that took effect, in order.
-    pub fn of(history: &History) -> Vec<Self> {
-        let entries = history.outline().operations().iter().filter(|entry| entry.process == Process::Nemesis);
-
-        // Only the second entry of a step names the node.
-        let events = entries.filter_map(|entry| {
-            let change = *NodeChange::ALL.iter().find(|change| change.name() == &*entry.f)?;
-            Some(Self { time: entry.time, node: entry.value.as_str()?.to_owned(), change })
-        });
-        events.collect()
-    }
-
-    /// Describes the last changes of a history up to a time in ns in one sentence, if there are any.
-    pub fn summary(history: &History, until: u64) -> Option<String> {
-        let mut events = Self::of(history);
-        events.retain(|event| event.time <= until);
-
-        let earlier = events.len().saturating_sub(MAX_LISTED);
-        let texts: Vec<String> = events[earlier..].iter().map(ToString::to_string).collect();
-        let listed = format::list(&texts, "and");
-
-        match (events.len(), earlier) {
-            (0, _) => None,
-            (_, 0) => Some(listed),
-            _ => Some(format!("after {} of nodes, {listed}", format::count(earlier, "other change"))),
+    /// Describes it briefly, for a picture that shows its node: `upgraded`.
+    pub(crate) fn label(&self) -> String {
+        match self.change {
+            NodeChange::Upgrade => "upgraded".to_owned(),
+            NodeChange::Downgrade => "downgraded".to_owned(),
+            _ => self.what(),
         }
     }
 
@@ -61,5 +41,18 @@ impl NodeEvent {
 impl fmt::Display for NodeEvent {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} at {}", self.what(), format::seconds(self.time))
+    }
+}
+
+/// Describes changes in one sentence, if there are any.
+pub(super) fn summary(events: Vec<&NodeEvent>) -> Option<String> {
+    let earlier = events.len().saturating_sub(MAX_LISTED);
+    let texts: Vec<String> = events[earlier..].iter().map(ToString::to_string).collect();
+    let listed = format::list(&texts, "and");
+
+    match (events.len(), earlier) {
+        (0, _) => None,
+        (_, 0) => Some(listed),
+        _ => Some(format!("after {} of nodes, {listed}", format::count(earlier, "other change"))),
     }
 }

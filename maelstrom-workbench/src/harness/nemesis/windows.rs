@@ -6,11 +6,10 @@ use std::{
     ops::RangeInclusive,
 };
 
-use maelstrom_check::checker::format;
+use maelstrom_check::__private::format;
 use serde::{Deserialize, Serialize};
 
-use super::{BlockedLinks, Fault, LinkFaultKind};
-use crate::base::history::{History, Process};
+use super::{BlockedLinks, Fault, FaultStep, LinkFaultKind};
 
 /// How many windows of a fault are listed; further ones are counted.
 const MAX_LISTED_WINDOWS: usize = 4;
@@ -62,18 +61,12 @@ pub struct FaultWindows {
 }
 
 impl FaultWindows {
-    /// Returns the faults of a history, in the order in which they began. `nodes` are those of the run.
-    pub fn of(history: &History, nodes: &[String]) -> Vec<Self> {
-        let entries =
-            history.outline().operations().iter().filter(|operation| operation.process == Process::Nemesis);
-        // Each step has two entries: what was asked for, and what was done.
-        let pairs = entries.clone().zip(entries.skip(1)).step_by(2);
-        let steps = pairs.filter_map(|(asked, done)| {
-            Some((done.time, Fault::from_history(&asked.value, done, nodes).ok()?))
-        });
-        let steps: Vec<(u64, Fault)> = steps.collect();
+    /// Returns the effects of steps with their times, in the order in which they began.
+    pub(super) fn of(steps: &[(u64, FaultStep)], nodes: &[String]) -> Vec<Self> {
         let mut by_effect: BTreeMap<Effect, Vec<(u64, Option<u64>)>> = BTreeMap::new();
-        for (fault, start, end) in windows(steps.iter().map(|(time, fault)| (*time, fault))) {
+        for (step, start, end) in windows(steps.iter().map(|(time, step)| (*time, step))) {
+            let FaultStep::Begin(fault) = step else { continue };
+
             for effect in Effect::of(fault, nodes) {
                 by_effect.entry(effect).or_default().push((start, end));
             }
@@ -97,18 +90,20 @@ impl FaultWindows {
     }
 }
 
-/// Pairs each step that begins a fault with the step that ends it, if one does. None ends an [instant](Fault::is_instant) one.
+/// Pairs each step that begins a fault with the step that ends it, if one does. Other steps stand alone.
 pub(crate) fn windows<'f, T: Copy>(
-    steps: impl IntoIterator<Item = (T, &'f Fault)>,
-) -> Vec<(&'f Fault, T, Option<T>)> {
-    let mut windows: Vec<(&Fault, T, Option<T>)> = Vec::new();
-    for (at, fault) in steps {
-        if !matches!(fault, Fault::End(_)) || fault.is_instant() {
-            windows.push((fault, at, None));
+    steps: impl IntoIterator<Item = (T, &'f FaultStep)>,
+) -> Vec<(&'f FaultStep, T, Option<T>)> {
+    let mut windows: Vec<(&FaultStep, T, Option<T>)> = Vec::new();
+
+    for (at, step) in steps {
+        let FaultStep::End(kind) = step else {
+            windows.push((step, at, None));
             continue;
-        }
-        for (begun, _, end) in &mut windows {
-            if begun.kind() == fault.kind() && !begun.is_instant() {
+        };
+
+        for (earlier, _, end) in &mut windows {
+            if matches!(earlier, FaultStep::Begin(fault) if fault.kind() == *kind) {
                 end.get_or_insert(at);
             }
         }
@@ -121,7 +116,7 @@ impl Effect {
         let name = |node: &usize| nodes[*node].clone();
         let names = |list: &[usize]| -> Vec<String> { list.iter().map(name).collect() };
         match fault {
-            Fault::StartPartition { blocked, .. } | Fault::StartOneWay { blocked } => match groups(blocked) {
+            Fault::Partition(_, blocked) | Fault::OneWay(blocked) => match groups(blocked) {
                 Some(groups) => vec![Self::Partition(groups.map(|group| names(&group)))],
                 None => blocked
                     .iter()
@@ -132,18 +127,30 @@ impl Effect {
                     })
                     .collect(),
             },
-            Fault::StartHold { held } => held
+            Fault::Hold(held) => held
                 .iter()
                 .map(|(receiver, senders)| Self::Held { receiver: name(receiver), senders: names(senders) })
                 .collect(),
-            Fault::Kill { nodes } => names(nodes).into_iter().map(Self::Killed).collect(),
-            Fault::Pause { nodes } => names(nodes).into_iter().map(Self::Paused).collect(),
-            Fault::SetClocks { ahead_ms } => ahead_ms
+            Fault::Kill(nodes) => names(nodes).into_iter().map(Self::Killed).collect(),
+            Fault::Pause(nodes) => names(nodes).into_iter().map(Self::Paused).collect(),
+            Fault::Clocks(ahead_ms) => ahead_ms
                 .iter()
                 .map(|(node, ahead_ms)| Self::WrongClock { node: name(node), ahead_ms: *ahead_ms })
                 .collect(),
-            Fault::StartLinkFault(fault) => vec![Self::Messages(fault.kind)],
-            Fault::End(_) => Vec::new(),
+            Fault::Links(fault) => vec![Self::Messages(fault.kind)],
+        }
+    }
+
+    /// Describes it briefly, for a picture that shows its [node](Self::node): `paused`.
+    pub(crate) fn label(&self) -> String {
+        match self {
+            Self::Partition([fewer, others]) => {
+                format!("partition: {} from {}", format::list(fewer, "and"), named(others, "other nodes"))
+            }
+            Self::Blocked { senders, .. } => format!("nothing from {}", named(senders, "nodes")),
+            Self::Killed(_) => "killed".to_owned(),
+            Self::Paused(_) => "paused".to_owned(),
+            Self::Held { .. } | Self::WrongClock { .. } | Self::Messages(_) => self.to_string(),
         }
     }
 
@@ -204,26 +211,28 @@ fn groups(blocked: &BlockedLinks) -> Option<[Vec<usize>; 2]> {
     is_clean.then_some(groups)
 }
 
+/// Lists nodes, or counts them if they are many.
+fn named(nodes: &[String], of_many: &str) -> String {
+    if nodes.len() > MAX_NAMED_NODES {
+        format!("{} {of_many}", nodes.len())
+    } else {
+        format::list(nodes, "and")
+    }
+}
+
 /// `n1 received nothing from n0`.
 impl fmt::Display for Effect {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let names = |nodes: &[String], of_many: &str| {
-            if nodes.len() > MAX_NAMED_NODES {
-                format!("{} {of_many}", nodes.len())
-            } else {
-                format::list(nodes, "and")
-            }
-        };
         match self {
             Self::Partition([fewer, others]) => {
                 let fewer = format::list(fewer, "and");
-                write!(f, "a partition separated {fewer} from {}", names(others, "other nodes"))
+                write!(f, "a partition separated {fewer} from {}", named(others, "other nodes"))
             }
             Self::Blocked { receiver, senders } => {
-                write!(f, "{receiver} received nothing from {}", names(senders, "nodes"))
+                write!(f, "{receiver} received nothing from {}", named(senders, "nodes"))
             }
             Self::Held { receiver, senders } => {
-                write!(f, "messages from {} to {receiver} were held", names(senders, "nodes"))
+                write!(f, "messages from {} to {receiver} were held", named(senders, "nodes"))
             }
             Self::Killed(node) => write!(f, "{node} was killed and stayed down"),
             Self::Paused(node) => write!(f, "{node} was paused"),
@@ -268,8 +277,8 @@ impl fmt::Display for FaultWindows {
 mod tests {
     use super::*;
     use crate::{
-        base::history::{Kind, Operation},
-        harness::nemesis::PartitionKind,
+        base::history::{History, Kind, Operation, Process},
+        harness::nemesis::{FaultLog, PartitionKind},
     };
 
     const SECOND: u64 = 1_000_000_000;
@@ -286,7 +295,7 @@ mod tests {
             }
         }
         let nodes: Vec<String> = (0..12).map(|k| format!("n{k}")).collect();
-        FaultWindows::of(&history, &nodes)
+        FaultLog::read_back(&history, &nodes).windows(&nodes)
     }
 
     fn sentences(steps: &[(u64, &'static str, &str)]) -> Vec<String> {

@@ -1,16 +1,25 @@
-//! One run: its history and messages, and what checkers say of them.
+//! The record of one run: its history and messages, its faults and problems, and what checkers say of them.
 
+mod problem;
+mod read_back;
 mod reasons;
+mod status;
 mod verdict;
 
 use std::time::Duration;
 
 use maelstrom::engine::LogLine;
 use maelstrom_check::checker::CheckResult;
-use serde::{Deserialize, Serialize};
 
-pub(crate) use self::reasons::lines_of;
+pub(crate) use self::{
+    problem::{Gist, Limit, ProblemKind},
+    read_back::read_back_differences,
+    reasons::lines_of,
+    status::{StatusChange, with_statuses},
+    verdict::{all_warnings, differences, per_operation, verdict},
+};
 pub use self::{
+    problem::{Problem, Warning, WarningKind},
     reasons::{MinorityActivity, Reason},
     verdict::judge,
 };
@@ -21,12 +30,15 @@ use crate::{
         history::History,
         journal::{Cause, Event},
     },
-    harness::schedule::Schedule,
+    harness::{
+        nemesis::{FaultLog, FaultWindows},
+        schedule::Schedule,
+    },
 };
 
 /// A run with one seed, and its verdict.
 #[derive(Clone, Debug, Default)]
-pub struct Run {
+pub struct RunRecord {
     /// The seed.
     pub seed: u64,
     /// Its length, in virtual time if it was simulated.
@@ -44,7 +56,7 @@ pub struct Run {
     /// What Maelstrom would have done differently during the run.
     pub maelstrom_would: Vec<Difference>,
     /// Warnings of the cluster, which do not change the verdict.
-    pub warnings: Vec<String>,
+    pub warnings: Vec<Warning>,
     /// The number of messages with a client at one end.
     pub clients: Traffic,
     /// The number of messages between nodes.
@@ -53,13 +65,16 @@ pub struct Run {
     pub history: History,
     /// The operations and faults of the main phase.
     pub schedule: Schedule,
+    /// The faults that took effect.
+    pub faults: FaultLog,
     /// All messages, if they were recorded.
     pub journal: Vec<Event>,
-    /// The log lines of simulated nodes, in order; the last ten thousand. In a run for a report, each change of a node's
-    /// status is a further line.
+    /// The log lines of simulated nodes, in order; the last ten thousand.
     pub logs: Vec<LogLine>,
+    /// The changes of their statuses, in a run for a report.
+    pub(crate) statuses: Vec<StatusChange>,
     /// The states of simulated nodes after each of their steps, in order, if they were
-    /// [recorded](crate::cluster::ClusterOptions::states); the last five thousand.
+    /// recorded; the last five thousand.
     pub states: Vec<NodeState>,
     /// The number of messages and timers that simulated nodes have handled: the work that the run took, on
     /// any machine.
@@ -90,22 +105,37 @@ pub struct NodeState {
     pub text: String,
 }
 
-/// Something that makes a run invalid whatever its history says.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Problem {
-    /// The time since the beginning of the run.
-    #[serde(with = "crate::base::history::nanos")]
-    pub time: Duration,
-    /// A sentence that describes it.
-    pub text: String,
-}
+impl RunRecord {
+    /// A run that has not begun, with the nodes, the clients and the seed of a schedule.
+    pub(crate) fn new(schedule: Schedule) -> Self {
+        Self::of_history(History::new(), schedule, Duration::ZERO)
+    }
 
-impl Run {
-    /// A run that was not checked: one that is still running, or that was read from its folder.
-    pub fn unjudged(history: History, schedule: Schedule, history_start: Duration) -> Self {
+    /// A run with this history and nothing else. It lacks its faults until it is [read back](Self::read_back).
+    pub(crate) fn of_history(history: History, schedule: Schedule, history_start: Duration) -> Self {
         let last = history.last().map_or(0, |operation| operation.time);
         let duration = history_start + Duration::from_nanos(last);
         let history = history.with_nodes_of_clients(schedule.nodes_of_workers());
+
         Self { seed: schedule.seed, duration, history_start, history, schedule, ..Self::default() }
+    }
+
+    /// Returns the effects of the faults that last, in the order in which they began.
+    pub fn fault_windows(&self) -> Vec<FaultWindows> {
+        self.faults.windows(&self.schedule.nodes)
+    }
+
+    /// Returns its first warning of a kind.
+    pub fn warning(&self, kind: WarningKind) -> Option<&Warning> {
+        self.warnings.iter().find(|warning| warning.kind == kind)
+    }
+
+    pub(crate) fn has_problem(&self, kind: &ProblemKind) -> bool {
+        self.problems.iter().any(|problem| problem.kind == *kind)
+    }
+
+    /// Whether it has ended at the limit of a step or of a disk. Each rerun would take as long to reach that again.
+    pub fn has_hit_slow_limit(&self) -> bool {
+        [Limit::Step, Limit::Disk].into_iter().any(|limit| self.has_problem(&ProblemKind::Limit(limit)))
     }
 }

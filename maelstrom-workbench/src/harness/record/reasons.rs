@@ -12,9 +12,9 @@ use crate::{
     base::history::{History, Kind, Process, without_numbers},
     harness::{
         checker::format,
-        nemesis::{Effect, FaultWindows, MessageEvent, NodeEvent},
+        nemesis::{Effect, FaultWindows},
         possible_cause::PossibleCause,
-        record::{Problem, Run},
+        record::{Problem, RunRecord},
         schedule::Schedule,
     },
 };
@@ -25,9 +25,14 @@ use crate::{
 pub enum Reason {
     /// Something that makes a run invalid whatever its history says.
     Problem(Problem),
-    /// What a checker found in the history; after those, also how nodes [were changed](NodeEvent), and
-    /// which [single messages](MessageEvent) faults hit.
+    /// What a checker found in the history.
     Finding(String),
+    /// How nodes were changed before the failure.
+    #[serde(rename(serialize = "finding"), skip_deserializing)]
+    Changes(String),
+    /// Which single messages faults hit before it.
+    #[serde(rename(serialize = "finding"), skip_deserializing)]
+    SingleMessages(String),
     /// Nodes went on without a majority.
     WithoutMajority(MinorityActivity),
     /// A fault that the nodes in question met.
@@ -51,7 +56,7 @@ pub struct MinorityActivity {
     pub end: u64,
 }
 
-impl Run {
+impl RunRecord {
     /// Returns the reasons why it is not valid; none if it is.
     pub fn reasons(&self) -> Vec<Reason> {
         let (history, schedule) = (&self.history, &self.schedule);
@@ -64,10 +69,10 @@ impl Run {
         }
         let nodes: BTreeSet<&str> = results().flat_map(|result| result.evidence().nodes(history)).collect();
         let (time, needs_majority) = suspicion(self);
-        reasons.extend(NodeEvent::summary(history, *time.end()).map(Reason::Finding));
-        reasons.extend(MessageEvent::summary(history, *time.end()).map(Reason::Finding));
+        reasons.extend(self.faults.summary_of_changes(*time.end()).map(Reason::Changes));
+        reasons.extend(self.faults.summary_of_messages(*time.end()).map(Reason::SingleMessages));
 
-        let faults = FaultWindows::of(history, &schedule.nodes);
+        let faults = self.fault_windows();
         if needs_majority {
             reasons.extend(minorities(history, schedule, &faults, *time.end()).map(Reason::WithoutMajority));
         }
@@ -118,11 +123,11 @@ pub(crate) fn lines_of<'r>(reasons: impl IntoIterator<Item = &'r Reason>) -> Vec
 impl fmt::Display for Reason {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Problem(Problem { time, text }) => {
+            Self::Problem(Problem { time, text, .. }) => {
                 let (headline, details) = text.split_at(text.find('\n').unwrap_or(text.len()));
                 write!(f, "{headline} (at {:.3} s){details}", time.as_secs_f64())
             }
-            Self::Finding(text) => f.write_str(text),
+            Self::Finding(text) | Self::Changes(text) | Self::SingleMessages(text) => f.write_str(text),
             Self::WithoutMajority(activity) => activity.fmt(f),
             Self::Fault(fault) => fault.fmt(f),
             Self::PossibleCause(cause) => cause.fmt(f),
@@ -157,7 +162,7 @@ fn concerns(fault: &Effect, nodes: &BTreeSet<&str>) -> bool {
 ///
 /// The time is from the beginning of the operations that show the failure, or that may be wrong, to their end, in ns. Where
 /// they do not tell when it began, it is from the beginning of the run.
-fn suspicion(run: &Run) -> (RangeInclusive<u64>, bool) {
+fn suspicion(run: &RunRecord) -> (RangeInclusive<u64>, bool) {
     let mut results = run.check_results.iter().map(|(_, check_result)| check_result);
     let needs_majority = results.clone().any(|check_result| check_result.evidence().needs_majority());
     let Some(check_result) = results.find(|check_result| check_result.explanation().is_some()) else {

@@ -1,8 +1,8 @@
 //! The verdict of a run, and the results of its checkers.
 
-use maelstrom_check::rule;
+use maelstrom_check::__private::rule;
 
-use super::Run;
+use super::RunRecord;
 use crate::{
     Difference,
     base::history::History,
@@ -12,39 +12,56 @@ use crate::{
     },
 };
 
-impl Run {
+/// The results of checkers, by their names.
+type CheckResults = [(String, CheckResult)];
+
+impl RunRecord {
     /// The verdict: false beats unknown beats true.
     pub fn verdict(&self) -> Verdict {
-        let problems = if self.problems.is_empty() { Verdict::Valid } else { Verdict::Invalid };
-        self.check_results.iter().map(|(_, check_result)| check_result.verdict()).fold(problems, Verdict::max)
+        verdict(&self.check_results, !self.problems.is_empty())
     }
 
     /// Returns what Maelstrom would have done differently, during the run and in its verdict over all checkers.
     pub fn differences(&self) -> Vec<Difference> {
-        let judged = rule::divergences(&self.check_results).into_iter();
-        // A problem, such as a crash, can fail the run in Maelstrom whatever its checkers say.
-        let judged = judged.filter(|_| self.problems.is_empty());
-
-        self.maelstrom_would.iter().cloned().chain(judged.map(Difference::from)).collect()
+        differences(&self.maelstrom_would, &self.check_results, !self.problems.is_empty())
     }
 
     /// Returns the warnings of the cluster and of the checkers.
     pub fn all_warnings(&self) -> Vec<String> {
-        let judged = self.check_results.iter().flat_map(|(_, check_result)| check_result.warnings());
-        self.warnings.iter().cloned().chain(judged.map(ToString::to_string)).collect()
+        all_warnings(self.warnings.iter().map(ToString::to_string).collect(), &self.check_results)
     }
 
     /// Messages between nodes per operation, as Maelstrom's `net` checker counts them.
     pub fn messages_per_operation(&self) -> Option<f64> {
-        self.per_operation(self.servers.sent)
+        per_operation(self.servers.sent, &self.history)
     }
+}
 
-    /// The number of messages for each operation, if there are operations.
-    #[expect(clippy::cast_precision_loss, reason = "counts are far below 2^52")]
-    pub(crate) fn per_operation(&self, messages: u64) -> Option<f64> {
-        let operations = self.history.outline().invocations().count();
-        (operations > 0).then(|| messages as f64 / operations as f64)
-    }
+pub(crate) fn verdict(results: &CheckResults, has_problems: bool) -> Verdict {
+    let of_problems = if has_problems { Verdict::Invalid } else { Verdict::Valid };
+    results.iter().map(|(_, result)| result.verdict()).fold(of_problems, Verdict::max)
+}
+
+pub(crate) fn differences(
+    during_run: &[Difference],
+    results: &CheckResults,
+    has_problems: bool,
+) -> Vec<Difference> {
+    // A problem, such as a crash, can fail the run in Maelstrom whatever its checkers say.
+    let judged = rule::divergences(results).into_iter().filter(|_| !has_problems);
+    during_run.iter().cloned().chain(judged.map(Difference::from)).collect()
+}
+
+pub(crate) fn all_warnings(mut during_run: Vec<String>, results: &CheckResults) -> Vec<String> {
+    during_run.extend(results.iter().flat_map(|(_, result)| result.warnings()).map(ToString::to_string));
+    during_run
+}
+
+/// Returns the number of messages for each operation, if there are operations.
+#[expect(clippy::cast_precision_loss, reason = "counts are far below 2^52")]
+pub(crate) fn per_operation(messages: u64, history: &History) -> Option<f64> {
+    let operations = history.outline().invocations().count();
+    (operations > 0).then(|| messages as f64 / operations as f64)
 }
 
 /// Returns the results of all checkers, by their names in Maelstrom's results: the workload's own, and those for every

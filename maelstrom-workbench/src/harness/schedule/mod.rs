@@ -11,36 +11,12 @@ use crate::{
     Value,
     base::format_version::{self, Format},
     harness::{
-        nemesis::{Fault, MessageFault},
+        nemesis::{FaultStep, MessageFault},
         workload::Op,
     },
 };
 
-/// The operations and faults of a run's main phase, with their times. The set-up and the final operations follow from
-/// the workload, and the latencies of messages from the seed.
-///
-/// In JSON each step has its own line, so that it can be removed by deleting the line:
-///
-/// ```
-/// use maelstrom_workbench::Schedule;
-///
-/// let text = r#"{
-///   "seed": 7,
-///   "nodes": ["n0", "n1"],
-///   "concurrency": 2,
-///   "steps": [
-///     {"time": 0, "fault": "kill", "value": ["n1"]},
-///     {"time": 250000000, "worker": 0, "f": "broadcast", "value": 0},
-///     {"time": 900000000, "fault": "start", "value": null}
-///   ]
-/// }
-/// "#;
-/// let mut schedule: Schedule = text.parse()?;
-/// assert_eq!(schedule.to_string(), text);
-/// schedule.steps.retain(|step| !step.is_fault());
-/// assert_eq!(schedule.steps.len(), 1);
-/// # Ok::<(), Box<dyn std::error::Error>>(())
-/// ```
+/// The operations and faults of a run's main phase, with their times.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Schedule {
     /// The seed of the run, which determines latencies.
@@ -72,8 +48,8 @@ pub enum Scheduled {
         /// The operation.
         op: Op,
     },
-    /// The nemesis begins or ends a fault.
-    Fault(Fault),
+    /// The nemesis makes a step.
+    Fault(FaultStep),
 }
 
 impl Step {
@@ -83,10 +59,10 @@ impl Step {
     }
 
     /// Returns its fault, if that is of a single message.
-    pub fn message_fault(&self) -> Option<MessageFault> {
+    pub fn message_fault(&self) -> Option<&MessageFault> {
         match &self.action {
-            Scheduled::Fault(fault) => fault.message_fault(),
-            Scheduled::Op { .. } => None,
+            Scheduled::Fault(FaultStep::Message(fault)) => Some(fault),
+            _ => None,
         }
     }
 }
@@ -94,17 +70,8 @@ impl Step {
 impl Schedule {
     /// Returns the worker of a process. When its process ends, a worker continues with a new one, whose number is
     /// greater by the number of workers.
-    ///
-    /// ```
-    /// use maelstrom_workbench::Schedule;
-    ///
-    /// let nodes = ["n0", "n1", "n2"].map(str::to_owned).to_vec();
-    /// let schedule = Schedule { nodes, concurrency: 6, ..Schedule::default() };
-    /// assert_eq!((schedule.worker_of(17), schedule.node_of(17)), (Some(5), Some(2)));
-    /// ```
     pub fn worker_of(&self, process: u64) -> Option<usize> {
-        let concurrency = u64::try_from(self.concurrency).ok()?;
-        usize::try_from(process.checked_rem(concurrency)?).ok()
+        worker_of(process, self.concurrency)
     }
 
     /// Returns the index of the node that a process talks to.
@@ -177,6 +144,12 @@ impl fmt::Display for ParseScheduleError {
 }
 
 impl std::error::Error for ParseScheduleError {}
+
+/// Returns the worker of a process, among this many.
+pub(crate) fn worker_of(process: u64, workers: usize) -> Option<usize> {
+    let workers = u64::try_from(workers).ok()?;
+    usize::try_from(process.checked_rem(workers)?).ok()
+}
 
 #[cfg(test)]
 mod tests {

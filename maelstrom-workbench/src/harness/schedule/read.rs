@@ -10,7 +10,7 @@ use crate::{
         input::{InputError, Json, Members, excerpt},
     },
     harness::{
-        nemesis::{Fate, Fault, FaultKind},
+        nemesis::{Fate, Fault, FaultStep},
         workload::Op,
     },
 };
@@ -96,21 +96,21 @@ fn worker(json: Json<'_>, concurrency: usize) -> Result<usize, InputError> {
     Ok(worker)
 }
 
-fn fault(name: Json<'_>, details: &Value, nodes: &[String]) -> Result<Fault, InputError> {
+fn fault(name: Json<'_>, details: &Value, nodes: &[String]) -> Result<FaultStep, InputError> {
     let text: String = name.decode("fault", "the name of a fault")?;
-    Fault::from_details(&text, details, nodes).map_err(|error| name.error(error))
+    FaultStep::from_details(&text, details, nodes).map_err(|error| name.error(error))
 }
 
 /// Checks the members of a fault's value that have a default or a range.
 fn check_details(
-    fault: &Fault,
+    fault: &FaultStep,
     details: Option<Json<'_>>,
     warnings: &mut Vec<InputError>,
 ) -> Result<(), InputError> {
     let Some(details) = details else { return Ok(()) };
 
     match fault {
-        Fault::StartLinkFault(fault) => {
+        FaultStep::Begin(Fault::Links(fault)) => {
             let members = details.members()?;
             check_names(&members, &["probability", "services"], warnings)?;
 
@@ -124,8 +124,10 @@ fn check_details(
             }
             Ok(())
         }
-        Fault::StartPartition { .. } => check_names(&details.members()?, &["kind", "isolated"], warnings),
-        Fault::End(FaultKind::OfMessage(fault)) => {
+        FaultStep::Begin(Fault::Partition(..)) => {
+            check_names(&details.members()?, &["kind", "isolated"], warnings)
+        }
+        FaultStep::Message(fault) => {
             let mut known = vec!["from", "to", "type", "skip"];
             match fault.fate {
                 Fate::Drop => {}

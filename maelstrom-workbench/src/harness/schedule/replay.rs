@@ -5,7 +5,7 @@ use std::{
     time::Duration,
 };
 
-use maelstrom_check::checker::format::count;
+use maelstrom_check::__private::format::count;
 
 use super::{
     Schedule, Scheduled,
@@ -18,7 +18,7 @@ use crate::{
         layout::{Layout, Roster},
     },
     harness::{
-        nemesis::{Fault, FaultKind, MessageFault},
+        nemesis::{Fault, FaultKind, FaultStep, MessageFault},
         service,
     },
 };
@@ -46,20 +46,22 @@ pub struct ScheduleReplay<'a> {
 #[derive(Default)]
 struct ActiveFaults(BTreeMap<&'static str, BTreeSet<usize>>);
 
-impl ScheduleReplay<'_> {
-    /// Parses a schedule. Also returns warnings about the parts of it that have no effect.
+impl Schedule {
+    /// Parses a schedule for a test. Also returns warnings about the parts of it that have no effect.
     ///
     /// # Errors
     /// If it is malformed, contradicts itself, or is for another test.
-    pub fn read(&self, text: &str) -> Result<(Schedule, Vec<InputError>), InputError> {
-        self.read_for(text, &Layout::default())
+    pub fn read_for(
+        text: &str,
+        test: ScheduleReplay<'_>,
+        layout: &Layout,
+    ) -> Result<(Self, Vec<InputError>), InputError> {
+        test.parse(text, layout)
     }
+}
 
-    /// Like [`read`](Self::read), for nodes that are not all alike.
-    ///
-    /// # Errors
-    /// Like `read`.
-    pub fn read_for(&self, text: &str, layout: &Layout) -> Result<(Schedule, Vec<InputError>), InputError> {
+impl ScheduleReplay<'_> {
+    fn parse(&self, text: &str, layout: &Layout) -> Result<(Schedule, Vec<InputError>), InputError> {
         let Parsed { schedule, nodes, concurrency, steps, mut warnings } = Parsed::new(text, MAX_STEPS)?;
 
         if schedule.nodes != self.nodes {
@@ -122,7 +124,7 @@ impl ScheduleReplay<'_> {
             }
         };
 
-        if let Fault::Kill { nodes } | Fault::Pause { nodes } = fault {
+        if let FaultStep::Begin(Fault::Kill(nodes) | Fault::Pause(nodes)) = fault {
             let node = nodes.iter().find(|node| !roster.is_member(**node))?;
             return Some(format!(
                 "`{}` has no effect on {}, which is no member then",
@@ -131,21 +133,21 @@ impl ScheduleReplay<'_> {
             ));
         }
 
-        let (change, node) = fault.node_change()?;
+        let FaultStep::Node(change, node) = *fault else { return None };
         let obstacle = roster.obstacle(change, node);
         roster.apply(change, node);
         Some(format!("`{}` has no effect: {} {}", change.name(), self.nodes[node], obstacle?))
     }
 
     /// Returns why a fault has no effect. That is no error, since people delete lines of a schedule to experiment.
-    fn why_idle(&self, fault: &Fault, active: &ActiveFaults) -> Option<String> {
+    fn why_idle(&self, fault: &FaultStep, active: &ActiveFaults) -> Option<String> {
         let kind = fault.kind();
 
         match (fault, active.0.get(kind.name())) {
-            (Fault::End(_), None) if !fault.is_instant() => {
-                Some(format!("`{}` has no effect without a `{}` before it", fault.name(), kind.start_name()))
+            (FaultStep::End(_), None) => {
+                Some(format!("`{}` has no effect without a `{}` before it", fault.name(), kind.names().begin))
             }
-            (Fault::Kill { nodes }, Some(killed)) => {
+            (FaultStep::Begin(Fault::Kill(nodes)), Some(killed)) => {
                 let node = nodes.iter().find(|node| killed.contains(node))?;
                 Some(format!(
                     "killing {} again has no effect without a `start` in between",
@@ -156,25 +158,33 @@ impl ScheduleReplay<'_> {
         }
     }
 
-    fn check_fault(&self, fault: &Fault, step: Json<'_>, active: &mut ActiveFaults) -> Result<(), String> {
-        let kind = fault.kind();
-
-        if let Some(fault) = fault.message_fault() {
-            return self.check_link(fault);
-        }
-        if let Fault::End(_) = fault {
-            let affected = active.0.remove(kind.name());
-            return affected.map_or(Ok(()), |affected| self.check_end(fault, step, &affected));
-        }
-
-        let affected = active.0.entry(kind.name()).or_default();
+    fn check_fault(
+        &self,
+        fault: &FaultStep,
+        step: Json<'_>,
+        active: &mut ActiveFaults,
+    ) -> Result<(), String> {
         match fault {
-            Fault::Kill { nodes } | Fault::Pause { nodes } => {
+            FaultStep::Begin(fault) => self.check_beginning(fault, active),
+            FaultStep::End(kind) => {
+                let affected = active.0.remove(kind.name());
+                affected.map_or(Ok(()), |affected| self.check_end(fault, step, &affected))
+            }
+            FaultStep::Node(..) => Ok(()),
+            FaultStep::Message(fault) => self.check_link(fault),
+        }
+    }
+
+    fn check_beginning(&self, fault: &Fault, active: &mut ActiveFaults) -> Result<(), String> {
+        let affected = active.0.entry(fault.kind().name()).or_default();
+
+        match fault {
+            Fault::Kill(nodes) | Fault::Pause(nodes) => {
                 affected.extend(nodes);
                 Ok(())
             }
-            Fault::SetClocks { .. } if !self.is_simulated => Err("clock skew needs --simulate".to_owned()),
-            Fault::SetClocks { ahead_ms }
+            Fault::Clocks(..) if !self.is_simulated => Err("clock skew needs --simulate".to_owned()),
+            Fault::Clocks(ahead_ms)
                 if ahead_ms.iter().any(|(_, ms)| ms.unsigned_abs() > MAX_CLOCK_OFFSET_MS) =>
             {
                 Err("a clock is off by more than the limit of ten years; offsets are in milliseconds"
@@ -185,13 +195,13 @@ impl ScheduleReplay<'_> {
     }
 
     /// Messages of clients have no faults.
-    fn check_link(&self, fault: MessageFault) -> Result<(), String> {
+    fn check_link(&self, fault: &MessageFault) -> Result<(), String> {
         let services = service::all(false);
         let exists = |name: &&str| {
             self.nodes.iter().any(|node| node == name) || services.iter().any(|it| it.name() == *name)
         };
 
-        match [fault.from, fault.to].into_iter().find(|name| !exists(name)) {
+        match [&*fault.from, &*fault.to].into_iter().find(|name| !exists(name)) {
             Some(name) => Err(format!(
                 "there is no node or service `{}`; the nodes are {}",
                 excerpt(name),
@@ -202,7 +212,7 @@ impl ScheduleReplay<'_> {
     }
 
     /// The end of a fault is for all nodes, so it must not name others than those that are affected.
-    fn check_end(&self, end: &Fault, step: Json<'_>, affected: &BTreeSet<usize>) -> Result<(), String> {
+    fn check_end(&self, end: &FaultStep, step: Json<'_>, affected: &BTreeSet<usize>) -> Result<(), String> {
         if !matches!(end.kind(), FaultKind::Kill | FaultKind::Pause) {
             return Ok(());
         }

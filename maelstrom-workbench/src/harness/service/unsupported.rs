@@ -1,6 +1,6 @@
 //! Requests that a service does not support.
 
-use maelstrom_check::checker::format::truncated;
+use maelstrom_check::__private::format::truncated;
 
 use super::{Answer, kv};
 use crate::{Quirk, Value};

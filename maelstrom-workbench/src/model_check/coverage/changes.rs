@@ -64,14 +64,14 @@ impl Coverage {
             self.not_checked.push(format!("faults of nodes of other roles than `{role}`"));
         }
 
-        for (role, names) in &setup.test.layout.versions {
+        for (role, names) in &setup.test.config.layout.versions {
             let nodes = setup.nodes().iter().enumerate().filter(|(_, name)| role_of(name) == *role);
             let run: BTreeSet<usize> =
                 nodes.flat_map(|(node, _)| space.rosters.versions_run_by(node)).collect();
 
             let missed: Vec<String> = (0..names.len())
                 .filter(|version| !run.contains(version))
-                .map(|version| format!("`{}`", version_name(&setup.test.layout, role, version)))
+                .map(|version| format!("`{}`", version_name(&setup.test.config.layout, role, version)))
                 .collect();
             if !missed.is_empty() {
                 let versions = count(missed.len(), "version");
@@ -84,8 +84,8 @@ impl Coverage {
 
 /// Returns the changes that a result names: those that the test is about, and those that go with them.
 fn relevant(setup: &Setup) -> impl Iterator<Item = NodeChange> {
-    let has_versions = setup.test.layout.has_upgrades();
-    let has_spares = !setup.test.layout.spare_nodes.is_empty();
+    let has_versions = setup.test.config.layout.has_upgrades();
+    let has_spares = !setup.test.config.layout.spare_nodes.is_empty();
 
     NodeChange::ALL.iter().copied().filter(move |change| {
         let is_declared = match change {

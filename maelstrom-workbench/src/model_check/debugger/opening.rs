@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use super::{ByHand, is_requested};
 use crate::{
-    harness::record::Run,
+    harness::record::RunRecord,
     model_check::{self, Bounds, Exploration, Setup, trace::Trace},
     report::findings::TurningPoint,
 };
@@ -22,7 +22,7 @@ pub(crate) fn replay_or_debug(setup: &dyn Fn(Bounds) -> Setup, trace: &Trace) ->
 }
 
 /// Returns the time right before a run's failure became inevitable, or else before it showed.
-pub(crate) fn last_good_time(run: &Run, turning_point: Option<&TurningPoint>) -> Duration {
+pub(crate) fn last_good_time(run: &RunRecord, turning_point: Option<&TurningPoint>) -> Duration {
     let first_bad_time = match turning_point.and_then(|turning_point| turning_point.event.as_ref()) {
         Some(event) => run.history_start + Duration::from_nanos(event.time),
         None => run.failure_time(),

@@ -4,13 +4,19 @@ use std::path::Path;
 
 use super::{ByHand, query::Place, tree::PointId};
 use crate::{
-    base::layout::{NodeChange, Roster},
+    base::{
+        journal::is_client,
+        layout::{NodeChange, Roster},
+    },
     harness::unreadable::version_name,
     model_check::{
         Action, Choice, NodeIndex,
-        trace::{Outcome, reproduce},
+        trace::{Label, Outcome, TraceEvent, TraceStep, reproduce},
     },
-    report::html::{Controls, ReportData, ReportPage, RunInfo},
+    report::html::{
+        Controls, RunInfo,
+        menu::{Anchor, Menu, MenuEntry, Route},
+    },
 };
 
 // The numbers of random steps of the two links that continue a run.
@@ -20,37 +26,19 @@ pub(super) const MAX_RANDOM_STEPS: usize = 1_000;
 /// The maximum number of steps, and of other branches, that are listed.
 const MAX_LISTED: usize = 100;
 
-struct Link {
-    text: String,
-    address: String,
-}
-
-/// The messages in flight and the nodes, each with what can happen to it.
-#[derive(Default)]
-struct Menu(Vec<MenuEntry>);
-
-struct MenuEntry {
-    subject: String,
-    actions: Vec<Link>,
-}
-
 impl ByHand {
     /// Returns the page as HTML. `file` is where its branch is saved, and `problem` why the last command
     /// failed.
     pub(super) fn page(&mut self, place: &Place, file: &Path, problem: Option<String>) -> String {
         let run = self.run(place.at);
-        let data = ReportData::new(&run, RunInfo::new(self.space.setup.name()));
+        let data = run.report_data(RunInfo::new(self.space.setup.name()));
+        let menu = self.menu(place);
 
-        let by_hand = Some(self.controls(place, file, problem));
-        ReportPage::of(&run, ReportData { by_hand, ..data }).html()
+        run.page(data).with_controls(self.controls(place, file, problem), menu).html()
     }
 
     fn controls(&mut self, place: &Place, file: &Path, problem: Option<String>) -> Controls {
-        let choices = self.choices(place.at);
-        let path = self.tree.path(place.at);
-        let unlisted = path.len().saturating_sub(MAX_LISTED);
-        let steps =
-            path[unlisted..].iter().map(|edge| Link::new(&edge.transition.step, place.address_of(edge.to)));
+        let unlisted = self.tree[place.at].depth.saturating_sub(MAX_LISTED);
 
         let stop = self.tour.iter().find(|stop| stop.from == place.at);
         let next_stop = stop.filter(|stop| !stop.concludes(place.at)).map(|stop| place.address_of(stop.to));
@@ -63,58 +51,114 @@ impl ByHand {
         Controls {
             at: place.address(),
             text: stop.map(|stop| (stop.text.clone(), next_stop)),
-            next: self
-                .menu(place, &choices)
-                .0
-                .into_iter()
-                .map(|entry| (entry.subject, pairs(entry.actions)))
-                .collect(),
-            further: pairs(self.shortcuts(place)),
+
+            further: self.shortcuts(place),
             first_step: unlisted + 1,
-            path: pairs(steps),
-            others: pairs(self.other_branches(place)),
+
             requests: self.space.example_requests(),
             test,
             problem: problem.unwrap_or_default(),
+            ..Controls::default()
         }
     }
 
-    fn menu(&self, place: &Place, choices: &[Choice]) -> Menu {
-        let label = |message| self.space.messages.get(message).label().to_string();
+    fn menu(&mut self, place: &Place) -> Menu {
+        let choices = self.choices(place.at);
+        let path = self.tree.path(place.at);
+        let listed = &path[path.len().saturating_sub(MAX_LISTED)..];
+
+        let mut menu = Menu {
+            next: Vec::new(),
+            path: listed
+                .iter()
+                .map(|edge| self.step_anchor("", &edge.transition.step, place.address_of(edge.to)))
+                .collect(),
+            others: self.other_branches(place).collect(),
+        };
+        self.add_choices(&mut menu, place, &choices);
+        menu
+    }
+
+    fn add_choices(&self, menu: &mut Menu, place: &Place, choices: &[Choice]) {
         let roster = self.space.rosters.get(self.tree[place.at].state.roster);
         let names = self.node_names(roster);
-        let name = |node: NodeIndex| &names[node.index()];
-        let mut menu = Menu::default();
+        let of_node = |node: NodeIndex| MenuEntry::named(&names[node.index()]);
+        let of_message = |message| self.message_entry(self.space.messages.get(message).label());
 
         for (position, &Choice { action, outcome }) in choices.iter().enumerate() {
-            let link = |text: &str| Link::new(text, place.address_to_choose(position));
+            let mut add = |subject, label: &str, title: &str| {
+                menu.add(subject, Anchor::new(label, title, place.address_to_choose(position)));
+            };
 
             match action {
                 Action::Deliver(message) if outcome != Outcome::FIRST => {
-                    menu.add(&label(message), link(&format!("deliver with outcome {outcome}")));
+                    add(
+                        of_message(message),
+                        &format!("outcome {outcome}"),
+                        &format!("deliver with outcome {outcome}"),
+                    );
                 }
                 Action::Deliver(message) | Action::Request(message) => {
-                    menu.add(&label(message), link("deliver"));
+                    add(of_message(message), "deliver", "deliver")
                 }
-                Action::Duplicate(message) => menu.add(&label(message), link("deliver a copy")),
-                Action::Lose(message) => menu.add(&label(message), link("lose")),
-                Action::Timer(node) => menu.add(name(node), link("fire a timer")),
-                Action::NextTimer(node) => menu.add(name(node), link("fire only the next")),
-                Action::Kill(node) => menu.add(name(node), link("kill and restart")),
-                Action::Change(change, node) => menu.add(name(node), link(verb_of(change))),
+                Action::Duplicate(message) => add(of_message(message), "copy", "deliver a copy"),
+                Action::Lose(message) => add(of_message(message), "drop", "lose"),
+                Action::Timer(node) => add(of_node(node), "timer", "fire a timer"),
+                Action::NextTimer(node) => add(of_node(node), "next timer", "fire only the next"),
+                Action::Kill(node) => add(of_node(node), "kill", "kill and restart"),
+                Action::Change(change, node) => add(of_node(node), verb_of(change), verb_of(change)),
             }
         }
 
         for node in self.space.node_indices().filter(|node| roster.is_member(node.index())) {
-            let text = if place.isolated.contains(&node) { "connect again" } else { "cut off" };
-            menu.add(name(node), Link::new(text, place.address_to_toggle(node)));
+            let (label, title) = if place.isolated.contains(&node) {
+                ("reconnect", "connect again")
+            } else {
+                ("isolate", "cut off")
+            };
+            menu.add(of_node(node), Anchor::new(label, title, place.address_to_toggle(node)));
         }
-        menu
+    }
+
+    fn message_entry(&self, label: &Label) -> MenuEntry {
+        let brief = self.brief(label);
+        let route = Route {
+            id: format!("{} → {}", label.src, label.dest),
+            label: format!("{} → {}", brief.src, brief.dest),
+        };
+
+        MenuEntry {
+            subject: label.to_string(),
+            route: Some(route),
+            fields: label.fields.clone(),
+            ..MenuEntry::named(&label.kind)
+        }
+    }
+
+    /// Returns the link to the point after a step. `opening` comes before the step.
+    fn step_anchor(&self, opening: &str, step: &TraceStep, address: String) -> Anchor {
+        let mut brief = step.clone();
+        if let TraceEvent::Message { label, .. } = &mut brief.event {
+            *label = self.brief(label);
+        }
+
+        Anchor { label: format!("{opening}{brief}"), title: format!("{opening}{step}"), address }
+    }
+
+    /// Returns a message without its fields. Traces number their clients, which the history knows as processes, so
+    /// the page gives them no second name.
+    fn brief(&self, label: &Label) -> Label {
+        let name = |name: &String| {
+            let is_node = self.space.setup.nodes().contains(name);
+            if is_client(name) && !is_node { "client".to_owned() } else { name.clone() }
+        };
+
+        Label { src: name(&label.src), dest: name(&label.dest), kind: label.kind.clone(), fields: None }
     }
 
     /// Returns the name of each node, with its version if there are any: `n1 (New)`.
     fn node_names(&self, roster: &Roster) -> Vec<String> {
-        let layout = &self.space.setup.test.layout;
+        let layout = &self.space.setup.test.config.layout;
         let with_version = |(node, name): (usize, &String)| {
             if layout.has_upgrades() {
                 format!("{name} ({})", version_name(layout, name, roster.version(node)))
@@ -125,45 +169,25 @@ impl ByHand {
         self.space.setup.nodes().iter().enumerate().map(with_version).collect()
     }
 
-    fn shortcuts(&self, place: &Place) -> [Link; 3] {
+    fn shortcuts(&self, place: &Place) -> Vec<(String, String)> {
         // The seed changes as the tree grows, so that a second try takes other steps.
         let at_random = |steps| place.address_to_continue(self.tree.len(), steps);
 
-        [
-            Link::new(
-                format!("continue at random for {FEW_RANDOM_STEPS} steps"),
-                at_random(FEW_RANDOM_STEPS),
-            ),
-            Link::new("continue at random until something is wrong", at_random(MAX_RANDOM_STEPS)),
-            Link::new("go back to the start", place.address_of(PointId::ROOT)),
+        vec![
+            (format!("continue at random for {FEW_RANDOM_STEPS} steps"), at_random(FEW_RANDOM_STEPS)),
+            ("continue at random until something is wrong".to_owned(), at_random(MAX_RANDOM_STEPS)),
+            ("go back to the start".to_owned(), place.address_of(PointId::ROOT)),
         ]
     }
 
-    fn other_branches(&self, place: &Place) -> impl Iterator<Item = Link> {
+    fn other_branches(&self, place: &Place) -> impl Iterator<Item = Anchor> {
         let leaves = self.tree.leaves().iter().rev().filter(|leaf| **leaf != place.at);
 
         leaves.take(MAX_LISTED).filter_map(|&leaf| {
             let point = &self.tree[leaf];
             let last = &point.edge.as_ref()?.transition.step;
-            Some(Link::new(format!("{} steps, up to {last}", point.depth), place.address_of(leaf)))
+            Some(self.step_anchor(&format!("{} steps, up to ", point.depth), last, place.address_of(leaf)))
         })
-    }
-}
-
-impl Link {
-    fn new(text: impl ToString, address: String) -> Self {
-        Self { text: text.to_string(), address }
-    }
-}
-
-impl Menu {
-    fn add(&mut self, subject: &str, action: Link) {
-        match self.0.iter_mut().find(|entry| entry.subject == subject) {
-            // Messages that differ only in their ids are offered once.
-            Some(entry) if entry.actions.iter().any(|known| known.text == action.text) => {}
-            Some(entry) => entry.actions.push(action),
-            None => self.0.push(MenuEntry { subject: subject.to_owned(), actions: vec![action] }),
-        }
     }
 }
 
@@ -175,9 +199,4 @@ fn verb_of(change: NodeChange) -> &'static str {
         NodeChange::Join => "join",
         NodeChange::Leave => "leave",
     }
-}
-
-/// Returns links as the public fields of [`Controls`] have them.
-fn pairs(links: impl IntoIterator<Item = Link>) -> Vec<(String, String)> {
-    links.into_iter().map(|link| (link.text, link.address)).collect()
 }

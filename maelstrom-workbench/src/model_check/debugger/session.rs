@@ -8,7 +8,7 @@ use crate::{
     harness::{
         checker::Verdict,
         nemesis::{Effect, FaultWindows},
-        record::Run,
+        record::RunRecord,
     },
     model_check::{
         Action, Address, Choice, ImpossibleStep, NodeIndex, Recording, Setup, StateSpace,
@@ -185,7 +185,7 @@ impl ByHand {
     }
 
     /// Returns the steps up to a point as a checked run.
-    pub(super) fn run(&mut self, at: PointId) -> Run {
+    pub(super) fn run(&mut self, at: PointId) -> RunRecord {
         let path = self.tree.path(at);
 
         let reusable =
@@ -220,7 +220,7 @@ impl ByHand {
         let Some(prefix) = &self.space.setup.prefix else { return isolated };
         let names = self.space.setup.nodes();
 
-        for FaultWindows { effect, windows } in FaultWindows::of(&prefix.run.history, names) {
+        for FaultWindows { effect, windows } in prefix.run.fault_windows() {
             let is_active = windows.iter().any(|(_, end)| end.is_none());
 
             if is_active && let Effect::Partition(sides) = &effect {

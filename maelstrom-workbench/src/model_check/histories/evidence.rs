@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeMap, rc::Rc, time::Duration};
 
-use maelstrom_check::rule::{self, Gap};
+use maelstrom_check::__private::rule::{self, Gap};
 
 use super::{Exchange, Histories};
 use crate::{
@@ -11,7 +11,7 @@ use crate::{
     harness::{
         checker::Verdict,
         operation::{Completion, op_of_call},
-        record::Run,
+        record::RunRecord,
         recorder::{Further, Recorder},
         workload::Op,
     },
@@ -64,7 +64,7 @@ impl Evidence {
         self.by_events.get(events)
     }
 
-    pub(crate) fn insert(&mut self, setup: &Setup, events: &[MessageId], checked: &Run) -> Judgement {
+    pub(crate) fn insert(&mut self, setup: &Setup, events: &[MessageId], checked: &RunRecord) -> Judgement {
         let missing_evidence = missing_evidence(setup, checked).map(Rc::from);
         let judgement = Judgement { verdict: checked.verdict(), missing_evidence };
         self.by_events.insert(events.to_vec(), judgement.clone());
@@ -146,7 +146,7 @@ impl Evidence {
 
     /// Returns all examples as one history. They overlap, since they come from different traces.
     fn history(&self) -> History {
-        let mut run = Run::default();
+        let mut run = RunRecord::default();
         let mut recorder =
             Recorder { run: &mut run, now: Duration::ZERO, keeps_journal: false, observer: None };
 

@@ -8,7 +8,7 @@ use std::rc::Rc;
 
 use super::{
     History,
-    specification::{ModelState, Outcome, Specification},
+    specification::{CallResult, ModelState, Specification},
 };
 use crate::model_check::{ids::MessageId, messages::Messages};
 
@@ -28,7 +28,7 @@ struct Linearization {
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct Promise {
     request: MessageId,
-    outcome: Outcome,
+    outcome: CallResult,
 }
 
 impl Linearizations {
@@ -51,11 +51,11 @@ impl Linearizations {
         messages: &Messages,
     ) {
         match model.outcome(reply, messages) {
-            Outcome::Unknown => {}
-            Outcome::Failed => {
+            CallResult::Unknown => {}
+            CallResult::Failed => {
                 Rc::make_mut(&mut self.0).retain(|linearization| linearization.promised(request).is_none());
             }
-            outcome @ Outcome::Returned(_) => {
+            outcome @ CallResult::Returned(_) => {
                 let open = open_requests(history, model, messages);
                 self.fulfil(Promise { request, outcome }, &open, model, messages);
             }
@@ -99,7 +99,7 @@ impl Linearizations {
 }
 
 impl Linearization {
-    fn promised(&self, request: MessageId) -> Option<Outcome> {
+    fn promised(&self, request: MessageId) -> Option<CallResult> {
         self.promises.iter().find(|promise| promise.request == request).map(|promise| promise.outcome)
     }
 
@@ -120,7 +120,7 @@ fn open_requests(history: &History, model: &mut Specification, messages: &Messag
         .operations()
         .filter(|operation| operation.invoked_after.is_some())
         .filter(|operation| {
-            operation.reply.is_none_or(|reply| model.outcome(reply, messages) == Outcome::Unknown)
+            operation.reply.is_none_or(|reply| model.outcome(reply, messages) == CallResult::Unknown)
         })
         .map(|operation| operation.request)
         .collect()

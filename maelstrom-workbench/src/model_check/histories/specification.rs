@@ -22,7 +22,7 @@ pub(crate) struct Specification {
     state_ids: FastMap<Objects, ModelState>,
     steps: FastMap<(ModelState, MessageId), ModelStep>,
     results: FastMap<Returned, ResultId>,
-    outcomes: FastMap<MessageId, Outcome>,
+    outcomes: FastMap<MessageId, CallResult>,
     /// The first request that the model could not handle.
     pub(super) doubt: Option<Doubt>,
 }
@@ -41,12 +41,12 @@ pub(super) struct ModelState(usize);
 #[derive(Clone, Copy)]
 pub(super) struct ModelStep {
     pub(super) to: ModelState,
-    pub(super) outcome: Outcome,
+    pub(super) outcome: CallResult,
 }
 
 /// What a reply says about its operation.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Outcome {
+pub(super) enum CallResult {
     Returned(ResultId),
     /// It did not happen.
     Failed,
@@ -114,7 +114,7 @@ impl Specification {
             Some(body) if !ErrorReply::of(&body).is_some_and(ErrorReply::is_unhandled) => self.classify(body),
             reply => {
                 self.doubt.get_or_insert(Doubt::UnhandledByModel { call: op_of_call(message.body()), reply });
-                Outcome::Unknown
+                CallResult::Unknown
             }
         };
 
@@ -129,7 +129,7 @@ impl Specification {
     }
 
     /// Returns the outcome that a reply to a client reports.
-    pub(super) fn outcome(&mut self, reply: MessageId, messages: &Messages) -> Outcome {
+    pub(super) fn outcome(&mut self, reply: MessageId, messages: &Messages) -> CallResult {
         if let Some(known) = self.outcomes.get(&reply) {
             return *known;
         }
@@ -157,17 +157,17 @@ impl Specification {
         })
     }
 
-    fn classify(&mut self, reply: Value) -> Outcome {
+    fn classify(&mut self, reply: Value) -> CallResult {
         let returned = match ErrorReply::of(&reply) {
             None => Returned::Fields(declared_fields(reply)),
             Some(error) => match error.class() {
                 ErrorClass::Result => Returned::Error(error.code.name()),
-                ErrorClass::Definite => return Outcome::Failed,
-                ErrorClass::Indefinite => return Outcome::Unknown,
+                ErrorClass::Definite => return CallResult::Failed,
+                ErrorClass::Indefinite => return CallResult::Unknown,
             },
         };
 
         let unused = ResultId(self.results.len());
-        Outcome::Returned(*self.results.entry(returned).or_insert(unused))
+        CallResult::Returned(*self.results.entry(returned).or_insert(unused))
     }
 }

@@ -10,7 +10,7 @@ use crate::{
     model_check::{
         ids::{InitId, MessageId},
         messages::Messages,
-        participant::{Event, Firing},
+        participant::{Firing, StepInput},
         trace::Outcome,
     },
 };
@@ -49,15 +49,15 @@ impl Input {
     }
 
     /// `firing` is for [`Cause::Timers`].
-    pub(super) fn event(self, firing: Firing, messages: &Messages) -> Event<'_> {
+    pub(super) fn event(self, firing: Firing, messages: &Messages) -> StepInput<'_> {
         match self.cause {
-            Cause::Start => Event::Start,
-            Cause::Message(id) => Event::Message(&messages.get(id).line),
-            Cause::Timers => Event::Timers(firing),
-            Cause::NextTimer => Event::Timers(Firing::Exactly(1)),
-            Cause::Wait { nanos } => Event::Wait(Duration::from_nanos(nanos)),
-            Cause::Join(init) => Event::Join(messages.init(init)),
-            Cause::Change(change) => Event::Change(change),
+            Cause::Start => StepInput::Start,
+            Cause::Message(id) => StepInput::Message(&messages.get(id).line),
+            Cause::Timers => StepInput::Timers(firing),
+            Cause::NextTimer => StepInput::Timers(Firing::Exactly(1)),
+            Cause::Wait { nanos } => StepInput::Wait(Duration::from_nanos(nanos)),
+            Cause::Join(init) => StepInput::Join(messages.init(init)),
+            Cause::Change(change) => StepInput::Change(change),
         }
     }
 }

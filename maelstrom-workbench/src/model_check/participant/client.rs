@@ -8,7 +8,7 @@ use maelstrom::{
     testing::Participant as Caller,
 };
 
-use super::{Event, Failure, Participant, StepReport};
+use super::{Failure, Participant, StepInput, StepReport};
 use crate::{
     harness::{panics, workload::Op},
     model_check::{
@@ -52,8 +52,14 @@ impl RunningClient {
 }
 
 impl Participant for RunningClient {
-    fn step(&mut self, _: Digest, event: Event<'_>, _: Outcome, output: &mut Output) -> Result<(), Failure> {
-        if let Event::Message(line) = event {
+    fn step(
+        &mut self,
+        _: Digest,
+        event: StepInput<'_>,
+        _: Outcome,
+        output: &mut Output,
+    ) -> Result<(), Failure> {
+        if let StepInput::Message(line) = event {
             self.replies += 1;
             self.engine.receive(Duration::ZERO, line.as_bytes());
         }

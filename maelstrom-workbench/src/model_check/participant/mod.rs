@@ -8,7 +8,10 @@ mod unreadable;
 
 use std::{any::Any, fmt, io, sync::Arc, time::Duration};
 
-use maelstrom::engine::{self, Output, StepUses};
+use maelstrom::{
+    __private::StepUses,
+    engine::{self, Output},
+};
 
 pub(super) use self::{
     client::RunningClient,
@@ -28,7 +31,7 @@ pub(super) trait Participant {
     fn step(
         &mut self,
         name: Digest,
-        event: Event<'_>,
+        event: StepInput<'_>,
         outcome: Outcome,
         output: &mut Output,
     ) -> Result<(), Failure>;
@@ -84,7 +87,7 @@ pub(crate) struct Shown {
 
 /// What happens to a participant in a step.
 #[derive(Clone, Copy, Debug)]
-pub(super) enum Event<'l> {
+pub(super) enum StepInput<'l> {
     /// It starts. If it runs already, it is killed, and restarts with its storage.
     Start,
     /// A spare node starts, with this `init`.
@@ -168,11 +171,11 @@ impl Default for StepReport {
 }
 
 /// Returns the seed of a step in a trace of version 1. The numbers are arbitrary, but those traces rely on them.
-fn released_seed(state: PinnedHash, event: Event<'_>) -> PinnedHash {
+fn released_seed(state: PinnedHash, event: StepInput<'_>) -> PinnedHash {
     state.and(match event {
-        Event::Start | Event::Join(_) | Event::Change(_) => PinnedHash(1),
-        Event::Message(line) => PinnedHash::of_text(line),
-        Event::Timers(_) | Event::Wait(_) => PinnedHash(0),
+        StepInput::Start | StepInput::Join(_) | StepInput::Change(_) => PinnedHash(1),
+        StepInput::Message(line) => PinnedHash::of_text(line),
+        StepInput::Timers(_) | StepInput::Wait(_) => PinnedHash(0),
     })
 }
 

@@ -4,13 +4,10 @@
 
 use std::{any::Any, io, rc::Rc, sync::Arc, time::Duration};
 
-use maelstrom::{
-    engine::{Output, StateHash},
-    storage::Snapshot,
-};
+use maelstrom::{__private::StateHash, engine::Output, storage::Snapshot};
 
 use super::{
-    Event, Failure, Fingerprint, Firing, NodePlan, Participant, Shown, StepReport, released_seed,
+    Failure, Fingerprint, Firing, NodePlan, Participant, Shown, StepInput, StepReport, released_seed,
     unreadable::Unreadable,
 };
 use crate::{
@@ -74,25 +71,25 @@ impl RunningNode {
         }
     }
 
-    fn handle(&mut self, beginning: Beginning, event: Event<'_>) -> io::Result<()> {
+    fn handle(&mut self, beginning: Beginning, event: StepInput<'_>) -> io::Result<()> {
         match event {
-            Event::Start => self.start(beginning)?,
-            Event::Join(init) => {
+            StepInput::Start => self.start(beginning)?,
+            StepInput::Join(init) => {
                 self.init = Some(Arc::clone(init));
                 self.start(beginning)?;
             }
-            Event::Change(change) => self.change(beginning, change)?,
+            StepInput::Change(change) => self.change(beginning, change)?,
             // A spare node does not join with a clock that has stood still.
-            Event::Wait(time) if self.init.is_none() => self.now += time,
+            StepInput::Wait(time) if self.init.is_none() => self.now += time,
             _ => self.begin_step(beginning, event)?,
         }
         let Some(node) = self.node.as_deref_mut() else { return Ok(()) };
 
         match event {
-            Event::Start | Event::Join(_) | Event::Change(_) => {}
-            Event::Message(line) => node.give(self.now, &NodeInput::Message(Arc::clone(line)))?,
-            Event::Timers(firing) => self.report.timers_fired = fire_timers(node, &mut self.now, firing)?,
-            Event::Wait(time) => wait(node, &mut self.now, time)?,
+            StepInput::Start | StepInput::Join(_) | StepInput::Change(_) => {}
+            StepInput::Message(line) => node.give(self.now, &NodeInput::Message(Arc::clone(line)))?,
+            StepInput::Timers(firing) => self.report.timers_fired = fire_timers(node, &mut self.now, firing)?,
+            StepInput::Wait(time) => wait(node, &mut self.now, time)?,
         }
         continue_tasks(node, self.now)?;
 
@@ -108,7 +105,7 @@ impl RunningNode {
         Ok(())
     }
 
-    fn begin_step(&mut self, Beginning { name, outcome }: Beginning, event: Event<'_>) -> io::Result<()> {
+    fn begin_step(&mut self, Beginning { name, outcome }: Beginning, event: StepInput<'_>) -> io::Result<()> {
         let Some(node) = &mut self.node else { return Ok(()) };
         if node.is_observable() && outcome != Outcome::RELEASED {
             return node.begin_observed_step(name.bits(), outcome.0);
@@ -118,7 +115,7 @@ impl RunningNode {
         let state = if outcome == Outcome::RELEASED { node.released_state_hash() } else { None };
         self.seed = released_seed(state.map_or(self.seed, PinnedHash), event);
 
-        if let Event::Start = event {
+        if let StepInput::Start = event {
             self.report.is_unobservable = !node.is_observable();
             return Ok(());
         }
@@ -162,7 +159,7 @@ impl RunningNode {
         self.node = None;
         self.node = Some((plan.setup.start_node)(self.next_start.clone())?);
         self.next_start.restarts += 1;
-        self.begin_step(beginning, Event::Start)?;
+        self.begin_step(beginning, StepInput::Start)?;
 
         let node = self.node.as_mut().expect("it has just started");
         node.give(Duration::ZERO, &NodeInput::Message(init))?;
@@ -193,11 +190,11 @@ impl RunningNode {
     }
 
     /// Looks for what the node could not read in a step. Fails if that is a bug.
-    fn watch(&mut self, event: Event<'_>, output: &Output) -> Result<(), Failure> {
+    fn watch(&mut self, event: StepInput<'_>, output: &Output) -> Result<(), Failure> {
         let Some(unreadable) = &mut self.unreadable else { return Ok(()) };
 
         match event {
-            Event::Message(line) => unreadable.received(&self.plan, line),
+            StepInput::Message(line) => unreadable.received(&self.plan, line),
             _ if self.node.is_some() => unreadable.started(&self.plan, self.next_start.version),
             _ => {}
         }
@@ -219,7 +216,7 @@ impl Participant for RunningNode {
     fn step(
         &mut self,
         name: Digest,
-        event: Event<'_>,
+        event: StepInput<'_>,
         outcome: Outcome,
         output: &mut Output,
     ) -> Result<(), Failure> {

@@ -53,14 +53,14 @@ impl NodePlan {
 
         let with_clients: Vec<String> =
             setup.test.nodes_with_clients().iter().map(|node| nodes[node.index()].clone()).collect();
-        let set_up = SetUp::of(setup.workload(), &with_clients, setup.test.options.topology);
+        let set_up = SetUp::of(setup.workload(), &with_clients, setup.test.config.topology);
         let set_up = set_up.filter(|_| with_clients.contains(name)).map(|set_up| {
             let input = NodeInput::Message(set_up.line(HANDSHAKE_CLIENT, name).into());
             SetUpMessage { input, stage: set_up.stage }
         });
 
         let mut servers = nodes.to_vec();
-        for service in Services::new(setup.test.options.compat).names() {
+        for service in Services::new(setup.test.config.compat).names() {
             servers.push(service.to_owned());
         }
 

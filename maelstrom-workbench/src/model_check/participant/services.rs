@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use maelstrom::engine::{Output, OutputLine};
 
-use super::{Event, Failure, Fingerprint, Participant, StepReport, released_seed};
+use super::{Failure, Fingerprint, Participant, StepInput, StepReport, released_seed};
 use crate::{
     base::{
         journal::EventKind,
@@ -28,7 +28,7 @@ pub(crate) struct RunningServices {
 impl RunningServices {
     /// Returns the services before the first step. After a timed prefix, they have served its requests again.
     pub(crate) fn new(setup: &Setup) -> Self {
-        let mut services = Services::new(setup.test.options.compat);
+        let mut services = Services::new(setup.test.config.compat);
 
         if let Some(Prefix { run, .. }) = &setup.prefix {
             let mut streams = services.streams(Streams::new(run.seed));
@@ -66,14 +66,14 @@ impl Participant for RunningServices {
     fn step(
         &mut self,
         _: Digest,
-        event: Event<'_>,
+        event: StepInput<'_>,
         outcome: Outcome,
         output: &mut Output,
     ) -> Result<(), Failure> {
         output.clear();
         self.outcomes = 1;
 
-        let Event::Message(line) = event else { return Ok(()) };
+        let StepInput::Message(line) = event else { return Ok(()) };
         let request: ServiceRequest<'_> = serde_json::from_str(line).expect("engines write messages");
 
         let served = if outcome == Outcome::RELEASED {

@@ -19,19 +19,19 @@ pub(super) struct Unreadable(Watch);
 impl Unreadable {
     /// Returns `None` if all nodes are alike.
     pub(super) fn new(plan: &NodePlan) -> Option<Self> {
-        Watch::is_needed(&plan.setup.test.layout).then(|| Self(Watch::new(plan.name())))
+        Watch::is_needed(&plan.setup.test.config.layout).then(|| Self(Watch::new(plan.name())))
     }
 
     /// Notes the version that the node runs in. It may be the same as before.
     pub(super) fn started(&mut self, plan: &NodePlan, version: usize) {
-        self.0.started(&version_name(&plan.setup.test.layout, plan.name(), version));
+        self.0.started(&version_name(&plan.setup.test.config.layout, plan.name(), version));
     }
 
     /// Notes a message. If that is from a timed run, the version of its sender is unknown.
     pub(super) fn received(&mut self, plan: &NodePlan, line: &str) {
         self.0.received(line, |src| {
             let version = plan.sender_versions.borrow().get(&Digest::of(line)).copied();
-            let name = version.map(|version| version_name(&plan.setup.test.layout, src, version));
+            let name = version.map(|version| version_name(&plan.setup.test.config.layout, src, version));
 
             plan.setup.nodes().iter().any(|node| node == src).then(|| name.unwrap_or_default())
         });

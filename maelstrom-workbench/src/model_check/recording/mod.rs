@@ -7,7 +7,7 @@ mod verdict;
 
 use std::{borrow::Cow, collections::BTreeMap, rc::Rc, time::Duration};
 
-use maelstrom::engine::StatusWatch;
+use maelstrom::__private::StatusWatch;
 
 pub(super) use self::verdict::{is_served, missing_evidence, missing_in_replay};
 use super::{
@@ -30,11 +30,9 @@ use crate::{
         checker::Verdict,
         nemesis::{Fault, FaultKind},
         operation::{Completion, ReplyReader, op_of_call},
-        record::{NodeState, Run},
+        record::{NodeState, RunRecord, StatusChange, Warning},
         recorder::{Further, Recorder, line_with_id},
-        recovery::RECOVERY_TIME,
         schedule::Schedule,
-        status,
         workload::Op,
     },
     model_check::trace::Fate,
@@ -46,7 +44,7 @@ const STALE_ANSWERS: &str = "a service gave the final operations its most stale 
 /// A run that grows step by step.
 #[derive(Clone, Default)]
 pub(crate) struct Recording {
-    run: Run,
+    run: RunRecord,
     next_journal_id: u64,
     in_flight: Vec<JournaledMessage>,
     open: Vec<OpenOperation>,
@@ -125,10 +123,10 @@ impl Recording {
         match violation {
             Violation::History { later_events, has_stale_answers } => {
                 self.add_events(space, later_events);
-                self.run.warnings.extend(has_stale_answers.then(|| STALE_ANSWERS.to_owned()));
+                self.run.warnings.extend(has_stale_answers.then(|| Warning::remark(STALE_ANSWERS)));
             }
             Violation::Defect(defect) if self.run.problems.is_empty() => {
-                self.recorder().problem(defect.to_string());
+                self.recorder().problem(defect.kind(), defect.to_string());
             }
             // It is likely a consequence of the first.
             Violation::Defect(_) => {}
@@ -139,10 +137,10 @@ impl Recording {
     pub(crate) fn trim(&mut self, events: usize, states: usize) {
         keep_last(&mut self.run.journal, events);
         keep_last_states(&mut self.run.states, states);
-        keep_last(&mut self.run.logs, status::MAX_CHANGES);
+        keep_last(&mut self.run.statuses, StatusChange::MAX_KEPT);
     }
 
-    pub(super) fn into_checked_run(self, setup: &Setup) -> Run {
+    pub(super) fn into_checked_run(self, setup: &Setup) -> RunRecord {
         let mut run = self.into_run();
         let has_final_operations = run.history.operations().iter().any(|entry| entry.is_final);
 
@@ -158,7 +156,7 @@ impl Recording {
     ///
     /// Such a trace has no final reads, so a checker takes a value that its last read lacks for lost. That
     /// stands only if final reads after a recovery confirm a loss. Otherwise the read was merely stale.
-    pub(crate) fn into_checked_run_at(self, space: &mut StateSpace, state: &State) -> Run {
+    pub(crate) fn into_checked_run_at(self, space: &mut StateSpace, state: &State) -> RunRecord {
         if !matches!(space.setup.oracle, Oracle::WholeRun) {
             return self.into_checked_run(&space.setup);
         }
@@ -175,7 +173,7 @@ impl Recording {
     }
 
     /// Checks a trace that goes no further. If a person's operations decide nothing, final reads do.
-    pub(super) fn into_ended_run(self, space: &mut StateSpace, state: &State) -> Run {
+    pub(super) fn into_ended_run(self, space: &mut StateSpace, state: &State) -> RunRecord {
         let run = self.clone().into_checked_run_at(space, state);
 
         if matches!(space.setup.oracle, Oracle::WholeRun) && run.verdict() == Verdict::Unknown {
@@ -184,14 +182,14 @@ impl Recording {
         run
     }
 
-    fn into_recovered_run(mut self, space: &mut StateSpace, state: &State) -> Option<Run> {
+    fn into_recovered_run(mut self, space: &mut StateSpace, state: &State) -> Option<RunRecord> {
         let events = space.final_events(state)?;
 
         self.add_events(space, &events);
         Some(self.into_interrupted_run(&space.setup))
     }
 
-    fn into_interrupted_run(self, setup: &Setup) -> Run {
+    fn into_interrupted_run(self, setup: &Setup) -> RunRecord {
         let mut run = self.into_run();
         verdict::check(setup, &mut run, true);
         run
@@ -201,7 +199,7 @@ impl Recording {
         &self.run.history
     }
 
-    pub(super) fn into_run(self) -> Run {
+    pub(super) fn into_run(self) -> RunRecord {
         let mut run = self.run;
         run.history = run.history.with_nodes_of_clients(run.schedule.nodes_of_workers());
         run.duration += STEP_TIME;
@@ -211,7 +209,7 @@ impl Recording {
     fn empty(setup: &Setup) -> Self {
         let nodes = setup.nodes().to_vec();
         let schedule = Schedule { concurrency: nodes.len(), nodes, ..Schedule::default() };
-        Self { run: Run::unjudged(History::new(), schedule, Duration::ZERO), ..Self::default() }
+        Self { run: RunRecord::new(schedule), ..Self::default() }
     }
 
     /// Records the states of all nodes, also of those that will make no step.
@@ -226,7 +224,8 @@ impl Recording {
         self.run.states.extend(shown.state.map(|text| NodeState { time, node, cause, text }));
 
         if let Some(status) = self.statuses.entry(node).or_default().change(|| shown.status) {
-            self.run.logs.push(status::line(time, &self.run.schedule.nodes[node], status));
+            let node = self.run.schedule.nodes[node].as_str().into();
+            self.run.statuses.push(StatusChange { time, node, status: status.to_owned() });
         }
     }
 
@@ -255,13 +254,12 @@ impl Recording {
             Action::Timer(_) | Action::NextTimer(_) => Some(Cause::Timer),
             Action::Kill(node) => {
                 self.statuses.remove(&node.index());
-                self.recorder().fault(&Fault::Kill { nodes: vec![node.index()] }, None);
-                self.recorder().fault(&Fault::End(FaultKind::Kill), None);
+                self.recorder().fault_began(Fault::Kill(vec![node.index()]));
+                self.recorder().faults_ended(FaultKind::Kill, None);
                 None
             }
             Action::Change(change, node) => {
-                let name = space.messages.name(Address::Node(node));
-                self.recorder().fault(&Fault::of_node(change, node.index()), Some(name.into()));
+                self.recorder().node_changed(change, Some(node.index()));
                 None
             }
         }
@@ -274,7 +272,11 @@ impl Recording {
         let first_final = events.iter().position(is_final).filter(|_| !has_recovered);
 
         for (position, &event) in events.iter().enumerate() {
-            self.run.duration += if Some(position) == first_final { RECOVERY_TIME } else { STEP_TIME };
+            self.run.duration += if Some(position) == first_final {
+                space.setup.test.config.time_to_recover()
+            } else {
+                STEP_TIME
+            };
 
             if space.messages.get(event).src.is_client() {
                 self.add_action(space, Action::Deliver(event));
@@ -430,8 +432,7 @@ impl Recording {
             return;
         }
 
-        let reader =
-            ReplyReader { workload: space.setup.workload(), compat: space.setup.test.options.compat };
+        let reader = ReplyReader { workload: space.setup.workload(), compat: space.setup.test.config.compat };
         let completion = match &request.op {
             Some(op) => reader.complete(op, reply.body()),
             None => Completion::of_call(reply.body()),
@@ -441,7 +442,7 @@ impl Recording {
 
     /// Returns the first process of a node that no other client has, and whose last operation has a definite outcome.
     fn free_process(&self, client: Address, node: usize) -> u64 {
-        let Run { schedule, history, .. } = &self.run;
+        let RunRecord { schedule, history, .. } = &self.run;
         let is_free = |process: &u64| {
             let last = history.operations().iter().rfind(|entry| entry.process == Process::Client(*process));
             last.is_none_or(|last| matches!(last.kind, Kind::Ok | Kind::Fail))

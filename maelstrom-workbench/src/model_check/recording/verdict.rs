@@ -4,8 +4,8 @@
 //! [evidence](crate::model_check::histories::Evidence). Of the [rule for verdicts](rule), what concerns
 //! refusals and final operations holds for each trace.
 
-use maelstrom_check::{
-    checker::model::error_about_state,
+use maelstrom_check::__private::{
+    model::error_about_state,
     rule::{self, Gap},
 };
 
@@ -15,7 +15,7 @@ use crate::{
     harness::{
         checker::Verdict,
         operation::malformed_reason,
-        record::{Problem, Run},
+        record::{Problem, ProblemKind, RunRecord},
     },
     model_check::{Oracle, Setup},
 };
@@ -23,16 +23,20 @@ use crate::{
 /// Adds the result of the workload's checker to a run, and the first problem that its history shows.
 ///
 /// If the run `is_interrupted`, only a final read can show that a value is lost.
-pub(super) fn check(setup: &Setup, run: &mut Run, is_interrupted: bool) {
+pub(super) fn check(setup: &Setup, run: &mut RunRecord, is_interrupted: bool) {
     let options = if is_interrupted { setup.test.checks.interrupted(true) } else { setup.test.checks };
     run.check_results = vec![("workload".to_owned(), setup.workload().check(&run.history, &options))];
 
     let problem = malformed_reply(setup, &run.history).or_else(|| gap(setup, &run.history, Verdict::Invalid));
-    run.problems.extend(problem.map(|text| Problem { time: run.duration, text }));
+    run.problems.extend(problem.map(|text| Problem {
+        time: run.duration,
+        kind: ProblemKind::WrongReply,
+        text,
+    }));
 }
 
 /// Returns why a checked trace that is not invalid is not valid either, however it goes on.
-pub(crate) fn missing_evidence(setup: &Setup, run: &Run) -> Option<String> {
+pub(crate) fn missing_evidence(setup: &Setup, run: &RunRecord) -> Option<String> {
     let entries = run.history.operations();
     let has_success = entries.iter().any(|entry| entry.kind == Kind::Ok);
     let has_failed_final = entries.iter().any(|entry| entry.is_final && entry.error.is_some());
@@ -47,7 +51,7 @@ pub(crate) fn missing_evidence(setup: &Setup, run: &Run) -> Option<String> {
 }
 
 /// Returns why a replayed trace is not valid, though nothing in it failed. No other trace makes up for it.
-pub(crate) fn missing_in_replay(setup: &Setup, run: &Run, steps: usize) -> Option<String> {
+pub(crate) fn missing_in_replay(setup: &Setup, run: &RunRecord, steps: usize) -> Option<String> {
     // Properties are checked after each step, so a trace such as that of an election needs no clients.
     if steps > 0 && !setup.properties.is_empty() {
         return None;

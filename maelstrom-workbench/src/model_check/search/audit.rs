@@ -114,7 +114,7 @@ fn walk(space: &mut StateSpace, steps: usize) -> Option<FailingOrder> {
 
     let setup = Rc::clone(&space.setup);
     let enough = space.executed_steps() + steps;
-    let mut walks = RandomWalks::new(setup.test.options.seed);
+    let mut walks = RandomWalks::new(setup.test.config.seed);
 
     for scripts in setup.scripts.iter().rev().cycle() {
         space.load_scripts(scripts);

@@ -1,7 +1,10 @@
 //! The confirmation of a counterexample, by runs in which no states are merged.
 
 use super::{Plan, shrink::follow};
-use crate::model_check::{Choice, FailingOrder, Recording, State, StateSpace, replay, trace::Trace};
+use crate::{
+    harness::record::Warning,
+    model_check::{Choice, FailingOrder, Recording, State, StateSpace, replay, trace::Trace},
+};
 
 /// Makes these choices in a live run. Returns its trace, history and journal if it fails.
 pub(super) fn confirm(space: &mut StateSpace, choices: &[Choice]) -> Option<FailingOrder> {
@@ -43,7 +46,7 @@ fn record(space: &mut StateSpace, choices: &[Choice]) -> (Trace, Option<FailingO
         let failure = result.err().map(|violation| {
             recording.add_violation(space, &violation);
             let mut run = recording.into_checked_run(&space.setup);
-            run.warnings.extend(space.take_warnings(true));
+            run.warnings.extend(space.take_warnings(true).into_iter().map(Warning::remark));
             FailingOrder::new(&trace, run)
         });
         (trace, failure)

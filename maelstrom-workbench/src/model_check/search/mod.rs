@@ -129,12 +129,9 @@ fn hint(pass: &Pass<'_>, merging: Merging) -> Option<String> {
         let quoted: Vec<String> = types.iter().map(|name| format!("`{name}`")).collect();
         if has_one_type { setup.node_type.clone() } else { quoted.join(" or ") }
     };
-    let hidden_types = pass
-        .space
-        .nodes
-        .iter()
-        .zip(setup.nodes())
-        .filter_map(|(table, node)| setup.test.layout.version_name(node, table.observed.hidden_version?));
+    let hidden_types = pass.space.nodes.iter().zip(setup.nodes()).filter_map(|(table, node)| {
+        setup.test.config.layout.version_name(node, table.observed.hidden_version?)
+    });
 
     let reason = if pass.result.doubt.as_ref().is_some_and(Doubt::is_about_determinism) {
         return None;

@@ -20,12 +20,12 @@ const MAX_EXTRA_STEPS: usize = 4;
 /// A path that fails.
 #[derive(Clone)]
 struct Path {
-    steps: Vec<Step>,
+    steps: Vec<TriedChoice>,
     violation: Violation,
 }
 
 #[derive(Clone, Copy)]
-struct Step {
+struct TriedChoice {
     choice: Choice,
     position: usize,
     /// A message is recognised by where it was sent, since its fields change with earlier steps.
@@ -35,13 +35,13 @@ struct Step {
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum SentAt {
     Start,
-    Step(usize),
+    TriedChoice(usize),
 }
 
 #[derive(Clone, Copy)]
 enum Planned {
     /// The choice that is most like this step of an earlier path. It is skipped if none is.
-    Like(Step),
+    Like(TriedChoice),
     Random,
 }
 
@@ -57,7 +57,7 @@ struct Similarity {
 /// A run that follows a plan as closely as it can.
 #[derive(Default)]
 struct Attempt {
-    steps: Vec<Step>,
+    steps: Vec<TriedChoice>,
     /// What the plan had for each of these steps.
     planned: Vec<Planned>,
     sent_at: FastMap<MessageId, SentAt>,
@@ -85,7 +85,7 @@ pub(super) fn shrink(
 }
 
 fn plan_of(choices: &[Choice]) -> Vec<Planned> {
-    let planned = |(position, &choice)| Planned::Like(Step { choice, position, sent_at: None });
+    let planned = |(position, &choice)| Planned::Like(TriedChoice { choice, position, sent_at: None });
     choices.iter().enumerate().map(planned).collect()
 }
 
@@ -202,18 +202,22 @@ impl Attempt {
     }
 
     fn note_sent(&mut self, messages: &[MessageId]) {
-        let now = self.steps.last().map_or(SentAt::Start, |step| SentAt::Step(step.position));
+        let now = self.steps.last().map_or(SentAt::Start, |step| SentAt::TriedChoice(step.position));
         for &message in messages {
             self.sent_at.insert(message, now);
         }
     }
 
     fn push(&mut self, choice: Choice, planned: Planned) {
-        self.steps.push(Step { choice, position: self.steps.len(), sent_at: self.sent_at(choice.action) });
+        self.steps.push(TriedChoice {
+            choice,
+            position: self.steps.len(),
+            sent_at: self.sent_at(choice.action),
+        });
         self.planned.push(planned);
     }
 
-    fn best_match(&self, space: &StateSpace, actions: &[Action], step: Step) -> Option<Action> {
+    fn best_match(&self, space: &StateSpace, actions: &[Action], step: TriedChoice) -> Option<Action> {
         let planned = step.choice.action;
         let alike = actions.iter().copied().filter(|action| is_alike(space, *action, planned));
 
@@ -236,10 +240,10 @@ impl Attempt {
 
     /// Translates a place in this run into the path from which the plan was made.
     fn in_earlier_path(&self, sent_at: SentAt) -> Option<SentAt> {
-        let SentAt::Step(position) = sent_at else { return Some(SentAt::Start) };
+        let SentAt::TriedChoice(position) = sent_at else { return Some(SentAt::Start) };
 
         match self.planned[position] {
-            Planned::Like(step) => Some(SentAt::Step(step.position)),
+            Planned::Like(step) => Some(SentAt::TriedChoice(step.position)),
             Planned::Random => None,
         }
     }

@@ -53,7 +53,7 @@ impl Walker {
 
 fn walk_rounds(job: &Job<'_>, goals: Receiver<WalkCount>, rounds: &Sender<Round>) {
     let setup = Rc::new(job.plan.setup());
-    let mut walks = RandomWalks::new(setup.test.options.seed);
+    let mut walks = RandomWalks::new(setup.test.config.seed);
     let mut space = StateSpace::for_search(Rc::clone(&setup), Merging::Never, job.limits);
     space.load_scripts(&setup.scripts[job.scripts]);
     space.start_outcomes.clone_from(&job.start_outcomes);

@@ -138,7 +138,7 @@ impl StateSpace {
 
         let clients = setup.scripts.iter().map(|scripts| count_clients(&setup, scripts, min_spare_clients));
         let mut messages = Messages::new(endpoints(&setup, clients.max().unwrap_or_default()));
-        let has_ordered_links = setup.test.layout.ordered_links;
+        let has_ordered_links = setup.test.config.layout.ordered_links;
         let unfinished =
             setup.prefix.as_ref().map(|prefix| prefix.unfinished(&mut messages, has_ordered_links));
 
@@ -311,7 +311,7 @@ fn endpoints(setup: &Setup, clients: usize) -> Vec<Endpoint> {
     for (index, name) in setup.nodes().iter().enumerate() {
         endpoints.push(Endpoint { name: name.clone(), address: Address::Node(NodeIndex::new(index)) });
     }
-    for name in Services::new(setup.test.options.compat).names() {
+    for name in Services::new(setup.test.config.compat).names() {
         endpoints.push(Endpoint { name: name.to_owned(), address: Address::Services });
     }
     for (index, name) in setup.client_names(clients).into_iter().enumerate() {

@@ -13,7 +13,7 @@ use crate::{
     },
     harness::{
         checker::Verdict,
-        recovery::{FinalOperation, FinalOperations, RECOVERY_TIME, has_final_operations},
+        recovery::{FINAL_PHASE_LIMIT, FinalOperation, FinalOperations, has_final_operations},
         workload::Op,
     },
     model_check::{NodeIndex, Oracle, Recording, Setup, ids::MessageId, violation::Violation},
@@ -112,7 +112,7 @@ impl FairRun<'_> {
 
         loop {
             let before = self.state.history;
-            self.run_for(RECOVERY_TIME)?;
+            self.run_for(self.space.setup.test.config.time_to_recover())?;
 
             // An operation that ended meanwhile needs the time to spread, too.
             if self.state.history == before {
@@ -184,7 +184,7 @@ impl FairRun<'_> {
             space.first_request(history, space.histories.sender(history, client, node), &op.as_final());
 
         self.stale_answers = STALE_ANSWERS;
-        let result = self.perform(request, RECOVERY_TIME);
+        let result = self.perform(request, FINAL_PHASE_LIMIT);
         self.stale_answers = 0;
         result
     }

@@ -15,7 +15,7 @@ use crate::{
         ids::MessageId,
         messages::Body,
         participant::Shown,
-        trace::{Event, Fate, Label, Outcome, Settings, Step, Trace},
+        trace::{Fate, Label, Outcome, Settings, Trace, TraceEvent, TraceStep},
         violation::Violation,
     },
 };
@@ -23,7 +23,7 @@ use crate::{
 /// A choice that was made, with all that a trace and a report say about it.
 pub(crate) struct Transition {
     pub(crate) choice: Choice,
-    pub(crate) step: Step,
+    pub(crate) step: TraceStep,
     pub(crate) sent: Vec<MessageId>,
     /// The messages that were lost because their receiver had stopped.
     pub(crate) dropped: Vec<MessageId>,
@@ -59,7 +59,7 @@ impl StateSpace {
 
         // A number beyond the outcomes that there are means the same as its remainder.
         let outcomes = self.apply(state, choice).outcomes;
-        let step = Step { event, outcome: Outcome(choice.outcome.0 % outcomes) };
+        let step = TraceStep { event, outcome: Outcome(choice.outcome.0 % outcomes) };
 
         let shown = match choice.action.actor(&self.messages) {
             Some(Address::Node(node)) => self.show(state, node),
@@ -80,7 +80,7 @@ impl StateSpace {
     }
 
     /// Leaves out single timers, disk losses and leaves, which would lengthen the list of every cluster.
-    pub(crate) fn possible_events(&mut self, state: &State) -> Vec<Event> {
+    pub(crate) fn possible_events(&mut self, state: &State) -> Vec<TraceEvent> {
         let actions = self.actions(state);
         let listed = actions.iter().filter(|action| {
             !matches!(
@@ -161,7 +161,7 @@ impl StateSpace {
         let step = &trace.steps[position];
         let actions = self.actions(state);
         let event = self.with_whole_label(&step.event, &actions);
-        let label = if let Event::Message { label, .. } = &event { Some(label) } else { None };
+        let label = if let TraceEvent::Message { label, .. } = &event { Some(label) } else { None };
 
         let mut candidates = actions.iter().copied().filter(|action| self.label_of(*action) == label);
         let listed = candidates.find(|action| self.event_of(*action, &actions) == event);
@@ -169,7 +169,7 @@ impl StateSpace {
         let action = match (listed, &step.event) {
             (Some(action), _) => action,
             // Any idle client sends it, whichever one the step names.
-            (None, Event::Message { label, fate: Fate::Delivered, skip: 0 })
+            (None, TraceEvent::Message { label, fate: Fate::Delivered, skip: 0 })
                 if self.is_client(&label.src) =>
             {
                 self.body_of(label)
@@ -182,10 +182,10 @@ impl StateSpace {
     }
 
     /// Adds the variants of a message, if a trace names it by its type alone.
-    fn with_whole_label(&self, event: &Event, possible: &[Action]) -> Event {
+    fn with_whole_label(&self, event: &TraceEvent, possible: &[Action]) -> TraceEvent {
         let mut event = event.clone();
 
-        if let Event::Message { label, .. } = &mut event {
+        if let TraceEvent::Message { label, .. } = &mut event {
             let mut messages =
                 possible.iter().filter_map(|action| Some(self.messages.get(action.message()?)));
             if let Some(meant) = messages.find(|message| message.has_label(label)) {
@@ -196,8 +196,8 @@ impl StateSpace {
     }
 
     /// Returns why an event is not among the possible ones.
-    fn obstacle(&self, state: &State, event: &Event) -> Obstacle {
-        let Event::Change { node, change } = event else { return Obstacle::NotEnabled };
+    fn obstacle(&self, state: &State, event: &TraceEvent) -> Obstacle {
+        let TraceEvent::Change { node, change } = event else { return Obstacle::NotEnabled };
         let index = self.setup.nodes().iter().position(|name| name == node);
 
         match index.and_then(|index| self.rosters.get(state.roster).obstacle(*change, index)) {
@@ -211,17 +211,17 @@ impl StateSpace {
         name.starts_with('c') && self.messages.address(name).is_none_or(Address::is_client)
     }
 
-    fn unknown_name<'e>(&self, event: &'e Event) -> Option<&'e str> {
+    fn unknown_name<'e>(&self, event: &'e TraceEvent) -> Option<&'e str> {
         match event {
-            Event::Message { label: Label { src, dest, .. }, .. } => {
+            TraceEvent::Message { label: Label { src, dest, .. }, .. } => {
                 let is_known = |name: &str| name.starts_with('c') || self.messages.address(name).is_some();
                 [src.as_str(), dest].into_iter().find(|name| !is_known(name))
             }
-            Event::Timer { node }
-            | Event::NextTimer { node }
-            | Event::Kill { node }
-            | Event::Change { node, .. } => (!self.setup.nodes().contains(node)).then_some(node),
-            Event::Unrecognized(_) => None,
+            TraceEvent::Timer { node }
+            | TraceEvent::NextTimer { node }
+            | TraceEvent::Kill { node }
+            | TraceEvent::Change { node, .. } => (!self.setup.nodes().contains(node)).then_some(node),
+            TraceEvent::Unrecognized(_) => None,
         }
     }
 
@@ -230,7 +230,7 @@ impl StateSpace {
     }
 
     /// Names an action so that it differs from all others that are possible.
-    fn event_of(&self, action: Action, possible: &[Action]) -> Event {
+    fn event_of(&self, action: Action, possible: &[Action]) -> TraceEvent {
         let name = |node| self.messages.name(Address::Node(node)).to_owned();
         let of_message = |message, fate| {
             let label = self.messages.get(message).label();
@@ -239,17 +239,17 @@ impl StateSpace {
             });
 
             let skip = alike.position(|other| *other == action).unwrap_or_default();
-            Event::Message { label: label.clone(), fate, skip }
+            TraceEvent::Message { label: label.clone(), fate, skip }
         };
 
         match action {
             Action::Deliver(message) | Action::Request(message) => of_message(message, Fate::Delivered),
             Action::Duplicate(message) => of_message(message, Fate::Duplicated),
             Action::Lose(message) => of_message(message, Fate::Lost),
-            Action::Timer(node) => Event::Timer { node: name(node) },
-            Action::NextTimer(node) => Event::NextTimer { node: name(node) },
-            Action::Kill(node) => Event::Kill { node: name(node) },
-            Action::Change(change, node) => Event::Change { node: name(node), change },
+            Action::Timer(node) => TraceEvent::Timer { node: name(node) },
+            Action::NextTimer(node) => TraceEvent::NextTimer { node: name(node) },
+            Action::Kill(node) => TraceEvent::Kill { node: name(node) },
+            Action::Change(change, node) => TraceEvent::Change { node: name(node), change },
         }
     }
 

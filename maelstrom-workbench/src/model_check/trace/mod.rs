@@ -32,7 +32,7 @@ pub(crate) struct Trace {
     pub(crate) settings: Settings,
     /// `None` if its text names no version.
     pub(crate) version: Option<Version>,
-    pub(crate) steps: Vec<Step>,
+    pub(crate) steps: Vec<TraceStep>,
     pub(crate) captions: Vec<Caption>,
     pub(crate) lines: LineNumbers,
 }
@@ -99,13 +99,13 @@ pub(crate) struct Sample {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Step {
-    pub(crate) event: Event,
+pub(crate) struct TraceStep {
+    pub(crate) event: TraceEvent,
     pub(crate) outcome: Outcome,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Event {
+pub(crate) enum TraceEvent {
     /// Something happens to a message. Delivering a client's request that is not in flight invokes it.
     Message {
         label: Label,

@@ -3,7 +3,7 @@
 use std::{fmt, str::FromStr, time::Duration};
 
 use super::{
-    Caption, Event, Fate, Label, Origin, Outcome, Sample, Settings, Step, Trace, Version, WarmUp,
+    Caption, Fate, Label, Origin, Outcome, Sample, Settings, Trace, TraceEvent, TraceStep, Version, WarmUp,
     typed::{canonical_body, split_at_arrow, with_plain_spaces, without_number},
 };
 use crate::{
@@ -58,7 +58,7 @@ impl Reader {
             return Ok(());
         }
 
-        let step = Step::parse(line)?;
+        let step = TraceStep::parse(line)?;
         if !step.survives_writing() {
             return Err(format!("`{}` is ambiguous; check its names and its type", excerpt(line)));
         }
@@ -126,8 +126,8 @@ impl Trace {
 
         for (number, line) in (1..).zip(lines) {
             if reader.read(number, line).is_err() {
-                let event = Event::Unrecognized(without_number(line.trim()).to_owned());
-                reader.trace.steps.push(Step { event, outcome: Outcome::FIRST });
+                let event = TraceEvent::Unrecognized(without_number(line.trim()).to_owned());
+                reader.trace.steps.push(TraceStep { event, outcome: Outcome::FIRST });
                 reader.trace.lines.steps.push(number);
             }
         }
@@ -315,7 +315,7 @@ impl fmt::Display for Origin {
     }
 }
 
-impl Step {
+impl TraceStep {
     /// Whether it is read as the same step once it is written, as the debugger does with each file that it opens.
     fn survives_writing(&self) -> bool {
         let written = with_plain_spaces(&self.to_string());
@@ -330,16 +330,16 @@ impl Step {
 
         // Without a number at its end, the text is within the fields of a message.
         let Some((event, number)) = with_outcome.filter(|(_, number)| !number.contains('"')) else {
-            return Ok(Self { event: Event::parse(line)?, outcome: Outcome::FIRST });
+            return Ok(Self { event: TraceEvent::parse(line)?, outcome: Outcome::FIRST });
         };
 
         let wrong =
             || format!("an outcome is a number from 1 to {}, not `{}`", Outcome::MAX_COUNT, excerpt(number));
-        Ok(Self { event: Event::parse(event)?, outcome: Outcome::parse(number).ok_or_else(wrong)? })
+        Ok(Self { event: TraceEvent::parse(event)?, outcome: Outcome::parse(number).ok_or_else(wrong)? })
     }
 }
 
-impl fmt::Display for Step {
+impl fmt::Display for TraceStep {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.outcome {
             Outcome::FIRST => self.event.fmt(f),
@@ -348,7 +348,7 @@ impl fmt::Display for Step {
     }
 }
 
-impl Event {
+impl TraceEvent {
     fn parse(line: &str) -> Result<Self, String> {
         if let Some(node) = between(line, "only the next timer of ", " fires") {
             return Ok(Self::NextTimer { node: node.to_owned() });
@@ -387,7 +387,7 @@ impl Event {
     }
 }
 
-impl fmt::Display for Event {
+impl fmt::Display for TraceEvent {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Message { label, fate, skip: 0 } => write!(f, "{label}{}", fate.suffix()),
@@ -501,7 +501,7 @@ n0 → n1: n2 leaves
 
                 assert_eq!(trace.to_file(), file);
                 assert!(
-                    !trace.steps.iter().any(|step| matches!(step.event, Event::Unrecognized(_))),
+                    !trace.steps.iter().any(|step| matches!(step.event, TraceEvent::Unrecognized(_))),
                     "{trace:?}"
                 );
             }
@@ -586,9 +586,9 @@ n0 → n1: n2 leaves
         ]);
 
         let label = Label { src: "n0".into(), dest: "n1".into(), kind: "ping".into(), fields: None };
-        let lost = Event::Message { label, fate: Fate::Lost, skip: 2 };
+        let lost = TraceEvent::Message { label, fate: Fate::Lost, skip: 2 };
         assert_eq!(trace.origin, Some(Origin::Sample(Sample { operations: 2, seed: 5 })));
-        let events = [lost, Event::Unrecognized("n0 sleeps".into())];
-        assert_eq!(trace.steps, events.map(|event| Step { event, outcome: Outcome::FIRST }));
+        let events = [lost, TraceEvent::Unrecognized("n0 sleeps".into())];
+        assert_eq!(trace.steps, events.map(|event| TraceStep { event, outcome: Outcome::FIRST }));
     }
 }

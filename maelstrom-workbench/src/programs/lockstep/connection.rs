@@ -17,7 +17,7 @@ use rustix::{
 };
 
 use super::shared_core::SharedCore;
-use crate::programs::process::MAX_LINE;
+use crate::{harness::record::Limit, programs::process::MAX_LINE};
 
 /// The time limit for one step of a program, by the wall clock.
 const STEP_TIMEOUT: Duration = Duration::from_secs(10);
@@ -29,9 +29,6 @@ pub(super) const MAX_STEP_ITEMS: usize = 500_000;
 const EXIT_TIMEOUT: Duration = Duration::from_secs(1);
 /// The size of the buffers that are kept between steps, in bytes: the capacity of a pipe.
 pub(super) const BUFFER_BYTES: usize = 64 << 10;
-
-/// The end of the text of each error at a limit.
-pub(super) const AT_LIMIT: &str = "the limit for one step in lock step";
 
 /// A running program. Dropping it kills the process.
 pub(super) struct Connection {
@@ -174,7 +171,7 @@ impl Drop for Connection {
 }
 
 pub(super) fn beyond_limit(what: fmt::Arguments<'_>) -> io::Error {
-    io::Error::new(ErrorKind::QuotaExceeded, format!("{what}, {AT_LIMIT}"))
+    io::Error::new(ErrorKind::QuotaExceeded, format!("{what}, {}", Limit::STEP))
 }
 
 fn ended() -> io::Error {
@@ -189,7 +186,7 @@ fn wait_for(pipe: impl AsFd, event: PollFlags, deadline: Instant) -> io::Result<
 
         match poll(&mut [PollFd::new(&pipe, event)], Some(&timeout)) {
             Ok(0) => {
-                let text = format!("no answer within {} s, {AT_LIMIT}", STEP_TIMEOUT.as_secs());
+                let text = format!("no answer within {} s, {}", STEP_TIMEOUT.as_secs(), Limit::STEP);
                 return Err(io::Error::new(ErrorKind::TimedOut, text));
             }
             Ok(_) => return Ok(()),

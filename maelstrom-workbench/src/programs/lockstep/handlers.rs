@@ -2,7 +2,7 @@
 
 use std::{cell::RefCell, collections::BTreeSet, process::Command, rc::Rc};
 
-use maelstrom::engine::DeclaredHandler;
+use maelstrom::__private::DeclaredHandler;
 
 use super::MAX_EXCERPT;
 use crate::{

@@ -11,21 +11,21 @@ use std::{
     cell::RefCell,
     collections::{BTreeMap, BTreeSet},
     io,
-    path::Path,
     process::{Command, Stdio},
     rc::Rc,
     time::Duration,
 };
 
 use maelstrom::{
+    __private::{RuntimeHashes, StateHash, StepUses},
     NodeId,
-    engine::{BlockingHandler, Failure, LogLine, Output, OutputLine, RuntimeHashes, StateHash, StepUses},
+    engine::{BlockingHandler, Failure, LogLine, Output, OutputLine},
     storage::Batch,
 };
 use serde::de::IgnoredAny;
 
 use self::{
-    connection::{AT_LIMIT, BUFFER_BYTES, Connection, MAX_STEP_ITEMS, beyond_limit},
+    connection::{BUFFER_BYTES, Connection, MAX_STEP_ITEMS, beyond_limit},
     handlers::{ProcessHandlers, ProgramHandlers},
     shared_core::SharedCore,
 };
@@ -34,16 +34,12 @@ use crate::{
     harness::{
         checker::Options,
         node::{NodeHashes, NodeInput, NodeStart, SimulatedNode, StartNode, node_seed},
-        record::Run,
+        record::{RunRecord, Warning},
         workload::Workload,
     },
     model_check::Bounds,
     programs::process::Programs,
-    timed::{
-        cluster::{ClusterOptions, excerpt},
-        host::{AT_CAPACITY, Host},
-        transcript::Transcriber,
-    },
+    timed::{cluster::excerpt, config::RunConfig, host::Host, transcript::Transcriber},
 };
 
 /// The environment variable that says when a program is to tell its node's status.
@@ -53,72 +49,38 @@ const MAX_EXCERPT: usize = 200;
 /// The maximum number of blocking handlers that a run warns of.
 const MAX_BLOCKING_HANDLERS: usize = 100;
 
-/// Runs a program as every node of a simulated cluster. `options.latency.hop` should be
-/// [`SIMULATED_HOP`](crate::network::SIMULATED_HOP).
-///
-/// `stderr` creates the standard error of a node, such as `Stdio::inherit`.
-///
-/// # Errors
-/// If the program can't be started, or does not support lock step. Later failures are problems of the run.
-pub fn simulate(
-    program: &Path,
-    args: &[String],
-    stderr: fn() -> Stdio,
-    options: ClusterOptions,
-    workload: &dyn Workload,
-    checks: &Options,
-) -> io::Result<Run> {
-    simulate_programs(&Programs::only(program, args), stderr, options, workload, checks)
-}
+/// Checks that a test fits its programs, and that each of them supports lock step.
+pub(crate) fn check(programs: &Programs, stderr: fn() -> Stdio, config: &RunConfig) -> io::Result<()> {
+    programs.check(config)?;
 
-/// Like [`simulate`], for a cluster with roles, versions, spare nodes or ordered links.
-///
-/// # Errors
-/// If any of the programs can't be started, or does not support lock step, or if a fault can't happen in this cluster.
-pub fn simulate_programs(
-    programs: &Programs,
-    stderr: fn() -> Stdio,
-    options: ClusterOptions,
-    workload: &dyn Workload,
-    checks: &Options,
-) -> io::Result<Run> {
-    programs.check(&options)?;
-    if programs.are_several() {
-        try_each(programs, stderr, &options)?;
-    }
-    simulate_unchecked(programs, stderr, options, workload, checks, &mut Transcriber::default())
+    // A single program shows that when the run begins.
+    if programs.are_several() { try_each(programs, stderr, config) } else { Ok(()) }
 }
 
 /// Simulates a run of a test that was checked, with any of its nodes and faults.
 ///
 /// # Errors
 /// If a node can't be started at the beginning.
-#[doc(hidden)]
-pub fn simulate_unchecked(
+pub fn simulate(
     programs: &Programs,
     stderr: fn() -> Stdio,
-    options: ClusterOptions,
+    config: RunConfig,
     workload: &dyn Workload,
     checks: &Options,
     transcriber: &mut Transcriber,
-) -> io::Result<Run> {
+) -> io::Result<RunRecord> {
     let blocking = BlockingHandlers::default();
     let handlers = transcriber.handlers.is_some().then(ProgramHandlers::default);
     let core = SharedCore::new().map(Rc::new);
-    let timed = Timed { blocking: Rc::clone(&blocking), core, is_for_report: options.is_for_report() };
-    let start = start_node(programs, stderr, &options, Mode::Timed(timed), handlers.clone());
-    let host = Host::new(options, programs.layout(), workload, Box::new(move |node| start(node)))?;
+    let timed = Timed { blocking: Rc::clone(&blocking), core, is_for_report: config.is_for_report() };
+    let start = start_node(programs, stderr, &config, Mode::Timed(timed), handlers.clone());
+    let config = RunConfig { layout: programs.layout(), ..config };
+    let host = Host::new(config, workload, Box::new(move |node| start(node)))?;
 
     let mut run = host.run(checks, transcriber);
-    run.warnings.extend(blocking.borrow().values().map(ToString::to_string));
+    run.warnings.extend(blocking.borrow().values().map(Warning::remark));
     transcriber.handlers = handlers.map(|handlers| handlers.coverage(programs));
     Ok(run)
-}
-
-/// Whether a run has ended at the limit of a step or of a disk. Each rerun would take as long to reach it again.
-#[doc(hidden)]
-pub fn has_hit_limit(run: &Run) -> bool {
-    run.problems.iter().any(|problem| problem.text.ends_with(AT_LIMIT) || problem.text.ends_with(AT_CAPACITY))
 }
 
 /// The kind of cluster that a node is part of.
@@ -140,12 +102,12 @@ pub(super) struct Timed {
 pub(super) fn start_node(
     programs: &Programs,
     stderr: fn() -> Stdio,
-    options: &ClusterOptions,
+    config: &RunConfig,
     mode: Mode,
     handlers: Option<ProgramHandlers>,
 ) -> StartNode {
     let programs = programs.clone();
-    let (names, seed) = (options.nodes.clone(), options.seed);
+    let (names, seed) = (config.nodes.clone(), config.seed);
     Rc::new(move |start| {
         let name = &names[start.node];
         let program = &programs.versions_of(name)[start.version];
@@ -160,15 +122,11 @@ pub(super) fn start_node(
 }
 
 /// Starts each program once. Otherwise one that can't be started would be a node that has failed.
-pub(super) fn try_each(
-    programs: &Programs,
-    stderr: fn() -> Stdio,
-    options: &ClusterOptions,
-) -> io::Result<()> {
-    let start = start_node(programs, stderr, options, Mode::Timed(Timed::default()), None);
+pub(super) fn try_each(programs: &Programs, stderr: fn() -> Stdio, config: &RunConfig) -> io::Result<()> {
+    let start = start_node(programs, stderr, config, Mode::Timed(Timed::default()), None);
     let mut roles = BTreeSet::new();
 
-    for (node, name) in options.nodes.iter().enumerate().filter(|(_, name)| roles.insert(role_of(name))) {
+    for (node, name) in config.nodes.iter().enumerate().filter(|(_, name)| roles.insert(role_of(name))) {
         for version in 0..programs.versions_of(name).len() {
             start(NodeStart { version, ..NodeStart::first(node) })?;
         }

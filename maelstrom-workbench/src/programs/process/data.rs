@@ -9,10 +9,10 @@ use std::{
 use super::node::context;
 use crate::{
     harness::{
-        nemesis::{FaultKind, Nemesis, NodeChange},
+        nemesis::{FaultKind, NodeChange},
         schedule::Scheduled,
     },
-    timed::cluster::ClusterOptions,
+    timed::config::RunConfig,
 };
 
 /// Returns the directory of a node. A relative path is resolved as the node would.
@@ -21,12 +21,12 @@ pub(super) fn directory_of(root: &Path, node: &str) -> PathBuf {
 }
 
 /// Refuses a run in which a disk loss could delete anything that the node has not stored during this run.
-pub(super) fn check_erasable(root: &Path, options: &ClusterOptions) -> io::Result<()> {
-    if !has_disk_loss(options) {
+pub(super) fn check_erasable(root: &Path, config: &RunConfig) -> io::Result<()> {
+    if !has_disk_loss(config) {
         return Ok(());
     }
 
-    for node in &options.nodes {
+    for node in &config.nodes {
         let directory = directory_of(root, node);
         let is_file_name = Path::new(node).file_name().is_some_and(|name| name == node.as_str());
 
@@ -57,13 +57,13 @@ pub(super) fn erase(directory: &Path) -> io::Result<()> {
     }
 }
 
-fn has_disk_loss(options: &ClusterOptions) -> bool {
-    let steps = options.schedule.iter().flat_map(|schedule| &schedule.steps);
+fn has_disk_loss(config: &RunConfig) -> bool {
+    let steps = config.schedule.iter().flat_map(|schedule| &schedule.steps);
     let scheduled = steps.filter_map(|step| match &step.action {
         Scheduled::Fault(fault) => Some(fault.kind()),
         Scheduled::Op { .. } => None,
     });
 
-    let mut kinds = options.nemeses.iter().map(Nemesis::kind).chain(scheduled);
+    let mut kinds = config.all_faults().map(|nemesis| nemesis.kind).chain(scheduled);
     kinds.any(|kind| kind == FaultKind::Node(NodeChange::DiskLoss))
 }

@@ -4,8 +4,7 @@ use std::{fs, time::Duration};
 
 use rustix::process::Pid;
 
-/// The beginning of the warning of a run that fell behind.
-pub const FELL_BEHIND: &str = "the run fell behind";
+use crate::harness::record::Warning;
 
 /// A shorter delay is usual on any machine.
 const MIN_DELAY: Duration = Duration::from_millis(20);
@@ -52,8 +51,9 @@ impl Lag {
             format!("{node} waited {:.1} s for a processor", time.as_secs_f64())
         };
 
+        let opening = Warning::FELL_BEHIND;
         Some(format!(
-            "{FELL_BEHIND}, as on an overloaded machine: {evidence}. Time-outs and latencies may not be the nodes' fault; \
+            "{opening}, as on an overloaded machine: {evidence}. Time-outs and latencies may not be the nodes' fault; \
              close other programs, or use fewer nodes or a lower rate"
         ))
     }

@@ -1,5 +1,13 @@
 //! Runs nodes as processes: programs in any language, connected by their standard streams, in real time.
 //!
+//! | module | job |
+//! | --- | --- |
+//! | [`host`] | the event loop, which also kills, restarts and upgrades nodes |
+//! | [`programs`], [`node`], [`data`] | the program of each role and version, its process, and its directory |
+//! | [`lines`], [`envelope`], [`input`], [`startup`] | the lines that a node writes, and those that wait for it |
+//! | [`crash`], [`unresponsive`], [`lag`] | a dead node, a silent one, and an overloaded machine |
+//! | [`probe`](mod@probe), [`conformance`] | whether a program supports lock step, and follows the protocol |
+//!
 //! Source: Maelstrom 0.2.5, as read and run.
 
 pub mod conformance;
@@ -19,7 +27,6 @@ mod startup;
 mod unresponsive;
 
 use std::{
-    ffi::OsString,
     fs, io,
     path::{Path, PathBuf},
     sync::{Arc, atomic::AtomicBool},
@@ -34,15 +41,17 @@ use self::{
     host::{Host, Launch},
     node::{NodeProcess, context},
 };
-#[doc(hidden)]
 pub use self::{
     interrupt::{Interrupt, hang_up},
-    lag::FELL_BEHIND,
     probe::{ProgramKind, probe},
 };
 use crate::{
-    harness::{checker::Options, record::Run, workload::Workload},
-    timed::cluster::{Cluster, ClusterOptions},
+    harness::{
+        checker::Options,
+        record::{RunRecord, Warning, WarningKind},
+        workload::Workload,
+    },
+    timed::{cluster::Cluster, config::RunConfig},
 };
 
 /// Default limit of bytes queued for a node.
@@ -51,128 +60,51 @@ const MAX_QUEUED_BYTES: usize = 64 << 20;
 /// The environment variable with a node's directory for persistent data.
 const DATA: &str = "MAELSTROM_DATA";
 
-/// The warning of a run that was to have no operations.
-#[doc(hidden)]
-pub const WITHOUT_LOAD: &str =
-    "the rate is 0, so the run shows only that the nodes start, send well-formed messages and do not crash";
-
-/// A test of a program, which is started once per node, as Maelstrom does; or of [several](Self::of).
-///
-/// Each node has its own process group, runs in the system's temporary directory, and inherits the environment. All nodes
-/// are killed when the run ends, also by a panic. Ctrl-C, SIGTERM and SIGHUP end a run early, and its history so far is
-/// checked. After the run these signals end the program, as usual.
-///
-/// ```no_run
-/// use std::time::Duration;
-/// use maelstrom_workbench::{cluster::ClusterOptions, process::Processes, workload::Echo};
-///
-/// let options = ClusterOptions {
-///     rate: 100.0,
-///     time_limit: Duration::from_secs(5),
-///     ..ClusterOptions::new(["n0", "n1"])
-/// };
-/// let outcome = Processes::new("target/release/echo", options, &Echo).node_logs("store/node-logs").run()?;
-/// println!("{:?}", outcome.run.verdict());
-/// # Ok::<(), std::io::Error>(())
-/// ```
+/// A run of programs, each node in a process of its own.
 #[derive(Debug)]
-pub struct Processes<'w> {
-    programs: Programs,
-    node_logs: Option<PathBuf>,
-    data: Option<PathBuf>,
-    input_limit: usize,
-    echo_stderr: bool,
-    stop: Arc<AtomicBool>,
-    options: ClusterOptions,
+pub struct ProcessRun<'w> {
+    pub(crate) programs: Programs,
+    config: RunConfig,
     workload: &'w dyn Workload,
-    checks: Options,
+    /// The directory for the stderr of each node.
+    pub node_logs: Option<PathBuf>,
+    /// The directory for their persistent data.
+    pub data: Option<PathBuf>,
+    /// The maximum number of bytes that are queued for a node.
+    pub(crate) input_limit: usize,
+    /// Whether their stderr is copied to this program's.
+    pub echo_stderr: bool,
+    /// Ends the run early once it is set. The history so far is checked, as after a signal.
+    pub stop: Arc<AtomicBool>,
+    /// The options of the checkers.
+    pub checks: Options,
 }
 
-/// The outcome of a run.
+/// A run of processes that has ended.
 #[derive(Debug)]
-pub struct Outcome {
+pub struct ProcessRecord {
     /// The run with the results of the checkers. Its problems include crashes.
-    pub run: Run,
+    pub run: RunRecord,
     /// Nodes that ended before the run, in order of time.
     pub crashes: Vec<Crash>,
     /// The number of the signal that interrupted the run.
     pub interrupted: Option<i32>,
 }
 
-impl<'w> Processes<'w> {
-    /// Tests the program at this path. The latency's `hop` should be zero, since real messages take time anyway.
-    pub fn new(program: impl Into<PathBuf>, options: ClusterOptions, workload: &'w dyn Workload) -> Self {
-        Self::of(Programs::only(program, [""; 0]), options, workload)
-    }
-
-    /// Like [`new`](Self::new), for a cluster with roles, versions, spare nodes or ordered links.
-    pub fn of(programs: Programs, options: ClusterOptions, workload: &'w dyn Workload) -> Self {
+impl<'w> ProcessRun<'w> {
+    /// Creates a run without logs and data. The programs decide its layout.
+    pub fn new(programs: Programs, config: RunConfig, workload: &'w dyn Workload) -> Self {
         Self {
+            checks: Options::default().compat(config.compat),
+            config: RunConfig { layout: programs.layout(), ..config },
             programs,
+            workload,
             node_logs: None,
             data: None,
             input_limit: MAX_QUEUED_BYTES,
             echo_stderr: false,
             stop: Arc::default(),
-            checks: Options::default().compat(options.compat),
-            options,
-            workload,
         }
-    }
-
-    /// Adds arguments for the program; of several, for the first.
-    #[must_use]
-    pub fn arguments<A: Into<OsString>>(mut self, arguments: impl IntoIterator<Item = A>) -> Self {
-        self.programs.first_mut().arguments.extend(arguments.into_iter().map(Into::into));
-        self
-    }
-
-    /// Writes the stderr of each node to `<directory>/<node>.log`. The directory is created if necessary.
-    #[must_use]
-    pub fn node_logs(mut self, directory: impl Into<PathBuf>) -> Self {
-        self.node_logs = Some(directory.into());
-        self
-    }
-
-    /// Gives each node the directory `<directory>/<node>` for persistent data, in the environment variable
-    /// `MAELSTROM_DATA`. Without it, killed and upgraded nodes lose what they have stored.
-    ///
-    /// A [disk loss](crate::nemesis::Nemesis::disk_losses) deletes a node's directory. So with that fault it must not
-    /// exist before the run.
-    #[must_use]
-    pub fn data(mut self, directory: impl Into<PathBuf>) -> Self {
-        self.data = Some(directory.into());
-        self
-    }
-
-    /// Copies the stderr of nodes to that of this program, each line prefixed with the node's name.
-    #[must_use]
-    pub fn echo_stderr(mut self) -> Self {
-        self.echo_stderr = true;
-        self
-    }
-
-    /// Limits the bytes queued for a node that does not read its input. The default is 64 MiB. Messages beyond the limit
-    /// are dropped, and the run is invalid. A single message may be longer.
-    #[must_use]
-    pub fn input_limit(mut self, bytes: usize) -> Self {
-        self.input_limit = bytes;
-        self
-    }
-
-    /// Ends the run early once another thread sets this flag. Its history so far is checked, as after a signal.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn stop_on(mut self, flag: Arc<AtomicBool>) -> Self {
-        self.stop = flag;
-        self
-    }
-
-    /// Sets the options of the checkers.
-    #[must_use]
-    pub fn checks(mut self, checks: Options) -> Self {
-        self.checks = checks;
-        self
     }
 
     /// Runs and checks the nodes.
@@ -180,11 +112,11 @@ impl<'w> Processes<'w> {
     /// # Errors
     /// If a program can't be started, a fault can't happen in this cluster, or a file or pipe can't be used. A failed
     /// restart is a problem of the run.
-    pub fn run(&self) -> io::Result<Outcome> {
-        self.programs.check(&self.options)?;
+    pub fn run(&self) -> io::Result<ProcessRecord> {
+        self.programs.check(&self.config)?;
         let programs = self.programs.with_paths(locate)?;
         if let Some(root) = &self.data {
-            data::check_erasable(root, &self.options)?;
+            data::check_erasable(root, &self.config)?;
         }
 
         // Before the first node, so that a signal leaves none behind.
@@ -193,7 +125,7 @@ impl<'w> Processes<'w> {
             fs::create_dir_all(directory)
                 .map_err(|error| context(&error, &format!("making the directory {}", directory.display())))?;
         }
-        let cluster = Cluster::with_layout(self.options.clone(), programs.layout(), self.workload);
+        let cluster = Cluster::new(self.config.clone(), self.workload);
         let start = |launch| self.start_node(&programs, launch);
         let host = Host::new(cluster, Box::new(start), &interrupt)?;
         let (mut cluster, crashes, interrupted) = host.run(&self.stop)?;
@@ -203,24 +135,24 @@ impl<'w> Processes<'w> {
         let mut checks = self.checks;
         if is_test_without_load(&cluster) {
             checks.may_fail = true;
-            cluster.warn(WITHOUT_LOAD.to_owned());
+            cluster.warn_of(WarningKind::WithoutLoad, Warning::WITHOUT_LOAD.to_owned());
         }
 
-        let mut run = Run::judge(cluster, &checks);
+        let mut run = RunRecord::judge(cluster, &checks);
         // It qualifies everything else.
-        run.warnings.sort_by_key(|warning| !warning.starts_with(FELL_BEHIND));
+        run.warnings.sort_by_key(|warning| warning.kind != WarningKind::FellBehind);
         if let Some(signal) = interrupted {
             let (by, at) = (Exit::Signal(signal), run.duration.as_secs_f64());
-            run.warnings.insert(
-                0,
-                format!("interrupted by {by} after {at:.1} s; the verdict covers only the time before"),
-            );
+            let text =
+                format!("interrupted by {by} after {at:.1} s; the verdict covers only the time before");
+
+            run.warnings.insert(0, Warning::remark(text));
         }
-        Ok(Outcome { run, crashes, interrupted })
+        Ok(ProcessRecord { run, crashes, interrupted })
     }
 
     fn start_node(&self, programs: &Programs, launch: Launch) -> io::Result<NodeProcess> {
-        let name = &self.options.nodes[launch.node];
+        let name = &self.config.nodes[launch.node];
         let program = &programs.versions_of(name)[launch.version];
         let directory = self.data.as_ref().map(|root| data::directory_of(root, name));
 
@@ -252,8 +184,8 @@ impl<'w> Processes<'w> {
 
 /// Whether a run has tested what nodes do by themselves, such as an election. If they did nothing, it has tested nothing.
 fn is_test_without_load(cluster: &Cluster<'_>) -> bool {
-    let has_operations = cluster.history().outline().invocations().next().is_some();
-    cluster.options.rate <= 0.0
+    let has_operations = cluster.run.history.outline().invocations().next().is_some();
+    cluster.config.rate <= 0.0
         && !has_operations
         && cluster.run.servers.received > 0
         && !cluster.is_interrupted()

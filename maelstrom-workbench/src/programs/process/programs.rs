@@ -10,20 +10,20 @@ use std::{
 use crate::{
     base::layout::{Layout, role_of},
     harness::nemesis::check_fitness,
-    timed::cluster::ClusterOptions,
+    timed::config::RunConfig,
 };
 
 /// A node program with its arguments.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NodeProgram {
     pub(super) path: PathBuf,
-    pub(super) arguments: Vec<OsString>,
+    pub(crate) arguments: Vec<OsString>,
     name: Option<String>,
 }
 
 /// What a cluster of programs is made of: its roles, their versions, its spare nodes and the kind of its links.
 ///
-/// The names of the nodes are in [`ClusterOptions::nodes`]. A node's [role](role_of) is its name without the number.
+/// The names of the nodes are in [`ClusterOptions::nodes`](crate::cluster::ClusterOptions::nodes). A node's [role](role_of) is its name without the number.
 ///
 /// ```
 /// use maelstrom_workbench::{
@@ -182,26 +182,27 @@ impl Programs {
     }
 
     /// Checks that a run has the nodes that these programs name, and that its faults can happen.
-    pub(crate) fn check(&self, options: &ClusterOptions) -> io::Result<()> {
+    pub(crate) fn check(&self, config: &RunConfig) -> io::Result<()> {
         // Shrinking may have removed any node.
-        if options.schedule.is_some() {
+        if config.schedule.is_some() {
             return Ok(());
         }
 
         let invalid = |text| io::Error::new(io::ErrorKind::InvalidInput, text);
-        let is_unused = |role: &&Role| options.nodes.iter().all(|node| role_of(node) != role.name);
+        let is_unused = |role: &&Role| config.nodes.iter().all(|node| role_of(node) != role.name);
 
         if let Some(role) = self.roles.iter().find(is_unused).filter(|_| self.are_several()) {
             return Err(invalid(format!("no node has the role `{0}`: name one `{0}0`", role.name)));
         }
-        if let Some(spare) = self.given.spare_nodes.iter().find(|spare| !options.nodes.contains(spare)) {
+        if let Some(spare) = self.given.spare_nodes.iter().find(|spare| !config.nodes.contains(spare)) {
             return Err(invalid(format!("the spare node {spare} is not among the nodes")));
         }
-        check_fitness(&options.nodes, &self.layout(), &options.nemeses).map_err(invalid)
+        let faults: Vec<_> = config.all_faults().copied().collect();
+        check_fitness(&config.nodes, &self.layout(), &faults).map_err(|unfit| invalid(unfit.to_string()))
     }
 
     /// The program that [`new`](Self::new) got.
-    pub(super) fn first_mut(&mut self) -> &mut NodeProgram {
+    pub(crate) fn first_mut(&mut self) -> &mut NodeProgram {
         &mut self.roles[0].versions[0]
     }
 

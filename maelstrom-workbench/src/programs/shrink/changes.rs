@@ -9,11 +9,11 @@ use crate::{
         with_operations,
     },
     harness::{
-        record::Run,
+        record::RunRecord,
         schedule::{Schedule, Scheduled, Step},
         workload::Workload,
     },
-    timed::cluster,
+    timed::config,
 };
 
 /// The wait between two steps that is not shortened further. With less, the order of real events is chance.
@@ -23,7 +23,7 @@ const LONG_WAIT: Duration = Duration::from_secs(1);
 
 /// One way to make a run smaller.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Change {
+pub(crate) enum Change {
     /// Only the operations that the checker names, the faults at their time, and waits of at most this length.
     Focus(Duration),
     /// Only the operations that the checker names.
@@ -47,14 +47,14 @@ pub(super) enum Change {
 
 /// Consecutive items of a list. Its length is a power of two, so that it keeps its meaning as the list shrinks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Piece {
+pub(crate) struct Piece {
     start: usize,
     length: usize,
 }
 
 impl Change {
     /// Returns the changes of a run, each with a number N: it removes about an N-th of something.
-    pub(super) fn all(run: &Run) -> Vec<(Self, usize)> {
+    pub(super) fn all(run: &RunRecord) -> Vec<(Self, usize)> {
         let schedule = &run.schedule;
         let mut all = vec![
             (Self::Focus(LONG_WAIT), 1),
@@ -86,11 +86,11 @@ impl Change {
     }
 
     /// Returns the changed schedule of a run, unless it is not smaller.
-    pub(super) fn apply(&self, run: &Run, workload: &dyn Workload, compat: bool) -> Option<Schedule> {
+    pub(super) fn apply(&self, run: &RunRecord, workload: &dyn Workload, compat: bool) -> Option<Schedule> {
         let schedule = &run.schedule;
         let nodes = schedule.nodes.len();
         let named = || Some(named_operations(run)).filter(|named| !named.is_empty());
-        let clients = |nodes: usize, each: usize| cluster::clients(workload, nodes, each * nodes, compat);
+        let clients = |nodes: usize, each: usize| config::clients(workload, nodes, each * nodes, compat);
         let only_nodes = |kept: Vec<usize>| {
             let is_fewer = (1..nodes).contains(&kept.len());
             let fewer = is_fewer
@@ -232,7 +232,7 @@ mod tests {
     }
 
     fn applied(change: Change) -> Option<Schedule> {
-        change.apply(&Run { schedule: schedule(), ..Run::default() }, &Broadcast, false)
+        change.apply(&RunRecord { schedule: schedule(), ..RunRecord::default() }, &Broadcast, false)
     }
 
     fn millis(schedule: &Schedule) -> Vec<u128> {

@@ -1,21 +1,21 @@
 //! Shrinking with processes in real time, where a run takes seconds and may pass by chance.
 //!
-//! There is time for dozens of runs, not for thousands. So [changes](super::changes) of all kinds compete:
+//! There is time for dozens of runs, not for thousands. So [changes] of all kinds compete:
 //! those that remove most come first, several are tried at once, and one that has missed is put back but not
 //! ruled out. The caller makes the runs, and decides when time is up.
 
 mod changes;
 
-use std::{collections::BTreeMap, sync::Arc, time::Duration};
+use std::{collections::BTreeMap, time::Duration};
 
 use super::shrink::changes::{Change, MIN_WAIT};
 use crate::{
     base::history::without_numbers,
     diagnosis::shrink::{Failure, Shrunk},
-    harness::{record::Run, workload::Workload},
-    programs::process::{Crash, Exit, Outcome},
+    harness::{record::RunRecord, workload::Workload},
+    programs::process::{Crash, Exit, ProcessRecord},
     report::findings::{Reduction, Size},
-    timed::cluster::ClusterOptions,
+    timed::config::RunConfig,
 };
 
 /// How often a change of the same run has to miss before it is given up.
@@ -38,8 +38,8 @@ pub struct RealTimeSearch<'w> {
 #[derive(Debug)]
 pub struct Attempt {
     /// The options of the run.
-    pub options: ClusterOptions,
-    change: Change,
+    pub config: RunConfig,
+    pub(crate) change: Change,
 }
 
 /// What a smaller run has to show.
@@ -53,9 +53,9 @@ enum Symptom {
 impl<'w> RealTimeSearch<'w> {
     /// Begins with a run that was made with these options. Returns `None` if it shows no failure.
     pub fn new(
-        original: &Run,
+        original: &RunRecord,
         crashes: &[Crash],
-        options: &ClusterOptions,
+        config: &RunConfig,
         workload: &'w dyn Workload,
     ) -> Option<Self> {
         let symptom = match crashes.first() {
@@ -65,7 +65,7 @@ impl<'w> RealTimeSearch<'w> {
 
         let size = Size::of(original);
         let reduction = Reduction { runs: 0, left: size, original: size };
-        let best = Shrunk { run: original.clone(), options: options.clone(), reduction };
+        let best = Shrunk { run: original.clone(), config: config.clone(), reduction };
 
         Some(Self {
             workload,
@@ -79,7 +79,7 @@ impl<'w> RealTimeSearch<'w> {
 
     /// Returns up to `count` runs to make next, or none if the search is over.
     pub fn next_attempts(&mut self, count: usize) -> Vec<Attempt> {
-        let Shrunk { run, options, .. } = &self.best;
+        let Shrunk { run, config, .. } = &self.best;
         let count_of =
             |counts: &BTreeMap<Change, u32>, change: &Change| counts.get(change).copied().unwrap_or(0);
 
@@ -95,29 +95,23 @@ impl<'w> RealTimeSearch<'w> {
             if attempts.len() == count {
                 break;
             }
-            let Some(schedule) = change.apply(run, self.workload, options.compat) else { continue };
+            let Some(schedule) = change.apply(run, self.workload, config.compat) else { continue };
 
             // Different changes can have the same result. It is tried once, for all of them.
             *self.tries.entry(change.clone()).or_default() += 1;
-            if attempts.iter().any(|attempt| attempt.options.schedule.as_deref() == Some(&schedule)) {
+            if attempts.iter().any(|attempt| attempt.config.schedule.as_deref() == Some(&schedule)) {
                 *self.misses.entry(change).or_default() += 1;
                 continue;
             }
 
-            let options = ClusterOptions {
-                nodes: schedule.nodes.clone(),
-                concurrency: schedule.concurrency,
-                nemeses: Vec::new(),
-                schedule: Some(Arc::new(schedule)),
-                ..options.clone()
-            };
-            attempts.push(Attempt { options, change });
+            let config = config.replaying(schedule);
+            attempts.push(Attempt { config, change });
         }
         attempts
     }
 
     /// Takes the outcome of an attempt. Returns whether its run is the best one now.
-    pub fn record(&mut self, attempt: Attempt, outcome: Outcome) -> bool {
+    pub fn record(&mut self, attempt: Attempt, outcome: ProcessRecord) -> bool {
         self.best.reduction.runs += 1;
 
         let is_alike = self.symptom.is_in(&outcome);
@@ -129,7 +123,7 @@ impl<'w> RealTimeSearch<'w> {
         }
 
         let reduction = Reduction { left: Size::of(&outcome.run), ..self.best.reduction };
-        self.best = Shrunk { run: outcome.run, options: attempt.options, reduction };
+        self.best = Shrunk { run: outcome.run, config: attempt.config, reduction };
         self.is_smaller = true;
         self.tries.clear();
         true
@@ -147,7 +141,7 @@ impl<'w> RealTimeSearch<'w> {
 }
 
 impl Symptom {
-    fn is_in(&self, Outcome { run, crashes, .. }: &Outcome) -> bool {
+    fn is_in(&self, ProcessRecord { run, crashes, .. }: &ProcessRecord) -> bool {
         // A node that does not start with fewer peers, or on a busy machine, is another matter.
         if run.set_up_failed {
             return false;
@@ -169,7 +163,7 @@ fn last_word(crash: &Crash) -> String {
 }
 
 /// Returns what orders runs by size. Time is rounded, so that its noise is no progress.
-fn extent(run: &Run) -> (usize, usize, usize, u128) {
+fn extent(run: &RunRecord) -> (usize, usize, usize, u128) {
     let schedule = &run.schedule;
     let end = schedule.steps.last().map_or(Duration::ZERO, |step| step.time);
 

@@ -20,8 +20,8 @@ use crate::{
     },
     harness::{
         checker::{Cycle, LinearizationFailure},
-        nemesis::{Effect, FaultWindows, LinkFaultKind, MessageEvent, NodeChange, NodeEvent},
-        record::Run,
+        nemesis::{Effect, FaultWindows, LinkFaultKind, NodeChange},
+        record::RunRecord,
     },
     report::findings::{Reduction, TurningPoint},
 };
@@ -175,49 +175,46 @@ pub struct StoppedMessages {
     pub links: Vec<(Vec<String>, Vec<String>)>,
 }
 
-impl ReportData {
-    /// The data of a run that has its journal.
-    pub fn new(run: &Run, info: RunInfo) -> Self {
-        Self::of_events(run, info, &run.journal)
+impl RunRecord {
+    /// Returns the data of its report, with the messages of its journal.
+    pub fn report_data(&self, info: RunInfo) -> ReportData {
+        self.report_data_with(info, &mut self.journal.iter())
     }
 
-    /// The data of a run with the events of its journal. Not all of them are kept.
-    pub fn of_events<'e>(run: &Run, info: RunInfo, events: impl IntoIterator<Item = &'e Event>) -> Self {
-        let focus = Focus::of(run);
-        let mut collector = Collector::new(run, &focus);
-        events.into_iter().for_each(|event| collector.take(event));
-        Self::collected(run, info, focus, collector)
+    /// Returns the data of its report with these events of its journal. Not all of them are kept.
+    pub(crate) fn report_data_with(
+        &self,
+        info: RunInfo,
+        events: &mut dyn Iterator<Item = &Event>,
+    ) -> ReportData {
+        let focus = Focus::of(self);
+        let mut collector = Collector::new(self, &focus);
+        events.for_each(|event| collector.take(event));
+
+        ReportData::collected(self, info, focus, collector)
     }
 
-    /// The data of a run whose journal is in a file.
+    /// Returns the data of its report, given the file of its journal. With the index of an invocation, it has the
+    /// messages of that operation, and the trace of the value that it added.
     ///
     /// # Errors
     /// If the journal can't be read: see [`journal::read`].
-    pub fn read(run: &Run, info: RunInfo, journal: impl io::BufRead) -> io::Result<Self> {
-        Self::read_around(run, info, Focus::of(run), journal)
-    }
-
-    /// The data of a run whose journal is in a file, with the messages of an operation, given by the index of its
-    /// invocation, and the [trace](Propagation::trace) of the value that it added.
-    ///
-    /// # Errors
-    /// See [`read`](Self::read).
-    pub fn read_operation(
-        run: &Run,
+    pub fn read_report_data(
+        &self,
         info: RunInfo,
-        index: usize,
+        operation: Option<usize>,
         journal: impl io::BufRead,
-    ) -> io::Result<Self> {
-        Self::read_around(run, info, Focus::on(run, index), journal)
-    }
-
-    fn read_around(run: &Run, info: RunInfo, focus: Focus, journal: impl io::BufRead) -> io::Result<Self> {
-        let mut collector = Collector::new(run, &focus);
+    ) -> io::Result<ReportData> {
+        let focus = operation.map_or_else(|| Focus::of(self), |index| Focus::on(self, index));
+        let mut collector = Collector::new(self, &focus);
         let is_journal_cut_off = journal::read(journal, |event| collector.take(&event))?;
-        Ok(Self { is_journal_cut_off, ..Self::collected(run, info, focus, collector) })
-    }
 
-    fn collected(run: &Run, info: RunInfo, focus: Focus, collector: Collector) -> Self {
+        Ok(ReportData { is_journal_cut_off, ..ReportData::collected(self, info, focus, collector) })
+    }
+}
+
+impl ReportData {
+    fn collected(run: &RunRecord, info: RunInfo, focus: Focus, collector: Collector) -> Self {
         let (messages, propagation) = collector.finish(run);
         let mut results = run.check_results.iter().map(|(_, check_result)| check_result.result());
         let missing =
@@ -296,13 +293,13 @@ impl ReportData {
     }
 }
 
-fn end(run: &Run) -> i64 {
+fn end(run: &RunRecord) -> i64 {
     let whole = run.duration.saturating_sub(run.history_start);
     let last = run.history.last().map_or(0, |operation| micros(operation.time));
     i64::try_from(whole.as_micros()).unwrap_or(i64::MAX).max(last)
 }
 
-fn faults(run: &Run) -> Vec<FaultWindow> {
+fn faults(run: &RunRecord) -> Vec<FaultWindow> {
     let windows = |FaultWindows { effect, windows }: FaultWindows| {
         let (what, node, stops) = (effect.to_string(), effect.node().map(str::to_owned), stops(&effect));
         windows.into_iter().map(move |(start, end)| FaultWindow {
@@ -313,20 +310,19 @@ fn faults(run: &Run) -> Vec<FaultWindow> {
             stops: stops.clone(),
         })
     };
-    let mut faults: Vec<_> =
-        FaultWindows::of(&run.history, &run.schedule.nodes).into_iter().flat_map(windows).collect();
-    faults.extend(NodeEvent::of(&run.history).iter().map(|event| FaultWindow {
+    let mut faults: Vec<_> = run.fault_windows().into_iter().flat_map(windows).collect();
+    faults.extend(run.faults.changes.iter().map(|event| FaultWindow {
         what: event.what(),
         node: Some(event.node.clone()),
         start: micros(event.time),
         end: (event.change != NodeChange::Leave).then_some(micros(event.time)),
         stops: None,
     }));
-    faults.extend(MessageEvent::of(&run.history).iter().map(|event| {
+    faults.extend(run.faults.messages.iter().map(|event| {
         FaultWindow {
             what: event.what(),
-            node: [event.fault.to, event.fault.from]
-                .map(str::to_owned)
+            node: [&event.fault.to, &event.fault.from]
+                .map(ToString::to_string)
                 .into_iter()
                 .find(|name| run.schedule.nodes.contains(name)),
             start: micros(event.time),

@@ -1,28 +1,13 @@
-//! The HTML report of a run. `docs/guide/reports.md` in the repository explains how to read one.
+//! The HTML report of a run.
 //!
-//! A failing test writes its own report. This makes one for any run; it shows messages only if the run has a
-//! [journal](crate::Simulation::journal):
-//!
-//! ```
-//! use maelstrom_workbench::{Simulation, run_report::{ReportPage, RunInfo}, workload::Echo};
-//!
-//! #[derive(Default)]
-//! struct EchoNode;
-//!
-//! #[maelstrom::node]
-//! impl EchoNode {
-//!     #[rpc(reply(echo))]
-//!     fn echo(&self, echo: String) -> String { echo }
-//! }
-//!
-//! let run = Simulation::<EchoNode>::new(Echo).journal().run_seed(0);
-//! let page = ReportPage::new(&run, RunInfo::new("echo"));
-//! let data = page.data();
-//! assert_eq!(data.operations.len(), run.history.invocations().count());
-//! assert!(data.messages.types.iter().any(|of| of.kind == "echo_ok"));
-//!
-//! assert!(page.html().starts_with("<!doctype html>"));
-//! ```
+//! | module | job |
+//! | --- | --- |
+//! | [`data`], [`evidence`], [`figures`] | what a report has, the operations that it centres on, and its figures for `results.json` |
+//! | [`operations`], [`charts`], [`steps`] | what clients and nodes did |
+//! | [`messages`], [`sample`], [`causality`], [`propagation`] | the messages that fit, and what caused them |
+//! | [`headline`], [`story`] | the failure in one line, and the steps that led to it |
+//! | [`labels`], [`menu`] | short names and kinds, so that the viewer has to read no sentence |
+//! | [`page`], [`scripts`] | all that in one file, with the modules of `viewer` |
 
 mod body;
 mod causality;
@@ -32,6 +17,8 @@ mod data;
 mod evidence;
 mod figures;
 mod headline;
+mod labels;
+pub(crate) mod menu;
 mod message_rows;
 mod messages;
 mod operations;
@@ -49,8 +36,6 @@ pub use data::{ReportData, RunInfo};
 pub use page::ReportPage;
 use text::escape_html;
 
-// The columns and limits of the page, which the program also reads.
-#[doc(hidden)]
 pub use self::{
     charts::{Charts, Quantile, Rate, latencies},
     data::{Controls, FaultWindow, StoppedMessages},

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use super::{micros, text, window};
 use crate::{
     base::history::{self, Kind, OperationError, Process},
-    harness::record::Run,
+    harness::record::RunRecord,
 };
 
 /// The number of operations that are shown one by one.
@@ -41,7 +41,7 @@ pub struct Operation {
 }
 
 /// Returns all operations, or if there are too many, those around the last one of the evidence.
-pub(super) fn around(run: &Run, evidence: &[usize]) -> Vec<Operation> {
+pub(super) fn around(run: &RunRecord, evidence: &[usize]) -> Vec<Operation> {
     let all: Vec<_> = run.history.outline().invocations().collect();
     let at =
         evidence.last().map_or(0, |focus| all.partition_point(|(invocation, _)| invocation.index < *focus));
@@ -53,7 +53,7 @@ pub(super) fn around(run: &Run, evidence: &[usize]) -> Vec<Operation> {
 }
 
 fn operation(
-    run: &Run,
+    run: &RunRecord,
     invocation: &history::Operation,
     completion: Option<&history::Operation>,
     shown: usize,

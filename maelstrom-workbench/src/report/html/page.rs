@@ -7,16 +7,18 @@ use miniz_oxide::deflate::compress_to_vec;
 use serde::Serialize;
 
 use super::{
-    ReportData, RunInfo, escape_html,
+    Controls, ReportData, RunInfo, escape_html,
     evidence::Focus,
+    labels::Labels,
+    menu::Menu,
     scripts,
-    steps::{self, StatusChange},
+    steps::{self, ShownStatus},
 };
 use crate::{
     base::history::History,
     harness::{
         checker::{CheckResult, LegalOrder},
-        record::Run,
+        record::RunRecord,
         schedule::Schedule,
     },
 };
@@ -42,8 +44,11 @@ pub fn runs_page() -> String {
 pub struct ReportPage {
     #[serde(flatten)]
     data: ReportData,
-    statuses: Vec<StatusChange>,
+    statuses: Vec<ShownStatus>,
     legal_order: Option<LegalOrder>,
+    labels: Labels,
+    /// Set in the step debugger.
+    menu: Option<Menu>,
     /// Set if it shows a history alone.
     file: Option<HistoryOrigin>,
 }
@@ -57,26 +62,38 @@ pub struct HistoryOrigin {
     pub unit: Option<&'static str>,
 }
 
+impl RunRecord {
+    /// Returns the page of its report, given the data.
+    pub fn page(&self, data: ReportData) -> ReportPage {
+        ReportPage {
+            statuses: steps::statuses(self),
+            legal_order: Focus::of(self).evidence.legal_order,
+            labels: Labels::of(self, &data),
+            ..ReportPage::of_data(data)
+        }
+    }
+}
+
 impl ReportPage {
-    /// The page of a run that has its journal.
-    pub fn new(run: &Run, info: RunInfo) -> Self {
-        Self::of(run, ReportData::new(run, info))
+    fn of_data(data: ReportData) -> Self {
+        let menu = data.by_hand.as_ref().map(Menu::of_texts);
+        Self { data, statuses: Vec::new(), legal_order: None, labels: Labels::default(), menu, file: None }
     }
 
-    /// The page of a run, given its data.
-    pub fn of(run: &Run, data: ReportData) -> Self {
-        let statuses = steps::statuses(run);
-        Self { data, statuses, legal_order: Focus::of(run).evidence.legal_order, file: None }
+    /// Adds the controls of the step debugger.
+    pub(crate) fn with_controls(mut self, controls: Controls, menu: Menu) -> Self {
+        self.data.by_hand = Some(menu.add_texts_to(controls));
+        Self { menu: Some(menu), ..self }
     }
 
     /// The page of a history that a checker has judged.
     #[doc(hidden)]
     pub fn of_history(history: History, workload: &str, result: CheckResult, file: HistoryOrigin) -> Self {
-        let mut run = Run::unjudged(history, Schedule::default(), Duration::ZERO);
+        let mut run = RunRecord::of_history(history, Schedule::default(), Duration::ZERO).read_back();
         run.check_results.push(("workload".to_owned(), result));
 
         let info = RunInfo { is_simulated: false, ..RunInfo::new(workload) };
-        Self { file: Some(file), ..Self::new(&run, info) }
+        Self { file: Some(file), ..run.page(run.report_data(info)) }
     }
 
     /// The data that it shows.
@@ -96,6 +113,7 @@ impl ReportPage {
             }
 
             self.data.thin();
+            self.labels.keep_only_for(&self.data);
         }
     }
 
@@ -106,9 +124,9 @@ impl ReportPage {
 }
 
 impl ReportData {
-    /// Returns a page of these data alone. That of a [`ReportPage`] shows more.
+    /// Returns a page of these data alone. A [`ReportPage`] shows more.
     pub fn page(self) -> String {
-        ReportPage { data: self, statuses: Vec::new(), legal_order: None, file: None }.html()
+        ReportPage::of_data(self).html()
     }
 
     fn html(&self, data: &str) -> String {

@@ -8,7 +8,10 @@ use serde::{Deserialize, Serialize};
 use super::{history_time, micros, text, window};
 use crate::{
     base::journal::Cause,
-    harness::{node::SIMULATED_EPOCH, record::Run, status},
+    harness::{
+        node::SIMULATED_EPOCH,
+        record::{RunRecord, StatusChange},
+    },
 };
 
 /// The number of log lines, and the length of one, in bytes.
@@ -43,27 +46,28 @@ pub struct States {
 
 /// The status that a node has from a time on, in µs by the history's clock.
 #[derive(Clone, Debug, Serialize)]
-pub(super) struct StatusChange {
+pub(super) struct ShownStatus {
     time: i64,
     node: String,
     status: String,
 }
 
-pub(super) fn statuses(run: &Run) -> Vec<StatusChange> {
-    let change = |line: &LogLine| {
-        let status = text::cut(status::of_line(line)?, MAX_STATUS);
-        Some(StatusChange { time: time_of(run, line), node: line.node.as_deref()?.to_owned(), status })
+pub(super) fn statuses(run: &RunRecord) -> Vec<ShownStatus> {
+    let shown = |change: &StatusChange| ShownStatus {
+        time: history_time(change.time, run.history_start),
+        node: change.node.to_string(),
+        status: text::cut(&change.status, MAX_STATUS),
     };
-    run.logs.iter().filter_map(change).collect()
+    run.statuses.iter().map(shown).collect()
 }
 
-fn time_of(run: &Run, line: &LogLine) -> i64 {
+fn time_of(run: &RunRecord, line: &LogLine) -> i64 {
     history_time(line.time.saturating_sub(SIMULATED_EPOCH), run.history_start)
 }
 
 /// Returns the log lines around a time, in ns by the history's clock, or the last ones.
-pub(super) fn logs(run: &Run, focus: Option<u64>) -> Vec<LogEntry> {
-    let entries = run.logs.iter().filter(|log| status::of_line(log).is_none()).map(|log| LogEntry {
+pub(super) fn logs(run: &RunRecord, focus: Option<u64>) -> Vec<LogEntry> {
+    let entries = run.logs.iter().map(|log| LogEntry {
         time: time_of(run, log),
         node: log.node.as_deref().unwrap_or("?").to_owned(),
         text: text::cut(&log.text, MAX_LOG),
@@ -75,7 +79,7 @@ pub(super) fn logs(run: &Run, focus: Option<u64>) -> Vec<LogEntry> {
 
 impl States {
     /// The last states of a run that fit.
-    pub(super) fn of(run: &Run) -> Self {
+    pub(super) fn of(run: &RunRecord) -> Self {
         let mut size = 0;
         let fits = |state: &&crate::harness::record::NodeState| {
             size += state.text.len().min(MAX_STATE);

@@ -10,7 +10,7 @@ use crate::{
     harness::{
         nemesis::{Fate, MessageEvent, MessageFault},
         possible_cause::PossibleCause,
-        record::{MinorityActivity, Reason, Run},
+        record::{MinorityActivity, Reason, RunRecord},
     },
 };
 
@@ -47,7 +47,7 @@ pub enum StoryTarget {
 }
 
 /// Returns the steps of a run that is not valid, in order of time.
-pub(super) fn story(run: &Run, data: &ReportData) -> Vec<StoryStep> {
+pub(super) fn story(run: &RunRecord, data: &ReportData) -> Vec<StoryStep> {
     let reasons = run.reasons();
     if reasons.is_empty() {
         return Vec::new();
@@ -80,21 +80,21 @@ pub(super) fn story(run: &Run, data: &ReportData) -> Vec<StoryStep> {
 }
 
 /// Returns the steps of the faults that hit single messages up to a time.
-fn single_messages(run: &Run, data: &ReportData, end: i64) -> impl Iterator<Item = StoryStep> {
-    let step = |event: MessageEvent| {
-        let MessageFault { to, fate, .. } = event.fault;
+fn single_messages(run: &RunRecord, data: &ReportData, end: i64) -> impl Iterator<Item = StoryStep> {
+    let step = |event: &MessageEvent| {
+        let MessageFault { to, fate, .. } = &event.fault;
 
         // The arrow of a message ends where the original has arrived, and not its copy.
         let is_at_node = matches!(fate, Fate::Copy(_)) && data.nodes.iter().any(|node| node == to);
         let target =
-            if is_at_node { StoryTarget::Node(to.to_owned()) } else { StoryTarget::Message(event.id) };
+            if is_at_node { StoryTarget::Node(to.to_string()) } else { StoryTarget::Message(event.id) };
         StoryStep { time: micros(event.time), text: event.what(), target }
     };
-    MessageEvent::of(&run.history).into_iter().map(step).filter(move |step| step.time <= end)
+    run.faults.messages.iter().map(step).filter(move |step| step.time <= end)
 }
 
 /// Returns the step of a problem such as a malformed reply, with the message that was sent or delivered then.
-fn problem(run: &Run, data: &ReportData, reason: &Reason) -> Option<StoryStep> {
+fn problem(run: &RunRecord, data: &ReportData, reason: &Reason) -> Option<StoryStep> {
     let Reason::Problem(problem) = reason else { return None };
     let time = i64::try_from(problem.time.as_micros()).unwrap_or(i64::MAX)
         - i64::try_from(run.history_start.as_micros()).unwrap_or(i64::MAX);

@@ -14,7 +14,7 @@ use crate::{
         history::{Operation, Process, nanos::nanos},
         journal::{Cause, Event, is_client},
     },
-    harness::record::Run,
+    harness::record::RunRecord,
 };
 
 /// Matches the requests of a journal, in order, with the invocations of a history.
@@ -38,7 +38,7 @@ struct Invocation {
 }
 
 impl UntaggedRequests {
-    pub(super) fn new(run: &Run) -> Self {
+    pub(super) fn new(run: &RunRecord) -> Self {
         let with_requests = |(invocation, completion): (&Operation, Option<&Operation>)| {
             let Process::Client(process) = invocation.process else { return None };
             let node = run.schedule.node_of(process)?;

@@ -1,31 +1,10 @@
-//! The results of runs, and the folders in which they are stored.
+//! The results of runs, and the folders in which they are stored. The [public module](crate::results) describes them.
 //!
-//! The folder of a run has `run.json`, its [header](RunHeader), from the beginning, and `history.jsonl` and `journal.jsonl`
-//! grow while it runs. A run is over when its folder has `results.json`. [`is_running`] distinguishes a run that is still
-//! running from one that was aborted.
-//!
-//! The names in `results.json` are those of Maelstrom 0.2.4. Beside the checkers' results and `valid?`, it has members that
-//! only this workbench knows:
-//!
-//! - [`format-version`](crate::format_version), which holds for the history and the journal, too
-//! - `explanation`, and the same [`reasons`](crate::Reason) as data
-//! - `problems`, [`possible-causes`](crate::PossibleCause) of a wrong result, `warnings` and `maelstrom-would`; `during-run`
-//!   has those warnings and differences that were noted during the run, without the checkers'
-//! - `errors` of operations [by function](crate::OperationErrors), and `latencies` in ms by function and quantile
-//! - the [figures](crate::run_report::ReportData::figures) of the report
-//! - the `seed` and the `options` that reproduce the run, and `interrupted` if a signal ended it
-//!
-//! Maelstrom's checkers `perf` and `timeline` only draw, and have no results here; the report shows the same.
-//!
-//! For scripts that were written for Maelstrom, the folder also has its `results.edn`, `history.edn`, `history.txt` and
-//! `jepsen.log`.
-//!
-//! A simulated run that fails has a folder `shrunk` of the same kind, with a smaller run that fails in the same way, if one
-//! was found. Its results have `shrunk`, the [reduction](crate::shrink::Reduction). Both have `turning-point`, the
-//! [event](crate::turning_point) at which failure became inevitable in the whole run, if it was found.
-//!
-//! One that does not repeat has neither, and its first `warnings` say so. If it is a rerun that failed in the same way as
-//! the first run, that is in the folder `first-run`.
+//! | module | job |
+//! | --- | --- |
+//! | [`store`], [`run_header`] | the folder of a run, and what it has from the beginning |
+//! | [`recorder`] | the history and the journal, written while the run goes on |
+//! | [`pretty_json`], [`edn`] | the layout of `results.json`, and Maelstrom's own files |
 
 mod edn;
 mod pretty_json;
@@ -33,14 +12,11 @@ mod recorder;
 mod run_header;
 mod store;
 
-#[doc(hidden)]
 pub use pretty_json::PrettyJson;
 pub use recorder::Recorder;
-#[doc(hidden)]
 pub use run_header::RunHeader;
 pub(crate) use store::FIRST_RUN;
 pub use store::Store;
-#[doc(hidden)]
 pub use store::is_running;
 
 use std::time::Duration;
@@ -49,23 +25,23 @@ use serde::{Serialize, de::DeserializeOwned};
 use signal_hook::low_level;
 
 use crate::{
-    Difference, Quirk, Value,
+    Value,
     base::{
         format_version::{self, Format},
         history::{History, OperationErrors, nanos::nanos},
     },
     harness::{
-        record::{Run, Traffic},
+        record::{RunRecord, Traffic, Warning, per_operation, read_back_differences},
         schedule::Schedule,
     },
     report::html::{self, RunInfo},
 };
 
 /// Returns the content of `results.json`. `interrupted` is the number of the signal that ended the run, if one did.
-pub fn results(run: &Run, interrupted: Option<i32>, info: &RunInfo) -> Value {
+pub fn results(run: &RunRecord, interrupted: Option<i32>, info: &RunInfo) -> Value {
     let during_run = Value::object([
         ("maelstrom-would", to_value(&run.maelstrom_would)),
-        ("warnings", run.warnings.clone().into()),
+        ("warnings", run.warnings.iter().map(|warning| warning.text.as_str()).collect()),
     ]);
     let own = [
         version_member(),
@@ -90,8 +66,7 @@ pub fn results(run: &Run, interrupted: Option<i32>, info: &RunInfo) -> Value {
 }
 
 /// Returns the result of Maelstrom's `net` checker. `init`, `topology` and everything else is counted.
-#[doc(hidden)]
-pub fn net(run: &Run) -> Value {
+pub fn net(run: &RunRecord) -> Value {
     let all = Traffic {
         sent: run.clients.sent + run.servers.sent,
         received: run.clients.received + run.servers.received,
@@ -105,7 +80,7 @@ pub fn net(run: &Run) -> Value {
         ]
     };
     let with_ratio = |traffic: Traffic| {
-        let ratio = run.per_operation(traffic.sent).map(|ratio| ("msgs-per-op", ratio.into()));
+        let ratio = per_operation(traffic.sent, &run.history).map(|ratio| ("msgs-per-op", ratio.into()));
         Value::object(counts(traffic).into_iter().chain(ratio))
     };
     Value::object([
@@ -117,8 +92,7 @@ pub fn net(run: &Run) -> Value {
 }
 
 /// Returns those members of the results that depend on the checkers.
-#[doc(hidden)]
-pub fn verdict_members(run: &Run) -> impl Iterator<Item = (String, Value)> {
+pub fn verdict_members(run: &RunRecord) -> impl Iterator<Item = (String, Value)> {
     let reasons = run.reasons();
     let own = [
         ("valid?", run.verdict().into()),
@@ -134,40 +108,27 @@ pub fn verdict_members(run: &Run) -> impl Iterator<Item = (String, Value)> {
 }
 
 /// Returns a stored run as it was before it was checked. Check its version first: [`Format::check_json`].
-#[doc(hidden)]
-pub fn stored_run(results: &Value, history: History, schedule: Schedule) -> Run {
+pub fn stored_run(results: &Value, history: History, schedule: Schedule) -> RunRecord {
     let start = member(results, "history-start").map_or(Duration::ZERO, Duration::from_nanos);
     let during_run = results.get("during-run");
     let maelstrom_would = match during_run {
         Some(during_run) => member(during_run, "maelstrom-would").unwrap_or_default(),
-        None => differences_from_texts(results),
+        None => read_back_differences(&member::<Vec<String>>(results, "maelstrom-would").unwrap_or_default()),
     };
 
-    Run {
+    let warnings: Vec<String> = member(during_run.unwrap_or(results), "warnings").unwrap_or_default();
+
+    let run = RunRecord {
         problems: member(results, "problems").unwrap_or_default(),
         possible_causes: member(results, "possible-causes").unwrap_or_default(),
         maelstrom_would,
-        warnings: member(during_run.unwrap_or(results), "warnings").unwrap_or_default(),
-        ..Run::unjudged(history, schedule, start)
-    }
-}
-
-/// Returns the differences that were noted during a run of release bb78a97, which stored them only as texts,
-/// together with those of the checkers.
-fn differences_from_texts(results: &Value) -> Vec<Difference> {
-    let parse = |line: &String| {
-        let (text, name) = line.strip_suffix(')')?.rsplit_once(" (")?;
-        let quirk = Quirk::ALL.iter().find(|quirk| quirk.name() == name.trim_start_matches("quirk "))?;
-        Some(Difference { quirk: *quirk, text: text.to_owned() })
+        warnings: warnings.into_iter().map(Warning::remark).collect(),
+        ..RunRecord::of_history(history, schedule, start)
     };
-
-    // A checker's difference is another verdict: "say valid: …".
-    let lines: Vec<String> = member(results, "maelstrom-would").unwrap_or_default();
-    lines.iter().filter(|line| !line.starts_with("say ")).filter_map(parse).collect()
+    run.read_back()
 }
 
 /// Returns a member of the results as typed data. `None` if there is none, or one of another version.
-#[doc(hidden)]
 pub fn member<T: DeserializeOwned>(results: &Value, name: &str) -> Option<T> {
     serde_json::from_str(&results.get(name)?.to_string()).ok()
 }
@@ -182,30 +143,4 @@ fn to_value(value: &impl Serialize) -> Value {
 
 fn signal_name(signal: i32) -> String {
     low_level::signal_name(signal).map_or_else(|| signal.to_string(), str::to_owned)
-}
-
-// A name of release bb78a97. A deprecated alias could not be used as a constructor.
-#[doc(hidden)]
-pub use PrettyJson as Layout;
-
-#[doc(hidden)]
-#[deprecated(note = "use `RunHeader`")]
-pub type Beginning = RunHeader;
-
-#[doc(hidden)]
-#[deprecated(note = "use `is_running`")]
-pub fn is_going_on(folder: &std::path::Path) -> bool {
-    is_running(folder)
-}
-
-#[doc(hidden)]
-#[deprecated(note = "use `Run::all_warnings`")]
-pub fn warnings(run: &Run) -> Vec<String> {
-    run.all_warnings()
-}
-
-#[doc(hidden)]
-#[deprecated(note = "use `Run::differences`")]
-pub fn maelstrom_would(run: &Run) -> Vec<String> {
-    run.differences().iter().map(ToString::to_string).collect()
 }

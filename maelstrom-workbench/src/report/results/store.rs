@@ -29,9 +29,9 @@ use crate::{
     },
     harness::{
         checker::Verdict,
-        record::{Problem, Run},
+        record::{Problem, ProblemKind, RunRecord},
     },
-    report::html::{ReportData, ReportPage, RunInfo},
+    report::html::{ReportData, RunInfo},
 };
 
 /// The folder of the first run, in that of a rerun which is shown instead.
@@ -202,23 +202,13 @@ impl Store {
         })
     }
 
-    /// Writes `history.jsonl`, `schedule.json` and `results.json`, and `journal.jsonl` and the logs if the run has them. Then
-    /// it writes `report.html` with the messages of `journal.jsonl`, which has to be complete. `interrupted` is for the
-    /// [`results`].
-    ///
-    /// It also writes Maelstrom's `results.edn`, `jepsen.log`, `history.edn` and `history.txt`, all before `results.json`.
-    ///
-    /// # Errors
-    /// If a file can't be written, or `journal.jsonl` can't be read. Without a readable journal there is still
-    /// `results.json`, but no report.
-    pub fn write(&self, run: &Run, interrupted: Option<i32>, info: RunInfo) -> io::Result<()> {
-        self.replace(HISTORY, |file| run.history.write(file))?;
-        self.write_recorded(run, interrupted, info)
-    }
-
-    /// Like [`write`](Self::write), for the run whose history was [recorded](Self::record) here without an error.
-    #[doc(hidden)]
-    pub fn write_recorded(&self, run: &Run, interrupted: Option<i32>, info: RunInfo) -> io::Result<()> {
+    /// Writes all files of a run but `history.jsonl`.
+    fn write_beside_history(
+        &self,
+        run: &RunRecord,
+        interrupted: Option<i32>,
+        info: RunInfo,
+    ) -> io::Result<()> {
         let (workload, history) = (info.workload.clone(), &run.history);
         let command_line = info.reproduce.clone();
 
@@ -245,14 +235,14 @@ impl Store {
 
             // Without its journal, or without Maelstrom's files, the run still has a verdict.
             self.write_value("results.json", &results)?;
-            let page = ReportPage::of(run, data?).html();
+            let page = run.page(data?).html();
             self.replace(self.report, |file| file.write_all(page.as_bytes()))?;
             for_scripts
         })
     }
 
     /// Writes what happened in a run: its schedule, journal and logs.
-    fn write_records(&self, run: &Run) -> io::Result<()> {
+    fn write_records(&self, run: &RunRecord) -> io::Result<()> {
         self.replace(SCHEDULE, |file| run.schedule.write(file))?;
         // An order of events can fail before its first message.
         let has_no_clients = run.history.outline().invocations().next().is_none();
@@ -286,9 +276,9 @@ impl Store {
         self.replace("jepsen.log", |file| file.write_all(results.log(command_line).as_bytes()))
     }
 
-    fn report_data(&self, run: &Run, info: RunInfo) -> io::Result<ReportData> {
+    fn report_data(&self, run: &RunRecord, info: RunInfo) -> io::Result<ReportData> {
         let journal = BufReader::with_capacity(1 << 16, File::open(self.folder.join(JOURNAL))?);
-        ReportData::read(run, info, journal)
+        run.read_report_data(info, None, journal)
     }
 
     /// The path of the report.
@@ -301,7 +291,7 @@ impl Store {
     /// # Errors
     /// If a file can't be written.
     pub fn write_failure(&self, error: &io::Error, seed: u64, options: Value) -> io::Result<()> {
-        let problem = Problem { time: Duration::ZERO, text: error.to_string() };
+        let problem = Problem { time: Duration::ZERO, kind: ProblemKind::Machine, text: error.to_string() };
         let results = Value::object([
             version_member(),
             ("valid?", Verdict::Unknown.into()),
@@ -333,9 +323,10 @@ impl Store {
         fs::rename(self.folder.join(new), self.folder.join(name))
     }
 
-    fn write_logs(&self, run: &Run) -> io::Result<()> {
+    fn write_logs(&self, run: &RunRecord) -> io::Result<()> {
         let mut logs: BTreeMap<&str, String> = BTreeMap::new();
-        for line in &run.logs {
+        let lines = run.log_with_statuses();
+        for line in &lines {
             if let Some(node) = &line.node {
                 logs.entry(node).or_default().extend([&*line.to_string(), "\n"]);
             }
@@ -351,6 +342,25 @@ impl Store {
             File::options().append(true).create(true).open(path(node))?;
         }
         Ok(())
+    }
+}
+
+impl RunRecord {
+    /// Writes all its files: see [`Store::write`].
+    ///
+    /// # Errors
+    /// If a file can't be written, or the journal can't be read.
+    pub fn write(&self, store: &Store, interrupted: Option<i32>, info: RunInfo) -> io::Result<()> {
+        store.replace(HISTORY, |file| self.history.write(file))?;
+        store.write_beside_history(self, interrupted, info)
+    }
+
+    /// Like [`write`](Self::write), if its history was [recorded](Store::record) there without an error.
+    ///
+    /// # Errors
+    /// Like `write`.
+    pub fn write_recorded(&self, store: &Store, interrupted: Option<i32>, info: RunInfo) -> io::Result<()> {
+        store.write_beside_history(self, interrupted, info)
     }
 }
 

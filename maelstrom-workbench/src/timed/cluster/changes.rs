@@ -1,20 +1,11 @@
 //! Changes of nodes: upgrades, lost disks, joining and leaving.
 
-use super::{Action, Cluster};
-use crate::{
-    Value,
-    base::layout::{Layout, NodeChange},
-    harness::network::Address,
-};
+use super::{Cluster, Disk, HostAction};
+use crate::{base::layout::NodeChange, harness::network::Address};
 
 impl Cluster<'_> {
-    /// What the cluster is made of.
-    pub fn layout(&self) -> &Layout {
-        &self.layout
-    }
-
-    /// Whether a node is to run from the beginning. A host starts the others at their first [`Action::Start`].
-    pub fn is_founder(&self, node: usize) -> bool {
+    /// Whether a node is to run from the beginning. A host starts the others at their first [`HostAction::Start`].
+    pub(crate) fn is_founder(&self, node: usize) -> bool {
         self.roster.is_founder(node)
     }
 
@@ -23,31 +14,21 @@ impl Cluster<'_> {
         self.roster.is_member(node)
     }
 
-    /// The version that a node has, from 0. A host asks at each [`Action::Start`].
-    pub fn version_of(&self, node: usize) -> usize {
-        self.roster.version(node)
-    }
-
-    /// Whether a node has lost its disk since the last call. A host asks at each [`Action::Start`].
-    pub fn take_disk_loss(&mut self, node: usize) -> bool {
-        self.nodes.lost_disks.remove(&node)
+    /// Returns what a node that is down would find of its storage, if it started now.
+    pub(crate) fn disk_of(&self, node: usize) -> Disk {
+        if self.nodes.lost_disks.contains(&node) { Disk::Lost } else { Disk::Kept }
     }
 
     /// Returns why a change of a node is impossible now.
     pub(crate) fn obstacle(&self, change: NodeChange, node: usize) -> Option<String> {
         let obstacle = self.roster.obstacle(change, node)?;
-        Some(format!("{} {obstacle}", self.options.nodes[node]))
+        Some(format!("{} {obstacle}", self.config.nodes[node]))
     }
 
-    /// Changes a node. Returns its name, or null if that is impossible, as after shrinking has removed an earlier step.
-    pub(super) fn change_node(
-        &mut self,
-        change: NodeChange,
-        node: usize,
-        actions: &mut Vec<Action>,
-    ) -> Value {
+    /// Changes a node. That is impossible after shrinking has removed an earlier step, for example.
+    pub(super) fn change_node(&mut self, change: NodeChange, node: usize, actions: &mut Vec<HostAction>) {
         if !self.roster.apply(change, node) {
-            return Value::Null;
+            return self.recorder().node_changed(change, None);
         }
 
         match change {
@@ -67,11 +48,11 @@ impl Cluster<'_> {
         }
 
         self.main_phase.workers.follow(&self.roster);
-        self.options.nodes[node].as_str().into()
+        self.recorder().node_changed(change, Some(node));
     }
 
     /// A node that is killed stays down, and shows the change when it restarts.
-    fn restart_if_running(&mut self, node: usize, actions: &mut Vec<Action>) {
+    fn restart_if_running(&mut self, node: usize, actions: &mut Vec<HostAction>) {
         if self.network.is_open(Address(node)) {
             self.kill(node, actions);
             self.restart(node, actions);

@@ -95,7 +95,7 @@ impl Cluster<'_> {
         match requester {
             Requester::Init(_) => Stage::Init.timeout(),
             Requester::SetUp(_, stage) => stage.timeout(),
-            Requester::Worker(_) => self.workload.timeout(&self.options.latency),
+            Requester::Worker(_) => self.config.timeout_of(self.workload),
         }
     }
 
@@ -210,7 +210,7 @@ impl Cluster<'_> {
 
     fn continue_operation(&mut self, worker: usize, reply: Option<Value>) {
         let Worker { op: Some(op), session, .. } = &mut self.workers[worker] else { return };
-        let reader = ReplyReader { workload: self.workload, compat: self.options.compat };
+        let reader = ReplyReader { workload: self.workload, compat: self.config.compat };
 
         let completion = match (reply, session) {
             (None, _) => reader.timed_out(op),

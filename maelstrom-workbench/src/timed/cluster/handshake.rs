@@ -13,7 +13,7 @@ use crate::{
         handshake::{HandshakeError, INIT_MSG_ID, SetUp, Stage, init_request_of},
         nemesis::FaultKind,
         network::Address,
-        recovery::RECOVERY_TIME,
+        record::{ProblemKind, WarningKind},
     },
 };
 
@@ -36,16 +36,16 @@ impl Cluster<'_> {
     /// Sends a node its `init`, from a new client.
     pub(super) fn send_init(&mut self, node: usize) {
         let client = self.network.open_client();
-        let body = init_request_of(node, &self.options.nodes, &self.roster);
+        let body = init_request_of(node, &self.config.nodes, &self.roster);
         self.send_request(client, node, &body, Requester::Init(node), INIT_MSG_ID);
     }
 
     pub(super) fn handle_init_reply(&mut self, node: usize, reply: Option<Value>) {
         let is_restart = !matches!(self.phase, Phase::Handshake);
 
-        match Stage::Init.check(&self.options.nodes[node], reply) {
+        match Stage::Init.check(&self.config.nodes[node], reply) {
             // The other nodes can go on without it.
-            Err(error) if is_restart && error.is_timeout() => self.problem(error.to_string()),
+            Err(error) if is_restart && error.is_timeout() => self.problem(error.kind(), error.to_string()),
             Err(error) => self.fail_handshake(node, &error),
             Ok(()) => {
                 self.nodes.up.insert(node);
@@ -75,9 +75,13 @@ impl Cluster<'_> {
             return false;
         }
 
+        // A short time to recover does not shorten the time to start.
+        let to_start = Stage::Init.timeout();
+        let after_faults = self.config.time_to_recover().max(to_start);
+
         let timeout_at = match self.phase {
-            Phase::Main | Phase::Draining => self.now + RECOVERY_TIME,
-            Phase::Recovering { until } if self.now < until => until,
+            Phase::Main | Phase::Draining => self.now + to_start,
+            Phase::Recovering { since } if self.now < since + after_faults => since + after_faults,
             _ => return false,
         };
         self.requests.insert(client, INIT_MSG_ID, requester, timeout_at);
@@ -88,8 +92,8 @@ impl Cluster<'_> {
     /// Begins the phase in which the nodes that have clients get the workload's set-up request. Without one it is over at once.
     pub(super) fn set_up(&mut self) {
         let nodes: Vec<usize> = self.roster.members().filter(|node| self.roster.has_clients(*node)).collect();
-        let names: Vec<String> = nodes.iter().map(|node| self.options.nodes[*node].clone()).collect();
-        let set_up = SetUp::of(self.workload, &names, self.options.topology);
+        let names: Vec<String> = nodes.iter().map(|node| self.config.nodes[*node].clone()).collect();
+        let set_up = SetUp::of(self.workload, &names, self.config.topology);
         self.phase = Phase::SetUp { missing: if set_up.is_some() { nodes.len() } else { 0 } };
 
         for node in nodes {
@@ -101,7 +105,7 @@ impl Cluster<'_> {
     }
 
     pub(super) fn handle_set_up_reply(&mut self, node: usize, stage: Stage, reply: Option<Value>) {
-        if let Err(error) = stage.check(&self.options.nodes[node], reply) {
+        if let Err(error) = stage.check(&self.config.nodes[node], reply) {
             self.fail_handshake(node, &error);
         } else if let Phase::SetUp { missing } = &mut self.phase {
             *missing -= 1;
@@ -115,7 +119,7 @@ impl Cluster<'_> {
         }
 
         self.nodes.timed_out_in_handshake = error.is_timeout().then_some(node);
-        self.give_up(error.to_string());
+        self.give_up(error.kind(), error.to_string());
     }
 
     /// Whether a node has answered its last `init`.
@@ -126,11 +130,11 @@ impl Cluster<'_> {
     /// Keeps a message until its receiver is started. With `compat` it ends the run instead, as it can in Maelstrom.
     pub(super) fn handle_early_message(&mut self, message: EarlyMessage) {
         let [kind, ..] = summary(&message.line);
-        let (kind, to) = (excerpt(&kind, MAX_SHOWN), &self.options.nodes[message.dest]);
+        let (kind, to) = (excerpt(&kind, MAX_SHOWN), &self.config.nodes[message.dest]);
 
-        if self.options.compat {
-            let from = &self.options.nodes[message.src];
-            return self.give_up(format!(
+        if self.config.compat {
+            let from = &self.config.nodes[message.src];
+            return self.give_up(ProblemKind::RefusedByMaelstrom, format!(
                 "{from} sent `{kind}` to {to}, which does not exist yet. Maelstrom starts nodes in parallel; it would stop \
                  reading the output of {from} and end the test: {WAIT_FOR_THE_CLUSTER}"
             ));
@@ -146,8 +150,11 @@ impl Cluster<'_> {
 
     /// Warns of the first message to a node that was not ready for it. It explains no failure, since it has waited.
     pub(crate) fn warn_of_early_message(&mut self, node: usize, deed: &str) {
-        if !self.warnings.iter().any(|warning| warning.ends_with(WAIT_FOR_THE_CLUSTER)) {
-            self.warn(format!("{} {deed}: {WAIT_FOR_THE_CLUSTER}", self.options.nodes[node]));
+        if self.warnings.iter().all(|warning| warning.kind != WarningKind::EarlyMessage) {
+            self.warn_of(
+                WarningKind::EarlyMessage,
+                format!("{} {deed}: {WAIT_FOR_THE_CLUSTER}", self.config.nodes[node]),
+            );
         }
     }
 

@@ -2,11 +2,11 @@
 
 use std::{collections::BTreeSet, time::Duration};
 
-use super::{Action, Cluster};
+use super::{Cluster, HostAction};
 use crate::{
     base::journal::{EventKind, message_kind},
     harness::{
-        nemesis::{Fate, Fault, MessageEvent, MessageFault},
+        nemesis::{Fate, MessageFault},
         network::Address,
         schedule::Step,
     },
@@ -25,9 +25,9 @@ pub(super) struct WaitingFault {
 
 impl Cluster<'_> {
     /// Delivers a copy, or lets a drop or a delay wait for its message.
-    pub(super) fn inject_into_message(&mut self, fault: MessageFault, actions: &mut Vec<Action>) {
-        let find = |name| self.network.find(name).filter(|address| !self.network.is_client(*address));
-        let (Some(src), Some(dest)) = (find(fault.from), find(fault.to)) else { return };
+    pub(super) fn inject_into_message(&mut self, fault: MessageFault, actions: &mut Vec<HostAction>) {
+        let find = |name: &str| self.network.find(name).filter(|address| !self.network.is_client(*address));
+        let (Some(src), Some(dest)) = (find(&fault.from), find(&fault.to)) else { return };
         let link = [src, dest];
 
         match fault.fate {
@@ -43,17 +43,17 @@ impl Cluster<'_> {
         link: [Address; 2],
         fault: MessageFault,
         time: Duration,
-        actions: &mut Vec<Action>,
+        actions: &mut Vec<HostAction>,
     ) {
         let Some(inboxes) = &self.inboxes else { return };
-        let Some(message) = inboxes.nearest(link, fault.kind, time, fault.skip) else { return };
+        let Some(message) = inboxes.nearest(link, &fault.kind, time, fault.skip) else { return };
         if self.network.is_ordered && !inboxes.is_last_of_link(message) {
             return;
         }
 
         let message = message.clone();
         let age = self.now.saturating_sub(message.at);
-        self.record_hit(MessageFault { fate: Fate::Copy(age), ..fault }, message.id);
+        self.recorder().message_hit(MessageFault { fate: Fate::Copy(age), ..fault }, message.id);
 
         self.log(EventKind::Receive, message.id, None, &message.line);
         self.deliver(message, actions);
@@ -68,11 +68,11 @@ impl Cluster<'_> {
         let kind = message_kind(message);
         let mut hit = None;
         self.waiting_faults.retain_mut(|WaitingFault { link: own_link, fault, .. }| {
-            if *own_link != link || fault.kind != kind {
+            if *own_link != link || fault.kind != *kind {
                 return true;
             }
             if fault.skip == 0 {
-                hit = Some(*fault);
+                hit = Some(fault.clone());
                 return false;
             }
             fault.skip -= 1;
@@ -80,17 +80,20 @@ impl Cluster<'_> {
         });
 
         let hit = hit?;
-        self.record_hit(hit, self.network.next_id);
-        Some(hit.fate)
+        let fate = hit.fate;
+        let id = self.network.next_id;
+
+        self.recorder().message_hit(hit, id);
+        Some(fate)
     }
 
     /// Returns a warning if a schedule aims at a link and a kind of which it has hit no message, as with a misspelt kind.
     pub(crate) fn missed_message_faults(&self) -> Option<String> {
-        let target = |fault: &MessageFault| (fault.kind, fault.from, fault.to);
-        let scheduled = self.options.schedule.as_ref()?.steps.iter().filter_map(Step::message_fault);
+        let target = |fault: &MessageFault| (fault.kind.clone(), fault.from.clone(), fault.to.clone());
+        let scheduled = self.config.schedule.as_ref()?.steps.iter().filter_map(Step::message_fault);
 
-        let mut missed: BTreeSet<_> = scheduled.map(|fault| target(&fault)).collect();
-        for event in MessageEvent::of(&self.run.history) {
+        let mut missed: BTreeSet<_> = scheduled.map(target).collect();
+        for event in &self.run.faults.messages {
             missed.remove(&target(&event.fault));
         }
 
@@ -98,9 +101,5 @@ impl Cluster<'_> {
         Some(format!(
             "a fault of the schedule found no `{kind}` from {from} to {to}; check its `type` and its time"
         ))
-    }
-
-    fn record_hit(&mut self, fault: MessageFault, id: u64) {
-        self.recorder().fault(&Fault::of_message(fault), Some(fault.details(Some(id))));
     }
 }

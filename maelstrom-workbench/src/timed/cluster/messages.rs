@@ -3,7 +3,7 @@
 use std::{borrow::Cow, collections::BTreeMap, sync::Arc, time::Duration};
 
 use super::{
-    Action, Cluster, Delivery, InvalidLine,
+    Cluster, Delivery, HostAction, InvalidLine,
     phases::Phase,
     state::{EarlyMessage, MAX_KEPT_BYTES},
 };
@@ -15,7 +15,7 @@ use crate::{
     },
     harness::{
         network::{Address, InFlight},
-        record::Traffic,
+        record::{Limit, ProblemKind, Traffic, Warning},
         recorder::line_with_id,
         reply::{body_of, type_of},
         services::{Randomness, Served, ServiceRequest},
@@ -35,7 +35,14 @@ const MAX_COUNTED_MESSAGES: usize = 10_000;
 impl Cluster<'_> {
     /// Sends a message of a node. `line` is the whole message, `dest` its receiver, and `trigger` the reason for it, if
     /// known.
-    pub fn sent(&mut self, now: Duration, node: usize, dest: &str, line: &str, trigger: Option<Trigger>) {
+    pub(crate) fn sent(
+        &mut self,
+        now: Duration,
+        node: usize,
+        dest: &str,
+        line: &str,
+        trigger: Option<Trigger>,
+    ) {
         self.now = now;
         // A host may have read this message before it advanced the cluster.
         self.start_due_nodes();
@@ -55,7 +62,7 @@ impl Cluster<'_> {
         if is_client && !self.network.is_open(dest) {
             // A paused node can't avoid this, and Maelstrom does not pause nodes.
             if !self.nodes.ever_paused.contains(&node) {
-                let name = &self.options.nodes[node];
+                let name = &self.config.nodes[node];
                 let text = format!("stop listening to {name} when it replies to a client that has timed out");
                 self.maelstrom_would.insert(Difference { quirk: Quirk::LateReply, text });
             }
@@ -79,11 +86,11 @@ impl Cluster<'_> {
     /// shortened.
     pub(crate) fn invalid_line(&mut self, now: Duration, node: usize, reason: &InvalidLine, line: &str) {
         self.now = now;
-        let name = &self.options.nodes[node];
+        let name = &self.config.nodes[node];
         let count = self.invalid_lines.entry(name.clone()).or_default();
         *count += 1;
         if *count <= MAX_REPORTED_LINES {
-            self.problem(format!("{name} {}", reason.describe(line)));
+            self.problem(ProblemKind::InvalidLine, format!("{name} {}", reason.describe(line)));
         }
     }
 
@@ -93,26 +100,28 @@ impl Cluster<'_> {
         let wanted = letters(&shown_name(name));
 
         let services = self.services.names().map(|name| -> &str { name });
-        let mut names = self.options.nodes.iter().map(String::as_str).chain(services);
+        let mut names = self.config.nodes.iter().map(String::as_str).chain(services);
         names.find(|name| letters(name) == wanted).map(str::to_owned)
     }
 
     /// Returns the warnings, with the numbers of invalid lines that are not reported one by one.
-    pub(crate) fn warnings(&self) -> Vec<String> {
+    pub(crate) fn warnings(&self) -> Vec<Warning> {
         let many = self.invalid_lines.iter().filter(|(_, count)| **count > MAX_REPORTED_LINES);
         let further = many.map(|(node, count)| {
             format!("{node} wrote {} further invalid lines", count - MAX_REPORTED_LINES)
         });
-        self.warnings.iter().cloned().chain(further).chain(self.unrecorded_operations()).collect()
+        let remarks = further.chain(self.unrecorded_operations()).map(Warning::remark);
+
+        self.warnings.iter().cloned().chain(remarks).collect()
     }
 
     /// Reports a message whose `src` is not the node that has sent it. Returns whether the `src` exists, or did.
-    pub fn spoofed_source(&mut self, node: usize, src: &str) -> bool {
+    pub(crate) fn spoofed_source(&mut self, node: usize, src: &str) -> bool {
         let Some(address) = self.network.find(src) else { return false };
 
         // There can be any number of clients.
         let src = if self.network.is_client(address) { "a client" } else { src };
-        let name = &self.options.nodes[node];
+        let name = &self.config.nodes[node];
         self.warn(format!(
             "{name} sent a message with {src} as its `src`, and not with the `node_id` of its `init`"
         ));
@@ -146,9 +155,12 @@ impl Cluster<'_> {
             self.react_to_message(ends, &line);
         }
 
-        let limit = self.options.limits.bytes;
+        let limit = self.config.limits.bytes;
         if self.network.bytes_in_flight + self.journal_bytes > limit {
-            self.end_at_limit(&format!("memory limit exceeded: messages take more than {limit} bytes"));
+            self.end_at_limit(
+                Limit::Memory,
+                &format!("{}: messages take more than {limit} bytes", Limit::MEMORY),
+            );
         }
     }
 
@@ -160,16 +172,16 @@ impl Cluster<'_> {
 
     /// Adds an event to the journal, and passes it to the observer.
     pub(super) fn log(&mut self, kind: EventKind, id: u64, trigger: Option<Trigger>, line: &Arc<str>) {
-        if self.options.journal {
+        if self.config.journal {
             self.journal_bytes += (size_of::<Event>() + line.len()) as u64;
         }
-        if self.options.journal || self.options.observer.is_some() {
+        if self.config.journal || self.config.observer.is_some() {
             self.recorder().message(kind, id, trigger, line);
         }
     }
 
     /// Handles the messages that have arrived. Returns whether there were any, and `actions` is still empty.
-    pub(super) fn handle_arrivals(&mut self, actions: &mut Vec<Action>) -> bool {
+    pub(super) fn handle_arrivals(&mut self, actions: &mut Vec<HostAction>) -> bool {
         let mut any = false;
         // An action comes before the next message, since the node may reply at once.
         while actions.is_empty() && !self.is_done() {
@@ -192,22 +204,22 @@ impl Cluster<'_> {
         any && actions.is_empty()
     }
 
-    pub(super) fn deliver(&mut self, message: InFlight, actions: &mut Vec<Action>) {
+    pub(super) fn deliver(&mut self, message: InFlight, actions: &mut Vec<HostAction>) {
         self.traffic(message.src, message.dest).received += 1;
         if self.network.is_node(message.dest) {
             if self.checks_compatibility() {
                 self.watch_delivery(&message);
             }
             let InFlight { id, dest, line, .. } = message;
-            actions.push(Action::Deliver(Delivery { node: dest.0, id, line }));
+            actions.push(HostAction::Deliver(Delivery { node: dest.0, id, line }));
         } else if self.network.service(message.dest).is_some() {
             self.serve(&message);
         } else {
             self.handle_reply(&message);
         }
         let delivered = self.run.clients.received + self.run.servers.received;
-        if delivered >= self.options.limits.messages {
-            self.end_at_limit(&format!("message limit exceeded: {delivered} delivered"));
+        if delivered >= self.config.limits.messages {
+            self.end_at_limit(Limit::Messages, &format!("message limit exceeded: {delivered} delivered"));
         }
     }
 
@@ -221,9 +233,10 @@ impl Cluster<'_> {
         let may_write = matches!(type_of(&body), Some("write" | "cas"));
         if may_write && !self.volume.add_write(message.dest, key, message.line.len()) {
             let mib = MAX_KEPT_BYTES >> 20;
-            return self.end_at_limit(&format!(
-                "memory limit exceeded: the values in services take more than {mib} MiB"
-            ));
+            return self.end_at_limit(
+                Limit::Memory,
+                &format!("{}: the values in services take more than {mib} MiB", Limit::MEMORY),
+            );
         }
 
         let request = ServiceRequest {
@@ -248,7 +261,7 @@ impl Cluster<'_> {
     }
 
     /// Ends the run at a limit, and reports the most frequent type of the messages in flight.
-    fn end_at_limit(&mut self, reason: &str) {
+    fn end_at_limit(&mut self, limit: Limit, reason: &str) {
         if self.is_done() {
             return;
         }
@@ -259,7 +272,10 @@ impl Cluster<'_> {
         }
         let most = types.into_iter().max_by_key(|(_, count)| *count);
         let most = most.map(|(kind, _)| format!(" (mostly `{kind}`)")).unwrap_or_default();
-        self.problem(format!("{reason}, {} in flight{most}", self.network.in_flight));
+        self.problem(
+            ProblemKind::Limit(limit),
+            format!("{reason}, {} in flight{most}", self.network.in_flight),
+        );
         self.phase = Phase::Done;
     }
 }

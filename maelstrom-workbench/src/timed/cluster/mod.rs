@@ -1,7 +1,7 @@
 //! The timed scheduler: a run without its nodes, with its phases, clients and faults on top of the network.
 //!
 //! [`Cluster`] is a state machine that hosts drive, simulated ones and those of processes. A host passes in the time
-//! and what nodes have sent. It gets back [`Action`]s for its nodes, and the time of the next call.
+//! and what nodes have sent. It gets back [`HostAction`]s for its nodes, and the time of the next call.
 
 mod changes;
 mod clients;
@@ -12,7 +12,7 @@ mod judging;
 mod message_faults;
 mod messages;
 mod mistakes;
-mod options;
+
 mod phases;
 mod reactions;
 mod scenario;
@@ -27,7 +27,6 @@ use std::{
 
 use maelstrom_check::WORKLOAD_CHECKERS;
 
-pub use self::options::{ClusterOptions, RunLimits, clients};
 use self::{
     clients::Worker,
     message_faults::WaitingFault,
@@ -43,29 +42,18 @@ pub(crate) use self::{
 };
 use crate::{
     Difference,
-    base::{
-        history::{History, nanos::nanos},
-        layout::Roster,
-        random::Streams,
-    },
+    base::{history::nanos::nanos, layout::Roster, random::Streams},
     harness::{
         nemesis::FaultKind,
         network::{Address, Inboxes, Network},
+        record::{ProblemKind, RunRecord, Warning, WarningKind},
         recorder::Recorder,
         recovery::RECOVERY_TIME,
         schedule::Schedule,
         services::{ServiceStreams, Services},
         workload::Workload,
     },
-};
-pub use crate::{
-    base::layout::{Layout, role_of},
-    harness::{
-        observer::RunObserver,
-        possible_cause::{PossibleCause, StaleAnswer},
-        record::{NodeState, Problem, Run, Traffic},
-        recovery::FINAL_PHASE_LIMIT,
-    },
+    timed::config::RunConfig,
 };
 
 /// The number of mean latencies that a reply may take, besides the time to recover, before its node counts as silent.
@@ -73,13 +61,18 @@ const MAX_HOPS_OF_REPLY: u32 = 100;
 
 /// An instruction to the host of the nodes, which are given by their indices.
 #[derive(Clone, Debug)]
-pub enum Action {
+pub(crate) enum HostAction {
     /// Deliver a message.
     Deliver(Delivery),
     /// Kill a node. The messages that it has already written are sent; those that it has not read are lost.
     Kill(usize),
     /// Restart a killed node, without its memory, or start one that joins.
-    Start(usize),
+    Start {
+        node: usize,
+        /// The version of its role, from 0.
+        version: usize,
+        disk: Disk,
+    },
     /// Pause a node. Deliveries wait until it is resumed.
     Pause(usize),
     /// Resume a paused node.
@@ -91,6 +84,13 @@ pub enum Action {
         /// By how many milliseconds the clock is fast.
         ahead_ms: i64,
     },
+}
+
+/// What a node finds of its storage when it starts.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Disk {
+    Kept,
+    Lost,
 }
 
 /// A message for a node.
@@ -105,13 +105,12 @@ pub struct Delivery {
 }
 
 /// A run in progress.
-pub struct Cluster<'w> {
-    pub(crate) options: ClusterOptions,
-    layout: Layout,
+pub(crate) struct Cluster<'w> {
+    pub(crate) config: RunConfig,
     pub(crate) roster: Roster,
     pub(crate) workload: &'w dyn Workload,
     /// The run so far. Its schedule lacks the steps of a scenario.
-    pub(crate) run: Run,
+    pub(crate) run: RunRecord,
     /// The time since its beginning.
     now: Duration,
     phase: Phase,
@@ -133,7 +132,7 @@ pub struct Cluster<'w> {
     journal_bytes: u64,
     volume: Volume,
     pub(crate) observations: Observations,
-    warnings: BTreeSet<String>,
+    warnings: BTreeSet<Warning>,
     pub(crate) maelstrom_would: BTreeSet<Difference>,
     /// The number of invalid lines of each node that wrote any.
     invalid_lines: BTreeMap<String, u64>,
@@ -149,53 +148,47 @@ pub struct Cluster<'w> {
 
 impl<'w> Cluster<'w> {
     /// Creates a run, which [`start`](Self::start) begins.
-    pub fn new(options: ClusterOptions, workload: &'w dyn Workload) -> Self {
-        Self::with_layout(options, Layout::default(), workload)
-    }
-
-    /// Like [`new`](Self::new), for nodes that are not all alike.
-    pub fn with_layout(mut options: ClusterOptions, layout: Layout, workload: &'w dyn Workload) -> Self {
-        let scheduled = options.schedule.as_ref().map(|schedule| schedule.concurrency);
-        let requested = scheduled.unwrap_or(options.concurrency);
-        options.concurrency = options.clients(workload);
-        let streams = Streams::new(options.seed);
-        let services = Services::new(options.compat);
+    pub(crate) fn new(mut config: RunConfig, workload: &'w dyn Workload) -> Self {
+        let scheduled = config.schedule.as_ref().map(|schedule| schedule.concurrency);
+        let requested = scheduled.unwrap_or(config.concurrency);
+        config.concurrency = config.clients(workload);
+        let streams = Streams::new(config.seed);
+        let services = Services::new(config.compat);
         let service_names: Vec<&str> = services.names().collect();
-        let mut network =
-            Network::new(&options.nodes, &service_names, options.latency, options.compat, streams);
-        network.is_ordered = layout.ordered_links;
+        let mut network = Network::new(&config.nodes, &service_names, config.latency, config.compat, streams);
+        network.is_ordered = config.layout.ordered_links;
 
-        let roster = Roster::new(&options.nodes, &layout);
+        let roster = Roster::new(&config.nodes, &config.layout);
         for spare in (0..roster.len()).filter(|node| !roster.is_member(*node)) {
             network.close(Address(spare));
         }
 
-        let scenario = options.scenario.then(|| ScenarioClient::new(network.open_client()));
+        let scenario = config.scenario.then(|| ScenarioClient::new(network.open_client()));
         let schedule = Schedule {
-            seed: options.seed,
-            nodes: options.nodes.clone(),
-            concurrency: options.concurrency,
+            seed: config.seed,
+            nodes: config.nodes.clone(),
+            concurrency: config.concurrency,
             steps: Vec::new(),
         };
-        let main_phase = MainPhase::new(&options, &layout, &roster, workload, streams);
+        let main_phase = MainPhase::new(&config, &roster, workload, streams);
         let mut cluster = Self {
-            run: Run::unjudged(History::new(), schedule, Duration::ZERO),
+            run: RunRecord::new(schedule),
             workload,
             now: Duration::ZERO,
             phase: Phase::Handshake,
-            inboxes: main_phase.may_copy(&layout).then(Inboxes::default),
+            inboxes: main_phase.may_copy(&config.layout).then(Inboxes::default),
             waiting_faults: Vec::new(),
             main_phase,
             network,
-            nodes: Nodes::new(&options.nodes, &roster, &mut streams.stream("setup.order")),
+            nodes: Nodes::new(&config.nodes, &roster, &mut streams.stream("setup.order")),
             service_streams: services.streams(streams),
             services,
-            workers: (0..options.concurrency as u64).map(Worker::new).collect(),
+            workers: (0..config.concurrency as u64).map(Worker::new).collect(),
             requests: PendingRequests::default(),
             silence: Silence::default(),
             strays: Strays::default(),
             peer_calls: PeerCalls::default(),
-            unreadable: Unreadable::new(&options.nodes, &layout),
+            unreadable: Unreadable::new(&config.nodes, &config.layout),
             mistakes: Vec::new(),
             second_reply: None,
             journal_bytes: 0,
@@ -207,17 +200,17 @@ impl<'w> Cluster<'w> {
             scenario,
             fault_kinds: Vec::new(),
             line_buffer: String::new(),
-            options,
-            layout,
+            config,
             roster,
         };
-        let (nodes, clients) = (cluster.options.nodes.len(), cluster.options.concurrency);
+        let (nodes, clients) = (cluster.config.nodes.len(), cluster.config.concurrency);
         // Maelstrom has no idle workers, so its rules for their number don't apply.
         let are_all_clients = (0..nodes).all(|node| cluster.roster.has_clients(node));
         let differences = are_all_clients.then(|| workload.maelstrom_would(nodes, requested, clients));
         for difference in differences.unwrap_or_default() {
-            if cluster.options.compat {
-                cluster.problem(format!("Maelstrom would {}", difference.text));
+            if cluster.config.compat {
+                cluster
+                    .problem(ProblemKind::RefusedByMaelstrom, format!("Maelstrom would {}", difference.text));
             } else {
                 cluster.maelstrom_would.insert(difference);
             }
@@ -226,19 +219,19 @@ impl<'w> Cluster<'w> {
     }
 
     /// Begins the run.
-    pub fn start(&mut self) {
+    pub(crate) fn start(&mut self) {
         self.compare_network();
         self.start_due_nodes();
     }
 
     /// Returns the time at which [`advance`](Self::advance) has to be called next; `None` when the run is over.
-    pub fn deadline(&self) -> Option<Duration> {
+    pub(crate) fn deadline(&self) -> Option<Duration> {
         let of_messages = earlier(self.network.deadline(), self.requests.deadline());
         earlier(of_messages, self.phase_deadline()).filter(|_| !self.is_done())
     }
 
     /// Advances the run to the time `now`. Actions for nodes are appended to `actions`, to be performed in this order.
-    pub fn advance(&mut self, now: Duration, actions: &mut Vec<Action>) {
+    pub(crate) fn advance(&mut self, now: Duration, actions: &mut Vec<HostAction>) {
         self.now = now;
         while !self.is_done() {
             let has_arrivals = self.handle_arrivals(actions);
@@ -251,47 +244,52 @@ impl<'w> Cluster<'w> {
 
     /// Draws everything after the time `now` from another seed.
     pub(crate) fn redraw(&mut self, now: Duration, seed: u64) {
-        self.options.seed = seed;
+        self.config.seed = seed;
         self.network.redraw(seed);
         self.main_phase.redraw(now.saturating_sub(self.main_phase.start), seed);
         self.service_streams.redraw(seed);
     }
 
     /// Whether the run is over.
-    pub fn is_done(&self) -> bool {
+    pub(crate) fn is_done(&self) -> bool {
         matches!(self.phase, Phase::Done | Phase::Aborted)
     }
 
     /// Whether the run was aborted, or is not over yet.
-    pub fn is_interrupted(&self) -> bool {
+    pub(crate) fn is_interrupted(&self) -> bool {
         !matches!(self.phase, Phase::Done)
     }
 
     /// Whether all nodes have completed their handshakes and the workload's set-up.
-    pub fn has_begun(&self) -> bool {
+    pub(crate) fn has_begun(&self) -> bool {
         !self.set_up_failed() && !matches!(self.phase, Phase::Handshake | Phase::SetUp { .. })
     }
 
     /// Whether the run was aborted before the first operation, since a node did not start.
-    pub fn set_up_failed(&self) -> bool {
+    pub(crate) fn set_up_failed(&self) -> bool {
         self.run.set_up_failed
     }
 
     /// Reports a problem that the run can't continue after, and aborts it.
-    pub fn give_up(&mut self, text: String) {
-        self.problem(text);
+    pub(crate) fn give_up(&mut self, kind: ProblemKind, text: String) {
+        self.problem(kind, text);
         self.run.set_up_failed = !self.has_begun();
         self.phase = Phase::Aborted;
     }
 
     /// Reports a problem, which makes the run invalid.
-    pub fn problem(&mut self, text: String) {
-        self.recorder().problem(text);
+    pub(crate) fn problem(&mut self, kind: ProblemKind, text: String) {
+        self.recorder().problem(kind, text);
+    }
+
+    /// Reports a warning that is only shown.
+    pub(crate) fn warn(&mut self, text: String) {
+        self.warn_of(WarningKind::Remark, text);
     }
 
     /// Reports a warning, which does not change the verdict.
-    pub fn warn(&mut self, text: String) {
-        self.warnings.insert(text);
+    pub(crate) fn warn_of(&mut self, kind: WarningKind, text: String) {
+        self.warnings.insert(Warning { text, kind });
     }
 
     /// Reports the nodes, and the types of requests, that gave no reply to any of several requests, though there were no
@@ -302,19 +300,20 @@ impl<'w> Cluster<'w> {
         }
 
         // A short run can end during the first election, or while replies are in flight.
-        let hops = self.options.latency.mean.saturating_mul(MAX_HOPS_OF_REPLY);
-        let Some(sent_by) = self.now.checked_sub(RECOVERY_TIME.saturating_add(hops)) else { return };
+        let hops = self.config.latency.mean.saturating_mul(MAX_HOPS_OF_REPLY);
+        let patience = self.config.time_to_recover().max(RECOVERY_TIME);
+        let Some(sent_by) = self.now.checked_sub(patience.saturating_add(hops)) else { return };
 
         let describe = |(silent, count)| match silent {
             Silent::Node(node) => {
-                format!("{} did not reply to any of {count} requests", self.options.nodes[node])
+                format!("{} did not reply to any of {count} requests", self.config.nodes[node])
             }
             Silent::Kind(kind) => format!("no node replied to any of {count} `{kind}` requests"),
         };
         let texts: Vec<String> = self.silence.silent(sent_by, is_due).into_iter().map(describe).collect();
 
         for text in texts {
-            self.problem(format!("{text}, though there were no faults"));
+            self.problem(ProblemKind::Silence, format!("{text}, though there were no faults"));
         }
     }
 
@@ -323,22 +322,12 @@ impl<'w> Cluster<'w> {
         WORKLOAD_CHECKERS.iter().any(|(name, _)| *name == self.workload.name())
     }
 
-    /// The history so far.
-    pub fn history(&self) -> &History {
-        &self.run.history
-    }
-
-    /// The problems so far.
-    pub fn problems(&self) -> &[Problem] {
-        &self.run.problems
-    }
-
     fn recorder(&mut self) -> Recorder<'_> {
         Recorder {
             run: &mut self.run,
             now: self.now,
-            keeps_journal: self.options.journal,
-            observer: self.options.observer.as_deref(),
+            keeps_journal: self.config.journal,
+            observer: self.config.observer.as_deref(),
         }
     }
 
@@ -355,7 +344,7 @@ impl<'w> Cluster<'w> {
 impl fmt::Debug for Cluster<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Cluster")
-            .field("options", &self.options)
+            .field("config", &self.config)
             .field("now", &self.now)
             .finish_non_exhaustive()
     }
@@ -368,15 +357,3 @@ fn earlier(one: Option<Duration>, other: Option<Duration>) -> Option<Duration> {
         _ => one.or(other),
     }
 }
-
-#[doc(hidden)]
-#[deprecated(note = "use `RunLimits`")]
-pub type Budget = RunLimits;
-
-#[doc(hidden)]
-#[deprecated(note = "use `FINAL_PHASE_LIMIT`")]
-pub const FINALE: Duration = FINAL_PHASE_LIMIT;
-
-#[doc(hidden)]
-#[deprecated(note = "the time to recover is internal to the cluster")]
-pub const RECOVERY: Duration = RECOVERY_TIME;

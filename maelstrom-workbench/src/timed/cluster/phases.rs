@@ -2,14 +2,14 @@
 
 use std::time::Duration;
 
-use super::{Action, Cluster, earlier};
+use super::{Cluster, HostAction, earlier};
 use crate::{
     Difference, Quirk,
     base::random::Streams,
     harness::{
-        nemesis::{Fault, FaultKind, Nemesis},
+        nemesis::{FaultKind, FaultStep},
         network::{Distribution, Latency},
-        recovery::{FinalOperation, FinalOperations, RECOVERY_TIME, has_final_operations},
+        recovery::{FinalOperation, FinalOperations, has_final_operations},
         schedule::{Scheduled, Step},
         workload::GeneratorContext,
     },
@@ -25,7 +25,7 @@ pub(super) enum Phase {
     /// Outstanding operations are completed.
     Draining,
     /// Faults have ended, and the cluster recovers.
-    Recovering { until: Duration },
+    Recovering { since: Duration },
     /// Clients perform final operations.
     Final(Box<FinalOperations>),
     /// The run has ended normally, or at a limit.
@@ -40,24 +40,27 @@ impl Cluster<'_> {
             Phase::Handshake => self.nodes.next_start(),
             Phase::Main => {
                 let due = self.main_phase.deadline(self.main_elapsed());
-                let limit = self.is_scenario_running().then_some(self.options.time_limit);
+                let limit = self.is_scenario_running().then_some(self.config.time_limit);
                 earlier(due, limit).map(|due| self.main_phase.start + due)
             }
-            Phase::Recovering { until } => Some(self.now.max(*until)).filter(|_| !self.requests.has_init()),
+            Phase::Recovering { since } => {
+                let until = *since + self.config.time_to_recover();
+                Some(self.now.max(until)).filter(|_| !self.requests.has_init())
+            }
             Phase::Final(phase) => phase.deadline(),
             _ => None,
         }
     }
 
     /// Performs the next step of the phase, or begins the next phase. Returns whether there was anything to do.
-    pub(super) fn step_phase(&mut self, actions: &mut Vec<Action>) -> bool {
+    pub(super) fn step_phase(&mut self, actions: &mut Vec<HostAction>) -> bool {
         match &mut self.phase {
             Phase::Handshake if self.nodes.up.len() < self.roster.members().count() => {
                 return self.start_due_nodes();
             }
             Phase::Handshake => {
                 self.run.history_start = self.now;
-                if let Some(observer) = &self.options.observer {
+                if let Some(observer) = &self.config.observer {
                     observer.history_begins(self.now);
                 }
                 self.set_up();
@@ -70,19 +73,21 @@ impl Cluster<'_> {
             Phase::Draining if self.main_phase.workers.are_all_free() => {
                 // Only a recovery shows whether faults kept a node from starting.
                 let is_init_overdue = self.nodes.was_init_extended && self.requests.has_init();
-                let recovers = self.options.recovers || is_init_overdue;
+                let recovers = self.config.recovers || is_init_overdue;
 
                 if !recovers && !has_final_operations(self.workload, &self.run.history) {
                     self.phase = Phase::Done;
                 } else {
                     for kind in self.possible_faults() {
-                        self.inject(&Fault::End(kind), actions);
+                        self.inject(&FaultStep::End(kind), actions);
                     }
-                    self.phase = Phase::Recovering { until: self.now + RECOVERY_TIME };
+                    self.phase = Phase::Recovering { since: self.now };
                 }
             }
-            Phase::Recovering { until } if *until <= self.now && !self.requests.has_init() => {
-                let streams = Streams::new(self.options.seed);
+            Phase::Recovering { since }
+                if *since + self.config.time_to_recover() <= self.now && !self.requests.has_init() =>
+            {
+                let streams = Streams::new(self.config.seed);
                 let workers = self.workers.len();
                 let operations =
                     FinalOperations::begin(self.workload, &self.run.history, workers, streams, self.now);
@@ -106,7 +111,7 @@ impl Cluster<'_> {
         true
     }
 
-    fn step_main(&mut self, actions: &mut Vec<Action>) -> bool {
+    fn step_main(&mut self, actions: &mut Vec<HostAction>) -> bool {
         let time = self.main_elapsed();
         if let Some(fault) = self.main_phase.take_fault(time, &self.roster).or_else(|| self.take_reaction()) {
             self.inject(&fault, actions);
@@ -117,7 +122,7 @@ impl Cluster<'_> {
         let nodes = self.roster.len();
         let clients_before = |worker: usize| {
             let below = |end: usize| (0..end).filter(|node| self.roster.is_for_clients(*node)).count();
-            if self.layout.client_roles.is_empty() {
+            if self.config.layout.client_roles.is_empty() {
                 worker
             } else {
                 worker / nodes * below(nodes) + below(worker % nodes)
@@ -128,7 +133,7 @@ impl Cluster<'_> {
             process: self.workers[worker].process,
             nodes: clients_before(nodes),
             concurrency: clients_before(self.workers.len()),
-            compat: self.options.compat,
+            compat: self.config.compat,
         };
         if let Some((worker, op)) = self.main_phase.take_op(time, context) {
             if !self.is_left_out(worker, &op) {
@@ -146,8 +151,7 @@ impl Cluster<'_> {
 
     /// Returns the kinds of faults that can be active, also by a schedule or a scenario.
     fn possible_faults(&self) -> Vec<FaultKind> {
-        let recurring = self.options.nemeses.iter().filter(|nemesis| nemesis.strategy().is_none());
-        let mut kinds: Vec<FaultKind> = recurring.map(Nemesis::kind).collect();
+        let mut kinds: Vec<FaultKind> = self.config.nemeses.iter().map(|nemesis| nemesis.kind).collect();
         let others = self.fault_kinds.iter().filter(|kind| !kinds.contains(kind));
         kinds.extend(others.copied().collect::<Vec<_>>());
 
@@ -157,8 +161,8 @@ impl Cluster<'_> {
 
     /// Reports the differences between Maelstrom's network and this one.
     pub(super) fn compare_network(&mut self) {
-        let Latency { mean, distribution, .. } = self.options.latency;
-        if self.options.compat {
+        let Latency { mean, distribution, .. } = self.config.latency;
+        if self.config.compat {
             return;
         }
         if !mean.is_zero() {

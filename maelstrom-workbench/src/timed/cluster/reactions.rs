@@ -3,8 +3,8 @@
 use super::{Cluster, phases::Phase, state::Requester};
 use crate::{
     base::journal::message_kind,
-    harness::{nemesis::Fault, network::Address, workload::Op},
-    timed::strategy::{Event, Reactor, Surroundings},
+    harness::{nemesis::FaultStep, network::Address, workload::Op},
+    timed::strategy::{Reactor, Stimulus, Surroundings},
 };
 
 impl Cluster<'_> {
@@ -12,10 +12,10 @@ impl Cluster<'_> {
     pub(super) fn react_to_message(&mut self, [src, dest]: [Address; 2], line: &str) {
         let network = &self.network;
         let event = match (network.is_node(src), network.is_node(dest)) {
-            (true, true) => Event::Message { node: src.0, peer: dest.0, line },
-            (false, true) if network.is_client(src) => Event::Request { node: dest.0 },
+            (true, true) => Stimulus::Message { node: src.0, peer: dest.0, line },
+            (false, true) if network.is_client(src) => Stimulus::Request { node: dest.0 },
             (true, false) if network.is_client(dest) && self.is_success(dest, line) => {
-                Event::Success { node: src.0 }
+                Stimulus::Success { node: src.0 }
             }
             _ => return,
         };
@@ -26,11 +26,11 @@ impl Cluster<'_> {
     /// Tells the strategy of a message that has arrived.
     pub(super) fn react_to_arrival(&mut self, [src, dest]: [Address; 2]) {
         if self.network.is_node(src) && self.network.is_node(dest) {
-            self.react(Event::Arrival { node: dest.0 });
+            self.react(Stimulus::Arrival { node: dest.0 });
         }
     }
 
-    fn react(&mut self, event: Event<'_>) {
+    fn react(&mut self, event: Stimulus<'_>) {
         if let Some((reactor, run)) = self.reactor() {
             reactor.react(event, run);
         }
@@ -46,7 +46,7 @@ impl Cluster<'_> {
     }
 
     /// Removes the strategy's next fault, if it is due.
-    pub(super) fn take_reaction(&mut self) -> Option<Fault> {
+    pub(super) fn take_reaction(&mut self) -> Option<FaultStep> {
         let (reactor, run) = self.reactor()?;
         reactor.take_fault(run)
     }
@@ -64,7 +64,7 @@ impl Cluster<'_> {
             now: self.main_elapsed(),
             start: self.main_phase.start,
             all_up_since: self.main_phase.all_up_since(),
-            names: &self.options.nodes,
+            names: &self.config.nodes,
             roster: &self.roster,
             inboxes: self.inboxes.as_ref(),
         };

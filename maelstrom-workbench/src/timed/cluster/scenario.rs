@@ -16,6 +16,7 @@ use crate::{
     harness::{
         network::{Address, InFlight},
         operation::{Completion, op_of_call},
+        record::{Limit, ProblemKind},
         recorder::Further,
         reply::{body_of, type_of},
         workload::Op,
@@ -66,15 +67,15 @@ impl Cluster<'_> {
         let body = body_of(line).expect("an engine writes messages");
         let scenario = self.scenario.as_mut().expect("there is a scenario");
         let address = scenario.address;
-        if self.layout.has_administration {
+        if self.config.layout.has_administration {
             scenario.unrecorded.insert(type_of(&body).unwrap_or_default().to_owned());
             return self.send_line(address, dest, line, None);
         }
         let Some(msg_id) = integer(&body, "msg_id") else { return self.send_line(address, dest, line, None) };
 
         // Each node has one of the last workers, which have no other operations.
-        let nodes = self.options.nodes.len();
-        let workers = self.options.concurrency;
+        let nodes = self.config.nodes.len();
+        let workers = self.config.concurrency;
         let worker = (workers - nodes..workers).find(|worker| worker % nodes == dest.0);
         let mut processes = (worker.expect("each node has one") as u64..).step_by(workers);
         let process = processes.find(|process| scenario.busy.insert(*process)).expect("there are enough");
@@ -124,7 +125,7 @@ impl Cluster<'_> {
         if let Some(scenario) = &mut self.scenario {
             scenario.has_ended = true;
         }
-        if self.options.rate <= 0.0 {
+        if self.config.rate <= 0.0 {
             let elapsed = self.main_elapsed();
             self.main_phase.end(elapsed);
         }
@@ -144,9 +145,12 @@ impl Cluster<'_> {
     /// Whether the main phase has to go on for the scenario. At the time limit that is a problem.
     pub(super) fn waits_for_scenario(&mut self, elapsed: Duration) -> bool {
         let is_running = self.is_scenario_running();
-        if is_running && elapsed >= self.options.time_limit {
-            let limit = self.options.time_limit;
-            self.problem(format!("the scenario did not end within the time limit of {limit:?}"));
+        if is_running && elapsed >= self.config.time_limit {
+            let limit = self.config.time_limit;
+            self.problem(
+                ProblemKind::Limit(Limit::ScenarioTime),
+                format!("the scenario did not end within the time limit of {limit:?}"),
+            );
             self.end_scenario();
             return false;
         }

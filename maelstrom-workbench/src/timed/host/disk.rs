@@ -4,19 +4,21 @@ use std::{io, time::Duration};
 
 use maelstrom::storage::{Batch, Record, Snapshot};
 
-use crate::base::random::{Stream, Streams};
+use crate::{
+    base::random::{Stream, Streams},
+    harness::record::Limit,
+};
 
 /// The mean time of a sync, about that of a good disk.
 const MEAN_SYNC_TIME: Duration = Duration::from_millis(1);
 /// The maximum size of a disk's contents, in bytes.
 const CAPACITY: usize = 128 << 20;
-/// The end of the text of the error beyond it.
-pub(crate) const AT_CAPACITY: &str = "the size of a simulated disk";
+
 /// The memory that a record takes besides its text, in bytes.
 const RECORD_OVERHEAD: usize = 32;
 
 #[derive(Debug)]
-pub(super) struct Disk {
+pub(super) struct SimulatedDisk {
     durable: Snapshot,
     /// Writes that a crash can lose, beginning with the last one.
     unsynced: Vec<Batch>,
@@ -25,7 +27,7 @@ pub(super) struct Disk {
     pub(super) random: Stream,
 }
 
-impl Disk {
+impl SimulatedDisk {
     pub(super) fn new(node: &str, streams: Streams) -> Self {
         let random = streams.stream(&format!("disk.{node}"));
         Self { durable: Snapshot::default(), unsynced: Vec::new(), unmeasured: 0, random }
@@ -47,7 +49,7 @@ impl Disk {
 
             let unsynced: usize = self.unsynced.iter().map(size_of_batch).sum();
             if size_of_batch(&self.durable.to_batch()) + unsynced > CAPACITY {
-                let text = format!("its storage exceeds {} MiB, {AT_CAPACITY}", CAPACITY >> 20);
+                let text = format!("its storage exceeds {} MiB, {}", CAPACITY >> 20, Limit::DISK);
                 return Err(io::Error::new(io::ErrorKind::StorageFull, text));
             }
         }
@@ -112,7 +114,7 @@ mod tests {
     fn only_what_a_disk_still_holds_fills_it() {
         let writes_until_full = |record: &str| {
             let batch = batch(&format!(r#"[[{record}, "{}"]]"#, "x".repeat(1 << 20)));
-            let mut disk = Disk::new("n1", Streams::new(0));
+            let mut disk = SimulatedDisk::new("n1", Streams::new(0));
             (1..400).find(|_| {
                 disk.sync();
                 disk.write(batch.clone()).is_err()
@@ -127,7 +129,7 @@ mod tests {
     fn a_crash_keeps_synced_writes_and_some_of_the_first_unsynced_ones() {
         let mut kept = [0; 4];
         for seed in 0..400 {
-            let mut disk = Disk::new("n1", Streams::new(seed));
+            let mut disk = SimulatedDisk::new("n1", Streams::new(seed));
             disk.write(batch(r#"[["append", 0]]"#)).unwrap();
             disk.sync();
             for k in 1..=3 {

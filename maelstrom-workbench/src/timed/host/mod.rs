@@ -17,7 +17,6 @@ use maelstrom::engine::{LogLine, Output, OutputLine};
 pub use self::scenario::ScenarioError;
 use self::{deadlines::Deadlines, node::HostedNode, recent::Recent, statuses::Statuses};
 pub(crate) use self::{
-    disk::AT_CAPACITY,
     prefix::Prefix,
     properties::PropertyChecks,
     scenario::{Scenario, ScenarioControls, ScenarioRun},
@@ -26,19 +25,20 @@ pub(crate) use self::{
 use crate::{
     base::{
         journal::{Cause, Trigger, summary},
-        layout::Layout,
         random::Streams,
     },
     harness::{
         checker::Options,
+        nemesis::FaultStep,
         node::{NodeInput, NodePast, NodeStart, SIMULATED_EPOCH, SimulatedNode, node_seed},
         properties::PropertyViolation,
-        record::{NodeState, Run},
+        record::{Gist, Limit, NodeState, ProblemKind, RunRecord},
         recorder::NumberedLine,
         workload::Workload,
     },
     timed::{
-        cluster::{Action, Cluster, ClusterOptions, Delivery, excerpt},
+        cluster::{Cluster, Delivery, Disk, HostAction, excerpt},
+        config::RunConfig,
         transcript::Transcriber,
     },
 };
@@ -92,21 +92,16 @@ pub(crate) struct Host<'h> {
 
 impl<'h> Host<'h> {
     /// Creates a run of nodes that `start` starts.
-    pub(crate) fn new(
-        options: ClusterOptions,
-        layout: Layout,
-        workload: &'h dyn Workload,
-        start: Starter<'h>,
-    ) -> io::Result<Self> {
-        let (names, streams) = (options.nodes.clone(), Streams::new(options.seed));
+    pub(crate) fn new(config: RunConfig, workload: &'h dyn Workload, start: Starter<'h>) -> io::Result<Self> {
+        let (names, streams) = (config.nodes.clone(), Streams::new(config.seed));
         let mut host = Self {
             nodes: names.iter().map(|name| HostedNode::new(name, streams)).collect(),
-            redraw: options.redraw,
+            redraw: config.redraw,
             other_seed: None,
             until: Duration::MAX,
             states: Recent::new(MAX_STATES, |state| &mut state.text),
-            statuses: options.is_for_report().then(|| Statuses::new(&names)),
-            cluster: Cluster::with_layout(options, layout, workload),
+            statuses: config.is_for_report().then(|| Statuses::new(&names)),
+            cluster: Cluster::new(config, workload),
             deadlines: Deadlines::new(names.len()),
             names,
             start,
@@ -128,7 +123,7 @@ impl<'h> Host<'h> {
     }
 
     /// Runs to the end, and checks the run, unless the transcriber stops it before.
-    pub(crate) fn run(self, options: &Options, transcriber: &mut Transcriber) -> Run {
+    pub(crate) fn run(self, checks: &Options, transcriber: &mut Transcriber) -> RunRecord {
         let Self { mut cluster, now, logs, states, statuses, .. } = self.run_to_end(transcriber);
         if transcriber.is_stopped() {
             return cluster.run;
@@ -137,9 +132,9 @@ impl<'h> Host<'h> {
         cluster.run.duration = now;
         (cluster.run.logs, cluster.run.states) = (logs.into_vec(), states.into_vec());
         if let Some(statuses) = statuses {
-            statuses.add_to(&mut cluster.run.logs);
+            cluster.run.statuses = statuses.into_changes();
         }
-        Run::judge(cluster, options)
+        RunRecord::judge(cluster, checks)
     }
 
     /// Runs up to a time, from which a trace or the step debugger continues.
@@ -148,27 +143,32 @@ impl<'h> Host<'h> {
             hosted.past = Some(NodePast::new(hosted.start(node)));
         }
         self.until = time;
-        let Self { mut cluster, mut nodes, statuses, .. } = self.run_to_end(transcriber);
+        let Self { cluster, mut nodes, statuses, .. } = self.run_to_end(transcriber);
 
         // A node that has lost its disk while it was down has nothing left of its past.
-        for (node, hosted) in nodes.iter_mut().enumerate().filter(|(node, _)| cluster.take_disk_loss(*node)) {
+        for (node, hosted) in
+            nodes.iter_mut().enumerate().filter(|(node, _)| cluster.disk_of(*node) == Disk::Lost)
+        {
             hosted.disk.erase();
             hosted.past = Some(NodePast::new(hosted.start(node)));
         }
 
-        let Run { history_start, history, schedule, journal, .. } = cluster.run;
+        let RunRecord { history_start, history, schedule, faults, journal, .. } = cluster.run;
+        let statuses = statuses.map(Statuses::into_changes).unwrap_or_default();
         let mut prefix = Prefix {
-            run: Run { journal, duration: time, ..Run::unjudged(history, schedule, history_start) },
+            run: RunRecord {
+                faults,
+                journal,
+                statuses,
+                duration: time,
+                ..RunRecord::of_history(history, schedule, history_start)
+            },
             nodes: Vec::new(),
             roster: cluster.roster,
             in_flight: cluster.network.lines_in_flight().filter_map(NumberedLine::parse).collect(),
             unsent: Vec::new(),
             clients: cluster.network.clients(),
         };
-
-        if let Some(statuses) = statuses {
-            statuses.add_to(&mut prefix.run.logs);
-        }
 
         for hosted in nodes {
             // A node that is paused, or that waits for its disk, goes on.
@@ -211,8 +211,7 @@ impl<'h> Host<'h> {
             self.now = next.max(self.now);
             if steps_at_once > MAX_STEPS_AT_ONCE {
                 let node = timer.map_or("the cluster", |(_, node)| &self.names[node]);
-                self.cluster.give_up(format!(
-                    "livelock: {node} keeps scheduling work at the same virtual time (a timer with zero delay, or a \
+                self.cluster.give_up(ProblemKind::Limit(Limit::Livelock), format!("livelock: {node} keeps scheduling work at the same virtual time (a timer with zero delay, or a \
                      task that never yields?)"
                 ));
             }
@@ -248,12 +247,13 @@ impl<'h> Host<'h> {
         let mut actions = Vec::new();
         // They are not in the schedule, as a replay runs the scenario, too.
         for fault in &faults {
-            if let Some((change, node)) = fault.node_change()
+            if let FaultStep::Node(change, node) = *fault
                 && let Some(obstacle) = self.cluster.obstacle(change, node)
             {
-                return self
-                    .cluster
-                    .give_up(format!("the scenario's `{}` is impossible: {obstacle}", change.name()));
+                return self.cluster.give_up(
+                    ProblemKind::ImpossibleChange,
+                    format!("the scenario's `{}` is impossible: {obstacle}", change.name()),
+                );
             }
             self.cluster.inject(fault, &mut actions);
         }
@@ -264,29 +264,29 @@ impl<'h> Host<'h> {
         match result {
             None => return,
             Some(Ok(())) => self.cluster.end_scenario(),
-            Some(Err(problem)) => self.cluster.give_up(problem),
+            Some(Err(text)) => self.cluster.give_up(ProblemKind::ScenarioFailure(Gist::of(&text)), text),
         }
         self.scenario = None;
     }
 
-    fn act(&mut self, action: Action) {
+    fn act(&mut self, action: HostAction) {
         match action {
-            Action::Deliver(delivery) => {
+            HostAction::Deliver(delivery) => {
                 let node = delivery.node;
                 self.deliver(delivery);
                 self.reschedule(node);
             }
-            Action::Kill(node) => self.kill(node),
-            Action::Start(node) => self.restart(node),
-            Action::Pause(node) => {
+            HostAction::Kill(node) => self.kill(node),
+            HostAction::Start { node, version, disk } => self.restart(node, version, disk),
+            HostAction::Pause(node) => {
                 self.nodes[node].is_paused = true;
                 self.reschedule(node);
             }
-            Action::Resume(node) => {
+            HostAction::Resume(node) => {
                 self.nodes[node].is_paused = false;
                 self.wake(node);
             }
-            Action::Clock { node, ahead_ms } => {
+            HostAction::Clock { node, ahead_ms } => {
                 self.nodes[node].ahead_ms = ahead_ms;
                 let epoch = self.nodes[node].epoch();
                 self.step(node, Cause::Timer, NodeInput::Epoch(epoch));
@@ -308,13 +308,13 @@ impl<'h> Host<'h> {
         self.reschedule(node);
     }
 
-    fn restart(&mut self, node: usize) {
+    fn restart(&mut self, node: usize, version: usize, disk: Disk) {
         let hosted = &mut self.nodes[node];
-        if self.cluster.take_disk_loss(node) {
+        if disk == Disk::Lost {
             hosted.disk.erase();
         }
 
-        hosted.version = self.cluster.version_of(node);
+        hosted.version = version;
         hosted.restarts += 1;
         hosted.received.clear();
         hosted.started_at = self.now;
@@ -384,7 +384,7 @@ impl<'h> Host<'h> {
         let hosted = &mut self.nodes[node];
         let Some(stepped) = &mut hosted.node else { return };
         self.cluster.run.steps += 1;
-        let recording = &self.cluster.options.states;
+        let recording = &self.cluster.config.states;
         let is_recorded = recording.as_ref().is_some_and(|recording| recording.contains(&self.now));
         let now = self.now.saturating_sub(hosted.started_at);
         let done = stepped.give(now, &input);
@@ -437,7 +437,7 @@ impl<'h> Host<'h> {
                 self.nodes.iter().filter_map(|hosted| hosted.node.as_ref()?.state()).collect();
             let step = || describe_step(&self.names[node], &input, &self.last_handler.borrow());
             if let Err(violation) = observer(&states, self.now, &step) {
-                self.cluster.give_up(violation.to_string());
+                self.cluster.give_up(violation.kind(), violation.to_string());
             }
         }
         if let Some(past) = &mut self.nodes[node].past {
@@ -460,11 +460,15 @@ impl<'h> Host<'h> {
     fn report_failures(&mut self, node: usize) {
         for failure in self.output.failures.drain(..).take(MAX_FAILURES - self.failures) {
             let text = format!("{} {failure}", self.names[node]);
-            self.cluster.problem(excerpt(&text, MAX_FAILURE_CHARS).into_owned());
+            let text = excerpt(&text, MAX_FAILURE_CHARS).into_owned();
+            self.cluster.problem(ProblemKind::NodeFailure(Gist::of(&text)), text);
 
             self.failures += 1;
             if self.failures == MAX_FAILURES {
-                self.cluster.give_up(format!("the nodes have failed {MAX_FAILURES} times, so the run ends"));
+                self.cluster.give_up(
+                    ProblemKind::Limit(Limit::Failures),
+                    format!("the nodes have failed {MAX_FAILURES} times, so the run ends"),
+                );
             }
         }
     }
@@ -485,7 +489,14 @@ impl<'h> Host<'h> {
     /// Ends the run, since a node can't be driven any more.
     #[cold]
     fn give_up(&mut self, node: usize, error: &io::Error) {
-        self.cluster.give_up(format!("{} has failed: {error}", self.names[node]));
+        let text = format!("{} has failed: {error}", self.names[node]);
+        let kind = match error.kind() {
+            io::ErrorKind::QuotaExceeded | io::ErrorKind::TimedOut => ProblemKind::Limit(Limit::Step),
+            io::ErrorKind::StorageFull => ProblemKind::Limit(Limit::Disk),
+            _ => ProblemKind::NodeFailure(Gist::of(&text)),
+        };
+
+        self.cluster.give_up(kind, text);
     }
 }
 

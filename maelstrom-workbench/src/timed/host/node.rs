@@ -4,7 +4,7 @@ use std::{collections::VecDeque, time::Duration};
 
 use maelstrom::NodeId;
 
-use super::disk::Disk;
+use super::disk::SimulatedDisk;
 use crate::{
     base::{journal::Trigger, random::Streams},
     harness::node::{NodePast, NodeStart, SIMULATED_EPOCH, SimulatedNode},
@@ -24,7 +24,7 @@ pub(super) struct HostedNode {
     pub(super) timer: Option<Duration>,
     pub(super) deadline: Option<Duration>,
     pub(super) is_paused: bool,
-    pub(super) disk: Disk,
+    pub(super) disk: SimulatedDisk,
     /// The time at which the current sync of the disk ends.
     pub(super) sync_end: Option<Duration>,
     /// Messages that are sent after the sync, with their receivers and triggers.
@@ -49,7 +49,7 @@ impl HostedNode {
             timer: None,
             deadline: None,
             is_paused: false,
-            disk: Disk::new(name, streams),
+            disk: SimulatedDisk::new(name, streams),
             sync_end: None,
             unsent: Vec::new(),
             undelivered: VecDeque::new(),

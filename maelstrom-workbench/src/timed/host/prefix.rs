@@ -2,14 +2,14 @@
 
 use crate::{
     base::layout::Roster,
-    harness::{node::NodePast, record::Run, recorder::NumberedLine},
+    harness::{node::NodePast, record::RunRecord, recorder::NumberedLine},
 };
 
 /// A timed run up to some step.
 #[derive(Debug)]
 pub(crate) struct Prefix {
     /// Its history, schedule and journal.
-    pub(crate) run: Run,
+    pub(crate) run: RunRecord,
     pub(crate) nodes: Vec<NodePast>,
     pub(crate) roster: Roster,
     pub(crate) in_flight: Vec<NumberedLine>,

@@ -4,7 +4,7 @@ use std::{any::Any, time::Duration};
 
 use crate::harness::{
     properties::{Moment, Monitor, Property, PropertyViolation},
-    record::{Problem, Run},
+    record::{Problem, RunRecord},
 };
 
 pub(crate) struct PropertyChecks(Monitor);
@@ -25,13 +25,17 @@ impl PropertyChecks {
     }
 
     /// Adds to a run what its end shows.
-    pub(crate) fn conclude(&self, run: &mut Run) {
+    pub(crate) fn conclude(&self, run: &mut RunRecord) {
         run.reached.extend(self.0.reached().map(str::to_owned));
 
         // A run with a problem may have ended before it could recover.
         if run.problems.is_empty() {
             for violation in self.0.unmet_liveness() {
-                run.problems.push(Problem { time: run.duration, text: violation.to_string() });
+                run.problems.push(Problem {
+                    time: run.duration,
+                    kind: violation.kind(),
+                    text: violation.to_string(),
+                });
             }
         }
     }

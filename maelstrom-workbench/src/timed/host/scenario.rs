@@ -12,7 +12,10 @@ use maelstrom::{
     testing::Participant,
 };
 
-use crate::harness::{nemesis::Fault, node::node_seed, panics};
+use crate::{
+    harness::{nemesis::FaultStep, node::node_seed, panics},
+    timed::config::RunConfig,
+};
 
 /// The default time-out of a scenario's calls. Clusters take longer to recover than their nodes wait for each other.
 const CALL_TIMEOUT: Duration = Duration::from_secs(5);
@@ -26,14 +29,14 @@ pub(crate) type Scenario = Arc<dyn Fn(ScenarioControls) -> ScenarioFuture + Send
 pub(crate) struct ScenarioControls {
     pub(crate) ctx: Context<Participant>,
     /// The faults that the host has to cause.
-    pub(crate) faults: Rc<RefCell<Vec<Fault>>>,
+    pub(crate) faults: Rc<RefCell<Vec<FaultStep>>>,
 }
 
 /// The scenarios of a test, which run at the same time.
 pub(crate) struct ScenarioRun {
     engine: Engine<Participant>,
     work: ScenarioFuture,
-    faults: Rc<RefCell<Vec<Fault>>>,
+    faults: Rc<RefCell<Vec<FaultStep>>>,
     /// The time of the first step.
     started_at: Option<Duration>,
     /// Only its own steps change it, and the host asks after those of every node.
@@ -42,9 +45,10 @@ pub(crate) struct ScenarioRun {
 
 impl ScenarioRun {
     /// Creates a run of these scenarios. `name` is that of their client in the network.
-    pub(crate) fn new(scenarios: &[Scenario], name: &str, nodes: &[String], seed: u64) -> Self {
-        let nodes: Vec<NodeId> = nodes.iter().map(|node| node.as_str().into()).collect();
-        let options = EngineOptions::new(node_seed(seed, "scenario", 0)).call_timeout(CALL_TIMEOUT);
+    pub(crate) fn new(scenarios: &[Scenario], name: &str, config: &RunConfig) -> Self {
+        let nodes: Vec<NodeId> = config.nodes.iter().map(|node| node.as_str().into()).collect();
+        let timeout = config.client_timeout.unwrap_or(CALL_TIMEOUT);
+        let options = EngineOptions::new(node_seed(config.seed, "scenario", 0)).call_timeout(timeout);
         let (engine, ctx) = Participant::start(&name.into(), &nodes, options);
         let faults = Rc::default();
         let controls = || ScenarioControls { ctx: ctx.detached(), faults: Rc::clone(&faults) };
@@ -83,7 +87,7 @@ impl ScenarioRun {
     }
 
     /// Moves the messages of the last step to `output`, and returns its faults, which come after them.
-    pub(crate) fn take_output(&mut self, output: &mut Output) -> Vec<Fault> {
+    pub(crate) fn take_output(&mut self, output: &mut Output) -> Vec<FaultStep> {
         self.engine.take_output(output);
         self.faults.take()
     }

@@ -2,16 +2,16 @@
 
 use std::time::Duration;
 
-use maelstrom::engine::{LogLine, StatusWatch};
+use maelstrom::__private::StatusWatch;
 
 use super::recent::Recent;
-use crate::harness::{node::SimulatedNode, status};
+use crate::harness::{node::SimulatedNode, record::StatusChange};
 
-/// They are kept apart from other log lines until the end, so that a node that logs much does not displace them.
+/// The last changes, and what it takes to notice the next.
 pub(super) struct Statuses {
     names: Vec<String>,
     watches: Vec<StatusWatch>,
-    changes: Recent<LogLine>,
+    changes: Recent<StatusChange>,
 }
 
 impl Statuses {
@@ -19,13 +19,14 @@ impl Statuses {
         Self {
             names: names.to_vec(),
             watches: vec![StatusWatch::default(); names.len()],
-            changes: Recent::new(status::MAX_CHANGES, |line| &mut line.text),
+            changes: Recent::new(StatusChange::MAX_KEPT, |change| &mut change.status),
         }
     }
 
     pub(super) fn after_step(&mut self, now: Duration, node: usize, stepped: &dyn SimulatedNode) {
         if let Some(status) = self.watches[node].change(|| stepped.status()) {
-            self.changes.push(status::line(now, &self.names[node], status));
+            let node = self.names[node].as_str().into();
+            self.changes.push(StatusChange { time: now, node, status: status.to_owned() });
         }
     }
 
@@ -34,9 +35,7 @@ impl Statuses {
         self.watches[node] = StatusWatch::default();
     }
 
-    /// Adds the changes to a log, in order of time.
-    pub(super) fn add_to(self, log: &mut Vec<LogLine>) {
-        log.extend(self.changes.into_vec());
-        log.sort_by_key(|line| line.time);
+    pub(super) fn into_changes(self) -> Vec<StatusChange> {
+        self.changes.into_vec()
     }
 }

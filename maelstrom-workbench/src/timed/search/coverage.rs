@@ -4,7 +4,7 @@ use std::{collections::BTreeSet, fmt};
 
 use super::round::Rounds;
 use crate::{
-    harness::{checker::format, handler_coverage::HandlerCoverage, record::Run},
+    harness::{checker::format, handler_coverage::HandlerCoverage, record::RunRecord},
     timed::transcript::Transcript,
 };
 
@@ -32,7 +32,7 @@ impl Coverage {
         Self { strategies: strategies.collect(), ..Self::default() }
     }
 
-    pub(super) fn add(&mut self, strategy: &str, run: &Run, transcript: &Transcript) {
+    pub(super) fn add(&mut self, strategy: &str, run: &RunRecord, transcript: &Transcript) {
         if let Some(counted) = self.strategies.iter_mut().find(|counted| counted.name == strategy) {
             counted.runs += 1;
         }

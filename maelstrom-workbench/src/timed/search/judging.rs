@@ -1,18 +1,18 @@
 //! What a run means for a search.
 
-use maelstrom_check::rule::has_witness;
+use maelstrom_check::__private::rule::has_witness;
 
 use crate::{
     base::history::{Kind, Operation},
     harness::{
         checker::{CheckResult, Verdict},
-        record::Run,
+        record::RunRecord,
     },
 };
 
 /// Whether a run shows a bug. It is none that operations failed, as they may with more faults than the test asked for. Nor is it one
 /// that a history is too hard to decide, or has nothing to decide by: among thousands, some of a correct node are like that.
-pub(super) fn is_wrong(run: &Run, is_as_given: bool) -> bool {
+pub(super) fn is_wrong(run: &RunRecord, is_as_given: bool) -> bool {
     let is_failure = |name: &str, result: &CheckResult| match (name, result.verdict()) {
         ("availability", _) if !is_as_given => false,
         // The checker has failed, or the cluster serves nobody after its recovery.
@@ -24,7 +24,7 @@ pub(super) fn is_wrong(run: &Run, is_as_given: bool) -> bool {
 }
 
 /// Whether any final operation succeeded. If there are none, none had to.
-fn has_recovered(run: &Run) -> bool {
+fn has_recovered(run: &RunRecord) -> bool {
     // The final `assign` of a log succeeds without a request.
     let is_final = |operation: &&Operation| operation.is_final && operation.f != "assign";
 
@@ -33,7 +33,7 @@ fn has_recovered(run: &Run) -> bool {
 }
 
 /// Whether any operation succeeded. If there are none, none had to.
-pub(crate) fn has_success(run: &Run) -> bool {
+pub(crate) fn has_success(run: &RunRecord) -> bool {
     let completions = run.history.outline().client_operations().map(|(_, operation)| operation.kind);
     let mut completions = completions.filter(|kind| *kind != Kind::Invoke).peekable();
     completions.peek().is_none() || completions.any(|kind| kind == Kind::Ok)

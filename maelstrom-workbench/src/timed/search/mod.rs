@@ -4,8 +4,6 @@ mod coverage;
 mod judging;
 mod progress;
 mod round;
-#[cfg(test)]
-mod tests;
 
 use std::{
     collections::BTreeSet,
@@ -19,18 +17,15 @@ pub use self::{coverage::Coverage, round::RUNS_PER_ROUND};
 pub(crate) use self::{judging::has_success, round::Rounds};
 use self::{judging::is_wrong, progress::Progress};
 use crate::{
-    base::{
-        layout::Layout,
-        parallel::{cores, for_each},
-    },
+    base::parallel::{cores, for_each},
     harness::{
         checker::{Verdict, format::count},
         nemesis::Nemesis,
         panics::without_messages,
-        record::Run,
+        record::{RunRecord, Warning},
     },
     timed::{
-        cluster::ClusterOptions,
+        config::RunConfig,
         strategy::{Named, PLAIN, SWARM},
         transcript::Transcript,
     },
@@ -53,33 +48,23 @@ pub struct Search {
 /// The result of a [`Search`].
 #[derive(Debug)]
 pub struct Found {
-    /// The first run that fails, or else a valid one, or else an undecided one. What it has [reached](Run::reached), others may have.
-    pub run: Run,
-    /// The options of this run.
-    pub options: ClusterOptions,
-    /// Whether they were varied, and are not as given.
-    pub is_varied: bool,
+    /// The first run that fails, or else a valid one, or else an undecided one. What it has reached, others may have.
+    pub run: RunRecord,
+    /// Its configuration.
+    pub config: RunConfig,
+    /// Its steps.
+    pub transcript: Transcript,
     /// The number of runs up to it, or of all.
     pub runs: u64,
-}
-
-/// All that a [`Search`] has to tell.
-#[derive(Debug)]
-#[non_exhaustive]
-pub struct SearchOutcome {
-    /// The run that it has found.
-    pub found: Found,
-    /// The steps of that run.
-    pub transcript: Transcript,
-    /// The number of runs with which a search that begins with the seed of that run repeats it.
+    /// The number of runs with which a search that begins with its seed repeats it.
     pub runs_to_repeat: u64,
-    /// What its runs have covered. After a failure, that may include a few later runs.
+    /// What the runs have covered. After a failure, that may include a few later runs.
     pub coverage: Coverage,
     pub(crate) strategy: &'static Named,
 }
 
 /// A run with its transcript, if it could be made.
-type Attempt = io::Result<(Run, Transcript)>;
+type Attempt = io::Result<(RunRecord, Transcript)>;
 
 /// What the runs of a search have shown so far.
 struct Findings {
@@ -137,7 +122,7 @@ impl Findings {
         self.best.as_ref().filter(|(rank, ..)| *rank == Rank::Failure).map(|(_, number, _)| *number)
     }
 
-    fn conclude(self, rounds: &Rounds<'_>) -> io::Result<SearchOutcome> {
+    fn conclude(self, rounds: &Rounds<'_>) -> io::Result<Found> {
         let Self { mut runs, coverage, undecided, best, .. } = self;
         let (rank, number, run) = best.expect("the first run was added");
         let (mut run, transcript) = run?;
@@ -148,7 +133,9 @@ impl Findings {
             let skipped = count(undecided.len(), "undecided run");
             let seed = rounds.seed_of(first);
             let varied = if rounds.strategy_of(first) == PLAIN { "" } else { " and varied options" };
-            run.warnings.push(format!("the search skipped {skipped}, the first with seed {seed}{varied}"));
+            run.warnings.push(Warning::remark(format!(
+                "the search skipped {skipped}, the first with seed {seed}{varied}"
+            )));
         }
         if rank != Rank::Failure {
             run.reached = coverage.reached();
@@ -158,9 +145,10 @@ impl Findings {
         }
 
         let strategy = rounds.strategy_of(number);
-        let found = Found { run, options: rounds.options_of(number), is_varied: strategy != PLAIN, runs };
-        Ok(SearchOutcome {
-            found,
+        Ok(Found {
+            run,
+            config: rounds.config_of(number),
+            runs,
             transcript,
             runs_to_repeat: rounds.runs_until(strategy),
             coverage,
@@ -169,79 +157,59 @@ impl Findings {
     }
 }
 
-impl Search {
-    /// Makes runs on all cores, up to the first that fails. All options but the seed, the faults, the load and the latency are as given. How many
-    /// cores there are makes no difference to the result, and neither does the time limit, unless it ends the search.
-    ///
-    /// # Errors
-    /// If `run` returns one.
-    ///
-    /// # Panics
-    /// If `run` does.
-    pub fn run(
-        &self,
-        options: &ClusterOptions,
-        run: &(dyn Fn(ClusterOptions) -> io::Result<Run> + Sync),
-    ) -> io::Result<Found> {
-        let transcribed = |options| Ok((run(options)?, Transcript::default()));
-        Ok(self.run_transcribed(options, &Layout::default(), &transcribed)?.found)
-    }
+/// Makes runs on all cores, up to the first that fails. Only their seeds, faults, loads and latencies differ from `config`.
+/// How many cores there are makes no difference to the result, and neither does the time limit, unless it ends the search.
+///
+/// # Errors
+/// If `run` returns one.
+///
+/// # Panics
+/// If `run` does.
+pub fn find(
+    search: &Search,
+    config: &RunConfig,
+    run: &(dyn Fn(RunConfig) -> Attempt + Sync),
+) -> io::Result<Found> {
+    let start = Instant::now();
+    let rounds = Rounds::new(config, &search.survives);
+    let findings = Mutex::new(Findings {
+        runs: 0,
+        coverage: Coverage::new(&rounds),
+        progress: Progress::new(start),
+        undecided: BTreeSet::new(),
+        has_success: false,
+        best: None,
+    });
+    let lock = || findings.lock().unwrap_or_else(PoisonError::into_inner);
 
-    /// Like [`run`](Self::run), for any cluster, and with all that the search has to tell.
-    ///
-    /// # Errors
-    /// If `run` returns one.
-    ///
-    /// # Panics
-    /// If `run` does.
-    #[doc(hidden)]
-    pub fn run_transcribed(
-        &self,
-        options: &ClusterOptions,
-        layout: &Layout,
-        run: &(dyn Fn(ClusterOptions) -> io::Result<(Run, Transcript)> + Sync),
-    ) -> io::Result<SearchOutcome> {
-        let start = Instant::now();
-        let rounds = Rounds::new(options, layout, &self.survives);
-        let findings = Mutex::new(Findings {
-            runs: 0,
-            coverage: Coverage::new(&rounds),
-            progress: Progress::new(start),
-            undecided: BTreeSet::new(),
-            has_success: false,
-            best: None,
-        });
-        let lock = || findings.lock().unwrap_or_else(PoisonError::into_inner);
-
-        let make = |number| {
-            let run = without_messages(|| run(rounds.options_of(number)));
-            lock().add(number, rounds.strategy_of(number), run);
-        };
-        let work = |number| {
-            let is_late = self.time_limit.is_some_and(|limit| start.elapsed() >= limit);
-            if is_late || lock().first_failure().is_some_and(|failure| failure < number) {
-                return ControlFlow::Break(());
-            }
-            make(number);
-            ControlFlow::Continue(())
-        };
-
-        // Many bugs show at once. Then runs on other cores would be wasted.
-        make(0);
-
-        // The runs have batches of growing size. Otherwise, while one thread waits for a core, others get far beyond its failing run.
-        let mut next = 1;
-        while lock().first_failure().is_none() && next < self.runs {
-            let mut end = (next + (next / 2).max(cores() as u64)).min(self.runs);
-            if !lock().has_success {
-                end = end.min(MAX_RUNS_WITHOUT_SUCCESS);
-            }
-            if next == end || for_each(next..end, work).is_break() {
-                break;
-            }
-            next = end;
+    let make = |number| {
+        let run = without_messages(|| run(rounds.config_of(number)));
+        lock().add(number, rounds.strategy_of(number), run);
+    };
+    let work = |number| {
+        let is_late = search.time_limit.is_some_and(|limit| start.elapsed() >= limit);
+        if is_late || lock().first_failure().is_some_and(|failure| failure < number) {
+            return ControlFlow::Break(());
         }
+        make(number);
+        ControlFlow::Continue(())
+    };
 
-        findings.into_inner().unwrap_or_else(PoisonError::into_inner).conclude(&rounds)
+    // Many bugs show at once. Then runs on other cores would be wasted.
+    make(0);
+
+    // The runs have batches of growing size. Otherwise, while one thread waits for a core, others get far beyond its failing run.
+    let mut next = 1;
+    while lock().first_failure().is_none() && next < search.runs {
+        let mut end = (next + (next / 2).max(cores() as u64)).min(search.runs);
+        if !lock().has_success {
+            end = end.min(MAX_RUNS_WITHOUT_SUCCESS);
+        }
+        if next == end || for_each(next..end, work).is_break() {
+            break;
+        }
+        next = end;
     }
+
+    findings.into_inner().unwrap_or_else(PoisonError::into_inner).conclude(&rounds)
 }

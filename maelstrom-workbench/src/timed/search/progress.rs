@@ -54,15 +54,14 @@ impl Progress {
 mod tests {
     use super::{super::Rounds, *};
     use crate::{
-        base::layout::Layout,
-        harness::record::Run,
-        timed::{cluster::ClusterOptions, transcript::Transcript},
+        harness::record::RunRecord,
+        timed::{config::RunConfig, transcript::Transcript},
     };
 
     #[test]
     fn lines_come_at_growing_intervals() {
-        let mut coverage = Coverage::new(&Rounds::new(&ClusterOptions::new(["n0"]), &Layout::default(), &[]));
-        coverage.add("plain", &Run::default(), &Transcript::default());
+        let mut coverage = Coverage::new(&Rounds::new(&RunConfig::new(["n0"]), &[]));
+        coverage.add("plain", &RunRecord::default(), &Transcript::default());
 
         let mut progress =
             Progress { start: Instant::now(), due: FIRST_WAIT, test: Some("counts".to_owned()) };

@@ -1,10 +1,10 @@
 //! The order of a search's runs: the strategy and the options of each.
 
 use crate::{
-    base::{layout::Layout, random::Streams},
+    base::random::Streams,
     harness::{nemesis::Nemesis, network::Latency},
     timed::{
-        cluster::ClusterOptions,
+        config::RunConfig,
         strategy::{
             self, AFTER_ACK, Conditions, LATE_COPIES, NEW_LEADER, Named, PLAIN, SWARM, Test, Tolerance,
         },
@@ -25,17 +25,18 @@ pub const RUNS_PER_ROUND: u64 = PLACES.len() as u64;
 
 /// The runs of a search of one test.
 pub(crate) struct Rounds<'o> {
-    given: &'o ClusterOptions,
+    given: &'o RunConfig,
     test: Test,
     places: Vec<(&'static Named, u64)>,
 }
 
 impl<'o> Rounds<'o> {
-    pub(crate) fn new(given: &'o ClusterOptions, layout: &Layout, survives: &[Nemesis]) -> Self {
+    pub(crate) fn new(given: &'o RunConfig, survives: &[Nemesis]) -> Self {
         let tolerance = Tolerance::new([&given.nemeses[..], survives].concat());
         let test = Test {
             given: Conditions {
                 nemeses: given.nemeses.clone(),
+                steering: given.steering.clone(),
                 rate: given.rate,
                 time_limit: given.time_limit,
                 latency: given.latency.mean,
@@ -43,7 +44,7 @@ impl<'o> Rounds<'o> {
             // A scenario need not expect that calls time out.
             tolerance: if given.scenario { tolerance } else { tolerance.with_holds() },
             nodes: given.nodes.len(),
-            has_ordered_links: layout.ordered_links,
+            has_ordered_links: given.layout.ordered_links,
             is_scripted: given.scenario || given.schedule.is_some(),
         };
 
@@ -70,8 +71,8 @@ impl<'o> Rounds<'o> {
             .wrapping_add(self.place_of(number).1)
     }
 
-    pub(super) fn options_of(&self, number: u64) -> ClusterOptions {
-        self.options(self.strategy_of(number), self.seed_of(number))
+    pub(super) fn config_of(&self, number: u64) -> RunConfig {
+        self.config_for(self.strategy_of(number), self.seed_of(number))
     }
 
     /// Returns the number of runs up to the first of a strategy, which has the search's first seed.
@@ -81,13 +82,15 @@ impl<'o> Rounds<'o> {
     }
 
     /// Returns the options of a strategy's run with a seed.
-    pub(crate) fn options(&self, strategy: &Named, seed: u64) -> ClusterOptions {
+    pub(crate) fn config_for(&self, strategy: &Named, seed: u64) -> RunConfig {
         let mut random = Streams::new(seed).stream("search");
-        let Conditions { nemeses, rate, time_limit, latency } = strategy.conditions(&self.test, &mut random);
+        let Conditions { nemeses, steering, rate, time_limit, latency } =
+            strategy.conditions(&self.test, &mut random);
 
-        ClusterOptions {
+        RunConfig {
             seed,
             nemeses,
+            steering,
             rate,
             time_limit,
             latency: Latency { mean: latency, ..self.given.latency },
@@ -108,16 +111,18 @@ mod tests {
     use std::time::Duration;
 
     use super::*;
+    use crate::base::layout::Layout;
 
-    fn first_runs(given: &ClusterOptions, layout: &Layout, survives: &[Nemesis]) -> String {
-        let rounds = Rounds::new(given, layout, survives);
+    fn first_runs(given: &RunConfig, layout: &Layout, survives: &[Nemesis]) -> String {
+        let given = RunConfig { layout: layout.clone(), ..given.clone() };
+        let rounds = Rounds::new(&given, survives);
         let run = |number| format!("{} {}", rounds.strategy_of(number).name, rounds.seed_of(number));
         (0..7).map(run).collect::<Vec<_>>().join(", ")
     }
 
     #[test]
     fn a_round_has_the_strategies_that_suit_the_test() {
-        let three = ClusterOptions { seed: 10, ..ClusterOptions::new(["n0", "n1", "n2"]) };
+        let three = RunConfig { seed: 10, ..RunConfig::new(["n0", "n1", "n2"]) };
         let (bare, copies) = (Layout::default(), [Nemesis::duplication()]);
         let ordered = Layout { ordered_links: true, ..Layout::default() };
 
@@ -131,7 +136,7 @@ mod tests {
         assert_eq!(first_runs(&three, &ordered, &copies), without_copies);
 
         assert_eq!(
-            first_runs(&ClusterOptions { scenario: true, ..three }, &bare, &copies),
+            first_runs(&RunConfig { scenario: true, ..three }, &bare, &copies),
             "plain 10, plain 11, swarm 10, plain 12, plain 13, swarm 12, plain 14"
         );
     }
@@ -139,10 +144,10 @@ mod tests {
     #[test]
     fn holds_are_no_longer_than_those_that_nodes_survive() {
         let short = Nemesis::holds().interval(Duration::from_millis(10));
-        let given = ClusterOptions::new(["n0"]);
-        let rounds = Rounds::new(&given, &Layout::default(), &[short]);
+        let given = RunConfig::new(["n0"]);
+        let rounds = Rounds::new(&given, &[short]);
 
-        let mut faults: Vec<_> = (0..200).flat_map(|seed| rounds.options(SWARM, seed).nemeses).collect();
+        let mut faults: Vec<_> = (0..200).flat_map(|seed| rounds.config_for(SWARM, seed).nemeses).collect();
         faults.dedup();
         assert_eq!(faults, [short]);
     }

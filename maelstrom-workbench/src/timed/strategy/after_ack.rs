@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::{Conditions, Controls, Event, Named, Strategy, Test, one_of};
+use super::{Conditions, Controls, Named, Stimulus, Strategy, Test, one_of};
 use crate::{base::random::Stream, harness::nemesis::FaultKind};
 
 pub(crate) const AFTER_ACK: &Named = &Named { name: "after-ack", lack: Test::lack_for_cuts, draw };
@@ -36,11 +36,11 @@ fn draw(random: &mut Stream) -> Box<dyn Strategy> {
 
 impl Strategy for AfterAck {
     fn conditions(&self, test: &Test, random: &mut Stream) -> Conditions {
-        test.steered_by(AFTER_ACK.name, random)
+        test.for_reacting(AFTER_ACK, random)
     }
 
-    fn react(&mut self, event: Event<'_>, controls: &mut Controls<'_>) {
-        if !matches!(event, Event::Success { .. }) || !controls.chance(self.probability) {
+    fn react(&mut self, event: Stimulus<'_>, controls: &mut Controls<'_>) {
+        if !matches!(event, Stimulus::Success { .. }) || !controls.chance(self.probability) {
             return;
         }
 

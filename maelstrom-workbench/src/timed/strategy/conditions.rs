@@ -2,10 +2,11 @@
 
 use std::time::Duration;
 
-use super::{Tolerance, one_of};
+use super::{Named, Tolerance, one_of};
 use crate::{
     base::random::Stream,
     harness::nemesis::{FaultKind, Nemesis},
+    timed::config::Steering,
 };
 
 /// The maximum rate of a varied run. The program accepts no higher one.
@@ -27,6 +28,8 @@ pub(crate) struct Test {
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Conditions {
     pub(crate) nemeses: Vec<Nemesis>,
+    /// The strategy that reacts to the run, if one does.
+    pub(crate) steering: Option<Steering>,
     pub(crate) rate: f64,
     pub(crate) time_limit: Duration,
     /// The mean latency.
@@ -52,15 +55,16 @@ impl Test {
 
     /// Returns the conditions for a strategy that reacts. It steers the kinds of faults that [`Controls`](super::Controls)
     /// cause. A third of its runs also have some of the other faults, at random times, and a third another load.
-    pub(super) fn steered_by(&self, strategy: &'static str, random: &mut Stream) -> Conditions {
+    pub(super) fn for_reacting(&self, strategy: &'static Named, random: &mut Stream) -> Conditions {
         let is_controlled = |fault: &Nemesis| {
-            matches!(
-                fault.kind(),
-                FaultKind::Partition | FaultKind::OneWay | FaultKind::Hold | FaultKind::Kill
-            )
+            matches!(fault.kind, FaultKind::Partition | FaultKind::OneWay | FaultKind::Hold | FaultKind::Kill)
         };
 
-        let mut conditions = Conditions { nemeses: Vec::new(), ..self.given };
+        let mut conditions = Conditions {
+            nemeses: Vec::new(),
+            steering: Some(Steering { strategy, faults: self.tolerance.faults().to_vec() }),
+            ..self.given
+        };
         let share = one_of(random, &[0.0, 0.0, 0.5]);
         let interval = Duration::from_millis(one_of(random, &[150, 600, 2_500]));
         for fault in self.tolerance.faults().iter().filter(|fault| !is_controlled(fault)) {
@@ -69,7 +73,6 @@ impl Test {
             }
         }
 
-        conditions.nemeses.extend(self.tolerance.faults().iter().map(|fault| fault.steered_by(strategy)));
         if random.below(3) == 0 {
             conditions.vary_load(random);
         }
@@ -80,7 +83,7 @@ impl Test {
 impl Conditions {
     /// Adds a fault, in place of an earlier one of its kind and role.
     pub(super) fn set(&mut self, fault: Nemesis) {
-        self.nemeses.retain(|other| (other.kind(), other.aimed_at()) != (fault.kind(), fault.aimed_at()));
+        self.nemeses.retain(|other| (other.kind, other.aimed_at()) != (fault.kind, fault.aimed_at()));
         self.nemeses.push(fault);
     }
 

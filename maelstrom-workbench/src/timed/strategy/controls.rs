@@ -9,7 +9,7 @@ use super::{Surroundings, Tolerance};
 use crate::{
     base::random::Stream,
     harness::{
-        nemesis::{Fate, Fault, FaultKind, MessageFault, PartitionKind, Targets, isolation},
+        nemesis::{Fate, Fault, FaultKind, FaultStep, MessageFault, PartitionKind, Targets, isolation},
         network::Address,
     },
 };
@@ -52,7 +52,7 @@ struct Cut {
 /// Something that is to happen later.
 pub(super) enum Order {
     Alarm,
-    Fault(Fault),
+    Fault(FaultStep),
     /// The end of the cut, unless another has replaced it.
     Heal,
     /// A step at the end of the main phase, so that a replay lasts as long.
@@ -139,7 +139,7 @@ impl<'c> Controls<'c> {
         nodes.into_iter().max_by_key(|node| counts[*node]).unwrap_or_default()
     }
 
-    /// Asks for [`Event::Alarm`](super::Event::Alarm) after a random time of less than this.
+    /// Asks for [`Stimulus::Alarm`](super::Stimulus::Alarm) after a random time of less than this.
     pub(super) fn set_alarm(&mut self, max_wait: Duration) {
         let wait = self.state.random.uniform(max_wait);
         self.order(INSTANT + wait, Order::Alarm);
@@ -166,7 +166,7 @@ impl<'c> Controls<'c> {
 
         // It ends an instant before this one begins, so what it has held arrives in between.
         if let Some(previous) = self.state.cut.take() {
-            self.order(INSTANT, Order::Fault(Fault::End(previous.kind)));
+            self.order(INSTANT, Order::Fault(FaultStep::End(previous.kind)));
         }
 
         let mut isolated = vec![node];
@@ -176,15 +176,15 @@ impl<'c> Controls<'c> {
 
         let links = isolation(&isolated, roster.len());
         let shape = if isolated.len() == 1 { PartitionKind::One } else { PartitionKind::Majority };
-        let start = match fault.kind() {
-            FaultKind::Partition => Fault::StartPartition { kind: shape, blocked: links },
-            _ => Fault::StartHold { held: links },
+        let start = match fault.kind {
+            FaultKind::Partition => Fault::Partition(shape, links),
+            _ => Fault::Hold(links),
         };
-        self.order(2 * INSTANT, Order::Fault(start));
+        self.order(2 * INSTANT, Order::Fault(FaultStep::Begin(start)));
 
         let length = 3 * INSTANT + self.state.random.uniform(max_length.min(fault.max_length()));
         self.order(length, Order::Heal);
-        self.state.cut = Some(Cut { node, isolated, kind: fault.kind(), until: now + length });
+        self.state.cut = Some(Cut { node, isolated, kind: fault.kind, until: now + length });
         true
     }
 
@@ -207,8 +207,8 @@ impl<'c> Controls<'c> {
 
         if !nodes.is_empty() {
             self.state.killed_at = Some(now + 2 * INSTANT);
-            self.order(2 * INSTANT, Order::Fault(Fault::Kill { nodes }));
-            self.order(DOWNTIME, Order::Fault(Fault::End(FaultKind::Kill)));
+            self.order(2 * INSTANT, Order::Fault(FaultStep::Begin(Fault::Kill(nodes))));
+            self.order(DOWNTIME, Order::Fault(FaultStep::End(FaultKind::Kill)));
         }
     }
 
@@ -244,7 +244,7 @@ impl<'c> Controls<'c> {
         let mut fault =
             MessageFault::new(&names[received.message.src.0], &names[node], received.kind(), fate);
         fault.skip = inboxes.skip_of(Address(node), place);
-        self.order(wait, Order::Fault(Fault::of_message(fault)));
+        self.order(wait, Order::Fault(FaultStep::Message(fault)));
     }
 
     pub(super) fn count_message(&mut self, sender: usize) {
@@ -259,14 +259,14 @@ impl<'c> Controls<'c> {
     }
 
     /// Returns the fault of an order that is due.
-    pub(super) fn carry_out(&mut self, order: Order) -> Option<Fault> {
+    pub(super) fn carry_out(&mut self, order: Order) -> Option<FaultStep> {
         let now = self.run.now;
 
         match order {
             Order::Alarm => None,
             Order::Fault(fault) => Some(fault),
-            Order::Heal => self.state.cut.take_if(|cut| cut.until <= now).map(|cut| Fault::End(cut.kind)),
-            Order::End => Some(Fault::End(self.state.cut.take().map_or(FaultKind::Hold, |cut| cut.kind))),
+            Order::Heal => self.state.cut.take_if(|cut| cut.until <= now).map(|cut| FaultStep::End(cut.kind)),
+            Order::End => Some(FaultStep::End(self.state.cut.take().map_or(FaultKind::Hold, |cut| cut.kind))),
         }
     }
 

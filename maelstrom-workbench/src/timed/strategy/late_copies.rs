@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::{Conditions, Controls, Event, Named, Strategy, Test, one_of};
+use super::{Conditions, Controls, Named, Stimulus, Strategy, Test, one_of};
 use crate::{base::random::Stream, harness::nemesis::FaultKind};
 
 pub(crate) const LATE_COPIES: &Named = &Named { name: "late-copies", lack, draw };
@@ -34,18 +34,18 @@ fn draw(random: &mut Stream) -> Box<dyn Strategy> {
 
 impl Strategy for LateCopies {
     fn conditions(&self, test: &Test, random: &mut Stream) -> Conditions {
-        test.steered_by(LATE_COPIES.name, random)
+        test.for_reacting(LATE_COPIES, random)
     }
 
-    fn react(&mut self, event: Event<'_>, controls: &mut Controls<'_>) {
+    fn react(&mut self, event: Stimulus<'_>, controls: &mut Controls<'_>) {
         match event {
-            Event::Start => controls.set_alarm(MAX_WAIT),
-            Event::Alarm => {
+            Stimulus::Start => controls.set_alarm(MAX_WAIT),
+            Stimulus::Alarm => {
                 let busiest = controls.busiest();
                 controls.cut(busiest, MAX_CUT, FaultKind::Partition);
                 controls.set_alarm(MAX_WAIT);
             }
-            Event::Request { node } if controls.victim() == Some(node) && controls.random().coin() => {
+            Stimulus::Request { node } if controls.victim() == Some(node) && controls.random().coin() => {
                 self.replay(node, controls);
             }
             _ => {}

@@ -29,12 +29,12 @@ use crate::base::random::Stream;
 
 /// A way to choose the load and the faults of one run. All its choices follow from the run's seed.
 trait Strategy {
-    /// Returns the conditions of the run. If they have [steered](crate::nemesis::Nemesis::steered_by) faults, it is told
+    /// Returns the conditions of the run. If they have a [steering](Conditions::steering), it is told
     /// what happens.
     fn conditions(&self, test: &Test, random: &mut Stream) -> Conditions;
 
     /// Called with each event of the main phase.
-    fn react(&mut self, event: Event<'_>, controls: &mut Controls<'_>) {
+    fn react(&mut self, event: Stimulus<'_>, controls: &mut Controls<'_>) {
         let _ = (event, controls);
     }
 
@@ -46,7 +46,7 @@ trait Strategy {
 
 /// Something that has happened in a run. Nodes are given by their indices.
 #[derive(Clone, Copy, Debug)]
-pub(crate) enum Event<'m> {
+pub(crate) enum Stimulus<'m> {
     /// The main phase has begun.
     Start,
     /// The [alarm](Controls::set_alarm) is due.

@@ -4,7 +4,7 @@ use std::{collections::HashMap, time::Duration};
 
 use foldhash::fast::FixedState;
 
-use super::{Conditions, Controls, Event, Named, Strategy, Test};
+use super::{Conditions, Controls, Named, Stimulus, Strategy, Test};
 use crate::{
     base::{
         journal::message_kind,
@@ -53,28 +53,28 @@ fn draw(_: &mut Stream) -> Box<dyn Strategy> {
 
 impl Strategy for NewLeader {
     fn conditions(&self, test: &Test, random: &mut Stream) -> Conditions {
-        test.steered_by(NEW_LEADER.name, random)
+        test.for_reacting(NEW_LEADER, random)
     }
 
-    fn react(&mut self, event: Event<'_>, controls: &mut Controls<'_>) {
+    fn react(&mut self, event: Stimulus<'_>, controls: &mut Controls<'_>) {
         let now = controls.now();
 
         match event {
-            Event::Start => {
+            Stimulus::Start => {
                 controls.leave_bare_majority();
                 controls.set_alarm(MAX_QUIET);
             }
-            Event::Alarm => {
+            Stimulus::Alarm => {
                 if controls.victim().is_none() {
                     let busiest = controls.busiest();
                     controls.cut(busiest, MAX_CUT, FaultKind::Partition);
                 }
                 controls.set_alarm(MAX_QUIET);
             }
-            Event::Arrival { node } => {
+            Stimulus::Arrival { node } => {
                 self.heard.insert(node, now);
             }
-            Event::Message { node, peer, line } => {
+            Stimulus::Message { node, peer, line } => {
                 let is_reaction = self.heard.get(&node).is_some_and(|heard| now <= *heard + REACTION_TIME);
 
                 if self.is_new_broadcast(now, node, peer, line) && is_reaction {
@@ -84,11 +84,11 @@ impl Strategy for NewLeader {
                     }
                 }
             }
-            Event::Success { node } if self.awaits_success => {
+            Stimulus::Success { node } if self.awaits_success => {
                 self.awaits_success = false;
                 controls.cut(node, MAX_CUT, FaultKind::Partition);
             }
-            Event::Success { .. } | Event::Request { .. } => {}
+            Stimulus::Success { .. } | Stimulus::Request { .. } => {}
         }
     }
 

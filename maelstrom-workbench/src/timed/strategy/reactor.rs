@@ -3,16 +3,13 @@
 use std::time::Duration;
 
 use super::{
-    Event, Strategy, Tolerance,
+    Stimulus, Strategy, Tolerance,
     controls::{Controls, Order, State},
-    named,
 };
 use crate::{
     base::{layout::Roster, random::Streams},
-    harness::{
-        nemesis::{Fault, Nemesis},
-        network::Inboxes,
-    },
+    harness::{nemesis::FaultStep, network::Inboxes},
+    timed::config::Steering,
 };
 
 /// A strategy that reacts to a run.
@@ -38,15 +35,12 @@ pub(crate) struct Surroundings<'r> {
 }
 
 impl Reactor {
-    /// Returns the strategy that steers some of these faults, if one does.
-    pub(crate) fn of(nemeses: &[Nemesis], time_limit: Duration, streams: Streams) -> Option<Self> {
-        let name = nemeses.iter().find_map(Nemesis::strategy)?;
-        let steered = nemeses.iter().filter(|fault| fault.strategy().is_some());
+    pub(crate) fn new(steering: &Steering, time_limit: Duration, streams: Streams) -> Self {
+        let mut random = streams.stream(&format!("strategy.{}", steering.strategy.name));
+        let strategy = (steering.strategy.draw)(&mut random);
+        let state = State::new(Tolerance::new(steering.faults.clone()), time_limit, random);
 
-        let mut random = streams.stream(&format!("strategy.{name}"));
-        let strategy = (named(name)?.draw)(&mut random);
-        let state = State::new(Tolerance::new(steered.copied().collect()), time_limit, random);
-        Some(Self { strategy, state, has_started: false })
+        Self { strategy, state, has_started: false }
     }
 
     pub(crate) fn may_copy(&self) -> bool {
@@ -63,23 +57,23 @@ impl Reactor {
         self.state.deadline()
     }
 
-    pub(crate) fn react(&mut self, event: Event<'_>, run: Surroundings<'_>) {
+    pub(crate) fn react(&mut self, event: Stimulus<'_>, run: Surroundings<'_>) {
         let mut controls = Controls::new(&mut self.state, run);
-        if let Event::Message { node, .. } = event {
+        if let Stimulus::Message { node, .. } = event {
             controls.count_message(node);
         }
         self.strategy.react(event, &mut controls);
     }
 
     /// Removes the next fault, if it is due.
-    pub(crate) fn take_fault(&mut self, run: Surroundings<'_>) -> Option<Fault> {
+    pub(crate) fn take_fault(&mut self, run: Surroundings<'_>) -> Option<FaultStep> {
         if !std::mem::replace(&mut self.has_started, true) {
-            self.react(Event::Start, run);
+            self.react(Stimulus::Start, run);
         }
 
         loop {
             match self.state.take_order(run.now)? {
-                Order::Alarm => self.react(Event::Alarm, run),
+                Order::Alarm => self.react(Stimulus::Alarm, run),
                 order => {
                     if let Some(fault) = Controls::new(&mut self.state, run).carry_out(order) {
                         return Some(fault);

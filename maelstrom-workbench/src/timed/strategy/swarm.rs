@@ -25,7 +25,7 @@ impl Strategy for Swarm {
         };
 
         let interval = Duration::from_millis(one_of(random, &[30, 150, 600, 2_500]));
-        let mut conditions = Conditions { nemeses: Vec::new(), ..test.given };
+        let mut conditions = Conditions { nemeses: Vec::new(), steering: None, ..test.given };
         for fault in faults {
             conditions.set(fault.interval_at_most(interval));
         }

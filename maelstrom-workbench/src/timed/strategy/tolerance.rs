@@ -45,6 +45,6 @@ impl Tolerance {
     }
 
     fn of_kind(&self, kind: FaultKind) -> impl DoubleEndedIterator<Item = &Nemesis> {
-        self.0.iter().filter(move |fault| fault.kind() == kind)
+        self.0.iter().filter(move |fault| fault.kind == kind)
     }
 }

@@ -13,7 +13,7 @@ use maelstrom::engine::Output;
 
 use crate::{
     base::history::{Operation, Process},
-    harness::record::Run,
+    harness::record::RunRecord,
 };
 
 /// A step that can be compared.
@@ -75,7 +75,7 @@ pub(crate) struct Beginning<'s> {
 }
 
 /// The end of a run that was checked.
-pub(crate) struct Ending<'s>(pub(crate) &'s Run);
+pub(crate) struct Ending<'s>(pub(crate) &'s RunRecord);
 
 impl Digest {
     fn of(value: impl Hash) -> Self {
@@ -149,12 +149,12 @@ impl Transcribed for Beginning<'_> {
 
 impl Transcribed for Ending<'_> {
     fn digest(&self) -> Digest {
-        let Run { duration, problems, reached, .. } = self.0;
+        let RunRecord { duration, problems, reached, .. } = self.0;
         Digest::of((duration, problems.len(), reached, self.0.verdict() as u8))
     }
 
     fn describe(&self) -> Description {
-        let Run { duration, problems, reached, .. } = self.0;
+        let RunRecord { duration, problems, reached, .. } = self.0;
         let problems = problems.iter().rev().map(|problem| problem.text.clone());
         let reached = reached.iter().map(|name| format!("reached \"{name}\""));
 

@@ -5,7 +5,7 @@ mod entry;
 use std::{fmt, sync::Arc};
 
 pub(crate) use self::entry::{Actor, Beginning, Description, Digest, Ending, EngineStep, Transcribed};
-use crate::harness::{handler_coverage::HandlerCoverage, record::Run};
+use crate::harness::{handler_coverage::HandlerCoverage, record::RunRecord};
 
 /// The number of steps that have a digest of their own, of 8 bytes. Later ones are part of that of the end.
 pub(crate) const MAX_STEPS: usize = 4_000_000;
@@ -99,14 +99,8 @@ impl Transcriber {
         }
     }
 
-    /// Records the end of the run. Returns its transcript, and the first step in which a rerun differs.
-    pub fn finish(self, run: &Run) -> (Transcript, Option<Finding>) {
-        let (transcript, found) = self.finish_with_last(run);
-        (transcript, found.filter(|found| found.differs))
-    }
-
-    /// Like [`finish`](Self::finish), but if no step differs, it returns the last one that was asked for.
-    pub(crate) fn finish_with_last(mut self, run: &Run) -> (Transcript, Option<Finding>) {
+    /// Like [`RunRecord::transcribe_end`], but if no step differs, it returns the last one that was asked for.
+    pub(crate) fn finish_with_last(mut self, run: &RunRecord) -> (Transcript, Option<Finding>) {
         let ending = Ending(run);
         self.push(ending.digest().and(self.rest), &ending);
 
@@ -139,6 +133,14 @@ impl Transcriber {
             self.is_stopped = last.is_some();
             self.comparison = None;
         }
+    }
+}
+
+impl RunRecord {
+    /// Adds its end to its transcript. Returns that, and the first step in which a rerun differs.
+    pub fn transcribe_end(&self, transcriber: Transcriber) -> (Transcript, Option<Finding>) {
+        let (transcript, found) = transcriber.finish_with_last(self);
+        (transcript, found.filter(|found| found.differs))
     }
 }
 

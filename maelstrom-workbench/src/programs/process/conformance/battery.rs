@@ -5,7 +5,7 @@ use std::{cell::RefCell, io, path::PathBuf, process::Command, rc::Rc, time::Dura
 use super::{
     super::{DATA, MAX_QUEUED_BYTES, interrupt::Interrupt, node::NodeProcess},
     Conformance, Finding, Grade,
-    behaviour::{self, Behaviour, Checked, Needs, Outcome},
+    behaviour::{self, Behaviour, Checked, Needs, Observed},
     errors, handshake,
     output::{Message, OutputSummary, shown},
     replies::Exchange,
@@ -82,12 +82,12 @@ impl<'c> Battery<'c> {
             let checked = self.obstacle(behaviour.needs).and_then(|()| (behaviour.check)(self));
             let (grade, detail) = match checked {
                 Ok(()) => (Grade::Ok, None),
-                Err(Outcome::Remark(detail)) => (Grade::Ok, Some(detail)),
-                Err(Outcome::Failed(detail)) => (Grade::Fail, Some(detail)),
-                Err(Outcome::Note(detail)) => (Grade::Note, Some(detail)),
-                Err(Outcome::Untried(why)) => (Grade::Untried, Some(why.to_owned())),
-                Err(Outcome::NotApplicable) => continue,
-                Err(Outcome::Io(error)) => return Err(error),
+                Err(Observed::Remark(detail)) => (Grade::Ok, Some(detail)),
+                Err(Observed::Failed(detail)) => (Grade::Fail, Some(detail)),
+                Err(Observed::Note(detail)) => (Grade::Note, Some(detail)),
+                Err(Observed::Untried(why)) => (Grade::Untried, Some(why.to_owned())),
+                Err(Observed::NotApplicable) => continue,
+                Err(Observed::Io(error)) => return Err(error),
             };
             if grade != Grade::Ok {
                 // Later checks begin with a new process.
@@ -110,19 +110,19 @@ impl<'c> Battery<'c> {
             Needs::Echo => self.config.workload.is_none_or(|workload| workload.name() != "echo"),
         };
         if is_not_applicable {
-            Err(Outcome::NotApplicable)
+            Err(Observed::NotApplicable)
         } else if needs == Needs::Nothing {
             Ok(())
         } else if self.init_ok.is_none() {
-            Err(Outcome::Untried("the handshake fails"))
+            Err(Observed::Untried("the handshake fails"))
         } else if matches!(needs, Needs::WorkloadAnswers | Needs::Echo) && !self.answers_workload
             || needs == Needs::Echo && !self.has_valid_replies
         {
-            Err(Outcome::Untried("the replies to the workload's requests are wrong"))
+            Err(Observed::Untried("the replies to the workload's requests are wrong"))
         } else if needs == Needs::Answers && !self.answers_workload && !self.answers_unknown {
-            Err(Outcome::Untried("no request gets a valid reply"))
+            Err(Observed::Untried("no request gets a valid reply"))
         } else if needs == Needs::SurvivesUnknown && !self.survives_unknown {
-            Err(Outcome::Untried("the node does not survive unknown messages"))
+            Err(Observed::Untried("the node does not survive unknown messages"))
         } else {
             Ok(())
         }
@@ -176,7 +176,7 @@ impl<'c> Battery<'c> {
         check: impl FnOnce(&mut Self, &mut Session<'c>) -> Checked,
     ) -> Checked {
         let Some(mut session) = self.session()? else {
-            return Err(Outcome::Failed("the handshake does not always succeed".to_owned()));
+            return Err(Observed::Failed("the handshake does not always succeed".to_owned()));
         };
         let checked = check(self, &mut session);
         self.session = Some(session);
@@ -214,7 +214,7 @@ impl<'c> Battery<'c> {
         session: &mut Session<'c>,
         msg_id: u64,
         line: &str,
-    ) -> Result<Message, Outcome> {
+    ) -> Result<Message, Observed> {
         let from = session.received.len();
         session.send(line);
         let timeout = self.config.reply_timeout;
@@ -224,14 +224,14 @@ impl<'c> Battery<'c> {
         }
         let silence = session.describe_silence(timeout)?;
         let other = session.received.get(from).map(|other| format!(", but {}", other.shown()));
-        Err(Outcome::Failed(format!("{silence}{}, to {}", other.unwrap_or_default(), shown(line))))
+        Err(Observed::Failed(format!("{silence}{}, to {}", other.unwrap_or_default(), shown(line))))
     }
 
     pub(super) fn still_answers(&mut self, session: &mut Session<'c>) -> Checked {
         let (fields, msg_id) = (self.known_request(), session.msg_id());
         match self.request(session, msg_id, &line(CLIENT, &fields, Some(msg_id))) {
-            Err(Outcome::Failed(what)) => {
-                Err(Outcome::Failed(format!("it does not answer afterwards: {what}")))
+            Err(Observed::Failed(what)) => {
+                Err(Observed::Failed(format!("it does not answer afterwards: {what}")))
             }
             reply => reply.map(drop),
         }
@@ -243,7 +243,7 @@ impl<'c> Battery<'c> {
         &mut self,
         session: &mut Session<'c>,
         lines: &[&str],
-    ) -> Result<Option<Message>, Outcome> {
+    ) -> Result<Option<Message>, Observed> {
         let from = session.received.len();
         for line in lines {
             session.send(line);

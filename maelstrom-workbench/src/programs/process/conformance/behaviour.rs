@@ -35,10 +35,10 @@ pub(super) enum Needs {
 }
 
 /// The result of a check: `Ok` if the node conforms, and there is nothing more to say.
-pub(super) type Checked = Result<(), Outcome>;
+pub(super) type Checked = Result<(), Observed>;
 
 #[derive(Debug)]
-pub(super) enum Outcome {
+pub(super) enum Observed {
     /// The node conforms, with a remark.
     Remark(String),
     /// The node does not conform, in this way.
@@ -53,7 +53,7 @@ pub(super) enum Outcome {
     Io(io::Error),
 }
 
-impl From<io::Error> for Outcome {
+impl From<io::Error> for Observed {
     fn from(error: io::Error) -> Self {
         Self::Io(error)
     }
@@ -61,7 +61,7 @@ impl From<io::Error> for Outcome {
 
 /// Fails with a description unless the node conforms.
 pub(super) fn ensure(conforms: bool, otherwise: impl FnOnce() -> String) -> Checked {
-    if conforms { Ok(()) } else { Err(Outcome::Failed(otherwise())) }
+    if conforms { Ok(()) } else { Err(Observed::Failed(otherwise())) }
 }
 
 /// All behaviours, in the order of their checks: later ones use results of earlier ones.

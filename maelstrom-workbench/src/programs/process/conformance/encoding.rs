@@ -2,7 +2,7 @@
 
 use super::{
     battery::{Battery, line, object},
-    behaviour::{Behaviour, Checked, Needs, Outcome, ensure},
+    behaviour::{Behaviour, Checked, Needs, Observed, ensure},
     errors,
     output::shown,
     session::{CLIENT, NODE},
@@ -91,7 +91,7 @@ fn more_in_body(battery: &mut Battery<'_>) -> Checked {
     });
     battery.accepts_unknown_fields = checked.is_ok();
     checked.map_err(|outcome| match outcome {
-        Outcome::Failed(detail) => Outcome::Note(detail),
+        Observed::Failed(detail) => Observed::Note(detail),
         other => other,
     })
 }
@@ -106,7 +106,7 @@ fn long_line(battery: &mut Battery<'_>) -> Checked {
         let fields = match (battery.answers_unknown, battery.accepts_unknown_fields) {
             (true, _) => errors::UNKNOWN.to_owned(),
             (false, true) => battery.known_request(),
-            (false, false) => return Err(Outcome::Untried("the node accepts no request that can be long")),
+            (false, false) => return Err(Observed::Untried("the node accepts no request that can be long")),
         };
         let msg_id = session.msg_id();
         let request = line(CLIENT, &format!(r#"{fields},"long":"{long}""#), Some(msg_id));

@@ -2,7 +2,7 @@
 
 use super::{
     battery::{Battery, line, object},
-    behaviour::{Behaviour, Checked, Needs, Outcome, ensure},
+    behaviour::{Behaviour, Checked, Needs, Observed, ensure},
     handshake,
     session::CLIENT,
 };
@@ -63,7 +63,9 @@ fn unknown_request(battery: &mut Battery<'_>) -> Checked {
         still_answers?;
         match reply.body.get("text") {
             Some(Value::String(_)) => Ok(()),
-            _ => Err(Outcome::Remark(format!("without a `text` that explains the error: {}", reply.shown()))),
+            _ => {
+                Err(Observed::Remark(format!("without a `text` that explains the error: {}", reply.shown())))
+            }
         }
     })
 }
@@ -73,7 +75,7 @@ fn ignores(battery: &mut Battery<'_>, lines: &[&str], kind: &str) -> Checked {
         let answer = battery.send_unanswered(session, lines);
         battery.survives_unknown = answer.is_ok();
         answer?
-            .map_or(Ok(()), |answer| Err(Outcome::Failed(format!("it answers {kind}: {}", answer.shown()))))
+            .map_or(Ok(()), |answer| Err(Observed::Failed(format!("it answers {kind}: {}", answer.shown()))))
     })
 }
 
@@ -105,6 +107,6 @@ fn missing_fields(battery: &mut Battery<'_>) -> Checked {
             }
             battery.still_answers(session)?;
         }
-        note.map_or(Ok(()), |note| Err(Outcome::Note(note)))
+        note.map_or(Ok(()), |note| Err(Observed::Note(note)))
     })
 }

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use super::{
     battery::{Battery, line},
-    behaviour::{Behaviour, Checked, Needs, Outcome, ensure},
+    behaviour::{Behaviour, Checked, Needs, Observed, ensure},
     errors,
     output::Message,
     session::NODE,
@@ -53,7 +53,7 @@ fn answers_init(battery: &mut Battery<'_>) -> Checked {
     let Some(reply) = session.find(0, timeout, is_reply)? else {
         let silence = session.describe_silence(timeout)?;
         let cause = session.examine().map(|mistake| format!("; it {}", mistake.advice()));
-        return Err(Outcome::Failed(silence + &cause.unwrap_or_default()));
+        return Err(Observed::Failed(silence + &cause.unwrap_or_default()));
     };
     ensure(reply.answers("c0", 1), || {
         let found = reply.body.get("in_reply_to").map_or("missing".to_owned(), ToString::to_string);
@@ -75,7 +75,7 @@ fn early_send(battery: &mut Battery<'_>) -> Checked {
     session.send(&init_line(&nodes));
     let is_to_others = |message: &Message| message.dest != NODE && !message.dest.starts_with('c');
     let early = session.find(0, SET_UP_TIME, is_to_others)?;
-    early.map_or(Ok(()), |message| Err(Outcome::Failed(format!("it sends {}", message.shown()))))
+    early.map_or(Ok(()), |message| Err(Observed::Failed(format!("it sends {}", message.shown()))))
 }
 
 pub(super) fn early_message(battery: &mut Battery<'_>) -> Checked {
@@ -85,7 +85,7 @@ pub(super) fn early_message(battery: &mut Battery<'_>) -> Checked {
     session.send(&init_line(&[OTHER, NODE]));
     let timeout = battery.config.init_timeout;
     let Some(reply) = session.find(0, timeout, |message| message.answers("c0", 1))? else {
-        return Err(Outcome::Failed(session.describe_silence(timeout)?));
+        return Err(Observed::Failed(session.describe_silence(timeout)?));
     };
     ensure(reply.kind() == Some("init_ok"), || format!("it answers `init` with {}", reply.shown()))
 }

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::{
     battery::{Battery, QUIET_TIME, line},
-    behaviour::{Behaviour, Checked, Needs, Outcome},
+    behaviour::{Behaviour, Checked, Needs, Observed},
     output::Message,
 };
 use crate::Value;
@@ -52,7 +52,7 @@ fn burst(battery: &mut Battery<'_>) -> Checked {
             open.is_empty()
         })?;
         if let Some((client, msg_id)) = open.first() {
-            return Err(Outcome::Failed(format!(
+            return Err(Observed::Failed(format!(
                 "{} of {} have no reply, such as `msg_id` {msg_id} of {client}: {}",
                 open.len(),
                 CLIENTS * REQUESTS_PER_CLIENT,
@@ -69,7 +69,7 @@ fn burst(battery: &mut Battery<'_>) -> Checked {
         battery.load_replies = session.received[from..].to_vec();
         let twice = counts.iter().filter(|(_, count)| **count > 1);
         match (twice.clone().count(), twice.into_iter().next()) {
-            (more, Some(((client, msg_id), count))) => Err(Outcome::Failed(format!(
+            (more, Some(((client, msg_id), count))) => Err(Observed::Failed(format!(
                 "{more} have several replies, such as `msg_id` {msg_id} of {client}, which has {count}"
             ))),
             _ => Ok(()),
@@ -88,15 +88,15 @@ fn own_msg_ids(battery: &mut Battery<'_>) -> Checked {
     for message in &battery.load_replies {
         let Some(id) = message.body.get("msg_id") else { continue };
         if id.as_integer().is_none() {
-            return Err(Outcome::Failed(format!("{id} is not an integer: {}", message.shown())));
+            return Err(Observed::Failed(format!("{id} is not an integer: {}", message.shown())));
         }
         if !known.insert(id) {
-            return Err(Outcome::Note(format!("{id} is used twice: {}", message.shown())));
+            return Err(Observed::Note(format!("{id} is used twice: {}", message.shown())));
         }
     }
     match (battery.load_replies.is_empty(), known.is_empty()) {
-        (true, _) => Err(Outcome::Untried("some of many requests are not answered")),
-        (false, true) => Err(Outcome::Remark("they have none".to_owned())),
+        (true, _) => Err(Observed::Untried("some of many requests are not answered")),
+        (false, true) => Err(Observed::Remark("they have none".to_owned())),
         (false, false) => Ok(()),
     }
 }

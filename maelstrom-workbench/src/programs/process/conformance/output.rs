@@ -2,7 +2,7 @@
 
 use super::{
     battery::Battery,
-    behaviour::{Behaviour, Checked, Needs, Outcome},
+    behaviour::{Behaviour, Checked, Needs, Observed},
 };
 use crate::{Value, timed::cluster::excerpt};
 
@@ -113,9 +113,9 @@ fn never(battery: &Battery<'_>, kind: fn(&OutputSummary) -> &Lines) -> Checked {
     let output = battery.output.borrow();
     let lines = kind(&output);
     match &lines.first {
-        None if output.messages == 0 => Err(Outcome::Untried("the node has not sent a message")),
+        None if output.messages == 0 => Err(Observed::Untried("the node has not sent a message")),
         None => Ok(()),
-        Some(first) if lines.count == 1 => Err(Outcome::Failed(first.clone())),
-        Some(first) => Err(Outcome::Failed(format!("{first} (the first of {})", lines.count))),
+        Some(first) if lines.count == 1 => Err(Observed::Failed(first.clone())),
+        Some(first) => Err(Observed::Failed(format!("{first} (the first of {})", lines.count))),
     }
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use super::{
     battery::{Battery, line},
-    behaviour::{Behaviour, Checked, Needs, Outcome, ensure},
+    behaviour::{Behaviour, Checked, Needs, Observed, ensure},
     output::Message,
     session::CLIENT,
 };
@@ -53,7 +53,7 @@ pub(super) const BEHAVIOURS: &[Behaviour] = &[
         needs: Needs::Workload,
         check: |battery| {
             let checked = reply_fields(battery);
-            battery.has_valid_replies = matches!(checked, Ok(()) | Err(Outcome::Remark(_)));
+            battery.has_valid_replies = matches!(checked, Ok(()) | Err(Observed::Remark(_)));
             checked
         },
     },
@@ -71,7 +71,7 @@ fn set_up(battery: &mut Battery<'_>) -> Checked {
     session.send(&line("c1", request.fields(), Some(1)));
     let timeout = battery.config.reply_timeout;
     let Some(reply) = session.find(0, timeout, |message| message.answers("c1", 1))? else {
-        return Err(Outcome::Failed(session.describe_silence(timeout)?));
+        return Err(Observed::Failed(session.describe_silence(timeout)?));
     };
     ensure(reply.kind() == Some(kind), || format!("{} is not a `{kind}`", reply.shown()))?;
     battery.session = Some(session);
@@ -94,7 +94,7 @@ fn request(battery: &mut Battery<'_>) -> Checked {
             let reply = session.find(from, timeout, |message| looks_like_reply(message, msg_id))?;
             let Some(reply) = reply else {
                 let silence = session.describe_silence(timeout)?;
-                return Err(Outcome::Failed(format!("{silence} to {request}")));
+                return Err(Observed::Failed(format!("{silence} to {request}")));
             };
             battery.exchanges.push(Exchange { op, msg_id, reply });
         }
@@ -114,10 +114,10 @@ fn looks_like_reply(message: &Message, msg_id: u64) -> bool {
 /// Fails at the first reply that is wrong.
 fn check_replies(battery: &Battery<'_>, wrong: impl Fn(&Exchange) -> Option<String>) -> Checked {
     if battery.exchanges.is_empty() {
-        return Err(Outcome::Untried("the workload's requests get no reply"));
+        return Err(Observed::Untried("the workload's requests get no reply"));
     }
     battery.exchanges.iter().try_for_each(|exchange| match wrong(exchange) {
-        Some(wrong) => Err(Outcome::Failed(format!("{wrong}: {}", exchange.reply.shown()))),
+        Some(wrong) => Err(Observed::Failed(format!("{wrong}: {}", exchange.reply.shown()))),
         None => Ok(()),
     })
 }
@@ -161,5 +161,5 @@ fn reply_fields(battery: &Battery<'_>) -> Checked {
     check_replies(battery, |Exchange { op, reply, .. }| {
         if reply.kind() == Some("error") { None } else { workload.response(op, &reply.body).err() }
     })?;
-    error.map_or(Ok(()), |error| Err(Outcome::Remark(error)))
+    error.map_or(Ok(()), |error| Err(Observed::Remark(error)))
 }

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use super::Host;
 use crate::{
     base::journal::summary,
+    harness::record::ProblemKind,
     programs::process::startup::Waiting,
     timed::cluster::{Delivery, shown_name},
 };
@@ -67,9 +68,12 @@ impl Host<'_, '_> {
         hosted.dropped += 1;
         if hosted.dropped == 1 {
             let name = &hosted.process.name;
-            self.cluster.problem(format!(
-                "{name} does not read its input: its queue is full, and further messages are dropped"
-            ));
+            self.cluster.problem(
+                ProblemKind::Silence,
+                format!(
+                    "{name} does not read its input: its queue is full, and further messages are dropped"
+                ),
+            );
         }
     }
 }

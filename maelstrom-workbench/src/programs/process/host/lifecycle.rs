@@ -8,7 +8,11 @@ use std::{
 use rustix::process::Signal;
 
 use super::{Host, HostedNode, State};
-use crate::programs::process::{node::KILL_TIMEOUT, startup::Waiting};
+use crate::{
+    harness::record::ProblemKind,
+    programs::process::{node::KILL_TIMEOUT, startup::Waiting},
+    timed::cluster::Disk,
+};
 
 /// How long after a kill the children of a node count as ending, if they don't have its pipes. Where nothing reaps
 /// orphans, as in many containers, they never leave its group.
@@ -41,7 +45,7 @@ impl Host<'_, '_> {
         let process = &mut self.nodes[node].process;
         process.signal(Signal::KILL);
         if let Err(error) = process.reap() {
-            self.cluster.problem(error.to_string());
+            self.cluster.problem(ProblemKind::Machine, error.to_string());
         }
 
         // Behind a wrapper script the node is a child, and holds the lock of its data until it has ended, too.
@@ -58,7 +62,7 @@ impl Host<'_, '_> {
     }
 
     /// Restarts a killed node, or starts one that joins.
-    pub(super) fn start(&mut self, node: usize) {
+    pub(super) fn start(&mut self, node: usize, version: usize, disk: Disk) {
         let old = &self.nodes[node];
         let is_restart = match old.state {
             State::Killed(at) => {
@@ -71,11 +75,10 @@ impl Host<'_, '_> {
             State::Alive | State::Crashed | State::Examined => return,
         };
 
-        let version = self.cluster.version_of(node);
-        let has_lost_disk = self.cluster.take_disk_loss(node);
+        let has_lost_disk = disk == Disk::Lost;
         let mut process = match (self.start_node)(Launch { node, version, is_restart, has_lost_disk }) {
             Ok(process) => process,
-            Err(error) => return self.cluster.give_up(error.to_string()),
+            Err(error) => return self.cluster.give_up(ProblemKind::Machine, error.to_string()),
         };
 
         // The log goes on, and would not show who wrote which part.
@@ -86,7 +89,7 @@ impl Host<'_, '_> {
             process.note("restarts without its data");
         }
 
-        let waiting = Waiting::unless_compat(&self.cluster.options, self.start.elapsed());
+        let waiting = Waiting::unless_compat(&self.cluster.config, self.start.elapsed());
         self.nodes[node] = HostedNode { dropped: old.dropped, ..HostedNode::new(process, waiting) };
     }
 }

@@ -22,7 +22,10 @@ use super::{
     startup::Waiting,
     unresponsive,
 };
-use crate::timed::cluster::{Action, Cluster};
+use crate::{
+    harness::record::{ProblemKind, WarningKind},
+    timed::cluster::{Cluster, HostAction},
+};
 
 /// Interval between checks whether a node is still running.
 const MAX_EXIT_CHECK_INTERVAL: Duration = Duration::from_millis(250);
@@ -93,14 +96,14 @@ impl<'w, 'h> Host<'w, 'h> {
     ) -> io::Result<Self> {
         let hosted = |node: usize| {
             if !cluster.is_founder(node) {
-                return Ok(HostedNode::spare(&cluster.options.nodes[node]));
+                return Ok(HostedNode::spare(&cluster.config.nodes[node]));
             }
 
-            let waiting = Waiting::unless_compat(&cluster.options, Duration::ZERO);
+            let waiting = Waiting::unless_compat(&cluster.config, Duration::ZERO);
             start_node(Launch::first(node)).map(|process| HostedNode::new(process, waiting))
         };
         Ok(Self {
-            nodes: (0..cluster.options.nodes.len()).map(hosted).collect::<io::Result<_>>()?,
+            nodes: (0..cluster.config.nodes.len()).map(hosted).collect::<io::Result<_>>()?,
             cluster,
             start_node,
             interrupt,
@@ -173,7 +176,7 @@ impl<'w, 'h> Host<'w, 'h> {
         }
 
         if let Some(warning) = self.lag.warning(self.cluster.run.duration) {
-            self.cluster.warn(warning);
+            self.cluster.warn_of(WarningKind::FellBehind, warning);
         }
     }
 
@@ -216,15 +219,15 @@ impl<'w, 'h> Host<'w, 'h> {
         }
     }
 
-    fn act(&mut self, action: Action) {
+    fn act(&mut self, action: HostAction) {
         match action {
-            Action::Deliver(delivery) => self.deliver(delivery),
-            Action::Kill(node) => self.kill(node),
-            Action::Start(node) => self.start(node),
-            Action::Pause(node) => self.nodes[node].process.signal(Signal::STOP),
-            Action::Resume(node) => self.nodes[node].process.signal(Signal::CONT),
+            HostAction::Deliver(delivery) => self.deliver(delivery),
+            HostAction::Kill(node) => self.kill(node),
+            HostAction::Start { node, version, disk } => self.start(node, version, disk),
+            HostAction::Pause(node) => self.nodes[node].process.signal(Signal::STOP),
+            HostAction::Resume(node) => self.nodes[node].process.signal(Signal::CONT),
             // Only a schedule can have this fault.
-            Action::Clock { .. } => {
+            HostAction::Clock { .. } => {
                 self.cluster.warn(
                     "faults of clocks had no effect, since processes use the machine's clock".to_owned(),
                 );
@@ -295,7 +298,7 @@ impl<'w, 'h> Host<'w, 'h> {
         let text = if !self.crashes.is_empty() {
             // Other nodes mostly crash for the same reason, so only the first problem has the node's output.
             crash.headline(program, &process.stack_trace)
-        } else if self.cluster.options.compat {
+        } else if self.cluster.config.compat {
             crash.to_string()
         } else {
             crash.describe(program, &process.stack_trace)
@@ -303,12 +306,12 @@ impl<'w, 'h> Host<'w, 'h> {
         self.crashes.push(crash);
         // The crash may be noticed just after the end.
         if self.cluster.has_begun() || self.cluster.is_done() {
-            self.cluster.problem(text);
+            self.cluster.problem(ProblemKind::Crash, text);
         } else {
-            self.cluster.give_up(text);
+            self.cluster.give_up(ProblemKind::Crash, text);
         }
         if !self.cluster.is_done() && self.have_all_crashed() {
-            self.cluster.give_up("all nodes have crashed, so the run ends".to_owned());
+            self.cluster.give_up(ProblemKind::Crash, "all nodes have crashed, so the run ends".to_owned());
         }
     }
 
@@ -325,7 +328,7 @@ impl<'w, 'h> Host<'w, 'h> {
         for node in 0..self.nodes.len() {
             let process = &mut self.nodes[node].process;
             if let Err(error) = process.reap() {
-                self.cluster.problem(error.to_string());
+                self.cluster.problem(ProblemKind::Machine, error.to_string());
             }
             for _ in 0..MAX_FINAL_READS {
                 if !matches!(self.read_errors(node), Fill::Bytes(_)) {

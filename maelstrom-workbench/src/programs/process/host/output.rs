@@ -89,7 +89,7 @@ fn receiving_node(cluster: &Cluster<'_>, message: &Envelope<'_>) -> Option<usize
 /// Sends the message in a line of a node, unless its `src` does not exist.
 fn send(cluster: &mut Cluster<'_>, now: Duration, node: usize, message: &Envelope<'_>, line: &[u8]) {
     let src = &*message.src;
-    if src != cluster.options.nodes[node] {
+    if src != cluster.config.nodes[node] {
         if !cluster.spoofed_source(node, src) {
             return cluster.invalid_line(
                 now,

@@ -3,7 +3,7 @@
 use super::Mistake;
 use crate::{
     Value,
-    harness::{checker::format, network::Address, reply::type_of},
+    harness::{checker::format, network::Address, record::Warning, reply::type_of},
     timed::cluster::{Cluster, shown_name},
 };
 
@@ -41,12 +41,12 @@ impl Cluster<'_> {
         let texts = self.silence.unanswered_types().into_iter().map(|kind| {
             format!("no node replied to any `{kind}` request: add a handler that replies `{kind}_ok`, if there is none")
         });
-        self.warnings.extend(texts);
+        self.warnings.extend(texts.map(Warning::remark));
     }
 
     /// Warns if nodes have sent each other far more messages than any protocol needs for the operations.
     pub(crate) fn check_for_flood(&mut self) {
-        let nodes = self.options.nodes.len() as u64;
+        let nodes = self.config.nodes.len() as u64;
         let operations = self.run.history.outline().invocations().count() as u64;
         let sent = self.run.servers.sent;
 

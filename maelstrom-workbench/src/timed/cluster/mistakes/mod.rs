@@ -15,7 +15,11 @@ use super::{Cluster, excerpt};
 use crate::{
     Value,
     base::history::{Kind, NO_REPLY, Process},
-    harness::{nemesis::FaultKind, record::Problem, recorder::NumberedLine},
+    harness::{
+        nemesis::FaultKind,
+        record::{Problem, ProblemKind, Warning},
+        recorder::NumberedLine,
+    },
 };
 
 /// The length of a message in the description of a mistake, in characters.
@@ -90,7 +94,7 @@ impl Cluster<'_> {
         let never_succeeded = |f: &String| !operations.iter().any(|it| it.kind == Kind::Ok && it.f == *f);
         let is_fatal = |mistake: &Mistake| {
             self.run.set_up_failed
-                || !self.options.compat && mistake.unanswered.as_ref().is_some_and(never_succeeded)
+                || !self.config.compat && mistake.unanswered.as_ref().is_some_and(never_succeeded)
         };
         let (fatal, others): (Vec<Mistake>, Vec<Mistake>) = mistakes.into_iter().partition(is_fatal);
 
@@ -100,12 +104,17 @@ impl Cluster<'_> {
             fixes.push(mistake.fix);
             is_new
         };
-        let nodes = &self.options.nodes;
-        let problem = |mistake: &Mistake| Problem { time: mistake.time, text: mistake.text(nodes) };
+        let nodes = &self.config.nodes;
+        let problem = |mistake: &Mistake| Problem {
+            time: mistake.time,
+            kind: ProblemKind::Mistake(mistake.fix),
+            text: mistake.text(nodes),
+        };
 
         // The cause comes before the time-out that it led to.
         self.run.problems.splice(0..0, fatal.iter().filter(&mut is_new).map(problem));
-        self.warnings.extend(others.iter().filter(&mut is_new).map(|mistake| mistake.text(nodes)));
+        self.warnings
+            .extend(others.iter().filter(&mut is_new).map(|mistake| Warning::remark(mistake.text(nodes))));
     }
 
     /// Returns the first node that seems not to answer, though it was neither killed nor paused.
@@ -122,7 +131,7 @@ impl Cluster<'_> {
         }
 
         // For each node, by how many its time-outs outnumber its replies, and the function of the last time-out.
-        let mut balances: Vec<(i64, Option<&str>)> = vec![(0, None); self.options.nodes.len()];
+        let mut balances: Vec<(i64, Option<&str>)> = vec![(0, None); self.config.nodes.len()];
         for completion in self.run.history.outline().operations().iter().filter(|it| it.kind != Kind::Invoke)
         {
             let Process::Client(process) = completion.process else { continue };

@@ -52,7 +52,7 @@ impl Cluster<'_> {
 
         let answered = calls.iter().filter(|call| call.kind == request && call.callee == node);
         let callers: Vec<usize> = answered.map(|call| call.caller).collect();
-        let (request, to) = (shown_name(request), &self.options.nodes[dest]);
+        let (request, to) = (shown_name(request), &self.config.nodes[dest]);
 
         let mistake = if callers.contains(&dest) && !has_integer("in_reply_to") {
             let deed = format!("answered a `{request}` of {to} without an integer `in_reply_to`");

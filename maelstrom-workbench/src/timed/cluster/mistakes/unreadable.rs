@@ -8,6 +8,7 @@ use crate::{
     base::{journal::message_kind, layout::Layout},
     harness::{
         network::InFlight,
+        record::{ProblemKind, Warning},
         unreadable::{Finding, Runtime, Watch, Weight, version_name},
     },
     timed::cluster::Cluster,
@@ -53,7 +54,8 @@ impl Cluster<'_> {
 
         // Until its `init`, what a node writes is still from its last process.
         if self.network.is_client(message.src) && message_kind(&message.line) == "init" {
-            let version = version_name(&self.layout, &self.options.nodes[node], self.roster.version(node));
+            let version =
+                version_name(&self.config.layout, &self.config.nodes[node], self.roster.version(node));
             nodes[node].watch.started(&version);
             nodes[node].starts.push((self.network.next_id, version));
         }
@@ -77,8 +79,7 @@ impl Cluster<'_> {
         let Some(WatchedNode { watch, .. }) = self.unreadable.nodes.get(node) else { return };
 
         let after_time = line.split_once(' ').map(|(_, rest)| rest);
-        let text =
-            after_time.and_then(|rest| rest.strip_prefix(&self.options.nodes[node])?.strip_prefix(' '));
+        let text = after_time.and_then(|rest| rest.strip_prefix(&self.config.nodes[node])?.strip_prefix(' '));
         let finding = watch.logged(text.unwrap_or(line));
         self.record_finding(finding);
     }
@@ -90,7 +91,7 @@ impl Cluster<'_> {
             Weight::Warning => true,
             Weight::Problem => false,
         };
-        self.warnings.extend(self.unreadable.findings.values().filter(is_shown).map(Finding::to_string));
+        self.warnings.extend(self.unreadable.findings.values().filter(is_shown).map(Warning::remark));
     }
 
     fn record_finding(&mut self, finding: Option<Finding>) {
@@ -112,7 +113,7 @@ impl Cluster<'_> {
         };
 
         if finding.weight == Weight::Problem {
-            self.problem(finding.to_string());
+            self.problem(ProblemKind::Unreadable(cause.clone()), finding.to_string());
         }
         self.unreadable.findings.insert(cause, finding);
     }

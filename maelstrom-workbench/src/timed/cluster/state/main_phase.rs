@@ -10,14 +10,11 @@ use crate::{
         random::{Stream, Streams},
     },
     harness::{
-        nemesis::{Fate, Fault, FaultGenerator},
+        nemesis::{Fate, FaultGenerator, FaultStep, MessageFault},
         schedule::{Schedule, Scheduled, Step},
         workload::{Generator, GeneratorContext, Op, Workload},
     },
-    timed::{
-        cluster::{ClusterOptions, earlier},
-        strategy::Reactor,
-    },
+    timed::{cluster::earlier, config::RunConfig, strategy::Reactor},
 };
 
 /// The main phase. Times count from its beginning.
@@ -32,7 +29,7 @@ pub(crate) struct MainPhase {
     ops: Ops,
     /// Faults are drawn, or given by a schedule.
     generators: Vec<FaultGenerator>,
-    faults: VecDeque<(Duration, Fault)>,
+    faults: VecDeque<(Duration, FaultStep)>,
     /// When the first of either is due. It is asked for after each event of a run, and seldom changes.
     first_fault: Option<Duration>,
     rate: f64,
@@ -59,14 +56,13 @@ struct DrawnOps {
 
 impl MainPhase {
     pub(crate) fn new(
-        options: &ClusterOptions,
-        layout: &Layout,
+        config: &RunConfig,
         roster: &Roster,
         workload: &dyn Workload,
         streams: Streams,
     ) -> Self {
-        let (ops, faults) = if let Some(schedule) = options.schedule.as_deref() {
-            scheduled(schedule, options.concurrency)
+        let (ops, faults) = if let Some(schedule) = config.schedule.as_deref() {
+            scheduled(schedule, config.concurrency)
         } else {
             let ops = DrawnOps {
                 generator: workload.generator(),
@@ -78,22 +74,24 @@ impl MainPhase {
             };
             (Ops::Drawn(Box::new(ops)), VecDeque::new())
         };
-        let nemeses = if options.schedule.is_none() { &options.nemeses[..] } else { &[] };
-        let recurring = nemeses.iter().filter(|nemesis| nemesis.strategy().is_none());
+        // A schedule has its own faults.
+        let recurring = config.nemeses.iter().filter(|_| config.schedule.is_none());
+        let steering = config.steering.as_ref().filter(|_| config.schedule.is_none());
+
         let generators = recurring.map(|nemesis| FaultGenerator::new(*nemesis, streams)).collect();
         let scenario_workers =
-            if options.scenario && !layout.has_administration { options.nodes.len() } else { 0 };
+            if config.scenario && !config.layout.has_administration { config.nodes.len() } else { 0 };
         let mut phase = Self {
             start: Duration::ZERO,
             all_up_since: Some(Duration::ZERO),
-            workers: FreeWorkers::new(options.concurrency - scenario_workers, roster),
-            reactor: Reactor::of(nemeses, options.time_limit, streams).map(Box::new),
+            workers: FreeWorkers::new(config.concurrency - scenario_workers, roster),
+            reactor: steering.map(|steering| Box::new(Reactor::new(steering, config.time_limit, streams))),
             ops,
             generators,
             faults,
             first_fault: None,
-            rate: options.rate,
-            time_limit: options.time_limit,
+            rate: config.rate,
+            time_limit: config.time_limit,
         };
 
         phase.find_first_fault();
@@ -127,10 +125,11 @@ impl MainPhase {
 
     /// Whether copies of messages can arrive late. A strategy makes none on ordered links.
     pub(crate) fn may_copy(&self, layout: &Layout) -> bool {
-        let mut scheduled = self.faults.iter().filter_map(|(_, fault)| fault.message_fault());
+        let is_copy =
+            |step: &FaultStep| matches!(step, FaultStep::Message(MessageFault { fate: Fate::Copy(_), .. }));
         let by_strategy = self.reactor.as_ref().is_some_and(|reactor| reactor.may_copy());
 
-        (by_strategy && !layout.ordered_links) || scheduled.any(|fault| matches!(fault.fate, Fate::Copy(_)))
+        (by_strategy && !layout.ordered_links) || self.faults.iter().any(|(_, step)| is_copy(step))
     }
 
     /// The time at which the next operation or fault is due.
@@ -150,7 +149,7 @@ impl MainPhase {
     }
 
     /// Removes the next fault, if it is due.
-    pub(crate) fn take_fault(&mut self, elapsed: Duration, roster: &Roster) -> Option<Fault> {
+    pub(crate) fn take_fault(&mut self, elapsed: Duration, roster: &Roster) -> Option<FaultStep> {
         let due = self.next_fault().filter(|due| *due <= elapsed)?;
         self.workers.cursor += 1;
         let generator = self.generators.iter_mut().find(|it| it.due(self.all_up_since) == Some(due));
@@ -242,7 +241,7 @@ impl MainPhase {
 }
 
 /// Splits the steps of a schedule by worker, in the order of their times.
-fn scheduled(schedule: &Schedule, concurrency: usize) -> (Ops, VecDeque<(Duration, Fault)>) {
+fn scheduled(schedule: &Schedule, concurrency: usize) -> (Ops, VecDeque<(Duration, FaultStep)>) {
     let mut steps: Vec<&Step> = schedule.steps.iter().collect();
     steps.sort_by_key(|step| step.time);
     let (mut ops, mut faults) = (vec![VecDeque::new(); concurrency], VecDeque::new());

@@ -1,34 +1,28 @@
-//! The options of a run.
+//! The configuration of a run.
 
 use std::{ops::RangeInclusive, sync::Arc, time::Duration};
 
-use crate::harness::{
-    nemesis::Nemesis,
-    network::{Latency, topology::Topology},
-    observer::RunObserver,
-    schedule::Schedule,
-    workload::Workload,
+use super::strategy::Named;
+use crate::{
+    base::layout::Layout,
+    harness::{
+        nemesis::Nemesis,
+        network::{Latency, topology::Topology},
+        observer::RunObserver,
+        recovery::RECOVERY_TIME,
+        schedule::Schedule,
+        workload::Workload,
+    },
 };
 
-/// The options of a run.
-///
-/// ```
-/// use std::time::Duration;
-/// use maelstrom_workbench::{cluster::ClusterOptions, nemesis::Nemesis};
-///
-/// let options = ClusterOptions {
-///     rate: 100.0,
-///     time_limit: Duration::from_secs(20),
-///     nemeses: vec![Nemesis::partitions()],
-///     ..ClusterOptions::new(["n0", "n1", "n2"])
-/// };
-/// assert_eq!(options.concurrency, 3);
-/// ```
+/// All that decides a run, besides its nodes and its workload.
 #[derive(Clone, Debug)]
 #[expect(clippy::struct_excessive_bools, reason = "each is an option of its own")]
-pub struct ClusterOptions {
+pub struct RunConfig {
     /// The nodes' names, in order.
     pub nodes: Vec<String>,
+    /// Their roles and versions, the spare ones, and the kind of their links.
+    pub layout: Layout,
     /// The number of clients.
     pub concurrency: usize,
     /// The number of operations per second of all clients together. If it is zero, there are only final operations.
@@ -37,8 +31,14 @@ pub struct ClusterOptions {
     pub time_limit: Duration,
     /// The latencies of messages.
     pub latency: Latency,
-    /// The faults.
+    /// How long a client waits for a reply, if not as long as its workload says.
+    pub client_timeout: Option<Duration>,
+    /// The time from the end of all faults to the final operations and the check of liveness, if not the default.
+    pub recovery_time: Option<Duration>,
+    /// The faults that recur at random times.
     pub nemeses: Vec<Nemesis>,
+    /// The strategy of a search that causes further faults in reaction to the run.
+    pub steering: Option<Steering>,
     /// The topology that workloads such as broadcast propose to the nodes.
     pub topology: Topology,
     /// The random seed. In simulations the same seed reproduces the run.
@@ -46,7 +46,6 @@ pub struct ClusterOptions {
     /// The operations and faults of the main phase, if they are not to be drawn from the seed.
     pub schedule: Option<Arc<Schedule>>,
     /// The time after which a simulation draws from another seed, and that seed. Messages in flight keep their latencies.
-    #[doc(hidden)]
     pub redraw: Option<(Duration, u64)>,
     /// Whether to record a journal of all messages.
     pub journal: bool,
@@ -57,7 +56,6 @@ pub struct ClusterOptions {
     /// Whether faults end, and the cluster has time to recover, even if the workload has no final operations.
     pub recovers: bool,
     /// Whether checks are [quick](crate::checker::Options::quick).
-    #[doc(hidden)]
     pub quick_checks: bool,
     /// The limits at which a run ends as invalid.
     pub limits: RunLimits,
@@ -65,6 +63,13 @@ pub struct ClusterOptions {
     pub compat: bool,
     /// An observer of operations and messages.
     pub observer: Option<Arc<dyn RunObserver>>,
+}
+
+/// A strategy that reacts to a run, with the faults that it may cause.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Steering {
+    pub(crate) strategy: &'static Named,
+    pub(crate) faults: Vec<Nemesis>,
 }
 
 /// The limits at which a run ends as invalid, since its nodes send messages without end.
@@ -88,7 +93,7 @@ impl Default for RunLimits {
     }
 }
 
-impl ClusterOptions {
+impl RunConfig {
     /// Maelstrom's defaults: one client per node, no latency, five operations per second for sixty seconds, no faults,
     /// and the grid topology; with seed 0.
     pub fn new<S: Into<String>>(nodes: impl IntoIterator<Item = S>) -> Self {
@@ -96,10 +101,14 @@ impl ClusterOptions {
         Self {
             concurrency: nodes.len(),
             nodes,
+            layout: Layout::default(),
             rate: 5.0,
             time_limit: Duration::from_secs(60),
             latency: Latency::default(),
+            client_timeout: None,
+            recovery_time: None,
             nemeses: Vec::new(),
+            steering: None,
             topology: Topology::default(),
             seed: 0,
             schedule: None,
@@ -115,13 +124,39 @@ impl ClusterOptions {
         }
     }
 
+    /// Returns the recurring faults, and those that a strategy may cause.
+    pub fn all_faults(&self) -> impl Iterator<Item = &Nemesis> {
+        self.nemeses.iter().chain(self.steering.iter().flat_map(|steering| &steering.faults))
+    }
+
+    /// Returns the configuration that replays a schedule, with the nodes and the clients of that.
+    pub(crate) fn replaying(&self, schedule: Schedule) -> Self {
+        Self {
+            nodes: schedule.nodes.clone(),
+            concurrency: schedule.concurrency,
+            nemeses: Vec::new(),
+            steering: None,
+            schedule: Some(Arc::new(schedule)),
+            ..self.clone()
+        }
+    }
+
+    /// How long a client of a workload waits for a reply.
+    pub(crate) fn timeout_of(&self, workload: &dyn Workload) -> Duration {
+        self.client_timeout.unwrap_or_else(|| workload.timeout(&self.latency))
+    }
+
+    /// The time that the cluster has to recover.
+    pub(crate) fn time_to_recover(&self) -> Duration {
+        self.recovery_time.unwrap_or(RECOVERY_TIME)
+    }
+
     /// Whether the run records what only a report shows.
     pub(crate) fn is_for_report(&self) -> bool {
         self.journal || self.states.is_some() || self.observer.as_ref().is_some_and(|it| it.makes_report())
     }
 
     /// Returns the number of clients for a workload, which may need more than [`concurrency`](Self::concurrency).
-    #[doc(hidden)]
     pub fn clients(&self, workload: &dyn Workload) -> usize {
         let scheduled = self.schedule.as_ref().map(|schedule| schedule.concurrency);
         scheduled.unwrap_or_else(|| clients(workload, self.nodes.len(), self.concurrency, self.compat))

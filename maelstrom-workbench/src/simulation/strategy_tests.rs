@@ -1,4 +1,5 @@
-//! The runs of the strategies that react: they replay, and stay within what the nodes tolerate.
+//! The runs of the strategies that react: they replay, and stay within what the nodes tolerate. Also the typed facts of
+//! runs, compared with what is read back from their released forms.
 
 use std::{collections::BTreeSet, time::Duration};
 
@@ -7,13 +8,16 @@ use maelstrom::Context;
 use crate::{
     base::journal::{EventKind, summary},
     harness::{
-        nemesis::{Effect, Fate, Fault, FaultKind, FaultWindows, MessageEvent, Nemesis, Targets},
-        record::Run,
+        nemesis::{Effect, Fate, Fault, FaultKind, FaultLog, FaultStep, Nemesis, Targets},
+        record::RunRecord,
         schedule::Scheduled,
         workload::Broadcast,
     },
     simulation::Simulation,
-    timed::strategy::{AFTER_ACK, LATE_COPIES, NEW_LEADER, Named},
+    timed::{
+        config::RunConfig,
+        strategy::{AFTER_ACK, LATE_COPIES, NEW_LEADER, Named},
+    },
 };
 
 const fn ms(millis: u64) -> Duration {
@@ -63,15 +67,16 @@ fn cluster() -> Simulation<Gossip> {
 }
 
 /// Returns some runs of each strategy that reacts, each with its test.
-fn runs(simulation: &Simulation<Gossip>) -> Vec<(Simulation<Gossip>, Run)> {
+fn runs(simulation: &Simulation<Gossip>) -> Vec<(Simulation<Gossip>, RunRecord)> {
     let of = |strategy: &'static Named| {
-        let simulation = Simulation { strategy, ..simulation.clone() };
-        (0..12).map(move |seed| (simulation.clone(), simulation.run_seed(seed)))
+        let mut simulation = simulation.clone();
+        simulation.test.strategy = strategy;
+        (0..12).map(move |seed| (simulation.clone(), simulation.test.run_seed(seed)))
     };
     [AFTER_ACK, LATE_COPIES, NEW_LEADER].into_iter().flat_map(of).collect()
 }
 
-fn faults(run: &Run) -> impl Iterator<Item = (Duration, &Fault)> {
+fn faults(run: &RunRecord) -> impl Iterator<Item = (Duration, &FaultStep)> {
     run.schedule.steps.iter().filter_map(|step| match &step.action {
         Scheduled::Fault(fault) => Some((step.time, fault)),
         Scheduled::Op { .. } => None,
@@ -90,10 +95,10 @@ fn the_schedule_of_a_run_replays_it_to_the_byte() {
     let mut copies = 0;
 
     for (simulation, run) in runs(&cluster().survives(survives).journal()) {
-        let varied = simulation.options_of(run.seed, true);
+        let varied = simulation.test.config_of(run.seed, true);
         let plain = cluster().journal().latency(varied.latency.mean).time_limit(varied.time_limit);
 
-        let again = plain.schedule(run.schedule.to_string().parse().unwrap()).run_seed(run.seed);
+        let again = plain.schedule(run.schedule.to_string().parse().unwrap()).test.run_seed(run.seed);
         assert!(
             again
                 .journal
@@ -101,8 +106,8 @@ fn the_schedule_of_a_run_replays_it_to_the_byte() {
                 .map(|it| (it.time, &it.line))
                 .eq(run.journal.iter().map(|it| (it.time, &it.line)))
         );
-        assert_eq!(MessageEvent::of(&again.history), MessageEvent::of(&run.history));
-        copies += MessageEvent::of(&run.history).len();
+        assert_eq!(again.faults.messages, run.faults.messages);
+        copies += run.faults.messages.len();
     }
     assert!(copies > 100, "{copies}");
 }
@@ -144,8 +149,8 @@ fn kills_keep_to_their_targets_and_wait_for_recovery() {
             let mut restarted = None;
             for (time, fault) in faults(&run) {
                 match fault {
-                    Fault::End(FaultKind::Kill) => restarted = Some(time),
-                    Fault::Kill { nodes } => {
+                    FaultStep::End(FaultKind::Kill) => restarted = Some(time),
+                    FaultStep::Begin(Fault::Kill(nodes)) => {
                         assert!(restarted.is_none_or(|restarted| time >= restarted + ms(700)));
                         most = most.max(nodes.len());
                         repeated += usize::from(restarted.is_some());
@@ -166,7 +171,7 @@ fn faults_keep_to_their_roles() {
     let mut hit = BTreeSet::new();
 
     for (_, run) in runs(&simulation.clients_at("store").rate(60.0)) {
-        for fault in FaultWindows::of(&run.history, &run.schedule.nodes) {
+        for fault in run.fault_windows() {
             match fault.effect {
                 Effect::Killed(node) => hit.extend([node]),
                 Effect::Partition([isolated, _]) => hit.extend(isolated),
@@ -184,13 +189,13 @@ fn no_cut_and_no_copy_exceeds_twice_the_interval() {
     let (mut longest, mut oldest) = (Duration::ZERO, Duration::ZERO);
 
     for (_, run) in runs(&cluster().survives(short).survives([Nemesis::duplication()])) {
-        let mut faults = FaultWindows::of(&run.history, &run.schedule.nodes);
+        let mut faults = run.fault_windows();
         faults.retain(|fault| !matches!(fault.effect, Effect::Messages(_)));
 
         for (start, end) in faults.into_iter().flat_map(|fault| fault.windows) {
             longest = longest.max(Duration::from_nanos(end.unwrap() - start));
         }
-        for event in MessageEvent::of(&run.history) {
+        for event in run.faults.messages {
             if let Fate::Copy(age) = event.fault.fate {
                 oldest = oldest.max(age);
             }
@@ -199,4 +204,37 @@ fn no_cut_and_no_copy_exceeds_twice_the_interval() {
 
     assert!((ms(500)..=ms(600)).contains(&longest), "{longest:?}");
     assert!((ms(500)..=ms(600)).contains(&oldest), "{oldest:?}");
+}
+
+#[test]
+fn the_faults_that_a_run_records_are_those_that_its_history_has() {
+    let with_changes = cluster().spare_nodes("n", 2).upgrade_with::<Gossip, Gossip>(|_| ());
+    let all = FaultKind::all().map(|kind| Nemesis::of_kind(kind).interval(ms(400)).recovery(ms(50)));
+
+    let recurring = with_changes.nemeses(all);
+    let mut records: Vec<RunRecord> = (0..12).map(|seed| recurring.test.run_seed(seed)).collect();
+    records.extend(runs(&recurring).into_iter().map(|(_, run)| run));
+
+    let mut kinds = BTreeSet::new();
+    for run in records {
+        let read = FaultLog::read_back(&run.history, &run.schedule.nodes);
+
+        assert_eq!(read.windows(&run.schedule.nodes), run.fault_windows(), "seed {}", run.seed);
+        assert_eq!((&read.changes, &read.messages), (&run.faults.changes, &run.faults.messages));
+
+        kinds.extend(run.faults.lasting.iter().map(|(_, step)| step.kind()));
+        kinds.extend(run.faults.changes.iter().map(|event| FaultKind::Node(event.change)));
+    }
+    assert_eq!(kinds, FaultKind::all().collect());
+}
+
+#[test]
+fn the_released_options_of_a_strategy_make_the_same_run() {
+    for (simulation, run) in runs(&cluster().survives([Nemesis::kills(), Nemesis::duplication()])) {
+        let config = simulation.test.config_of(run.seed, false);
+        let layout = config.layout.clone();
+        let converted = RunConfig { layout, ..crate::cluster::ClusterOptions::from(config).into() };
+
+        assert_eq!(simulation.test.run_checked(converted).0.history, run.history);
+    }
 }

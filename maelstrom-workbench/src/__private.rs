@@ -1,0 +1,39 @@
+//! What the program `maelstrom-workbench` and the project's fuzz targets need of this library.
+//!
+//! **This is not public API.** Anything here can change in any release, so the program pins its exact version.
+
+pub use maelstrom_check::__private::{quantile::quantile, rule};
+
+pub use crate::{
+    base::{format_version, input, parallel},
+    diagnosis::{
+        Budget, Destination, Diagnosis, Evidence, Journal, StoreError,
+        repeat::{Divergence, FirstRun, Simulator},
+        shrink::{Effort, Shrunk, describe as describe_shrunk},
+    },
+    harness::{
+        nemesis::{
+            Effect, Fault, FaultKind, FaultLog, FaultStep, FaultWindows, Lack, MessageEvent, MessageFault,
+            Unfit, check_fitness,
+        },
+        record::{Problem, Reason, RunRecord, Warning, WarningKind},
+        schedule::{Schedule, ScheduleReplay, Scheduled, Step},
+    },
+    model_check::{
+        Exploration, FailingOrder,
+        debugger::http,
+        trace::{MAX_STEPS_FILE_MIB, rewrite_steps},
+    },
+    programs::{
+        lockstep,
+        process::{Interrupt, ProcessRecord, ProcessRun, ProgramKind, hang_up, probe},
+        program::Program,
+        shrink::{Attempt, RealTimeSearch},
+    },
+    report::{html, results},
+    timed::{
+        config::{RunConfig, Steering, clients},
+        search::{Found, Search, find},
+        transcript::{Finding, Transcriber, Transcript},
+    },
+};

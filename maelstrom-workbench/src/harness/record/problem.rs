@@ -1,0 +1,141 @@
+//! Problems and warnings of a run. Their kinds are for logic, and their texts for people.
+
+use std::{fmt, sync::Arc, time::Duration};
+
+use serde::{Deserialize, Serialize};
+
+use crate::base::history::without_numbers;
+
+/// Something that makes a run invalid whatever its history says.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Problem {
+    /// The time since the beginning of the run.
+    #[serde(with = "crate::base::history::nanos")]
+    pub time: Duration,
+    /// Files have only the text, from which [`read_back`](super::RunRecord::read_back) tells the kind.
+    #[serde(skip)]
+    pub(crate) kind: ProblemKind,
+    /// A sentence that describes it.
+    pub text: String,
+}
+
+/// What a problem is, whatever its node and its time. Runs with problems of an equal kind fail in the same way.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum ProblemKind {
+    /// A node answered the request that has this reply wrongly, or not at all.
+    Handshake { reply_type: &'static str, is_timeout: bool },
+    /// A node wrote a line that is no valid message.
+    InvalidLine,
+    /// A node misused the protocol, in a way that has this fix.
+    Mistake(&'static str),
+    /// A node can't read what another version or role wrote, for this cause.
+    Unreadable(String),
+    /// A node answers no request, or does not read its input.
+    Silence,
+    /// A reply is malformed, or refuses what it must not.
+    WrongReply,
+    /// A handler failed, or a node could not be driven any more.
+    NodeFailure(Gist),
+    /// A process ended by itself.
+    Crash,
+    /// The property with this name does not hold, or panicked.
+    Property(Arc<str>),
+    /// A scenario returned an error, or panicked.
+    ScenarioFailure(Gist),
+    /// A scenario asked for an impossible change of a node.
+    ImpossibleChange,
+    /// The run has reached a limit.
+    Limit(Limit),
+    /// Maelstrom could not run this test, which was to behave like it.
+    RefusedByMaelstrom,
+    /// The machine did not start or stop a process.
+    Machine,
+    /// Two runs with the same options differ.
+    DoesNotRepeat,
+    /// Only its text is known: it is from a file, or from a program's own host.
+    Untyped(Gist),
+}
+
+/// A limit at which a run ends.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Limit {
+    /// The number of messages.
+    Messages,
+    /// The size of messages, of the journal, or of the values in services.
+    Memory,
+    /// The time or the output of one step of a program.
+    Step,
+    /// The size of a simulated disk.
+    Disk,
+    /// The number of steps at one instant.
+    Livelock,
+    /// The number of failures of handlers.
+    Failures,
+    /// The time limit, for a scenario.
+    ScenarioTime,
+}
+
+/// What the code under test has said, without its numbers. It can be compared, but not read.
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Gist(String);
+
+/// Something that a reader of a verdict should know, and that does not change it.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Warning {
+    /// A sentence that describes it. Warnings are listed in the order of their texts.
+    pub text: String,
+    /// What it is about.
+    pub kind: WarningKind,
+}
+
+/// What a warning is about. It has a kind of its own if something depends on it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum WarningKind {
+    /// Two runs with the same options differ.
+    DoesNotRepeat,
+    /// A run in real time was slower than the clock.
+    FellBehind,
+    /// The run was to have no operations, so it needs no successful ones.
+    WithoutLoad,
+    /// A node sent a message to one that was not ready.
+    EarlyMessage,
+    /// It is only shown.
+    Remark,
+}
+
+impl Limit {
+    /// The words by which a problem's text names it, where stored runs rely on these.
+    pub(crate) const MEMORY: &str = "memory limit exceeded";
+    pub(crate) const STEP: &str = "the limit for one step in lock step";
+    pub(crate) const DISK: &str = "the size of a simulated disk";
+}
+
+impl Gist {
+    pub(crate) fn of(text: &str) -> Self {
+        Self(without_numbers(text))
+    }
+}
+
+impl Warning {
+    /// The words with which the text of each kind begins. Stored runs rely on these.
+    pub(crate) const DOES_NOT_REPEAT: &str = "this run does not repeat: ";
+    pub(crate) const FELL_BEHIND: &str = "the run fell behind";
+    pub(crate) const WITHOUT_LOAD: &str = "the rate is 0, so the run shows only that the nodes start, send well-formed messages and do not crash";
+
+    /// A warning that is only shown.
+    pub fn remark(text: impl ToString) -> Self {
+        Self { text: text.to_string(), kind: WarningKind::Remark }
+    }
+}
+
+impl Default for ProblemKind {
+    fn default() -> Self {
+        Self::Untyped(Gist::default())
+    }
+}
+
+impl fmt::Display for Warning {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.text)
+    }
+}

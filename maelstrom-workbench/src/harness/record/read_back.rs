@@ -1,0 +1,154 @@
+//! The facts of a stored run, from its history and its texts.
+//!
+//! Files, and the released `Run`, have faults only as entries of the history, statuses as log lines, and problems and
+//! warnings as sentences. Nothing else reads those: a run that is made here has its facts as types from the beginning.
+
+use std::mem;
+
+use super::{Gist, Limit, ProblemKind, Reason, RunRecord, StatusChange, Warning, WarningKind};
+use crate::{
+    Difference, Quirk, Value,
+    base::history::{History, Operation, Process},
+    harness::{
+        nemesis::{FaultKind, FaultLog, FaultStep, MessageEvent, MessageFault, NodeChange, NodeEvent},
+        node::SIMULATED_EPOCH,
+    },
+};
+
+impl RunRecord {
+    /// Restores the faults, the statuses, and the kinds of problems and warnings of a run that was stored.
+    #[must_use]
+    pub(crate) fn read_back(mut self) -> Self {
+        self.faults = FaultLog::read_back(&self.history, &self.schedule.nodes);
+
+        for problem in &mut self.problems {
+            problem.kind = ProblemKind::read_back(&problem.text);
+        }
+        for warning in &mut self.warnings {
+            warning.kind = WarningKind::read_back(&warning.text);
+        }
+
+        for line in mem::take(&mut self.logs) {
+            match (line.text.strip_prefix(StatusChange::PREFIX), &line.node) {
+                (Some(status), Some(node)) => self.statuses.push(StatusChange {
+                    time: line.time.saturating_sub(SIMULATED_EPOCH),
+                    node: node.clone(),
+                    status: status.to_owned(),
+                }),
+                _ => self.logs.push(line),
+            }
+        }
+        self
+    }
+
+    /// Restores the kinds of the reasons that were stored with this run. Files call all sentences findings.
+    pub fn read_back_reasons(&self, reasons: Vec<Reason>) -> Vec<Reason> {
+        let changes: Vec<String> = self.faults.changes.iter().map(ToString::to_string).collect();
+        let messages: Vec<String> = self.faults.messages.iter().map(ToString::to_string).collect();
+
+        let restore = |reason| match reason {
+            Reason::Finding(text) if changes.iter().any(|last| text.ends_with(last)) => Reason::Changes(text),
+            Reason::Finding(text) if messages.iter().any(|last| text.ends_with(last)) => {
+                Reason::SingleMessages(text)
+            }
+            other => other,
+        };
+        reasons.into_iter().map(restore).collect()
+    }
+}
+
+impl FaultLog {
+    /// Leaves out what it can't read, such as the faults of another tester.
+    pub(crate) fn read_back(history: &History, nodes: &[String]) -> Self {
+        let entries = history.outline().operations().iter().filter(|entry| entry.process == Process::Nemesis);
+
+        // Each step has two entries: what was asked for, and what was done.
+        let pairs = entries.clone().zip(entries.clone().skip(1)).step_by(2);
+
+        Self {
+            lasting: pairs
+                .filter_map(|(asked, done)| Some((done.time, lasting_fault(asked, done, nodes)?)))
+                .collect(),
+            changes: entries.clone().filter_map(change_of_node).collect(),
+            messages: entries.filter_map(fault_of_message).collect(),
+        }
+    }
+}
+
+impl ProblemKind {
+    pub(crate) fn read_back(text: &str) -> Self {
+        if text.starts_with(Warning::DOES_NOT_REPEAT) {
+            Self::DoesNotRepeat
+        } else if text.starts_with(Limit::MEMORY) {
+            Self::Limit(Limit::Memory)
+        } else if text.ends_with(Limit::STEP) {
+            Self::Limit(Limit::Step)
+        } else if text.ends_with(Limit::DISK) {
+            Self::Limit(Limit::Disk)
+        } else {
+            Self::Untyped(Gist::of(text))
+        }
+    }
+}
+
+impl WarningKind {
+    pub(crate) fn read_back(text: &str) -> Self {
+        if text.starts_with(Warning::DOES_NOT_REPEAT) {
+            Self::DoesNotRepeat
+        } else if text.starts_with(Warning::FELL_BEHIND) {
+            Self::FellBehind
+        } else if text == Warning::WITHOUT_LOAD {
+            Self::WithoutLoad
+        } else {
+            Self::Remark
+        }
+    }
+}
+
+/// Returns the differences that were noted during a run. The first release stored them only as texts, together with the
+/// checkers' differences.
+pub(crate) fn read_back_differences(lines: &[String]) -> Vec<Difference> {
+    let parse = |line: &String| {
+        let (text, name) = line.strip_suffix(')')?.rsplit_once(" (")?;
+        let quirk = Quirk::ALL.iter().find(|quirk| quirk.name() == name.trim_start_matches("quirk "))?;
+        Some(Difference { quirk: *quirk, text: text.to_owned() })
+    };
+
+    // A checker's difference is another verdict: "say valid: …".
+    lines.iter().filter(|line| !line.starts_with("say ")).filter_map(parse).collect()
+}
+
+fn lasting_fault(asked: &Operation, done: &Operation, nodes: &[String]) -> Option<FaultStep> {
+    // Jepsen's form: `["isolated", links]`.
+    let isolated = || done.value.as_list().and_then(|value| value.get(1)).cloned().unwrap_or_default();
+
+    let details = if done.f == FaultKind::Partition.names().begin {
+        Value::object([("kind", asked.value.clone()), ("isolated", isolated())])
+    } else if done.f == FaultKind::OneWay.names().begin {
+        isolated()
+    } else {
+        done.value.clone()
+    };
+
+    let step = FaultStep::from_details(&done.f, &details, nodes).ok()?;
+    matches!(step, FaultStep::Begin(_) | FaultStep::End(_)).then_some(step)
+}
+
+/// Only the second entry of a change that took effect names the node.
+fn change_of_node(entry: &Operation) -> Option<NodeEvent> {
+    let change = *NodeChange::ALL.iter().find(|change| change.name() == entry.f)?;
+
+    Some(NodeEvent { time: entry.time, node: entry.value.as_str()?.to_owned(), change })
+}
+
+/// Only the second entry has a value.
+fn fault_of_message(entry: &Operation) -> Option<MessageEvent> {
+    if !MessageFault::NAMES.contains(&&*entry.f) {
+        return None;
+    }
+
+    let id = entry.value.get("id")?.as_i64()?.try_into().ok()?;
+    let fault = MessageFault::from_details(&entry.f, &entry.value).ok()?;
+
+    Some(MessageEvent { time: entry.time, id, fault })
+}

@@ -1,0 +1,42 @@
+//! The public types that can't change, and the paths at which releases have them.
+//!
+//! Programs match `Fault` exhaustively, and build a `ClusterOptions` or a `Run` from its fields, so none of these can
+//! grow. The layers below have types of their own, which can. This folder converts between both, and is the only one that
+//! knows how newer things are disguised in the older types. A type here that has the name of one below is its frozen form.
+//!
+//! | frozen | below | what it can't say |
+//! | --- | --- | --- |
+//! | [`Fault`] | `FaultStep` | a change of a node, a single message, or a newer fault: they travel in `Fault::End` |
+//! | [`ClusterOptions`](cluster::ClusterOptions) | `RunConfig` | the layout, and newer options; a strategy is a mark on the faults that it steers |
+//! | [`Run`] | `RunRecord` | faults, statuses, and the kinds of problems and warnings: they are read back from its texts |
+//! | [`Action`](cluster::Action) | `HostAction` | the version and the disk of a node that starts: a host has to ask |
+//!
+//! Each public module here is one of the crate's, with the items that it was released with.
+
+pub mod cluster;
+pub mod diagnose;
+mod exploration;
+mod fault;
+mod fault_history;
+pub(crate) mod hidden;
+pub mod lockstep;
+pub mod nemesis;
+mod options;
+pub mod process;
+mod program;
+pub mod repeat;
+pub mod results;
+mod run;
+pub mod run_report;
+mod schedule;
+pub mod search;
+pub mod shrink;
+pub mod turning_point;
+
+pub use self::{
+    exploration::{Exploration, FailingOrder},
+    program::Program,
+    run::{Reason, Run},
+    schedule::{Schedule, Scheduled, Step},
+};
+pub(crate) use self::{nemesis::Fault, shrink::Shrunk};

@@ -1,0 +1,141 @@
+//! Shrinking: smaller runs that fail in the same way.
+//!
+//! The operations and faults of a run are its [`Schedule`], which can be replayed with parts removed. Delta debugging finds
+//! the parts that a failure does not need: first faults and operations, in halves, quarters and so on down to single ones
+//! ("Simplifying and isolating failure-inducing input", Zeller and Hildebrandt, 2002), then nodes, clients and time. This
+//! repeats until nothing more can be removed. Most failures need only the operations that the checker names, so these are
+//! tried first. Loss, duplication and reordering that a failure needs become faults of single messages, of
+//! which few are left in the end.
+
+use std::{fmt, time::Duration};
+
+use super::{
+    options::ClusterOptions,
+    process::Outcome,
+    run::{Reason, Run},
+    schedule::Schedule,
+};
+#[doc(hidden)]
+pub use crate::diagnosis::shrink::Effort;
+pub use crate::report::findings::{Reduction, Size};
+use crate::{
+    base::history::History,
+    diagnosis::shrink as inner,
+    harness::{record::RunRecord, workload::Workload},
+    programs::{
+        process::{Crash, ProcessRecord},
+        shrink as real_time,
+    },
+    timed::config::RunConfig,
+};
+
+/// Makes a run with other options, if it can.
+#[doc(hidden)]
+pub type Rerun<'r> = &'r mut dyn FnMut(ClusterOptions) -> Option<Run>;
+
+/// A smaller run that fails in the same way as the original one.
+#[derive(Clone, Debug)]
+pub struct Shrunk {
+    /// The smaller run.
+    pub run: Run,
+    /// The options that reproduce it, in a test with the same roles, client timeout and recovery time.
+    pub options: ClusterOptions,
+    /// How much smaller it is.
+    pub reduction: Reduction,
+}
+
+#[doc(hidden)]
+#[derive(Debug)]
+pub struct RealTimeSearch<'w>(real_time::RealTimeSearch<'w>);
+
+#[doc(hidden)]
+#[derive(Debug)]
+pub struct Attempt {
+    pub options: ClusterOptions,
+    inner: real_time::Attempt,
+}
+
+/// Describes a smaller run: a heading, and a line for each fault, operation and reason why it is not valid.
+pub fn describe(reduction: Reduction, schedule: &Schedule, history: &History, reasons: &[Reason]) -> String {
+    let run = RunRecord::of_history(history.clone(), schedule.clone().into(), Duration::ZERO).read_back();
+    let reasons = run.read_back_reasons(reasons.iter().map(Reason::to_inner).collect());
+
+    inner::describe(reduction, &run, &reasons)
+}
+
+/// Searches for a smaller run that fails in the same way as `original`, which was made with these options.
+///
+/// Returns `None` if the run is valid, or if a replay of its schedule does not fail in the same way.
+#[doc(hidden)]
+pub fn shrink(
+    original: &Run,
+    options: &ClusterOptions,
+    workload: &dyn Workload,
+    effort: Effort,
+    rerun: Rerun<'_>,
+) -> Option<Shrunk> {
+    let config = options.clone().into();
+
+    inner::shrink(&original.outline(), &config, workload, effort, &mut with_records(rerun)).map(Shrunk::from)
+}
+
+/// Returns the same reruns, for the layers below.
+pub(super) fn with_records(rerun: Rerun<'_>) -> impl FnMut(RunConfig) -> Option<RunRecord> {
+    |config| rerun(config.into()).map(|run| run.record())
+}
+
+impl<'w> RealTimeSearch<'w> {
+    /// Begins with a run that was made with these options. Returns `None` if it shows no failure.
+    pub fn new(
+        original: &Run,
+        crashes: &[Crash],
+        options: &ClusterOptions,
+        workload: &'w dyn Workload,
+    ) -> Option<Self> {
+        real_time::RealTimeSearch::new(&original.record(), crashes, &options.clone().into(), workload)
+            .map(Self)
+    }
+
+    /// Returns up to `count` runs to make next, or none if the search is over.
+    pub fn next_attempts(&mut self, count: usize) -> Vec<Attempt> {
+        let attempts = self.0.next_attempts(count).into_iter();
+        attempts.map(|inner| Attempt { options: inner.config.clone().into(), inner }).collect()
+    }
+
+    /// Takes the outcome of an attempt. Returns whether its run is the best one now.
+    pub fn record(&mut self, attempt: Attempt, outcome: Outcome) -> bool {
+        let Attempt { options, mut inner } = attempt;
+        inner.config = options.into();
+
+        let Outcome { run, crashes, interrupted } = outcome;
+        self.0.record(inner, ProcessRecord { run: run.record(), crashes, interrupted })
+    }
+
+    /// Returns the size of the best run, and the number of runs so far.
+    pub fn reduction(&self) -> Reduction {
+        self.0.reduction()
+    }
+
+    /// Returns the best run, unless it is the original one.
+    pub fn finish(self) -> Option<Shrunk> {
+        self.0.finish().map(Shrunk::from)
+    }
+}
+
+impl From<inner::Shrunk> for Shrunk {
+    fn from(inner::Shrunk { run, config, reduction }: inner::Shrunk) -> Self {
+        Self { run: run.into(), options: config.into(), reduction }
+    }
+}
+
+/// The [description](describe) of the smaller run.
+impl fmt::Display for Shrunk {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let run = self.run.outline();
+        f.write_str(&inner::describe(self.reduction, &run, &run.reasons()))
+    }
+}
+
+#[doc(hidden)]
+#[deprecated(note = "use `Effort::THOROUGH`")]
+pub const TRIES: usize = Effort::THOROUGH.runs;

@@ -1,0 +1,103 @@
+//! Short names and kinds for the sentences of a report. The viewer looks them up, and takes no sentence apart.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::Serialize;
+
+use super::ReportData;
+use crate::{
+    base::history::OperationError,
+    harness::{
+        nemesis::Fate,
+        record::{Reason, RunRecord, WarningKind},
+    },
+};
+
+#[derive(Clone, Debug, Default, Serialize)]
+pub(super) struct Labels {
+    /// By the description of a fault.
+    faults: BTreeMap<String, FaultLabel>,
+    /// The names of the error replies, by the indices of their invocations.
+    errors: BTreeMap<usize, String>,
+    /// The explanations that add only a time to the headline.
+    same_as_headline: BTreeSet<String>,
+    does_not_repeat: bool,
+}
+
+#[derive(Clone, Debug, Serialize)]
+struct FaultLabel {
+    kind: Shape,
+    /// For a picture that shows the node.
+    label: String,
+}
+
+/// How a fault is drawn.
+#[derive(Clone, Copy, Debug, Serialize)]
+#[serde(rename_all = "kebab-case")]
+enum Shape {
+    Window,
+    Change,
+    Message,
+    /// It has an arrow of its own.
+    Copy,
+}
+
+impl Labels {
+    pub(super) fn of(run: &RunRecord, data: &ReportData) -> Self {
+        let mut labels = Self {
+            faults: fault_labels(run),
+            errors: error_names(run),
+            same_as_headline: same_as_headline(run, &data.headline),
+            does_not_repeat: run.warning(WarningKind::DoesNotRepeat).is_some(),
+        };
+
+        labels.keep_only_for(data);
+        labels
+    }
+
+    /// Removes the labels of faults and operations that the data have left out.
+    pub(super) fn keep_only_for(&mut self, data: &ReportData) {
+        let faults: BTreeSet<&String> = data.faults.iter().map(|fault| &fault.what).collect();
+        self.faults.retain(|what, _| faults.contains(what));
+
+        self.errors.retain(|index, _| data.operations.binary_search_by_key(index, |it| it.index).is_ok());
+    }
+}
+
+fn fault_labels(run: &RunRecord) -> BTreeMap<String, FaultLabel> {
+    let mut labels = BTreeMap::new();
+
+    for fault in run.fault_windows() {
+        labels.insert(
+            fault.effect.to_string(),
+            FaultLabel { kind: Shape::Window, label: fault.effect.label() },
+        );
+    }
+    for event in &run.faults.changes {
+        labels.insert(event.what(), FaultLabel { kind: Shape::Change, label: event.label() });
+    }
+    for event in &run.faults.messages {
+        let kind = if matches!(event.fault.fate, Fate::Copy(_)) { Shape::Copy } else { Shape::Message };
+        labels.insert(event.what(), FaultLabel { kind, label: event.what() });
+    }
+    labels
+}
+
+fn error_names(run: &RunRecord) -> BTreeMap<usize, String> {
+    let mut names = BTreeMap::new();
+
+    for (invocation, completion) in run.history.outline().invocations() {
+        let failed = completion.filter(|completion| completion.error.is_some());
+
+        if let Some(error) = failed.map(OperationError::of).filter(|error| error.code.is_some()) {
+            names.insert(invocation.index, error.name);
+        }
+    }
+    names
+}
+
+/// The explanation of a problem also has its time.
+fn same_as_headline(run: &RunRecord, headline: &str) -> BTreeSet<String> {
+    let problems = run.problems.iter().filter(|problem| problem.text.eq_ignore_ascii_case(headline));
+    problems.map(|problem| Reason::Problem(problem.clone()).to_string()).collect()
+}

@@ -1,0 +1,113 @@
+//! A test as the builder collects it, whatever the type of its node.
+
+use std::{collections::BTreeSet, fmt, ops::Range, sync::Arc};
+
+use super::{
+    load::Draw,
+    node_states::DeclaredProperty,
+    roles::{NodeType, Role, Roles},
+};
+use crate::{
+    Quirk,
+    harness::{
+        checker::{ConsistencyModels, RequiredAvailability},
+        network::SIMULATED_HOP,
+        workload::{Typed, Workload},
+    },
+    model_check::{HashState, Specification},
+    timed::{
+        config::RunConfig,
+        host::Scenario,
+        search::Search,
+        strategy::{Named, PLAIN},
+    },
+};
+
+#[derive(Clone)]
+pub(super) struct TestDefinition {
+    pub(super) operations: Operations,
+    pub(super) scripts: Vec<Scenario>,
+    /// Draws operations of the load, if there is one in the node's types.
+    pub(super) draw: Option<Draw>,
+    pub(super) properties: Vec<DeclaredProperty>,
+    /// Creates the model for the model checker.
+    pub(super) specification: Option<fn() -> Specification>,
+    pub(super) fingerprint: Option<HashState>,
+    pub(super) roles: Roles,
+    /// Its layout lacks what follows from the roles.
+    pub(super) config: RunConfig,
+    /// If it is not set, `config` has the total number of clients.
+    pub(super) clients_per_node: Option<usize>,
+    pub(super) seeds: Range<u64>,
+    pub(super) search: Search,
+    /// The strategy of the search that its runs are of.
+    pub(super) strategy: &'static Named,
+    pub(super) check_determinism: bool,
+    pub(super) availability: Option<RequiredAvailability>,
+    pub(super) consistency_models: ConsistencyModels,
+    pub(super) allowed: BTreeSet<Quirk>,
+}
+
+/// The operations of clients, and how they are checked.
+#[derive(Clone)]
+pub(super) enum Operations {
+    Workload(Arc<dyn Workload + Send + Sync>),
+    /// In the node's own types.
+    Typed(Typed),
+}
+
+impl TestDefinition {
+    /// Maelstrom's defaults, for nodes of this type.
+    pub(super) fn new(operations: Operations, node_type: NodeType) -> Self {
+        let roles = Roles::new(Role::new("n", 5, node_type));
+        let mut config = RunConfig::new(roles.node_names());
+        config.latency.hop = SIMULATED_HOP;
+
+        Self {
+            operations,
+            scripts: Vec::new(),
+            draw: None,
+            properties: Vec::new(),
+            specification: None,
+            fingerprint: None,
+            roles,
+            config,
+            clients_per_node: Some(1),
+            seeds: 0..1,
+            search: Search::default(),
+            strategy: PLAIN,
+            check_determinism: false,
+            availability: None,
+            consistency_models: ConsistencyModels::default(),
+            allowed: BTreeSet::new(),
+        }
+    }
+
+    /// What clients do, and how they are checked.
+    pub(super) fn workload(&self) -> &dyn Workload {
+        match &self.operations {
+            Operations::Workload(workload) => &**workload,
+            Operations::Typed(typed) => typed,
+        }
+    }
+
+    /// Whether only scenarios have operations.
+    pub(super) fn has_no_load(&self) -> bool {
+        matches!(&self.operations, Operations::Typed(typed) if typed.load.is_none())
+    }
+
+    /// Whether there are scenarios beside a workload, whose checker would not know their calls.
+    pub(super) fn has_administration(&self) -> bool {
+        !self.scripts.is_empty() && matches!(self.operations, Operations::Workload(_))
+    }
+}
+
+impl fmt::Debug for TestDefinition {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Simulation")
+            .field("workload", &self.workload().name())
+            .field("config", &self.config)
+            .field("seeds", &self.seeds)
+            .finish_non_exhaustive()
+    }
+}

@@ -1,0 +1,195 @@
+//! The clients' timeout and the time to recover, in every mode.
+
+use std::{collections::BTreeSet, time::Duration};
+
+use maelstrom::{Context, ErrorCode};
+use maelstrom_workbench::{
+    Bounds, Run, Simulation,
+    checker::Verdict,
+    nemesis::Nemesis,
+    workload::{Broadcast, Echo},
+};
+
+const fn s(seconds: u64) -> Duration {
+    Duration::from_secs(seconds)
+}
+
+/// Replies after seven seconds, which is longer than clients wait by default.
+#[derive(Default)]
+struct Slow;
+
+#[maelstrom::node]
+impl Slow {
+    #[rpc(reply(echo))]
+    async fn echo(&self, ctx: &Context<Self>, echo: String) -> String {
+        ctx.sleep(s(7)).await;
+        echo
+    }
+}
+
+/// Passes a value on after this many seconds.
+#[derive(Debug, Default, Hash)]
+struct Late<const SECONDS: u64> {
+    seen: BTreeSet<u64>,
+}
+
+#[maelstrom::node]
+impl<const SECONDS: u64> Late<SECONDS> {
+    #[rpc]
+    fn topology(&mut self) {}
+
+    #[rpc]
+    fn broadcast(&mut self, ctx: &Context<Self>, message: u64) {
+        self.seen.insert(message);
+        ctx.after(s(SECONDS), LateEvent::PassOn { message });
+    }
+
+    #[event]
+    fn pass_on(&self, ctx: &Context<Self>, message: u64) {
+        ctx.peers(ctx.others()).news(message);
+    }
+
+    #[message]
+    fn news(&mut self, message: u64) {
+        self.seen.insert(message);
+    }
+
+    #[rpc(reply(messages))]
+    fn read(&self) -> &BTreeSet<u64> {
+        &self.seen
+    }
+}
+
+fn late<const SECONDS: u64>() -> Simulation<Late<SECONDS>> {
+    Simulation::new(Broadcast).nodes(2).rate(10.0).time_limit(s(2))
+}
+
+/// Returns how each operation has ended, and after how many whole milliseconds.
+fn endings(run: &Run) -> BTreeSet<(&'static str, u64)> {
+    let calls = run.history.invocations().map(|(invocation, completion)| (invocation, completion.unwrap()));
+    calls
+        .map(|(invocation, completion)| {
+            (completion.kind.name(), (completion.time - invocation.time) / 1_000_000)
+        })
+        .collect()
+}
+
+/// Returns the whole seconds between the last operation of the main phase and the first final one.
+fn pause_before_final_reads(run: &Run) -> u64 {
+    let entries = run.history.operations();
+    let first_final = entries.iter().position(|entry| entry.is_final).unwrap();
+
+    (entries[first_final].time - entries[first_final - 1].time) / 1_000_000_000
+}
+
+#[test]
+fn clients_wait_as_long_as_the_test_says() {
+    let slow = || Simulation::<Slow>::new(Echo).nodes(1).time_limit(s(20));
+
+    assert_eq!(endings(&slow().run_seed(0)), [("info", 5_000)].into());
+    assert_eq!(
+        endings(&slow().client_timeout(Duration::from_millis(250)).run_seed(0)),
+        [("info", 250)].into()
+    );
+
+    let patient = slow().client_timeout(s(8));
+    assert_eq!(endings(&patient.run_seed(0)), [("ok", 7_000)].into());
+    patient.find(12).assert_valid();
+}
+
+#[test]
+fn the_calls_of_a_scenario_wait_as_long() {
+    let calling = || {
+        Simulation::<Slow>::without_model().nodes(1).scenario(async |cluster| {
+            let error = cluster.client("n0").echo("late".to_owned()).await.err();
+            assert_eq!(
+                (error.map(|error| error.code()), cluster.now().as_secs()),
+                (Some(ErrorCode::Timeout), 2)
+            );
+            Ok(())
+        })
+    };
+
+    assert_eq!(calling().client_timeout(s(2)).run_seed(0).problems, []);
+    assert_eq!(calling().run_seed(0).verdict(), Verdict::Invalid);
+}
+
+#[test]
+fn final_reads_come_after_the_time_to_recover() {
+    assert_eq!(pause_before_final_reads(&late::<1>().run_seed(0)), 10);
+
+    for seconds in [0, 3, 45] {
+        assert_eq!(pause_before_final_reads(&late::<1>().recovery_time(s(seconds)).run_seed(0)), seconds);
+    }
+}
+
+#[test]
+fn a_node_that_needs_longer_is_valid_in_every_mode_once_the_test_says_so() {
+    let bounds = Bounds::default().operations(1);
+    let patient = late::<25>().recovery_time(s(30));
+
+    assert_eq!(late::<25>().run().verdict(), Verdict::Invalid);
+    patient.clone().seeds(0..3).run().assert_valid();
+
+    assert_eq!(late::<25>().find(12).verdict(), Verdict::Invalid);
+    patient.find(12).assert_valid();
+
+    let trace = late::<25>().every_order(bounds).failure.unwrap().steps.join("\n");
+    patient.every_order(bounds).assert_valid();
+    patient.in_order(&trace).assert_valid();
+}
+
+#[test]
+fn a_short_time_to_recover_holds_in_shrinking_and_in_the_model_checker() {
+    let impatient = late::<5>().recovery_time(s(1));
+    late::<5>().run().assert_valid();
+
+    let shrunk = impatient.shrink(0).unwrap();
+    assert_eq!(shrunk.run.schedule.steps.len(), 1);
+    assert_eq!(pause_before_final_reads(&shrunk.run), 1);
+
+    let bounds = Bounds::default().operations(1);
+    late::<5>().every_order(bounds).assert_valid();
+    assert_eq!(impatient.every_order(bounds).verdict(), Verdict::Invalid);
+}
+
+#[test]
+fn liveness_is_checked_after_the_time_to_recover() {
+    let agreeing = |time| {
+        let test = late::<5>().eventually("all agree", |nodes| nodes[0].seen == nodes[1].seen);
+        test.recovery_time(time).run_seed(0).problems.len()
+    };
+
+    assert_eq!([agreeing(s(1)), agreeing(s(6))], [1, 0]);
+}
+
+#[test]
+fn a_short_time_to_recover_leaves_a_restarted_node_its_time_to_start() {
+    let faults = [Nemesis::kills().interval(s(2)), Nemesis::pauses().interval(s(30))];
+    let test = Simulation::<Slow>::new(Echo).nodes(2).client_timeout(s(8)).nemeses(faults);
+    let test = test.eventually("anything", |_| true).recovery_time(Duration::ZERO);
+
+    for run in test.seeds(0..40).run().runs() {
+        assert_eq!(run.problems, [], "seed {}", run.seed);
+    }
+}
+
+#[test]
+fn the_model_checker_says_that_its_clients_do_not_time_out() {
+    let test = Simulation::<Late<1>>::new(Broadcast).nodes(2).client_timeout(s(1)).recovery_time(s(3));
+    let result = test.every_order(Bounds::default().operations(1)).to_string();
+
+    assert!(result.contains("ignored      `client_timeout` (for timed runs"), "{result}");
+}
+
+#[test]
+#[should_panic(expected = "`client_timeout` is zero, so every operation would time out")]
+fn a_timeout_of_zero_is_refused() {
+    let _ = late::<1>().client_timeout(Duration::ZERO);
+}
+
+#[test]
+#[should_panic(expected = "more than the limit of a week")]
+fn an_endless_recovery_is_refused() {
+    let _ = late::<1>().recovery_time(Duration::MAX);
+}

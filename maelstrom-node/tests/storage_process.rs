@@ -256,7 +256,7 @@ fn a_damaged_file_exits_with_1_and_a_line_that_names_file_and_offset() {
     let file = data.join("storage.wal");
     let mut bytes = fs::read(&file).unwrap();
     let second_line = bytes.iter().position(|byte| *byte == b'\n').unwrap() + 1;
-    bytes[second_line + 30] ^= 1;
+    bytes[second_line + 3] ^= 1;
     fs::write(&file, &bytes).unwrap();
     let (stdout, stderr) = failure(&mut ledger(&data));
     assert_eq!(stdout, "");
@@ -377,7 +377,7 @@ fn concurrent_requests_are_stored_together() {
     assert!(status.success());
     assert_eq!(lines.len(), 101);
     let text = fs::read_to_string(data.join("storage.wal")).unwrap();
-    assert_eq!(text.lines().count(), 3, "the header, one batch with all requests, and the seal");
+    assert_eq!(text.lines().count(), 3, "the header, the seal, and one batch with all requests");
 }
 
 fn a_full_disk_exits_with_1_and_acknowledged_data_is_stored() {

@@ -2,7 +2,8 @@
 
 use std::{
     fs::{self, File, OpenOptions},
-    io::{self, BufRead, BufReader, Seek, Write},
+    io::{self, BufRead, BufReader, Seek},
+    os::unix::fs::{FileExt, MetadataExt},
     path::{Path, PathBuf},
 };
 
@@ -14,7 +15,7 @@ pub(crate) trait Directory {
     /// Opens a file for reading. Returns `None` if it does not exist.
     fn read(&self, name: &str) -> io::Result<Option<impl BufRead + Seek>>;
 
-    /// Opens an existing file for appending.
+    /// Opens an existing file for writing.
     fn open(&self, name: &str) -> io::Result<Self::File>;
 
     /// Creates an empty file, or empties an existing one.
@@ -28,16 +29,20 @@ pub(crate) trait Directory {
 
     /// Makes creations, renames and removals durable.
     fn sync(&self) -> io::Result<()>;
+
+    /// Makes the creation of the directory durable, and that of the directories above it.
+    fn sync_ancestors(&self) -> io::Result<()>;
 }
 
-/// A file that is open for appending.
+/// A file that is open for writing.
 pub(crate) trait DataFile {
-    fn write(&mut self, bytes: &[u8]) -> io::Result<()>;
+    /// Writes at this position, which is not beyond the end.
+    fn write_at(&mut self, position: u64, bytes: &[u8]) -> io::Result<()>;
 
     /// Cuts the file to this length, in bytes.
     fn truncate(&mut self, length: u64) -> io::Result<()>;
 
-    /// Makes all writes durable.
+    /// Makes the writes since the last sync durable. Those before a sync that has failed may never be.
     fn sync(&mut self) -> io::Result<()>;
 }
 
@@ -51,7 +56,7 @@ pub(crate) struct SystemDirectory {
 impl SystemDirectory {
     /// Creates the directory if it does not exist, and locks it.
     pub(crate) fn lock(path: &Path) -> io::Result<Self> {
-        create_durably(path)?;
+        create(path)?;
         let handle = File::open(path)?;
         handle.try_lock().map_err(|error| match error {
             fs::TryLockError::WouldBlock => {
@@ -63,24 +68,19 @@ impl SystemDirectory {
     }
 }
 
-/// Creates a directory and its parents, and syncs each parent.
-fn create_durably(path: &Path) -> io::Result<()> {
+/// Creates a directory and its parents, if they do not exist.
+fn create(path: &Path) -> io::Result<()> {
     match fs::metadata(path) {
-        Ok(metadata) if metadata.is_dir() => return Ok(()),
-        Ok(_) => return Err(io::ErrorKind::NotADirectory.into()),
-        Err(error) if error.kind() == io::ErrorKind::NotFound => {}
-        // Also for a path that is too long, which bounds the recursion.
-        Err(error) => return Err(error),
+        Ok(metadata) if metadata.is_dir() => Ok(()),
+        Ok(_) => Err(io::ErrorKind::NotADirectory.into()),
+        Err(error) if error.kind() == io::ErrorKind::NotFound => fs::create_dir_all(path),
+        Err(error) => Err(error),
     }
+}
 
-    let parent = match path.parent() {
-        Some(parent) if !parent.as_os_str().is_empty() => parent,
-        _ => Path::new("."),
-    };
-    create_durably(parent)?;
-    // Unlike `create_dir`, it succeeds if another process has created the directory in the meantime.
-    fs::create_dir_all(path)?;
-    File::open(parent)?.sync_all()
+/// Returns whether an error shows that a directory is none in which a node creates others, such as another user's.
+fn is_closed_to_us(error: &io::Error) -> bool {
+    matches!(error.kind(), io::ErrorKind::PermissionDenied | io::ErrorKind::ReadOnlyFilesystem)
 }
 
 impl Directory for SystemDirectory {
@@ -102,7 +102,7 @@ impl Directory for SystemDirectory {
     }
 
     fn open(&self, name: &str) -> io::Result<File> {
-        OpenOptions::new().append(true).open(self.path.join(name))
+        OpenOptions::new().write(true).open(self.path.join(name))
     }
 
     fn create(&self, name: &str) -> io::Result<File> {
@@ -123,11 +123,28 @@ impl Directory for SystemDirectory {
     fn sync(&self) -> io::Result<()> {
         self.handle.sync_all()
     }
+
+    fn sync_ancestors(&self) -> io::Result<()> {
+        let device = self.handle.metadata()?.dev();
+
+        for ancestor in fs::canonicalize(&self.path)?.ancestors().skip(1) {
+            // A mount point is older than this node.
+            if fs::metadata(ancestor)?.dev() != device {
+                break;
+            }
+
+            match File::open(ancestor).and_then(|ancestor| ancestor.sync_all()) {
+                Err(error) if !is_closed_to_us(&error) => return Err(error),
+                _ => {}
+            }
+        }
+        Ok(())
+    }
 }
 
 impl DataFile for File {
-    fn write(&mut self, bytes: &[u8]) -> io::Result<()> {
-        self.write_all(bytes)
+    fn write_at(&mut self, position: u64, bytes: &[u8]) -> io::Result<()> {
+        self.write_all_at(bytes, position)
     }
 
     fn truncate(&mut self, length: u64) -> io::Result<()> {

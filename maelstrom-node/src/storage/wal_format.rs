@@ -13,7 +13,8 @@
 //!
 //! A file starts with a snapshot: batches that restore what was stored when the file was created, followed by an empty
 //! batch, the seal. It gets its name only after that is synced. Later lines are synced one by one, so that only the
-//! last one can be incomplete. An invalid line before the seal, or before a valid line, is damage.
+//! last one can be incomplete. An invalid line before the seal, or before a valid line, is damage. A copy of a file ends
+//! with a seal too, so there may be several.
 //!
 //! JSON on one line contains no newline, so the next valid line can be found after any invalid one.
 //!
@@ -52,6 +53,10 @@ pub(super) struct Contents {
     pub(super) snapshot: Snapshot,
     /// The number of lines after the header.
     pub(super) lines: u64,
+    /// The position after the header.
+    pub(super) start: u64,
+    /// The position of the last valid line, unless that is a seal.
+    pub(super) last_batch: Option<u64>,
     /// The position after the last valid line.
     pub(super) end: u64,
     /// The length of the incomplete line after it, or 0.
@@ -106,8 +111,10 @@ pub(super) fn read(mut file: impl BufRead + Seek) -> Result<Contents, Unreadable
     extend_line(&mut file, &mut line, MAX_HEADER_LEN)?;
     let node = read_header(&String::from_utf8_lossy(&line))?;
 
-    let end = line.len() as u64;
-    let mut contents = Contents { node, snapshot: Snapshot::default(), lines: 0, end, incomplete: 0 };
+    let start = line.len() as u64;
+    let snapshot = Snapshot::default();
+    let mut contents =
+        Contents { node, snapshot, lines: 0, start, last_batch: None, end: start, incomplete: 0 };
     let mut sealed = false;
     while next_line(&mut file, &mut line)? {
         match parse_line(&line) {
@@ -124,6 +131,7 @@ pub(super) fn read(mut file: impl BufRead + Seek) -> Result<Contents, Unreadable
                 sealed |= batch.is_empty();
                 contents.snapshot.apply(&batch);
                 contents.lines += 1;
+                contents.last_batch = (!batch.is_empty()).then_some(contents.end);
                 contents.end = end;
             }
             Some((number, _)) => {
@@ -138,6 +146,11 @@ pub(super) fn read(mut file: impl BufRead + Seek) -> Result<Contents, Unreadable
         }
     }
     if sealed { Ok(contents) } else { damage(contents.end, "the file is incomplete") }
+}
+
+/// Returns whether a line has the checksum and the length that it states.
+pub(super) fn is_valid(line: &[u8]) -> bool {
+    parse_line(line).is_some()
 }
 
 /// Returns the node that a header names, if its version has one.
@@ -250,7 +263,7 @@ fn is_incomplete(file: &mut (impl BufRead + Seek), start: u64) -> io::Result<boo
 
     file.seek(SeekFrom::Start(start))?;
     while next_line(file, &mut line)? {
-        if parse_line(&line).is_some() {
+        if is_valid(&line) {
             return Ok(false);
         }
     }

@@ -1,6 +1,27 @@
 //! [`WriteAheadLog`], the durable storage of a program.
+//!
+//! What can be read need not be durable, and a sync does not make it so. After a failed sync Linux keeps the pages
+//! readable but marks them clean, so the next sync succeeds without writing them (Rebello et al., "Can Applications
+//! Recover from fsync Failures?", ATC 2020). A process can't know whether its predecessor's last sync failed. Hence
+//! one rule:
+//!
+//! **A change is relied on only after one process has both made it and synced it, without an error in between.**
+//!
+//! No change follows one that is not durable in this sense, so only the last one is in doubt after a restart. It is
+//! made again:
+//!
+//! | The file ends with | In doubt | Made again |
+//! | --- | --- | --- |
+//! | a batch | that line, and the length | in place, before the data is served |
+//! | a seal | its name: a power loss may bring back the file that it has replaced, or none | by a copy, before the next batch |
+//!
+//! The copy needs disk space. It can wait, because a new file always has the same data as the one that it replaces.
 
-use std::io;
+use std::{
+    io::{self, BufRead, Read, Seek, SeekFrom},
+    mem,
+    ops::Range,
+};
 
 use super::{
     Batch, Owner, Record, Snapshot,
@@ -21,14 +42,39 @@ const REWRITE_RATIO: u64 = 4;
 /// Appends batches to a file, and rewrites it when most of it is outdated.
 pub(crate) struct WriteAheadLog<D: Directory> {
     directory: D,
-    /// The file to append to. If there is none, the next batch writes a new one.
-    file: Option<D::File>,
-    /// The length of the file, in bytes.
+    state: State<D::File>,
+    /// The length up to which no snapshot is compared with the file, because finding its size takes a while.
+    max_length: u64,
+    /// [`MIN_REWRITE_BYTES`], except in tests.
+    min_rewrite_bytes: u64,
+}
+
+/// What the next batch can rely on.
+enum State<F> {
+    /// There is no file, and the directory itself may not be durable.
+    Missing,
+    /// The data is durable, but the file has to be copied: its name is in doubt, or its version is old.
+    NeedsCopy(Lines),
+    Durable(LogFile<F>),
+    /// An operation has failed. Only opening the log again finds out what is left.
+    Failed,
+}
+
+/// The lines after the header of the existing file.
+struct Lines {
+    bytes: Range<u64>,
+    count: u64,
+    /// Whether the last one is a seal.
+    is_sealed: bool,
+}
+
+/// A file, and where its next line goes.
+struct LogFile<F> {
+    file: F,
+    /// In bytes.
     length: u64,
     /// The number of lines after the header.
     lines: u64,
-    /// The length up to which no snapshot is compared with the file, because finding its size takes a while.
-    max_length: u64,
 }
 
 /// What was found in a directory.
@@ -42,10 +88,15 @@ pub(crate) struct Recovered {
 }
 
 impl<D: Directory> WriteAheadLog<D> {
-    /// Opens the log of a directory, and removes an incomplete last line. Needs no disk space, so that a node can
-    /// be restarted on a full disk. A damaged or newer file is an error, and leaves the directory as it is.
+    /// Opens the log of a directory, removes an incomplete last line, and makes the rest durable. No file grows, so that
+    /// a node can be restarted on a full disk. A damaged or newer file is an error, and leaves the directory as it is.
     pub(crate) fn open(directory: D) -> Result<(Self, Recovered)> {
-        let mut log = Self { directory, file: None, length: 0, lines: 0, max_length: MIN_REWRITE_BYTES };
+        let mut log = Self {
+            directory,
+            state: State::Missing,
+            max_length: MIN_REWRITE_BYTES,
+            min_rewrite_bytes: MIN_REWRITE_BYTES,
+        };
         let contents = log.read()?;
 
         log.directory.remove(NEW_FILE).map_err(|error| log.error("removing", NEW_FILE, error))?;
@@ -53,45 +104,46 @@ impl<D: Directory> WriteAheadLog<D> {
             return Ok((log, Recovered::default()));
         };
 
-        log.length = contents.end;
-        log.lines = contents.lines;
-        let incomplete = contents.incomplete;
-        log.reopen(incomplete > 0).map_err(|error| log.error("opening", FILE, error))?;
+        log.state = log.reopen(&contents).map_err(|error| log.error("opening", FILE, error))?;
+
+        let Contents { node, snapshot, end, incomplete, .. } = contents;
+        let file = log.path(FILE);
         let notice = (incomplete > 0).then(|| {
-            let (file, end) = (log.path(FILE), contents.end);
             format!("{file} ended with an incomplete write: removed {incomplete} bytes at byte {end}")
         });
+        let owner = node.map(|node| Owner { node: node.into(), file });
 
-        let owner = contents.node.map(|node| Owner { node: node.into(), file: log.path(FILE) });
-        if owner.is_none() {
-            // The first write replaces a file of version 1, which can hold neither the node nor every record.
-            log.file = None;
-        }
-        Ok((log, Recovered { owner, snapshot: contents.snapshot, notice }))
+        Ok((log, Recovered { owner, snapshot, notice }))
     }
 
-    /// Makes a batch of `node` durable. `snapshot` is all stored data, including the batch.
+    /// Makes a batch of `node` durable. `snapshot` is all stored data, including the batch. After an error the batch may
+    /// be stored or not, and no further one is accepted.
     pub(crate) fn store(&mut self, node: &str, batch: &Batch, snapshot: &Snapshot) -> Result<()> {
         // An empty batch would be read as a seal.
         if batch.is_empty() {
             return Ok(());
         }
 
-        let mut is_outdated = false;
-        if self.length > self.max_length || batch.records().iter().any(Record::is_drop_prefix) {
-            let limit = MIN_REWRITE_BYTES.max(REWRITE_RATIO * snapshot.size() as u64);
-            is_outdated = self.length > limit;
-            // Some room, since finding the size visits all data.
-            self.max_length = if is_outdated { limit } else { limit.max(self.length + self.length / 8) };
-        }
-        // Put back only if nothing fails: after an error, the system may have dropped data that it could not write.
-        let Some(mut file) = self.file.take().filter(|_| !is_outdated) else {
-            return self.rewrite(node, snapshot);
-        };
-        self.write_line(&mut file, batch).map_err(|error| self.error("writing", FILE, error))?;
+        let mut file = self.take_durable_file(node)?;
+        let is_outdated = self.check_outdated(file.length, batch, snapshot);
+
+        // Also before a rewrite, which must not change the data.
+        file.append(batch).map_err(|error| self.error("writing", FILE, error))?;
         file.sync().map_err(|error| self.error("syncing", FILE, error))?;
-        self.file = Some(file);
+
+        if is_outdated {
+            file = self.replace(node, |new| new.append_snapshot(snapshot))?;
+        }
+
+        self.state = State::Durable(file);
         Ok(())
+    }
+
+    /// Lets files of any length be rewritten.
+    #[cfg(test)]
+    pub(super) fn rewrite_small_files(&mut self) {
+        self.min_rewrite_bytes = 0;
+        self.max_length = 0;
     }
 
     /// Returns the path of the file, for messages.
@@ -109,53 +161,104 @@ impl<D: Directory> WriteAheadLog<D> {
         })
     }
 
-    /// Opens the existing file. Syncs it before its content is used, because the previous process may have crashed
-    /// before its last sync.
-    fn reopen(&mut self, is_incomplete: bool) -> io::Result<()> {
+    /// Repeats the last change to the content of the existing file, and syncs it.
+    fn reopen(&self, contents: &Contents) -> io::Result<State<D::File>> {
         let mut file = self.directory.open(FILE)?;
-        if is_incomplete {
-            file.truncate(self.length)?;
+
+        // Also if nothing is cut off: an earlier process may have done that, and failed to sync it.
+        file.truncate(contents.end)?;
+        if let Some(start) = contents.last_batch {
+            file.write_at(start, &self.read_line(start..contents.end)?)?;
         }
         file.sync()?;
+
+        // In a file of an earlier release, the last rewrite may have added data.
         self.directory.sync()?;
-        self.file = Some(file);
-        Ok(())
-    }
 
-    /// Replaces the file, atomically, by one that contains only a snapshot.
-    fn rewrite(&mut self, node: &str, snapshot: &Snapshot) -> Result<()> {
-        let mut file =
-            self.write_snapshot(node, snapshot).map_err(|error| self.error("writing", NEW_FILE, error))?;
-        file.sync().map_err(|error| self.error("syncing", NEW_FILE, error))?;
-        self.directory
-            .rename(NEW_FILE, FILE)
-            .and_then(|()| self.directory.sync())
-            .map_err(|error| self.error("replacing", FILE, error))?;
-        self.file = Some(file);
-        Ok(())
-    }
-
-    fn write_snapshot(&mut self, node: &str, snapshot: &Snapshot) -> io::Result<D::File> {
-        let mut file = self.directory.create(NEW_FILE)?;
-        let header = wal_format::header(node);
-        file.write(header.as_bytes())?;
-        self.length = header.len() as u64;
-        self.lines = 0;
-
-        let seal = Batch::default();
-        for batch in snapshot.to_batches().chain([seal]) {
-            self.write_line(&mut file, &batch)?;
+        // A file of version 1 can hold neither the node nor every record.
+        if contents.last_batch.is_none() || contents.node.is_none() {
+            let bytes = contents.start..contents.end;
+            let is_sealed = contents.last_batch.is_none();
+            return Ok(State::NeedsCopy(Lines { bytes, count: contents.lines, is_sealed }));
         }
-        Ok(file)
+        Ok(State::Durable(LogFile { file, length: contents.end, lines: contents.lines }))
     }
 
-    fn write_line(&mut self, file: &mut D::File, batch: &Batch) -> io::Result<()> {
-        let mut bytes = Vec::new();
-        wal_format::write_line(&mut bytes, self.lines, &batch.to_string());
-        file.write(&bytes)?;
-        self.length += bytes.len() as u64;
-        self.lines += 1;
-        Ok(())
+    /// Reads a valid line again.
+    fn read_line(&self, bytes: Range<u64>) -> io::Result<Vec<u8>> {
+        let mut line = Vec::new();
+        line.try_reserve_exact(usize::try_from(bytes.end - bytes.start).unwrap_or(usize::MAX))?;
+        self.read_range(bytes)?.read_to_end(&mut line)?;
+
+        // If it was only in the cache, the system may have dropped it since.
+        if !wal_format::is_valid(&line) {
+            return Err(io::Error::new(
+                io::ErrorKind::InvalidData,
+                "its last line changed while it was read",
+            ));
+        }
+        Ok(line)
+    }
+
+    fn read_range(&self, bytes: Range<u64>) -> io::Result<io::Take<impl BufRead>> {
+        let mut file = self.directory.read(FILE)?.ok_or(io::ErrorKind::NotFound)?;
+        file.seek(SeekFrom::Start(bytes.start))?;
+        Ok(file.take(bytes.end - bytes.start))
+    }
+
+    /// Returns the only kind of file that is appended to: one whose content and name are durable. The log counts as
+    /// failed until it is put back.
+    fn take_durable_file(&mut self, node: &str) -> Result<LogFile<D::File>> {
+        match mem::replace(&mut self.state, State::Failed) {
+            State::Durable(file) => Ok(file),
+            State::Missing => {
+                // Whoever created the directory may have ended before that was synced.
+                let synced = self.directory.sync_ancestors();
+                synced.map_err(|error| self.error("syncing the directories above", FILE, error))?;
+                self.replace(node, LogFile::seal)
+            }
+            State::NeedsCopy(lines) => self.replace(node, |new| {
+                new.append_lines(self.read_range(lines.bytes)?, lines.count)?;
+                if lines.is_sealed { Ok(()) } else { new.seal() }
+            }),
+            State::Failed => {
+                Err(Error::crash(format_args!("{} is closed, since a write has failed", self.path(FILE))))
+            }
+        }
+    }
+
+    /// Returns whether most of a file of this length is outdated, and decides when to check again.
+    fn check_outdated(&mut self, length: u64, batch: &Batch, snapshot: &Snapshot) -> bool {
+        if length <= self.max_length && !batch.records().iter().any(Record::is_drop_prefix) {
+            return false;
+        }
+
+        let limit = self.min_rewrite_bytes.max(REWRITE_RATIO * snapshot.size() as u64);
+        let is_outdated = length > limit;
+
+        // Some room, since finding the size visits all data.
+        self.max_length = if is_outdated { limit } else { limit.max(length + length / 8) };
+        is_outdated
+    }
+
+    /// Replaces the file, atomically. `write_data` writes the data that is durable already, and ends with a seal.
+    fn replace(
+        &self,
+        node: &str,
+        write_data: impl FnOnce(&mut LogFile<D::File>) -> io::Result<()>,
+    ) -> Result<LogFile<D::File>> {
+        let writing = |error| self.error("writing", NEW_FILE, error);
+        let file = self.directory.create(NEW_FILE).map_err(writing)?;
+        let mut file = LogFile { file, length: 0, lines: 0 };
+
+        file.write(wal_format::header(node).as_bytes()).map_err(writing)?;
+        write_data(&mut file).map_err(writing)?;
+        file.sync().map_err(|error| self.error("syncing", NEW_FILE, error))?;
+
+        let replacing = |error| self.error("replacing", FILE, error);
+        self.directory.rename(NEW_FILE, FILE).map_err(replacing)?;
+        self.directory.sync().map_err(replacing)?;
+        Ok(file)
     }
 
     fn path(&self, file: &str) -> String {
@@ -164,5 +267,54 @@ impl<D: Directory> WriteAheadLog<D> {
 
     fn error(&self, doing: &str, file: &str, error: io::Error) -> Error {
         Error::from(error).context(format_args!("{doing} {}", self.path(file)))
+    }
+}
+
+impl<F: DataFile> LogFile<F> {
+    fn append(&mut self, batch: &Batch) -> io::Result<()> {
+        let mut line = Vec::new();
+        wal_format::write_line(&mut line, self.lines, &batch.to_string());
+
+        self.write(&line)?;
+        self.lines += 1;
+        Ok(())
+    }
+
+    fn append_snapshot(&mut self, snapshot: &Snapshot) -> io::Result<()> {
+        for batch in snapshot.to_batches() {
+            self.append(&batch)?;
+        }
+        self.seal()
+    }
+
+    /// Copies this number of lines from another file.
+    fn append_lines(&mut self, mut source: io::Take<impl BufRead>, count: u64) -> io::Result<()> {
+        while source.limit() > 0 {
+            let bytes = source.fill_buf()?;
+            let length = bytes.len();
+            if length == 0 {
+                return Err(io::ErrorKind::UnexpectedEof.into());
+            }
+
+            self.write(bytes)?;
+            source.consume(length);
+        }
+
+        self.lines += count;
+        Ok(())
+    }
+
+    fn seal(&mut self) -> io::Result<()> {
+        self.append(&Batch::default())
+    }
+
+    fn write(&mut self, bytes: &[u8]) -> io::Result<()> {
+        self.file.write_at(self.length, bytes)?;
+        self.length += bytes.len() as u64;
+        Ok(())
+    }
+
+    fn sync(&mut self) -> io::Result<()> {
+        self.file.sync()
     }
 }

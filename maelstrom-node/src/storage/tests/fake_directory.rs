@@ -103,7 +103,7 @@ impl FakeDirectory {
         self.0.operations_left.set(Some(operations));
     }
 
-    /// Makes all writes fail, or not. A write that fails writes the first half.
+    /// Makes all writes at the end of a file fail, or not. A write that fails writes the first half.
     pub(crate) fn set_full(&self, is_full: bool) {
         self.0.is_full.set(is_full);
     }
@@ -184,13 +184,22 @@ impl Directory for FakeDirectory {
         self.0.durable_names.replace(self.0.names.borrow().clone());
         Ok(())
     }
+
+    fn sync_ancestors(&self) -> io::Result<()> {
+        self.0.begin("sync ancestors")
+    }
 }
 
 impl DataFile for FakeFile {
-    fn write(&mut self, bytes: &[u8]) -> io::Result<()> {
-        let result = self.directory.begin("write");
+    fn write_at(&mut self, position: u64, bytes: &[u8]) -> io::Result<()> {
+        let content = &mut self.content.borrow_mut().bytes;
+        let start = usize::try_from(position).unwrap();
+
+        let result = self.directory.begin(if start < content.len() { "overwrite" } else { "write" });
         let written = if result.is_ok() { bytes } else { &bytes[..bytes.len() / 2] };
-        self.content.borrow_mut().bytes.extend_from_slice(written);
+
+        let replaced = start..content.len().min(start + written.len());
+        content.splice(replaced, written.iter().copied());
         result
     }
 

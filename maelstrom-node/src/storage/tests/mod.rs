@@ -1,12 +1,14 @@
 //! Tests of the write-ahead log on a directory that fails and loses data.
 
 pub(crate) mod fake_directory;
+mod fault_sequences;
+mod modelled_disk;
 mod rewrites;
 
 use proptest::prelude::*;
 
 use self::fake_directory::{FakeDirectory, Unsynced};
-use super::{Batch, Json, Record, Snapshot, WriteAheadLog};
+use super::{Batch, Json, Record, Snapshot, WriteAheadLog, wal_format};
 use crate::error::Result;
 
 const FILE: &str = "storage.wal";
@@ -43,15 +45,24 @@ const BATCHES: [&str; 4] = [
 
 /// Returns a file with a snapshot and three more batches, and the start of each line.
 fn sample() -> (Vec<u8>, Vec<usize>) {
-    let directory = FakeDirectory::default();
+    let header = wal_format::header("n1");
+    let directory = FakeDirectory::with_file(FILE, file_of(&header, &[BATCHES[0], "[]"]));
     let mut stored = Stored::open(&directory).unwrap();
-    for batch in BATCHES {
+    for batch in &BATCHES[1..] {
         stored.store(batch).unwrap();
     }
     let bytes = directory.bytes(FILE).unwrap();
     let starts: Vec<usize> = (0..bytes.len()).filter(|at| *at == 0 || bytes[at - 1] == b'\n').collect();
     assert_eq!(starts.len(), 6, "the first line, a snapshot, the seal, and three batches");
     (bytes, starts)
+}
+
+fn file_of(header: &str, batches: &[&str]) -> Vec<u8> {
+    let mut bytes = header.as_bytes().to_vec();
+    for (number, batch) in (0..).zip(batches) {
+        wal_format::write_line(&mut bytes, number, batch);
+    }
+    bytes
 }
 
 /// Returns what the first `count` batches store.
@@ -111,7 +122,7 @@ fn a_batch_is_one_write_and_one_sync() {
     stored.store(BATCHES[0]).unwrap();
     assert_eq!(
         directory.take_operations(),
-        ["create", "write", "write", "write", "sync", "rename", "sync names"]
+        ["sync ancestors", "create", "write", "write", "sync", "rename", "sync names", "write", "sync"]
     );
     for batch in &BATCHES[1..] {
         stored.store(batch).unwrap();
@@ -314,7 +325,8 @@ fn a_large_snapshot_is_written_in_several_lines_and_recovered() {
     let directory = FakeDirectory::default();
     let mut stored = Stored::open(&directory).unwrap();
     let entry = Json::of(&"x".repeat(100 << 10)).unwrap();
-    stored.store_batch(&Batch(vec![Record::Append { entry }; 50])).unwrap();
+    stored.store_batch(&Batch(vec![Record::Append { entry }; 250])).unwrap();
+    stored.store(r#"[["drop_prefix",200]]"#).unwrap();
     let lines = String::from_utf8(directory.bytes(FILE).unwrap()).unwrap().lines().count();
     assert!(lines > 5, "{lines} lines");
     assert_eq!(Stored::open(&directory).unwrap().snapshot, stored.snapshot);
@@ -335,6 +347,19 @@ fn an_error_of_a_write_or_a_sync_names_the_file() {
             format!("crash (13): {doing} /data/n1/storage.wal: I/O error: the fake disk is full")
         );
     }
+}
+
+#[test]
+fn no_batch_is_accepted_after_a_failed_one() {
+    let directory = FakeDirectory::default();
+    let mut stored = Stored::open(&directory).unwrap();
+    stored.store(BATCHES[0]).unwrap();
+    directory.set_full(true);
+    stored.store(BATCHES[1]).unwrap_err();
+
+    directory.set_full(false);
+    let error = stored.store(BATCHES[2]).unwrap_err();
+    assert_eq!(error.text(), "/data/n1/storage.wal is closed, since a write has failed");
 }
 
 #[test]

@@ -12,6 +12,7 @@
     path = "linux/mod.rs"
 )]
 mod platform;
+mod program;
 
 use maelstrom::{__private::NoConfig, Node, Result, engine::Interception};
 
@@ -36,5 +37,5 @@ where
 /// # Errors
 /// See [`run`].
 pub fn run_with<N: Node>(config: N::Config) -> Result<()> {
-    maelstrom::run_intercepted::<N>(config, Some(&Interception::new(ClocksAndEntropy)))
+    maelstrom::run_intercepted::<N>(config, Some(&Interception::new(program::InProgram)))
 }

@@ -24,6 +24,7 @@ pub use crate::{
     engine::{
         DeclaredHandler, Interception, NodeThread, RuntimeHashes, StateHash, StatusWatch, StepUses,
         Surroundings, UnrunHandlers,
+        interception::{NodeThreads, is_short_of_threads},
     },
     logging::is_silenced,
 };

@@ -2,19 +2,27 @@
 //!
 //! `symbols` takes the place of the C library's functions in the whole program. They answer from the current `step`,
 //! if the calling thread is in one, and otherwise call the `real` ones. That is not enough, because std's hash keys and
-//! `rand`'s generator ask for entropy only once on a thread. So each node gets a `thread` of its own.
+//! `rand`'s generator ask for entropy only once on a thread. So each node gets a `thread` of its own, and a
+//! further one when it is to draw anew.
 
+mod budget;
 mod real;
 mod step;
 mod symbols;
 mod thread;
 
-use std::sync::LazyLock;
+use std::{panic::resume_unwind, sync::LazyLock};
 
-use maelstrom::engine::{Interceptor, NodeThread, Surroundings};
+use maelstrom::{
+    __private::{NodeThread, NodeThreads, Surroundings},
+    engine::Interceptor,
+};
 
-use self::thread::BorrowedThread;
+use self::thread::BorrowedThreads;
 use crate::ClocksAndEntropy;
+
+/// The most threads of one node. It stays on the last one, whose generators then go on from step to step.
+const MAX_THREADS_PER_NODE: usize = 256;
 
 impl Interceptor for ClocksAndEntropy {
     fn check(&self) -> Result<(), String> {
@@ -23,8 +31,11 @@ impl Interceptor for ClocksAndEntropy {
     }
 
     fn spawn(&self, seed: u64) -> Box<dyn NodeThread> {
-        // `fastrand` would seed itself with the id of the thread, and never asks the system.
-        Box::new(InterceptedThread(BorrowedThread::spawn(move || fastrand::seed(seed))))
+        Box::new(InterceptedThreads::spawn(seed))
+    }
+
+    fn spawn_kept(&self, seed: u64) -> Option<Box<dyn NodeThreads>> {
+        Some(Box::new(InterceptedThreads::spawn(seed)))
     }
 
     fn suspend(&self, work: &mut dyn FnMut()) {
@@ -32,14 +43,74 @@ impl Interceptor for ClocksAndEntropy {
     }
 }
 
-struct InterceptedThread(BorrowedThread);
+struct InterceptedThreads {
+    threads: BorrowedThreads,
+    generators: Generators,
+    /// For the next step. `fastrand` would seed itself with the id of the thread, and never asks the system.
+    fastrand_seed: Option<u64>,
+}
 
-impl NodeThread for InterceptedThread {
+/// The state of the current thread's generators.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Generators {
+    /// The thread has not asked for entropy, so it is as good as a new one.
+    Unseeded,
+    Seeded,
+    /// They should be new, but the node has all the threads that it can have.
+    Outdated,
+}
+
+impl InterceptedThreads {
+    fn spawn(seed: u64) -> Self {
+        Self {
+            threads: BorrowedThreads::spawn(),
+            generators: Generators::Unseeded,
+            fastrand_seed: Some(seed),
+        }
+    }
+}
+
+impl NodeThread for InterceptedThreads {
     fn run(&mut self, surroundings: &mut Surroundings, work: &mut dyn FnMut()) {
-        self.0.run(&mut || {
-            let generator = fastrand::get_seed();
-            step::perform(surroundings, work);
-            surroundings.uses.rng |= fastrand::get_seed() != generator;
+        let Self { threads, generators, fastrand_seed } = self;
+
+        threads.run(&mut || {
+            if let Some(seed) = fastrand_seed.take() {
+                fastrand::seed(seed);
+            }
+            let fastrand_state = fastrand::get_seed();
+
+            let result = step::perform(surroundings, work);
+
+            if surroundings.uses.rng && *generators == Generators::Unseeded {
+                *generators = Generators::Seeded;
+            }
+            // A draw from a generator that is seeded already does not show.
+            surroundings.uses.rng |= *generators == Generators::Outdated;
+            surroundings.uses.rng |= fastrand::get_seed() != fastrand_state;
+
+            if let Err(panic) = result {
+                resume_unwind(panic);
+            }
         });
+    }
+}
+
+impl NodeThreads for InterceptedThreads {
+    fn renew(&mut self, seed: u64) {
+        self.fastrand_seed = Some(seed);
+
+        self.generators = match self.generators {
+            Generators::Unseeded => Generators::Unseeded,
+            _ if self.threads.count() == MAX_THREADS_PER_NODE => Generators::Outdated,
+            _ => {
+                self.threads.switch_to_new();
+                Generators::Unseeded
+            }
+        };
+    }
+
+    fn is_short_of_threads(&self) -> bool {
+        budget::is_exceeded()
     }
 }

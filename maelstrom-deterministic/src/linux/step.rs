@@ -1,6 +1,12 @@
 //! The step that this thread is in: the time and the entropy that the node gets in place of the system's.
 
-use std::{cell::Cell, hash::Hasher, time::Duration};
+use std::{
+    cell::Cell,
+    hash::Hasher,
+    panic::{self, AssertUnwindSafe},
+    thread,
+    time::Duration,
+};
 
 use maelstrom::engine::Surroundings;
 use siphasher::sip::SipHasher13;
@@ -39,13 +45,14 @@ pub(super) struct Step {
 /// Restores the thread's earlier step, also after a panic.
 struct Restore(Option<Step>);
 
-/// Calls `work` as a step.
-pub(super) fn perform(surroundings: &mut Surroundings, work: &mut dyn FnMut()) {
+/// Calls `work` as a step. Returns its panic, so that the caller sees what it has used in any case.
+pub(super) fn perform(surroundings: &mut Surroundings, work: &mut dyn FnMut()) -> thread::Result<()> {
     let step = Step { surroundings: *surroundings, readings: 0, requests: [0; _] };
     let _restore = Restore(CURRENT.replace(Some(step)));
 
-    work();
+    let result = panic::catch_unwind(AssertUnwindSafe(work));
     with(|step| *surroundings = step.surroundings);
+    result
 }
 
 /// Calls `work` with the system's clocks and entropy.

@@ -1,6 +1,7 @@
-//! A thread that takes turns with its owner. It is there for its thread-local values, not for concurrency.
+//! Threads that take turns with their owner. They are there for their thread-local values, not for concurrency.
 
 use std::{
+    cell::OnceCell,
     marker::PhantomData,
     mem,
     panic::{self, AssertUnwindSafe},
@@ -8,18 +9,31 @@ use std::{
     thread::{self, JoinHandle},
 };
 
+use super::budget::CountedThread;
+
 /// That of a main thread, on which a node runs as a program. Only what is used takes memory.
 const STACK_BYTES: usize = 8 << 20;
 
-/// A thread that runs its owner's work while the owner waits.
-pub(super) struct BorrowedThread {
-    baton: Arc<Baton>,
-    handle: Option<JoinHandle<()>>,
-    /// The thread's locals may share an `Rc` with the owner's values, so the owner must not change.
+thread_local! {
+    /// A thread's locals are destroyed in the reverse order of their first use, and it uses this one before any work.
+    static LAST_LOCAL: OnceCell<ExitGate> = const { OnceCell::new() };
+}
+
+/// The threads of one node. The newest runs the owner's work while the owner waits. None ends before all do.
+pub(super) struct BorrowedThreads {
+    /// Oldest first. There is at least one.
+    threads: Vec<BorrowedThread>,
+    /// The threads' locals may share an `Rc` with the owner's values, or point into its locals, so the owner must not change.
     _not_send: PhantomData<*const ()>,
 }
 
-/// What the two threads pass to each other. A channel would wake them by `unpark`, which the work could notice.
+struct BorrowedThread {
+    baton: Arc<Baton>,
+    handle: JoinHandle<()>,
+    _counted: CountedThread,
+}
+
+/// What a thread and its owner pass to each other. A channel would wake them by `unpark`, which the work could notice.
 #[derive(Default)]
 struct Baton {
     turn: Mutex<Option<Turn>>,
@@ -28,61 +42,110 @@ struct Baton {
 
 enum Turn {
     Work(Work),
+    DestroyLocals,
+    Exit,
+    /// The answer to `Work` and to `DestroyLocals`.
     Done(thread::Result<()>),
-    End,
 }
+
+/// Holds a thread between the destructors of its locals and its exit, which frees their memory.
+struct ExitGate(Arc<Baton>);
 
 /// A closure of the owner, without its lifetime.
 struct Work(&'static mut dyn FnMut());
 
-// SAFETY: the closure may reach values that are not `Send`. Most of those, such as `Rc` and `RefCell`, only rule out
-// unsynchronised access, and there is none: the thread runs code that can reach them, its destructors included, only
-// while its owner is blocked in `run` or `drop`, and the mutex or the join orders the accesses. The owner is not `Send`,
-// so the same holds among all threads of one owner. What remains is a value that points into a thread's locals without
-// keeping them alive. The manual tells nodes not to keep one from step to step.
+// SAFETY: the closure may reach values that are not `Send`. Such a value relies on what one thread gives it, and the owner
+// and its threads together give the same:
+//
+// 1. No access is concurrent, as `Rc` and `RefCell` need. A thread runs code that can reach such values, the destructors
+//    of its locals included, only while the owner is blocked in `run` or `drop` for that one thread. The mutex or the
+//    join orders the accesses. The owner is not `Send`, so the same holds among all threads of one owner.
+// 2. A pointer into the locals of one of these threads stays valid, as `ThreadRng` of `rand` 0.7 needs. No local is
+//    destroyed before `drop`, which the engine reaches after it has dropped the node's state, tasks, events and
+//    configuration. What is left then is in the threads' own locals, and all their destructors run before the memory of
+//    any is freed. A program's caller can share values with the node, so there `drop` is never reached (`program.rs`).
+//    What else leaves a node is `Send`: messages, records, errors and the payloads of panics.
+// 3. A pointer into the owner's locals stays valid, since these threads run only while the owner waits for them.
+//
+// Two things are beyond this, since a test reads nodes on its own thread; `docs/guide/determinism.md` names them. Code that
+// reads a node there could move a pointer out of it, into a `thread_local!` or another node. And a type could assume
+// without a check that the locals of the current thread are those of the thread that made it. The argument also needs the
+// engine as the owner, and not another caller of the hidden `Interceptor::spawn`.
 unsafe impl Send for Work {}
 
-impl BorrowedThread {
-    /// Starts a thread, which first calls `prepare`. It inherits the capture of a test's output.
-    pub(super) fn spawn(prepare: impl FnOnce() + Send + 'static) -> Self {
-        let baton = Arc::<Baton>::default();
-        let shared = Arc::clone(&baton);
-
-        // Messages of panics show the name, which is that of the test.
-        let name = thread::current().name().unwrap_or("node").to_owned();
-        let handle = thread::Builder::new().name(name).stack_size(STACK_BYTES).spawn(move || {
-            prepare();
-            serve(&shared);
-        });
-        let handle = handle.unwrap_or_else(|error| panic!("the thread of a node can't be started: {error}"));
-
-        Self { baton, handle: Some(handle), _not_send: PhantomData }
+impl BorrowedThreads {
+    /// Starts the first thread.
+    pub(super) fn spawn() -> Self {
+        Self { threads: vec![BorrowedThread::spawn()], _not_send: PhantomData }
     }
 
-    /// Calls `work` on the thread, and waits for it. Its panic continues here.
+    /// Starts a thread for all further work.
+    pub(super) fn switch_to_new(&mut self) {
+        self.threads.push(BorrowedThread::spawn());
+    }
+
+    pub(super) fn count(&self) -> usize {
+        self.threads.len()
+    }
+
+    /// Calls `work` on the newest thread, and waits for it. Its panic continues here.
     pub(super) fn run(&mut self, work: &mut dyn FnMut()) {
+        let thread = self.threads.last().expect("there is at least one thread");
+
         // SAFETY: this only extends the lifetime. The thread has given up the reference when it passes `Done`, and this
         // function neither returns nor unwinds before it has taken that.
         let work = unsafe { mem::transmute::<&mut dyn FnMut(), &'static mut dyn FnMut()>(work) };
-        self.baton.pass(Turn::Work(Work(work)));
 
-        if let Turn::Done(Err(panic)) = self.baton.take(|turn| matches!(turn, Turn::Done(_))) {
+        if let Turn::Done(Err(panic)) = thread.baton.ask(Turn::Work(Work(work))) {
             panic::resume_unwind(panic);
         }
     }
 }
 
-impl Drop for BorrowedThread {
+impl Drop for BorrowedThreads {
     fn drop(&mut self) {
-        self.baton.pass(Turn::End);
-        if let Some(handle) = self.handle.take() {
+        // Newest first, as on a single thread.
+        for thread in self.threads.iter().rev() {
+            thread.baton.ask(Turn::DestroyLocals);
+        }
+
+        for thread in self.threads.drain(..).rev() {
+            thread.baton.pass(Turn::Exit);
             // Panics of the work were passed on already.
-            let _ = handle.join();
+            let _ = thread.handle.join();
         }
     }
 }
 
+impl BorrowedThread {
+    /// Starts a thread, which inherits the capture of a test's output.
+    fn spawn() -> Self {
+        let baton = Arc::<Baton>::default();
+        let shared = Arc::clone(&baton);
+
+        // Messages of panics show the name, which is that of the test.
+        let name = thread::current().name().unwrap_or("node").to_owned();
+        let handle = thread::Builder::new().name(name).stack_size(STACK_BYTES).spawn(move || serve(shared));
+        let handle = handle.unwrap_or_else(|error| panic!("the thread of a node can't be started: {error}"));
+
+        Self { baton, handle, _counted: CountedThread::new() }
+    }
+}
+
+impl Drop for ExitGate {
+    fn drop(&mut self) {
+        self.0.pass(Turn::Done(Ok(())));
+        self.0.take(|turn| matches!(turn, Turn::Exit));
+    }
+}
+
 impl Baton {
+    /// Passes a turn to the thread, and waits for its answer.
+    fn ask(&self, turn: Turn) -> Turn {
+        self.pass(turn);
+        self.take(|turn| matches!(turn, Turn::Done(_)))
+    }
+
     fn pass(&self, turn: Turn) {
         *self.turn.lock().unwrap_or_else(PoisonError::into_inner) = Some(turn);
         self.passed.notify_one();
@@ -100,7 +163,11 @@ impl Baton {
     }
 }
 
-fn serve(baton: &Baton) {
+fn serve(baton: Arc<Baton>) {
+    LAST_LOCAL.with(|gate| {
+        gate.get_or_init(|| ExitGate(Arc::clone(&baton)));
+    });
+
     while let Turn::Work(Work(work)) = baton.take(|turn| !matches!(turn, Turn::Done(_))) {
         let result = panic::catch_unwind(AssertUnwindSafe(work));
         baton.pass(Turn::Done(result));

@@ -1,8 +1,16 @@
 //! Engines whose node gets virtual time and seeded entropy also when it asks the system.
 //!
 //! The crate `maelstrom-deterministic` intercepts those calls. This module tells it what to answer, and on which thread.
+//!
+//! A node's values may point into the locals of its threads. So the memory safety of that crate relies on one rule here:
+//! an engine keeps its [`NodeThreads`] until all that it has of the node is dropped, also after a panic.
 
-use std::{fmt, sync::Arc, time::Duration};
+use std::{
+    fmt, mem,
+    panic::{AssertUnwindSafe, catch_unwind, resume_unwind},
+    sync::Arc,
+    time::Duration,
+};
 
 use super::{Engine, EngineOptions, StepUses, options::HandlerObserver, stable_hasher::hash};
 use crate::{logging::Inherited, node::Node};
@@ -17,6 +25,11 @@ pub trait Interceptor: Send + Sync + 'static {
     #[doc(hidden)]
     fn spawn(&self, seed: u64) -> Box<dyn NodeThread>;
 
+    /// Starts the threads of a node, if the interceptor keeps them as long as the node. Only `maelstrom-deterministic` does.
+    fn spawn_kept(&self, _seed: u64) -> Option<Box<dyn NodeThreads>> {
+        None
+    }
+
     /// Calls `work` with the system's own clocks and entropy, also within a step.
     #[doc(hidden)]
     fn suspend(&self, work: &mut dyn FnMut());
@@ -26,6 +39,23 @@ pub trait Interceptor: Send + Sync + 'static {
 pub trait NodeThread {
     /// Calls `work` on the thread, in these surroundings, and waits for it.
     fn run(&mut self, surroundings: &mut Surroundings, work: &mut dyn FnMut());
+}
+
+/// All threads that a node has run on. It can get new thread-local generators, while the old ones stay where they are.
+pub trait NodeThreads: NodeThread {
+    /// Makes the generators of further steps those of a thread that [`Interceptor::spawn`] has started with this seed.
+    fn renew(&mut self, seed: u64);
+
+    /// Whether the process has so many threads that a host should drop the nodes that it can do without.
+    fn is_short_of_threads(&self) -> bool {
+        false
+    }
+}
+
+/// The thread of an interceptor that keeps none. It is replaced.
+struct ReplacedThread {
+    interceptor: Arc<dyn Interceptor>,
+    thread: Box<dyn NodeThread>,
 }
 
 /// What a node gets from the system in a step.
@@ -50,9 +80,12 @@ pub struct Interception(Arc<dyn Interceptor>);
 /// What an intercepted node has in place of a process of its own.
 pub(super) struct Sandbox {
     interceptor: Arc<dyn Interceptor>,
-    thread: Option<Box<dyn NodeThread>>,
-    /// In the model checker a step may depend only on what the search sees, so no thread outlives it.
-    keeps_thread: bool,
+    /// `None` before the first step.
+    threads: Option<Box<dyn NodeThreads>>,
+    /// Whether the next step needs new thread-local generators.
+    is_reseeded: bool,
+    /// In the model checker a step may depend only on what the search sees, so no generator is used in two.
+    renews_each_step: bool,
     /// Those of the last step.
     surroundings: Surroundings,
     /// A hash of what may be in the node without showing: the keys of a `HashMap`, the time that a task has read.
@@ -86,6 +119,18 @@ impl fmt::Debug for Interception {
     }
 }
 
+impl NodeThread for ReplacedThread {
+    fn run(&mut self, surroundings: &mut Surroundings, work: &mut dyn FnMut()) {
+        self.thread.run(surroundings, work);
+    }
+}
+
+impl NodeThreads for ReplacedThread {
+    fn renew(&mut self, seed: u64) {
+        self.thread = self.interceptor.spawn(seed);
+    }
+}
+
 impl Sandbox {
     /// Calls `work` as the node's next step.
     fn run<T>(&mut self, work: impl FnOnce() -> T) -> T {
@@ -96,18 +141,34 @@ impl Sandbox {
         let mut work = Some(work);
         let mut result = None;
 
-        let mut thread = self.thread.take().unwrap_or_else(|| self.interceptor.spawn(seed));
-        thread.run(&mut self.surroundings, &mut || result = work.take().map(|work| logging.apply(work)));
-        self.thread = self.keeps_thread.then_some(thread);
+        let needs_renewal = mem::take(&mut self.is_reseeded) || self.renews_each_step;
+        if needs_renewal && let Some(threads) = &mut self.threads {
+            threads.renew(seed);
+        }
+
+        let threads = self.threads.get_or_insert_with(|| spawn_threads(&self.interceptor, seed));
+        threads.run(&mut self.surroundings, &mut || result = work.take().map(|work| logging.apply(work)));
 
         result.expect("the thread has called the work")
     }
 
-    /// Draws all further entropy from another seed. Generators that live in the thread go with it.
+    /// Draws all further entropy from another seed. That includes the seeds of thread-local generators.
     pub(super) fn reseed(&mut self, seed: u64) {
         self.surroundings.seed = seed;
-        self.thread = None;
+        self.is_reseeded = true;
     }
+}
+
+/// Whether this engine keeps threads, of which the process has too many.
+pub fn is_short_of_threads<N: Node>(engine: &Engine<N>) -> bool {
+    let threads = engine.sandbox.as_ref().and_then(|sandbox| sandbox.threads.as_ref());
+    threads.is_some_and(|threads| threads.is_short_of_threads())
+}
+
+fn spawn_threads(interceptor: &Arc<dyn Interceptor>, seed: u64) -> Box<dyn NodeThreads> {
+    interceptor.spawn_kept(seed).unwrap_or_else(|| {
+        Box::new(ReplacedThread { interceptor: Arc::clone(interceptor), thread: interceptor.spawn(seed) })
+    })
 }
 
 impl EngineOptions {
@@ -134,8 +195,9 @@ impl<N: Node> Engine<N> {
         let surroundings = Surroundings { started_at, unix_epoch, seed, ..Surroundings::default() };
         let mut sandbox = Sandbox {
             interceptor: interception.0,
-            thread: None,
-            keeps_thread: true,
+            threads: None,
+            is_reseeded: false,
+            renews_each_step: false,
             surroundings,
             hidden: 0,
         };
@@ -153,16 +215,32 @@ impl<N: Node> Engine<N> {
         // After a step that has slept, the clocks stand until virtual time has caught up.
         sandbox.surroundings.now = sandbox.surroundings.now.max(now);
         sandbox.surroundings.unix_epoch = self.runtime().unix_epoch.get();
-        sandbox.run(|| step(self));
 
-        self.report_uses(&mut sandbox);
+        // Unwinding must not drop the sandbox, since the node outlives this call.
+        let result = catch_unwind(AssertUnwindSafe(|| {
+            sandbox.run(|| step(self));
+            self.report_uses(&mut sandbox);
+        }));
         self.sandbox = Some(sandbox);
+
+        if let Err(panic) = result {
+            resume_unwind(panic);
+        }
+    }
+
+    /// Drops the node, on the thread that it has. Starting another could fail, and nothing sees what it draws.
+    pub(super) fn release_in_sandbox(&mut self) {
+        if let Some(sandbox) = &mut self.sandbox {
+            sandbox.is_reseeded = false;
+            sandbox.renews_each_step = false;
+        }
+        self.in_sandbox(self.runtime().now(), Self::release);
     }
 
     /// Begins a step of the model checker, whose entropy follows from this seed.
     pub(super) fn begin_sandboxed_step(&mut self, seed: u64) {
         if let Some(sandbox) = &mut self.sandbox {
-            sandbox.keeps_thread = false;
+            sandbox.renews_each_step = true;
             sandbox.reseed(seed);
         }
     }

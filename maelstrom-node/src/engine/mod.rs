@@ -8,7 +8,7 @@ mod cluster_startup;
 mod coverage;
 mod debug_text;
 mod fingerprint;
-mod interception;
+pub(crate) mod interception;
 mod lifecycle;
 mod observation;
 mod options;
@@ -101,7 +101,8 @@ pub struct Engine<N: Node> {
     executor: Executor,
     pub(crate) lines_received: u64,
     outcome: Option<Result<()>>,
-    /// Only a node whose calls to the system are intercepted has one.
+    /// Only a node whose calls to the system are intercepted has one. It is the last field, so that its threads outlive
+    /// all that may point into their locals.
     sandbox: Option<Box<interception::Sandbox>>,
 }
 
@@ -429,7 +430,7 @@ impl<N: Node> Engine<N> {
 
 impl<N: Node> Drop for Engine<N> {
     fn drop(&mut self) {
-        self.in_sandbox(self.runtime().now(), Self::release);
+        self.release_in_sandbox();
     }
 }
 

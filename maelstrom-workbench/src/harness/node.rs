@@ -43,6 +43,11 @@ pub(crate) trait SimulatedNode {
         None
     }
 
+    /// Whether it keeps threads, of which this process has too many.
+    fn is_short_of_threads(&self) -> bool {
+        false
+    }
+
     /// Returns its state as text, if it implements `Debug`.
     fn debug_state(&mut self) -> io::Result<Option<String>>;
 
@@ -94,6 +99,10 @@ impl<N: Node> SimulatedNode for Engine<N> {
     fn state(&self) -> Option<&dyn Any> {
         let state: &N = Engine::state(self)?.borrow();
         Some(state)
+    }
+
+    fn is_short_of_threads(&self) -> bool {
+        maelstrom::__private::is_short_of_threads(self)
     }
 
     fn debug_state(&mut self) -> io::Result<Option<String>> {

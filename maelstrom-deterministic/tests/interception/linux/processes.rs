@@ -13,7 +13,10 @@ use maelstrom_workbench::{
     checker::Options, cluster::ClusterOptions, lockstep, network::SIMULATED_HOP, workload::Echo,
 };
 
-use super::nodes::{CLOCKS, Sampler, all_sources, any_two, faults, logged, samplers};
+use super::{
+    nodes::{CLOCKS, Sampler, all_sources, any_two, faults, logged, samplers},
+    thread_locals,
+};
 
 pub(super) fn trials() -> Vec<test_support::Trial> {
     test_support::trials![
@@ -32,6 +35,7 @@ pub(crate) fn play(role: &str) {
         "clock" => maelstrom_deterministic::run_with::<Sampler>(CLOCKS[1].1).unwrap(),
         "panics" => panic_in_a_run_and_in_a_search(),
         "noise" => make_noise_in_a_run_but_not_in_its_rerun(),
+        "sharing" => thread_locals::share_a_pointer_with_main(),
         _ => panic!("there is no role {role}"),
     }
 }

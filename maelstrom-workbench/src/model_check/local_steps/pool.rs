@@ -18,7 +18,7 @@ impl Pool {
     }
 
     pub(super) fn insert(&mut self, state: LocalStateId, participant: Box<dyn Participant>) {
-        while self.running.len() >= self.capacity
+        while (self.running.len() >= self.capacity || participant.is_short_of_threads())
             && let Some(oldest) = self.inserted.pop_front()
         {
             self.running.remove(&oldest);

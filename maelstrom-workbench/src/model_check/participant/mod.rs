@@ -71,6 +71,11 @@ pub(super) trait Participant {
         None
     }
 
+    /// Whether it keeps threads, as an intercepted node does, and this process has too many.
+    fn is_short_of_threads(&self) -> bool {
+        false
+    }
+
     /// Returns the state and the status of a node, for reports.
     fn show(&mut self) -> Shown {
         Shown::default()

@@ -283,6 +283,10 @@ impl Participant for RunningNode {
         self.node.as_ref()?.state()
     }
 
+    fn is_short_of_threads(&self) -> bool {
+        self.node.as_ref().is_some_and(|node| node.is_short_of_threads())
+    }
+
     fn show(&mut self) -> Shown {
         let Some(node) = &mut self.node else { return Shown::default() };
 

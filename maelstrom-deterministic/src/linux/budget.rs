@@ -1,0 +1,51 @@
+//! The number of nodes' threads in this process, beyond which the model checker drops nodes that it has cached.
+
+use std::{
+    fs,
+    sync::{
+        LazyLock,
+        atomic::{AtomicUsize, Ordering},
+    },
+};
+
+/// A thread takes four memory mappings, of which Linux allows 65,530 by default.
+const MAX_THREADS: usize = 4_096;
+
+static THREADS: AtomicUsize = AtomicUsize::new(0);
+
+/// It leaves half of what the system allows to others.
+static BUDGET: LazyLock<usize> = LazyLock::new(|| {
+    let limits = [limit_of_user(), limit_of_container()].into_iter().flatten();
+    limits.map(|limit| limit / 2).fold(MAX_THREADS, usize::min)
+});
+
+/// Counts a thread, until it is dropped.
+pub(super) struct CountedThread(());
+
+impl CountedThread {
+    pub(super) fn new() -> Self {
+        THREADS.fetch_add(1, Ordering::Relaxed);
+        Self(())
+    }
+}
+
+impl Drop for CountedThread {
+    fn drop(&mut self) {
+        THREADS.fetch_sub(1, Ordering::Relaxed);
+    }
+}
+
+pub(super) fn is_exceeded() -> bool {
+    THREADS.load(Ordering::Relaxed) > *BUDGET
+}
+
+fn limit_of_user() -> Option<usize> {
+    let limits = fs::read_to_string("/proc/self/limits").ok()?;
+    let values = limits.lines().find_map(|line| line.strip_prefix("Max processes"))?;
+
+    values.split_whitespace().next()?.parse().ok()
+}
+
+fn limit_of_container() -> Option<usize> {
+    fs::read_to_string("/sys/fs/cgroup/pids.max").ok()?.trim().parse().ok()
+}

@@ -1,0 +1,49 @@
+//! Interception in a program, whose node's threads never end.
+//!
+//! The caller of [`run_with`](crate::run_with) can share an `Rc` with the configuration, and so get values from the node
+//! that outlive it. They may point into the locals of its threads.
+
+use std::mem::ManuallyDrop;
+
+use maelstrom::{
+    __private::{NodeThread, NodeThreads, Surroundings},
+    engine::Interceptor,
+};
+
+use crate::ClocksAndEntropy;
+
+pub(crate) struct InProgram;
+
+/// A program has one node, so this keeps a bounded number of threads. They never run again after it.
+struct LeakedThreads(ManuallyDrop<Box<dyn NodeThreads>>);
+
+impl Interceptor for InProgram {
+    fn check(&self) -> Result<(), String> {
+        ClocksAndEntropy.check()
+    }
+
+    fn spawn(&self, seed: u64) -> Box<dyn NodeThread> {
+        ClocksAndEntropy.spawn(seed)
+    }
+
+    fn spawn_kept(&self, seed: u64) -> Option<Box<dyn NodeThreads>> {
+        let threads = ClocksAndEntropy.spawn_kept(seed)?;
+        Some(Box::new(LeakedThreads(ManuallyDrop::new(threads))))
+    }
+
+    fn suspend(&self, work: &mut dyn FnMut()) {
+        ClocksAndEntropy.suspend(work);
+    }
+}
+
+impl NodeThread for LeakedThreads {
+    fn run(&mut self, surroundings: &mut Surroundings, work: &mut dyn FnMut()) {
+        self.0.run(surroundings, work);
+    }
+}
+
+impl NodeThreads for LeakedThreads {
+    fn renew(&mut self, seed: u64) {
+        self.0.renew(seed);
+    }
+}

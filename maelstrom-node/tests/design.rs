@@ -142,7 +142,7 @@ fn worker(mood: &str) -> Running {
 }
 
 fn root() -> &'static Path {
-    Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap()
+    Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().nth(2).unwrap()
 }
 
 /// Returns cargo's description of the workspace's member in this directory.

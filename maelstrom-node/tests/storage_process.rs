@@ -325,7 +325,7 @@ fn a_newer_file_is_refused_as_newer_and_nothing_is_changed() {
 /// The files are those of `durable-counter` with the value 42.
 fn files_of_earlier_releases_open_whole_and_belong_to_the_first_node_that_writes() {
     for release in ["bb78a97", "34b5fda"] {
-        let released = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/released").join(release);
+        let released = Path::new(env!("CARGO_MANIFEST_DIR")).join("released").join(release);
         let data = data(release);
         fs::create_dir_all(&data).unwrap();
         fs::copy(released.join("storage.wal"), data.join("storage.wal")).unwrap();

@@ -173,7 +173,7 @@ fn process_in(line: &str) -> Option<Pid> {
 }
 
 fn script(name: &str) -> String {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/process_nodes").join(name).to_str().unwrap().to_owned()
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("process_nodes").join(name).to_str().unwrap().to_owned()
 }
 
 fn node<'w>(behaviour: &str, options: ClusterOptions, workload: &'w dyn Workload) -> Processes<'w> {

@@ -274,11 +274,11 @@ fn height(layer: Option<&String>) -> Option<usize> {
 }
 
 fn sources() -> Vec<Source> {
-    sources_in(&Path::new(env!("CARGO_MANIFEST_DIR")).join("src"))
+    sources_in(&Path::new(env!("CARGO_MANIFEST_DIR")).join("../src"))
 }
 
 fn sources_of_program() -> Vec<Source> {
-    sources_in(&Path::new(env!("CARGO_MANIFEST_DIR")).join("../maelstrom-cli/src"))
+    sources_in(&Path::new(env!("CARGO_MANIFEST_DIR")).join("../../maelstrom-cli/src"))
 }
 
 fn sources_in(src: &Path) -> Vec<Source> {

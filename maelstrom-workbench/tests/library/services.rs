@@ -36,7 +36,7 @@ impl Case {
 }
 
 fn battery(service: &str) -> Vec<Case> {
-    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/golden/services.jsonl");
+    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/golden/services.jsonl");
     let text = std::fs::read_to_string(path).unwrap();
     let cases: Vec<Case> = text.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
     let cases: Vec<_> = cases.into_iter().filter(|case| case.service == service).collect();

@@ -50,6 +50,12 @@ maelstrom-workbench = {workbench}
 
 [profile.dev]
 debug = "line-tables-only"
+lto = "off"
+
+# You don't edit these, and so they build sooner and take less space.
+[profile.dev.package."*"]
+debug = false
+incremental = false
 
 # Otherwise simulations take ten times as long.
 [profile.dev.package]
@@ -63,6 +69,8 @@ rand.opt-level = 1
 chacha20.opt-level = 1
 foldhash.opt-level = 1
 siphasher.opt-level = 1
+itoa.opt-level = 1
+smol_str.opt-level = 1
 
 # The settings with which the library's benchmarks are measured.
 [profile.release]

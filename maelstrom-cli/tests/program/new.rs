@@ -198,10 +198,12 @@ static PROGRAMS: LazyLock<PathBuf> = LazyLock::new(|| {
     for node in readme_nodes() {
         write(&node.program, &node.source);
     }
-    // Most dependencies are already built there, for these tests.
+    // Some dependencies are already built there, for these tests.
     let target = Path::new(env!("CARGO_TARGET_TMPDIR")).parent().unwrap();
     let mut cargo = Command::new(env!("CARGO"));
     cargo.args(["build", "--offline"]).env("CARGO_TARGET_DIR", target).current_dir(directory);
+    // These programs are built once, and nobody debugs them.
+    cargo.env("CARGO_INCREMENTAL", "0").env("CARGO_PROFILE_DEV_DEBUG", "0");
     let built = sandbox::run(&mut cargo, "");
     assert!(built.status == 0 && !built.stderr.contains("warning"), "{}", built.stderr);
     target.join("debug")

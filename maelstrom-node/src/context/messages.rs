@@ -138,7 +138,7 @@ impl<N: Node> Context<N> {
     }
 
     /// Handles the result of a handler: an error or a panic becomes the reply, or is logged if no reply is expected.
-    pub(crate) fn finish(&self, result: thread::Result<Result<(), Error>>, doing: impl Fn() -> String) {
+    pub(crate) fn finish(&self, result: thread::Result<Result<(), Error>>, doing: &dyn Fn() -> String) {
         let error = match result {
             Ok(Ok(())) => return,
             Ok(Err(error)) if self.request.get().is_some() => error,

@@ -5,6 +5,7 @@ mod injector;
 mod messages;
 mod part;
 mod tasks;
+mod timer_queue;
 mod timers;
 
 use std::{

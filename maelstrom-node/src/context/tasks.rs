@@ -74,7 +74,7 @@ impl<N: Node> Context<N> {
         let ctx = Self::new(&self.shared, self.sender.clone(), self.request.take());
         let mut task: BoxFuture = Box::pin(async move {
             let result = AssertUnwindSafe(body(&ctx)).catch_unwind().await;
-            ctx.finish(result, || format!("handling `{name}` from {}", ctx.sender));
+            ctx.finish(result, &|| format!("handling `{name}` from {}", ctx.sender));
         });
         if (&mut task).now_or_never().is_none() {
             let task = HandlerTask::new(runtime, name, task).holding(message_bytes);

@@ -2,7 +2,6 @@
 
 use std::{
     cell::{Cell, RefCell},
-    collections::BTreeMap,
     fmt,
     hash::{Hash, Hasher},
     rc::{Rc, Weak},
@@ -11,6 +10,7 @@ use std::{
 
 use rand::RngExt;
 
+use super::timer_queue::{Key, TimerQueue};
 use crate::{engine::Runtime, error::Error};
 
 /// A recurring timer: an interval, a jitter, and the event it creates.
@@ -56,7 +56,7 @@ impl<E> fmt::Debug for Every<E> {
 pub struct Timer {
     /// The timer's current key in the queue.
     key: Cell<Key>,
-    queue: Weak<dyn TimerQueue>,
+    queue: Weak<dyn AnyTimers>,
 }
 
 impl Timer {
@@ -89,14 +89,11 @@ impl fmt::Debug for Timer {
     }
 }
 
-/// When a timer is due, and its id, by which timers for the same time are ordered.
-type Key = (Duration, u64);
-
 /// Sets timers for the events of a node or a part.
 pub(super) type SetTimer<E> = Rc<dyn Fn(Duration, E) -> Timer>;
 
 /// The [`Timers`] of a node, independent of the type of its events.
-trait TimerQueue {
+trait AnyTimers {
     fn cancel(&self, key: Key) -> bool;
     fn reset(&self, key: &Cell<Key>, delay: Duration) -> bool;
     fn is_pending(&self, key: Key) -> bool;
@@ -105,7 +102,7 @@ trait TimerQueue {
 }
 
 pub(crate) struct Timers<E> {
-    pending: RefCell<BTreeMap<Key, Pending<E>>>,
+    pending: RefCell<TimerQueue<Pending<E>>>,
     next_id: Cell<u64>,
     pub(super) runtime: Rc<Runtime>,
 }
@@ -138,7 +135,7 @@ impl<E> Timers<E> {
     }
 
     pub(crate) fn deadline(&self) -> Option<Duration> {
-        self.pending.borrow().first_key_value().map(|(key, _)| key.0)
+        self.pending.borrow().keys.deadline()
     }
 
     pub(crate) fn next_id(&self) -> u64 {
@@ -147,9 +144,8 @@ impl<E> Timers<E> {
 
     /// Returns the next event that is due, of a timer with an id below `max_id`.
     pub(crate) fn pop_due(&self, max_id: u64) -> Option<E> {
-        let now = self.runtime.now();
-        let key = *self.pending.borrow().keys().take_while(|key| key.0 <= now).find(|key| key.1 < max_id)?;
-        let pending = self.pending.borrow_mut().remove(&key)?;
+        let key = self.pending.borrow().keys.first_due(self.runtime.now(), max_id)?;
+        let pending = self.pending.borrow_mut().remove(key)?;
         match pending {
             Pending::Once(event) => Some(event),
             Pending::Recurring { timer, index, tick } => {
@@ -167,14 +163,19 @@ impl<E> Timers<E> {
         E: fmt::Debug,
     {
         let now = self.runtime.now();
-        self.pending.borrow().iter().try_for_each(|((due, _), pending)| match pending {
-            Pending::Once(event) => write!(writer, "{} {event:?};", nanos_until(*due, now)),
-            Pending::Recurring { index, .. } => write!(writer, "{} {index};", nanos_until(*due, now)),
-        })
+        let mut result = Ok(());
+
+        self.pending.borrow().for_each(&mut |due, pending| {
+            result = result.and(match pending {
+                Pending::Once(event) => write!(writer, "{} {event:?};", nanos_until(due, now)),
+                Pending::Recurring { index, .. } => write!(writer, "{} {index};", nanos_until(due, now)),
+            });
+        });
+        result
     }
 
     pub(crate) fn list_deadlines(&self, deadlines: &mut Vec<Duration>) {
-        deadlines.extend(self.pending.borrow().keys().map(|(due, _)| *due));
+        self.pending.borrow().keys.list_deadlines(deadlines);
     }
 
     /// Like [`describe`](Self::describe), with exact times.
@@ -182,14 +183,14 @@ impl<E> Timers<E> {
     where
         E: fmt::Debug,
     {
-        for ((due, _), pending) in &*self.pending.borrow() {
+        self.pending.borrow().for_each(&mut |due, pending| {
             due.saturating_sub(now).hash(hasher);
 
             match pending {
                 Pending::Once(event) => format!("{event:-?}").hash(hasher),
                 Pending::Recurring { index, tick, .. } => (index, due.saturating_sub(*tick)).hash(hasher),
             }
-        }
+        });
     }
 
     pub(crate) fn clear(&self) {
@@ -204,7 +205,7 @@ impl<E> Timers<E> {
     }
 
     fn remove(&self, key: Key) -> Option<Pending<E>> {
-        let removed = self.pending.borrow_mut().remove(&key);
+        let removed = self.pending.borrow_mut().remove(key);
 
         self.runtime.mix(removed.is_some());
         if removed.is_some() {
@@ -215,23 +216,33 @@ impl<E> Timers<E> {
 
     /// Schedules the next event of a recurring timer, after that of `tick`.
     fn schedule_next(&self, timer: Every<E>, index: usize, tick: Duration) {
-        let missed = self.runtime.now().saturating_sub(tick).as_nanos() / timer.interval.as_nanos();
-        let ticks = u32::try_from(missed + 1).unwrap_or(u32::MAX);
-        let next = timer.interval.checked_mul(ticks).and_then(|ahead| tick.checked_add(ahead));
-        let Some(tick) = next else { return };
-        let jitter = match u64::try_from(timer.jitter.as_nanos()).unwrap_or(u64::MAX) {
-            0 => Duration::ZERO,
-            jitter => Duration::from_nanos(self.runtime.rng().borrow_mut().random_range(0..jitter)),
-        };
-        self.insert(tick.saturating_add(jitter), Pending::Recurring { timer, index, tick });
+        let Some(tick) = next_tick(tick, timer.interval, self.runtime.now()) else { return };
+        let due = tick.saturating_add(draw_jitter(&self.runtime, timer.jitter));
+
+        self.insert(due, Pending::Recurring { timer, index, tick });
     }
 }
 
 impl<E: 'static> Timers<E> {
     pub(super) fn after(self: &Rc<Self>, delay: Duration, event: E) -> Timer {
         let key = self.insert(self.runtime.deadline_after(delay), Pending::Once(event));
-        let queue = Rc::clone(self) as Rc<dyn TimerQueue>;
+        let queue = Rc::clone(self) as Rc<dyn AnyTimers>;
         Timer { key: Cell::new(key), queue: Rc::downgrade(&queue) }
+    }
+}
+
+/// Returns the first multiple of the interval after `tick` that is still to come, unless it is beyond all times.
+fn next_tick(tick: Duration, interval: Duration, now: Duration) -> Option<Duration> {
+    let missed = now.saturating_sub(tick).as_nanos() / interval.as_nanos();
+    let ticks = u32::try_from(missed + 1).unwrap_or(u32::MAX);
+
+    tick.checked_add(interval.checked_mul(ticks)?)
+}
+
+fn draw_jitter(runtime: &Runtime, max: Duration) -> Duration {
+    match u64::try_from(max.as_nanos()).unwrap_or(u64::MAX) {
+        0 => Duration::ZERO,
+        max => Duration::from_nanos(runtime.rng().borrow_mut().random_range(0..max)),
     }
 }
 
@@ -249,7 +260,7 @@ pub(crate) fn nanos_until(due: Duration, now: Duration) -> u128 {
     }
 }
 
-impl<E> TimerQueue for Timers<E> {
+impl<E> AnyTimers for Timers<E> {
     fn cancel(&self, key: Key) -> bool {
         self.remove(key).is_some()
     }
@@ -261,12 +272,12 @@ impl<E> TimerQueue for Timers<E> {
     }
 
     fn is_pending(&self, key: Key) -> bool {
-        let is_pending = self.pending.borrow().contains_key(&key);
+        let is_pending = self.pending.borrow().keys.contains(key);
         self.runtime.mix(is_pending);
         is_pending
     }
 
     fn position(&self, key: Key) -> Option<usize> {
-        self.pending.borrow().keys().position(|other| *other == key)
+        self.pending.borrow().keys.position(key)
     }
 }

@@ -64,14 +64,14 @@
 use std::{
     env,
     fs::File,
-    io::{self, BufRead, BufWriter, Read, Write},
+    io::{self, BufRead, BufWriter, Read, StdinLock, Write},
     os::fd::OwnedFd,
     time::Duration,
 };
 
 use super::{output_writer::exit_without_stdout, unrun_answers::UnrunAnswers};
 use crate::{
-    engine::{Engine, EngineOptions, Interception, Output, StateHash, StatusWatch, Stopwatch},
+    engine::{Engine, EngineOptions, Interception, Output, RuntimeHashes, StateHash, StatusWatch, Stopwatch},
     error::{Error, Result},
     limits::{MAX_LINE_BYTES, shortened},
     node::Node,
@@ -101,6 +101,9 @@ const MAX_COMMAND_BYTES: usize = MAX_LINE_BYTES + 64;
 
 /// The capacity of a pipe. A response that fits into it is written at once, as each write may wake the simulation.
 const PIPE_BYTES: usize = 64 << 10;
+
+/// Helpers take this type and no engine, so that they are compiled with this crate and not again with each program.
+type Responses = BufWriter<Stdout>;
 
 /// The stdout of the process, which ends if it cannot be written.
 struct Stdout(File);
@@ -142,8 +145,7 @@ pub(super) fn drive<N: Node>(
     let when_status = env::var(STATUS_VARIABLE).unwrap_or_default();
     let mut status = (when_status == "changes").then(StatusWatch::default);
     loop {
-        line.clear();
-        if (&mut input).take(MAX_COMMAND_BYTES as u64).read_until(b'\n', &mut line)? == 0 {
+        if !read_command(&mut input, &mut line)? {
             return Ok(());
         }
         stopwatch.resume();
@@ -185,9 +187,9 @@ pub(super) fn drive<N: Node>(
             ("seed", Some(engine)) => engine.reseed(parse_number(rest)?),
             ("state", Some(engine)) => {
                 if when_status == "with-state" {
-                    writeln!(responses, "status {}", serde_json::to_string(&engine.status())?)?;
+                    answer(&mut responses, "status", engine.status().as_deref())?;
                 }
-                writeln!(responses, "state {}", serde_json::to_string(&engine.debug_state())?)?;
+                answer(&mut responses, "state", engine.debug_state().as_deref())?;
             }
             ("step", Some(engine)) => engine.begin_step(parse_number(rest)?),
             ("fingerprint", Some(engine)) => {
@@ -199,24 +201,24 @@ pub(super) fn drive<N: Node>(
                 let outcome = outcome.parse().map_err(|_| invalid_command(command))?;
                 engine.begin_observed_step(parse_number(name)?, outcome);
             }
-            ("hashes", Some(engine)) => writeln!(responses, "hashes {}", hashes(engine, parse_time(rest)?)?)?,
+            ("hashes", Some(engine)) => {
+                let now = parse_time(rest)?;
+                writeln!(responses, "hashes {}", hashes(engine.hash_state(), engine.hash_runtime(now))?)?;
+            }
             _ => return Err(invalid_command(command)),
         }
         if let Some(engine) = &mut engine {
-            for blocking in stopwatch.take() {
-                let name = serde_json::to_string(&blocking.handler)?;
-                writeln!(responses, "blocked {} {name}", blocking.time.as_nanos())?;
-            }
+            report_blocking(&mut responses, &stopwatch)?;
             if is_observed {
                 let uses = engine.step_uses();
                 writeln!(responses, "uses {} {}", uses.clock, uses.rng)?;
             }
             if let Some(status) = status.as_mut().and_then(|watch| watch.change(|| engine.status())) {
-                writeln!(responses, "status {}", serde_json::to_string(status)?)?;
+                answer(&mut responses, "status", Some(status))?;
             }
             unrun.write(&mut responses)?;
             engine.take_output(&mut output);
-            respond(&mut responses, engine, &output, handled)?;
+            respond(&mut responses, &output, engine.outcome(), engine.deadline(), handled)?;
         } else {
             writeln!(responses, "ready -")?;
             responses.flush()?;
@@ -225,6 +227,12 @@ pub(super) fn drive<N: Node>(
             input.skip_until(b'\n')?;
         }
     }
+}
+
+/// Replaces `line` by the next command, or by its beginning if it is too long. Returns false at the end of input.
+fn read_command(input: &mut StdinLock<'_>, line: &mut Vec<u8>) -> io::Result<bool> {
+    line.clear();
+    Ok(input.take(MAX_COMMAND_BYTES as u64).read_until(b'\n', line)? > 0)
 }
 
 /// Returns the words of a command, and the message of a `receive`. Whether that is valid is for the engine to say.
@@ -245,7 +253,7 @@ fn split_command(line: &[u8], is_cut: bool) -> Result<(&str, &[u8])> {
 }
 
 /// Refuses a simulation with a newer protocol. A value of the variable that is no number means version 1.
-fn check_version(input: &mut impl BufRead, responses: &mut impl Write) -> Result<()> {
+fn check_version(input: &mut dyn BufRead, responses: &mut Responses) -> Result<()> {
     let requested = env::var(VARIABLE).ok().and_then(|value| value.parse().ok()).unwrap_or(1);
     if requested <= VERSION {
         return Ok(());
@@ -262,11 +270,25 @@ fn check_version(input: &mut impl BufRead, responses: &mut impl Write) -> Result
     )))
 }
 
+fn report_blocking(responses: &mut Responses, stopwatch: &Stopwatch) -> Result<()> {
+    for blocking in stopwatch.take() {
+        let name = serde_json::to_string(&blocking.handler)?;
+        writeln!(responses, "blocked {} {name}", blocking.time.as_nanos())?;
+    }
+    Ok(())
+}
+
+/// Writes a line with a word and a text that may be missing.
+fn answer(responses: &mut Responses, word: &str, text: Option<&str>) -> Result<()> {
+    Ok(writeln!(responses, "{word} {}", serde_json::to_string(&text)?)?)
+}
+
 /// Writes a response. `handled` is the number of the current `receive`.
-fn respond<N: Node>(
-    responses: &mut impl Write,
-    engine: &Engine<N>,
+fn respond(
+    responses: &mut Responses,
     output: &Output,
+    outcome: Option<&Result<()>>,
+    deadline: Option<Duration>,
     mut handled: Option<u64>,
 ) -> Result<()> {
     let mut number = itoa::Buffer::new();
@@ -288,28 +310,27 @@ fn respond<N: Node>(
     for failure in &output.failures {
         writeln!(responses, "failure {}", serde_json::to_string(&failure.to_string())?)?;
     }
-    if let Some(Err(error)) = engine.outcome() {
+    if let Some(Err(error)) = outcome {
         writeln!(responses, "ended {}", serde_json::to_string(&error.to_string())?)?;
     }
 
-    let deadline = engine.deadline().map(|deadline| deadline.as_nanos());
+    let deadline = deadline.map(|deadline| deadline.as_nanos());
     write_all(responses, ["ready ", number_or_dash(&mut number, deadline), "\n"])?;
     Ok(responses.flush()?)
 }
 
 /// Like `write!`, whose formatting would take longer than many handlers.
-fn write_all<const N: usize>(responses: &mut impl Write, texts: [&str; N]) -> io::Result<()> {
+fn write_all<const N: usize>(responses: &mut Responses, texts: [&str; N]) -> io::Result<()> {
     texts.iter().try_for_each(|text| responses.write_all(text.as_bytes()))
 }
 
-fn hashes<N: Node>(engine: &Engine<N>, now: Duration) -> serde_json::Result<String> {
-    let (state, is_exact) = match engine.hash_state() {
+fn hashes(state: StateHash, runtime: Option<RuntimeHashes>) -> serde_json::Result<String> {
+    let (state, is_exact) = match state {
         StateHash::Exact(hash) => (Some(hash), true),
         StateHash::Shown(hash) => (Some(hash), false),
         StateHash::Hidden => (None, false),
     };
 
-    let runtime = engine.hash_runtime(now);
     serde_json::to_string(&runtime.map(|runtime| (state, is_exact, runtime.storage, runtime.pending)))
 }
 

@@ -12,9 +12,8 @@ use rustix::{
 };
 
 use crate::{
-    engine::{Engine, Output},
+    engine::{Output, Runtime},
     error::{Error, Result},
-    node::Node,
     storage::{Directory, WriteAheadLog},
 };
 
@@ -44,17 +43,17 @@ impl<D: Directory, S: AsFd> OutputWriter<D, S> {
 
     /// Stores what the engine has written, with one sync, and then writes its messages. Blocks until that is done. If
     /// storing fails, no message is written.
-    pub(super) fn flush<N: Node>(&mut self, engine: &mut Engine<N>) -> Result<()> {
-        engine.take_output(&mut self.output);
+    pub(super) fn flush(&mut self, runtime: &Runtime) -> Result<()> {
+        runtime.take_output(&mut self.output);
         if !self.output.writes.is_empty() {
             match &mut self.storage {
                 Some(storage) => {
-                    let node = &engine.runtime().identity().id;
-                    storage.store(node, &self.output.writes, &engine.storage().snapshot())?;
+                    let node = &runtime.identity().id;
+                    storage.store(node, &self.output.writes, &runtime.storage().snapshot())?;
                 }
                 None if !self.has_warned => {
                     self.has_warned = true;
-                    engine.runtime().log(
+                    runtime.log(
                         "storage is volatile: set MAELSTROM_DATA to a directory to keep the node's data after it ends",
                     );
                 }
@@ -94,7 +93,11 @@ mod tests {
     use std::{fs::File, io::Read as _, time::Duration};
 
     use super::*;
-    use crate::{Context, engine::EngineOptions, storage::tests::fake_directory::FakeDirectory};
+    use crate::{
+        Context,
+        engine::{Engine, EngineOptions},
+        storage::tests::fake_directory::FakeDirectory,
+    };
 
     #[derive(Default)]
     struct Counter;
@@ -129,7 +132,7 @@ mod tests {
             let mut host = Self { engine, writer: OutputWriter::new(Some(storage), pipe), directory, stdout };
             host.receive(r#"{"type":"init","msg_id":1,"node_id":"n1","node_ids":["n1"]}"#);
             host.receive(r#"{"type":"add","delta":1,"msg_id":2}"#);
-            host.writer.flush(&mut host.engine).unwrap();
+            host.writer.flush(host.engine.runtime()).unwrap();
             host.directory.take_operations();
             host
         }
@@ -154,7 +157,7 @@ mod tests {
         for _ in 0..100 {
             host.receive(r#"{"type":"add","delta":1,"msg_id":2}"#);
         }
-        host.writer.flush(&mut host.engine).unwrap();
+        host.writer.flush(host.engine.runtime()).unwrap();
         assert_eq!(host.directory.take_operations(), ["write", "sync"]);
         assert_eq!(host.written().len(), 102);
     }
@@ -163,7 +166,7 @@ mod tests {
     fn a_batch_without_writes_is_not_synced() {
         let mut host = Host::ready();
         host.receive(r#"{"type":"ping","msg_id":2}"#);
-        host.writer.flush(&mut host.engine).unwrap();
+        host.writer.flush(host.engine.runtime()).unwrap();
         assert!(host.directory.take_operations().is_empty());
         assert_eq!(host.written().len(), 3);
     }
@@ -175,7 +178,7 @@ mod tests {
             host.directory.fail_after(steps);
             host.receive(r#"{"type":"ping","msg_id":3}"#);
             host.receive(r#"{"type":"add","delta":1,"msg_id":4}"#);
-            host.writer.flush(&mut host.engine).unwrap_err();
+            host.writer.flush(host.engine.runtime()).unwrap_err();
             assert_eq!(host.written().len(), 2, "only those of earlier batches");
         }
     }

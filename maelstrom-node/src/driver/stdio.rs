@@ -1,8 +1,8 @@
 //! The standard driver: runs an engine over standard input and output, on one thread.
 
 use std::{
-    io::{self, PipeReader, PipeWriter},
-    os::fd::{AsFd, OwnedFd},
+    io::{self, PipeReader, PipeWriter, Stdin},
+    os::fd::OwnedFd,
     sync::Arc,
     time::Duration,
 };
@@ -18,10 +18,10 @@ use super::{
     output_writer::OutputWriter,
 };
 use crate::{
-    engine::{Engine, Stopwatch},
+    engine::{Engine, Runtime, Stopwatch},
     error::{Error, Result},
     node::Node,
-    storage::{Directory, WriteAheadLog},
+    storage::{SystemDirectory, WriteAheadLog},
 };
 
 /// Output is written before all lines of a read have been handled if it is larger than this. Replies are about as long
@@ -68,9 +68,9 @@ impl WakePipe {
 }
 
 /// Runs an engine until the input ends, `#[init]` fails, or the storage cannot be written.
-pub(super) fn drive<N: Node, D: Directory>(
+pub(super) fn drive<N: Node>(
     mut engine: Engine<N>,
-    storage: Option<WriteAheadLog<D>>,
+    storage: Option<WriteAheadLog<SystemDirectory>>,
     stdout: OwnedFd,
     wake: &WakePipe,
     stopwatch: &Stopwatch,
@@ -84,7 +84,13 @@ pub(super) fn drive<N: Node, D: Directory>(
         if let Some(outcome) = engine.outcome() {
             return outcome.clone();
         }
-        let ready = wait(&engine, (!input_ended).then_some(&stdin), wake, stopwatch)?;
+        let deadline = engine.deadline();
+        let ready = if !input_ended && deadline.is_none() && !engine.has_injectors() {
+            // Only input can come, so the read does the waiting, which saves a system call.
+            Ready { input: true, wake: false }
+        } else {
+            wait((!input_ended).then_some(&stdin), wake, deadline, stopwatch)?
+        };
         if ready.wake {
             wake.drain();
         }
@@ -99,7 +105,7 @@ pub(super) fn drive<N: Node, D: Directory>(
                 handled += 1;
                 engine.receive(now, line);
                 if engine.output_len() > MAX_OUTPUT_BYTES || engine.writes_len() > MAX_WRITES_BYTES {
-                    writer.flush(&mut engine)?;
+                    flush(&mut writer, engine.runtime())?;
                     now = stopwatch.resume();
                 }
             }
@@ -117,8 +123,13 @@ pub(super) fn drive<N: Node, D: Directory>(
         for blocking in stopwatch.take() {
             engine.runtime().log(blocking);
         }
-        writer.flush(&mut engine)?;
+        flush(&mut writer, engine.runtime())?;
     }
+}
+
+/// Not generic, so that the write-ahead log is compiled with this crate and not again with each program.
+fn flush(writer: &mut OutputWriter<SystemDirectory, OwnedFd>, runtime: &Runtime) -> Result<()> {
+    writer.flush(runtime)
 }
 
 struct Ready {
@@ -126,18 +137,13 @@ struct Ready {
     wake: bool,
 }
 
-/// Waits for input, an injected event or the engine's deadline. With neither deadline nor injectors, it leaves the
-/// waiting to the read, which saves a system call.
-fn wait<N: Node>(
-    engine: &Engine<N>,
-    stdin: Option<&impl AsFd>,
+/// Waits for input, an injected event or the deadline.
+fn wait(
+    stdin: Option<&Stdin>,
     wake: &WakePipe,
+    deadline: Option<Duration>,
     stopwatch: &Stopwatch,
 ) -> Result<Ready> {
-    let deadline = engine.deadline();
-    if stdin.is_some() && deadline.is_none() && !engine.has_injectors() {
-        return Ok(Ready { input: true, wake: false });
-    }
     let timeout = deadline.map(|deadline| deadline.saturating_sub(stopwatch.elapsed()));
     let mut fds: SmallVec<[PollFd<'_>; 2]> = SmallVec::new();
     fds.push(PollFd::new(&wake.reader, PollFlags::IN));

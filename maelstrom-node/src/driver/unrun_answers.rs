@@ -25,7 +25,7 @@ impl UnrunAnswers {
     }
 
     /// Writes the answer if it has changed. It can't wait for the end of the run, since the process may be killed.
-    pub(super) fn write(&mut self, responses: &mut impl Write) -> Result<()> {
+    pub(super) fn write(&mut self, responses: &mut dyn Write) -> Result<()> {
         let Some(handlers) = &self.handlers else { return Ok(()) };
         if self.told.replace(handlers.count()) == Some(handlers.count()) {
             return Ok(());

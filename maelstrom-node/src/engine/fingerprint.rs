@@ -161,7 +161,7 @@ impl Fingerprints {
     }
 
     /// Wraps a new task, so that it is named by the steps in which it is polled.
-    pub(super) fn observe(self: &Rc<Self>, mut task: BoxFuture) -> BoxFuture {
+    pub(crate) fn observe(self: &Rc<Self>, mut task: BoxFuture) -> BoxFuture {
         let id = self.next_task.replace(self.next_task.get() + 1);
         // Tasks of one step differ by their number.
         let number = self.created.replace(self.created.get() + 1);

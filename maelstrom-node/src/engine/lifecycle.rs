@@ -10,10 +10,9 @@ use std::{
 use futures_util::FutureExt;
 use serde_json::json;
 
-use super::{Engine, Phase, TaskResult, runtime::Identity};
+use super::{Engine, Phase, TaskResult};
 use crate::{
     error::{Error, Result},
-    limits::{MAX_NAME_BYTES, MAX_NODE_IDS_BYTES},
     logging::Scope,
     node::Node,
     part,
@@ -26,16 +25,7 @@ const SHUTDOWN_GRACE_PERIOD: Duration = Duration::from_secs(1);
 
 impl<N: Node> Engine<N> {
     pub(super) fn handle_init(&mut self, message: &RawMessage<'_>) {
-        let identity = match self.read_init(message) {
-            Ok(identity) => identity,
-            Err(error) => {
-                match message.body.msg_id {
-                    Some(id) => self.runtime().reply(&message.dest, &message.src, id, &error),
-                    None => self.runtime().warn(format_args!("refused `init` from {}: {error}", message.src)),
-                }
-                return;
-            }
-        };
+        let Some(identity) = self.runtime().accept_init(message) else { return };
         let Phase::AwaitingInit(config) = std::mem::replace(&mut self.phase, Phase::Stopped) else { return };
         self.runtime().identify(identity);
         let ctx = self.context(message.src.clone(), message.body.msg_id);
@@ -58,31 +48,6 @@ impl<N: Node> Engine<N> {
         });
         self.phase = Phase::Initializing { state, ctx };
         self.finish_init();
-    }
-
-    fn read_init(&self, message: &RawMessage<'_>) -> Result<Identity> {
-        if let Some(id) = self.id() {
-            return Err(Error::precondition_failed(format_args!(
-                "this node is already initialized, as {id}"
-            )));
-        }
-
-        let payload = &message.body.payload;
-        for (field, limit) in [("node_id", MAX_NAME_BYTES), ("node_ids", MAX_NODE_IDS_BYTES)] {
-            let length = payload.get(field).map_or(0, |text| text.get().trim_matches('"').len());
-            if length > limit {
-                return Err(Error::malformed_request(format_args!(
-                    "`init`: the field `{field}` has {length} bytes; the limit is {limit}"
-                )));
-            }
-        }
-
-        let joins = payload.get("joins").is_some_and(|joins| joins.get() == "true");
-        Ok(Identity {
-            id: payload.field("node_id")?,
-            node_ids: payload.field("node_ids")?,
-            is_founder: !joins,
-        })
     }
 
     /// Replies to `init` and handles the queued messages, if `#[init]` has returned.

@@ -8,6 +8,7 @@ mod cluster_startup;
 mod coverage;
 mod debug_text;
 mod fingerprint;
+mod input;
 pub(crate) mod interception;
 mod lifecycle;
 mod observation;
@@ -49,7 +50,6 @@ pub(crate) use self::{options::Waker, runtime::Runtime};
 use crate::{
     context::{Context, InjectedEvents, Injector, Shared, Timers},
     error::Result,
-    limits::{MAX_LINE_BYTES, MAX_NAME_BYTES},
     logging::Scope,
     node::Node,
     part,
@@ -178,28 +178,11 @@ impl<N: Node> Engine<N> {
         }
         let previous = self.runtime().handled.replace(Some(number));
         let mut message = RawMessage::empty();
-        match text.map(str::trim_ascii) {
-            _ if is_too_long(line) => {
-                self.ignore(line, format_args!("is longer than {} MiB", MAX_LINE_BYTES >> 20));
-            }
-            Ok("") => self.runtime().warn("ignored a blank line"),
-            Ok(text) => match message.read(text) {
-                Ok(()) if text.len() > MAX_NAME_BYTES && has_long_name(&message) => self.ignore(
-                    line,
-                    format_args!("has a `src`, `dest` or `type` of more than {MAX_NAME_BYTES} bytes"),
-                ),
-                Ok(()) => self.handle_message(&mut message, number, text),
-                Err(error) => self.ignore(line, format_args!("is not a message ({})", error.text())),
-            },
-            Err(error) => self.ignore(line, format_args!("is not UTF-8 ({error})")),
+        if let Some(text) = self.runtime().read_line(line, text, &mut message) {
+            self.handle_message(&mut message, number, text);
         }
         self.run_tasks();
         self.runtime().handled.set(previous);
-    }
-
-    #[cold]
-    fn ignore(&self, line: &[u8], fault: fmt::Arguments<'_>) {
-        self.runtime().warn(format_args!("ignored a line that {fault}: {}", excerpt(line)));
     }
 
     /// Advances the clock, and handles timers that are due and injected events. New ones for the same time are left for
@@ -261,9 +244,7 @@ impl<N: Node> Engine<N> {
 
     /// Moves the output since the last call into `output`, whose previous content is dropped.
     pub fn take_output(&mut self, output: &mut Output) {
-        self.runtime().log_failed_reads();
-        output.clear();
-        std::mem::swap(output, &mut *self.runtime().output.borrow_mut());
+        self.runtime().take_output(output);
     }
 
     /// Returns the size of the messages in the output, in bytes.
@@ -375,7 +356,7 @@ impl<N: Node> Engine<N> {
                 self.shared.runtime.handled_bytes.set(line.len());
                 let ctx = Context::new(&self.shared, message.src.clone(), message.body.msg_id);
                 let result = catch_unwind(AssertUnwindSafe(|| part::receive::<N>(state, &ctx, message)));
-                ctx.finish(result, || format!("handling `{}` from {}", message.kind(), message.src));
+                ctx.finish(result, &|| format!("handling `{}` from {}", message.kind(), message.src));
                 self.runtime().handler_returned(format_args!("`{}`", message.kind()));
             }
             Phase::AwaitingInit(_) | Phase::Initializing { .. } => self.enqueue(message, number, line),
@@ -385,17 +366,8 @@ impl<N: Node> Engine<N> {
 
     /// Keeps a message until `init` has been handled, if there is room.
     fn enqueue(&mut self, message: &RawMessage<'_>, number: u64, line: &str) {
-        let runtime = &self.shared.runtime;
-        if runtime.backlog.has_room(line.len()) {
-            runtime.backlog.add(line.len());
+        if self.runtime().admit_before_init(message, line.len()) {
             self.queue.push((number, line.into()));
-            return;
-        }
-
-        let error = runtime.backlog.refusal("for `init`");
-        runtime.warn(format_args!("refused `{}` from {}: {}", message.kind(), message.src, error.text()));
-        if let Some(id) = message.body.msg_id {
-            runtime.reply(&message.dest, &message.src, id, &error);
         }
     }
 
@@ -406,7 +378,7 @@ impl<N: Node> Engine<N> {
         self.shared.runtime.mix(&name);
         let ctx = Context::new(&self.shared, self.shared.runtime.identity().id.clone(), None);
         let result = catch_unwind(AssertUnwindSafe(|| N::event(state, &ctx, event)));
-        ctx.finish(result, || format!("handling the event {name}"));
+        ctx.finish(result, &|| format!("handling the event {name}"));
         self.runtime().handler_returned(EventName(&name));
     }
 
@@ -455,28 +427,5 @@ impl fmt::Display for EventName<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let variant = self.0.split(|c: char| !c.is_alphanumeric() && c != '_').next().unwrap_or_default();
         write!(f, "the event `{variant}`")
-    }
-}
-
-#[inline]
-fn is_too_long(line: &[u8]) -> bool {
-    line.len() > MAX_LINE_BYTES && line[MAX_LINE_BYTES..] != *b"\n"
-}
-
-fn has_long_name(message: &RawMessage<'_>) -> bool {
-    [&*message.src, &*message.dest, message.kind()].iter().any(|name| name.len() > MAX_NAME_BYTES)
-}
-
-/// Returns the start of a line, for a log.
-fn excerpt(line: &[u8]) -> String {
-    const MAX_BYTES: usize = 120;
-    let shown = String::from_utf8_lossy(&line[..line.len().min(MAX_BYTES)]);
-    let shown = shown.trim_ascii_end().escape_debug();
-
-    match line.len() {
-        0..=MAX_BYTES => shown.to_string(),
-        // The host may have passed only a part of it.
-        _ if is_too_long(line) => format!("{shown} …"),
-        length => format!("{shown} … ({length} bytes)"),
     }
 }

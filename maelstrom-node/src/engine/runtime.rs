@@ -376,9 +376,16 @@ impl Runtime {
         }
     }
 
+    /// See [`Engine::take_output`](super::Engine::take_output).
+    pub(crate) fn take_output(&self, output: &mut Output) {
+        self.log_failed_reads();
+        output.clear();
+        std::mem::swap(output, &mut *self.output.borrow_mut());
+    }
+
     /// Logs the stored values that could not be read, since the node may have ignored the errors.
     #[inline]
-    pub(super) fn log_failed_reads(&self) {
+    fn log_failed_reads(&self) {
         if self.output.borrow().failed_reads.is_empty() {
             return;
         }

@@ -23,7 +23,7 @@ impl<N: Node> Engine<N> {
         let status = catch_unwind(AssertUnwindSafe(|| part::status(node)));
         let status = status.unwrap_or_else(|_| Some(PANICKED.to_owned()))?;
 
-        Some(status.chars().take(MAX_CHARS).map(|it| if it.is_control() { ' ' } else { it }).collect())
+        Some(short_line(&status))
     }
 }
 
@@ -43,4 +43,8 @@ impl StatusWatch {
         let status = status().filter(|status| self.last.as_ref() != Some(status))?;
         Some(self.last.insert(status))
     }
+}
+
+fn short_line(status: &str) -> String {
+    status.chars().take(MAX_CHARS).map(|it| if it.is_control() { ' ' } else { it }).collect()
 }

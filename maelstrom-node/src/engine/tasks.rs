@@ -1,7 +1,5 @@
 //! Running the tasks of `async` handlers.
 
-use futures_util::future::Either;
-
 use super::{Engine, Phase};
 use crate::node::Node;
 
@@ -39,14 +37,6 @@ impl<N: Node> Engine<N> {
             return;
         }
         self.shared.set_state(self.state());
-
-        let runtime = &self.shared.runtime;
-        for task in runtime.spawned.borrow_mut().drain(..) {
-            let task = match runtime.fingerprints() {
-                Some(fingerprints) => Either::Right(fingerprints.observe(Box::pin(task))),
-                None => Either::Left(task),
-            };
-            self.executor.spawn(task);
-        }
+        self.executor.take_spawned(&self.shared.runtime);
     }
 }

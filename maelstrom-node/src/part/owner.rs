@@ -42,7 +42,9 @@ pub(crate) fn receive<N: Node>(
 /// Returns the recurring timers of a node and its parts.
 pub(crate) fn timers<N: Node>(node: &N) -> Vec<Every<N::Event>> {
     let mut timers = node.timers();
-    timers.extend(node.parts().iter().flat_map(|part| part.0.timers(node)));
+    for part in &node.parts() {
+        timers.append(&mut part.0.timers(node));
+    }
     timers
 }
 

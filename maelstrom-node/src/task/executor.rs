@@ -69,6 +69,17 @@ impl Executor {
         self.ready.is_set.store(true, Ordering::Release);
     }
 
+    /// Adds the tasks that contexts have queued.
+    pub(crate) fn take_spawned(&mut self, runtime: &Runtime) {
+        for task in runtime.spawned.borrow_mut().drain(..) {
+            let task = match runtime.fingerprints() {
+                Some(fingerprints) => Either::Right(fingerprints.observe(Box::pin(task))),
+                None => Either::Left(task),
+            };
+            self.spawn(task);
+        }
+    }
+
     /// Polls ready tasks, in a round that ends even if they wake themselves. Returns false if there were none.
     pub(crate) fn run(&mut self) -> bool {
         if !self.is_woken() || !self.ready.is_set.swap(false, Ordering::Acquire) {

@@ -1,0 +1,119 @@
+//! Which input an engine accepts. None of it depends on the type of the node, so it is compiled once.
+
+use std::{fmt, str::Utf8Error};
+
+use super::runtime::{Identity, Runtime};
+use crate::{
+    error::{Error, Result},
+    limits::{MAX_LINE_BYTES, MAX_NAME_BYTES, MAX_NODE_IDS_BYTES},
+    wire::RawMessage,
+};
+
+impl Runtime {
+    /// Reads a line into `message`, and returns its text. Logs a line that is no message.
+    pub(super) fn read_line<'l>(
+        &self,
+        line: &[u8],
+        text: Result<&'l str, Utf8Error>,
+        message: &mut RawMessage<'l>,
+    ) -> Option<&'l str> {
+        match text.map(str::trim_ascii) {
+            _ if is_too_long(line) => {
+                self.ignore(line, format_args!("is longer than {} MiB", MAX_LINE_BYTES >> 20));
+            }
+            Ok("") => self.warn("ignored a blank line"),
+            Ok(text) => match message.read(text) {
+                Ok(()) if text.len() > MAX_NAME_BYTES && has_long_name(message) => self.ignore(
+                    line,
+                    format_args!("has a `src`, `dest` or `type` of more than {MAX_NAME_BYTES} bytes"),
+                ),
+                Ok(()) => return Some(text),
+                Err(error) => self.ignore(line, format_args!("is not a message ({})", error.text())),
+            },
+            Err(error) => self.ignore(line, format_args!("is not UTF-8 ({error})")),
+        }
+        None
+    }
+
+    /// Returns who the node is according to an `init`. Refuses one that is malformed or repeated.
+    pub(super) fn accept_init(&self, message: &RawMessage<'_>) -> Option<Identity> {
+        let error = match self.read_init(message) {
+            Ok(identity) => return Some(identity),
+            Err(error) => error,
+        };
+
+        match message.body.msg_id {
+            Some(id) => self.reply(&message.dest, &message.src, id, &error),
+            None => self.warn(format_args!("refused `init` from {}: {error}", message.src)),
+        }
+        None
+    }
+
+    /// Counts a message of this length as waiting for `init`. If there is no room, it refuses the message and returns false.
+    pub(super) fn admit_before_init(&self, message: &RawMessage<'_>, length: usize) -> bool {
+        if self.backlog.has_room(length) {
+            self.backlog.add(length);
+            return true;
+        }
+
+        let error = self.backlog.refusal("for `init`");
+        self.warn(format_args!("refused `{}` from {}: {}", message.kind(), message.src, error.text()));
+        if let Some(id) = message.body.msg_id {
+            self.reply(&message.dest, &message.src, id, &error);
+        }
+        false
+    }
+
+    fn read_init(&self, message: &RawMessage<'_>) -> Result<Identity> {
+        if let Some(id) = self.id() {
+            return Err(Error::precondition_failed(format_args!(
+                "this node is already initialized, as {id}"
+            )));
+        }
+
+        let payload = &message.body.payload;
+        for (field, limit) in [("node_id", MAX_NAME_BYTES), ("node_ids", MAX_NODE_IDS_BYTES)] {
+            let length = payload.get(field).map_or(0, |text| text.get().trim_matches('"').len());
+            if length > limit {
+                return Err(Error::malformed_request(format_args!(
+                    "`init`: the field `{field}` has {length} bytes; the limit is {limit}"
+                )));
+            }
+        }
+
+        let joins = payload.get("joins").is_some_and(|joins| joins.get() == "true");
+        Ok(Identity {
+            id: payload.field("node_id")?,
+            node_ids: payload.field("node_ids")?,
+            is_founder: !joins,
+        })
+    }
+
+    #[cold]
+    fn ignore(&self, line: &[u8], fault: fmt::Arguments<'_>) {
+        self.warn(format_args!("ignored a line that {fault}: {}", excerpt(line)));
+    }
+}
+
+#[inline]
+fn is_too_long(line: &[u8]) -> bool {
+    line.len() > MAX_LINE_BYTES && line[MAX_LINE_BYTES..] != *b"\n"
+}
+
+fn has_long_name(message: &RawMessage<'_>) -> bool {
+    [&*message.src, &*message.dest, message.kind()].iter().any(|name| name.len() > MAX_NAME_BYTES)
+}
+
+/// Returns the start of a line, for a log.
+fn excerpt(line: &[u8]) -> String {
+    const MAX_BYTES: usize = 120;
+    let shown = String::from_utf8_lossy(&line[..line.len().min(MAX_BYTES)]);
+    let shown = shown.trim_ascii_end().escape_debug();
+
+    match line.len() {
+        0..=MAX_BYTES => shown.to_string(),
+        // The host may have passed only a part of it.
+        _ if is_too_long(line) => format!("{shown} …"),
+        length => format!("{shown} … ({length} bytes)"),
+    }
+}

@@ -229,7 +229,7 @@ mod tests {
         nemesis::{Nemesis, Targets},
         workload,
     };
-    use test_support::soak::Soak;
+    use test_support::soak::{Soak, some_seeds};
 
     use super::*;
 
@@ -319,7 +319,7 @@ mod tests {
         ];
         let each = all.iter().map(std::slice::from_ref).chain([&all[..]]);
         for nemeses in each {
-            simulation(5, 20.0).nemeses(nemeses.iter().copied()).seeds(0..20).run().assert_valid();
+            simulation(5, 20.0).nemeses(nemeses.iter().copied()).seeds(some_seeds(20)).run().assert_valid();
         }
     }
 

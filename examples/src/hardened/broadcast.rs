@@ -89,7 +89,7 @@ mod tests {
     use maelstrom_workbench::{
         Bounds, Simulation, TestCluster, nemesis::Nemesis, topology::Topology, workload,
     };
-    use test_support::soak::Soak;
+    use test_support::soak::{Soak, some_seeds};
 
     use super::*;
 
@@ -229,7 +229,7 @@ mod tests {
                 .rate(20.0)
                 .time_limit(Duration::from_secs(20))
                 .nemesis(Nemesis::partitions().interval(Duration::from_secs(5)))
-                .seeds(0..10)
+                .seeds(some_seeds(10))
                 .run()
                 .assert_valid();
         }

@@ -104,7 +104,7 @@ mod tests {
         nemesis::{Nemesis, Targets},
         workload::{self, Workload},
     };
-    use test_support::soak::Soak;
+    use test_support::soak::{Soak, some_seeds};
 
     use super::*;
 
@@ -188,7 +188,7 @@ mod tests {
             .nemesis(Nemesis::loss().interval(Duration::from_secs(2)))
             .nemesis(Nemesis::duplication().interval(Duration::from_secs(2)))
             .nemesis(Nemesis::reordering().interval(Duration::from_secs(2)))
-            .seeds(0..100)
+            .seeds(some_seeds(100))
             .run()
             .assert_valid();
     }

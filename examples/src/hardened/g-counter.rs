@@ -92,7 +92,7 @@ mod tests {
         testing::{RequestId, TestNode, Value, json},
     };
     use maelstrom_workbench::{Bounds, Quirk, Simulation, nemesis::Nemesis, workload};
-    use test_support::soak::Soak;
+    use test_support::soak::{Soak, some_seeds};
 
     use super::*;
 
@@ -203,7 +203,7 @@ mod tests {
                 .rate(20.0)
                 .time_limit(seconds(15))
                 .nemeses(nemeses.iter().copied())
-                .seeds(0..40)
+                .seeds(some_seeds(40))
                 // There, a node that is far behind can see newer states before older ones. But none is older than its
                 // own last write, so it makes no difference here, as the next test shows.
                 .allow(Quirk::SeqKvGoesBack)

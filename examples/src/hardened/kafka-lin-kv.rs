@@ -160,7 +160,7 @@ mod tests {
         testing::{TestNode, json},
     };
     use maelstrom_workbench::{Bounds, Simulation, nemesis::Nemesis, workload::Kafka};
-    use test_support::soak::Soak;
+    use test_support::soak::{Soak, some_seeds};
 
     use super::*;
 
@@ -223,7 +223,7 @@ mod tests {
                 .rate(50.0)
                 .time_limit(seconds(20))
                 .nemeses(nemeses.iter().copied())
-                .seeds(0..15)
+                .seeds(some_seeds(15))
                 .run()
                 .assert_valid();
         }

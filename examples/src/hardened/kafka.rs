@@ -267,7 +267,7 @@ mod tests {
     use maelstrom_workbench::{
         Bounds, Simulation, TestCluster, checker::Verdict, nemesis::Nemesis, workload::Kafka,
     };
-    use test_support::soak::Soak;
+    use test_support::soak::{Soak, some_seeds};
 
     use super::*;
 
@@ -395,7 +395,7 @@ mod tests {
                 .latency(Duration::from_millis(20))
                 .rate(50.0)
                 .nemeses(nemeses.iter().copied())
-                .seeds(0..8)
+                .seeds(some_seeds(8))
                 .run()
                 .assert_valid();
         }

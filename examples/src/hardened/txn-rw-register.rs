@@ -131,7 +131,7 @@ mod tests {
         nemesis::Nemesis,
         workload::TxnRwRegister,
     };
-    use test_support::soak::Soak;
+    use test_support::soak::{Soak, some_seeds};
 
     use super::*;
 
@@ -192,7 +192,7 @@ mod tests {
                 .nemeses(nemeses.iter().copied())
                 .consistency_models("read-committed")
                 .availability(RequiredAvailability::Total)
-                .seeds(0..10)
+                .seeds(some_seeds(10))
                 .run()
                 .assert_valid();
         }

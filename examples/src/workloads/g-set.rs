@@ -98,7 +98,7 @@ mod tests {
         nemesis::{Nemesis, Targets},
         workload,
     };
-    use test_support::soak::Soak;
+    use test_support::soak::{Soak, some_seeds};
 
     use super::*;
 
@@ -174,7 +174,7 @@ mod tests {
             .nemesis(Nemesis::loss().interval(Duration::from_secs(4)))
             .nemesis(Nemesis::duplication().interval(Duration::from_secs(2)))
             .nemesis(Nemesis::reordering().interval(Duration::from_secs(2)))
-            .seeds(0..100)
+            .seeds(some_seeds(100))
             .run()
             .assert_valid();
     }

@@ -47,7 +47,7 @@ mod tests {
         testing::{TestNode, json},
     };
     use maelstrom_workbench::{Bounds, Simulation, nemesis::Nemesis, workload::LinKv};
-    use test_support::soak::Soak;
+    use test_support::soak::{Soak, some_seeds};
 
     use super::Proxy;
 
@@ -83,7 +83,7 @@ mod tests {
             .rate(30.0)
             .time_limit(Duration::from_secs(20))
             .nemesis(Nemesis::partitions().interval(Duration::from_secs(5)))
-            .seeds(0..100)
+            .seeds(some_seeds(100))
             .run()
             .assert_valid();
     }

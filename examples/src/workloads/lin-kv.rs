@@ -35,7 +35,7 @@ mod tests {
         nemesis::{Nemesis, Targets},
         workload::LinKv,
     };
-    use test_support::soak::Soak;
+    use test_support::soak::{Soak, some_seeds};
 
     use super::*;
 
@@ -93,31 +93,31 @@ mod tests {
 
     #[test]
     fn it_is_linearizable_under_partitions() {
-        survives([partitions()], 0..5);
-        survives([partitions(), one_way_partitions()], 0..5);
+        survives([partitions()], some_seeds(5));
+        survives([partitions(), one_way_partitions()], some_seeds(5));
     }
 
     #[test]
     fn it_tolerates_a_crash_of_all_nodes() {
-        survives([kills()], 0..10);
+        survives([kills()], some_seeds(10));
     }
 
     #[test]
     fn it_tolerates_pauses() {
-        survives([pauses()], 0..5);
-        survives([majority_pauses()], 0..5);
+        survives([pauses()], some_seeds(5));
+        survives([majority_pauses()], some_seeds(5));
     }
 
     #[test]
     fn it_is_linearizable_with_lost_duplicated_slow_and_reordered_messages() {
-        survives([loss()], 0..5);
-        survives([duplication()], 0..5);
-        survives([loss(), duplication(), reordering(), slow_links()], 0..5);
+        survives([loss()], some_seeds(5));
+        survives([duplication()], some_seeds(5));
+        survives([loss(), duplication(), reordering(), slow_links()], some_seeds(5));
     }
 
     #[test]
     fn it_tolerates_all_faults_together() {
-        survives([partitions(), kills(), pauses(), loss(), duplication()], 0..20);
+        survives([partitions(), kills(), pauses(), loss(), duplication()], some_seeds(20));
     }
 
     /// Five hundred runs of each combination. Use an optimised build.

@@ -84,7 +84,7 @@ fn main() -> Result<()> {
 
 #[cfg(test)]
 mod tests {
-    use std::time::Duration;
+    use std::{ops::Range, time::Duration};
 
     use maelstrom::testing::{Value, json};
     use maelstrom_workbench::{
@@ -94,7 +94,7 @@ mod tests {
         nemesis::{Nemesis, Targets},
         workload::TxnListAppend,
     };
-    use test_support::soak::Soak;
+    use test_support::soak::{Soak, some_seeds};
 
     use super::*;
 
@@ -134,16 +134,16 @@ mod tests {
 
     #[test]
     fn it_is_strictly_serializable_under_each_fault_and_all_together() {
-        survives_faults(4);
+        survives_faults(some_seeds(4));
     }
 
     #[test]
     #[ignore = "takes minutes; run by .ci/soak"]
     fn it_is_strictly_serializable_in_many_runs() {
-        survives_faults(100);
+        survives_faults(0..100);
     }
 
-    fn survives_faults(runs: u64) {
+    fn survives_faults(seeds: Range<u64>) {
         let all = [
             Nemesis::partitions().interval(secs(4)),
             Nemesis::kills().targets(Targets::All).interval(secs(5)),
@@ -153,7 +153,12 @@ mod tests {
         ];
         let each = all.iter().map(std::slice::from_ref).chain([&all[..]]);
         for nemeses in each {
-            simulation().rate(30.0).nemeses(nemeses.iter().copied()).seeds(0..runs).run().assert_valid();
+            simulation()
+                .rate(30.0)
+                .nemeses(nemeses.iter().copied())
+                .seeds(seeds.clone())
+                .run()
+                .assert_valid();
         }
     }
 

@@ -1,6 +1,10 @@
-//! Short random runs of a correct node. They lack evidence in many ways, and none of these may count as a bug.
+//! Tests of correct nodes that are short in `cargo test`, and long in `.ci/soak`.
 
-use std::{ops::ControlFlow, sync::Mutex, time::Duration};
+use std::{
+    ops::{ControlFlow, Range},
+    sync::Mutex,
+    time::Duration,
+};
 
 use maelstrom::Node;
 use maelstrom_workbench::{
@@ -17,7 +21,19 @@ const DEFAULT_RUNS: u64 = 10;
 /// The number of invalid runs that a failure describes, and of reasons for each.
 const MAX_DESCRIBED: usize = 3;
 
-/// Runs of a test with random short durations, low rates, and some of the faults that its node tolerates.
+/// Returns the first quarter of this many seeds, or all of them if `ALL_SEEDS` is set.
+pub fn some_seeds(all: u64) -> Range<u64> {
+    if std::env::var_os("ALL_SEEDS").is_none() {
+        return 0..all.div_ceil(4);
+    }
+
+    // `.ci/soak` looks for this line.
+    println!("all {all} seeds");
+    0..all
+}
+
+/// Runs of a test with random short durations, low rates, and some of the faults that its node tolerates. They lack evidence
+/// in many ways, and none of these may count as a bug.
 #[must_use]
 pub struct Soak<N: Node> {
     simulation: Simulation<N>,

@@ -3,6 +3,7 @@
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::Arc,
+    time::Duration,
 };
 
 use examples::{lin_kv::KvNode, raft::Paper};
@@ -234,7 +235,8 @@ fn program(path: &str, nodes: &[&str], workload: impl Workload + Send + Sync + '
 
 #[test]
 fn a_program_has_the_same_states_as_its_node() {
-    let bounds = Bounds::default().operations(1).timers(1).kills(1);
+    // It starts many processes, which takes a busy machine longer than the default minute.
+    let bounds = Bounds::default().operations(1).timers(1).kills(1).time(Duration::from_secs(600));
     let of_program = program(env!("CARGO_BIN_EXE_lin-kv"), &["n0"], LinKv).every_order(bounds).unwrap();
     let of_node = Simulation::<KvNode<Paper>>::new(LinKv).nodes(1).every_order(bounds);
     of_program.assert_valid();

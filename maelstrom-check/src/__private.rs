@@ -7,7 +7,10 @@
 //! go into one of these modules: define it in a private one, and export it here.
 
 pub use crate::{
-    checker::{format, model, quantile},
+    checker::{
+        compact::{CompactCollect, CompactSort},
+        format, model, quantile,
+    },
     history::{Outline, node_changes::NODE_CHANGE_NAMES, version},
     rule,
 };

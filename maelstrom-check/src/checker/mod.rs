@@ -2,6 +2,7 @@
 
 mod availability;
 mod clojure;
+pub(crate) mod compact;
 mod counter;
 mod echo;
 mod evidence;

@@ -5,7 +5,7 @@ use std::{collections::BTreeMap, fmt};
 use serde::{Serialize, Serializer};
 
 use super::Evidence;
-use crate::{Difference, Quirk, Value};
+use crate::{Difference, Quirk, Value, checker::compact::CompactCollect};
 
 /// Whether a history is correct. The order is that of weight: of several verdicts the greatest counts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
@@ -73,7 +73,8 @@ pub(crate) enum Cause {
 impl CheckResult {
     /// Creates a result of these fields. `valid?` is added.
     pub fn new<K: Into<String>>(verdict: Verdict, fields: impl IntoIterator<Item = (K, Value)>) -> Self {
-        let mut result: BTreeMap<_, _> = fields.into_iter().map(|(key, value)| (key.into(), value)).collect();
+        let mut result: BTreeMap<_, _> =
+            fields.into_iter().map(|(key, value)| (key.into(), value)).compact_collect();
         result.insert("valid?".to_owned(), verdict.into());
         Self {
             verdict,

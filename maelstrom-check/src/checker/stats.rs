@@ -7,6 +7,7 @@ use std::{cmp::Reverse, collections::BTreeMap};
 use super::{CheckResult, Evidence, Options, Verdict, format};
 use crate::{
     Value,
+    checker::compact::{CompactCollect, CompactSort},
     history::{History, Kind, Operation},
 };
 
@@ -30,7 +31,7 @@ pub fn check_stats(history: &History, options: &Options) -> CheckResult {
         .iter()
         .filter(|(f, [_, ok, ..])| *ok == 0 && !EXEMPT.contains(f) && !options.may_fail)
         .map(|(f, it)| (*f, *it))
-        .collect();
+        .compact_collect();
     let verdict = match failing.is_empty() {
         true => Verdict::Valid,
         false if options.interrupted => Verdict::Unknown,
@@ -72,7 +73,7 @@ pub fn check_exceptions(history: &History, _: &Options) -> CheckResult {
         }
     }
     let mut classes: Vec<_> = by_class.into_iter().collect();
-    classes.sort_by_key(|(_, operations)| Reverse(operations.len()));
+    classes.compact_sort_by_key(|(_, operations)| Reverse(operations.len()));
     let describe = |(class, operations): (&str, Vec<&Operation>)| {
         Value::object([
             ("count", operations.len().into()),

@@ -7,6 +7,7 @@ use std::{cmp::Ordering, collections::HashMap};
 use super::{CheckResult, Divergence, Evidence, Options, Verdict, clojure, format};
 use crate::{
     Quirk, Value,
+    checker::compact::CompactSort,
     history::{History, Kind, Operation},
 };
 
@@ -44,7 +45,7 @@ pub fn check_unique_ids(history: &History, options: &Options) -> CheckResult {
         uses.entry(id).or_default().push(operation);
     }
     let mut duplicates: Vec<_> = uses.into_iter().filter(|(_, uses)| uses.len() > 1).collect();
-    duplicates.sort_unstable_by_key(|&(id, _)| id);
+    duplicates.compact_sort_by_key(|&(id, _)| id);
     // Maelstrom sorts them too.
     for pair in duplicates.windows(2) {
         compare(pair[1].0, pair[0].0);
@@ -77,7 +78,7 @@ pub fn check_unique_ids(history: &History, options: &Options) -> CheckResult {
 fn list(duplicates: &[(&Value, Vec<&Operation>)]) -> Value {
     let mut most: Vec<usize> = (0..duplicates.len()).collect();
     // Stable: of those with equal counts the greatest remain, as in Maelstrom.
-    most.sort_by_key(|&id| duplicates[id].1.len());
+    most.compact_sort_by_key(|&id| duplicates[id].1.len());
     most.drain(..most.len().saturating_sub(MAX_LISTED));
     most.sort_unstable();
     let pair = |(id, uses): &(&Value, Vec<&Operation>)| Value::List(vec![(*id).clone(), uses.len().into()]);

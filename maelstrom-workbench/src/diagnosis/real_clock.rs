@@ -1,5 +1,7 @@
 //! Nodes that read the system's clock. It hardly moves during a simulated run, so their runs can repeat, and fail only for that.
 
+use maelstrom_check::__private::CompactSort;
+
 use super::Journal;
 use crate::{
     diagnosis::repeat::{Divergence, FirstRun, RerunError},
@@ -41,6 +43,6 @@ fn points_in_time(NodeState { text, .. }: &NodeState) -> Vec<&str> {
     let beginnings = TYPES.iter().flat_map(|name| text.match_indices(name));
     let mut points: Vec<&str> = beginnings.filter_map(|(at, _)| text[at..].split('}').next()).collect();
 
-    points.sort_unstable();
+    points.compact_sort();
     points
 }

@@ -5,6 +5,8 @@
 
 use std::{collections::BTreeMap, time::Duration};
 
+use maelstrom_check::__private::CompactSort;
+
 use crate::{
     base::{
         history::nanos::nanos,
@@ -42,7 +44,7 @@ pub(crate) fn turning_point(
         run.history.outline().operations().iter().map(|it| run.history_start + Duration::from_nanos(it.time)),
     );
     times.retain(|time| *time >= run.history_start);
-    times.sort_unstable();
+    times.compact_sort();
     times.dedup();
     let runs = usize::try_from(effort.steps / run.steps.max(1)).unwrap_or(usize::MAX);
     let runs = runs.min(effort.runs).min(MAX_RUNS).checked_sub(1)?;
@@ -53,7 +55,9 @@ pub(crate) fn turning_point(
     }
     let (mut low, mut high) = (0, times.len() - 1);
     // After its last event the run has failed, so that needs no runs.
-    let chances = BTreeMap::from([(times[high], Chance { failed: u32::MAX, runs: u32::MAX })]);
+    let mut chances = BTreeMap::new();
+    chances.insert(times[high], Chance { failed: u32::MAX, runs: u32::MAX });
+
     let mut search = Search { failure, config, rerun, chances, runs: 1 };
     let at_first = search.sample(times[low], max_samples, None);
     if at_first >= LIKELY {

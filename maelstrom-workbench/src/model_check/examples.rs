@@ -6,6 +6,8 @@
 
 use std::collections::BTreeMap;
 
+use maelstrom_check::__private::CompactCollect;
+
 use super::scripts::generate;
 use crate::{
     Value,
@@ -46,7 +48,7 @@ impl Examples {
         let entry = |example: &Example| {
             (type_of(&example.body).unwrap_or_default().to_owned(), example.invocation.request.to_string())
         };
-        self.0.iter().map(entry).collect()
+        self.0.iter().map(entry).compact_collect()
     }
 
     pub(super) fn has_type_of(&self, request: &Value) -> bool {
@@ -126,7 +128,7 @@ fn apply_edits(value: &Value, edits: &Edits<'_>) -> Value {
     match value {
         Value::List(items) => items.iter().map(|item| apply_edits(item, edits)).collect(),
         Value::Object(fields) => Value::Object(
-            fields.iter().map(|(name, field)| (name.clone(), apply_edits(field, edits))).collect(),
+            fields.iter().map(|(name, field)| (name.clone(), apply_edits(field, edits))).compact_collect(),
         ),
         _ => value.clone(),
     }

@@ -1,5 +1,7 @@
 //! The prefix of a timed run, from which a trace or the step debugger continues.
 
+use maelstrom_check::__private::CompactSort;
+
 use super::{ids::MessageId, messages::Messages};
 use crate::{
     base::{
@@ -80,7 +82,7 @@ impl Prefix {
 
         // Otherwise saved traces rely on the order that they have.
         if has_ordered_links {
-            unfinished.in_flight.sort_by_key(|sent| sent.journal_id);
+            unfinished.in_flight.compact_sort_by_key(|sent| sent.journal_id);
         }
 
         unfinished.unsent = self.unsent.iter().filter_map(|line| messages.intern(line, None)).collect();

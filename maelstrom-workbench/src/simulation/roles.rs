@@ -10,6 +10,7 @@ use maelstrom::{
     Node,
     engine::{Engine, EngineOptions},
 };
+use maelstrom_check::__private::CompactCollect;
 
 use crate::{
     base::layout::{Layout, role_of},
@@ -84,7 +85,7 @@ impl Roles {
 
         let mut layout = Layout {
             spare_nodes: spare_nodes.collect(),
-            versions: self.iter().map(|role| (role.name.clone(), names(role))).collect(),
+            versions: self.iter().map(|role| (role.name.clone(), names(role))).compact_collect(),
             ..given.clone()
         };
         if layout.client_roles.is_empty() && self.all.len() > 1 {

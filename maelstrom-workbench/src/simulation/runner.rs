@@ -14,6 +14,7 @@ use maelstrom::{
     Node,
     engine::{EngineOptions, Stopwatch},
 };
+use maelstrom_check::__private::CompactSort;
 
 use super::{
     Operations, Simulation, TestDefinition,
@@ -116,7 +117,7 @@ impl TestDefinition {
 
         let EndedRuns { mut runs, first_failure } =
             ended.into_inner().unwrap_or_else(PoisonError::into_inner);
-        runs.sort_by_key(|run| run.seed);
+        runs.compact_sort_by_key(|run| run.seed);
         self.report(runs, first_failure.map(|(_, transcript)| transcript).unwrap_or_default(), None)
     }
 

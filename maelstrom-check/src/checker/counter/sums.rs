@@ -1,5 +1,7 @@
 //! The sums that some numbers can make.
 
+use crate::checker::compact::CompactSort;
+
 /// The sums of a number and any of some others, as inclusive ranges in order.
 ///
 /// The number of ranges can double with each number. Beyond a limit the narrowest gaps are closed: then the set is no longer
@@ -82,10 +84,10 @@ impl Sums {
             .enumerate()
             .map(|(at, pair)| (pair[0].1.abs_diff(pair[1].0), at + 1))
             .collect();
-        gaps.sort_unstable_by(|a, b| b.cmp(a));
+        gaps.compact_sort_by(|a, b| b.cmp(a));
         gaps.truncate(self.max_ranges / 2);
         let mut starts: Vec<_> = gaps.into_iter().map(|(_, start)| start).collect();
-        starts.sort_unstable();
+        starts.compact_sort();
         starts.insert(0, 0);
         starts.push(self.ranges.len());
         self.ranges =

@@ -9,6 +9,7 @@ use std::collections::{BTreeMap, HashMap};
 use super::operations::{Action, Operations, Pair};
 use crate::{
     Value,
+    checker::compact::CompactCollect,
     history::{Kind, Process},
 };
 
@@ -72,7 +73,7 @@ fn commits(operations: &Operations<'_>) -> HashMap<(usize, i64), usize> {
     for completion in &operations.completions {
         let Action::Poll(polled) = &completion.action else { continue };
         let (offsets, end) = match completion.kind {
-            Kind::Ok => (last_offsets(polled).collect(), completion.position),
+            Kind::Ok => (last_offsets(polled).compact_collect(), completion.position),
             Kind::Info => (committed(operations, completion.position).unwrap_or_default(), usize::MAX),
             Kind::Fail | Kind::Invoke => continue,
         };
@@ -96,5 +97,5 @@ fn committed(operations: &Operations<'_>, position: usize) -> Option<BTreeMap<us
     };
     let of_key =
         |(key, offset): (&String, &Value)| Some((*operations.numbers.get(key.as_str())?, offset.as_i64()?));
-    Some(offsets.iter().filter_map(of_key).collect())
+    Some(offsets.iter().filter_map(of_key).compact_collect())
 }

@@ -1,7 +1,10 @@
 //! The log of each key, and messages that are in the wrong place or missing.
 
 use super::operations::{Key, MessageId, Operations};
-use crate::checker::clojure::{hash, position_in_set};
+use crate::checker::{
+    clojure::{hash, position_in_set},
+    compact::CompactSort,
+};
 
 /// The log of a key: its offsets that hold a message, in order. An index is a place in this list.
 #[derive(Debug, Default)]
@@ -30,7 +33,7 @@ impl Log {
         // Of several messages at an offset only the first has the index. It is the one that Maelstrom takes from a set.
         let position = |message: usize| position_in_set(hash(key.messages[message].value));
         for several in offsets.chunk_by_mut(|a, b| a.0 == b.0).filter(|several| several.len() > 1) {
-            several.sort_by_key(|(_, message)| position(*message));
+            several.compact_sort_by_key(|(_, message)| position(*message));
         }
         let mut log = Self {
             entries: Vec::new(),
@@ -105,7 +108,7 @@ pub(super) fn lost_writes(operations: &Operations<'_>) -> Vec<LostWrite> {
                 lost.push(LostWrite { id, index, writer, last_polled, later: later() });
             }
         }
-        lost[before..].sort_by_key(|lost| lost.index);
+        lost[before..].compact_sort_by_key(|lost| lost.index);
     }
     lost
 }

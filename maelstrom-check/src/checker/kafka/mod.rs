@@ -17,7 +17,7 @@ mod unexpected;
 pub(crate) use self::missing::has_unrecorded_polls;
 use self::{errors::Errors, operations::Operations};
 use super::{CheckError, CheckResult, Evidence, Options, Verdict};
-use crate::history::History;
+use crate::{checker::compact::CompactSort, history::History};
 
 /// The checker of `kafka`. Each key is a log, in which every acknowledged message has one offset of its own, which all
 /// processes see. Every process polls messages in order and without gaps, and by the end every acknowledged message is
@@ -81,7 +81,7 @@ fn judge(operations: &Operations<'_>, mut errors: Vec<Errors>, options: &Options
     let is_wrong = |errors: &Errors| errors.is_witness || options.compat;
     let first = errors.iter().find(|errors| is_wrong(errors)).or(errors.first());
     let first = first.map(|first| (first.name, is_wrong(first), first.explanation.clone()));
-    errors.sort_unstable_by_key(|it| it.name);
+    errors.compact_sort_by_key(|it| it.name);
 
     let (verdict, explanation, evidence) = match first {
         Some(("lost-write" | "unseen", is_wrong, (text, evidence)))

@@ -13,7 +13,7 @@ use super::{
 };
 use crate::{
     Value,
-    checker::format,
+    checker::{compact::CompactSort, format},
     history::{History, Kind},
 };
 
@@ -75,7 +75,7 @@ impl Report<'_, '_> {
 
     pub(super) fn duplicates(&self, ids: &[MessageId]) -> Value {
         let mut ids = ids.to_vec();
-        ids.sort_by_key(|id| self.operations.message(*id).offsets.len());
+        ids.compact_sort_by_key(|id| self.operations.message(*id).offsets.len());
         let case = |id: &MessageId| {
             let message = self.operations.message(*id);
             Value::object([
@@ -91,12 +91,12 @@ impl Report<'_, '_> {
     pub(super) fn conflicts(&self, conflicts: &[Conflict]) -> Value {
         let entry = |conflict: &Conflict| &self.operations.keys[conflict.key].log.entries[conflict.index];
         let mut cases: Vec<_> = conflicts.iter().map(|conflict| (conflict, entry(conflict))).collect();
-        cases.sort_by_key(|(_, entry)| entry.messages.len());
+        cases.compact_sort_by_key(|(_, entry)| entry.messages.len());
         let case = |(conflict, entry): (&Conflict, &Entry)| {
             let key = conflict.key;
             let mut values: Vec<Value> =
                 entry.messages.iter().map(|message| self.message_value(key, *message)).collect();
-            values.sort();
+            values.compact_sort();
             Value::object([
                 self.key_field(key),
                 ("offset", entry.offset.into()),
@@ -145,7 +145,7 @@ impl Report<'_, '_> {
     /// Returns the widest jumps. All of them are back, or all over messages.
     pub(super) fn jumps(&self, jumps: &[Jump]) -> Value {
         let mut jumps = jumps.to_vec();
-        jumps.sort_by_key(Jump::delta);
+        jumps.compact_sort_by_key(Jump::delta);
         let is_back = |jump: &Jump| jump.delta() < 1;
         let case = |jump: &Jump| {
             let mut fields = vec![self.key_field(jump.key), ("delta", jump.delta().into()), self.ops(jump)];
@@ -180,7 +180,7 @@ impl Report<'_, '_> {
             by_key.entry(name).or_default().push(messages[id.message].value);
         }
         for values in by_key.values_mut() {
-            values.sort_unstable();
+            values.compact_sort();
         }
         let counts = by_key.iter().map(|(key, values)| (*key, values.len().into()));
         let listed =

@@ -1,7 +1,7 @@
 //! Messages that should not have been polled, or not yet.
 
 use super::operations::{Action, MessageId, Operations};
-use crate::history::Kind;
+use crate::{checker::compact::CompactSort, history::Kind};
 
 /// A message that was polled unexpectedly. Operations are given by their positions.
 #[derive(Clone, Copy, Debug)]
@@ -37,7 +37,7 @@ pub(super) fn phantoms(operations: &Operations<'_>) -> Vec<UnexpectedPoll> {
         Some(UnexpectedPoll { id, writer: None, reader })
     };
     let mut phantoms: Vec<_> = operations.messages().filter_map(is_unsent).collect();
-    phantoms.sort_by_key(|phantom| phantom.reader);
+    phantoms.compact_sort_by_key(|phantom| phantom.reader);
     phantoms
 }
 
@@ -58,7 +58,7 @@ pub(super) fn early(operations: &Operations<'_>) -> Vec<UnexpectedPoll> {
             spans.push((reader, invoked, id, writer));
         }
     }
-    spans.sort_unstable();
+    spans.compact_sort();
     let (mut early, mut end): (Vec<UnexpectedPoll>, usize) = (Vec::new(), 0);
     for (reader, invoked, id, writer) in spans {
         if early.is_empty() || reader >= end {

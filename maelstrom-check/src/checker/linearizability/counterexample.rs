@@ -7,7 +7,7 @@ use super::{
 };
 use crate::{
     Value,
-    checker::{Evidence, LinearizationFailure, Next, State, Suspect, format},
+    checker::{Evidence, LinearizationFailure, Next, State, Suspect, compact::CompactSort, format},
     history::{History, Operation},
 };
 
@@ -127,7 +127,7 @@ impl<S: Specification> Counterexample<'_, S> {
             ok: ok[..=prefix].to_vec(),
             indeterminate: indeterminate.filter(|call| call.invoked < end).copied().collect(),
         };
-        before.indeterminate.sort_unstable_by_key(|call| call.invoked);
+        before.indeterminate.compact_sort_by_key(|call| call.invoked);
 
         let tried = (MAX_LINEARIZED / (prefix + 1)).clamp(MIN_TRIED, MAX_TRIED);
         let without = (prefix.saturating_sub(tried)..prefix).filter(|call| {
@@ -147,7 +147,7 @@ impl<S: Specification> Counterexample<'_, S> {
             is_linearizable(&calls)
         });
         let mut effective: Vec<Call> = effective.copied().collect();
-        effective.sort_by_key(|call| call.completed);
+        effective.compact_sort_by_key(|call| call.completed);
         (true, effective)
     }
 

@@ -9,7 +9,11 @@ use super::{
     search::{self, Call, Configuration},
     specification::{Specification, State},
 };
-use crate::checker::{Interval, LegalOrder, Placement, format};
+use crate::checker::{
+    Interval, LegalOrder, Placement,
+    compact::{CompactCollect, CompactSort},
+    format,
+};
 
 /// The number of the order's last calls that are listed, and of the calls outside it.
 const MAX_PLACED: usize = 40;
@@ -35,7 +39,7 @@ impl<S: Specification> Counterexample<'_, S> {
             |step: &Step| Placement { interval: self.interval(step.call), state: self.text(step.state) };
 
         let misfit = self.calls.ok[prefix];
-        let placed: BTreeSet<usize> = steps.iter().map(|step| step.call.invoked).collect();
+        let placed: BTreeSet<usize> = steps.iter().map(|step| step.call.invoked).compact_collect();
         let is_open = |call: &&Call| call.invoked < misfit.completed && !placed.contains(&call.invoked);
         // Those that succeeded say more than old time-outs.
         let open = self.calls.ok[prefix + 1..].iter().chain(self.calls.indeterminate.iter().rev());
@@ -62,7 +66,7 @@ impl<S: Specification> Counterexample<'_, S> {
             calls.retain(|call| known.insert(call.invoked));
 
             // A configuration adds one call, and then the reads that this makes legal.
-            calls.sort_by_key(|call| (self.specification.is_read_only(call.effect), call.completed));
+            calls.compact_sort_by_key(|call| (self.specification.is_read_only(call.effect), call.completed));
             steps.extend(calls.into_iter().map(|call| Step { call, state: configuration.at.state }));
             prefix = configuration.at.prefix;
         }

@@ -11,7 +11,7 @@ use super::{
 };
 use crate::{
     Value,
-    checker::{CheckError, format},
+    checker::{CheckError, compact::CompactCollect, format},
 };
 
 /// How many steps of a search take as long as a reply of the model.
@@ -98,7 +98,8 @@ impl Specification for ModelRun<'_, '_> {
     }
 
     fn alternatives(&self, effect: Effect, states: &BTreeSet<State>) -> String {
-        let replies: BTreeSet<Reply> = states.iter().map(|state| self.reply(effect, *state)).collect();
+        let replies: BTreeSet<Reply> =
+            states.iter().map(|state| self.reply(effect, *state)).compact_collect();
         format!("the reply could only be {}", one_of(replies.iter().map(|reply| describe(borrowed(reply)))))
     }
 

@@ -5,6 +5,7 @@ use super::{
     search::{Call, Calls, Configuration},
     specification::{Effect, Specification},
 };
+use crate::checker::compact::CompactSort;
 
 /// The calls that can be linearized after each prefix.
 pub(super) struct Overlaps<'c> {
@@ -31,7 +32,7 @@ impl<'c> Overlaps<'c> {
     /// Returns `None` if so many calls overlap that the budget does not suffice to list them.
     pub(super) fn new(calls: &'c Calls, budget: Budget) -> Option<Self> {
         let mut by_invocation: Vec<usize> = (0..calls.ok.len()).collect();
-        by_invocation.sort_unstable_by_key(|&call| calls.ok[call].invoked);
+        by_invocation.compact_sort_by_key(|&call| calls.ok[call].invoked);
         let mut by_invocation = by_invocation.into_iter().peekable();
         let (mut in_flight, mut invoked) = (Vec::new(), Vec::new());
         let (mut active, mut free) = (Vec::new(), Vec::new());
@@ -150,7 +151,7 @@ impl<'c> Overlaps<'c> {
             }
             following.push(next);
         }
-        following.sort_by_key(|next| next.at.state != configuration.at.state);
+        following.compact_sort_by_key(|next| next.at.state != configuration.at.state);
         following
     }
 }

@@ -12,7 +12,7 @@ use super::{
 };
 use crate::{
     Value,
-    checker::{CheckError, format},
+    checker::{CheckError, compact::CompactCollect, format},
     history::{History, Kind, Operation},
 };
 
@@ -196,7 +196,7 @@ impl Specification for &Register<'_> {
             return format!("it was {}", one_of(states.iter().copied().map(lock_state)));
         }
 
-        let values: BTreeSet<Value> = states.iter().map(|state| self.value(*state)).collect();
+        let values: BTreeSet<Value> = states.iter().map(|state| self.value(*state)).compact_collect();
         format!("its value could only be {}", one_of(values.iter().map(format::value)))
     }
 

@@ -199,7 +199,9 @@ impl<'c, S: Specification> Search<'c, S> {
         let indeterminate = Bits::none(overlaps.calls.indeterminate.len());
         let bytes_each = at.beyond.bytes() + indeterminate.bytes() + 192;
         let first = Task::Explore(Configuration { at, indeterminate, guesses: 0, parent: None });
-        let tasks = BTreeMap::from([(0, vec![first])]);
+        let mut tasks = BTreeMap::new();
+        tasks.insert(0, vec![first]);
+
         let (seen, frontier) = (HashMap::new(), Frontier::default());
         let bytes = overlaps.bytes + bytes_each;
         let goal = overlaps.calls.ok.len();

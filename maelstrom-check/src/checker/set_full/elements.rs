@@ -5,7 +5,7 @@ use std::cmp::Reverse;
 use super::unexpected::UnexpectedReads;
 use crate::{
     Value,
-    checker::{CheckError, Options, format, numbering::Numbering},
+    checker::{CheckError, Options, compact::CompactSort, format, numbering::Numbering},
     history::{History, Kind},
 };
 
@@ -89,7 +89,7 @@ impl<'h> Elements<'h> {
                 reads.push(Read { invoked, completed: position });
             }
         }
-        reads.sort_unstable_by_key(|read| Reverse(read.invoked));
+        reads.compact_sort_by_key(|read| Reverse(read.invoked));
         let unexpected = elements.add_reads(history, &reads);
         Ok((elements, unexpected))
     }
@@ -129,7 +129,7 @@ impl<'h> Elements<'h> {
     fn add_reads(&mut self, history: &History, reads: &[Read]) -> UnexpectedReads {
         let mut unexpected = UnexpectedReads::default();
         let mut not_absent: Vec<usize> = (0..self.by_number.len()).collect();
-        not_absent.sort_unstable_by_key(|element| Reverse(self.by_number[*element].added));
+        not_absent.compact_sort_by_key(|element| Reverse(self.by_number[*element].added));
         // For each element the last read that contains it.
         let mut seen_in = vec![usize::MAX; self.by_number.len()];
         for (number, read) in reads.iter().enumerate() {

@@ -14,7 +14,10 @@ use unexpected::Finding;
 use super::{CheckResult, Evidence, Options, Verdict, Warning, format};
 use crate::{
     Value,
-    checker::quantile::{self, quantile},
+    checker::{
+        compact::CompactSort,
+        quantile::{self, quantile},
+    },
     history::{History, Kind, Operation},
 };
 
@@ -120,7 +123,7 @@ fn check(history: &History, elements: Elements<'_>, errors: Vec<Finding>, option
     }
     // Of equal latencies the greatest element comes first, as in Maelstrom.
     late.reverse();
-    late.sort_by_key(|&(_, latency)| Reverse(latency));
+    late.compact_sort_by_key(|&(_, latency)| Reverse(latency));
     let describe = |&(element, latency): &(&Element<'_>, u64)| describe_stale(history, element, latency);
     fields.push(("worst-stale", late.iter().take(MAX_STALE).map(describe).collect()));
     CheckResult::new(verdict, fields)

@@ -1,7 +1,10 @@
 //! Dependency graphs.
 
 use super::transactions::number;
-use crate::{checker::CheckError, limits::fits_into_memory};
+use crate::{
+    checker::{CheckError, compact::CompactSort},
+    limits::fits_into_memory,
+};
 
 /// The relations by which one transaction comes before another, as bits.
 pub(super) mod rel {
@@ -187,7 +190,7 @@ impl Graph {
         let mut large: Vec<_> =
             components.filter(|vertices| vertices.len() > 1).map(<[u32]>::to_vec).collect();
         // By their first vertices.
-        large.sort_unstable();
+        large.compact_sort();
         large
     }
 

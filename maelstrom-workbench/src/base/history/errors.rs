@@ -3,6 +3,7 @@
 use std::{cmp::Reverse, collections::BTreeMap, fmt};
 
 use maelstrom::ErrorCode;
+use maelstrom_check::__private::CompactSort;
 use serde::{Deserialize, Serialize};
 
 use crate::{
@@ -92,7 +93,7 @@ impl OperationErrors {
         with_errors
             .map(|(f, (operations, errors))| {
                 let mut errors: Vec<_> = errors.into_values().collect();
-                errors.sort_by_key(|error| Reverse(error.count));
+                errors.compact_sort_by_key(|error| Reverse(error.count));
                 Self { f: f.to_owned(), operations, errors }
             })
             .collect()

@@ -8,6 +8,8 @@ use std::{
     time::Duration,
 };
 
+use maelstrom_check::__private::CompactSort;
+
 use crate::{
     base::{
         history::{Operation, Process, nanos::nanos},
@@ -89,7 +91,7 @@ pub(super) fn with_single_messages(run: &RunRecord, fixes_latencies: bool) -> Op
         }
     }
 
-    steps.sort_by_key(|step| step.time);
+    steps.compact_sort_by_key(|step| step.time);
     Some(Schedule { steps, ..run.schedule.clone() })
 }
 

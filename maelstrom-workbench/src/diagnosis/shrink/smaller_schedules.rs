@@ -2,6 +2,8 @@
 
 use std::{collections::BTreeSet, time::Duration};
 
+use maelstrom_check::__private::CompactSort;
+
 use crate::{
     base::history::Kind,
     harness::{
@@ -56,7 +58,7 @@ pub(crate) fn named_operations(run: &RunRecord) -> Vec<Step> {
 pub(crate) fn with_operations(schedule: &Schedule, operations: &[Step]) -> Schedule {
     let faults = schedule.steps.iter().filter(|step| step.is_fault());
     let mut steps: Vec<Step> = faults.chain(operations).cloned().collect();
-    steps.sort_by_key(|step| step.time);
+    steps.compact_sort_by_key(|step| step.time);
     Schedule { steps, ..schedule.clone() }
 }
 

@@ -6,7 +6,7 @@ use std::{
     ops::RangeInclusive,
 };
 
-use maelstrom_check::__private::format;
+use maelstrom_check::__private::{CompactCollect, CompactSort, format};
 use serde::{Deserialize, Serialize};
 
 use super::{BlockedLinks, Fault, FaultStep, LinkFaultKind};
@@ -73,7 +73,7 @@ impl FaultWindows {
         }
         let mut all: Vec<Self> =
             by_effect.into_iter().map(|(effect, windows)| Self { effect, windows }).collect();
-        all.sort_by_key(|fault| fault.windows[0].0);
+        all.compact_sort_by_key(|fault| fault.windows[0].0);
         all
     }
 
@@ -201,13 +201,13 @@ fn groups(blocked: &BlockedLinks) -> Option<[Vec<usize>; 2]> {
         .iter()
         .filter(|(_, senders)| !senders.is_empty())
         .map(|(receiver, senders)| (*receiver, senders.iter().copied().collect()))
-        .collect();
+        .compact_collect();
     let there = blocked.values().next()?;
     let here: BTreeSet<usize> = blocked.keys().copied().filter(|node| !there.contains(node)).collect();
     let is_clean = there.iter().all(|node| blocked.contains_key(node))
         && blocked.iter().all(|(node, senders)| senders == if there.contains(node) { &here } else { there });
     let mut groups = [&here, there].map(|group| group.iter().copied().collect::<Vec<_>>());
-    groups.sort_by_key(Vec::len);
+    groups.compact_sort_by_key(Vec::len);
     is_clean.then_some(groups)
 }
 

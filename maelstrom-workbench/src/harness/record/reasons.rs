@@ -6,6 +6,7 @@ use std::{
     ops::RangeInclusive,
 };
 
+use maelstrom_check::__private::CompactSort;
 use serde::{Deserialize, Serialize};
 
 use crate::{
@@ -227,7 +228,7 @@ fn operations_of(
         }
     }
     let mut counts: Vec<_> = counts.into_iter().map(|(f, (ok, all))| (f.to_owned(), ok, all)).collect();
-    counts.sort_by_key(|(_, ok, _)| std::cmp::Reverse(*ok));
+    counts.compact_sort_by_key(|(_, ok, _)| std::cmp::Reverse(*ok));
     counts
 }
 

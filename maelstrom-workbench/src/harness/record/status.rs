@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use maelstrom::{NodeId, engine::LogLine};
+use maelstrom_check::__private::CompactSort;
 
 use super::RunRecord;
 use crate::harness::node::SIMULATED_EPOCH;
@@ -37,7 +38,7 @@ impl RunRecord {
 pub(crate) fn with_statuses(mut log: Vec<LogLine>, statuses: &[StatusChange]) -> Vec<LogLine> {
     if !statuses.is_empty() {
         log.extend(statuses.iter().map(StatusChange::to_line));
-        log.sort_by_key(|line| line.time);
+        log.compact_sort_by_key(|line| line.time);
     }
     log
 }

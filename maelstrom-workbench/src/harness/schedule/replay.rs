@@ -5,7 +5,7 @@ use std::{
     time::Duration,
 };
 
-use maelstrom_check::__private::format::count;
+use maelstrom_check::__private::{CompactSort, format::count};
 
 use super::{
     Schedule, Scheduled,
@@ -79,7 +79,7 @@ impl ScheduleReplay<'_> {
 
         // A run sorts the steps, too.
         let mut order: Vec<usize> = (0..steps.len()).collect();
-        order.sort_by_key(|index| schedule.steps[*index].time);
+        order.compact_sort_by_key(|index| schedule.steps[*index].time);
 
         let mut faults = ActiveFaults::default();
         let mut writes = Writes::default();

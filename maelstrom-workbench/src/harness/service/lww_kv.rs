@@ -2,6 +2,8 @@
 
 use std::{collections::BTreeMap, time::Duration};
 
+use maelstrom_check::__private::CompactSort;
+
 use super::{
     Answer, Service,
     kv::{KNOWN, Request},
@@ -108,7 +110,7 @@ impl Service for LwwKv {
 
     /// Replicas are interchangeable. The one with the latest write comes last.
     fn normalize(&mut self) {
-        self.replicas.sort();
+        self.replicas.compact_sort();
     }
 
     fn handle(&mut self, _now: Duration, _src: &str, body: &Value, random: &mut Stream) -> Answer {

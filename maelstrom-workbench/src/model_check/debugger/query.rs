@@ -5,6 +5,8 @@ use std::{
     str::FromStr,
 };
 
+use maelstrom_check::__private::CompactCollect;
+
 use super::{
     http::percent_decoded,
     tree::{PointId, Tree},
@@ -89,7 +91,7 @@ impl<'q> Parameters<'q> {
             let (name, value) = pair.split_once('=')?;
             Some((name, String::from_utf8(percent_decoded(value)?).ok()?))
         };
-        Self(query.trim_start_matches('?').split('&').filter_map(decode).collect())
+        Self(query.trim_start_matches('?').split('&').filter_map(decode).compact_collect())
     }
 
     fn get<T: FromStr>(&self, name: &str) -> Option<T> {

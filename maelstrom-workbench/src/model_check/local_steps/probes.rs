@@ -3,6 +3,8 @@
 //! A probe rebuilds the participant, takes a merge, and goes on through known steps. Unlike the table it
 //! stays the same participant, so all that its fingerprint omits adds up.
 
+use maelstrom_check::__private::CompactSort;
+
 use super::{Edge, Input, LocalSteps};
 use crate::{
     base::random::{Stream, Streams},
@@ -32,7 +34,7 @@ pub(crate) struct Mismatch;
 impl Probes {
     pub(crate) fn of(table: &LocalSteps) -> Self {
         let mut edges: Vec<Edge> = table.steps.keys().copied().collect();
-        edges.sort_unstable();
+        edges.compact_sort();
 
         let mut inputs: FastMap<_, Vec<_>> = FastMap::default();
         for edge in edges {

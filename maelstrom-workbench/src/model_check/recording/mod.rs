@@ -8,6 +8,7 @@ mod verdict;
 use std::{borrow::Cow, collections::BTreeMap, rc::Rc, time::Duration};
 
 use maelstrom::__private::StatusWatch;
+use maelstrom_check::__private::{CompactCollect, CompactSort};
 
 pub(super) use self::verdict::{is_served, missing_evidence, missing_in_replay};
 use super::{
@@ -481,10 +482,10 @@ fn keep_last_states(states: &mut Vec<NodeState>, kept: usize) {
 
     let recent = states.split_off(states.len() - kept);
     let last_of_nodes: BTreeMap<usize, NodeState> =
-        states.drain(..).map(|state| (state.node, state)).collect();
+        states.drain(..).map(|state| (state.node, state)).compact_collect();
 
     states.extend(last_of_nodes.into_values());
-    states.sort_by_key(|state| state.time);
+    states.compact_sort_by_key(|state| state.time);
     states.extend(recent);
 }
 

@@ -2,6 +2,8 @@
 
 use std::{any::Any, collections::BTreeMap, mem, rc::Rc};
 
+use maelstrom_check::__private::CompactCollect;
+
 use super::{State, StateSpace};
 use crate::{
     harness::{checker::Verdict, properties::Moment, unreadable::Weight},
@@ -32,7 +34,7 @@ impl StateSpace {
     /// Returns warnings of what nodes could not read since the last call. Some only explain a failure.
     pub(crate) fn take_warnings(&mut self, has_failed: bool) -> Vec<String> {
         let findings: BTreeMap<_, _> =
-            self.nodes.iter_mut().flat_map(|table| mem::take(&mut table.findings)).collect();
+            self.nodes.iter_mut().flat_map(|table| mem::take(&mut table.findings)).compact_collect();
 
         let shown = findings.into_values().filter(|finding| has_failed || finding.weight == Weight::Warning);
         shown.map(|finding| finding.to_string().replace('\n', "; ")).collect()

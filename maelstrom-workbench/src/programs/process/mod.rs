@@ -37,6 +37,8 @@ pub use self::{
     crash::{Crash, Exit},
     programs::{NodeProgram, Programs},
 };
+use maelstrom_check::__private::CompactSort;
+
 use self::{
     host::{Host, Launch},
     node::{NodeProcess, context},
@@ -140,7 +142,7 @@ impl<'w> ProcessRun<'w> {
 
         let mut run = RunRecord::judge(cluster, &checks);
         // It qualifies everything else.
-        run.warnings.sort_by_key(|warning| warning.kind != WarningKind::FellBehind);
+        run.warnings.compact_sort_by_key(|warning| warning.kind != WarningKind::FellBehind);
         if let Some(signal) = interrupted {
             let (by, at) = (Exit::Signal(signal), run.duration.as_secs_f64());
             let text =

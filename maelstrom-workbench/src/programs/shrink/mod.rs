@@ -8,6 +8,8 @@ mod changes;
 
 use std::{collections::BTreeMap, time::Duration};
 
+use maelstrom_check::__private::CompactSort;
+
 use super::shrink::changes::{Change, MIN_WAIT};
 use crate::{
     base::history::without_numbers,
@@ -86,7 +88,7 @@ impl<'w> RealTimeSearch<'w> {
         let mut changes = Change::all(run);
         changes.retain(|(change, _)| count_of(&self.tries, change) < MAX_TRIES);
         // Each miss puts a change behind those that remove a quarter as much.
-        changes.sort_by_key(|(change, parts)| {
+        changes.compact_sort_by_key(|(change, parts)| {
             parts.saturating_mul(4_usize.saturating_pow(count_of(&self.misses, change)))
         });
 

@@ -2,6 +2,7 @@
 
 use std::io;
 
+use maelstrom_check::__private::CompactSort;
 use serde::{Deserialize, Serialize};
 
 use super::{
@@ -330,7 +331,7 @@ fn faults(run: &RunRecord) -> Vec<FaultWindow> {
             stops: None,
         }
     }));
-    faults.sort_by_key(|fault| fault.start);
+    faults.compact_sort_by_key(|fault| fault.start);
     faults
 }
 

@@ -7,6 +7,7 @@ use std::{
     time::Duration,
 };
 
+use maelstrom_check::__private::CompactSort;
 use serde::{Deserialize, Serialize};
 
 use super::{
@@ -163,9 +164,9 @@ impl Collector {
     pub(super) fn finish(self, run: &RunRecord) -> (Messages, Option<Propagation>) {
         let Self { sample, mut out, types, pairs, propagation, .. } = self;
         out.types = types.into_iter().map(|(kind, counts)| TypeCounts { kind, ..counts }).collect();
-        out.types.sort_by(|a, b| b.sent.cmp(&a.sent).then_with(|| a.kind.cmp(&b.kind)));
+        out.types.compact_sort_by(|a, b| b.sent.cmp(&a.sent).then_with(|| a.kind.cmp(&b.kind)));
         out.pairs = pairs.into_iter().map(|([src, dest], count)| (src, dest, count)).collect();
-        out.pairs.sort();
+        out.pairs.compact_sort();
         let mut words = Words::default();
         let (focus, sample) = (sample.focus(), sample.finish());
         out.bodies = bodies(&sample, focus);

@@ -3,6 +3,8 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
+use maelstrom_check::__private::CompactSort;
+
 use super::{Delivery, body::Kept, causality::Origin};
 use crate::base::journal::Cause;
 
@@ -95,7 +97,7 @@ impl MessageSample {
     /// Returns the messages of the sample, in the order of their numbers.
     pub(super) fn finish(self) -> Vec<SampledMessage> {
         let mut all: Vec<SampledMessage> = self.around.into_iter().chain(self.pinned).collect();
-        all.sort_unstable_by_key(|message| message.id);
+        all.compact_sort_by_key(|message| message.id);
         all
     }
 }

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use maelstrom_check::__private::CompactSort;
 use serde::{Deserialize, Serialize};
 
 use super::{Delivery, MessageRow, Operation, ReportData, micros, text};
@@ -68,14 +69,14 @@ pub(super) fn story(run: &RunRecord, data: &ReportData) -> Vec<StoryStep> {
     let mut faults: Vec<_> =
         reasons.iter().filter(|_| !is_explained).flat_map(|reason| faults(reason, end)).collect();
     faults.extend(single_messages(run, data, end).filter(|_| !is_explained));
-    faults.sort_by_key(|fault| fault.time);
+    faults.compact_sort_by_key(|fault| fault.time);
     let known: BTreeSet<i64> = steps.iter().map(|step| step.time).collect();
     faults.retain(|fault| !known.contains(&fault.time));
     steps.truncate(MAX_STEPS);
     // The last faults before the failure are the most likely causes.
     let room = MAX_FAULTS.min(MAX_STEPS - steps.len());
     steps.extend(faults.split_off(faults.len().saturating_sub(room)));
-    steps.sort_by_key(|step| step.time);
+    steps.compact_sort_by_key(|step| step.time);
     steps
 }
 

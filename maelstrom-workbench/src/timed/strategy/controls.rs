@@ -5,6 +5,8 @@ use std::{
     time::Duration,
 };
 
+use maelstrom_check::__private::CompactSort;
+
 use super::{Surroundings, Tolerance};
 use crate::{
     base::random::Stream,
@@ -62,7 +64,9 @@ pub(super) enum Order {
 impl State {
     pub(super) fn new(tolerance: Tolerance, time_limit: Duration, random: Stream) -> Self {
         let end = time_limit.saturating_sub(INSTANT);
-        let orders = BTreeMap::from([((end, u64::MAX), Order::End)]);
+        let mut orders = BTreeMap::new();
+        orders.insert((end, u64::MAX), Order::End);
+
         Self {
             tolerance,
             random,
@@ -203,7 +207,7 @@ impl<'c> Controls<'c> {
         let is_aimed_at = |node: &usize| roster.is_member(*node) && roster.has_role(*node, kills.aimed_at());
         let limit = kills.target_count(roster.members().filter(is_aimed_at).count());
         let mut nodes: Vec<usize> = nodes.iter().copied().filter(is_aimed_at).take(limit).collect();
-        nodes.sort_unstable();
+        nodes.compact_sort();
 
         if !nodes.is_empty() {
             self.state.killed_at = Some(now + 2 * INSTANT);

@@ -10,6 +10,7 @@ use super::{
     sweep::{Layer, Sweep},
     window::{Window, each},
 };
+use crate::checker::compact::CompactSort;
 
 /// The efforts that are spent on telling which values are possible.
 const EFFORTS: [Effort; 5] = [Effort(2), Effort(3), Effort(4), Effort(5), Effort(6)];
@@ -101,7 +102,9 @@ impl<'p> Paths<'p> {
         }
 
         // No path comes to a value twice, so none uses a call twice.
-        let mut last_call = BTreeMap::from([(from.value, None)]);
+        let mut last_call = BTreeMap::new();
+        last_call.insert(from.value, None);
+
         let mut left = vec![None, Some(from.value)];
         while let Some(expected) = left.pop() {
             for call in by_expected.remove(&expected).unwrap_or_default() {
@@ -140,13 +143,13 @@ impl<'p> Paths<'p> {
 fn not_linearized(window: &Window<'_>, configuration: &Configuration) -> Vec<Call> {
     let ok = each(configuration.owed | configuration.available);
     let mut ok: Vec<Call> = ok.map(|slot| window.call(slot)).collect();
-    ok.sort_by_key(|call| call.completed);
+    ok.compact_sort_by_key(|call| call.completed);
 
     let unused = window.indeterminate.iter().enumerate();
     let unused =
         unused.filter(|(number, call)| call.invoked < window.now() && !configuration.used.has(*number));
     let mut unused: Vec<Call> = unused.map(|(_, call)| *call).collect();
-    unused.sort_by_key(|call| call.invoked);
+    unused.compact_sort_by_key(|call| call.invoked);
 
     [ok, unused].concat()
 }

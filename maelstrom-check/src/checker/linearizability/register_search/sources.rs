@@ -6,6 +6,7 @@
 use std::collections::BTreeSet;
 
 use super::{Call, Problem, State};
+use crate::checker::compact::CompactSort;
 
 /// Returns the first successful call whose value has no source. It is not linearizable with those that completed before it.
 pub(super) fn first_without_source(problem: Problem<'_>) -> Option<usize> {
@@ -60,7 +61,7 @@ impl<'p> Sources<'p> {
         let indeterminate = indeterminate.map(|call| Call { completed: usize::MAX, ..*call });
         let calls = problem.calls.ok.iter().copied().chain(indeterminate);
         let mut future: Vec<Call> = calls.filter(|call| !problem.access(*call).is_read()).collect();
-        future.sort_by_key(|call| std::cmp::Reverse(call.invoked));
+        future.compact_sort_by_key(|call| std::cmp::Reverse(call.invoked));
 
         // The initial value is like a write that completed before all calls.
         let mut of_value = vec![OfValue::default(); problem.value_count];

@@ -3,6 +3,7 @@
 use std::{iter, ops::Range};
 
 use super::{Access, Call, Problem, State};
+use crate::checker::compact::CompactSort;
 
 /// A set of successful calls in flight. Each has a bit, its slot, which another call gets after its completion.
 pub(super) type Slots = u128;
@@ -64,7 +65,7 @@ impl<'p> Window<'p> {
     pub(super) fn new(problem: Problem<'p>) -> Option<Self> {
         let ok = &problem.calls.ok;
         let mut by_invocation: Vec<usize> = (0..ok.len()).collect();
-        by_invocation.sort_by_key(|&call| ok[call].invoked);
+        by_invocation.compact_sort_by_key(|&call| ok[call].invoked);
 
         let mut window = Self {
             problem,

@@ -6,9 +6,12 @@
 
 use std::{collections::BTreeSet, iter};
 
-use crate::checker::txn::graph::{
-    Graph,
-    rel::{PROCESS, REALTIME, RW, WR, WW},
+use crate::checker::{
+    compact::CompactCollect,
+    txn::graph::{
+        Graph,
+        rel::{PROCESS, REALTIME, RW, WR, WW},
+    },
 };
 
 /// The kind of a cycle, but for time.
@@ -210,7 +213,7 @@ impl Search<'_> {
                 if to == from {
                     if self.kind.is_done(state) {
                         let cycle = trace(&self.queue, next);
-                        if cycle.iter().collect::<BTreeSet<_>>().len() == cycle.len() {
+                        if cycle.iter().copied().compact_collect::<BTreeSet<_>>().len() == cycle.len() {
                             return Ok(Some(cycle));
                         }
                         has_repeats = true;

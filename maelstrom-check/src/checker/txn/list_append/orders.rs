@@ -7,6 +7,7 @@ use crate::{
     checker::{
         Evidence,
         clojure::{hash_of_list, position_in_set},
+        compact::{CompactCollect, CompactSort},
         format,
         txn::{Anomaly, AnomalyCases, Mop, NONE, Seen, Transactions, describe, transactions::number},
     },
@@ -98,7 +99,7 @@ pub(super) fn incompatible(transactions: &Transactions<'_>, orders: &Orders, cas
     };
     // The lists that were read of keys with such a read, each with its first reader.
     let keys = reads().filter(is_other).map(|(_, mop, _)| (mop.key(), BTreeMap::new()));
-    let mut by_key: BTreeMap<u32, BTreeMap<&[u32], u32>> = keys.collect();
+    let mut by_key: BTreeMap<u32, BTreeMap<&[u32], u32>> = keys.compact_collect();
     for (entry, mop, seen) in reads() {
         if let Some(lists) = by_key.get_mut(&mop.key()) {
             lists.entry(transactions.elements_of(seen)).or_insert(entry);
@@ -106,7 +107,7 @@ pub(super) fn incompatible(transactions: &Transactions<'_>, orders: &Orders, cas
     }
     for (key, lists) in by_key {
         let mut lists: Vec<_> = lists.iter().collect();
-        lists.sort_by(|(one, _), (other, _)| compare(transactions, [one, other]));
+        lists.compact_sort_by(|(one, _), (other, _)| compare(transactions, [one, other]));
         let Some(pair) = lists.windows(2).find(|pair| !pair[1].0.starts_with(pair[0].0)) else {
             // A list with a duplicate is no prefix of an order, but can be one of a longer list.
             continue;

@@ -8,7 +8,9 @@ use super::external::{Access, External, accesses};
 use crate::{
     Value,
     checker::{
-        CheckError, Evidence, format,
+        CheckError, Evidence,
+        compact::CompactSort,
+        format,
         txn::{
             Anomaly, AnomalyCases, Graph, Transactions,
             graph::{Edge, check_size},
@@ -131,7 +133,7 @@ fn add_cycles(transactions: &Transactions<'_>, rewritten: &BTreeSet<(u32, u32)>,
     for component in graph.large_components() {
         let key = transactions.key(transactions.elements[component[0] as usize].key);
         let mut values: Vec<&Value> = component.iter().map(|element| transactions.value(*element)).collect();
-        values.sort_unstable();
+        values.compact_sort();
         let values: Value = values.into_iter().cloned().collect();
         let field = || {
             Value::object([

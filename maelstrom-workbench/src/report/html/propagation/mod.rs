@@ -13,6 +13,7 @@ use std::{
 };
 
 use foldhash::fast::FixedState;
+use maelstrom_check::__private::CompactSort;
 use serde::{Deserialize, Serialize};
 use smallvec::SmallVec;
 
@@ -266,7 +267,7 @@ impl Tracker {
                 Some((participant, time, id))
             });
             value.reached = reached.collect();
-            value.reached.sort_by_key(|(participant, time, _)| (*time, *participant));
+            value.reached.compact_sort_by_key(|(participant, time, _)| (*time, *participant));
             let is_first = |id: &i64| value.reached.iter().any(|(_, _, first)| first == id);
             let carried = self.carried[position].iter().filter(|(path, _)| !self.refuted[*path as usize]);
             value.carried = carried.map(|(_, id)| *id).filter(|id| !is_first(id)).collect();

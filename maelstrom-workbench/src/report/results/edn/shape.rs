@@ -2,6 +2,8 @@
 
 use std::{borrow::Cow, cell::OnceCell};
 
+use maelstrom_check::__private::CompactSort;
+
 use super::{
     form::{Collection, Entry, Form},
     history::Notation,
@@ -108,7 +110,7 @@ impl Shape {
         Some(match self {
             Self::Fields { known, others } => {
                 let position = |name: &str| known.iter().position(|(known, _)| *known == name);
-                members.sort_by_key(|(name, _)| position(name).unwrap_or(known.len()));
+                members.compact_sort_by_key(|(name, _)| position(name).unwrap_or(known.len()));
 
                 let shape = |name: &str| position(name).map_or(*others, |position| &known[position].1);
                 let entry = |(name, value)| (Form::Keyword(name), shape(name).form(value, operations));

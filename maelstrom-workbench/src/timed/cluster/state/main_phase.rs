@@ -2,6 +2,8 @@
 
 use std::{collections::VecDeque, time::Duration};
 
+use maelstrom_check::__private::CompactSort;
+
 use super::workers::FreeWorkers;
 use crate::{
     base::{
@@ -243,7 +245,7 @@ impl MainPhase {
 /// Splits the steps of a schedule by worker, in the order of their times.
 fn scheduled(schedule: &Schedule, concurrency: usize) -> (Ops, VecDeque<(Duration, FaultStep)>) {
     let mut steps: Vec<&Step> = schedule.steps.iter().collect();
-    steps.sort_by_key(|step| step.time);
+    steps.compact_sort_by_key(|step| step.time);
     let (mut ops, mut faults) = (vec![VecDeque::new(); concurrency], VecDeque::new());
     for Step { time, action } in steps {
         match action {

@@ -5,6 +5,7 @@ use std::{
     ops::RangeInclusive,
 };
 
+use maelstrom_check::__private::CompactSort;
 use memchr::memchr;
 
 use crate::{
@@ -153,7 +154,7 @@ impl Observations {
             })
         };
         let mut restarts: Vec<_> = self.restarted.iter().collect();
-        restarts.sort_by_key(|(_, restarted)| **restarted);
+        restarts.compact_sort_by_key(|(_, restarted)| **restarted);
         restarts.into_iter().filter_map(of_node).collect()
     }
 

@@ -5,7 +5,9 @@ use super::{
     search::{Choice, Conflict, Refutation, Search},
 };
 use crate::checker::{
-    Evidence, format,
+    Evidence,
+    compact::CompactSort,
+    format,
     txn::{
         Dependencies, NONE,
         cycles::explain::{Step, explain_time, name_in_cycle},
@@ -168,7 +170,7 @@ impl Explanation<'_, '_> {
                 let first = steps.next()?;
                 let mut names = vec![self.name(first.from, evidence), self.name(first.to, evidence)];
                 names.extend(steps.map(|hop| self.name(hop.to, evidence)));
-                names.sort();
+                names.compact_sort();
                 names.dedup();
                 Some(format!("otherwise there is no order of {}", format::list(&names, "and")))
             }

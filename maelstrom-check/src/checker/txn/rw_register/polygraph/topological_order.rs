@@ -141,8 +141,9 @@ impl TopologicalOrder {
 
     /// Moves some vertices before others, within the positions that they all have.
     fn reorder(&mut self, mut before: Vec<u32>, mut after: Vec<u32>) {
-        before.sort_unstable_by_key(|vertex| self.position(*vertex));
-        after.sort_unstable_by_key(|vertex| self.position(*vertex));
+        for vertices in [&mut before, &mut after] {
+            vertices.sort_unstable_by_key(|vertex| self.position(*vertex));
+        }
         before.append(&mut after);
         let mut positions: Vec<_> = before.iter().map(|vertex| self.position(*vertex)).collect();
         positions.sort_unstable();

@@ -1,6 +1,8 @@
 #![doc = include_str!("../README.md")]
 #![forbid(unsafe_code)]
 #![warn(clippy::missing_errors_doc, clippy::missing_panics_doc)]
+// A checker that is turned off leaves helpers unused, for which the compiler generates no code.
+#![cfg_attr(not(all(feature = "kafka", feature = "lin-kv", feature = "txn")), allow(dead_code))]
 
 #[doc(hidden)]
 pub mod __private;

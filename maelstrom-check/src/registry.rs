@@ -1,11 +1,16 @@
 //! Maelstrom's workloads by name: the checker and the operations of each.
 
+#[cfg(feature = "kafka")]
+use crate::checker::check_kafka;
+#[cfg(feature = "lin-kv")]
+use crate::checker::{check_lin_kv, first_wrong_refusal};
+#[cfg(feature = "txn")]
+use crate::checker::{check_txn_list_append, check_txn_rw_register};
 use crate::{
     UnknownName,
     checker::{
         CheckResult, Checker, Options, check_availability, check_counter, check_echo, check_exceptions,
-        check_kafka, check_lin_kv, check_set_full, check_stats, check_txn_list_append, check_txn_rw_register,
-        check_unique_ids, first_wrong_refusal,
+        check_set_full, check_stats, check_unique_ids,
     },
     history::{History, Operation},
 };
@@ -41,14 +46,18 @@ const WORKLOADS: &[Workload] = &[
     Workload::new("echo", check_echo, "echo"),
     Workload::new("g-counter", check_counter, "add").with(&["read"]).ending_with("read"),
     Workload::new("g-set", check_g_set, "add").with(&["read"]).ending_with("read"),
+    #[cfg(feature = "kafka")]
     Workload::new("kafka", check_kafka, "send")
         .with(&["poll", "txn", "assign", "subscribe", "crash", "debug-topic-partitions"])
         .ending_with("poll"),
+    #[cfg(feature = "lin-kv")]
     Workload::new("lin-kv", check_lin_kv, "write")
         .with(&["read", "cas"])
         .with_refusals(Refusals { functions: &["read", "cas"], first_wrong: first_wrong_refusal }),
     Workload::new("pn-counter", check_counter, "add").with(&["read"]).ending_with("read"),
+    #[cfg(feature = "txn")]
     Workload::new("txn-list-append", check_txn_list_append, "txn").with_any_function(),
+    #[cfg(feature = "txn")]
     Workload::new("txn-rw-register", check_txn_rw_register, "txn").with_any_function(),
     Workload::new("unique-ids", check_unique_ids, "generate"),
 ];

@@ -4,6 +4,13 @@
 
 pub use maelstrom_check::__private::{quantile::quantile, rule};
 
+#[cfg(feature = "programs")]
+pub use crate::programs::{
+    lockstep,
+    process::{Interrupt, ProcessRecord, ProcessRun, ProgramKind, hang_up, probe},
+    program::Program,
+    shrink::{Attempt, RealTimeSearch},
+};
 pub use crate::{
     base::{format_version, input, parallel},
     diagnosis::{
@@ -23,12 +30,6 @@ pub use crate::{
         Exploration, FailingOrder,
         debugger::http,
         trace::{MAX_STEPS_FILE_MIB, rewrite_steps},
-    },
-    programs::{
-        lockstep,
-        process::{Interrupt, ProcessRecord, ProcessRun, ProgramKind, hang_up, probe},
-        program::Program,
-        shrink::{Attempt, RealTimeSearch},
     },
     report::{html, results},
     timed::{

@@ -36,6 +36,11 @@
 
 #![forbid(unsafe_code)]
 #![warn(clippy::missing_errors_doc, clippy::missing_panics_doc)]
+// A feature that is turned off leaves helpers unused, for which the compiler generates no code.
+#![cfg_attr(
+    not(all(feature = "kafka", feature = "lin-kv", feature = "programs", feature = "txn")),
+    allow(dead_code, unused_imports, unreachable_pub)
+)]
 
 // The layers, from the bottom up. Each imports only from those before it, which `tests/library/modules.rs` checks.
 mod base;
@@ -50,6 +55,7 @@ mod diagnosis;
 
 mod model_check;
 
+#[cfg(feature = "programs")]
 mod programs;
 
 mod released;
@@ -81,11 +87,15 @@ pub use self::{
         service, workload,
     },
     model_check::{Bounds, debugger::ByHand},
-    programs::process::conformance,
     released::{
-        Exploration, FailingOrder, Program, Reason, Run, Schedule, Scheduled, Step, cluster, lockstep,
-        nemesis, process, results, run_report, shrink, turning_point,
+        Exploration, FailingOrder, Reason, Run, Schedule, Scheduled, Step, cluster, nemesis, results,
+        run_report, shrink, turning_point,
     },
     simulation::{AnyCall, NodeStates, Report, Simulation, TestCluster},
     timed::{host::ScenarioError, search::Coverage},
+};
+#[cfg(feature = "programs")]
+pub use self::{
+    programs::process::conformance,
+    released::{Program, lockstep, process},
 };

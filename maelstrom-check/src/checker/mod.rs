@@ -3,11 +3,13 @@
 mod availability;
 mod clojure;
 pub(crate) mod compact;
+mod consistency;
 mod counter;
 mod echo;
 mod evidence;
 #[doc(hidden)]
 pub mod format;
+#[cfg(feature = "kafka")]
 mod kafka;
 mod linearizability;
 mod numbering;
@@ -16,22 +18,27 @@ pub mod quantile;
 mod result;
 mod set_full;
 mod stats;
+#[cfg(feature = "txn")]
 mod txn;
 mod unique_ids;
 
 pub use availability::{RequiredAvailability, check_availability};
+pub use consistency::{ConsistencyModels, UnknownModel};
 pub use counter::check_counter;
 pub use echo::check_echo;
 pub use evidence::{
     Cycle, Edge, Evidence, Interval, LegalOrder, LinearizationFailure, Next, Placement, State, Suspect,
     Transaction,
 };
+#[cfg(feature = "kafka")]
 pub use kafka::check_kafka;
 #[cfg(feature = "edn")]
 pub(crate) use kafka::has_unrecorded_polls;
-pub use linearizability::check_lin_kv;
+#[cfg(feature = "lin-kv")]
+pub use linearizability::lin_kv::check_lin_kv;
 #[doc(hidden)]
 pub use linearizability::model;
+#[cfg(feature = "lin-kv")]
 pub(crate) use linearizability::refusals::first_wrong_refusal;
 #[cfg(feature = "edn")]
 pub(crate) use linearizability::{SingleObject, check_single_object};
@@ -40,7 +47,8 @@ pub use result::{CheckError, CheckResult, Divergence, Verdict, Warning};
 pub use set_full::check_set_full;
 pub(crate) use stats::EXEMPT;
 pub use stats::{check_exceptions, check_stats};
-pub use txn::{ConsistencyModels, UnknownModel, check_txn_list_append, check_txn_rw_register};
+#[cfg(feature = "txn")]
+pub use txn::{check_txn_list_append, check_txn_rw_register};
 pub use unique_ids::check_unique_ids;
 
 use crate::history::History;

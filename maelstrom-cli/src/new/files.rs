@@ -15,7 +15,7 @@ pub(super) fn write(
     launcher: &Launcher,
 ) -> io::Result<()> {
     fs::create_dir_all(directory.join("src"))?;
-    fs::write(directory.join("Cargo.toml"), manifest(name, origin))?;
+    fs::write(directory.join("Cargo.toml"), manifest(name, workload.name, origin))?;
     fs::write(directory.join(".gitignore"), "/target\n/store\n")?;
     fs::write(directory.join("messages.jsonl"), template::messages(workload.node_template))?;
     fs::write(directory.join("src/main.rs"), workload.node_template)?;
@@ -31,7 +31,7 @@ pub(super) fn write(
     Ok(())
 }
 
-fn manifest(name: &str, origin: &Origin) -> String {
+fn manifest(name: &str, workload: &str, origin: &Origin) -> String {
     format!(
         r#"[package]
 name = "{name}"
@@ -39,11 +39,13 @@ version = "0.1.0"
 edition = "2024"
 
 [dependencies]
-maelstrom = {node}
+maelstrom = {{ {node} }}
 serde = {{ version = "1", features = ["derive"] }}
 
+# Tests build sooner without the features that they don't use: the workloads "kafka", "lin-kv" and "txn", and
+# "programs", which runs other programs as nodes. Add one when you need it.
 [dev-dependencies]
-maelstrom-workbench = {workbench}
+maelstrom-workbench = {{ {workbench}, default-features = false, features = [{feature}] }}
 
 # Not part of a workspace in a directory above, whose profiles would replace these.
 [workspace]
@@ -77,21 +79,29 @@ smol_str.opt-level = 1
 codegen-units = 1
 lto = "thin"
 "#,
-        node = dependency(origin, "maelstrom-node"),
-        workbench = dependency(origin, "maelstrom-workbench"),
+        node = source(origin, "maelstrom-node"),
+        workbench = source(origin, "maelstrom-workbench"),
+        feature = feature_of(workload).map(toml_string).unwrap_or_default(),
     )
 }
 
-/// Returns the dependency on the package in this directory of the repository.
-fn dependency(origin: &Origin, directory: &str) -> String {
+/// Returns the keys of a dependency on the package in this directory of the repository.
+fn source(origin: &Origin, directory: &str) -> String {
     match origin {
-        Origin::Clone(clone) => {
-            format!("{{ path = {} }}", toml_string(&clone.join(directory).to_string_lossy()))
-        }
+        Origin::Clone(clone) => format!("path = {}", toml_string(&clone.join(directory).to_string_lossy())),
         Origin::Git { url, revision } => {
-            format!("{{ git = {}, rev = {} }}", toml_string(url), toml_string(revision))
+            format!("git = {}, rev = {}", toml_string(url), toml_string(revision))
         }
-        Origin::Registry => toml_string(env!("CARGO_PKG_VERSION")),
+        Origin::Registry => format!("version = {}", toml_string(env!("CARGO_PKG_VERSION"))),
+    }
+}
+
+/// Returns the feature of the workbench that a workload needs, if it needs one.
+fn feature_of(workload: &str) -> Option<&str> {
+    match workload {
+        "kafka" | "lin-kv" => Some(workload),
+        "txn-list-append" | "txn-rw-register" => Some("txn"),
+        _ => None,
     }
 }
 
@@ -117,22 +127,38 @@ fn toml_string(text: &str) -> String {
 mod tests {
     use super::*;
 
+    fn assert_source(manifest: &str, source: &str) {
+        assert!(manifest.contains(&format!("\nmaelstrom = {{ {source} }}\n")), "{manifest}");
+        assert!(manifest.contains(&format!("\nmaelstrom-workbench = {{ {source}, ")), "{manifest}");
+    }
+
     #[test]
     fn a_program_from_the_registry_depends_on_its_own_version() {
-        let manifest = manifest("node", &Origin::Registry);
-        let version = env!("CARGO_PKG_VERSION");
-        assert!(manifest.contains(&format!("\nmaelstrom = \"{version}\"\n")), "{manifest}");
-        assert!(manifest.contains(&format!("\nmaelstrom-workbench = \"{version}\"\n")), "{manifest}");
+        let manifest = manifest("node", "echo", &Origin::Registry);
+
+        assert_source(&manifest, &format!("version = \"{}\"", env!("CARGO_PKG_VERSION")));
     }
 
     #[test]
     fn a_program_from_git_depends_on_its_own_commit() {
         let origin = Origin::Git { url: "https://example.org/m".to_owned(), revision: "abc123".to_owned() };
-        let manifest = manifest("node", &origin);
+        let manifest = manifest("node", "echo", &origin);
 
-        let source = r#"{ git = "https://example.org/m", rev = "abc123" }"#;
-        assert!(manifest.contains(&format!("\nmaelstrom = {source}\n")), "{manifest}");
-        assert!(manifest.contains(&format!("\nmaelstrom-workbench = {source}\n")), "{manifest}");
+        assert_source(&manifest, r#"git = "https://example.org/m", rev = "abc123""#);
+    }
+
+    #[test]
+    fn the_workbench_has_only_the_feature_of_the_workload() {
+        for (workload, features) in
+            [("echo", "[]"), ("kafka", r#"["kafka"]"#), ("txn-rw-register", r#"["txn"]"#)]
+        {
+            let manifest = manifest("node", workload, &Origin::Registry);
+
+            assert!(
+                manifest.contains(&format!("default-features = false, features = {features} }}\n")),
+                "{manifest}"
+            );
+        }
     }
 
     #[test]

@@ -19,11 +19,16 @@ mod exploration;
 mod fault;
 mod fault_history;
 pub(crate) mod hidden;
+#[cfg(feature = "programs")]
 pub mod lockstep;
 pub mod nemesis;
 mod options;
+#[cfg(feature = "programs")]
 pub mod process;
+#[cfg(feature = "programs")]
 mod program;
+#[cfg(feature = "programs")]
+mod real_time_search;
 pub mod repeat;
 pub mod results;
 mod run;
@@ -33,9 +38,10 @@ pub mod search;
 pub mod shrink;
 pub mod turning_point;
 
+#[cfg(feature = "programs")]
+pub use self::program::Program;
 pub use self::{
     exploration::{Exploration, FailingOrder},
-    program::Program,
     run::{Reason, Run},
     schedule::{Schedule, Scheduled, Step},
 };

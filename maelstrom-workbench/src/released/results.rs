@@ -30,9 +30,11 @@
 use std::io;
 
 use super::{options::ClusterOptions, run::Run, schedule::Schedule};
+#[cfg(feature = "programs")]
+pub use crate::report::results::Recorder;
+pub use crate::report::results::Store;
 #[doc(hidden)]
 pub use crate::report::results::{PrettyJson, RunHeader, is_running, member};
-pub use crate::report::results::{Recorder, Store};
 use crate::{
     Value,
     base::history::History,

@@ -9,9 +9,11 @@
 
 use std::{fmt, time::Duration};
 
+#[cfg(feature = "programs")]
+#[doc(hidden)]
+pub use super::real_time_search::{Attempt, RealTimeSearch};
 use super::{
     options::ClusterOptions,
-    process::Outcome,
     run::{Reason, Run},
     schedule::Schedule,
 };
@@ -22,10 +24,6 @@ use crate::{
     base::history::History,
     diagnosis::shrink as inner,
     harness::{record::RunRecord, workload::Workload},
-    programs::{
-        process::{Crash, ProcessRecord},
-        shrink as real_time,
-    },
     timed::config::RunConfig,
 };
 
@@ -42,17 +40,6 @@ pub struct Shrunk {
     pub options: ClusterOptions,
     /// How much smaller it is.
     pub reduction: Reduction,
-}
-
-#[doc(hidden)]
-#[derive(Debug)]
-pub struct RealTimeSearch<'w>(real_time::RealTimeSearch<'w>);
-
-#[doc(hidden)]
-#[derive(Debug)]
-pub struct Attempt {
-    pub options: ClusterOptions,
-    inner: real_time::Attempt,
 }
 
 /// Describes a smaller run: a heading, and a line for each fault, operation and reason why it is not valid.
@@ -82,44 +69,6 @@ pub fn shrink(
 /// Returns the same reruns, for the layers below.
 pub(super) fn with_records(rerun: Rerun<'_>) -> impl FnMut(RunConfig) -> Option<RunRecord> {
     |config| rerun(config.into()).map(|run| run.record())
-}
-
-impl<'w> RealTimeSearch<'w> {
-    /// Begins with a run that was made with these options. Returns `None` if it shows no failure.
-    pub fn new(
-        original: &Run,
-        crashes: &[Crash],
-        options: &ClusterOptions,
-        workload: &'w dyn Workload,
-    ) -> Option<Self> {
-        real_time::RealTimeSearch::new(&original.record(), crashes, &options.clone().into(), workload)
-            .map(Self)
-    }
-
-    /// Returns up to `count` runs to make next, or none if the search is over.
-    pub fn next_attempts(&mut self, count: usize) -> Vec<Attempt> {
-        let attempts = self.0.next_attempts(count).into_iter();
-        attempts.map(|inner| Attempt { options: inner.config.clone().into(), inner }).collect()
-    }
-
-    /// Takes the outcome of an attempt. Returns whether its run is the best one now.
-    pub fn record(&mut self, attempt: Attempt, outcome: Outcome) -> bool {
-        let Attempt { options, mut inner } = attempt;
-        inner.config = options.into();
-
-        let Outcome { run, crashes, interrupted } = outcome;
-        self.0.record(inner, ProcessRecord { run: run.record(), crashes, interrupted })
-    }
-
-    /// Returns the size of the best run, and the number of runs so far.
-    pub fn reduction(&self) -> Reduction {
-        self.0.reduction()
-    }
-
-    /// Returns the best run, unless it is the original one.
-    pub fn finish(self) -> Option<Shrunk> {
-        self.0.finish().map(Shrunk::from)
-    }
 }
 
 impl From<inner::Shrunk> for Shrunk {

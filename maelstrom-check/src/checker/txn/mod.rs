@@ -6,25 +6,25 @@ mod compat;
 mod cycles;
 mod graph;
 mod list_append;
-mod models;
 mod noncyclic;
 mod result;
 mod rw_register;
 mod time_edges;
 mod transactions;
 
-pub use self::models::{ConsistencyModels, UnknownModel};
 // The modules below import these from here.
 use self::{
     graph::{Graph, rel},
     list_append::Lists,
-    models::anomaly::{Anomalies, Anomaly},
     noncyclic::mismatches,
     result::{AnomalyCases, Outcome, describe},
     rw_register::{External, search_orders},
     transactions::{Mop, NONE, Seen, Shape, Transactions},
 };
-use super::{CheckError, CheckResult, Divergence, Options, Verdict};
+use super::{
+    CheckError, CheckResult, Divergence, Options, Verdict,
+    consistency::anomaly::{Anomalies, Anomaly},
+};
 use crate::history::{History, Kind};
 
 /// The checker of `txn-list-append`: transactions read lists, and append elements to them. Each element is appended once, so

@@ -7,11 +7,10 @@ use super::{
     Anomaly::{self, *},
     Transactions,
     cycles::ACYCLIC,
-    models::Boundary,
 };
 use crate::{
     Value,
-    checker::{CheckResult, Evidence, Options, Verdict, format},
+    checker::{CheckResult, Evidence, Options, Verdict, compact::CompactSort, consistency::Boundary, format},
 };
 
 /// How many cases of an anomaly are listed.
@@ -112,7 +111,7 @@ impl Outcome {
 
     pub(super) fn check_result(&self, all: &AnomalyCases) -> CheckResult {
         let mut types: Vec<_> = self.reported.iter().map(|anomaly| anomaly.name()).collect();
-        types.sort_unstable();
+        types.compact_sort();
         let mut fields = vec![("anomaly-types", types.into_iter().collect::<Value>())];
         if !self.reported.is_empty() {
             let Boundary { not, also_not } = Boundary::of(&all.anomalies());

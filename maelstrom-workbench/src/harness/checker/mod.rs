@@ -6,13 +6,18 @@ mod blocking;
 mod model_node;
 
 pub(crate) use blocking::is_non_blocking;
+#[cfg(feature = "kafka")]
+pub use maelstrom_check::checker::check_kafka;
+#[cfg(feature = "lin-kv")]
+pub use maelstrom_check::checker::check_lin_kv;
 pub use maelstrom_check::checker::{
     CheckError, CheckResult, Checker, ConsistencyModels, Cycle, Divergence, Edge, Evidence, Interval,
     LegalOrder, LinearizationFailure, Next, Options, Placement, RequiredAvailability, State, Suspect,
     Transaction, UnknownModel, Verdict, Warning, check_availability, check_counter, check_echo,
-    check_exceptions, check_kafka, check_lin_kv, check_set_full, check_stats, check_txn_list_append,
-    check_txn_rw_register, check_unique_ids,
+    check_exceptions, check_set_full, check_stats, check_unique_ids,
 };
+#[cfg(feature = "txn")]
+pub use maelstrom_check::checker::{check_txn_list_append, check_txn_rw_register};
 pub(crate) use maelstrom_check::checker::{format, model, quantile};
 pub(crate) use model_node::ModelNode;
 pub use model_node::{Model, check_model};

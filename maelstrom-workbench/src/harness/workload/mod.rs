@@ -59,7 +59,9 @@ mod domain;
 mod echo;
 mod g_set;
 mod generator;
+#[cfg(feature = "kafka")]
 mod kafka;
+#[cfg(feature = "lin-kv")]
 mod lin_kv;
 mod registry;
 mod session;
@@ -74,6 +76,12 @@ use maelstrom_check::checker::{CheckResult, Options};
 pub(crate) use self::typed::{CheckModel, Typed};
 pub use maelstrom_check::{COMMON_CHECKERS, CheckFn, check, checker_of};
 
+#[cfg(feature = "kafka")]
+pub use self::kafka::Kafka;
+#[cfg(feature = "lin-kv")]
+pub use self::lin_kv::LinKv;
+#[cfg(feature = "txn")]
+pub use self::txn::{TxnListAppend, TxnRwRegister};
 pub use self::{
     broadcast::Broadcast,
     counters::{GCounter, PnCounter},
@@ -81,11 +89,9 @@ pub use self::{
     echo::Echo,
     g_set::GSet,
     generator::{FinalGenerator, Generator, GeneratorContext},
-    kafka::Kafka,
-    lin_kv::LinKv,
     registry::{WORKLOADS, WorkloadEntry, find},
     session::{Next, RequestBody, Session},
-    txn::{TxnListAppend, TxnOptions, TxnRwRegister},
+    txn::TxnOptions,
     unique_ids::UniqueIds,
 };
 use crate::{

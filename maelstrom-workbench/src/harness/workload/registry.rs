@@ -1,9 +1,12 @@
 //! The list of all workloads.
 
-use super::{
-    Broadcast, Echo, GCounter, GSet, Kafka, LinKv, PnCounter, TxnListAppend, TxnOptions, TxnRwRegister,
-    UniqueIds, Workload,
-};
+#[cfg(feature = "kafka")]
+use super::Kafka;
+#[cfg(feature = "lin-kv")]
+use super::LinKv;
+use super::{Broadcast, Echo, GCounter, GSet, PnCounter, TxnOptions, UniqueIds, Workload};
+#[cfg(feature = "txn")]
+use super::{TxnListAppend, TxnRwRegister};
 use crate::UnknownName;
 
 /// A workload that can be selected by name.
@@ -38,18 +41,28 @@ macro_rules! workload {
     };
 }
 
+/// Some workloads need a feature.
+const COUNT: usize = 6
+    + cfg!(feature = "kafka") as usize
+    + cfg!(feature = "lin-kv") as usize
+    + 2 * cfg!(feature = "txn") as usize;
+
 /// Maelstrom's workloads, by name. A new workload needs an entry here, and a node in `node_templates`.
-pub static WORKLOADS: [WorkloadEntry; 10] = [
+pub static WORKLOADS: [WorkloadEntry; COUNT] = [
     workload!("broadcast", "values that reach every node", |_| Box::new(Broadcast)),
     workload!("echo", "the same text back", |_| Box::new(Echo)),
     workload!("g-counter", "a counter that only grows", |_| Box::new(GCounter)),
     workload!("g-set", "a set that only grows", |_| Box::new(GSet)),
+    #[cfg(feature = "kafka")]
     workload!("kafka", "logs that are appended to and polled", |options| Box::new(Kafka(options))),
+    #[cfg(feature = "lin-kv")]
     workload!("lin-kv", "a linearizable key-value store", |_| Box::new(LinKv)),
     workload!("pn-counter", "a counter that also shrinks", |_| Box::new(PnCounter)),
+    #[cfg(feature = "txn")]
     workload!("txn-list-append", "transactions that append to lists", |options| {
         Box::new(TxnListAppend(options))
     }),
+    #[cfg(feature = "txn")]
     workload!("txn-rw-register", "transactions on registers", |options| Box::new(TxnRwRegister(options))),
     workload!("unique-ids", "ids that no other node gives out", |_| Box::new(UniqueIds)),
 ];

@@ -42,6 +42,7 @@ pub struct TxnListAppend(pub TxnOptions);
 #[derive(Clone, Copy, Debug, Default)]
 pub struct TxnRwRegister(pub TxnOptions);
 
+#[cfg(feature = "txn")]
 impl Workload for TxnListAppend {
     fn name(&self) -> &'static str {
         "txn-list-append"
@@ -76,6 +77,7 @@ impl Workload for TxnListAppend {
     }
 }
 
+#[cfg(feature = "txn")]
 impl Workload for TxnRwRegister {
     fn name(&self) -> &'static str {
         "txn-rw-register"

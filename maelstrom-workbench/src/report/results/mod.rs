@@ -8,11 +8,13 @@
 
 mod edn;
 mod pretty_json;
+#[cfg(feature = "programs")]
 mod recorder;
 mod run_header;
 mod store;
 
 pub use pretty_json::PrettyJson;
+#[cfg(feature = "programs")]
 pub use recorder::Recorder;
 pub use run_header::RunHeader;
 pub(crate) use store::FIRST_RUN;
@@ -22,7 +24,6 @@ pub use store::is_running;
 use std::time::Duration;
 
 use serde::{Serialize, de::DeserializeOwned};
-use signal_hook::low_level;
 
 use crate::{
     Value,
@@ -142,5 +143,9 @@ fn to_value(value: &impl Serialize) -> Value {
 }
 
 fn signal_name(signal: i32) -> String {
-    low_level::signal_name(signal).map_or_else(|| signal.to_string(), str::to_owned)
+    #[cfg(feature = "programs")]
+    if let Some(name) = signal_hook::low_level::signal_name(signal) {
+        return name.to_owned();
+    }
+    signal.to_string()
 }

@@ -16,11 +16,12 @@ use std::{
 };
 
 use super::{
-    PrettyJson, Recorder, RunHeader,
+    PrettyJson, RunHeader,
     edn::{self, ResultsEdn},
-    recorder::Files,
     results, to_value, version_member,
 };
+#[cfg(feature = "programs")]
+use super::{Recorder, recorder::Files};
 use crate::{
     Value,
     base::{
@@ -43,6 +44,9 @@ const REPORT: &str = "report.html";
 const SCHEDULE: &str = "schedule.json";
 const SHRUNK: &str = "shrunk";
 const WHOLE_REPORT: &str = "report-whole.html";
+
+/// Only [`Store::create`] makes a store for scripts. Without it, this constant lets the compiler leave out the EDN writer.
+const HAS_FILES_FOR_SCRIPTS: bool = cfg!(feature = "programs");
 
 /// The folder of one run. `store/latest`, `store/current` and `store/<workload>/latest` point to it from the beginning, so
 /// that its files can be read while it runs.
@@ -68,6 +72,7 @@ impl Store {
     ///
     /// # Errors
     /// If a folder or a link can't be created.
+    #[cfg(feature = "programs")]
     pub fn create(root: &Path, workload: &str, now: SystemTime) -> io::Result<Self> {
         let parent = root.join(workload);
         fs::create_dir_all(&parent)?;
@@ -188,6 +193,7 @@ impl Store {
     /// # Errors
     /// If a file can't be written, or the recorder's thread can't be started. Later failures are returned by
     /// [`Recorder::finish`].
+    #[cfg(feature = "programs")]
     pub fn record(&self, mut header: RunHeader) -> io::Result<Recorder> {
         let create = |name: &str| File::create(self.folder.join(name));
         let store = Self { folder: self.folder.clone(), _lock: None, ..*self };
@@ -253,7 +259,7 @@ impl Store {
     }
 
     fn write_maelstrom_history(&self, workload: &str, history: &History) -> io::Result<()> {
-        if !self.is_for_scripts {
+        if !HAS_FILES_FOR_SCRIPTS || !self.is_for_scripts {
             return Ok(());
         }
 
@@ -267,7 +273,7 @@ impl Store {
         command_line: Option<&str>,
         results: impl FnOnce() -> ResultsEdn,
     ) -> io::Result<()> {
-        if !self.is_for_scripts {
+        if !HAS_FILES_FOR_SCRIPTS || !self.is_for_scripts {
             return Ok(());
         }
 

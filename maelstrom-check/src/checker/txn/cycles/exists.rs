@@ -1,12 +1,14 @@
 //! Tests for the existence of cycles that a consistency model rules out.
 
-use crate::checker::txn::{
-    Anomalies,
-    Anomaly::{self, *},
-    Graph,
-    models::prohibited_by,
-    rel::{ANY, PROCESS, REALTIME, RW, WR, WW},
-    rw_register::Isolation,
+use crate::checker::{
+    consistency::prohibited_by,
+    txn::{
+        Anomalies,
+        Anomaly::{self, *},
+        Graph,
+        rel::{ANY, PROCESS, REALTIME, RW, WR, WW},
+        rw_register::Isolation,
+    },
 };
 
 /// A part of the dependency graph that has no cycles where a model holds.

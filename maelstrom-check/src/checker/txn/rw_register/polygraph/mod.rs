@@ -14,12 +14,13 @@ use self::search::{End, Search};
 use super::external::External;
 use crate::{
     checker::{
+        compact::CompactSort,
+        consistency::violated_by,
         format,
         txn::{
             Anomalies, Anomaly, AnomalyCases, Dependencies, NONE, Transactions,
             cycles::{self, ACYCLIC, explain::add_steps},
             graph::Rows,
-            models::violated_by,
             time_edges,
             transactions::number,
         },
@@ -96,7 +97,7 @@ impl Polygraph {
             if transactions.entry(entry).kind == Kind::Ok { entry } else { transactions.began(entry) }
         };
         let mut order = external.happened.clone();
-        order.sort_unstable_by_key(|entry| done(*entry));
+        order.compact_sort_by_key(|entry| done(*entry));
         let mut numbers = vec![NONE; transactions.entries.len()];
         for (place, entry) in order.iter().enumerate() {
             numbers[*entry as usize] = number(place);

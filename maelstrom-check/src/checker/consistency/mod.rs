@@ -13,6 +13,7 @@ use self::{
     anomaly::{Anomalies, Anomaly},
     table::{MODELS, Model},
 };
+use crate::checker::compact::CompactCollect;
 
 /// A set of consistency models that transactions have to satisfy. The default is strict serializability.
 ///
@@ -131,7 +132,7 @@ impl Boundary {
 
 /// Returns the models that some anomalies violate, by their places in the table.
 pub(super) fn violated_by(anomalies: &Anomalies) -> BTreeSet<usize> {
-    (0..MODELS.len()).filter(|model| !PROHIBITED[*model].is_disjoint(anomalies)).collect()
+    (0..MODELS.len()).filter(|model| !PROHIBITED[*model].is_disjoint(anomalies)).compact_collect()
 }
 
 /// Returns the anomalies that a model prohibits, also by the models that it implies.

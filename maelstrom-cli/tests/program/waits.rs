@@ -86,5 +86,12 @@ fn they_are_refused_by_name_where_they_would_have_no_effect() {
         outcome.stderr
     });
 
-    expect![[""]].assert_eq(&errors.concat());
+    expect![[r"
+        --client-timeout: `0` is not a number of seconds from 0.001 to 604800
+        --recovery-time: `5s` is not a number of seconds from 0 to 604800
+        --client-timeout: Maelstrom has no such option, so it can't be used with --maelstrom-compat
+        --recovery-time: Maelstrom has no such option, so it can't be used with --maelstrom-compat
+        the argument '--client-timeout <S>' cannot be used with '--every-order [<BOUNDS>]'; see `--help`
+    "]]
+    .assert_eq(&errors.concat());
 }

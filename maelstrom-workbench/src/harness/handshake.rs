@@ -6,10 +6,7 @@ use maelstrom::ErrorCode;
 use maelstrom_check::__private::format;
 use serde::Serialize;
 
-use super::{
-    record::ProblemKind,
-    reply::{ErrorReply, type_of},
-};
+use super::reply::{ErrorReply, type_of};
 use crate::{
     Value,
     base::layout::Roster,
@@ -127,8 +124,8 @@ impl HandshakeError {
         self.reply.is_none()
     }
 
-    pub(crate) fn kind(&self) -> ProblemKind {
-        ProblemKind::Handshake { reply_type: self.stage.reply_type(), is_timeout: self.is_timeout() }
+    pub(crate) fn stage(&self) -> Stage {
+        self.stage
     }
 }
 

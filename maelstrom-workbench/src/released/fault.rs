@@ -83,6 +83,7 @@ pub enum FaultKind {
     #[doc(hidden)]
     OfMessage(MessageFault),
     /// A kind that has no variant of its own. Get it by its name, or from [`all`](Self::all).
+    #[non_exhaustive]
     Newer(NewerFault),
 }
 

@@ -140,7 +140,9 @@ impl Report {
         let caller = Location::caller();
 
         if let Some((seed, warnings)) = &self.warnings {
-            warnings.iter().for_each(|warning| eprintln!("warning, with seed {seed}: {warning}"));
+            for warning in warnings {
+                eprintln!("warning, with seed {seed}: {warning}");
+            }
         }
         if let Some((run, transcript)) = &self.failure {
             panic!("{}", self.describe_failure(run, transcript, caller));

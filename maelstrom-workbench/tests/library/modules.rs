@@ -283,7 +283,7 @@ fn sources_of_program() -> Vec<Source> {
 
 fn sources_in(src: &Path) -> Vec<Source> {
     let mut files = rust_files(src);
-    files.retain(|file| !file.ends_with("tests.rs"));
+    files.retain(|file| !file.to_string_lossy().ends_with("tests.rs"));
     files.sort();
 
     files.iter().map(|file| Source::read(file, src)).collect()

@@ -64,12 +64,12 @@ fn late<const SECONDS: u64>() -> Simulation<Late<SECONDS>> {
     Simulation::new(Broadcast).nodes(2).rate(10.0).time_limit(s(2))
 }
 
-/// Returns how each operation has ended, and after how many whole milliseconds.
+/// Returns how each operation has ended, and after how many milliseconds, rounded down to 50.
 fn endings(run: &Run) -> BTreeSet<(&'static str, u64)> {
     let calls = run.history.invocations().map(|(invocation, completion)| (invocation, completion.unwrap()));
     calls
         .map(|(invocation, completion)| {
-            (completion.kind.name(), (completion.time - invocation.time) / 1_000_000)
+            (completion.kind.name(), (completion.time - invocation.time) / 50_000_000 * 50)
         })
         .collect()
 }

@@ -30,11 +30,11 @@ pub struct Divergence {
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Text {
     /// Where two runs with one seed differ, in several lines.
-    OfSeed(String),
+    Seed(String),
     /// The same for two runs of a shrunk schedule.
-    OfShrunkRun(String),
+    ShrunkRun(String),
     /// All of it, as the problem of a run has it.
-    OfProblem(String),
+    Whole(String),
 }
 
 impl Divergence {
@@ -131,33 +131,32 @@ impl Divergence {
             format!("remedy: use {remedy} (docs/guide/determinism.md)")
         });
 
-        Self { time, text: Text::OfSeed(lines.join("\n  ")) }
+        Self { time, text: Text::Seed(lines.join("\n  ")) }
     }
 
     /// Says that the runs which differ are not the whole ones.
     #[must_use]
     pub(crate) fn of_shrunk_run(self) -> Self {
         match self.text {
-            Text::OfSeed(details) => Self { time: self.time, text: Text::OfShrunkRun(details) },
-            Text::OfShrunkRun(_) | Text::OfProblem(_) => self,
+            Text::Seed(details) => Self { time: self.time, text: Text::ShrunkRun(details) },
+            Text::ShrunkRun(_) | Text::Whole(_) => self,
         }
     }
 
     /// The inverse of [`to_problem`](Self::to_problem).
     pub(crate) fn of_problem(Problem { time, kind, text }: &Problem) -> Option<Self> {
-        (*kind == ProblemKind::DoesNotRepeat)
-            .then(|| Self { time: *time, text: Text::OfProblem(text.clone()) })
+        (*kind == ProblemKind::DoesNotRepeat).then(|| Self { time: *time, text: Text::Whole(text.clone()) })
     }
 
     /// Returns it as a reason for which a run is invalid.
     pub(crate) fn to_problem(&self) -> Problem {
         let opening = Warning::DOES_NOT_REPEAT;
         let text = match &self.text {
-            Text::OfSeed(details) => format!("{opening}two runs with this seed differ, {details}"),
-            Text::OfShrunkRun(details) => {
+            Text::Seed(details) => format!("{opening}two runs with this seed differ, {details}"),
+            Text::ShrunkRun(details) => {
                 format!("{opening}while it was shrunk, two runs of the same schedule differed, {details}")
             }
-            Text::OfProblem(text) => text.clone(),
+            Text::Whole(text) => text.clone(),
         };
 
         Problem { time: self.time, kind: ProblemKind::DoesNotRepeat, text }

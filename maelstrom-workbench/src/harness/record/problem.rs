@@ -4,7 +4,7 @@ use std::{fmt, sync::Arc, time::Duration};
 
 use serde::{Deserialize, Serialize};
 
-use crate::base::history::without_numbers;
+use crate::{base::history::without_numbers, harness::handshake::HandshakeError};
 
 /// Something that makes a run invalid whatever its history says.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -125,6 +125,12 @@ impl Warning {
     /// A warning that is only shown.
     pub fn remark(text: impl ToString) -> Self {
         Self { text: text.to_string(), kind: WarningKind::Remark }
+    }
+}
+
+impl From<&HandshakeError> for ProblemKind {
+    fn from(error: &HandshakeError) -> Self {
+        Self::Handshake { reply_type: error.stage().reply_type(), is_timeout: error.is_timeout() }
     }
 }
 

@@ -53,10 +53,10 @@ impl Schedule {
     /// If it is malformed, contradicts itself, or is for another test.
     pub fn read_for(
         text: &str,
-        test: ScheduleReplay<'_>,
+        replay: ScheduleReplay<'_>,
         layout: &Layout,
     ) -> Result<(Self, Vec<InputError>), InputError> {
-        test.parse(text, layout)
+        replay.parse(text, layout)
     }
 }
 

@@ -99,7 +99,7 @@ impl ByHand {
                     );
                 }
                 Action::Deliver(message) | Action::Request(message) => {
-                    add(of_message(message), "deliver", "deliver")
+                    add(of_message(message), "deliver", "deliver");
                 }
                 Action::Duplicate(message) => add(of_message(message), "copy", "deliver a copy"),
                 Action::Lose(message) => add(of_message(message), "drop", "lose"),

@@ -2,6 +2,9 @@
 //!
 //! [`Cluster`] is a state machine that hosts drive, simulated ones and those of processes. A host passes in the time
 //! and what nodes have sent. It gets back [`HostAction`]s for its nodes, and the time of the next call.
+//!
+//! `state/silence.rs` finds requests that are never answered, and `mistakes` the replies that were meant for them. `reactions.rs`
+//! connects a strategy of the randomized search.
 
 mod changes;
 mod clients;

@@ -1,4 +1,7 @@
 //! `test`: tests a node program, once or with many seeds.
+//!
+//! `lock_step.rs` chooses between simulation and real time. `real_time` has what sweeps and shrinking in real time share, and
+//! `reruns.rs` compares the runs of programs in lock step.
 
 mod every_order;
 mod execute;

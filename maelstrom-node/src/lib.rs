@@ -1,6 +1,9 @@
 #![doc = include_str!("../docs/crate.md")]
 #![warn(clippy::missing_errors_doc, clippy::missing_panics_doc)]
 
+// `engine` is the state machine, and `context` what handlers see of it. `client` has typed calls, `task` runs `async` handlers,
+// and `part` makes a node of other nodes. `driver` makes a program of a node, and `testing` a subject of unit tests.
+
 // Generated code uses the path `::maelstrom`, also in the tests of this crate.
 #[cfg(test)]
 extern crate self as maelstrom;

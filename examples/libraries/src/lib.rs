@@ -1,7 +1,7 @@
 //! Two published consensus libraries, unmodified, as durable nodes for the workload `lin-kv`.
 //!
 //! [`raft_kv`] wraps the crate `raft`, and [`omnipaxos_kv`] wraps `omnipaxos`. Both replicate a [`store::Store`].
-//! `docs/guide/libraries.md` explains the method, and has the results.
+//! `docs/guide/libraries.md` explains the method, and `docs/case-studies.md` has the results.
 
 mod clients;
 mod names;

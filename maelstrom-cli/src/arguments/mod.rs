@@ -1,4 +1,8 @@
 //! Command-line arguments: parsed, checked, and written again for the user to copy.
+//!
+//! `options.rs` has the options of a test run, which `test`, `challenge` and others share. `roles.rs` makes nodes and their
+//! programs of the options for roles and versions, `faults.rs` parses `--nemesis`, and `mistyped.rs` finds words that were meant as
+//! options.
 
 pub(super) mod command_line;
 mod errors;

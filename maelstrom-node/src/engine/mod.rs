@@ -3,6 +3,9 @@
 //! Programs use [`run`](crate::run), and tests a [`TestNode`](crate::testing::TestNode). This module is for other
 //! hosts, such as a simulation.
 
+// `interception.rs` runs the steps of a node through an `Interceptor`, and `observation.rs` tells the model checker what they
+// have used. `status.rs` asks a node for its status. `coverage.rs` lists the handlers that a node declares.
+
 mod backlog;
 mod cluster_startup;
 mod coverage;

@@ -1,4 +1,7 @@
 //! Messages and their JSON encoding.
+//!
+//! There are three fast paths: `scanner.rs` splits a compact line, `field_reader.rs` reads integers and raw values, and
+//! `writer.rs` serializes.
 
 mod decode;
 mod encode;

@@ -3,6 +3,10 @@
 //!
 //! Source: Maelstrom 0.2.5, as read and run, whose checker is Knossos.
 
+// `search.rs` is the general search, for any specification. `register_search` takes the keys of `lin-kv` that it does not decide
+// quickly, and its `moves.rs` argues why no order is lost. `budget.rs` shares steps among keys. `legal_order.rs` finds the order
+// that a report draws.
+
 mod budget;
 #[cfg(feature = "lin-kv")]
 mod compat;

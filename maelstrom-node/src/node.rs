@@ -16,7 +16,7 @@ use crate::{
 /// lines:
 ///
 /// ```
-#[doc = include_str!("../tests/engine/by_hand/node.rs")]
+#[doc = include_str!("../docs/by_hand.rs")]
 /// ```
 #[diagnostic::on_unimplemented(
     message = "`{Self}` is not a node",

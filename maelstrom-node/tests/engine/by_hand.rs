@@ -1,6 +1,6 @@
 //! A node without the macro.
 
-include!("by_hand/node.rs");
+include!("../../docs/by_hand.rs");
 
 #[test]
 fn a_node_without_the_macro_works() {
@@ -20,6 +20,6 @@ fn a_node_without_the_macro_works() {
 
 #[test]
 fn a_node_takes_about_forty_lines() {
-    let code = include_str!("by_hand/node.rs").lines().filter(|line| !line.trim().is_empty());
+    let code = include_str!("../../docs/by_hand.rs").lines().filter(|line| !line.trim().is_empty());
     assert!(code.count() <= 45);
 }

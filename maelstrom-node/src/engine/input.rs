@@ -1,4 +1,4 @@
-//! Which input an engine accepts. None of it depends on the type of the node, so it is compiled once.
+//! Which input an engine accepts. None of it depends on the type of the node, so it is not compiled again for each.
 
 use std::{fmt, str::Utf8Error};
 
@@ -11,6 +11,7 @@ use crate::{
 
 impl Runtime {
     /// Reads a line into `message`, and returns its text. Logs a line that is no message.
+    #[inline]
     pub(super) fn read_line<'l>(
         &self,
         line: &[u8],

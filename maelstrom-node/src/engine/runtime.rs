@@ -377,6 +377,7 @@ impl Runtime {
     }
 
     /// See [`Engine::take_output`](super::Engine::take_output).
+    #[inline]
     pub(crate) fn take_output(&self, output: &mut Output) {
         self.log_failed_reads();
         output.clear();

@@ -18,7 +18,7 @@ const LIN_KV: &str = "lin-kv";
 impl HistoryFile {
     /// Checks the history with the checker of this workload, as the command `check` does.
     ///
-    /// Unlike [`check`], it calls a history valid only if something in it succeeded, and `lin-kv` also takes a single register
+    /// Unlike [`check`](crate::check), it calls a history valid only if something in it succeeded, and `lin-kv` also takes a single register
     /// without keys, or a lock. If an entry does not fit the workload, the verdict is unknown, and the explanation names its
     /// line. In a file without times, explanations have lines in their place.
     ///

@@ -39,7 +39,7 @@ const FEW_OPERATIONS: usize = 6;
 pub struct Effort {
     /// The maximum number of runs.
     pub runs: usize,
-    /// The number of [steps](Run::steps) in all runs after which no further run begins.
+    /// The number of steps in all runs after which no further run begins.
     pub steps: u64,
 }
 

@@ -2,12 +2,12 @@
 //!
 //! | module | job |
 //! | --- | --- |
-//! | [`data`], [`evidence`], [`figures`] | what a report has, the operations that it centres on, and its figures for `results.json` |
-//! | [`operations`], [`charts`], [`steps`] | what clients and nodes did |
-//! | [`messages`], [`sample`], [`causality`], [`propagation`] | the messages that fit, and what caused them |
-//! | [`headline`], [`story`] | the failure in one line, and the steps that led to it |
-//! | [`labels`], [`menu`] | short names and kinds, so that the viewer has to read no sentence |
-//! | [`page`], [`scripts`] | all that in one file, with the modules of `viewer` |
+//! | `data`, `evidence`, `figures` | what a report has, the operations that it centres on, and its figures for `results.json` |
+//! | `operations`, `charts`, `steps` | what clients and nodes did |
+//! | `messages`, `sample`, `causality`, `propagation` | the messages that fit, and what caused them |
+//! | `headline`, `story` | the failure in one line, and the steps that led to it |
+//! | `labels`, `menu` | short names and kinds, so that the viewer has to read no sentence |
+//! | `page`, `scripts` | all that in one file, with the modules of `viewer` |
 
 mod body;
 mod causality;

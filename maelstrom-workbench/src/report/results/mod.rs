@@ -2,9 +2,9 @@
 //!
 //! | module | job |
 //! | --- | --- |
-//! | [`store`], [`run_header`] | the folder of a run, and what it has from the beginning |
-//! | [`recorder`] | the history and the journal, written while the run goes on |
-//! | [`pretty_json`], [`edn`] | the layout of `results.json`, and Maelstrom's own files |
+//! | `store`, `run_header` | the folder of a run, and what it has from the beginning |
+//! | `recorder` | the history and the journal, written while the run goes on |
+//! | `pretty_json`, `edn` | the layout of `results.json`, and Maelstrom's own files |
 
 mod edn;
 mod pretty_json;

@@ -21,7 +21,7 @@ impl<N: Node> Simulation<N> {
     /// less effort. The result prints as a list of events:
     ///
     #[doc = concat!("```\n", include_str!("gossip.txt"), "
-use maelstrom_workbench::harness::nemesis::Nemesis;
+use maelstrom_workbench::nemesis::Nemesis;
 
 let simulation = Simulation::<Gossip>::new(Broadcast).nemesis(Nemesis::kills());
 let failing = (0..10).find_map(|seed| simulation.shrink(seed)).unwrap();

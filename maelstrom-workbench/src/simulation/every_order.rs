@@ -45,7 +45,7 @@ impl<N: Node> Simulation<N> {
     /// history, and its final reads come after that recovery.
     ///
     #[doc = concat!("```\n", include_str!("register.txt"), "
-use maelstrom_workbench::model_check::Bounds;
+use maelstrom_workbench::Bounds;
 
 Simulation::<Register>::model::<Model>()
     .nodes(2)

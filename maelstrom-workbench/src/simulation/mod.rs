@@ -228,7 +228,7 @@ impl<N: Node> Simulation<N> {
     /// Adds a fault. Each has its own random streams, so that adding one does not change the others.
     ///
     #[doc = concat!("```\n", include_str!("gossip.txt"), "
-use maelstrom_workbench::{harness::{nemesis::{Nemesis, Targets}, checker::RequiredAvailability}, Quirk};
+use maelstrom_workbench::nemesis::{Nemesis, Targets};
 
 Simulation::<Gossip>::new(Broadcast)
     .nemesis(Nemesis::partitions())
@@ -283,6 +283,7 @@ assert!(report.first_failure().is_some());
     /// in that run.
     ///
     #[doc = concat!("```\n", include_str!("gossip.txt"), "
+use maelstrom_workbench::nemesis::Nemesis;
 
 let simulation = || Simulation::<Gossip>::new(Broadcast).nemesis(Nemesis::partitions());
 let run = simulation().run_seed(7);
@@ -348,6 +349,7 @@ println!(\"{gossip}\");
     /// Sets the fraction of operations that must succeed.
     ///
     #[doc = concat!("```\n", include_str!("gossip.txt"), "
+use maelstrom_workbench::{Quirk, checker::RequiredAvailability};
 
 Simulation::<Gossip>::new(Broadcast)
     .availability(RequiredAvailability::Total)

@@ -69,7 +69,7 @@ impl<N: Node> Simulation<N> {
     /// The result has the run that fails, or else a valid one. It depends on the options only, and not on the number of cores.
     ///
     #[doc = concat!("```\n", include_str!("gossip.txt"), "
-use maelstrom_workbench::harness::nemesis::Nemesis;
+use maelstrom_workbench::nemesis::Nemesis;
 
 let simulation = || Simulation::<Gossip>::new(Broadcast).time_limit(Duration::from_secs(10));
 simulation().survives([Nemesis::partitions(), Nemesis::loss()]).find(100).assert_valid();

@@ -33,8 +33,9 @@ pub use crate::{
     },
     report::{html, results},
     timed::{
-        config::{RunConfig, Steering, clients},
+        config::{RunConfig, clients},
         search::{Found, Search, find},
+        strategy::Steering,
         transcript::{Finding, Transcriber, Transcript},
     },
 };

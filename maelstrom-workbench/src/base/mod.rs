@@ -9,6 +9,7 @@
 //! | [`input`] | files that people write: bounded reading, and JSON whose parts know their lines |
 //! | [`layout`] | roles, versions and spare nodes, and the rules for changing nodes |
 //! | [`parallel`] | the pool of worker threads |
+//! | [`terminal`] | output that passes the capture of `cargo test` |
 
 pub mod format_version;
 pub mod history;
@@ -17,3 +18,4 @@ pub mod journal;
 pub(crate) mod layout;
 pub mod parallel;
 pub mod random;
+pub(crate) mod terminal;

@@ -11,8 +11,8 @@ use crate::{
         workload::Workload,
     },
     timed::{
-        config::{RunConfig, RunLimits, Steering},
-        strategy,
+        config::{RunConfig, RunLimits},
+        strategy::{self, Steering},
     },
 };
 

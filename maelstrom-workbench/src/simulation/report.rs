@@ -11,7 +11,7 @@ use std::{
 use super::{TestDefinition, diagnosis};
 use crate::{
     Difference, Quirk,
-    base::history::OperationErrors,
+    base::{history::OperationErrors, terminal::write_to_terminal},
     diagnosis::{
         Budget, Destination, Diagnosis, Journal, StoreError,
         repeat::{Divergence, FirstRun},
@@ -21,10 +21,7 @@ use crate::{
         checker::Verdict,
         record::{RunRecord, WarningKind, all_warnings, lines_of},
     },
-    model_check::{
-        debugger::{self, write_to_terminal},
-        trace::reproduce::debugger_command,
-    },
+    model_check::{debugger, trace::reproduce::debugger_command},
     released::{Run, Shrunk},
     report::{html::RunInfo, results::Store},
     timed::{

@@ -2,7 +2,7 @@
 
 use std::{ops::RangeInclusive, sync::Arc, time::Duration};
 
-use super::strategy::Named;
+use super::strategy::Steering;
 use crate::{
     base::layout::Layout,
     harness::{
@@ -63,13 +63,6 @@ pub struct RunConfig {
     pub compat: bool,
     /// An observer of operations and messages.
     pub observer: Option<Arc<dyn RunObserver>>,
-}
-
-/// A strategy that reacts to a run, with the faults that it may cause.
-#[derive(Clone, Debug, PartialEq)]
-pub struct Steering {
-    pub(crate) strategy: &'static Named,
-    pub(crate) faults: Vec<Nemesis>,
 }
 
 /// The limits at which a run ends as invalid, since its nodes send messages without end.

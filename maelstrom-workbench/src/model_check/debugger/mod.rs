@@ -15,5 +15,5 @@ mod tree;
 pub use self::session::ByHand;
 pub(crate) use self::{
     opening::{last_good_time, replay_or_debug},
-    server::{is_requested, write_to_terminal},
+    server::is_requested,
 };

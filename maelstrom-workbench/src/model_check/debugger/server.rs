@@ -2,7 +2,7 @@
 
 use std::{
     env, fmt, fs,
-    io::{self, ErrorKind, Write},
+    io::{self, ErrorKind},
     net::{Ipv4Addr, TcpListener},
     path::{Path, PathBuf},
     sync::mpsc::{self, Sender},
@@ -21,7 +21,10 @@ use super::{
     tree::{BranchId, PointId},
 };
 use crate::{
-    base::input::{in_file, read_file},
+    base::{
+        input::{in_file, read_file},
+        terminal::write_to_terminal,
+    },
     model_check::{
         RequestError,
         trace::{MAX_STEPS_FILE_MIB, Trace, reproduce::DEBUGGER_VARIABLE},
@@ -44,12 +47,6 @@ enum CommandError {
 /// Whether the environment asks for failing tests to be opened in the debugger.
 pub(crate) fn is_requested() -> bool {
     env::var_os(DEBUGGER_VARIABLE).is_some_and(|value| !value.is_empty())
-}
-
-/// Writes to standard error, also in a test whose output is captured.
-pub(crate) fn write_to_terminal(text: &str) {
-    // There may be no terminal.
-    let _ = writeln!(io::stderr(), "{text}");
 }
 
 impl ByHand {

@@ -6,7 +6,7 @@ use std::{
 };
 
 use super::Coverage;
-use crate::{harness::checker::format::count, model_check::debugger::write_to_terminal};
+use crate::{base::terminal::write_to_terminal, harness::checker::format::count};
 
 /// The time of the first line. Each further one comes after as long again, up to the maximum.
 const FIRST_WAIT: Duration = Duration::from_secs(3);

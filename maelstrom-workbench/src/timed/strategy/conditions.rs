@@ -2,11 +2,10 @@
 
 use std::time::Duration;
 
-use super::{Named, Tolerance, one_of};
+use super::{Named, Steering, Tolerance, one_of};
 use crate::{
     base::random::Stream,
     harness::nemesis::{FaultKind, Nemesis},
-    timed::config::Steering,
 };
 
 /// The maximum rate of a varied run. The program accepts no higher one.

@@ -25,7 +25,7 @@ pub(crate) use self::{
     swarm::SWARM,
     tolerance::Tolerance,
 };
-use crate::base::random::Stream;
+use crate::{base::random::Stream, harness::nemesis::Nemesis};
 
 /// A way to choose the load and the faults of one run. All its choices follow from the run's seed.
 trait Strategy {
@@ -42,6 +42,13 @@ trait Strategy {
     fn share_of_writes(&self) -> f64 {
         1.0
     }
+}
+
+/// A strategy that reacts to a run, with the faults that it may cause.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Steering {
+    pub(crate) strategy: &'static Named,
+    pub(crate) faults: Vec<Nemesis>,
 }
 
 /// Something that has happened in a run. Nodes are given by their indices.

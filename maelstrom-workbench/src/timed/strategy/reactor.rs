@@ -3,13 +3,12 @@
 use std::time::Duration;
 
 use super::{
-    Stimulus, Strategy, Tolerance,
+    Steering, Stimulus, Strategy, Tolerance,
     controls::{Controls, Order, State},
 };
 use crate::{
     base::{layout::Roster, random::Streams},
     harness::{nemesis::FaultStep, network::Inboxes},
-    timed::config::Steering,
 };
 
 /// A strategy that reacts to a run.

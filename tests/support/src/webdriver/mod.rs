@@ -260,9 +260,15 @@ impl Browser<'_> {
             for file in fs::read_dir(&self.session.downloads)? {
                 let file = file?;
                 let name = file.file_name().to_string_lossy().into_owned();
+
                 // The browser renames files when they are complete.
-                if !name.starts_with('.') && !name.ends_with(".crdownload") {
-                    let content = fs::read(file.path())?;
+                if name.starts_with('.') || name.ends_with(".crdownload") {
+                    continue;
+                }
+
+                // Just before that, it may reserve the name with an empty file.
+                let content = fs::read(file.path())?;
+                if !content.is_empty() {
                     fs::remove_file(file.path())?;
                     return Ok((name, content));
                 }

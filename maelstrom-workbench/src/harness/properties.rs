@@ -160,7 +160,12 @@ impl Property {
 
 impl PropertyViolation {
     pub(crate) fn kind(&self) -> ProblemKind {
-        ProblemKind::Property(Arc::clone(&self.name))
+        let name = Arc::clone(&self.name);
+
+        match self.kind {
+            ViolationKind::Liveness { .. } => ProblemKind::Liveness(name),
+            _ => ProblemKind::Property(name),
+        }
     }
 }
 

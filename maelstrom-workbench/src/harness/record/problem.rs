@@ -38,8 +38,10 @@ pub(crate) enum ProblemKind {
     NodeFailure(Gist),
     /// A process ended by itself.
     Crash,
-    /// The property with this name does not hold, or panicked.
+    /// The invariant with this name does not hold, or the property panicked.
     Property(Arc<str>),
+    /// The liveness property with this name does not hold at the end.
+    Liveness(Arc<str>),
     /// A scenario returned an error, or panicked.
     ScenarioFailure(Gist),
     /// A scenario asked for an impossible change of a node.

@@ -28,7 +28,7 @@
 //! | search for rare bugs | [`Simulation::find`] |
 //! | model check, and replay a counterexample | [`Simulation::every_order`], [`Simulation::in_order`] |
 //! | test your own protocol | [`Simulation::model`], [`Simulation::load`], [`Simulation::scenario`] |
-//! | state invariants and liveness properties | [`Simulation::always`], [`Simulation::eventually`] |
+//! | state invariants and liveness properties | [`Simulation::always`], [`Simulation::eventually`], [`Simulation::always_in_cluster`] |
 //! | check a recorded history | [`check`], or the crate [`maelstrom_check`] alone |
 //!
 //! This is the API reference. The [manual](guide) has a tutorial and guides, and its page `docs/limits.md`
@@ -91,7 +91,7 @@ pub use self::{
         Exploration, FailingOrder, Reason, Run, Schedule, Scheduled, Step, cluster, nemesis, results,
         run_report, shrink, turning_point,
     },
-    simulation::{AnyCall, NodeStates, Report, Simulation, TestCluster},
+    simulation::{Acknowledged, AnyCall, ClusterView, NodeStates, NodeView, Report, Simulation, TestCluster},
     timed::{host::ScenarioError, search::Coverage},
 };
 #[cfg(feature = "programs")]

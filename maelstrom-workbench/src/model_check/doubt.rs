@@ -21,6 +21,8 @@ pub(crate) enum Doubt {
     Unconfirmed { reason: Option<String> },
     /// A scenario waits for time.
     BlockedScenario,
+    /// A property has asked for the time.
+    NoCommonTime { property: String },
     /// The model specifies nothing for a call.
     UnhandledByModel { call: Op, reply: Option<Value> },
     /// A call lacks the field by which operations are independent.
@@ -48,6 +50,12 @@ impl Doubt {
         Some(Self::MissingEvidence { reason, trace: trace.map(Box::new) })
     }
 
+    /// Returns what the histories or the properties of this space have needed that a search does not have.
+    pub(super) fn of_test(space: &StateSpace) -> Option<Self> {
+        let property = space.monitor.lacking_time().map(str::to_owned);
+        space.histories.doubt().or(property.map(|property| Self::NoCommonTime { property }))
+    }
+
     /// Whether the search may have skipped traces.
     pub(super) fn is_about_determinism(&self) -> bool {
         matches!(self, Self::Nondeterministic { .. } | Self::Unconfirmed { .. })
@@ -69,6 +77,11 @@ impl fmt::Display for Doubt {
                 )
             }
             Self::BlockedScenario => Failure::ScenarioBlocked.fmt(out),
+            Self::NoCommonTime { property } => write!(
+                out,
+                "\"{property}\" was not checked: it calls `time()`, and here nodes have no common clock. Leave it \
+                 to timed runs"
+            ),
             Self::UnhandledByModel { call: Op { f, value, .. }, reply } => {
                 let fields = if value.is_null() { String::new() } else { format!(" {value}") };
                 let reply = reply.as_ref().map_or("no reply at once".to_owned(), Value::to_string);

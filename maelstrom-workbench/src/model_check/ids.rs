@@ -35,6 +35,8 @@ ids! {
     LocalStateId,
     /// What all clients have done and seen.
     HistoryId,
+    /// What properties remember, and have found.
+    PastId,
     /// A state of the cluster, in the order in which the search found them.
     StateId,
 }

@@ -91,7 +91,9 @@ impl Replay {
             result.failure = Some(FailingOrder::new(&Trace { steps, ..space.empty_trace() }, run));
         } else if result.doubt.is_none() {
             let reason = missing_in_replay(&space.setup, &run, result.depth);
-            result.doubt = reason.map(|reason| Doubt::MissingEvidence { reason, trace: None });
+            let untimed =
+                space.monitor.lacking_time().map(|name| Doubt::NoCommonTime { property: name.into() });
+            result.doubt = untimed.or(reason.map(|reason| Doubt::MissingEvidence { reason, trace: None }));
         }
 
         result.warnings = space.take_warnings(false);

@@ -227,7 +227,7 @@ impl Exploration {
         let steps = count(self.depth, "step");
 
         match self.doubt {
-            Some(Doubt::MissingEvidence { .. }) => {
+            Some(Doubt::MissingEvidence { .. } | Doubt::NoCommonTime { .. }) => {
                 write!(
                     f,
                     "undecided: the {name} test did not fail in this order of {steps}, but is not valid either"

@@ -109,6 +109,7 @@ impl<'w> Cluster<'w> {
                 HostAction::Pause(node) => Action::Pause(node),
                 HostAction::Resume(node) => Action::Resume(node),
                 HostAction::Clock { node, ahead_ms } => Action::Clock { node, ahead_ms },
+                HostAction::Completed(_) => continue,
                 // A host that was written for these actions can't cause a newer fault.
                 #[allow(
                     unreachable_patterns,

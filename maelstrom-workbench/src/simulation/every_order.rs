@@ -24,7 +24,7 @@ use crate::{
     report::findings::TurningPoint,
     timed::{
         config::RunConfig,
-        host::{PropertyChecks, Scenario, ScenarioControls},
+        host::{Scenario, ScenarioControls},
         transcript::Transcriber,
     },
 };
@@ -222,9 +222,7 @@ impl TestDefinition {
         let Some(Origin::TimedRun { seed, strategy, until }) = trace.origin else { return setup };
 
         let config = Self { strategy, ..self.clone() }.config_of(seed, true);
-        let prefix = self
-            .host(config, &Stopwatch::new(), &mut PropertyChecks::new(&[]), None)
-            .run_until(until, transcriber);
+        let prefix = self.host(config, &Stopwatch::new(), None).run_until(until, transcriber);
 
         // The nodes repeat their past, so they have to draw what they drew in the timed run.
         let roles = self.roles.clone();

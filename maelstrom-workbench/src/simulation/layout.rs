@@ -6,6 +6,7 @@ use maelstrom::Node;
 
 use super::{
     Simulation, TestDefinition,
+    node_states::Sight,
     roles::{NodeType, Role, short_type_name},
 };
 use crate::{
@@ -123,7 +124,7 @@ impl TestDefinition {
     pub(super) fn check_properties_see_all_versions(&self) {
         let versions = &self.roles.own().versions;
         let other = versions.iter().find(|version| version.id != versions[0].id);
-        let blind = self.properties.iter().find(|property| property.is_of_own_type);
+        let blind = self.properties.iter().find(|property| property.sight == Sight::OwnType);
 
         if let (Some(other), Some(blind)) = (other, blind) {
             panic!(

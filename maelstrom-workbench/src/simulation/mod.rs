@@ -4,10 +4,13 @@
 //! | module | job |
 //! | --- | --- |
 //! | [`definition`], [`roles`], [`layout`] | what a test is; the one place that creates simulated nodes; roles and versions |
-//! | [`typed`], [`load`], [`scenario`], [`node_states`] | models, loads, scenarios and properties in a node's own types |
+//! | [`typed`], [`load`], [`scenario`] | models, loads and scenarios in a node's own types |
+//! | [`properties`], [`node_states`], [`cluster_view`], [`acknowledged`] | properties, and what they see |
 //! | [`runner`], [`every_order`], [`diagnosis`] | seeds and searches; the model checker; shrinking on request |
 //! | [`report`] | the runs of a test, and how it fails |
 
+mod acknowledged;
+mod cluster_view;
 mod definition;
 mod deprecated;
 mod diagnosis;
@@ -20,6 +23,7 @@ mod load;
 mod node_handlers;
 mod node_states;
 
+mod properties;
 mod report;
 mod roles;
 mod runner;
@@ -33,11 +37,18 @@ use std::{fmt, marker::PhantomData, ops::Range, sync::Arc, time::Duration};
 
 use maelstrom::Node;
 
+pub use self::{
+    acknowledged::Acknowledged,
+    cluster_view::{ClusterView, NodeView},
+    load::AnyCall,
+    node_states::NodeStates,
+    report::Report,
+    scenario::TestCluster,
+};
 use self::{
     definition::{Operations, TestDefinition},
     roles::NodeType,
 };
-pub use self::{load::AnyCall, node_states::NodeStates, report::Report, scenario::TestCluster};
 use crate::{
     Quirk,
     harness::{

@@ -1,32 +1,32 @@
-//! What a property sees of the nodes.
+//! What a property sees of the nodes that are up.
 
-use std::{
-    any::{Any, TypeId},
-    fmt,
-    sync::Arc,
-};
+use std::{any::TypeId, fmt, sync::Arc};
 
 use maelstrom::Node;
 
-use super::roles::{Roles, short_type_name};
-use crate::harness::properties::{Property, When};
+use super::{ClusterView, roles::Roles};
+use crate::harness::properties::{Memory, Property, Scene, When};
 
 /// The states of all nodes that are up, of whatever type: see [`always_across`](crate::Simulation::always_across).
 #[derive(Clone, Copy)]
-pub struct NodeStates<'s> {
-    states: &'s [&'s dyn Any],
-    /// Those of all roles and versions.
-    types: &'s [TypeId],
-}
+pub struct NodeStates<'s>(pub(super) ClusterView<'s>);
 
 /// A property as the builder gets it, which may be before it knows all types of nodes.
 #[derive(Clone)]
 pub(super) struct DeclaredProperty {
     pub(super) when: When,
     pub(super) name: Arc<str>,
-    pub(super) holds: Arc<dyn Fn(NodeStates<'_>) -> bool + Send + Sync>,
-    /// Whether it sees the test's own type only.
-    pub(super) is_of_own_type: bool,
+    pub(super) holds: Arc<dyn Fn(ClusterView<'_>) -> bool + Send + Sync>,
+    pub(super) sight: Sight,
+}
+
+/// How much a property sees.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Sight {
+    /// The states of the nodes of the test's own type.
+    OwnType,
+    AllTypes,
+    Cluster,
 }
 
 impl<'s> NodeStates<'s> {
@@ -36,13 +36,7 @@ impl<'s> NodeStates<'s> {
     /// If no role or version has this type, since a property of no nodes would check nothing.
     #[track_caller]
     pub fn of<N: Node>(self) -> Vec<&'s N> {
-        assert!(
-            self.types.contains(&TypeId::of::<N>()),
-            "no role or version is a `{}`",
-            short_type_name::<N>()
-        );
-
-        self.states.iter().filter_map(|state| state.downcast_ref()).collect()
+        self.0.states().map(|(_, state)| state).collect()
     }
 }
 
@@ -52,14 +46,21 @@ impl DeclaredProperty {
         let types: Vec<TypeId> =
             roles.iter().flat_map(|role| &role.versions).map(|version| version.id).collect();
         let holds = Arc::clone(&self.holds);
-        let of_states = move |states: &[&dyn Any]| holds(NodeStates { states, types: &types });
+        let in_scene =
+            move |scene: &Scene<'_>, memory: &Memory| holds(ClusterView { scene, memory, types: &types });
 
-        Property { when: self.when, name: Arc::clone(&self.name), holds: Arc::new(of_states) }
+        Property {
+            when: self.when,
+            name: Arc::clone(&self.name),
+            holds: Arc::new(in_scene),
+            sees_cluster: self.sight == Sight::Cluster,
+        }
     }
 }
 
 impl fmt::Debug for NodeStates<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("NodeStates").field("nodes", &self.states.len()).finish_non_exhaustive()
+        let up = self.0.nodes().filter(|node| node.is_up()).count();
+        f.debug_struct("NodeStates").field("nodes", &up).finish_non_exhaustive()
     }
 }

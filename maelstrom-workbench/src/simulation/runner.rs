@@ -1,10 +1,8 @@
 //! Running a simulation: all seeds, one seed, or a search.
 
 use std::{
-    cell::RefCell,
     convert::Infallible,
-    fmt::{self, Write as _},
-    io,
+    fmt, io,
     ops::ControlFlow,
     rc::Rc,
     sync::{Mutex, PoisonError},
@@ -38,7 +36,7 @@ use crate::{
     released::Run,
     timed::{
         config::{self, RunConfig},
-        host::{HandlerNames, Host, PropertyChecks, ScenarioRun},
+        host::{HandlerNames, Host, PropertyChecks, ScenarioRun, StepHandlers},
         search::{self, Found, Rounds, Search},
         strategy::{PLAIN, SWARM},
         transcript::{Transcriber, Transcript},
@@ -224,12 +222,9 @@ impl TestDefinition {
     fn run_with(&self, config: RunConfig, transcriber: &mut Transcriber) -> RunRecord {
         // It only finds handlers that block.
         let stopwatch = Stopwatch::new();
-        let mut properties = PropertyChecks::new(&self.checked_properties());
         let handlers = transcriber.handlers.is_some().then(NodeHandlers::default);
-        let mut run =
-            self.host(config, &stopwatch, &mut properties, handlers.clone()).run(&self.checks(), transcriber);
+        let mut run = self.host(config, &stopwatch, handlers.clone()).run(&self.checks(), transcriber);
         transcriber.handlers = handlers.map(|handlers| handlers.coverage(&self.roles));
-        properties.conclude(&mut run);
         run.warnings.extend(self.unused_declarations());
         run.warnings.extend(stopwatch.take().iter().map(Warning::remark));
         run
@@ -262,17 +257,16 @@ impl TestDefinition {
         Rounds::new(&config, &self.search.survives).config_for(self.strategy, seed)
     }
 
-    pub(super) fn host<'h>(
-        &'h self,
+    pub(super) fn host(
+        &self,
         config: RunConfig,
         stopwatch: &Stopwatch,
-        properties: &'h mut PropertyChecks,
         unrun: Option<NodeHandlers>,
-    ) -> Host<'h> {
+    ) -> Host<'_> {
         let (seed, names, stopwatch) = (config.seed, config.nodes.clone(), stopwatch.clone());
 
-        let (last_handler, has_properties) = (Rc::<RefCell<String>>::default(), !self.properties.is_empty());
-        let handled = Rc::clone(&last_handler);
+        let (step_handlers, has_properties) = (Rc::<StepHandlers>::default(), !self.properties.is_empty());
+        let handled = Rc::clone(&step_handlers);
         let handlers = Rc::<HandlerNames>::default();
         let of_host = Rc::clone(&handlers);
         let start = move |start: NodeStart| {
@@ -282,9 +276,7 @@ impl TestDefinition {
                 measure(handler);
                 handlers.add(handler);
                 if has_properties {
-                    let mut name = handled.borrow_mut();
-                    name.clear();
-                    write!(name, "{handler}").expect("a string accepts everything");
+                    handled.add(handler);
                 }
             };
             let unrun =
@@ -300,8 +292,8 @@ impl TestDefinition {
             host.scenario = Some(ScenarioRun::new(&self.scripts, client, &host.cluster.config));
         }
         if has_properties {
-            host.last_handler = last_handler;
-            host.observer = Some(Box::new(|states, now, step| properties.check(states, now, step)));
+            let roster = host.cluster.roster.clone();
+            host.properties = Some(PropertyChecks::new(&self.checked_properties(), roster, step_handlers));
         }
         host
     }

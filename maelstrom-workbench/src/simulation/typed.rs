@@ -1,13 +1,12 @@
-//! Tests in the node's own types: models, random loads, scenarios and properties.
+//! Tests in the node's own types: models, random loads and scenarios.
 
 use std::sync::Arc;
 
 use maelstrom::{Node, NodeId};
 
 use super::{
-    NodeStates, Operations, Simulation, TestDefinition,
+    Operations, Simulation, TestDefinition,
     load::{self, AnyCall, Draw},
-    node_states::DeclaredProperty,
     roles::short_type_name,
     scenario::TestCluster,
 };
@@ -15,7 +14,6 @@ use crate::{
     base::random::Stream,
     harness::{
         checker::{Model, check_model},
-        properties::{Property, When},
         workload::{CheckModel, Typed},
     },
     model_check::Specification,
@@ -117,90 +115,6 @@ Simulation::<Register>::model::<Model>()
         self.test.scripts.push(script);
         self
     }
-
-    /// Adds an invariant over the states of all nodes that are up, in their order. It has to hold after each
-    /// step of a node, from the first operation on. The run ends at the first step that violates it.
-    ///
-    /// It sees only the nodes of the test's own type. For other roles there is [`always_across`](Self::always_across),
-    /// which a test also needs if its own nodes are upgraded to another type.
-    ///
-    #[doc = concat!("```\n", include_str!("gossip.txt"), "
-Simulation::<Gossip>::new(Broadcast)
-    .always(\"no value is invented\", |nodes| nodes.iter().all(|node| node.seen.len() <= 300))
-    .eventually(\"all nodes agree\", |nodes| nodes.iter().all(|node| node.seen == nodes[0].seen))
-    .sometimes(\"a node is ahead\", |nodes| nodes.iter().any(|node| node.seen.len() > nodes[0].seen.len()))
-    .run()
-    .assert_valid();
-```")]
-    #[must_use]
-    #[doc(alias = "invariant")]
-    pub fn always(self, name: &str, holds: impl Fn(&[&N]) -> bool + Send + Sync + 'static) -> Self {
-        self.always_across(name, move |nodes| holds(&nodes.of())).of_own_type()
-    }
-
-    /// Adds a liveness property. It has to hold at the end of each run, when faults have ended and the cluster
-    /// has had its [time to recover](Self::recovery_time).
-    #[must_use]
-    #[doc(alias = "liveness")]
-    pub fn eventually(self, name: &str, holds: impl Fn(&[&N]) -> bool + Send + Sync + 'static) -> Self {
-        self.eventually_across(name, move |nodes| holds(&nodes.of())).of_own_type()
-    }
-
-    /// Adds a reachability property. It has to hold after some step of at least one run, which shows that the
-    /// test reaches a situation.
-    #[must_use]
-    #[doc(alias = "reachability")]
-    pub fn sometimes(self, name: &str, holds: impl Fn(&[&N]) -> bool + Send + Sync + 'static) -> Self {
-        self.sometimes_across(name, move |nodes| holds(&nodes.of()))
-    }
-
-    /// Like [`always`](Self::always), over nodes of any type: `|nodes| nodes.of::<Store>().len() > 1`.
-    #[must_use]
-    pub fn always_across(
-        self,
-        name: &str,
-        holds: impl Fn(NodeStates<'_>) -> bool + Send + Sync + 'static,
-    ) -> Self {
-        self.property(When::Always, name, holds)
-    }
-
-    /// Like [`eventually`](Self::eventually), over nodes of any type.
-    #[must_use]
-    pub fn eventually_across(
-        mut self,
-        name: &str,
-        holds: impl Fn(NodeStates<'_>) -> bool + Send + Sync + 'static,
-    ) -> Self {
-        self.test.config.recovers = true;
-        self.property(When::Eventually, name, holds)
-    }
-
-    /// Like [`sometimes`](Self::sometimes), over nodes of any type.
-    #[must_use]
-    pub fn sometimes_across(
-        self,
-        name: &str,
-        holds: impl Fn(NodeStates<'_>) -> bool + Send + Sync + 'static,
-    ) -> Self {
-        self.property(When::Sometimes, name, holds)
-    }
-
-    fn property(
-        mut self,
-        when: When,
-        name: &str,
-        holds: impl Fn(NodeStates<'_>) -> bool + Send + Sync + 'static,
-    ) -> Self {
-        let holds = Arc::new(holds);
-        self.test.properties.push(DeclaredProperty { when, name: name.into(), holds, is_of_own_type: false });
-        self
-    }
-
-    /// Marks the last property.
-    fn of_own_type(mut self) -> Self {
-        self.test.properties.last_mut().expect("one was just added").is_of_own_type = true;
-        self
-    }
 }
 
 impl TestDefinition {
@@ -208,11 +122,6 @@ impl TestDefinition {
     fn set_load(&mut self, draw: Draw) {
         self.draw = Some(Arc::clone(&draw));
         self.typed_mut().load = Some(Arc::new(move || load::generator(Arc::clone(&draw))));
-    }
-
-    /// Returns the properties as schedulers check them.
-    pub(super) fn checked_properties(&self) -> Vec<Property> {
-        self.properties.iter().map(|property| property.for_roles(&self.roles)).collect()
     }
 
     #[track_caller]

@@ -23,6 +23,7 @@ mod ordered_links;
 mod ordered_traces;
 mod own_workload;
 mod propagation;
+mod properties;
 mod released_traces;
 mod repeating;
 mod report;

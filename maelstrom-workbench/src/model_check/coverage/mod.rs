@@ -28,6 +28,7 @@ impl Coverage {
         coverage.add_scripts(space, result);
         coverage.add_choices(space);
         coverage.add_time(space);
+        coverage.add_properties(space);
 
         if let Some(Audit::Probed { is_exact: false, .. }) = result.audit {
             coverage
@@ -133,6 +134,17 @@ impl Coverage {
             let outcomes = count(bounds.outcomes.into(), "outcome");
             self.sampled.push(format!("{outcomes} of each ctx.rng() draw or ULID, or of intercepted entropy, such as the order of a \
                  `HashMap` (bound `outcomes`)"));
+        }
+    }
+
+    fn add_properties(&mut self, space: &StateSpace) {
+        let setup = &space.setup;
+
+        if !setup.properties.is_empty() && setup.bounds.kills > 0 {
+            self.not_checked.push("properties while a killed node stays down".to_owned());
+        }
+        if space.monitor.sees_cluster() {
+            self.not_checked.push("properties while writes wait for their sync".to_owned());
         }
     }
 

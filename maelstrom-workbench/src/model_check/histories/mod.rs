@@ -224,6 +224,19 @@ impl Histories {
         &self.history(id).events
     }
 
+    /// Returns the requests and replies of a history in the order of the latter, if it has more than the `known` ones
+    /// of the history before it.
+    pub(super) fn events_after(&self, id: HistoryId, known: &[MessageId]) -> Option<Vec<MessageId>> {
+        if let Tracking::Events(_) = self.tracking {
+            return (self.events(id) != known).then(|| self.events(id).to_vec());
+        }
+
+        let operations = self.history(id).operations().filter(|it| !known.contains(&it.request));
+        let new: Vec<MessageId> =
+            operations.filter_map(|it| Some([it.request, it.reply?])).flatten().collect();
+        (!new.is_empty()).then(|| [known, &new].concat())
+    }
+
     /// Whether a client waits for no reply.
     pub(super) fn is_idle(&self, id: HistoryId, client: ClientIndex) -> bool {
         let client = &self.history(id).clients[client.index()];

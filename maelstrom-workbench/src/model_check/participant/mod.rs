@@ -6,11 +6,12 @@ mod node_plan;
 mod services;
 mod unreadable;
 
-use std::{any::Any, fmt, io, sync::Arc, time::Duration};
+use std::{fmt, io, sync::Arc, time::Duration};
 
 use maelstrom::{
     __private::StepUses,
     engine::{self, Output},
+    storage::Snapshot,
 };
 
 pub(super) use self::{
@@ -22,7 +23,7 @@ pub(super) use self::{
 use super::hashing::{Digest, PinnedHash};
 use crate::{
     base::layout::NodeChange,
-    harness::{handshake::HandshakeError, unreadable::Finding, workload::Op},
+    harness::{handshake::HandshakeError, properties::Condition, unreadable::Finding, workload::Op},
     model_check::trace::Outcome,
 };
 
@@ -66,8 +67,8 @@ pub(super) trait Participant {
         None
     }
 
-    /// Returns the state of a node, for properties.
-    fn state(&self) -> Option<&dyn Any> {
+    /// Returns the state and the storage of a node, for properties.
+    fn condition(&self) -> Option<(Condition<'_>, &Snapshot)> {
         None
     }
 

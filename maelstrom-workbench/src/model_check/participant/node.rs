@@ -2,7 +2,7 @@
 //!
 //! Its clock stands still unless it waits for a timer. After a step that has read it, it advances by a tick.
 
-use std::{any::Any, io, rc::Rc, sync::Arc, time::Duration};
+use std::{io, rc::Rc, sync::Arc, time::Duration};
 
 use maelstrom::{__private::StateHash, engine::Output, storage::Snapshot};
 
@@ -14,6 +14,7 @@ use crate::{
     base::layout::NodeChange,
     harness::{
         node::{NodeHashes, NodeInput, NodePast, NodeStart, SimulatedNode},
+        properties::Condition,
         unreadable::{Finding, Weight},
     },
     model_check::{
@@ -279,8 +280,8 @@ impl Participant for RunningNode {
         self.node.as_ref()?.deadline().map(|deadline| deadline.saturating_sub(self.now))
     }
 
-    fn state(&self) -> Option<&dyn Any> {
-        self.node.as_ref()?.state()
+    fn condition(&self) -> Option<(Condition<'_>, &Snapshot)> {
+        Some((Condition::of(self.node.as_deref()), &self.next_start.stored))
     }
 
     fn is_short_of_threads(&self) -> bool {

@@ -2,7 +2,7 @@
 
 use crate::model_check::{
     State,
-    ids::{HistoryId, LocalStateId, MessageId, RosterId},
+    ids::{HistoryId, LocalStateId, MessageId, PastId, RosterId},
     state_space::Budget,
 };
 
@@ -21,6 +21,7 @@ struct Header {
     budget: Budget,
     roster: RosterId,
     services: LocalStateId,
+    past: PastId,
     in_flight: u32,
 }
 
@@ -43,10 +44,10 @@ impl Frontier {
     }
 
     pub(super) fn push(&mut self, state: &State) {
-        let State { history, budget, roster, services, .. } = *state;
+        let State { history, budget, roster, services, past, .. } = *state;
         let in_flight = u32::try_from(state.in_flight.len()).expect("fewer than 2³² messages are in flight");
 
-        self.headers.items.push(Header { history, budget, roster, services, in_flight });
+        self.headers.items.push(Header { history, budget, roster, services, past, in_flight });
         self.nodes.items.extend_from_slice(&state.nodes);
         self.in_flight.items.extend_from_slice(&state.in_flight);
     }
@@ -58,6 +59,7 @@ impl Frontier {
         state.budget = header.budget;
         state.roster = header.roster;
         state.services = header.services;
+        state.past = header.past;
 
         let nodes = self.nodes.take(state.nodes.len());
         state.nodes.copy_from_slice(nodes);

@@ -117,7 +117,7 @@ impl Findings {
         self.is_complete = bfs.is_complete;
 
         let trace = bfs.lacks_evidence.take().map(|choices| trace_of(space, &choices));
-        let doubt = space.histories.doubt().or_else(|| Doubt::of_missing_evidence(space, trace));
+        let doubt = Doubt::of_test(space).or_else(|| Doubt::of_missing_evidence(space, trace));
         self.doubt = self.doubt.take().or(doubt);
     }
 

@@ -66,7 +66,7 @@ fn walk_rounds(job: &Job<'_>, goals: Receiver<WalkCount>, rounds: &Sender<Round>
         let unconfirmed =
             counterexample.filter(|_| failure.is_none()).map(|_| Doubt::Unconfirmed { reason: None });
         let doubt =
-            space.histories.doubt().or_else(|| Doubt::of_missing_evidence(&space, None)).or(unconfirmed);
+            Doubt::of_test(&space).or_else(|| Doubt::of_missing_evidence(&space, None)).or(unconfirmed);
 
         rounds.send(Round { walked: walks.made, failure, doubt }).expect("the search waits for every round");
     }

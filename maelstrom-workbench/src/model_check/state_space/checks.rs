@@ -1,20 +1,16 @@
 //! The safety checks that every state has to pass.
 
-use std::{any::Any, collections::BTreeMap, mem, rc::Rc};
+use std::{collections::BTreeMap, mem, rc::Rc};
 
 use maelstrom_check::__private::CompactCollect;
 
 use super::{State, StateSpace};
 use crate::{
-    harness::{checker::Verdict, properties::Moment, unreadable::Weight},
+    harness::{checker::Verdict, unreadable::Weight},
     model_check::{
         Oracle, Recording,
-        hashing::Digest,
         histories::Judgement,
         ids::HistoryId,
-        local_steps::LocalSteps,
-        messages::Messages,
-        participant::Participant,
         violation::{Defect, Violation},
     },
 };
@@ -51,7 +47,10 @@ impl StateSpace {
             return Err(Defect::Participant(Rc::clone(failure)).into());
         }
 
-        if self.monitor.needs_every_state() {
+        if let Some(defect) = self.pasts.violation(state.past) {
+            return Err(defect.clone().into());
+        }
+        if !self.pasts.sees_cluster && self.monitor.needs_every_state() {
             self.check_invariants(state)?;
         }
         Ok(())
@@ -62,13 +61,6 @@ impl StateSpace {
             if let Some(failure) = &table.state(*local).failure {
                 return Err(Defect::Participant(Rc::clone(failure)));
             }
-        }
-        Ok(())
-    }
-
-    pub(super) fn check_liveness(&mut self, state: &State) -> Result<(), Defect> {
-        if self.monitor.has_liveness() {
-            self.monitor.check_liveness(&node_states(&mut self.nodes, state, &self.messages))?;
         }
         Ok(())
     }
@@ -97,24 +89,4 @@ impl StateSpace {
         }
         verdict
     }
-
-    fn check_invariants(&mut self, state: &State) -> Result<(), Defect> {
-        let is_live = self.is_live();
-        let mut evaluate = || {
-            let nodes = node_states(&mut self.nodes, state, &self.messages);
-            Ok(self.monitor.observe(&nodes, &|| Moment::EndOfTrace)?)
-        };
-
-        // The ids of a live run are used again by the next one.
-        if is_live {
-            return evaluate();
-        }
-        self.evaluated.entry(Digest::of(&state.nodes)).or_insert_with(evaluate).clone()
-    }
-}
-
-/// Returns the states of the nodes that are up.
-fn node_states<'t>(tables: &'t mut [LocalSteps], state: &State, messages: &Messages) -> Vec<&'t dyn Any> {
-    let nodes = tables.iter_mut().zip(&state.nodes).map(|(table, local)| table.participant(*local, messages));
-    nodes.filter_map(|node| Participant::state(node)).collect()
 }

@@ -98,8 +98,8 @@ impl<'s> FairRun<'s> {
     }
 
     fn digest_of_servers(&self) -> Digest {
-        let State { nodes, services, roster, in_flight, .. } = &self.state;
-        Digest::of((nodes, services, roster, in_flight, &self.progress))
+        let State { nodes, services, roster, past, in_flight, .. } = &self.state;
+        Digest::of((nodes, services, roster, past, in_flight, &self.progress))
     }
 
     /// Lets some time pass.
@@ -225,7 +225,7 @@ impl<'s> FairRun<'s> {
             Address::Services if applied.outcomes > 1 => self.count_answer(),
             Address::Services | Address::Client(_) => {}
         }
-        self.check_step()
+        self.check_step(Action::Deliver(message))
     }
 
     fn outcome_at(&self, node: NodeIndex) -> Outcome {
@@ -262,7 +262,7 @@ impl<'s> FairRun<'s> {
 
         // No time passes at a node that is down.
         self.advance(node, applied.elapsed.max(lag));
-        self.check_step()
+        self.check_step(Action::Timer(node))
     }
 
     fn advance(&mut self, node: NodeIndex, elapsed: Duration) {
@@ -276,7 +276,7 @@ impl<'s> FairRun<'s> {
     }
 
     /// Checks what holds for every step of a trace, and that messages do not multiply.
-    fn check_step(&mut self) -> Result<(), Stop> {
+    fn check_step(&mut self, step: Action) -> Result<(), Stop> {
         let space = &mut *self.space;
         if space.setup.bounds.clients == ClientPlacement::Local {
             self.events
@@ -291,6 +291,7 @@ impl<'s> FairRun<'s> {
         match space.check_in_recovery(&self.state).err().or(flood) {
             Some(Violation::History { .. }) => Err(self.invalid_history()),
             Some(Violation::Defect(defect)) => {
+                let defect = space.with_step(defect, step);
                 Err(Stop::Violation(Defect::DuringRecovery(defect.into()).into()))
             }
             None if space.must_stop() => Err(Stop::Interrupted),

@@ -1,12 +1,14 @@
 //! The state space of a cluster: its [states](state), their [transitions], the [checks] in each state and
 //! after [recovery], and the [steps] and [requests] by which traces name transitions. The initial state may follow a
 //! [warm-up](warm_up). [`links`] has the order of messages, and [`restarts`] and [`rosters`] what happens to nodes.
+//! [`properties`] has what they see and remember.
 
 mod checks;
 mod enumeration;
 mod fair_schedule;
 mod ignored;
 mod links;
+mod properties;
 mod recovery;
 mod requests;
 mod restarts;
@@ -19,7 +21,10 @@ mod warm_up;
 use std::{cell::OnceCell, rc::Rc, time::Instant};
 
 pub(super) use self::state::Budget;
-use self::{enumeration::Enumeration, fair_schedule::Checkpoint, recovery::FinalPhase, rosters::Rosters};
+use self::{
+    enumeration::Enumeration, fair_schedule::Checkpoint, properties::Pasts, recovery::FinalPhase,
+    rosters::Rosters,
+};
 pub(crate) use self::{
     requests::RequestError,
     state::{Action, Choice, State},
@@ -80,6 +85,7 @@ pub(crate) struct StateSpace {
     last_dropped: Vec<MessageId>,
 
     pub(super) monitor: Monitor,
+    pasts: Pasts,
     /// The result of the properties, by the states of all nodes.
     evaluated: FastMap<Digest, Result<(), Defect>>,
     pub(super) evidence: Evidence,
@@ -141,6 +147,7 @@ impl StateSpace {
         let has_ordered_links = setup.test.config.layout.ordered_links;
         let unfinished =
             setup.prefix.as_ref().map(|prefix| prefix.unfinished(&mut messages, has_ordered_links));
+        let monitor = Monitor::new(&setup.properties);
 
         Self {
             origin: None,
@@ -162,7 +169,8 @@ impl StateSpace {
             unfinished: unfinished.unwrap_or_default(),
             last_sent: Vec::new(),
             last_dropped: Vec::new(),
-            monitor: Monitor::new(&setup.properties),
+            pasts: Pasts::new(&setup, &monitor),
+            monitor,
             evaluated: FastMap::default(),
             evidence: Evidence::default(),
             missing_evidence: None,
@@ -216,9 +224,11 @@ impl StateSpace {
         self.nodes.iter_mut().for_each(LocalSteps::begin_live_run);
         self.services.begin_live_run();
 
+        let pasts = self.pasts.len();
         let initial = self.initial_state();
         let result = run(self, initial);
 
+        self.pasts.truncate(pasts);
         self.nodes.iter_mut().for_each(LocalSteps::end_live_run);
         self.services.end_live_run();
         result

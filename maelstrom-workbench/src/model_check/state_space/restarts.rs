@@ -14,6 +14,7 @@ use crate::{
 impl StateSpace {
     pub(super) fn kill(&mut self, state: &mut State, node: NodeIndex, outcome: Outcome) -> Applied {
         state.budget.kills.spend();
+        self.observe_restart(state, node, None);
         self.restart(state, node, Input { cause: Cause::Start, outcome })
     }
 
@@ -25,6 +26,7 @@ impl StateSpace {
         outcome: Outcome,
     ) -> Applied {
         state.roster = self.rosters.after(state.roster, change, node);
+        self.observe_restart(state, node, Some(change));
 
         let cause = if change == NodeChange::Join {
             let init = init_of(node, self.setup.nodes(), self.rosters.get(state.roster));

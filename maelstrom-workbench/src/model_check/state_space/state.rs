@@ -4,7 +4,7 @@ use crate::{
     base::layout::NodeChange,
     model_check::{
         Bounds,
-        ids::{Address, HistoryId, LocalStateId, MessageId, NodeIndex, RosterId},
+        ids::{Address, HistoryId, LocalStateId, MessageId, NodeIndex, PastId, RosterId},
         messages::Messages,
         trace::Outcome,
     },
@@ -16,6 +16,7 @@ pub(crate) struct State {
     pub(crate) budget: Budget,
     pub(crate) roster: RosterId,
     pub(crate) services: LocalStateId,
+    pub(crate) past: PastId,
     pub(crate) nodes: Vec<LocalStateId>,
     /// In the order of their sending, unless the state was [normalized](super::StateSpace::normalize).
     pub(crate) in_flight: Vec<MessageId>,
@@ -66,6 +67,7 @@ impl State {
         self.budget = other.budget;
         self.roster = other.roster;
         self.services = other.services;
+        self.past = other.past;
 
         self.nodes.clear();
         self.nodes.extend_from_slice(&other.nodes);

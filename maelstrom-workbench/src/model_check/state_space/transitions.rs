@@ -7,7 +7,7 @@ use crate::model_check::{
     Oracle,
     bounds::ClientPlacement,
     histories::ClientStep,
-    ids::{Address, ClientIndex, LocalStateId, MessageId, NodeIndex, RosterId},
+    ids::{Address, ClientIndex, LocalStateId, MessageId, NodeIndex, PastId, RosterId},
     local_steps::{Cause, Input},
     messages::Role,
     trace::{Outcome, Version},
@@ -53,8 +53,9 @@ impl StateSpace {
         let budget = self.setup.bounds.into();
         let roster = RosterId::INITIAL;
         in_flight.retain(|message| !self.is_for_absent_node(roster, *message));
-        let started =
-            State { history: clients.history, budget, roster, services: services.to, nodes, in_flight };
+        let (history, past) = (clients.history, PastId::default());
+        let mut started = State { history, budget, roster, services: services.to, past, nodes, in_flight };
+        self.observe_start(&mut started);
 
         let mut state = self.warm_up(started);
         state.in_flight.splice(..0, clients.requests.iter().copied());
@@ -171,6 +172,7 @@ impl StateSpace {
             Action::Request(request) => {
                 state.history = self.histories.add_request(state.history, request, &self.messages);
                 if self.messages.get(request).role == Role::Placeholder {
+                    self.observe_replies(state);
                     return Applied::CHANGED;
                 }
                 Applied { is_ignored: false, ..self.deliver(state, request, outcome) }
@@ -231,6 +233,10 @@ impl StateSpace {
                 _ => state.in_flight.push(message),
             }
         }
+
+        if !is_ignored {
+            self.observe_step(state);
+        }
         Applied { is_ignored, outcomes: step.outcomes, elapsed: step.elapsed() }
     }
 
@@ -266,6 +272,7 @@ impl StateSpace {
         let is_ignored = step.is_none();
 
         continue_client(state, step, &mut self.last_sent);
+        self.observe_replies(state);
         Applied { is_ignored, ..Applied::CHANGED }
     }
 

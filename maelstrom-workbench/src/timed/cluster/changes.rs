@@ -1,7 +1,10 @@
 //! Changes of nodes: upgrades, lost disks, joining and leaving.
 
 use super::{Cluster, Disk, HostAction};
-use crate::{base::layout::NodeChange, harness::network::Address};
+use crate::{
+    base::layout::NodeChange,
+    harness::{network::Address, properties::NodeFault},
+};
 
 impl Cluster<'_> {
     /// Whether a node is to run from the beginning. A host starts the others at their first [`HostAction::Start`].
@@ -47,6 +50,7 @@ impl Cluster<'_> {
             }
         }
 
+        actions.push(HostAction::Completed(NodeFault::Change(change, node)));
         self.main_phase.workers.follow(&self.roster);
         self.recorder().node_changed(change, Some(node));
     }

@@ -5,6 +5,7 @@ use crate::harness::{
     handshake::INIT_MSG_ID,
     nemesis::{Fault, FaultKind, FaultStep},
     network::Address,
+    properties::NodeFault,
 };
 
 impl Cluster<'_> {
@@ -32,7 +33,7 @@ impl Cluster<'_> {
                     self.network.blocked.extend(senders.iter().map(link));
                 }
             }
-            Fault::Kill(nodes) => nodes.iter().for_each(|node| self.kill(*node, actions)),
+            Fault::Kill(nodes) => self.kill_all(nodes, actions),
             Fault::Pause(nodes) => {
                 nodes.retain(|node| self.network.is_open(Address(*node)));
 
@@ -77,6 +78,18 @@ impl Cluster<'_> {
         self.recorder().faults_ended(kind, revived.as_deref());
     }
 
+    fn kill_all(&mut self, nodes: &[usize], actions: &mut Vec<HostAction>) {
+        let running: Vec<usize> =
+            nodes.iter().copied().filter(|node| self.network.is_open(Address(*node))).collect();
+
+        for node in &running {
+            self.kill(*node, actions);
+        }
+        if !running.is_empty() {
+            actions.push(HostAction::Completed(NodeFault::Kill(running)));
+        }
+    }
+
     /// Kills a node. It loses its memory and all messages in flight to it; those that it has sent are still delivered.
     pub(super) fn kill(&mut self, node: usize, actions: &mut Vec<HostAction>) {
         if !self.network.is_open(Address(node)) {
@@ -101,6 +114,9 @@ impl Cluster<'_> {
             self.roster.members().filter(|node| !self.network.is_open(Address(*node))).collect();
         for node in &killed {
             self.restart(*node, actions);
+        }
+        if !killed.is_empty() {
+            actions.push(HostAction::Completed(NodeFault::Restart(killed.clone())));
         }
         killed
     }

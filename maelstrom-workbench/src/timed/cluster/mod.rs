@@ -49,6 +49,7 @@ use crate::{
     harness::{
         nemesis::FaultKind,
         network::{Address, Inboxes, Network},
+        properties::NodeFault,
         record::{ProblemKind, RunRecord, Warning, WarningKind},
         recorder::Recorder,
         recovery::RECOVERY_TIME,
@@ -87,6 +88,8 @@ pub(crate) enum HostAction {
         /// By how many milliseconds the clock is fast.
         ahead_ms: i64,
     },
+    /// Nothing is to be done: the actions of this fault have all come before.
+    Completed(NodeFault),
 }
 
 /// What a node finds of its storage when it starts.

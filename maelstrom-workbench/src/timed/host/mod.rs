@@ -10,7 +10,7 @@ mod scenario;
 mod statuses;
 mod transcribing;
 
-use std::{any::Any, cell::RefCell, io, rc::Rc, time::Duration};
+use std::{io, rc::Rc, time::Duration};
 
 use maelstrom::engine::{LogLine, Output, OutputLine};
 
@@ -18,20 +18,21 @@ pub use self::scenario::ScenarioError;
 use self::{deadlines::Deadlines, node::HostedNode, recent::Recent, statuses::Statuses};
 pub(crate) use self::{
     prefix::Prefix,
-    properties::PropertyChecks,
+    properties::{PropertyChecks, StepHandlers},
     scenario::{Scenario, ScenarioControls, ScenarioRun},
     transcribing::HandlerNames,
 };
 use crate::{
     base::{
-        journal::{Cause, Trigger, summary},
+        journal::{Cause, Trigger},
+        layout::NodeChange,
         random::Streams,
     },
     harness::{
         checker::Options,
         nemesis::FaultStep,
         node::{NodeInput, NodePast, NodeStart, SIMULATED_EPOCH, SimulatedNode, node_seed},
-        properties::PropertyViolation,
+        properties::NodeFault,
         record::{Gist, Limit, NodeState, ProblemKind, RunRecord},
         recorder::NumberedLine,
         workload::Workload,
@@ -56,20 +57,13 @@ const MAX_STEPS_AT_ONCE: u32 = 100_000;
 
 pub(crate) type Starter<'h> = Box<dyn FnMut(NodeStart) -> io::Result<Box<dyn SimulatedNode>> + 'h>;
 
-/// Called after each step with the states of all nodes that are up, the time, and a description of the step. A
-/// violation ends the run.
-pub(crate) type Observer<'h> =
-    Box<dyn FnMut(&[&dyn Any], Duration, &dyn Fn() -> String) -> Result<(), PropertyViolation> + 'h>;
-
 /// A simulated run: the cluster, and its nodes. It has no type parameter, so that it is compiled once and not for each node.
 pub(crate) struct Host<'h> {
     pub(crate) cluster: Cluster<'h>,
     names: Vec<String>,
     start: Starter<'h>,
     pub(crate) scenario: Option<ScenarioRun>,
-    pub(crate) observer: Option<Observer<'h>>,
-    /// The name of the last handler, for the observer.
-    pub(crate) last_handler: Rc<RefCell<String>>,
+    pub(crate) properties: Option<PropertyChecks>,
     pub(crate) handlers: Rc<HandlerNames>,
     transcriber: Transcriber,
     /// The number of the history's entries that it has seen.
@@ -106,8 +100,7 @@ impl<'h> Host<'h> {
             names,
             start,
             scenario: None,
-            observer: None,
-            last_handler: Rc::default(),
+            properties: None,
             handlers: Rc::default(),
             transcriber: Transcriber::default(),
             transcribed_entries: 0,
@@ -124,7 +117,7 @@ impl<'h> Host<'h> {
 
     /// Runs to the end, and checks the run, unless the transcriber stops it before.
     pub(crate) fn run(self, checks: &Options, transcriber: &mut Transcriber) -> RunRecord {
-        let Self { mut cluster, now, logs, states, statuses, .. } = self.run_to_end(transcriber);
+        let Self { mut cluster, now, logs, states, statuses, properties, .. } = self.run_to_end(transcriber);
         if transcriber.is_stopped() {
             return cluster.run;
         }
@@ -134,7 +127,12 @@ impl<'h> Host<'h> {
         if let Some(statuses) = statuses {
             cluster.run.statuses = statuses.into_changes();
         }
-        RunRecord::judge(cluster, checks)
+
+        let mut run = RunRecord::judge(cluster, checks);
+        if let Some(properties) = properties {
+            properties.conclude(&mut run);
+        }
+        run
     }
 
     /// Runs up to a time, from which a trace or the step debugger continues.
@@ -143,7 +141,7 @@ impl<'h> Host<'h> {
             hosted.past = Some(NodePast::new(hosted.start(node)));
         }
         self.until = time;
-        let Self { cluster, mut nodes, statuses, .. } = self.run_to_end(transcriber);
+        let Self { cluster, mut nodes, statuses, properties, .. } = self.run_to_end(transcriber);
 
         // A node that has lost its disk while it was down has nothing left of its past.
         for (node, hosted) in
@@ -168,6 +166,7 @@ impl<'h> Host<'h> {
             in_flight: cluster.network.lines_in_flight().filter_map(NumberedLine::parse).collect(),
             unsent: Vec::new(),
             clients: cluster.network.clients(),
+            memories: properties.map(|properties| properties.memories).unwrap_or_default(),
         };
 
         for hosted in nodes {
@@ -208,7 +207,10 @@ impl<'h> Host<'h> {
                 continue;
             }
             steps_at_once = if next > self.now { 0 } else { steps_at_once + 1 };
-            self.now = next.max(self.now);
+            if next > self.now {
+                self.now = next;
+                self.observe_time();
+            }
             if steps_at_once > MAX_STEPS_AT_ONCE {
                 let node = timer.map_or("the cluster", |(_, node)| &self.names[node]);
                 self.cluster.give_up(ProblemKind::Limit(Limit::Livelock), format!("livelock: {node} keeps scheduling work at the same virtual time (a timer with zero delay, or a \
@@ -218,12 +220,16 @@ impl<'h> Host<'h> {
             self.run_timers();
             self.cluster.advance(self.now, &mut actions);
             self.transcribe_history();
+            self.observe_cluster();
             for action in actions.drain(..) {
                 self.act(action);
             }
             self.run_scenario();
         }
 
+        if self.cluster.is_done() {
+            self.observe_end();
+        }
         *transcriber = std::mem::take(&mut self.transcriber);
         self
     }
@@ -291,6 +297,13 @@ impl<'h> Host<'h> {
                 let epoch = self.nodes[node].epoch();
                 self.step(node, Cause::Timer, NodeInput::Epoch(epoch));
                 self.reschedule(node);
+            }
+            HostAction::Completed(fault) => {
+                // That of a node which is down would otherwise last until its start.
+                if let NodeFault::Change(NodeChange::DiskLoss, node) = fault {
+                    self.nodes[node].disk.erase();
+                }
+                self.observe_fault(&fault);
             }
         }
     }
@@ -368,6 +381,7 @@ impl<'h> Host<'h> {
             for (dest, line, trigger) in hosted.unsent.drain(..) {
                 self.cluster.sent(self.now, node, &dest, &line, Some(trigger));
             }
+            self.observe_sync(node);
         }
         // All of these messages share the next sync.
         if !self.nodes[node].is_waiting() {
@@ -429,17 +443,7 @@ impl<'h> Host<'h> {
         if !self.output.failures.is_empty() {
             self.report_failures(node);
         }
-        if let Some(observer) = &mut self.observer
-            && self.cluster.has_begun()
-            && !self.cluster.is_done()
-        {
-            let states: Vec<&dyn Any> =
-                self.nodes.iter().filter_map(|hosted| hosted.node.as_ref()?.state()).collect();
-            let step = || describe_step(&self.names[node], &input, &self.last_handler.borrow());
-            if let Err(violation) = observer(&states, self.now, &step) {
-                self.cluster.give_up(violation.kind(), violation.to_string());
-            }
-        }
+        self.observe_step(node, &input);
         if let Some(past) = &mut self.nodes[node].past {
             past.inputs.push((now, input));
         }
@@ -498,11 +502,4 @@ impl<'h> Host<'h> {
 
         self.cluster.give_up(kind, text);
     }
-}
-
-/// Describes a step: "n1 handled `vote` from n2", "n1 handled the event `Tick`".
-fn describe_step(node: &str, input: &NodeInput, handler: &str) -> String {
-    let NodeInput::Message(message) = input else { return format!("{node} handled {handler}") };
-    let [kind, src, _] = summary(message);
-    format!("{node} handled `{kind}` from {src}")
 }

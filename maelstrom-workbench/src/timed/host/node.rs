@@ -7,7 +7,10 @@ use maelstrom::NodeId;
 use super::disk::SimulatedDisk;
 use crate::{
     base::{journal::Trigger, random::Streams},
-    harness::node::{NodePast, NodeStart, SIMULATED_EPOCH, SimulatedNode},
+    harness::{
+        node::{NodePast, NodeStart, SIMULATED_EPOCH, SimulatedNode},
+        properties::Condition,
+    },
     timed::cluster::Delivery,
 };
 
@@ -74,6 +77,10 @@ impl HostedNode {
         let right = SIMULATED_EPOCH + self.started_at;
         let ahead = Duration::from_millis(self.ahead_ms.unsigned_abs());
         if self.ahead_ms < 0 { right.saturating_sub(ahead) } else { right + ahead }
+    }
+
+    pub(super) fn condition(&self) -> Condition<'_> {
+        Condition::of(self.node.as_deref())
     }
 
     pub(super) fn is_waiting(&self) -> bool {

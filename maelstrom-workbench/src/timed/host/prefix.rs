@@ -2,11 +2,10 @@
 
 use crate::{
     base::layout::Roster,
-    harness::{node::NodePast, record::RunRecord, recorder::NumberedLine},
+    harness::{node::NodePast, properties::Memory, record::RunRecord, recorder::NumberedLine},
 };
 
 /// A timed run up to some step.
-#[derive(Debug)]
 pub(crate) struct Prefix {
     /// Its history, schedule and journal.
     pub(crate) run: RunRecord,
@@ -17,4 +16,6 @@ pub(crate) struct Prefix {
     pub(crate) unsent: Vec<String>,
     /// The number of client names that it has used.
     pub(crate) clients: usize,
+    /// That of each property.
+    pub(crate) memories: Vec<Memory>,
 }

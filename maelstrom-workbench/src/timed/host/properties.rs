@@ -1,42 +1,178 @@
-//! The properties of a test during a timed run.
+//! The properties of a test during a timed run, and the moments at which they are evaluated.
 
-use std::{any::Any, time::Duration};
-
-use crate::harness::{
-    properties::{Moment, Monitor, Property, PropertyViolation},
-    record::{Problem, RunRecord},
+use std::{
+    cell::RefCell,
+    fmt::{self, Write},
+    rc::Rc,
+    time::Duration,
 };
 
-pub(crate) struct PropertyChecks(Monitor);
+use super::Host;
+use crate::{
+    base::{
+        history::{Kind, Process},
+        journal::summary,
+        layout::Roster,
+    },
+    harness::{
+        checker::format,
+        node::NodeInput,
+        properties::{Member, Memory, Moment, Monitor, NodeFault, Property, Scene},
+        record::{Problem, RunRecord},
+    },
+};
+
+pub(crate) struct PropertyChecks {
+    monitor: Monitor,
+    pub(super) memories: Vec<Memory>,
+    /// It follows the host's actions. That of the cluster is ahead by those that the host has yet to perform.
+    roster: Roster,
+    handlers: Rc<StepHandlers>,
+    /// The length of the history when it was last looked at. `None` before the start.
+    known_entries: Option<usize>,
+}
+
+/// The names of the handlers that have run in the current step, one on each line.
+#[derive(Default)]
+pub(crate) struct StepHandlers(RefCell<String>);
 
 impl PropertyChecks {
-    pub(crate) fn new(properties: &[Property]) -> Self {
-        Self(Monitor::new(properties))
-    }
-
-    /// Checks the states of the nodes after a step, which `step` describes.
-    pub(crate) fn check(
-        &mut self,
-        nodes: &[&dyn Any],
-        time: Duration,
-        step: &dyn Fn() -> String,
-    ) -> Result<(), PropertyViolation> {
-        self.0.observe(nodes, &|| Moment::Timed { time, step: step() })
+    pub(crate) fn new(properties: &[Property], roster: Roster, handlers: Rc<StepHandlers>) -> Self {
+        let monitor = Monitor::new(properties);
+        Self { memories: monitor.empty_memories(), monitor, roster, handlers, known_entries: None }
     }
 
     /// Adds to a run what its end shows.
-    pub(crate) fn conclude(&self, run: &mut RunRecord) {
-        run.reached.extend(self.0.reached().map(str::to_owned));
+    pub(super) fn conclude(&self, run: &mut RunRecord) {
+        run.reached.extend(self.monitor.reached().map(str::to_owned));
 
         // A run with a problem may have ended before it could recover.
         if run.problems.is_empty() {
-            for violation in self.0.unmet_liveness() {
+            for violation in self.monitor.unmet_liveness() {
                 run.problems.push(Problem {
                     time: run.duration,
                     kind: violation.kind(),
                     text: violation.to_string(),
                 });
             }
+        }
+    }
+}
+
+impl StepHandlers {
+    pub(crate) fn add(&self, handler: &dyn fmt::Display) {
+        writeln!(self.0.borrow_mut(), "{handler}").expect("a string accepts everything");
+    }
+
+    /// Describes the step: "n1 handled `vote` from n2", "n1 handled the event `Tick`".
+    fn describe(&self, node: &str, input: &NodeInput) -> String {
+        if let NodeInput::Message(message) = input {
+            let [kind, src, _] = summary(message);
+            return format!("{node} handled `{kind}` from {src}");
+        }
+
+        let mut handlers = Vec::new();
+        for name in self.0.borrow().lines().map(str::to_owned) {
+            if !handlers.contains(&name) {
+                handlers.push(name);
+            }
+        }
+
+        if handlers.is_empty() {
+            format!("time passed at {node}")
+        } else {
+            format!("{node} handled {}", format::list(&handlers, "and"))
+        }
+    }
+}
+
+impl Host<'_> {
+    #[inline]
+    pub(super) fn observe_step(&mut self, node: usize, input: &NodeInput) {
+        let Some(checks) = &self.properties else { return };
+        let handlers = Rc::clone(&checks.handlers);
+
+        // Other inputs run no handler, and can come in the middle of a fault.
+        if matches!(input, NodeInput::Message(_) | NodeInput::Time) {
+            let name = self.names[node].clone();
+            self.observe(Moment::Step(&|| handlers.describe(&name, input)));
+        }
+        handlers.0.borrow_mut().clear();
+    }
+
+    pub(super) fn observe_fault(&mut self, fault: &NodeFault) {
+        let Some(checks) = &mut self.properties else { return };
+
+        if let NodeFault::Change(change, node) = *fault {
+            checks.roster.apply(change, node);
+        }
+        self.observe(Moment::Fault(fault, &self.names.clone()));
+    }
+
+    pub(super) fn observe_sync(&mut self, node: usize) {
+        if self.properties.as_ref().is_some_and(|checks| checks.monitor.sees_cluster()) {
+            let name = self.names[node].clone();
+            self.observe(Moment::Other(&|| format!("{name} synced its storage")));
+        }
+    }
+
+    /// The next step is not to be blamed for the time at which it happens.
+    #[inline]
+    pub(super) fn observe_time(&mut self) {
+        let Some(checks) = &self.properties else { return };
+
+        if checks.memories.iter().any(|memory| memory.has_read_time.get()) {
+            self.observe(Moment::Other(&|| "time passed".to_owned()));
+        }
+    }
+
+    /// Looks at what the cluster has done: its start, and the acknowledgements that clients have received.
+    #[inline]
+    pub(super) fn observe_cluster(&mut self) {
+        let Some(checks) = self.properties.as_mut().filter(|_| self.cluster.has_begun()) else { return };
+        let RunRecord { history, schedule, .. } = &self.cluster.run;
+        let Some(known) = checks.known_entries.replace(history.len()) else {
+            return self.observe(Moment::Start);
+        };
+
+        let entries = history.outline().operations()[known..].iter();
+        let new = entries.filter(|entry| entry.kind == Kind::Ok && checks.monitor.sees_cluster());
+        let acknowledgements: Vec<String> = new
+            .filter_map(|entry| {
+                let Process::Client(process) = entry.process else { return None };
+                Some(format!("{} acknowledged `{}`", schedule.node_name_of(process)?, entry.f))
+            })
+            .collect();
+
+        if !acknowledgements.is_empty() {
+            self.observe(Moment::Other(&|| format::list(&acknowledgements, "and")));
+        }
+    }
+
+    pub(super) fn observe_end(&mut self) {
+        self.observe(Moment::Other(&|| "the last step".to_owned()));
+    }
+
+    /// Evaluates the properties. A violation ends the run.
+    fn observe(&mut self, moment: Moment<'_>) {
+        let is_aborted = self.cluster.is_done() && self.cluster.is_interrupted();
+        let checks = self.properties.as_mut().filter(|checks| checks.known_entries.is_some() && !is_aborted);
+        let Some(PropertyChecks { monitor, memories, roster, .. }) = checks else { return };
+
+        let member = |node: usize| Member {
+            name: &self.names[node],
+            version: roster.version(node),
+            condition: self.nodes[node].condition(),
+            storage: self.nodes[node].disk.stored(),
+        };
+        let members: Vec<Member<'_>> = roster.members().map(member).collect();
+        let scene = Scene { members: &members, time: Some(self.now), runs: &[&self.cluster.run] };
+
+        // The prefix of a trace goes on to its time, and only fills the memories.
+        if let Err(violation) = monitor.observe(&scene, memories, moment)
+            && self.until == Duration::MAX
+        {
+            self.cluster.give_up(violation.kind(), violation.to_string());
         }
     }
 }

@@ -226,6 +226,7 @@ impl<'w, 'h> Host<'w, 'h> {
             HostAction::Start { node, version, disk } => self.start(node, version, disk),
             HostAction::Pause(node) => self.nodes[node].process.signal(Signal::STOP),
             HostAction::Resume(node) => self.nodes[node].process.signal(Signal::CONT),
+            HostAction::Completed(_) => {}
             // Only a schedule can have this fault.
             HostAction::Clock { .. } => {
                 self.cluster.warn(

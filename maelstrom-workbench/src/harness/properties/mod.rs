@@ -1,0 +1,198 @@
+//! Invariants, liveness and reachability properties of a cluster.
+//!
+//! A scheduler shows the [`Monitor`] a [`Scene`] at the start, and after all that can change one. It keeps the
+//! [`Memory`] of each property, since only it knows which scenes belong to one run.
+
+mod memory;
+mod scene;
+mod violation;
+
+use std::sync::Arc;
+
+use self::violation::ViolationKind;
+pub(crate) use self::{
+    memory::Memory,
+    scene::{Condition, Member, Scene},
+    violation::{Moment, NodeFault, PropertyViolation},
+};
+use crate::harness::panics;
+
+/// When a property has to hold.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum When {
+    /// An invariant: at each moment.
+    Always,
+    /// A liveness property: once the cluster has recovered.
+    Eventually,
+    /// A reachability property: at some moment of some run.
+    Sometimes,
+}
+
+type Predicate = Arc<dyn Fn(&Scene<'_>, &Memory) -> bool + Send + Sync>;
+
+#[derive(Clone)]
+pub(crate) struct Property {
+    pub(crate) when: When,
+    pub(crate) name: Arc<str>,
+    pub(crate) holds: Predicate,
+    /// Whether it uses more than the states of the nodes that are up.
+    pub(crate) sees_cluster: bool,
+}
+
+/// Evaluates the properties of a test in the scenes that a scheduler shows it.
+pub(crate) struct Monitor {
+    watched: Vec<Watched>,
+}
+
+struct Watched {
+    property: Property,
+    /// Whether it held when it was last evaluated.
+    holds: bool,
+    /// What it is if it does not hold again.
+    lapse: Option<PropertyViolation>,
+    /// Whether it has asked for the time in a scene that has none.
+    lacks_time: bool,
+}
+
+impl Monitor {
+    pub(crate) fn new(properties: &[Property]) -> Self {
+        let watch = |property| Watched { property, holds: false, lapse: None, lacks_time: false };
+        Self { watched: properties.iter().cloned().map(watch).collect() }
+    }
+
+    /// Returns the memories with which a run begins.
+    pub(crate) fn empty_memories(&self) -> Vec<Memory> {
+        vec![Memory::default(); self.watched.len()]
+    }
+
+    /// Whether any property uses more than the states of the nodes that are up.
+    pub(crate) fn sees_cluster(&self) -> bool {
+        self.watched.iter().any(|watched| watched.property.sees_cluster)
+    }
+
+    /// Whether there is an invariant, or a reachability property that has not held yet.
+    pub(crate) fn needs_every_state(&self) -> bool {
+        self.watched.iter().any(|watched| match watched.property.when {
+            When::Always => true,
+            When::Sometimes => !watched.holds,
+            When::Eventually => false,
+        })
+    }
+
+    pub(crate) fn has_liveness(&self) -> bool {
+        self.of_kind(When::Eventually).next().is_some()
+    }
+
+    /// Evaluates the properties. Fails if an invariant does not hold, or if a property panics.
+    pub(crate) fn observe(
+        &mut self,
+        scene: &Scene<'_>,
+        memories: &mut [Memory],
+        moment: Moment<'_>,
+    ) -> Result<(), PropertyViolation> {
+        for (watched, memory) in self.watched.iter_mut().zip(memories) {
+            if watched.property.when == When::Sometimes && watched.holds {
+                // Its past would keep states of the model checker apart for nothing.
+                *memory = Memory::default();
+                continue;
+            }
+
+            let Some(holds) = watched.evaluate(scene, memory, moment)? else { continue };
+            let property = &watched.property;
+            if property.when == When::Always && !holds {
+                return Err(property.violation(ViolationKind::Invariant, moment));
+            }
+
+            if watched.holds && !holds {
+                watched.lapse =
+                    Some(property.violation(ViolationKind::Liveness { since: scene.time }, moment));
+            }
+            watched.holds = holds;
+        }
+        Ok(())
+    }
+
+    /// Returns the liveness properties that do not hold in the last observed scene.
+    pub(crate) fn unmet_liveness(&self) -> impl Iterator<Item = PropertyViolation> {
+        let unmet = self.of_kind(When::Eventually).filter(|watched| !watched.holds);
+
+        unmet.map(|Watched { property, lapse, .. }| {
+            let kind = ViolationKind::Liveness { since: None };
+            lapse.clone().unwrap_or(PropertyViolation { name: Arc::clone(&property.name), kind, after: None })
+        })
+    }
+
+    /// Evaluates the liveness properties alone, for a scheduler whose observations are not those of one run.
+    pub(crate) fn check_liveness(
+        &mut self,
+        scene: &Scene<'_>,
+        memories: &[Memory],
+    ) -> Result<(), PropertyViolation> {
+        for (watched, memory) in self.watched.iter_mut().zip(memories) {
+            if watched.property.when == When::Eventually
+                && watched.evaluate(scene, &memory.clone(), Moment::EndOfTrace)? == Some(false)
+            {
+                let kind = ViolationKind::Liveness { since: None };
+                return Err(watched.property.violation(kind, Moment::EndOfTrace));
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns the names of the reachability properties that have held.
+    pub(crate) fn reached(&self) -> impl Iterator<Item = &str> {
+        self.of_kind(When::Sometimes).filter(|watched| watched.holds).map(|watched| &*watched.property.name)
+    }
+
+    /// Returns the names of those that have not.
+    pub(crate) fn unreached(&self) -> impl Iterator<Item = &str> {
+        self.of_kind(When::Sometimes).filter(|watched| !watched.holds).map(|watched| &*watched.property.name)
+    }
+
+    /// Returns the name of a property that was left unchecked, since it needs the time.
+    pub(crate) fn lacking_time(&self) -> Option<&str> {
+        self.watched.iter().find(|watched| watched.lacks_time).map(|watched| &*watched.property.name)
+    }
+
+    fn of_kind(&self, when: When) -> impl Iterator<Item = &Watched> {
+        self.watched.iter().filter(move |watched| watched.property.when == when)
+    }
+}
+
+impl Watched {
+    /// Returns whether it holds, or `None` if this scene can't tell.
+    fn evaluate(
+        &mut self,
+        scene: &Scene<'_>,
+        memory: &Memory,
+        moment: Moment<'_>,
+    ) -> Result<Option<bool>, PropertyViolation> {
+        let property = &self.property;
+        let result = panics::catch(|| (property.holds)(scene, memory));
+
+        // All that it remembers from then on may rest on a time that is none.
+        if scene.time.is_none() && memory.has_read_time.get() {
+            self.lacks_time = true;
+            return Ok(None);
+        }
+
+        let (location, message) = match result {
+            Ok(holds) => return Ok(Some(holds)),
+            Err(panic) => panic,
+        };
+        let unseen: Vec<String> =
+            scene.not_up().filter(|_| !property.sees_cluster).map(str::to_owned).collect();
+
+        // `nodes[0]` is fine in a cluster of one node, which is up whenever it makes a step.
+        if !unseen.is_empty() && !moment.is_step() {
+            return Ok(None);
+        }
+        Err(property.violation(ViolationKind::Panic { location, message, unseen }, moment))
+    }
+}
+
+impl Property {
+    fn violation(&self, kind: ViolationKind, moment: Moment<'_>) -> PropertyViolation {
+        PropertyViolation { name: Arc::clone(&self.name), kind, after: Some(moment.into()) }
+    }
+}

@@ -1,0 +1,59 @@
+//! What a scheduler shows to properties.
+
+use std::{any::Any, time::Duration};
+
+use maelstrom::storage::Snapshot;
+
+use crate::harness::{node::SimulatedNode, record::RunRecord};
+
+/// A cluster at one moment.
+pub(crate) struct Scene<'s> {
+    /// In the order of the test's names.
+    pub(crate) members: &'s [Member<'s>],
+    /// `None` if the nodes have no common clock.
+    pub(crate) time: Option<Duration>,
+    /// What clients have done: a timed run, a trace, or the one followed by the other.
+    pub(crate) runs: &'s [&'s RunRecord],
+}
+
+/// A node that has joined, or was there from the beginning, and has not left.
+#[derive(Clone, Copy)]
+pub(crate) struct Member<'s> {
+    pub(crate) name: &'s str,
+    /// From 0.
+    pub(crate) version: usize,
+    pub(crate) condition: Condition<'s>,
+    /// What it would find after a kill.
+    pub(crate) storage: &'s Snapshot,
+}
+
+#[derive(Clone, Copy)]
+pub(crate) enum Condition<'s> {
+    Down,
+    /// Its `#[init]` has not returned.
+    Starting,
+    Up(&'s dyn Any),
+}
+
+impl<'s> Scene<'s> {
+    /// Returns the names of the members that are down or starting.
+    pub(super) fn not_up(&self) -> impl Iterator<Item = &'s str> {
+        self.members.iter().filter(|member| member.state().is_none()).map(|member| member.name)
+    }
+}
+
+impl<'s> Condition<'s> {
+    /// Returns that of a node in this process, which is `None` while it is down.
+    pub(crate) fn of(node: Option<&'s dyn SimulatedNode>) -> Self {
+        node.map_or(Self::Down, |node| node.state().map_or(Self::Starting, Self::Up))
+    }
+}
+
+impl<'s> Member<'s> {
+    pub(crate) fn state(&self) -> Option<&'s dyn Any> {
+        match self.condition {
+            Condition::Up(state) => Some(state),
+            Condition::Down | Condition::Starting => None,
+        }
+    }
+}

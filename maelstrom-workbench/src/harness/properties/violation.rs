@@ -1,0 +1,152 @@
+//! A property that does not hold, and the moment since which.
+
+use std::{error::Error, fmt, sync::Arc, time::Duration};
+
+use crate::{
+    base::layout::NodeChange,
+    harness::{checker::format, record::ProblemKind},
+};
+
+/// What has happened just before properties are evaluated.
+#[derive(Clone, Copy)]
+pub(crate) enum Moment<'m> {
+    /// The nodes have started.
+    Start,
+    /// A step of a node, with its description: "n1 handled `vote` from n2".
+    Step(&'m dyn Fn() -> String),
+    /// The last step of a trace, which is printed with the violation.
+    EndOfTrace,
+    /// With the names of all nodes.
+    Fault(&'m NodeFault, &'m [String]),
+    /// Anything else, such as a sync of a disk. No node has another state.
+    Other(&'m dyn Fn() -> String),
+}
+
+/// A fault that properties can see.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(crate) enum NodeFault {
+    Kill(Vec<usize>),
+    Restart(Vec<usize>),
+    Change(NodeChange, usize),
+}
+
+/// A property that does not hold when it has to.
+#[derive(Clone, Debug)]
+pub(crate) struct PropertyViolation {
+    pub(super) name: Arc<str>,
+    pub(super) kind: ViolationKind,
+    /// It is `None` for a liveness property that never held.
+    pub(super) after: Option<Cause>,
+}
+
+/// A [`Moment`] that is kept.
+#[derive(Clone, Debug)]
+pub(super) enum Cause {
+    EndOfTrace,
+    Described(String),
+}
+
+#[derive(Clone, Debug)]
+pub(super) enum ViolationKind {
+    Invariant,
+    /// A trace has no time `since` which it does not hold.
+    Liveness {
+        since: Option<Duration>,
+    },
+    Panic {
+        location: String,
+        message: String,
+        /// The members that were not among the states that it got.
+        unseen: Vec<String>,
+    },
+}
+
+impl Moment<'_> {
+    pub(super) fn is_step(self) -> bool {
+        matches!(self, Self::Step(_) | Self::EndOfTrace)
+    }
+}
+
+impl NodeFault {
+    fn describe(&self, names: &[String]) -> String {
+        let subject =
+            |nodes: &[usize]| with_was(&Vec::from_iter(nodes.iter().map(|node| names[*node].clone())));
+
+        match self {
+            Self::Kill(nodes) => format!("{} killed", subject(nodes)),
+            Self::Restart(nodes) => format!("{} restarted", subject(nodes)),
+            Self::Change(change, node) => format!("{} {}", names[*node], change.past_tense()),
+        }
+    }
+}
+
+impl PropertyViolation {
+    pub(crate) fn kind(&self) -> ProblemKind {
+        let name = Arc::clone(&self.name);
+
+        match self.kind {
+            ViolationKind::Liveness { .. } => ProblemKind::Liveness(name),
+            _ => ProblemKind::Property(name),
+        }
+    }
+
+    /// Returns it with the description of a step in place of the last one of its trace.
+    pub(crate) fn in_step(&self, step: String) -> Self {
+        match self.after {
+            Some(Cause::EndOfTrace) => Self { after: Some(Cause::Described(step)), ..self.clone() },
+            _ => self.clone(),
+        }
+    }
+}
+
+impl From<Moment<'_>> for Cause {
+    fn from(moment: Moment<'_>) -> Self {
+        Self::Described(match moment {
+            Moment::EndOfTrace => return Self::EndOfTrace,
+            Moment::Start => "the start of the nodes".to_owned(),
+            Moment::Step(describe) | Moment::Other(describe) => describe(),
+            Moment::Fault(fault, names) => fault.describe(names),
+        })
+    }
+}
+
+impl fmt::Display for PropertyViolation {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let name = &self.name;
+        let after = match &self.after {
+            Some(Cause::EndOfTrace) => "the last step",
+            Some(Cause::Described(text)) => text,
+            None => {
+                return write!(f, "the liveness property \"{name}\" does not hold at the end, and never did");
+            }
+        };
+
+        match &self.kind {
+            ViolationKind::Invariant => write!(f, "the invariant \"{name}\" is violated after {after}"),
+            ViolationKind::Panic { location, message, unseen } if unseen.is_empty() => {
+                write!(f, "\"{name}\" panicked at {location}, after {after}: {message}")
+            }
+            ViolationKind::Panic { location, message, unseen } => {
+                let unseen = with_was(unseen);
+                write!(
+                    f,
+                    "\"{name}\" panicked at {location}, after {after}, while {unseen} not up: {message}"
+                )
+            }
+            ViolationKind::Liveness { since } => {
+                write!(f, "the liveness property \"{name}\" does not hold at the end, ")?;
+                match since {
+                    None => f.write_str("although there were no more faults"),
+                    Some(time) => write!(f, "since {:.3} s, after {after}", time.as_secs_f64()),
+                }
+            }
+        }
+    }
+}
+
+impl Error for PropertyViolation {}
+
+/// Returns `n0 was`, or `n0 and n1 were`.
+fn with_was(nodes: &[String]) -> String {
+    format!("{} {}", format::list(nodes, "and"), if nodes.len() == 1 { "was" } else { "were" })
+}

@@ -1,0 +1,176 @@
+//! What a property sees of the whole cluster.
+
+use std::{any::TypeId, cell::RefMut, fmt, hash::Hash, time::Duration};
+
+use maelstrom::{
+    Node,
+    storage::{Json, Snapshot},
+};
+use serde::de::DeserializeOwned;
+
+use super::{acknowledged::Acknowledged, roles::short_type_name};
+use crate::{
+    base::layout::role_of,
+    harness::properties::{Condition, Member, Memory, Scene},
+};
+
+/// The whole cluster at one moment, as a property sees it: see [`always_in_cluster`](crate::Simulation::always_in_cluster).
+#[derive(Clone, Copy)]
+pub struct ClusterView<'c> {
+    pub(super) scene: &'c Scene<'c>,
+    pub(super) memory: &'c Memory,
+    /// Those of all roles and versions.
+    pub(super) types: &'c [TypeId],
+}
+
+/// A member of a cluster, which is up, down or starting.
+#[derive(Clone, Copy)]
+pub struct NodeView<'c> {
+    member: &'c Member<'c>,
+    types: &'c [TypeId],
+}
+
+impl<'c> ClusterView<'c> {
+    /// Returns the members, of every role and version, in their order. Nodes that have not joined, or have left, are none.
+    pub fn nodes(self) -> impl ExactSizeIterator<Item = NodeView<'c>> + Clone {
+        self.scene.members.iter().map(move |member| NodeView { member, types: self.types })
+    }
+
+    /// Returns the nodes of this type that are up, with their names.
+    ///
+    /// # Panics
+    /// If no role or version has this type, since a property of no nodes would check nothing.
+    #[track_caller]
+    pub fn states<N: Node>(self) -> impl Iterator<Item = (&'c str, &'c N)> + Clone {
+        assert_is_among::<N>(self.types);
+        self.scene.members.iter().filter_map(|member| Some((member.name, member.state()?.downcast_ref()?)))
+    }
+
+    /// Returns the operations with this function, such as `"write"`, of whose success clients have learnt, in that order.
+    /// They are those of the history, so the calls of a scenario beside a workload are not among them.
+    pub fn acknowledged(self, f: &'c str) -> impl DoubleEndedIterator<Item = Acknowledged<'c>> + Clone {
+        self.scene.runs.iter().flat_map(move |run| Acknowledged::all(run, f))
+    }
+
+    /// Returns the virtual time since the beginning of the run.
+    ///
+    /// The model checker has no common time. It can't check a property that calls this, and its verdict is then unknown
+    /// unless something else fails.
+    pub fn time(self) -> Duration {
+        self.memory.has_read_time.set(true);
+        self.scene.time.unwrap_or_default()
+    }
+
+    /// Returns what this property remembers in this run. It begins as `T::default()`, and survives all faults.
+    ///
+    /// A property may be evaluated any number of times while nothing changes, so remember what you have seen, and not how
+    /// often. The model checker keeps states apart whose memories have different hashes.
+    ///
+    /// # Panics
+    /// If the property holds its memory already, or has used it with another type.
+    #[track_caller]
+    pub fn memory<T: Clone + Default + Hash + 'static>(self) -> RefMut<'c, T> {
+        self.memory.borrow()
+    }
+}
+
+impl<'c> NodeView<'c> {
+    /// Its name: `n1`, `store0`.
+    pub fn name(self) -> &'c str {
+        self.member.name
+    }
+
+    /// Its [role](crate::Simulation::role): `n`, `store`.
+    pub fn role(self) -> String {
+        role_of(self.member.name)
+    }
+
+    /// The version of its role that it runs, or restarts in. The first is 0.
+    pub fn version(self) -> usize {
+        self.member.version
+    }
+
+    /// Whether its `#[init]` has returned, and it was not killed since. A paused node is up.
+    pub fn is_up(self) -> bool {
+        matches!(self.member.condition, Condition::Up(_))
+    }
+
+    /// Whether it was killed, and has not restarted.
+    pub fn is_down(self) -> bool {
+        matches!(self.member.condition, Condition::Down)
+    }
+
+    /// Whether it runs, but its `#[init]` has not returned.
+    pub fn is_starting(self) -> bool {
+        matches!(self.member.condition, Condition::Starting)
+    }
+
+    /// Returns its state, if it is up and of this type.
+    ///
+    /// # Panics
+    /// If no role or version has this type.
+    #[track_caller]
+    pub fn state<N: Node>(self) -> Option<&'c N> {
+        assert_is_among::<N>(self.types);
+        self.member.state()?.downcast_ref()
+    }
+
+    /// Returns what is on its disk, and so survives a kill. A write gets there some time after its step, but before the
+    /// messages of that step leave.
+    pub fn storage(self) -> &'c Snapshot {
+        self.member.storage
+    }
+
+    /// Returns the value of a key in its [storage](Self::storage).
+    ///
+    /// # Panics
+    /// If the value is no `T`.
+    #[track_caller]
+    pub fn stored<T: DeserializeOwned>(self, key: &str) -> Option<T> {
+        Some(self.read(self.storage().get(key)?))
+    }
+
+    /// Returns the entries of the log in its [storage](Self::storage).
+    ///
+    /// # Panics
+    /// If one is no `T`.
+    #[track_caller]
+    pub fn stored_log<T: DeserializeOwned>(self) -> Vec<T> {
+        // A closure would hide the caller from a panic.
+        let mut entries = Vec::new();
+        for entry in self.storage().log() {
+            entries.push(self.read(entry));
+        }
+        entries
+    }
+
+    #[track_caller]
+    fn read<T: DeserializeOwned>(self, stored: &Json) -> T {
+        match stored.read() {
+            Ok(value) => value,
+            Err(error) => panic!("{} has stored a value of another type: {}", self.name(), error.text()),
+        }
+    }
+}
+
+impl fmt::Debug for ClusterView<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("ClusterView").field("nodes", &Vec::from_iter(self.nodes())).finish_non_exhaustive()
+    }
+}
+
+impl fmt::Debug for NodeView<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("NodeView")
+            .field("name", &self.name())
+            .field("version", &self.version())
+            .field("is_up", &self.is_up())
+            .field("storage", self.storage())
+            .finish_non_exhaustive()
+    }
+}
+
+#[track_caller]
+fn assert_is_among<N: Node>(types: &[TypeId]) {
+    assert!(types.contains(&TypeId::of::<N>()), "no role or version is a `{}`", short_type_name::<N>());
+}

@@ -1,0 +1,147 @@
+//! The builder's methods for invariants, liveness and reachability properties.
+
+use std::sync::Arc;
+
+use maelstrom::Node;
+
+use super::{
+    ClusterView, NodeStates, Simulation, TestDefinition,
+    node_states::{DeclaredProperty, Sight},
+};
+use crate::harness::properties::{Property, When};
+
+impl<N: Node> Simulation<N> {
+    /// Adds an invariant over the states of all nodes that are up, in their order. It has to hold when the nodes
+    /// have started, and after each step and each fault. The run ends at the first one that violates it.
+    ///
+    /// It sees only the nodes of the test's own type. For other roles there is [`always_across`](Self::always_across),
+    /// which a test also needs if its own nodes are upgraded to another type. To see more than the states, use
+    /// [`always_in_cluster`](Self::always_in_cluster).
+    ///
+    #[doc = concat!("```\n", include_str!("gossip.txt"), "
+Simulation::<Gossip>::new(Broadcast)
+    .always(\"no value is invented\", |nodes| nodes.iter().all(|node| node.seen.len() <= 300))
+    .eventually(\"all nodes agree\", |nodes| nodes.iter().all(|node| node.seen == nodes[0].seen))
+    .sometimes(\"a node is ahead\", |nodes| nodes.iter().any(|node| node.seen.len() > nodes[0].seen.len()))
+    .run()
+    .assert_valid();
+```")]
+    #[must_use]
+    #[doc(alias = "invariant")]
+    pub fn always(self, name: &str, holds: impl Fn(&[&N]) -> bool + Send + Sync + 'static) -> Self {
+        self.property(When::Always, Sight::OwnType, name, move |cluster| holds(&NodeStates(cluster).of()))
+    }
+
+    /// Adds a liveness property. It has to hold at the end of each run, when faults have ended and the cluster
+    /// has had its [time to recover](Self::recovery_time).
+    #[must_use]
+    #[doc(alias = "liveness")]
+    pub fn eventually(self, name: &str, holds: impl Fn(&[&N]) -> bool + Send + Sync + 'static) -> Self {
+        self.property(When::Eventually, Sight::OwnType, name, move |cluster| holds(&NodeStates(cluster).of()))
+    }
+
+    /// Adds a reachability property. It has to hold after some step of at least one run, which shows that the
+    /// test reaches a situation.
+    #[must_use]
+    #[doc(alias = "reachability")]
+    pub fn sometimes(self, name: &str, holds: impl Fn(&[&N]) -> bool + Send + Sync + 'static) -> Self {
+        self.sometimes_across(name, move |nodes| holds(&nodes.of()))
+    }
+
+    /// Like [`always`](Self::always), over nodes of any type: `|nodes| nodes.of::<Store>().len() > 1`.
+    #[must_use]
+    pub fn always_across(
+        self,
+        name: &str,
+        holds: impl Fn(NodeStates<'_>) -> bool + Send + Sync + 'static,
+    ) -> Self {
+        self.property(When::Always, Sight::AllTypes, name, move |cluster| holds(NodeStates(cluster)))
+    }
+
+    /// Like [`eventually`](Self::eventually), over nodes of any type.
+    #[must_use]
+    pub fn eventually_across(
+        self,
+        name: &str,
+        holds: impl Fn(NodeStates<'_>) -> bool + Send + Sync + 'static,
+    ) -> Self {
+        self.property(When::Eventually, Sight::AllTypes, name, move |cluster| holds(NodeStates(cluster)))
+    }
+
+    /// Like [`sometimes`](Self::sometimes), over nodes of any type.
+    #[must_use]
+    pub fn sometimes_across(
+        self,
+        name: &str,
+        holds: impl Fn(NodeStates<'_>) -> bool + Send + Sync + 'static,
+    ) -> Self {
+        self.property(When::Sometimes, Sight::AllTypes, name, move |cluster| holds(NodeStates(cluster)))
+    }
+
+    /// Like [`always`](Self::always), over the [whole cluster](ClusterView): also nodes that are down or starting, their
+    /// storage, the time and the acknowledged operations. It can [remember](ClusterView::memory) what it has seen.
+    ///
+    #[doc = concat!("```\n", include_str!("gossip.txt"), "
+Simulation::<Gossip>::new(Broadcast)
+    .always_in_cluster(\"some node has each acknowledged value\", |cluster| {
+        let mut values = cluster.acknowledged(\"broadcast\").map(|broadcast| broadcast.request::<u64>());
+        values.all(|value| cluster.states::<Gossip>().any(|(_, node)| node.seen.contains(&value)))
+    })
+    .time_limit(std::time::Duration::from_secs(5))
+    .run()
+    .assert_valid();
+```")]
+    #[must_use]
+    pub fn always_in_cluster(
+        self,
+        name: &str,
+        holds: impl Fn(ClusterView<'_>) -> bool + Send + Sync + 'static,
+    ) -> Self {
+        self.property(When::Always, Sight::Cluster, name, holds)
+    }
+
+    /// Like [`eventually`](Self::eventually), over the [whole cluster](ClusterView). It is evaluated all along, so that
+    /// it can remember.
+    #[must_use]
+    pub fn eventually_in_cluster(
+        self,
+        name: &str,
+        holds: impl Fn(ClusterView<'_>) -> bool + Send + Sync + 'static,
+    ) -> Self {
+        self.property(When::Eventually, Sight::Cluster, name, holds)
+    }
+
+    /// Like [`sometimes`](Self::sometimes), over the [whole cluster](ClusterView).
+    #[must_use]
+    pub fn sometimes_in_cluster(
+        self,
+        name: &str,
+        holds: impl Fn(ClusterView<'_>) -> bool + Send + Sync + 'static,
+    ) -> Self {
+        self.property(When::Sometimes, Sight::Cluster, name, holds)
+    }
+
+    fn property(
+        mut self,
+        when: When,
+        sight: Sight,
+        name: &str,
+        holds: impl Fn(ClusterView<'_>) -> bool + Send + Sync + 'static,
+    ) -> Self {
+        self.test.config.recovers |= when == When::Eventually;
+        self.test.properties.push(DeclaredProperty {
+            when,
+            name: name.into(),
+            holds: Arc::new(holds),
+            sight,
+        });
+        self
+    }
+}
+
+impl TestDefinition {
+    /// Returns the properties as schedulers check them.
+    pub(super) fn checked_properties(&self) -> Vec<Property> {
+        self.properties.iter().map(|property| property.for_roles(&self.roles)).collect()
+    }
+}

@@ -199,6 +199,6 @@ fn schedule_of(results: &Value) -> Schedule {
         concurrency: member(results, "concurrency")
             .or_else(|| member(options, "concurrency"))
             .unwrap_or_default(),
-        steps: Vec::new(),
+        ..Schedule::default()
     }
 }

@@ -56,6 +56,13 @@ fn add_diagnosis(lines: &mut Lines, plan: &Plan, Outcome { status, diagnosis, st
         lines.row("turning point", &turning_point.to_string());
     }
 
+    if plan.diagnosis_time.is_some_and(|time| time.is_zero()) {
+        return;
+    }
+    if diagnosis.is_cut_short {
+        lines.row("diagnosis", "it ran out of time; `--diagnosis-time` gives it more");
+    }
+
     let Some(shrunk) = &diagnosis.shrunk else {
         lines
             .row("shrunk", "no smaller run was found that fails in the same way; `--shrink` searches longer");

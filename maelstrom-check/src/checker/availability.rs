@@ -4,7 +4,7 @@
 
 use std::str::FromStr;
 
-use super::{CheckResult, Divergence, Evidence, Options, Verdict, format};
+use super::{Cause, CheckResult, Divergence, Evidence, Options, Verdict, format};
 use crate::{
     Quirk, Value,
     history::{History, Kind},
@@ -61,6 +61,10 @@ pub fn check_availability(history: &History, options: &Options) -> CheckResult {
     let mut completions = history.outline().client_operations().map(|(_, operation)| operation);
     let example = completions.find(|operation| matches!(operation.kind, Kind::Fail | Kind::Info));
     let evidence = example.map(|example| Evidence::example(example.index));
+
+    let is_of_share =
+        matches!(options.availability, Some(RequiredAvailability::AtLeast(share)) if share < 1.0);
+    let result = result.caused_by(is_of_share.then_some(Cause::SmallShare));
     result.explain(Some(text)).prove(evidence.unwrap_or_default().titled("too few operations succeeded"))
 }
 

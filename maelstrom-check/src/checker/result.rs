@@ -68,6 +68,8 @@ pub struct CheckResult {
 pub(crate) enum Cause {
     /// The checker needs a read that is marked as final, and none succeeded.
     NoFinalRead,
+    /// A share of the operations had to succeed, but not all. So no single one shows the failure.
+    SmallShare,
 }
 
 impl CheckResult {

@@ -69,6 +69,8 @@ fn replaying(plan: &Plan, replay: Replay<'_>) -> String {
     line.option("--nemesis", &faults, "");
     if let Source::Reaction { survives, runs, .. } = &plan.source {
         line.option("--survives", survives, "");
+        let max_delay = plan.cluster.max_delay.map(|delay| delay.as_millis().to_string());
+        line.option("--max-delay", &max_delay.unwrap_or_default(), "");
         line.option("--find", &runs.to_string(), "");
     }
     line.option("--kill-targets", &options.kill_targets, "one");
@@ -102,6 +104,11 @@ fn faults_of_found(plan: &Plan) -> String {
     chosen.iter().map(ToString::to_string).chain(left_out).collect::<Vec<_>>().join(",")
 }
 
+/// Whether the nodes and clients are those of a schedule, and not those of the arguments.
+fn has_nodes_of_schedule(plan: &Plan) -> bool {
+    matches!(plan.source, Source::Shrinking { .. }) || plan.cluster.nodes != plan.roles.nodes
+}
+
 /// The words of a command. Options with their default value are left out.
 struct CommandLine(Vec<String>);
 
@@ -118,7 +125,7 @@ impl CommandLine {
         line.option("-w", &options.checks.workload, "");
         line.path("--bin", options.bin.as_deref());
 
-        let is_shrunk = matches!(plan.source, Source::Shrinking { .. });
+        let is_shrunk = has_nodes_of_schedule(plan);
         if is_shrunk && !plan.has_layout() {
             line.option("--nodes", &cluster.nodes.join(","), "");
         } else {
@@ -155,7 +162,7 @@ impl CommandLine {
         self.flag("--ordered-links", roles.ordered_links);
 
         // Without these options, `--nodes` names the nodes of a shrunk run.
-        let is_named = matches!(plan.source, Source::Shrinking { .. }) && !plan.has_layout();
+        let is_named = has_nodes_of_schedule(plan) && !plan.has_layout();
         if plan.cluster.nodes != plan.roles.nodes && !is_named {
             self.option("--only-nodes", &plan.cluster.nodes.join(","), "");
         }

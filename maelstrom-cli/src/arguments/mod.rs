@@ -16,6 +16,7 @@ mod plan;
 pub(super) mod program;
 mod role_options;
 mod roles;
+mod schedule;
 pub(super) mod warnings;
 
 pub(super) use self::{

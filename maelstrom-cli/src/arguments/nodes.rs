@@ -44,6 +44,12 @@ pub(super) fn names(options: &Options, errors: &mut ArgErrors) -> Vec<String> {
     if names.valid.is_empty() { (1..=5).map(|k| format!("n{k}")).collect() } else { names.valid }
 }
 
+/// Checks the names that a file has.
+pub(super) fn check_names(nodes: &[String], is_compat: bool) -> Result<(), String> {
+    let mut names = Names { valid: Vec::new(), is_compat };
+    nodes.iter().try_for_each(|name| names.add(name))
+}
+
 impl Names {
     fn add_file(&mut self, file: &Path, is_only_source: bool) -> Result<(), String> {
         let text = read_file(file, MAX_FILE_MIB).map_err(|error| error.to_string())?;

@@ -168,7 +168,7 @@ pub(crate) struct Options {
     #[arg(long, value_name = "N", help_heading = OURS)]
     pub(crate) seed: Option<String>,
 
-    /// Replay the operations and faults in the schedule.json of an earlier run
+    /// Replay the operations and faults in the schedule.json of an earlier run, with its nodes and clients
     #[arg(long, value_name = "FILE", help_heading = OURS)]
     pub(crate) schedule: Option<PathBuf>,
 
@@ -179,6 +179,10 @@ pub(crate) struct Options {
     /// Time from the end of all faults to the final operations, in seconds [default: 10]
     #[arg(long, value_name = "S", help_heading = OURS)]
     pub(crate) recovery_time: Option<String>,
+
+    /// Time to look for the turning point and a smaller run if a simulation fails, in seconds; 0 for neither [default: 10]
+    #[arg(long, value_name = "S", help_heading = OURS)]
+    pub(crate) diagnosis_time: Option<String>,
 
     /// Number of nodes to kill at a time: one, minority, majority or all
     #[arg(long, value_name = "T", default_value = "one", help_heading = OURS)]
@@ -203,7 +207,7 @@ pub(crate) struct Options {
     #[command(flatten)]
     pub(crate) roles: RoleOptions,
 
-    /// Leave out all other nodes, to replay the schedule of a shrunk run
+    /// Leave out all other nodes; a schedule does that by itself
     #[arg(long, value_name = "A,B,C", help_heading = ROLES, requires = "schedule")]
     pub(crate) only_nodes: Option<String>,
 

@@ -11,7 +11,7 @@ use std::{
 };
 
 use maelstrom_workbench::{
-    __private::{Found, Program, RunConfig, Schedule, ScheduleReplay, Shrunk, clients, input::read_file},
+    __private::{Found, Program, RunConfig, ScheduleReplay, Shrunk, clients},
     checker::{self, RequiredAvailability},
     cluster::{Layout, RunLimits},
     nemesis::Nemesis,
@@ -26,6 +26,7 @@ use super::{
     faults::{self, Faults},
     load, nodes,
     options::CheckOptions,
+    schedule::{self, Latitude},
     warnings,
 };
 
@@ -34,7 +35,6 @@ const MAX_SECONDS: u64 = 7 * 24 * 60 * 60;
 const MAX_CLIENTS: usize = 100_000;
 /// For options that take no memory.
 const MAX_COUNT: u64 = 1_000_000_000;
-const MAX_SCHEDULE_MIB: u64 = 64;
 
 const NOT_IN_MAELSTROM: &str = "Maelstrom has no such option, so it can't be used with --maelstrom-compat";
 
@@ -53,6 +53,7 @@ pub(crate) struct Plan {
     pub(crate) transactions: TxnOptions,
     pub(crate) nemesis_interval_s: f64,
     pub(crate) test_count: u64,
+    pub(crate) diagnosis_time: Option<Duration>,
     pub(super) source: Source,
 }
 
@@ -63,7 +64,7 @@ pub(super) enum Source {
     Arguments,
     /// A randomized search, which chose the faults, the load and the latency.
     Search,
-    /// A strategy of such a search that reacts to the run. No option stands for that, but a search with the `given` options
+    /// A strategy of such a search that reacts to the run, or whose holds spare recoveries. No option stands for that, but a search with the `given` options
     /// makes the same run.
     Reaction { given: Box<RunConfig>, survives: String, runs: u64 },
     /// Shrinking, which chose the nodes, the clients and the schedule in this file.
@@ -76,7 +77,7 @@ impl Plan {
         // The run is checked in full, as it is by the command that reproduces it.
         let cluster = RunConfig { quick_checks: false, ..found.config.clone() };
 
-        let source = if cluster.steering.is_some() {
+        let source = if cluster.needs_search() {
             let (given, survives) = (Box::new(self.cluster.clone()), survives.unwrap_or_default().to_owned());
             Source::Reaction { given, survives, runs: found.runs_to_repeat }
         } else {
@@ -170,6 +171,10 @@ impl Plan {
             wait(&mut errors, "--client-timeout", options.client_timeout.as_deref(), 0.001, options);
         let recovery_time =
             wait(&mut errors, "--recovery-time", options.recovery_time.as_deref(), 0.0, options);
+        let diagnosis_time = options
+            .diagnosis_time
+            .as_deref()
+            .map(|text| Duration::from_secs(whole(&mut errors, "--diagnosis-time", text, 0..=MAX_SECONDS)));
         let test_count = whole(&mut errors, "--test-count", &options.test_count, 1..=MAX_COUNT);
 
         // A schedule is compared with the other options, so they have to be valid.
@@ -184,7 +189,15 @@ impl Plan {
                 time_limit: Duration::from_secs(time_limit),
                 is_simulated: simulate,
             };
-            schedule = errors.check("--schedule", read_schedule(file, replay, &layout));
+            let latitude = Latitude {
+                has_any_nodes: !options.names_nodes()
+                    && options.roles.first_given().is_none()
+                    && options.only_nodes.is_none(),
+                has_concurrency: options.concurrency != "1n",
+                max_workers: MAX_CLIENTS,
+                is_compat: options.checks.maelstrom_compat,
+            };
+            schedule = errors.check("--schedule", schedule::read(file, replay, &layout, latitude));
         }
 
         let seed = match (&options.seed, &schedule) {
@@ -195,8 +208,13 @@ impl Plan {
 
         errors.into_result()?;
         let all = "an invalid option has added an error";
+        let (nodes, concurrency) = match &schedule {
+            Some(schedule) => (schedule.nodes.clone(), schedule.concurrency),
+            None => (nodes, concurrency.expect(all)),
+        };
+
         let cluster = RunConfig {
-            concurrency: concurrency.expect(all),
+            concurrency,
             rate,
             time_limit: Duration::from_secs(time_limit),
             latency: Latency {
@@ -231,6 +249,7 @@ impl Plan {
             transactions,
             nemesis_interval_s,
             test_count,
+            diagnosis_time,
             source: Source::Arguments,
         })
     }
@@ -294,7 +313,7 @@ fn transactions(options: &Options, errors: &mut ArgErrors) -> TxnOptions {
 
 fn whole(errors: &mut ArgErrors, option: &str, text: &str, range: RangeInclusive<u64>) -> u64 {
     let unit = match option {
-        "--time-limit" => " of seconds",
+        "--time-limit" | "--diagnosis-time" => " of seconds",
         "--latency" => " of milliseconds",
         _ => "",
     };
@@ -352,18 +371,6 @@ fn concurrency(text: &str, nodes: usize) -> Result<usize, String> {
             "`{text}` is not a number of clients, such as 10, or of clients per node, such as 3n"
         )),
     }
-}
-
-/// Reads a schedule, and checks that it fits the test.
-fn read_schedule(file: &Path, replay: ScheduleReplay<'_>, layout: &Layout) -> Result<Schedule, String> {
-    let text = read_file(file, MAX_SCHEDULE_MIB).map_err(|error| error.to_string())?;
-    let (schedule, remarks) =
-        Schedule::read_for(&text, replay, layout).map_err(|error| format!("{}: {error}", file.display()))?;
-
-    for remark in remarks {
-        warnings::add(format!("--schedule: {}: {remark}", file.display()));
-    }
-    Ok(schedule)
 }
 
 /// Draws a seed that is short enough to type.

@@ -26,7 +26,7 @@ use crate::{
 };
 
 /// Options that are about time, faults or many runs. A trace has none of these.
-const TIMED: [&str; 15] = [
+const TIMED: [&str; 16] = [
     "find",
     "shrink",
     "seeds",
@@ -39,6 +39,7 @@ const TIMED: [&str; 15] = [
     "rate",
     "time_limit",
     "client_timeout",
+    "diagnosis_time",
     "concurrency",
     "test_count",
     "availability",

@@ -11,8 +11,8 @@ use std::{
 
 use maelstrom_workbench::{
     __private::{
-        Budget, Destination, Diagnosis, Divergence, Effort, FirstRun, Journal, ProcessRecord, ProcessRun,
-        RunConfig, RunRecord, StoreError, Transcriber, Transcript, Warning, lockstep,
+        Budget, DIAGNOSIS_TIME, Destination, Diagnosis, Divergence, Effort, FirstRun, Journal, ProcessRecord,
+        ProcessRun, RunConfig, RunRecord, StoreError, Transcriber, Transcript, Warning, lockstep,
     },
     Value,
     checker::Verdict,
@@ -71,11 +71,15 @@ impl Diagnosing {
     }
 
     /// Returns the limits of a diagnosis that begins now.
-    pub(super) fn budget(self, shrinks: bool) -> Budget {
+    pub(super) fn budget(self, plan: &Plan, shrinks: bool) -> Budget {
+        let effort = if plan.diagnosis_time.is_some() { Effort::THOROUGH } else { self.effort };
+        let by_default = (!self.is_requested).then_some(DIAGNOSIS_TIME);
+        let time = plan.diagnosis_time.or(self.time_limit).or(by_default);
+
         Budget {
-            turning_point: self.effort,
-            shrinking: shrinks.then_some(self.effort),
-            deadline: self.time_limit.and_then(|limit| Instant::now().checked_add(limit)),
+            turning_point: effort,
+            shrinking: shrinks.then_some(effort),
+            deadline: time.and_then(|time| Instant::now().checked_add(time)),
         }
     }
 }
@@ -130,7 +134,7 @@ pub(super) fn execute_with(
         && run.verdict() != Verdict::Valid
         && (diagnosing.is_requested || known.is_some() || !run.has_hit_slow_limit());
     let stored = if is_diagnosed {
-        let budget = diagnosing.budget(status == Status::Judged(Verdict::Invalid));
+        let budget = diagnosing.budget(plan, status == Status::Judged(Verdict::Invalid));
         diagnose(plan, &first.first_run(plan), known, (&store, source), budget)
     } else if source == Journal::Recorded && journal.is_ok() {
         run.write_recorded(&store, interrupted, run_info(plan)).map(|()| Diagnosis::default())
@@ -190,7 +194,10 @@ pub(super) fn diagnose(
         shrunk_info: &|shrunk| run_info(&plan.of_shrunk(shrunk, store)),
     };
 
-    match first.diagnose(known, budget, Some(&destination)) {
+    let verdict =
+        format!("the {} test is {} with seed {}", plan.workload.name(), first.run.verdict(), first.run.seed);
+
+    match first.diagnose(known, budget, Some(&destination), Some(&verdict)) {
         Diagnosis { store_error: Some(StoreError::Run(error)), .. } => Err(error),
         diagnosis => Ok(diagnosis),
     }

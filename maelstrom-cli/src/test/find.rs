@@ -31,6 +31,10 @@ pub(super) struct SearchOptions {
     #[arg(long, value_name = "F1,F2", help_heading = SEARCH, requires = "find")]
     survives: Option<String>,
 
+    /// Longest delay that the randomized search adds to a message, in milliseconds; 0 for none [default: 20000]
+    #[arg(long, value_name = "MS", help_heading = SEARCH, requires = "find")]
+    max_delay: Option<u32>,
+
     /// Time limit of --find, --every-order, --seeds or --shrink [default: 60 for model checking; in real time 300, or
     /// ten times --time-limit if that is more]
     #[arg(long, value_name = "SECONDS", help_heading = SEARCH, requires = "limited")]
@@ -46,6 +50,8 @@ const EFFORT: Effort = Effort { runs: 1_000, steps: 1_000_000 };
 /// Searches, and tests once more with the options of the run that it has found.
 pub(super) fn run(test: &Test, runs: u64, options: &SearchOptions) -> Result<Status, Failure> {
     let mut plan = plan_with_any_faults(&Test { simulate: true, ..test.clone() })?;
+    plan.cluster.max_delay = options.max_delay.map(|ms| Duration::from_millis(ms.into()));
+
     let search = Search {
         runs,
         time_limit: options.search_time.map(Duration::from_secs),

@@ -10,6 +10,7 @@
 //! [`Evidence`] is stored.
 
 mod evidence;
+mod progress;
 mod real_clock;
 pub(crate) mod repeat;
 pub(crate) mod shrink;
@@ -18,8 +19,11 @@ pub(crate) mod turning_point;
 
 use std::time::Instant;
 
+pub(crate) use self::progress::Progress;
+use self::progress::{Stage, is_past};
 pub use self::{
     evidence::Evidence,
+    progress::DIAGNOSIS_TIME,
     store::{Destination, Journal, StoreError},
 };
 use crate::{
@@ -40,6 +44,9 @@ use crate::{
 /// A choice between two orders stays hidden once in 256 times.
 const REPETITIONS: u64 = 8;
 
+/// The repetitions, and then the turning point, each get one of this many parts of the time that is left. A shrunk run explains more.
+const PARTS_OF_TIME: u32 = 3;
+
 /// The limits of a diagnosis.
 #[derive(Clone, Copy, Debug)]
 pub struct Budget {
@@ -58,6 +65,8 @@ pub struct Diagnosis {
     pub turning_point: Option<TurningPoint>,
     /// A smaller run that fails in the same way.
     pub shrunk: Option<Shrunk>,
+    /// Whether the deadline has ended a search.
+    pub is_cut_short: bool,
     /// That a node reads the system's clock, if its state shows that. The stored runs have it, too.
     pub warning: Option<Warning>,
     /// What there is instead of the others, if the run does not repeat.
@@ -68,35 +77,55 @@ pub struct Diagnosis {
 
 impl FirstRun<'_> {
     /// Diagnoses a run that is not valid, and stores it with the findings if there is a destination. `known` is a difference
-    /// that the caller has found in a rerun of its own.
+    /// that the caller has found in a rerun of its own. With a `verdict`, a diagnosis that takes a while shows that, and its progress.
     pub fn diagnose(
         &self,
         known: Option<Divergence>,
         budget: Budget,
         destination: Option<&Destination<'_>>,
+        verdict: Option<&str>,
     ) -> Diagnosis {
-        let diagnosis = known.map_or_else(|| self.diagnose_by_reruns(budget, destination), Err);
-        diagnosis.unwrap_or_else(|divergence| self.keep_evidence(&divergence, budget, destination))
+        let progress = Progress::until(budget.deadline);
+        let work = || {
+            let diagnosis =
+                known.map_or_else(|| self.diagnose_by_reruns(budget, &progress, destination), Err);
+            diagnosis.unwrap_or_else(|divergence| self.keep_evidence(&divergence, budget, destination))
+        };
+
+        match verdict {
+            Some(verdict) => progress.show_during(verdict, work),
+            None => work(),
+        }
     }
 
     fn diagnose_by_reruns(
         &self,
         budget: Budget,
+        progress: &Progress,
         destination: Option<&Destination<'_>>,
     ) -> Result<Diagnosis, Divergence> {
-        self.confirm(budget.turning_point)?;
-        let turning_point = self.turning_point(budget.turning_point, budget.deadline)?;
+        self.confirm(budget.turning_point, progress.deadline_of_part(PARTS_OF_TIME))?;
+
+        progress.enter(Stage::TurningPoint);
+        let deadline = progress.deadline_of_part(PARTS_OF_TIME);
+        let turning_point = self.turning_point(budget.turning_point, deadline)?;
+        let mut diagnosis =
+            Diagnosis { turning_point, is_cut_short: is_past(deadline), ..Diagnosis::default() };
 
         // Shrinking can take minutes. A user who interrupts it still has the whole run.
-        let mut diagnosis = Diagnosis { turning_point, ..Diagnosis::default() };
         if let Some(destination) = destination {
+            progress.enter(Stage::Storing);
             destination.write_run(self, &mut diagnosis)?;
         }
 
-        let shrunk = budget.shrinking.map(|effort| self.shrink(effort, budget.deadline));
-        let Some((shrunk, transcript)) = shrunk.transpose()?.flatten() else { return Ok(diagnosis) };
+        let Some(effort) = budget.shrinking else { return Ok(diagnosis) };
+        progress.enter(Stage::Shrinking(None));
+        let shrunk = self.shrink(effort, progress)?;
+        diagnosis.is_cut_short |= progress.is_time_up();
 
+        let Some((shrunk, transcript)) = shrunk else { return Ok(diagnosis) };
         if let Some(destination) = destination.filter(|_| diagnosis.store_error.is_none()) {
+            progress.enter(Stage::Storing);
             let smaller = self.of_shrunk(&shrunk, &transcript);
             destination.write_shrunk(&smaller, &shrunk, &mut diagnosis).map_err(Divergence::of_shrunk_run)?;
         }
@@ -104,11 +133,12 @@ impl FirstRun<'_> {
     }
 
     /// Repeats the run several times, if it is short, unless it is known not to repeat.
-    pub(crate) fn confirm(&self, effort: Effort) -> Result<(), Divergence> {
+    pub(crate) fn confirm(&self, effort: Effort, deadline: Option<Instant>) -> Result<(), Divergence> {
         let known = self.run.problems.iter().find_map(Divergence::of_problem);
         let times = (effort.steps / REPETITIONS / self.run.steps.max(1)).min(REPETITIONS);
+        let repeat = || (0..times).take_while(|_| !is_past(deadline)).find_map(|_| self.repeat(1));
 
-        known.or_else(|| self.repeat(usize::try_from(times).unwrap_or_default())).map_or(Ok(()), Err)
+        known.or_else(repeat).map_or(Ok(()), Err)
     }
 
     /// Each of its runs repeats the first one up to some time, and is compared that far.
@@ -138,21 +168,17 @@ impl FirstRun<'_> {
     pub(crate) fn shrink(
         &self,
         effort: Effort,
-        deadline: Option<Instant>,
+        progress: &Progress,
     ) -> Result<Option<(Shrunk, Transcript)>, Divergence> {
-        let Some(failure) = Failure::of(self.run) else { return Ok(None) };
+        let Some(failure) = Failure::of(self.run).filter(|_| !progress.is_time_up()) else { return Ok(None) };
 
         let layout = &self.config.layout;
         let mut last_alike = Transcript::default();
         let mut rerun = |config: RunConfig| {
-            if !layout.keeps_each_role(&self.config.nodes, &config.nodes) {
-                return None;
-            }
-
             let mut transcriber = Transcriber::default();
-            let run = (!is_past(deadline)).then(|| self.simulator.rerun(config, &mut transcriber))?.ok()?;
+            let run = self.simulator.rerun(config, &mut transcriber).ok()?;
 
-            if failure.is_in(&run) {
+            if failure.is_alone_in(&run) {
                 (last_alike, _) = run.transcribe_end(transcriber);
             }
             Some(run)
@@ -160,7 +186,8 @@ impl FirstRun<'_> {
 
         // Of hundreds of attempts, only the last is worth a journal.
         let config = RunConfig { journal: false, ..self.config.clone() };
-        let shrunk = shrink::shrink(self.run, &config, self.simulator.workload(), effort, &mut rerun);
+        let shrunk =
+            shrink::shrink(self.run, &config, self.simulator.workload(), effort, progress, &mut rerun);
         let Some(mut shrunk) = shrunk else { return Ok(None) };
 
         // Workers of nodes without clients do nothing.
@@ -168,7 +195,9 @@ impl FirstRun<'_> {
         shrunk.reduction.original.clients = clients(self.run);
         shrunk.reduction.left.clients = clients(&shrunk.run);
 
-        self.of_shrunk(&shrunk, &last_alike).confirm(effort).map_err(Divergence::of_shrunk_run)?;
+        // After the deadline, the rerun for its report still compares it.
+        let smaller = self.of_shrunk(&shrunk, &last_alike);
+        smaller.confirm(effort, progress.deadline_of_part(1)).map_err(Divergence::of_shrunk_run)?;
         Ok(Some((shrunk, last_alike)))
     }
 
@@ -192,8 +221,4 @@ impl FirstRun<'_> {
     fn with_details_of(&self, RunRecord { journal, logs, statuses, states, .. }: RunRecord) -> RunRecord {
         RunRecord { journal, logs, statuses, states, ..RunRecord::clone(self.run) }
     }
-}
-
-fn is_past(deadline: Option<Instant>) -> bool {
-    deadline.is_some_and(|deadline| Instant::now() >= deadline)
 }

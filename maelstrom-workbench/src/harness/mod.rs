@@ -10,6 +10,7 @@
 //! | [`service`], [`services`] | Maelstrom's services, and which one answers a request |
 //! | [`nemesis`], [`network`] | the faults, and the messages in flight that they act on |
 //! | [`schedule`] | the operations and faults of a run as data |
+//! | [`tolerance`] | what a test allows, and so what a search or a smaller run may do |
 //! | [`node`] | how a node is started and stepped |
 //! | [`handshake`] | the `init` and set-up requests, and which replies accept them |
 //! | [`operation`] | which operation a request performs, and how a reply completes it |
@@ -40,6 +41,6 @@ pub(crate) mod reply;
 pub(crate) mod schedule;
 pub mod service;
 pub(crate) mod services;
-
+pub(crate) mod tolerance;
 pub(crate) mod unreadable;
 pub mod workload;

@@ -59,7 +59,7 @@ impl FirstRun<'_> {
         destination: Option<&Destination<'_>>,
     ) -> Diagnosis {
         let diagnose = |destination: Option<&inner::Destination<'_>>| {
-            self.inside(|first| first.diagnose(known, budget, destination)).into()
+            self.inside(|first| first.diagnose(known, budget, destination, None)).into()
         };
         let Some(Destination { store, journal, info, shrunk_info }) = destination else {
             return diagnose(None);

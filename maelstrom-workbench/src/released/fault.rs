@@ -4,6 +4,7 @@ use std::{
     collections::BTreeMap,
     str::FromStr,
     sync::{Mutex, MutexGuard, PoisonError},
+    time::Duration,
 };
 
 use crate::{
@@ -106,12 +107,22 @@ pub struct MessageFault {
     pub fate: Fate,
 }
 
-/// A kind of fault that is newer than [`Fault`]. In a [`Fault::End`] it can also stand for the beginning of such a fault.
+/// A kind of fault that is newer than [`Fault`]. In a [`Fault::End`] it can also stand for the beginning of such a fault, or for
+/// the `latency` or the `end` of a schedule.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct NewerFault {
     kind: inner::FaultKind,
     /// The key of a beginning in [`KEPT`].
     beginning: Option<&'static str>,
+    setting: Option<Setting>,
+}
+
+/// What a schedule has besides its steps. The released one has no field for it, so there it is a step.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
+pub(super) enum Setting {
+    Latency(Duration),
+    /// The main phase lasts until the time of the step.
+    End,
 }
 
 /// What the `Copy` types of this module refer to, each kept once for as long as the program runs: names, and the
@@ -145,6 +156,19 @@ impl Fault {
         }
     }
 
+    /// To a program that asks for its kind, it is the end of a delay, which does nothing.
+    pub(super) fn of_setting(setting: Setting) -> Self {
+        let newer = NewerFault { kind: inner::FaultKind::Hold, beginning: None, setting: Some(setting) };
+        Self::End(FaultKind::Newer(newer))
+    }
+
+    pub(super) fn setting(&self) -> Option<Setting> {
+        match self {
+            Self::End(FaultKind::Newer(newer)) => newer.setting,
+            _ => None,
+        }
+    }
+
     /// The kind of fault that this begins or ends.
     pub fn kind(&self) -> FaultKind {
         FaultStep::from(self.clone()).kind().into()
@@ -152,7 +176,11 @@ impl Fault {
 
     /// The name in histories, which is Jepsen's where it has the same fault.
     pub fn name(&self) -> &'static str {
-        FaultStep::from(self.clone()).name()
+        match self.setting() {
+            Some(Setting::Latency(_)) => "latency",
+            Some(Setting::End) => "end",
+            None => FaultStep::from(self.clone()).name(),
+        }
     }
 }
 
@@ -275,7 +303,7 @@ impl From<inner::FaultKind> for FaultKind {
             inner::FaultKind::Messages(kind) => Self::Messages(kind),
             inner::FaultKind::Clock => Self::Clock,
             inner::FaultKind::Node(change) => Self::Node(change),
-            _ => Self::Newer(NewerFault { kind, beginning: None }),
+            _ => Self::Newer(NewerFault { kind, beginning: None, setting: None }),
         }
     }
 }
@@ -311,7 +339,7 @@ impl From<MessageFault> for inner::MessageFault {
 
 fn beginning_of_newer(fault: inner::Fault) -> Fault {
     let key = keep(&format!("{fault:?}"));
-    let newer = NewerFault { kind: fault.kind(), beginning: Some(key) };
+    let newer = NewerFault { kind: fault.kind(), beginning: Some(key), setting: None };
 
     kept().insert(key, Some(fault));
     Fault::End(FaultKind::Newer(newer))

@@ -11,7 +11,7 @@ use crate::{
         workload::Workload,
     },
     timed::{
-        config::{RunConfig, RunLimits},
+        config::{self, RunConfig, RunLimits},
         strategy::{self, Steering},
     },
 };
@@ -83,7 +83,9 @@ impl ClusterOptions {
     /// Returns the number of clients for a workload, which may need more than [`concurrency`](Self::concurrency).
     #[doc(hidden)]
     pub fn clients(&self, workload: &dyn Workload) -> usize {
-        RunConfig::from(self.clone()).clients(workload)
+        let scheduled = self.schedule.as_ref().map(|schedule| schedule.concurrency);
+        scheduled
+            .unwrap_or_else(|| config::clients(workload, self.nodes.len(), self.concurrency, self.compat))
     }
 }
 

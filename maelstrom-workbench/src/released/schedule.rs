@@ -2,7 +2,7 @@
 
 use std::{fmt, io, str::FromStr, time::Duration};
 
-use super::fault::{Fault, MessageFault};
+use super::fault::{Fault, MessageFault, Setting};
 use crate::{
     base::{input::InputError, layout::Layout},
     harness::{
@@ -44,7 +44,8 @@ pub struct Schedule {
     pub nodes: Vec<String>,
     /// The number of workers. Worker k talks to node k modulo the number of nodes: see [`node_of`](Self::node_of).
     pub concurrency: usize,
-    /// The steps, in the order of their times.
+    /// The steps, in the order of their times. The `latency` and the `end` of a file, which few have, are faults with these
+    /// [names](Fault::name) here.
     pub steps: Vec<Step>,
 }
 
@@ -159,7 +160,7 @@ impl FromStr for Schedule {
 }
 
 impl From<inner::Schedule> for Schedule {
-    fn from(inner::Schedule { seed, nodes, concurrency, steps }: inner::Schedule) -> Self {
+    fn from(inner::Schedule { seed, nodes, concurrency, steps, latency, end }: inner::Schedule) -> Self {
         let step = |inner::Step { time, action }| {
             let action = match action {
                 inner::Scheduled::Op { worker, op } => Scheduled::Op { worker, op },
@@ -167,21 +168,39 @@ impl From<inner::Schedule> for Schedule {
             };
             Step { time, action }
         };
+        let setting = |time, setting| Step { time, action: Scheduled::Fault(Fault::of_setting(setting)) };
 
-        Self { seed, nodes, concurrency, steps: steps.into_iter().map(step).collect() }
+        let latency = latency.map(|latency| setting(Duration::ZERO, Setting::Latency(latency)));
+        let mut steps: Vec<Step> = latency.into_iter().chain(steps.into_iter().map(step)).collect();
+        if let Some(end) = end {
+            steps.insert(steps.partition_point(|step| step.time <= end), setting(end, Setting::End));
+        }
+
+        Self { seed, nodes, concurrency, steps }
     }
 }
 
 impl From<Schedule> for inner::Schedule {
     fn from(Schedule { seed, nodes, concurrency, steps }: Schedule) -> Self {
-        let step = |Step { time, action }| {
+        let mut schedule = Self { seed, nodes, concurrency, ..Self::default() };
+
+        for Step { time, action } in steps {
             let action = match action {
                 Scheduled::Op { worker, op } => inner::Scheduled::Op { worker, op },
-                Scheduled::Fault(fault) => inner::Scheduled::Fault(fault.into()),
+                Scheduled::Fault(fault) => match fault.setting() {
+                    None => inner::Scheduled::Fault(fault.into()),
+                    Some(Setting::Latency(latency)) => {
+                        schedule.latency = Some(latency);
+                        continue;
+                    }
+                    Some(Setting::End) => {
+                        schedule.end = Some(time);
+                        continue;
+                    }
+                },
             };
-            inner::Step { time, action }
-        };
-
-        Self { seed, nodes, concurrency, steps: steps.into_iter().map(step).collect() }
+            schedule.steps.push(inner::Step { time, action });
+        }
+        schedule
     }
 }

@@ -22,7 +22,7 @@ pub use crate::diagnosis::shrink::Effort;
 pub use crate::report::findings::{Reduction, Size};
 use crate::{
     base::history::History,
-    diagnosis::shrink as inner,
+    diagnosis::{Progress, shrink as inner},
     harness::{record::RunRecord, workload::Workload},
     timed::config::RunConfig,
 };
@@ -62,8 +62,10 @@ pub fn shrink(
     rerun: Rerun<'_>,
 ) -> Option<Shrunk> {
     let config = options.clone().into();
+    let progress = Progress::default();
 
-    inner::shrink(&original.outline(), &config, workload, effort, &mut with_records(rerun)).map(Shrunk::from)
+    inner::shrink(&original.outline(), &config, workload, effort, &progress, &mut with_records(rerun))
+        .map(Shrunk::from)
 }
 
 /// Returns the same reruns, for the layers below.

@@ -1,6 +1,6 @@
 //! A test as the builder collects it, whatever the type of its node.
 
-use std::{collections::BTreeSet, fmt, ops::Range, sync::Arc};
+use std::{collections::BTreeSet, fmt, ops::Range, sync::Arc, time::Duration};
 
 use super::{
     load::Draw,
@@ -42,6 +42,8 @@ pub(super) struct TestDefinition {
     pub(super) search: Search,
     /// The strategy of the search that its runs are of.
     pub(super) strategy: &'static Named,
+    /// The time for the diagnosis of a failure, if not the default.
+    pub(super) diagnosis_time: Option<Duration>,
     pub(super) check_determinism: bool,
     pub(super) availability: Option<RequiredAvailability>,
     pub(super) consistency_models: ConsistencyModels,
@@ -76,6 +78,7 @@ impl TestDefinition {
             seeds: 0..1,
             search: Search::default(),
             strategy: PLAIN,
+            diagnosis_time: None,
             check_determinism: false,
             availability: None,
             consistency_models: ConsistencyModels::default(),

@@ -1,11 +1,13 @@
 //! The parts of a [diagnosis](crate::diagnose) that a test can ask for, with more effort than a failing assertion has.
 
+use std::time::Duration;
+
 use maelstrom::Node;
 
 use super::{Simulation, TestDefinition, report::warn_visibly};
 use crate::{
     diagnosis::{
-        Journal,
+        Journal, Progress,
         repeat::{Divergence, FirstRun, RerunError},
         shrink::{Effort, Shrunk},
     },
@@ -15,6 +17,14 @@ use crate::{
 };
 
 impl<N: Node> Simulation<N> {
+    /// Sets how long a failing [`assert_valid`](crate::Report::assert_valid) may look for the turning point and for a smaller
+    /// run, by the wall clock. By default it tries briefly, for up to ten seconds. With zero it only writes the report.
+    #[must_use]
+    pub fn diagnosis_time(mut self, limit: Duration) -> Self {
+        self.test.diagnosis_time = Some(limit);
+        self
+    }
+
     /// Minimises a failing run: returns a run that fails in the same way with fewer faults, operations, nodes and
     /// clients. Returns `None` if the run of this seed is valid, or, with a warning, if it does not repeat.
     /// [`assert_valid`](crate::Report::assert_valid) does the same with
@@ -55,7 +65,9 @@ impl TestDefinition {
 /// Shrinks a failing run. The result has a journal if the run has one.
 pub(super) fn shrink(first: &FirstRun<'_>) -> Option<Shrunk> {
     if_it_repeats(first, || {
-        let Some((mut shrunk, transcript)) = first.shrink(Effort::THOROUGH, None)? else { return Ok(None) };
+        let Some((mut shrunk, transcript)) = first.shrink(Effort::THOROUGH, &Progress::default())? else {
+            return Ok(None);
+        };
 
         if first.config.journal {
             shrunk.run = match first.of_shrunk(&shrunk, &transcript).with_details(Journal::Missing) {
@@ -77,6 +89,6 @@ fn if_it_repeats<T>(
     first: &FirstRun<'_>,
     search: impl FnOnce() -> Result<Option<T>, Divergence>,
 ) -> Option<T> {
-    let found = first.confirm(Effort::THOROUGH).and_then(|()| search());
+    let found = first.confirm(Effort::THOROUGH, None).and_then(|()| search());
     found.inspect_err(|divergence| warn_visibly(first.run.seed, divergence)).ok()?
 }

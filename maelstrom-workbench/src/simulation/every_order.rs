@@ -196,6 +196,8 @@ impl TestDefinition {
             ("nemesis", !given.nemeses.is_empty()),
             ("scenario", self.has_administration()),
             ("survives", !self.search.survives.is_empty()),
+            ("max_delay", given.max_delay.is_some()),
+            ("diagnosis_time", self.diagnosis_time.is_some()),
             ("schedule", given.schedule.is_some()),
             ("latency", given.latency.mean != default.config.latency.mean),
             ("distribution", given.latency.distribution != default.config.latency.distribution),
@@ -218,15 +220,21 @@ impl TestDefinition {
     }
 
     fn setup_of_trace(&self, trace: &Trace, bounds: Bounds, transcriber: &mut Transcriber) -> Setup {
-        let setup = self.setup(bounds, trace.origin_of_scripts().as_slice());
-        let Some(Origin::TimedRun { seed, strategy, until }) = trace.origin else { return setup };
+        let setup_of = |test: &Self| test.setup(bounds, trace.origin_of_scripts().as_slice());
+        let Some(Origin::TimedRun { seed, strategy, until }) = trace.origin else { return setup_of(self) };
 
-        let config = Self { strategy, ..self.clone() }.config_of(seed, true);
+        let mut test = Self { strategy, ..self.clone() };
+        let config = test.config_of(seed, true);
+
+        // A schedule has its own nodes.
+        let names = config.nodes.clone();
+        test.config.nodes.clone_from(&names);
+        let setup = setup_of(&test);
+
         let prefix = self.host(config, &Stopwatch::new(), None).run_until(until, transcriber);
 
         // The nodes repeat their past, so they have to draw what they drew in the timed run.
         let roles = self.roles.clone();
-        let names = self.config.nodes.clone();
         let start_node: StartNode =
             Rc::new(move |start| Ok(engine(&roles, start, &names, seed, |options| options)));
 

@@ -281,6 +281,14 @@ assert!(report.first_failure().is_some());
         self
     }
 
+    /// Bounds the delays that [`find`](Self::find) adds, for nodes that rely on messages being in time: it then holds no message
+    /// for longer than this, and adds no latency. With zero it delays nothing. The test's own latency and faults stay as they are.
+    #[must_use]
+    pub fn max_delay(mut self, longest: Duration) -> Self {
+        self.test.config.max_delay = Some(longest);
+        self
+    }
+
     /// Sets the time after which [`find`](Self::find) begins no further run, by the wall clock.
     #[must_use]
     pub fn search_time(mut self, limit: Duration) -> Self {
@@ -290,8 +298,8 @@ assert!(report.first_failure().is_some());
 
     /// Replays a schedule instead of drawing operations and faults from the seed: the
     /// [`schedule`](crate::Run::schedule) of a run, or one that was saved, possibly without some of its steps. The
-    /// schedule also sets the seed, which determines latencies. The nodes and the number of clients must be the same as
-    /// in that run.
+    /// schedule also sets the seed, which determines latencies, the nodes and the number of clients. So the schedule of
+    /// a shrunk run replays in the test that it came from.
     ///
     #[doc = concat!("```\n", include_str!("gossip.txt"), "
 use maelstrom_workbench::nemesis::Nemesis;
@@ -308,7 +316,7 @@ simulation().schedule(schedule).run().assert_valid();
 ```")]
     ///
     /// # Panics
-    /// [`run`](Self::run) panics if the schedule is for other nodes, or for another number of clients.
+    /// [`run`](Self::run) panics if the schedule has no nodes, or one of a role that the test lacks.
     #[must_use]
     pub fn schedule(mut self, schedule: Schedule) -> Self {
         self.test.seeds = schedule.seed..schedule.seed + 1;

@@ -6,6 +6,7 @@ use std::{
     path::PathBuf,
     sync::Arc,
     thread,
+    time::Instant,
 };
 
 use super::{TestDefinition, diagnosis};
@@ -13,7 +14,7 @@ use crate::{
     Difference, Quirk,
     base::{history::OperationErrors, terminal::write_to_terminal},
     diagnosis::{
-        Budget, Destination, Diagnosis, Journal, StoreError,
+        Budget, DIAGNOSIS_TIME, Destination, Diagnosis, Journal, StoreError,
         repeat::{Divergence, FirstRun},
         shrink::Effort,
     },
@@ -186,7 +187,6 @@ impl Report {
     /// Returns the message of a failing assertion.
     fn describe_failure(&self, run: &RunRecord, transcript: &Transcript, caller: &Location<'_>) -> String {
         let seeds = format!(".seeds({}..{})", run.seed, run.seed + 1);
-        let variation = self.test.variation(run);
         let (seeds, count) = if let Some(Searched { runs, runs_to_repeat, .. }) = &self.searched {
             (format!("{seeds}.find({runs_to_repeat})"), format!("run {runs} of the search"))
         } else {
@@ -206,17 +206,17 @@ impl Report {
         let reproduce = format!("`{seeds}` at {caller}");
         let describe = |diagnosis: &Diagnosis| {
             let mut lines = vec![heading.clone()];
-            lines.extend(findings(run, diagnosis, variation.as_deref(), &reproduce));
+            lines.extend(findings(run, diagnosis, self.remarks(run, diagnosis), &reproduce));
             lines
         };
 
         let command = format!("{seeds} at {caller}");
-        let (mut diagnosis, mut report) = self.diagnose(&first, &command, None);
+        let (mut diagnosis, mut report) = self.diagnose(&first, &heading, &command, None);
 
         if debugger::is_requested() && diagnosis.evidence.is_none() {
             write_to_terminal(&describe(&diagnosis).join("\n  "));
             let divergence = self.test.open_by_hand(&first, diagnosis.turning_point.as_ref());
-            (diagnosis, report) = self.diagnose(&first, &command, Some(divergence));
+            (diagnosis, report) = self.diagnose(&first, &heading, &command, Some(divergence));
         }
 
         let mut lines = describe(&diagnosis);
@@ -226,25 +226,62 @@ impl Report {
         lines.join("\n  ")
     }
 
+    /// Returns the limits of a diagnosis that begins now.
+    fn budget(&self) -> Budget {
+        let (turning_point, shrinking) = match self.test.diagnosis_time {
+            Some(_) => (Effort::THOROUGH, Effort::THOROUGH),
+            None if self.searched.is_some() => (EFFORT_AFTER_SEARCH, SHRINKING_AFTER_SEARCH),
+            None => (Effort::BRIEF, Effort::BRIEF),
+        };
+
+        let deadline = Instant::now().checked_add(self.test.diagnosis_time.unwrap_or(DIAGNOSIS_TIME));
+        Budget { turning_point, shrinking: Some(shrinking), deadline }
+    }
+
+    /// Returns what the reader of a failure should know of the ways to it: of the search, and of the diagnosis.
+    fn remarks(&self, run: &RunRecord, diagnosis: &Diagnosis) -> Vec<String> {
+        let mut remarks: Vec<String> = self.test.variation(run).into_iter().collect();
+
+        // A shrunk run without delays shows that the failure needs none.
+        if self.test.has_undeclared_delays(diagnosis.shrunk.as_ref().map_or(run, |shrunk| &shrunk.run)) {
+            remarks.push(
+                "it has delayed messages; if the nodes rely on a bound, declare that with `.max_delay(…)`"
+                    .to_owned(),
+            );
+        }
+
+        let is_wanted = self.test.diagnosis_time.is_none_or(|time| !time.is_zero());
+        let could_shrink = run.verdict() == Verdict::Invalid && diagnosis.evidence.is_none();
+        if is_wanted && diagnosis.is_cut_short {
+            remarks.push("the diagnosis ran out of time; `.diagnosis_time(…)` gives it more".to_owned());
+        } else if is_wanted && could_shrink && diagnosis.shrunk.is_none() {
+            remarks.push(
+                "no smaller run was found that fails in the same way; `.diagnosis_time(…)` searches longer"
+                    .to_owned(),
+            );
+        }
+        remarks
+    }
+
     /// Diagnoses a failing run, unless it is `known` not to repeat, and stores it. Also returns the path of its report, if that
     /// was written.
     fn diagnose(
         &self,
         first: &FirstRun<'_>,
+        verdict: &str,
         reproduce: &str,
         known: Option<Divergence>,
     ) -> (Diagnosis, Option<PathBuf>) {
-        let budget = Budget {
-            turning_point: if self.searched.is_some() { EFFORT_AFTER_SEARCH } else { Effort::BRIEF },
-            shrinking: Some(if self.searched.is_some() { SHRINKING_AFTER_SEARCH } else { Effort::BRIEF }),
-            deadline: None,
-        };
+        let budget = self.budget();
 
         let store = match Store::of_test(&format!("{}-seed-{}", self.workload(), first.run.seed)) {
             Ok(store) => store,
             Err(error) => {
                 let store_error = Some(StoreError::Run(error));
-                return (Diagnosis { store_error, ..first.diagnose(known, budget, None) }, None);
+                return (
+                    Diagnosis { store_error, ..first.diagnose(known, budget, None, Some(verdict)) },
+                    None,
+                );
             }
         };
 
@@ -261,7 +298,7 @@ impl Report {
             shrunk_info: &|_| info.clone(),
         };
 
-        let diagnosis = first.diagnose(known, budget, Some(&destination));
+        let diagnosis = first.diagnose(known, budget, Some(&destination), Some(verdict));
         (diagnosis, Some(store.report()).filter(|report| report.exists()))
     }
 }
@@ -281,12 +318,12 @@ pub(super) fn warn_visibly(seed: u64, warning: &dyn fmt::Display) {
 }
 
 /// Returns the lines that explain a failing run.
-fn findings(run: &RunRecord, diagnosis: &Diagnosis, variation: Option<&str>, reproduce: &str) -> Vec<String> {
+fn findings(run: &RunRecord, diagnosis: &Diagnosis, remarks: Vec<String>, reproduce: &str) -> Vec<String> {
     let Diagnosis { turning_point, shrunk, warning, evidence, .. } = diagnosis;
     let mut lines = Vec::new();
 
     lines.extend(turning_point.as_ref().map(ToString::to_string));
-    lines.extend(variation.map(str::to_owned));
+    lines.extend(remarks);
     if let Some(shrunk) = shrunk {
         lines.extend(shrunk.to_string().lines().map(str::to_owned));
         lines.push("in the whole run".to_owned());

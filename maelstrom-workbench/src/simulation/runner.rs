@@ -22,20 +22,21 @@ use super::{
 };
 use crate::{
     Value,
-    base::parallel::for_each,
+    base::{input::listed, layout::role_of, parallel::for_each},
     diagnosis::repeat::{Divergence, FirstRun, Simulator},
     harness::{
         checker::{Options, Verdict},
-        nemesis::check_fitness,
+        nemesis::{FaultKind, check_fitness},
         node::{NodeStart, SimulatedNode, node_seed},
         panics::without_messages,
         properties::When,
         record::{RunRecord, Warning},
+        schedule::Schedule,
         workload::Workload,
     },
     released::Run,
     timed::{
-        config::{self, RunConfig},
+        config::RunConfig,
         host::{HandlerNames, Host, PropertyChecks, ScenarioRun, StepHandlers},
         search::{self, Found, Rounds, Search},
         strategy::{PLAIN, SWARM},
@@ -48,7 +49,7 @@ impl<N: Node> Simulation<N> {
     /// deterministic.
     ///
     /// # Panics
-    /// If there is a [`schedule`](Self::schedule) for other nodes, or for another number of clients, or if a test in the
+    /// If there is a [`schedule`](Self::schedule) with nodes of another role, or if a test in the
     /// node's own types does nothing or checks nothing.
     #[track_caller]
     pub fn run(&self) -> Report {
@@ -61,8 +62,8 @@ impl<N: Node> Simulation<N> {
     /// example. `docs/guide/search.md` in the repository describes them.
     ///
     /// They use the faults of the test, those that the nodes [survive](Self::survives), and
-    /// [holds](crate::nemesis::Nemesis::holds) of messages. None lasts longer than its interval allows. With a scenario only faults
-    /// are drawn, and no holds.
+    /// [holds](crate::nemesis::Nemesis::holds) of messages. None lasts longer than its interval allows, and
+    /// [`max_delay`](Self::max_delay) bounds or excludes holds and further latency. With a scenario only faults are drawn, and no holds.
     ///
     /// The result has the run that fails, or else a valid one. It depends on the options only, and not on the number of cores.
     ///
@@ -208,14 +209,30 @@ impl TestDefinition {
                 "the model has nothing to check: add a load or a scenario"
             );
         }
-        let Some(schedule) = &self.config.schedule else { return };
-        let nodes = &self.config.nodes;
-        let clients = config::clients(self.workload(), nodes.len(), self.client_count(), self.config.compat);
+
+        if let Some(schedule) = &self.config.schedule {
+            self.check_schedule(schedule);
+        }
+    }
+
+    /// A schedule brings its own nodes and clients, but the test has to know their types.
+    #[track_caller]
+    fn check_schedule(&self, Schedule { nodes, concurrency, .. }: &Schedule) {
+        assert!(!nodes.is_empty(), "the schedule has no nodes");
+
+        let roles: Vec<&str> = self.roles.iter().map(|role| &*role.name).collect();
+        if let Some(node) = nodes.iter().find(|node| !roles.contains(&&*role_of(node))) {
+            panic!(
+                "the schedule is for the node {node}, but this test has only the roles {}",
+                listed(&roles)
+            );
+        }
+
+        let has_scenario_clients = !self.scripts.is_empty() && !self.has_administration();
         assert!(
-            schedule.nodes == *nodes && schedule.concurrency == clients,
-            "the schedule is for {} clients of {:?}, but this test has {clients} of {nodes:?}",
-            schedule.concurrency,
-            schedule.nodes,
+            !has_scenario_clients || *concurrency >= nodes.len(),
+            "the schedule is for {concurrency} clients, but the scenario needs one at each of its {} nodes",
+            nodes.len()
         );
     }
 
@@ -241,8 +258,14 @@ impl TestDefinition {
 
     pub(super) fn config_of(&self, seed: u64, journal: bool) -> RunConfig {
         let rate = if self.has_no_load() { 0.0 } else { self.config.rate };
-        let (concurrency, scenario) = (self.client_count(), !self.scripts.is_empty());
+        let scenario = !self.scripts.is_empty();
+        let (nodes, concurrency) = match self.config.schedule.as_deref() {
+            Some(schedule) => (schedule.nodes.clone(), schedule.concurrency),
+            None => (self.config.nodes.clone(), self.client_count()),
+        };
+
         let config = RunConfig {
+            nodes,
             concurrency,
             rate,
             seed,
@@ -359,6 +382,16 @@ impl TestDefinition {
                 Some(format!("the strategy `{}` has chosen the faults of this run: {load}", strategy.name))
             }
         }
+    }
+
+    /// Whether a search has delayed messages in a run, though the test neither asks for delays nor bounds them.
+    pub(super) fn has_undeclared_delays(&self, run: &RunRecord) -> bool {
+        let mut declared = self.config.nemeses.iter().chain(&self.search.survives);
+        let has_bound =
+            self.config.max_delay.is_some() || declared.any(|fault| fault.kind == FaultKind::Hold);
+        let has_holds = run.schedule.faults().any(|(_, step)| step.kind() == FaultKind::Hold);
+
+        self.strategy != PLAIN && !has_bound && (has_holds || run.schedule.latency.is_some())
     }
 
     /// Prepares one of its runs for reruns.

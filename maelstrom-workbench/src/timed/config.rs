@@ -11,6 +11,7 @@ use crate::{
         observer::RunObserver,
         recovery::RECOVERY_TIME,
         schedule::Schedule,
+        tolerance::Tolerance,
         workload::Workload,
     },
 };
@@ -39,6 +40,12 @@ pub struct RunConfig {
     pub nemeses: Vec<Nemesis>,
     /// The strategy of a search that causes further faults in reaction to the run.
     pub steering: Option<Steering>,
+    /// The faults of the run whose schedule this one replays. They do not recur, but their limits still hold.
+    pub replayed_faults: Vec<Nemesis>,
+    /// The longest time by which a search may delay a message, if that is bounded.
+    pub max_delay: Option<Duration>,
+    /// Whether a search has chosen the mean latency, so that the run's schedule has to bring it along.
+    pub has_varied_latency: bool,
     /// The topology that workloads such as broadcast propose to the nodes.
     pub topology: Topology,
     /// The random seed. In simulations the same seed reproduces the run.
@@ -102,6 +109,9 @@ impl RunConfig {
             recovery_time: None,
             nemeses: Vec::new(),
             steering: None,
+            replayed_faults: Vec::new(),
+            max_delay: None,
+            has_varied_latency: false,
             topology: Topology::default(),
             seed: 0,
             schedule: None,
@@ -122,6 +132,17 @@ impl RunConfig {
         self.nemeses.iter().chain(self.steering.iter().flat_map(|steering| &steering.faults))
     }
 
+    /// Returns what it allows.
+    pub(crate) fn tolerance(&self) -> Tolerance {
+        let faults = self.all_faults().chain(&self.replayed_faults);
+        Tolerance::new(faults.copied().collect(), self.rate, self.time_limit)
+    }
+
+    /// Whether it has faults that only a search can ask for.
+    pub fn needs_search(&self) -> bool {
+        self.steering.is_some() || self.tolerance().calm_recovery().is_some()
+    }
+
     /// Returns the configuration that replays a schedule, with the nodes and the clients of that.
     pub(crate) fn replaying(&self, schedule: Schedule) -> Self {
         Self {
@@ -129,6 +150,7 @@ impl RunConfig {
             concurrency: schedule.concurrency,
             nemeses: Vec::new(),
             steering: None,
+            replayed_faults: self.tolerance().faults().to_vec(),
             schedule: Some(Arc::new(schedule)),
             ..self.clone()
         }

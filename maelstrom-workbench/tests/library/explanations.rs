@@ -101,7 +101,6 @@ fn a_failing_assertion_has_the_errors_that_clients_got() {
         the broadcast test is invalid with seed 0 (1 of 1 seeds failed)
           the same failure with 1 of 56 operations, 0 of 0 faults, 1 of 5 nodes and 1 of 5 clients (found in 5 runs)
             10.00 s  process 0 (at n4): read → info after 1.1 ms: malformed reply: it has the field `values` instead of `messages`
-            so no value was added
             so no `read` succeeded: 0 failed, 1 indeterminate
           in the whole run
             29 values added, but none was read

@@ -486,13 +486,6 @@ fn a_schedule_is_replayed_with_the_same_number_of_clients() {
 }
 
 #[test]
-#[should_panic(expected = "the schedule is for 5 clients")]
-fn a_schedule_for_another_cluster_is_rejected() {
-    let schedule = gossip().run_seed(0).schedule;
-    gossip().nodes(3).schedule(schedule).run();
-}
-
-#[test]
 fn messages_that_grow_without_end_exceed_the_memory_limit() {
     #[derive(Default)]
     struct Snowball;

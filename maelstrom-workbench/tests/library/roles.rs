@@ -184,24 +184,24 @@ fn faults_hit_only_the_role_that_they_are_aimed_at() {
 }
 
 #[test]
-fn a_failure_shrinks_to_one_node_of_each_role() {
+fn a_role_that_no_fault_hits_shrinks_to_one_node() {
     let simulation = cluster().nemesis(Nemesis::kills().role("store").interval(Duration::from_secs(1)));
     let shrunk = (0..10).find_map(|seed| simulation.shrink(seed)).unwrap();
     let nodes = &shrunk.run.schedule.nodes;
 
-    assert!(nodes.len() == 2 && nodes[0].starts_with('n') && nodes[1] == "store0", "{shrunk}");
+    assert!(nodes[0].starts_with('n') && nodes[1..] == ["store0", "store1", "store2"], "{shrunk}");
     assert!(shrunk.to_string().contains("store0 was killed"), "{shrunk}");
     assert_eq!((shrunk.reduction.left.clients, shrunk.reduction.original.clients), (1, 2));
 }
 
 #[test]
-fn shrinking_removes_no_role_even_if_the_failure_would_stay() {
+fn shrinking_removes_no_node_that_a_property_may_count() {
     let simulation = cluster().eventually_across("a store is full", |nodes| {
         nodes.of::<Store>().iter().any(|store| store.elements.len() > 1_000)
     });
 
     let nodes = simulation.shrink(0).unwrap().run.schedule.nodes;
-    assert!(nodes.len() == 2 && nodes[0].starts_with('n') && nodes[1].starts_with("store"), "{nodes:?}");
+    assert_eq!(nodes, ["n0", "n1", "store0", "store1", "store2"]);
 }
 
 #[test]

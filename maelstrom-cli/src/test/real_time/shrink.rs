@@ -28,7 +28,7 @@ pub(in crate::test) fn shrink(plan: &Plan, outcome: &Outcome, diagnosing: Diagno
         return None;
     };
 
-    let limit = time_limit(diagnosing.time_limit, plan);
+    let limit = time_limit(plan.diagnosis_time.or(diagnosing.time_limit), plan);
     let supervisor =
         Supervisor::new(limit).inspect_err(|error| eprintln!("shrinking failed: {error}")).ok()?;
     eprintln!(

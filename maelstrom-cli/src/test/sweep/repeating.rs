@@ -54,7 +54,7 @@ impl Repeater {
         record.not_repeated = Some(divergence.to_string());
 
         let store = create_store(&plan.test.store, plan)?;
-        let budget = Diagnosing::with(BRIEF).budget(false);
+        let budget = Diagnosing::with(BRIEF).budget(plan, false);
         let diagnosis = diagnose(plan, &first, Some(divergence), (&store, Journal::Missing), budget)?;
 
         record.explanation = diagnosis.evidence.and_then(|it| it.run.explanations().into_iter().next());

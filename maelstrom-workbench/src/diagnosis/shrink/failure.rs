@@ -7,7 +7,7 @@ use maelstrom_check::__private::rule::has_witness;
 use crate::{
     Value,
     harness::{
-        checker::{CheckResult, Verdict},
+        checker::{CheckResult, Evidence, Verdict},
         record::{ProblemKind, RunRecord},
     },
 };
@@ -42,6 +42,12 @@ impl Failure {
         }
     }
 
+    /// Whether a smaller run fails in the same way, and has no problem that is new. Shrinking would have caused that.
+    pub(crate) fn is_alone_in(&self, run: &RunRecord) -> bool {
+        let is_known = |kind| matches!(self, Self::Problems(kinds) if kinds.contains(kind));
+        self.is_in(run) && run.problems.iter().all(|problem| is_known(&problem.kind))
+    }
+
     /// Whether another run fails in the same way, or the same checker gave up its search for a linearization. Most such histories
     /// are invalid, since the search ends at the first order that is legal.
     pub(crate) fn is_likely_in(&self, run: &RunRecord) -> bool {
@@ -51,6 +57,19 @@ impl Failure {
                 && result.result().contains_key("keys")
         };
         self.is_in(run) || run.check_results.iter().any(gave_up)
+    }
+}
+
+/// Takes the explanations from a smaller run that are no reasons of the `original` one, such as that no `read` is left.
+pub(crate) fn drop_new_findings(smaller: &mut RunRecord, original: &RunRecord) {
+    let was_reason = |checker: &str| {
+        original.check_results.iter().any(|(name, result)| name == checker && has_witness(name, result))
+    };
+
+    for (name, result) in &mut smaller.check_results {
+        if result.explanation().is_some() && !(was_reason(name) && has_witness(name, result)) {
+            *result = result.clone().explain(None).prove(Evidence::default());
+        }
     }
 }
 

@@ -7,19 +7,25 @@
 //! tried first. Loss, duplication and reordering that a failure needs become faults of single messages, of
 //! which few are left in the end.
 //!
+//! Only schedules within the [`Scope`] of the failure are tried: one that a right node fails, too, would explain nothing.
+//!
 //! Runs of processes are too slow and too flaky for that order, and have their own: see `programs::shrink`.
 
 mod description;
 mod failure;
-
+mod scope;
 mod single_messages;
 pub(crate) mod smaller_schedules;
 
 use std::{fmt, time::Duration};
 
 pub use self::description::describe;
-pub(crate) use self::failure::Failure;
 use self::smaller_schedules::{with_faults, with_operations};
+pub(crate) use self::{
+    failure::{Failure, drop_new_findings},
+    scope::Scope,
+};
+use super::progress::Progress;
 use crate::{
     harness::{
         network::Distribution,
@@ -34,7 +40,7 @@ use crate::{
 /// With fewer operations, a run is small enough without fixing its latencies.
 const FEW_OPERATIONS: usize = 6;
 
-/// Limits of the search for a smaller run. Time is not limited, so that every machine finds the same run.
+/// Limits of the search for a smaller run. They are the same on every machine, unlike a limit of time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Effort {
     /// The maximum number of runs.
@@ -79,31 +85,52 @@ pub(crate) fn shrink(
     config: &RunConfig,
     workload: &dyn Workload,
     effort: Effort,
+    progress: &Progress,
     rerun: Rerun<'_>,
 ) -> Option<Shrunk> {
     let failure = Failure::of(original)?;
-    let (whole, time_limit) = (&original.schedule, config.time_limit);
-    let (runs, steps, best) = (0, 0, whole.clone());
-    let mut search =
-        Search { failure, config, workload, rerun, effort, runs, steps, best, time_limit, found: None };
+    let scope = Scope::of(original, config, &mut *rerun);
+
+    let mut search = Search {
+        failure,
+        scope,
+        config,
+        workload,
+        rerun,
+        effort,
+        progress,
+        runs: 0,
+        steps: 0,
+        best: original.schedule.clone(),
+        time_limit: config.time_limit,
+        found: None,
+    };
+
     let named = smaller_schedules::named_operations(original);
-    let is_enough = !named.is_empty() && search.try_schedule(with_operations(whole, &named));
+    let only_named = Schedule { end: None, ..with_operations(&original.schedule, &named) };
+    let is_enough = !named.is_empty() && search.try_schedule(only_named);
+
     // One more run of this size may exceed the limits.
     if !is_enough && (original.steps > effort.steps || !search.try_beginning(original, &named)) {
         return None;
     }
     search.run();
-    let (run, config) = search.found?;
+
+    let (mut run, config) = search.found?;
+    drop_new_findings(&mut run, original);
+
     let reduction = Reduction { runs: search.runs, left: Size::of(&run), original: Size::of(original) };
     Some(Shrunk { run, config, reduction })
 }
 
 struct Search<'o> {
     failure: Failure,
+    scope: Scope,
     config: &'o RunConfig,
     workload: &'o dyn Workload,
     rerun: Rerun<'o>,
     effort: Effort,
+    progress: &'o Progress,
     runs: usize,
     steps: u64,
     /// The schedule and the time limit of the smallest run so far.
@@ -121,10 +148,17 @@ impl Search<'_> {
             return false;
         }
 
+        let schedule = self.scope.lengthened(schedule);
+        if !self.scope.has(&schedule) {
+            return false;
+        }
+
         let config = self.config_of(&schedule, time_limit);
         let Some(run) = self.make(config.clone()) else { return false };
-        let is_alike = self.failure.is_in(&run);
+
+        let is_alike = self.failure.is_alone_in(&run);
         if is_alike {
+            self.progress.shrunk_to(Size::of(&run));
             (self.best, self.time_limit, self.found) = (schedule, time_limit, Some((run, config)));
         }
         is_alike
@@ -176,7 +210,7 @@ impl Search<'_> {
         };
 
         // Messages are also hit while the last operations complete.
-        let last = schedule.steps.last().map_or(Duration::ZERO, |step| step.time);
+        let last = schedule.length();
         let time_limit =
             if last < self.time_limit { self.time_limit } else { Duration::from_secs(last.as_secs() + 1) };
         self.try_run(schedule, time_limit)
@@ -188,6 +222,10 @@ impl Search<'_> {
     }
 
     fn reduce_operations(&mut self) {
+        if self.scope.keeps_load {
+            return;
+        }
+
         let all = self.best.clone();
         self.reduce(smaller_schedules::operations(&all), |operations| with_operations(&all, operations));
     }
@@ -203,7 +241,7 @@ impl Search<'_> {
     }
 
     fn is_exhausted(&self) -> bool {
-        self.runs >= self.effort.runs || self.steps >= self.effort.steps
+        self.runs >= self.effort.runs || self.steps >= self.effort.steps || self.progress.is_time_up()
     }
 
     fn try_schedule(&mut self, schedule: Schedule) -> bool {
@@ -216,6 +254,9 @@ impl Search<'_> {
 
         loop {
             let before = self.best.clone();
+            if self.best.end.is_some() && !self.scope.keeps_load {
+                self.try_schedule(Schedule { end: None, ..before.clone() });
+            }
             self.reduce_faults();
 
             // Fixed latencies are faults that have to go again, so they have to be worth it.
@@ -233,14 +274,20 @@ impl Search<'_> {
             }
 
             self.reduce_operations();
-            // A scenario names its nodes.
-            if !self.config.scenario {
+            if !self.scope.keeps_nodes {
                 self.without_nodes();
+            }
+            // A scenario has the last clients.
+            if !self.scope.keeps_load && !self.config.scenario {
                 self.without_clients();
             }
+
             self.change_steps(smaller_schedules::with_fault_on_fewer);
-            self.change_steps(smaller_schedules::with_shorter_wait);
-            self.end_earlier();
+            if !self.scope.keeps_load {
+                self.change_steps(smaller_schedules::with_shorter_wait);
+                self.end_earlier();
+            }
+
             if self.best == before || self.is_exhausted() {
                 break;
             }
@@ -308,9 +355,15 @@ impl Search<'_> {
     }
 
     fn end_earlier(&mut self) {
-        let last = self.best.steps.last().map_or(Duration::ZERO, |step| step.time);
+        // A run that its failure has ended needs no more time than it took.
+        if let Some((run, _)) = &self.found
+            && run.schedule.end.is_some_and(|end| Some(end) < self.best.end)
+        {
+            self.try_schedule(Schedule { end: run.schedule.end, ..self.best.clone() });
+        }
+
         // The option takes whole seconds only.
-        let seconds = last.as_secs() + 1;
+        let seconds = self.best.length().as_secs() + 1;
         for time_limit in [Duration::from_secs(seconds), Duration::from_secs(2 * seconds)] {
             if time_limit < self.time_limit && self.try_run(self.best.clone(), time_limit) {
                 break;

@@ -4,14 +4,11 @@ use std::{collections::BTreeSet, time::Duration};
 
 use maelstrom_check::__private::CompactSort;
 
-use crate::{
-    base::history::Kind,
-    harness::{
-        checker::Verdict,
-        nemesis::{self, Fate, Fault, FaultStep, MessageFault},
-        record::RunRecord,
-        schedule::{Schedule, Scheduled, Step},
-    },
+use crate::harness::{
+    checker::Verdict,
+    nemesis::{self, Fate, Fault, FaultStep, MessageFault},
+    record::RunRecord,
+    schedule::{Schedule, Scheduled, Step},
 };
 
 /// The shortest wait between two steps that is reduced.
@@ -48,11 +45,9 @@ pub(crate) fn named_operations(run: &RunRecord) -> Vec<Step> {
     let positions = evidence.indices().filter_map(|index| run.history.position(*index));
     let named: BTreeSet<usize> =
         positions.flat_map(|position| [Some(position), run.history.other_half(position)]).flatten().collect();
-    // Both are in the order in which operations began.
-    let mut invocations = run.history.outline().client_operations();
-    let invocations = invocations.by_ref().filter(|(_, it)| it.kind == Kind::Invoke && !it.is_final);
-    let steps = invocations.zip(operations(&run.schedule));
-    steps.filter(|((position, _), _)| named.contains(position)).map(|(_, step)| step).collect()
+
+    let steps = run.scheduled_operations().filter(|(_, invocation)| named.contains(invocation));
+    steps.map(|(step, _)| step.clone()).collect()
 }
 
 pub(crate) fn with_operations(schedule: &Schedule, operations: &[Step]) -> Schedule {
@@ -90,7 +85,7 @@ pub(crate) fn with_nodes(schedule: &Schedule, kept: &[usize], concurrency: usize
     };
     let steps = schedule.steps.iter().filter_map(step).collect();
     let nodes = kept.iter().map(|node| schedule.nodes[*node].clone()).collect();
-    Schedule { seed: schedule.seed, nodes, concurrency, steps }
+    Schedule { nodes, concurrency, steps, ..*schedule }
 }
 
 pub(crate) fn with_clients(schedule: &Schedule, concurrency: usize) -> Schedule {
@@ -156,5 +151,6 @@ pub(crate) fn ending_at(schedule: &Schedule, end: Duration) -> Schedule {
 
     let mut shorter = with_faults(schedule, &windows);
     shorter.steps.retain(|step| step.is_fault() || step.time <= end);
+    shorter.end = shorter.end.filter(|scheduled| *scheduled <= end + Duration::from_nanos(1));
     shorter
 }

@@ -100,6 +100,8 @@ pub struct Nemesis {
     services: bool,
     recovery: Duration,
     role: Option<&'static str>,
+    /// Whether the time in which it is active does not count as [recovery](Self::recovery), as the test has not asked for it.
+    pub(crate) suspends_recovery: bool,
     /// Always `None` inside. In released options it marks the faults that a strategy steers.
     pub(crate) steered_by: Option<&'static str>,
 }
@@ -115,6 +117,7 @@ impl Nemesis {
             services: false,
             recovery: Duration::from_secs(1),
             role: None,
+            suspends_recovery: false,
             steered_by: None,
         }
     }
@@ -264,6 +267,11 @@ impl Nemesis {
     /// Returns the time that it never exceeds.
     pub(crate) fn max_length(&self) -> Duration {
         self.mean_interval().saturating_mul(2)
+    }
+
+    /// Returns how long all nodes are up before it takes one down.
+    pub(crate) fn time_to_recover(&self) -> Duration {
+        self.recovery
     }
 
     /// Returns the number of nodes that it hits, of this many.

@@ -6,7 +6,7 @@ mod reasons;
 mod status;
 mod verdict;
 
-use std::time::Duration;
+use std::{collections::VecDeque, time::Duration};
 
 use maelstrom::engine::LogLine;
 use maelstrom_check::checker::CheckResult;
@@ -27,12 +27,12 @@ use super::possible_cause::PossibleCause;
 use crate::{
     Difference,
     base::{
-        history::History,
+        history::{History, Kind, Process},
         journal::{Cause, Event},
     },
     harness::{
         nemesis::{FaultLog, FaultWindows},
-        schedule::Schedule,
+        schedule::{Schedule, Scheduled, Step},
     },
 };
 
@@ -123,6 +123,24 @@ impl RunRecord {
     /// Returns the effects of the faults that last, in the order in which they began.
     pub fn fault_windows(&self) -> Vec<FaultWindows> {
         self.faults.windows(&self.schedule.nodes)
+    }
+
+    /// Returns the operations of the schedule, each with the position of its invocation in the history.
+    pub(crate) fn scheduled_operations(&self) -> impl Iterator<Item = (&Step, usize)> {
+        // Each worker has begun its operations in order. Those of a scenario have other workers.
+        let mut invocations = vec![VecDeque::new(); self.schedule.concurrency];
+        for (position, entry) in self.history.outline().client_operations() {
+            if let (Kind::Invoke, Process::Client(process)) = (entry.kind, entry.process)
+                && let Some(worker) = self.schedule.worker_of(process)
+            {
+                invocations[worker].push_back(position);
+            }
+        }
+
+        self.schedule.steps.iter().filter_map(move |step| match step.action {
+            Scheduled::Op { worker, .. } => Some((step, invocations.get_mut(worker)?.pop_front()?)),
+            Scheduled::Fault(_) => None,
+        })
     }
 
     /// Returns its first warning of a kind.

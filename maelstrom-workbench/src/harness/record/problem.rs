@@ -105,6 +105,20 @@ pub enum WarningKind {
     Remark,
 }
 
+impl ProblemKind {
+    /// Whether something that the test expects has not happened. A right node has that problem too, if a run lacks the
+    /// operations, the changes of nodes or the time for it.
+    pub(crate) fn is_lack_of_progress(&self) -> bool {
+        matches!(self, Self::Liveness(_) | Self::ScenarioFailure(_) | Self::Limit(Limit::ScenarioTime))
+    }
+
+    /// Whether the test has set this expectation, for its own cluster and its own load.
+    pub(crate) fn is_of_test(&self) -> bool {
+        let is_limit = matches!(self, Self::Limit(Limit::Messages | Limit::Memory | Limit::Disk));
+        is_limit || matches!(self, Self::Property(_)) || self.is_lack_of_progress()
+    }
+}
+
 impl Limit {
     /// The words by which a problem's text names it, where stored runs rely on these.
     pub(crate) const MEMORY: &str = "memory limit exceeded";

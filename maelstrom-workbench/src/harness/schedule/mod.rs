@@ -27,6 +27,10 @@ pub struct Schedule {
     pub concurrency: usize,
     /// The steps, in the order of their times.
     pub steps: Vec<Step>,
+    /// The mean latency, if a search has chosen another than the test's.
+    pub latency: Option<Duration>,
+    /// The time at which the main phase ends, if that is not with its last step: a timer may cause a failure after that.
+    pub end: Option<Duration>,
 }
 
 /// One entry of a [`Schedule`].
@@ -68,6 +72,19 @@ impl Step {
 }
 
 impl Schedule {
+    /// Returns the steps of the nemesis, with their times.
+    pub(crate) fn faults(&self) -> impl Iterator<Item = (Duration, &FaultStep)> {
+        self.steps.iter().filter_map(|step| match &step.action {
+            Scheduled::Fault(fault) => Some((step.time, fault)),
+            Scheduled::Op { .. } => None,
+        })
+    }
+
+    /// Returns the time of its last step, or of its end.
+    pub(crate) fn length(&self) -> Duration {
+        self.steps.last().map(|step| step.time).max(self.end).unwrap_or_default()
+    }
+
     /// Returns the worker of a process. When its process ends, a worker continues with a new one, whose number is
     /// greater by the number of workers.
     pub fn worker_of(&self, process: u64) -> Option<usize> {
@@ -104,7 +121,14 @@ impl fmt::Display for Schedule {
         let nodes: Vec<String> =
             self.nodes.iter().map(|name| Value::from(name.as_str()).to_string()).collect();
         writeln!(f, "{{\n  \"seed\": {},\n  \"nodes\": [{}],", self.seed, nodes.join(", "))?;
-        write!(f, "  \"concurrency\": {},\n  \"steps\": [", self.concurrency)?;
+        writeln!(f, "  \"concurrency\": {},", self.concurrency)?;
+        for (name, time) in [("latency", self.latency), ("end", self.end)] {
+            if let Some(time) = time {
+                writeln!(f, "  \"{name}\": {},", time.as_nanos())?;
+            }
+        }
+
+        f.write_str("  \"steps\": [")?;
         let mut before = "";
         for Step { time, action } in &self.steps {
             write!(f, "{before}\n    {{\"time\": {}, ", time.as_nanos())?;

@@ -17,6 +17,8 @@ use crate::{
 
 /// The number of ignored members that get a warning. They usually repeat in each step.
 const MAX_IGNORED: usize = 3;
+/// As for the options of a run.
+const MAX_TIME: Duration = Duration::from_secs(7 * 24 * 60 * 60);
 
 /// A schedule, with the places of its parts in the text.
 pub(super) struct Parsed<'t> {
@@ -38,7 +40,8 @@ impl<'t> Parsed<'t> {
         }
 
         let mut warnings = Vec::new();
-        check_names(&file, &[format_version::KEY, "seed", "nodes", "concurrency", "steps"], &mut warnings)?;
+        let known = [format_version::KEY, "seed", "nodes", "concurrency", "latency", "end", "steps"];
+        check_names(&file, &known, &mut warnings)?;
 
         let nodes = file.required("nodes")?;
         let concurrency = file.required("concurrency")?;
@@ -47,6 +50,8 @@ impl<'t> Parsed<'t> {
             nodes: nodes.decode("nodes", "a list of names")?,
             concurrency: concurrency.decode("concurrency", "a whole number")?,
             steps: Vec::new(),
+            latency: optional_time(&file, "latency")?,
+            end: optional_time(&file, "end")?,
         };
 
         let steps: Vec<Json<'t>> = file.required("steps")?.elements("steps", max_steps)?.collect();
@@ -61,6 +66,16 @@ impl<'t> Parsed<'t> {
 /// Adds the number of a step to an error, since all steps may be on one line.
 pub(super) fn in_step(index: usize, InputError { line, cause }: InputError) -> InputError {
     InputError { line, cause: format!("step {}: {cause}", index + 1) }
+}
+
+fn optional_time(file: &Members<'_>, name: &str) -> Result<Option<Duration>, InputError> {
+    let Some(json) = file.get(name) else { return Ok(None) };
+    let time = Duration::from_nanos(json.decode(name, "a whole number of nanoseconds")?);
+
+    if time > MAX_TIME {
+        return Err(json.unexpected(name, "at most a week, in nanoseconds"));
+    }
+    Ok(Some(time))
 }
 
 fn step(json: Json<'_>, schedule: &Schedule, warnings: &mut Vec<InputError>) -> Result<Step, InputError> {

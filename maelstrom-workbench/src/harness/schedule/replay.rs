@@ -8,7 +8,7 @@ use std::{
 use maelstrom_check::__private::{CompactSort, format::count};
 
 use super::{
-    Schedule, Scheduled,
+    Schedule, Scheduled, Step,
     read::{Parsed, in_step},
 };
 use crate::{
@@ -24,6 +24,8 @@ use crate::{
 };
 
 const MAX_STEPS: usize = 1_000_000;
+/// A time for which hardly any client waits.
+const LONG_OPERATION: Duration = Duration::from_secs(60);
 /// Ten years.
 const MAX_CLOCK_OFFSET_MS: u64 = 10 * 365 * 24 * 60 * 60 * 1000;
 
@@ -100,13 +102,23 @@ impl ScheduleReplay<'_> {
             checked.map_err(|cause| in_step(index, steps[index].error(cause)))?;
         }
 
-        let late = &order[order.partition_point(|index| schedule.steps[*index].time < self.time_limit)..];
+        // A fault also ends while the last operations complete.
+        let is_left_out = |step: &Step| {
+            let is_end = matches!(step.action, Scheduled::Fault(FaultStep::End(_)));
+            step.time >= self.time_limit.saturating_add(if is_end { LONG_OPERATION } else { Duration::ZERO })
+        };
+        let late: Vec<usize> =
+            order.into_iter().filter(|index| is_left_out(&schedule.steps[*index])).collect();
         if let Some(first) = late.first() {
             warnings.push(steps[*first].error(format_args!(
                 "the time limit of {} s leaves out {}, beginning with this one; times are in nanoseconds",
                 self.time_limit.as_secs(),
                 count(late.len(), "step")
             )));
+        }
+        if late.is_empty() && schedule.end.is_some_and(|end| end > self.time_limit) {
+            let limit = self.time_limit.as_secs();
+            warnings.push(nodes.error(format_args!("the time limit of {limit} s comes before its `end`")));
         }
         Ok((schedule, warnings))
     }

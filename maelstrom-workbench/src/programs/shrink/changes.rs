@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use crate::{
-    base::layout::Layout,
     diagnosis::shrink::smaller_schedules::{
         ending_at, faults, named_operations, operations, with_clients, with_faults, with_nodes,
         with_operations,
@@ -93,9 +92,7 @@ impl Change {
         let clients = |nodes: usize, each: usize| config::clients(workload, nodes, each * nodes, compat);
         let only_nodes = |kept: Vec<usize>| {
             let is_fewer = (1..nodes).contains(&kept.len());
-            let fewer = is_fewer
-                .then(|| with_nodes(schedule, &kept, clients(kept.len(), clients_per_node(schedule))))?;
-            Layout::default().keeps_each_role(&schedule.nodes, &fewer.nodes).then_some(fewer)
+            is_fewer.then(|| with_nodes(schedule, &kept, clients(kept.len(), clients_per_node(schedule))))
         };
 
         let changed = match self {
@@ -124,7 +121,7 @@ impl Change {
         let is_smaller = changed.steps.len() < schedule.steps.len()
             || changed.nodes.len() < nodes
             || changed.concurrency < schedule.concurrency
-            || end(&changed) + MIN_WAIT <= end(schedule);
+            || changed.length() + MIN_WAIT <= schedule.length();
         is_smaller.then_some(changed)
     }
 }
@@ -151,10 +148,6 @@ fn clients_per_node(schedule: &Schedule) -> usize {
     schedule.concurrency.div_ceil(schedule.nodes.len().max(1))
 }
 
-fn end(schedule: &Schedule) -> Duration {
-    schedule.steps.last().map_or(Duration::ZERO, |step| step.time)
-}
-
 /// Returns the wait before each step.
 fn waits(schedule: &Schedule) -> impl Iterator<Item = Duration> {
     let times = schedule.steps.iter().map(|step| step.time);
@@ -171,6 +164,9 @@ fn with_waits(schedule: &Schedule, maximum: impl Fn(usize) -> Duration) -> Sched
         time += wait.min(maximum(number));
         shorter.steps[number].time = time;
     }
+
+    let last = schedule.steps.last().map_or(Duration::ZERO, |step| step.time);
+    shorter.end = schedule.end.map(|end| time + end.saturating_sub(last).min(maximum(schedule.steps.len())));
     shorter
 }
 

@@ -6,14 +6,14 @@
 
 mod changes;
 
-use std::{collections::BTreeMap, time::Duration};
+use std::collections::BTreeMap;
 
 use maelstrom_check::__private::CompactSort;
 
 use super::shrink::changes::{Change, MIN_WAIT};
 use crate::{
     base::history::without_numbers,
-    diagnosis::shrink::{Failure, Shrunk},
+    diagnosis::shrink::{Failure, Scope, Shrunk, drop_new_findings},
     harness::{record::RunRecord, workload::Workload},
     programs::process::{Crash, Exit, ProcessRecord},
     report::findings::{Reduction, Size},
@@ -28,6 +28,7 @@ const MAX_TRIES: u32 = 3;
 pub struct RealTimeSearch<'w> {
     workload: &'w dyn Workload,
     symptom: Symptom,
+    scope: Scope,
     /// The smallest failing run so far; at first the original one.
     best: Shrunk,
     is_smaller: bool,
@@ -72,6 +73,8 @@ impl<'w> RealTimeSearch<'w> {
         Some(Self {
             workload,
             symptom,
+            // Programs have no properties or scenarios, which would need a control run.
+            scope: Scope::of(original, config, |_| None),
             best,
             is_smaller: false,
             tries: BTreeMap::new(),
@@ -97,7 +100,8 @@ impl<'w> RealTimeSearch<'w> {
             if attempts.len() == count {
                 break;
             }
-            let Some(schedule) = change.apply(run, self.workload, config.compat) else { continue };
+            let schedule = change.apply(run, self.workload, config.compat);
+            let Some(schedule) = schedule.filter(|schedule| self.scope.has(schedule)) else { continue };
 
             // Different changes can have the same result. It is tried once, for all of them.
             *self.tries.entry(change.clone()).or_default() += 1;
@@ -113,7 +117,7 @@ impl<'w> RealTimeSearch<'w> {
     }
 
     /// Takes the outcome of an attempt. Returns whether its run is the best one now.
-    pub fn record(&mut self, attempt: Attempt, outcome: ProcessRecord) -> bool {
+    pub fn record(&mut self, attempt: Attempt, mut outcome: ProcessRecord) -> bool {
         self.best.reduction.runs += 1;
 
         let is_alike = self.symptom.is_in(&outcome);
@@ -124,6 +128,7 @@ impl<'w> RealTimeSearch<'w> {
             return false;
         }
 
+        drop_new_findings(&mut outcome.run, &self.best.run);
         let reduction = Reduction { left: Size::of(&outcome.run), ..self.best.reduction };
         self.best = Shrunk { run: outcome.run, config: attempt.config, reduction };
         self.is_smaller = true;
@@ -153,7 +158,7 @@ impl Symptom {
             Self::Crash(exit, word) => {
                 crashes.first().is_some_and(|crash| crash.exit == *exit && last_word(crash) == *word)
             }
-            Self::Other(failure) => crashes.is_empty() && failure.is_in(run),
+            Self::Other(failure) => crashes.is_empty() && failure.is_alone_in(run),
         }
     }
 }
@@ -167,7 +172,7 @@ fn last_word(crash: &Crash) -> String {
 /// Returns what orders runs by size. Time is rounded, so that its noise is no progress.
 fn extent(run: &RunRecord) -> (usize, usize, usize, u128) {
     let schedule = &run.schedule;
-    let end = schedule.steps.last().map_or(Duration::ZERO, |step| step.time);
+    let end = schedule.length();
 
     (schedule.steps.len(), schedule.nodes.len(), schedule.concurrency, end.as_millis() / MIN_WAIT.as_millis())
 }

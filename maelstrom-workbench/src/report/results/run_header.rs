@@ -83,7 +83,7 @@ impl RunHeader {
         let Self { workload, is_simulated, reproduce, options, seed, nodes, concurrency, history_start } =
             self;
         let info = RunInfo { workload, is_simulated, reproduce, options, ..RunInfo::default() };
-        let schedule = Schedule { seed, nodes, concurrency, steps: Vec::new() };
+        let schedule = Schedule { seed, nodes, concurrency, ..Schedule::default() };
         let start = Duration::from_nanos(history_start.unwrap_or_default());
         let run = RunRecord::of_history(history, schedule, start).read_back();
 

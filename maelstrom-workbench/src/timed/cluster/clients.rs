@@ -130,7 +130,7 @@ impl Cluster<'_> {
         }
 
         self.main_phase.end(elapsed);
-        self.phase = Phase::Draining;
+        self.begin_draining();
         self.warn(format!(
             "the load ended after {:.1} s, since the replies had reached the limit of {} MiB",
             elapsed.as_secs_f64(),

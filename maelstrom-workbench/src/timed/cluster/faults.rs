@@ -14,6 +14,7 @@ impl Cluster<'_> {
         if !self.fault_kinds.contains(&step.kind()) {
             self.fault_kinds.push(step.kind());
         }
+        self.main_phase.follow(step, self.main_elapsed());
 
         match step {
             FaultStep::Begin(fault) => self.begin_fault(fault.clone(), actions),

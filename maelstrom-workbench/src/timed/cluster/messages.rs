@@ -276,7 +276,7 @@ impl Cluster<'_> {
             ProblemKind::Limit(limit),
             format!("{reason}, {} in flight{most}", self.network.in_flight),
         );
-        self.phase = Phase::Done;
+        self.stop(Phase::Done);
     }
 }
 

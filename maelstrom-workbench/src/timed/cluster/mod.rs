@@ -8,6 +8,7 @@
 
 mod changes;
 mod clients;
+mod draining;
 mod faults;
 mod handshake;
 mod invalid_line;
@@ -32,6 +33,7 @@ use maelstrom_check::WORKLOAD_CHECKERS;
 
 use self::{
     clients::Worker,
+    draining::LateEnds,
     message_faults::WaitingFault,
     mistakes::{PeerCalls, Unreadable},
     phases::Phase,
@@ -121,6 +123,7 @@ pub(crate) struct Cluster<'w> {
     now: Duration,
     phase: Phase,
     main_phase: MainPhase,
+    late_ends: LateEnds,
     pub(crate) network: Network,
     nodes: Nodes,
     services: Services,
@@ -158,6 +161,11 @@ impl<'w> Cluster<'w> {
         let scheduled = config.schedule.as_ref().map(|schedule| schedule.concurrency);
         let requested = scheduled.unwrap_or(config.concurrency);
         config.concurrency = config.clients(workload);
+        if let Some(latency) = config.schedule.as_ref().and_then(|schedule| schedule.latency) {
+            config.latency.mean = latency;
+            config.has_varied_latency = true;
+        }
+
         let streams = Streams::new(config.seed);
         let services = Services::new(config.compat);
         let service_names: Vec<&str> = services.names().collect();
@@ -174,7 +182,8 @@ impl<'w> Cluster<'w> {
             seed: config.seed,
             nodes: config.nodes.clone(),
             concurrency: config.concurrency,
-            steps: Vec::new(),
+            latency: config.has_varied_latency.then_some(config.latency.mean),
+            ..Schedule::default()
         };
         let main_phase = MainPhase::new(&config, &roster, workload, streams);
         let mut cluster = Self {
@@ -185,6 +194,7 @@ impl<'w> Cluster<'w> {
             inboxes: main_phase.may_copy(&config.layout).then(Inboxes::default),
             waiting_faults: Vec::new(),
             main_phase,
+            late_ends: LateEnds::new(),
             network,
             nodes: Nodes::new(&config.nodes, &roster, &mut streams.stream("setup.order")),
             service_streams: services.streams(streams),
@@ -248,6 +258,11 @@ impl<'w> Cluster<'w> {
         }
     }
 
+    /// Sets the time of what the host reports next, such as the failure of a timer. What is due waits for `advance`.
+    pub(crate) fn pass_time(&mut self, now: Duration) {
+        self.now = now;
+    }
+
     /// Draws everything after the time `now` from another seed.
     pub(crate) fn redraw(&mut self, now: Duration, seed: u64) {
         self.config.seed = seed;
@@ -280,7 +295,7 @@ impl<'w> Cluster<'w> {
     pub(crate) fn give_up(&mut self, kind: ProblemKind, text: String) {
         self.problem(kind, text);
         self.run.set_up_failed = !self.has_begun();
-        self.phase = Phase::Aborted;
+        self.stop(Phase::Aborted);
     }
 
     /// Reports a problem, which makes the run invalid.

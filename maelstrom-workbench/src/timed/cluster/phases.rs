@@ -43,6 +43,7 @@ impl Cluster<'_> {
                 let limit = self.is_scenario_running().then_some(self.config.time_limit);
                 earlier(due, limit).map(|due| self.main_phase.start + due)
             }
+            Phase::Draining => self.next_late_end(),
             Phase::Recovering { since } => {
                 let until = *since + self.config.time_to_recover();
                 Some(self.now.max(until)).filter(|_| !self.requests.has_init())
@@ -84,6 +85,7 @@ impl Cluster<'_> {
                     self.phase = Phase::Recovering { since: self.now };
                 }
             }
+            Phase::Draining => return self.end_late_fault(actions),
             Phase::Recovering { since }
                 if *since + self.config.time_to_recover() <= self.now && !self.requests.has_init() =>
             {
@@ -144,7 +146,7 @@ impl Cluster<'_> {
         }
         let is_over = self.main_phase.is_over(time) && !self.waits_for_scenario(time);
         if is_over {
-            self.phase = Phase::Draining;
+            self.begin_draining();
         }
         is_over
     }

@@ -209,6 +209,7 @@ impl<'h> Host<'h> {
             steps_at_once = if next > self.now { 0 } else { steps_at_once + 1 };
             if next > self.now {
                 self.now = next;
+                self.cluster.pass_time(next);
                 self.observe_time();
             }
             if steps_at_once > MAX_STEPS_AT_ONCE {

@@ -10,9 +10,9 @@ use crate::{
     },
 };
 
-/// Whether a run shows a bug. It is none that operations failed, as they may with more faults than the test asked for. Nor is it one
+/// Whether the history of a run shows a bug. It is none that operations failed, as they may with more faults than the test asked for. Nor is it one
 /// that a history is too hard to decide, or has nothing to decide by: among thousands, some of a correct node are like that.
-pub(super) fn is_wrong(run: &RunRecord, is_as_given: bool) -> bool {
+pub(super) fn has_wrong_history(run: &RunRecord, is_as_given: bool) -> bool {
     let is_failure = |name: &str, result: &CheckResult| match (name, result.verdict()) {
         ("availability", _) if !is_as_given => false,
         // The checker has failed, or the cluster serves nobody after its recovery.
@@ -20,7 +20,7 @@ pub(super) fn is_wrong(run: &RunRecord, is_as_given: bool) -> bool {
         _ => has_witness(name, result),
     };
 
-    !run.problems.is_empty() || run.check_results.iter().any(|(name, result)| is_failure(name, result))
+    run.check_results.iter().any(|(name, result)| is_failure(name, result))
 }
 
 /// Whether any final operation succeeded. If there are none, none had to.

@@ -4,6 +4,7 @@ mod coverage;
 mod judging;
 mod progress;
 mod round;
+mod starvation;
 
 use std::{
     collections::BTreeSet,
@@ -15,7 +16,7 @@ use std::{
 
 pub use self::{coverage::Coverage, round::RUNS_PER_ROUND};
 pub(crate) use self::{judging::has_success, round::Rounds};
-use self::{judging::is_wrong, progress::Progress};
+use self::{judging::has_wrong_history, progress::Progress, starvation::has_only_excused_problems};
 use crate::{
     base::parallel::{cores, for_each},
     harness::{
@@ -74,6 +75,8 @@ struct Findings {
     /// The numbers of the runs that were skipped, as they are neither valid nor wrong. Strategies that react starve some
     /// runs on purpose, so theirs do not count.
     undecided: BTreeSet<u64>,
+    /// The numbers of the runs whose failure their strategy may have [caused](starvation).
+    excused: BTreeSet<u64>,
     has_success: bool,
     /// The run to return, with its number.
     best: Option<(Rank, u64, Attempt)>,
@@ -92,13 +95,16 @@ impl Findings {
     fn add(&mut self, number: u64, strategy: &Named, run: Attempt) {
         self.runs += 1;
         let is_as_given = strategy == PLAIN;
+        let is_excused = self.excused.contains(&number);
+        let is_wrong = |run: &RunRecord| !run.problems.is_empty() || has_wrong_history(run, is_as_given);
 
         let rank = match &run {
-            Ok((run, transcript)) if !is_wrong(run, is_as_given) => {
+            Ok((run, transcript)) if is_excused || !is_wrong(run) => {
                 self.coverage.add(strategy.name, run, transcript);
                 self.has_success |= has_success(run);
 
                 match run.verdict() {
+                    _ if is_excused => Rank::Undecided,
                     Verdict::Valid if is_as_given => Rank::ValidAsGiven,
                     Verdict::Valid => Rank::ValidVaried,
                     _ => Rank::Undecided,
@@ -107,7 +113,7 @@ impl Findings {
             _ => Rank::Failure,
         };
 
-        if rank == Rank::Undecided && [PLAIN, SWARM].contains(&strategy) {
+        if rank == Rank::Undecided && [PLAIN, SWARM].contains(&strategy) && !is_excused {
             self.undecided.insert(number);
         }
         if self.best.as_ref().is_none_or(|best| (rank, number) < (best.0, best.1)) {
@@ -123,7 +129,7 @@ impl Findings {
     }
 
     fn conclude(self, rounds: &Rounds<'_>) -> io::Result<Found> {
-        let Self { mut runs, coverage, undecided, best, .. } = self;
+        let Self { mut runs, coverage, undecided, excused, best, .. } = self;
         let (rank, number, run) = best.expect("the first run was added");
         let (mut run, transcript) = run?;
 
@@ -135,6 +141,13 @@ impl Findings {
             let varied = if rounds.strategy_of(first) == PLAIN { "" } else { " and varied options" };
             run.warnings.push(Warning::remark(format!(
                 "the search skipped {skipped}, the first with seed {seed}{varied}"
+            )));
+        }
+        if rank != Rank::Failure && !excused.is_empty() {
+            run.warnings.push(Warning::remark(format!(
+                "the search skipped {} in which a property or a scenario failed, since that may have been due to their load: it \
+                 was smaller or greater than the test's own",
+                count(excused.len(), "varied run")
             )));
         }
         if rank != Rank::Failure {
@@ -177,14 +190,26 @@ pub fn find(
         coverage: Coverage::new(&rounds),
         progress: Progress::new(start),
         undecided: BTreeSet::new(),
+        excused: BTreeSet::new(),
         has_success: false,
         best: None,
     });
     let lock = || findings.lock().unwrap_or_else(PoisonError::into_inner);
 
     let make = |number| {
-        let run = without_messages(|| run(rounds.config_of(number)));
-        lock().add(number, rounds.strategy_of(number), run);
+        let (strategy, varied) = (rounds.strategy_of(number), rounds.config_of(number));
+        let rerun = |config| run(config).map(|(control, _)| control);
+
+        let attempt = without_messages(|| {
+            let (record, transcript) = run(varied.clone())?;
+
+            let may_be_excused = strategy != PLAIN && !has_wrong_history(&record, false);
+            if may_be_excused && has_only_excused_problems(&record, [config, &varied], &rerun)? {
+                lock().excused.insert(number);
+            }
+            Ok((record, transcript))
+        });
+        lock().add(number, strategy, attempt);
     };
     let work = |number| {
         let is_late = search.time_limit.is_some_and(|limit| start.elapsed() >= limit);

@@ -2,12 +2,10 @@
 
 use crate::{
     base::random::Streams,
-    harness::{nemesis::Nemesis, network::Latency},
+    harness::{nemesis::Nemesis, network::Latency, tolerance::Tolerance},
     timed::{
         config::RunConfig,
-        strategy::{
-            self, AFTER_ACK, Conditions, LATE_COPIES, NEW_LEADER, Named, PLAIN, SWARM, Test, Tolerance,
-        },
+        strategy::{self, AFTER_ACK, Conditions, LATE_COPIES, NEW_LEADER, Named, PLAIN, SWARM, Test},
     },
 };
 
@@ -32,7 +30,17 @@ pub(crate) struct Rounds<'o> {
 
 impl<'o> Rounds<'o> {
     pub(crate) fn new(given: &'o RunConfig, survives: &[Nemesis]) -> Self {
-        let tolerance = Tolerance::new([&given.nemeses[..], survives].concat());
+        let faults = [&given.nemeses[..], survives].concat();
+        let mut tolerance = Tolerance::new(faults, given.rate, given.time_limit);
+
+        // A scenario need not expect that calls time out.
+        if !given.scenario {
+            tolerance = tolerance.with_holds();
+        }
+        if let Some(max_delay) = given.max_delay {
+            tolerance = tolerance.with_max_delay(max_delay);
+        }
+
         let test = Test {
             given: Conditions {
                 nemeses: given.nemeses.clone(),
@@ -41,8 +49,7 @@ impl<'o> Rounds<'o> {
                 time_limit: given.time_limit,
                 latency: given.latency.mean,
             },
-            // A scenario need not expect that calls time out.
-            tolerance: if given.scenario { tolerance } else { tolerance.with_holds() },
+            tolerance,
             nodes: given.nodes.len(),
             has_ordered_links: given.layout.ordered_links,
             is_scripted: given.scenario || given.schedule.is_some(),
@@ -94,6 +101,7 @@ impl<'o> Rounds<'o> {
             rate,
             time_limit,
             latency: Latency { mean: latency, ..self.given.latency },
+            has_varied_latency: latency != self.given.latency.mean,
             // One history with many indeterminate operations could take as long as a thousand runs.
             quick_checks: self.given.quick_checks || strategy != PLAIN,
             ..self.given.clone()

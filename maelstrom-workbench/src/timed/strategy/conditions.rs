@@ -2,10 +2,13 @@
 
 use std::time::Duration;
 
-use super::{Named, Steering, Tolerance, one_of};
+use super::{Named, Steering, one_of};
 use crate::{
     base::random::Stream,
-    harness::nemesis::{FaultKind, Nemesis},
+    harness::{
+        nemesis::{FaultKind, Nemesis},
+        tolerance::Tolerance,
+    },
 };
 
 /// The maximum rate of a varied run. The program accepts no higher one.
@@ -38,7 +41,7 @@ pub(crate) struct Conditions {
 impl Test {
     /// Whether it has operations whose times a strategy may choose.
     pub(super) fn has_free_load(&self) -> bool {
-        !self.is_scripted && self.given.rate > 0.0
+        !self.is_scripted && self.given.rate > 0.0 && !self.given.time_limit.is_zero()
     }
 
     /// Returns what it lacks for a strategy that cuts nodes off, if anything.
@@ -47,6 +50,8 @@ impl Test {
             Some("a random load without a scenario")
         } else if self.nodes < 2 {
             Some("two nodes")
+        } else if !self.tolerance.has(FaultKind::Hold) && !self.tolerance.has(FaultKind::Partition) {
+            Some("nodes that survive delays or partitions")
         } else {
             None
         }
@@ -73,7 +78,7 @@ impl Test {
         }
 
         if random.below(3) == 0 {
-            conditions.vary_load(random);
+            conditions.vary_load(&self.tolerance, random);
         }
         conditions
     }
@@ -88,12 +93,16 @@ impl Conditions {
 
     /// Draws the rate, the length and the latency. Operations overlap more if they follow each other sooner, and if they
     /// take longer.
-    pub(super) fn vary_load(&mut self, random: &mut Stream) {
+    pub(super) fn vary_load(&mut self, tolerance: &Tolerance, random: &mut Stream) {
         let seconds = self.time_limit.as_secs().div_ceil(one_of(random, &[1, 3, 5, 10])).max(1);
         let operations = self.rate * self.time_limit.as_secs_f64() * one_of(random, &[0.25, 1.0, 2.0]);
 
-        self.time_limit = Duration::from_secs(seconds);
+        self.time_limit = Duration::from_secs(seconds).min(self.time_limit);
         self.rate = (operations / self.time_limit.as_secs_f64()).ceil().clamp(1.0, MAX_RATE);
-        self.latency += Duration::from_millis(one_of(random, &[0, 5, 25]));
+
+        let further = Duration::from_millis(one_of(random, &[0, 5, 25]));
+        if tolerance.allows_more_latency() {
+            self.latency += further;
+        }
     }
 }

@@ -7,12 +7,13 @@ use std::{
 
 use maelstrom_check::__private::CompactSort;
 
-use super::{Surroundings, Tolerance};
+use super::Surroundings;
 use crate::{
     base::random::Stream,
     harness::{
         nemesis::{Fate, Fault, FaultKind, FaultStep, MessageFault, PartitionKind, Targets, isolation},
         network::Address,
+        tolerance::Tolerance,
     },
 };
 
@@ -57,7 +58,7 @@ pub(super) enum Order {
     Fault(FaultStep),
     /// The end of the cut, unless another has replaced it.
     Heal,
-    /// A step at the end of the main phase, so that a replay lasts as long.
+    /// The end of the main phase, and of the cut.
     End,
 }
 
@@ -200,7 +201,8 @@ impl<'c> Controls<'c> {
         let Some(kills) = first.copied() else { return };
 
         let is_planned = self.state.killed_at.is_some_and(|at| now <= at + DOWNTIME);
-        if is_planned || kills.ready_at(all_up_since).is_none_or(|ready| now < ready) {
+        let is_too_late = now + DOWNTIME >= self.state.end;
+        if is_planned || is_too_late || kills.ready_at(all_up_since).is_none_or(|ready| now < ready) {
             return;
         }
 
@@ -270,7 +272,7 @@ impl<'c> Controls<'c> {
             Order::Alarm => None,
             Order::Fault(fault) => Some(fault),
             Order::Heal => self.state.cut.take_if(|cut| cut.until <= now).map(|cut| FaultStep::End(cut.kind)),
-            Order::End => Some(FaultStep::End(self.state.cut.take().map_or(FaultKind::Hold, |cut| cut.kind))),
+            Order::End => self.state.cut.take().map(|cut| FaultStep::End(cut.kind)),
         }
     }
 

@@ -23,6 +23,8 @@ fn lack(test: &Test) -> Option<&'static str> {
         Some("nodes that survive duplication")
     } else if test.has_ordered_links {
         Some("links that are not ordered")
+    } else if test.lack_for_cuts().is_none() && !test.tolerance.has(FaultKind::Hold) {
+        Some("nodes that survive delays")
     } else {
         test.lack_for_cuts()
     }

@@ -1,7 +1,7 @@
 //! The strategies of a [search](crate::Simulation::find): ways to choose the load and the faults of a run.
 //!
 //! Each is a [`Strategy`] in a file of its own. None knows the messages of a protocol. Those that react to a run act through
-//! [`Controls`], which allow only what the nodes [tolerate](Tolerance), and turn it into ordinary faults. So their runs are
+//! [`Controls`], which allow only what the nodes [tolerate](crate::harness::tolerance), and turn it into ordinary faults. So their runs are
 //! replayed, shrunk and drawn like any other.
 
 mod after_ack;
@@ -12,7 +12,6 @@ mod new_leader;
 mod plain;
 mod reactor;
 mod swarm;
-mod tolerance;
 
 use self::controls::Controls;
 pub(crate) use self::{
@@ -23,7 +22,6 @@ pub(crate) use self::{
     plain::PLAIN,
     reactor::{Reactor, Surroundings},
     swarm::SWARM,
-    tolerance::Tolerance,
 };
 use crate::{base::random::Stream, harness::nemesis::Nemesis};
 

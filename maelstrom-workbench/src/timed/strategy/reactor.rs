@@ -3,12 +3,12 @@
 use std::time::Duration;
 
 use super::{
-    Steering, Stimulus, Strategy, Tolerance,
+    Steering, Stimulus, Strategy,
     controls::{Controls, Order, State},
 };
 use crate::{
     base::{layout::Roster, random::Streams},
-    harness::{nemesis::FaultStep, network::Inboxes},
+    harness::{nemesis::FaultStep, network::Inboxes, tolerance::Tolerance},
 };
 
 /// A strategy that reacts to a run.
@@ -34,10 +34,15 @@ pub(crate) struct Surroundings<'r> {
 }
 
 impl Reactor {
-    pub(crate) fn new(steering: &Steering, time_limit: Duration, streams: Streams) -> Self {
+    pub(crate) fn new(
+        steering: &Steering,
+        tolerance: Tolerance,
+        time_limit: Duration,
+        streams: Streams,
+    ) -> Self {
         let mut random = streams.stream(&format!("strategy.{}", steering.strategy.name));
         let strategy = (steering.strategy.draw)(&mut random);
-        let state = State::new(Tolerance::new(steering.faults.clone()), time_limit, random);
+        let state = State::new(tolerance, time_limit, random);
 
         Self { strategy, state, has_started: false }
     }

@@ -31,7 +31,7 @@ impl Strategy for Swarm {
         }
 
         if test.has_free_load() {
-            conditions.vary_load(random);
+            conditions.vary_load(&test.tolerance, random);
         }
         conditions
     }

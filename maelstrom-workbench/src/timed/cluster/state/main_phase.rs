@@ -4,7 +4,7 @@ use std::{collections::VecDeque, time::Duration};
 
 use maelstrom_check::__private::CompactSort;
 
-use super::workers::FreeWorkers;
+use super::{recovery_clock::RecoveryClock, workers::FreeWorkers};
 use crate::{
     base::{
         history::Operation,
@@ -12,7 +12,7 @@ use crate::{
         random::{Stream, Streams},
     },
     harness::{
-        nemesis::{Fate, FaultGenerator, FaultStep, MessageFault},
+        nemesis::{Fate, Fault, FaultGenerator, FaultKind, FaultStep, MessageFault},
         schedule::{Schedule, Scheduled, Step},
         workload::{Generator, GeneratorContext, Op, Workload},
     },
@@ -23,8 +23,7 @@ use crate::{
 pub(crate) struct MainPhase {
     /// The time in the run at which it began.
     pub(crate) start: Duration,
-    /// The time since which all nodes are up; `None` while one is not.
-    all_up_since: Option<Duration>,
+    recovery: RecoveryClock,
     pub(crate) workers: FreeWorkers,
     /// The strategy of a search that causes faults, if one does.
     pub(crate) reactor: Option<Box<Reactor>>,
@@ -36,6 +35,8 @@ pub(crate) struct MainPhase {
     first_fault: Option<Duration>,
     rate: f64,
     time_limit: Duration,
+    /// The time until which it lasts even without operations and faults.
+    idle_until: Duration,
 }
 
 enum Ops {
@@ -83,17 +84,25 @@ impl MainPhase {
         let generators = recurring.map(|nemesis| FaultGenerator::new(*nemesis, streams)).collect();
         let scenario_workers =
             if config.scenario && !config.layout.has_administration { config.nodes.len() } else { 0 };
+        let tolerance = config.tolerance();
+        let recovery = RecoveryClock::new(tolerance.calm_recovery());
+        let reactor = steering.map(|steering| Reactor::new(steering, tolerance, config.time_limit, streams));
+
+        let scheduled_end = config.schedule.as_ref().and_then(|schedule| schedule.end);
+        let without_load = (config.rate <= 0.0).then_some(config.time_limit);
+
         let mut phase = Self {
             start: Duration::ZERO,
-            all_up_since: Some(Duration::ZERO),
+            recovery,
             workers: FreeWorkers::new(config.concurrency - scenario_workers, roster),
-            reactor: steering.map(|steering| Box::new(Reactor::new(steering, config.time_limit, streams))),
+            reactor: reactor.map(Box::new),
             ops,
             generators,
             faults,
             first_fault: None,
             rate: config.rate,
             time_limit: config.time_limit,
+            idle_until: scheduled_end.or(without_load).unwrap_or_default(),
         };
 
         phase.find_first_fault();
@@ -101,12 +110,27 @@ impl MainPhase {
     }
 
     pub(crate) fn all_up_since(&self) -> Option<Duration> {
-        self.all_up_since
+        self.recovery.since()
     }
 
     pub(crate) fn set_all_up_since(&mut self, since: Option<Duration>) {
-        self.all_up_since = since;
+        self.recovery.set_all_up_since(since);
         self.find_first_fault();
+    }
+
+    /// Notes a step of the nemesis.
+    pub(crate) fn follow(&mut self, step: &FaultStep, elapsed: Duration) {
+        match step {
+            FaultStep::Begin(Fault::Hold(_)) => self.recovery.hold_begins(elapsed),
+            FaultStep::End(FaultKind::Hold) => self.recovery.hold_ends(elapsed),
+            _ => return,
+        }
+        self.find_first_fault();
+    }
+
+    /// Returns when its schedule ends a kind of fault next, also if that is after the time limit.
+    pub(crate) fn scheduled_end_of(&self, kind: FaultKind) -> Option<Duration> {
+        self.faults.iter().find(|(_, step)| *step == FaultStep::End(kind)).map(|(time, _)| *time)
     }
 
     /// Draws everything after a time from another seed, also the times for which operations and faults wait.
@@ -139,14 +163,14 @@ impl MainPhase {
         let op = match &self.ops {
             _ if !self.has_ops(elapsed) => None,
             Ops::Drawn(ops) if self.workers.has_available() => Some(ops.next_due),
-            // If no operation is about to complete, no node has clients.
-            Ops::Drawn(_) => self.workers.are_all_free().then_some(self.time_limit),
+            // The phase ends in time even if all clients wait, or if no node has any.
+            Ops::Drawn(_) => Some(self.time_limit),
             Ops::Scheduled(ops) => {
-                self.workers.free.iter().filter_map(|worker| Some(ops[*worker].front()?.0)).min()
+                let next = self.workers.free.iter().filter_map(|worker| Some(ops[*worker].front()?.0)).min();
+                earlier(next, Some(self.time_limit))
             }
         };
-        // Without operations and faults, the phase still lasts until its time limit.
-        let end = self.is_idle(elapsed).then_some(self.time_limit);
+        let end = self.is_idle(elapsed).then(|| self.idle_until.min(self.time_limit));
         earlier(earlier(self.next_fault(), self.next_reaction()), earlier(op, end))
     }
 
@@ -154,7 +178,8 @@ impl MainPhase {
     pub(crate) fn take_fault(&mut self, elapsed: Duration, roster: &Roster) -> Option<FaultStep> {
         let due = self.next_fault().filter(|due| *due <= elapsed)?;
         self.workers.cursor += 1;
-        let generator = self.generators.iter_mut().find(|it| it.due(self.all_up_since) == Some(due));
+        let all_up_since = self.all_up_since();
+        let generator = self.generators.iter_mut().find(|it| it.due(all_up_since) == Some(due));
         let fault = match generator {
             Some(generator) => generator.next(due, roster),
             None => self.faults.pop_front().map(|(_, fault)| fault),
@@ -223,9 +248,9 @@ impl MainPhase {
         has_next && elapsed < self.time_limit
     }
 
-    /// Whether the phase lasts until its time limit because the rate is zero.
+    /// Whether the phase goes on because the rate is zero, or because its schedule ends later.
     fn is_idle(&self, elapsed: Duration) -> bool {
-        self.rate <= 0.0 && elapsed < self.time_limit
+        elapsed < self.idle_until.min(self.time_limit)
     }
 
     fn next_reaction(&self) -> Option<Duration> {
@@ -237,7 +262,7 @@ impl MainPhase {
     }
 
     fn find_first_fault(&mut self) {
-        let drawn = self.generators.iter().filter_map(|it| it.due(self.all_up_since));
+        let drawn = self.generators.iter().filter_map(|it| it.due(self.all_up_since()));
         self.first_fault = drawn.chain(self.faults.front().map(|(due, _)| *due)).min();
     }
 }

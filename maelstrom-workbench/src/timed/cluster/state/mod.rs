@@ -4,6 +4,7 @@ mod main_phase;
 mod nodes;
 mod observations;
 mod pending_requests;
+mod recovery_clock;
 mod silence;
 mod strays;
 mod volume;

@@ -1,0 +1,63 @@
+//! The file of `--schedule`. It brings its own nodes and clients, so a shrunk run replays with the options of the whole one.
+
+use std::path::Path;
+
+use maelstrom_workbench::{
+    __private::{Schedule, ScheduleReplay, input::read_file},
+    cluster::Layout,
+};
+
+use super::{nodes, warnings};
+
+const MAX_SCHEDULE_MIB: u64 = 64;
+
+/// What the other options leave to a schedule.
+#[derive(Clone, Copy)]
+pub(super) struct Latitude {
+    /// Whether no option names or counts the nodes.
+    pub(super) has_any_nodes: bool,
+    /// Whether `--concurrency` is given.
+    pub(super) has_concurrency: bool,
+    pub(super) max_workers: usize,
+    pub(super) is_compat: bool,
+}
+
+/// Reads a schedule, and checks that it fits the test. It may have fewer nodes than that, and other clients.
+pub(super) fn read(
+    file: &Path,
+    test: ScheduleReplay<'_>,
+    layout: &Layout,
+    latitude: Latitude,
+) -> Result<Schedule, String> {
+    let text = read_file(file, MAX_SCHEDULE_MIB).map_err(|error| error.to_string())?;
+    let in_file = |error: &dyn std::fmt::Display| format!("{}: {error}", file.display());
+
+    // Otherwise the comparison with the test has the error, and its line.
+    let own = text.parse::<Schedule>().ok().filter(|own| latitude.allows(own, test.nodes));
+    let replay = match &own {
+        Some(own) => ScheduleReplay { nodes: &own.nodes, concurrency: own.concurrency, ..test },
+        None => test,
+    };
+    nodes::check_names(replay.nodes, latitude.is_compat).map_err(|error| in_file(&error))?;
+
+    let (schedule, remarks) = Schedule::read_for(&text, replay, layout).map_err(|error| in_file(&error))?;
+    for remark in remarks {
+        warnings::add(format!("--schedule: {}", in_file(&remark)));
+    }
+
+    let [theirs, ours] = [replay, test].map(|it| layout.clients(it.nodes, it.concurrency));
+    if latitude.has_concurrency && theirs != ours {
+        warnings::add(format!("--concurrency: the schedule has its own number of clients, {theirs}"));
+    }
+    Ok(schedule)
+}
+
+impl Latitude {
+    fn allows(self, schedule: &Schedule, nodes: &[String]) -> bool {
+        let is_known = |node: &String| self.has_any_nodes || nodes.contains(node);
+
+        !schedule.nodes.is_empty()
+            && schedule.nodes.iter().all(is_known)
+            && (1..=self.max_workers).contains(&schedule.concurrency)
+    }
+}

@@ -1,0 +1,108 @@
+//! The time that a diagnosis has, and the lines by which it shows that it goes on.
+
+use std::{
+    sync::{
+        Mutex, PoisonError,
+        mpsc::{self, RecvTimeoutError},
+    },
+    thread,
+    time::{Duration, Instant},
+};
+
+use crate::{base::terminal::write_to_terminal, harness::checker::format::count, report::findings::Size};
+
+/// The time that a diagnosis takes at most, unless the user sets another.
+pub const DIAGNOSIS_TIME: Duration = Duration::from_secs(10);
+
+/// The time until the verdict is shown. A diagnosis that is over by then shows it itself, with the explanation.
+const FIRST_WAIT: Duration = Duration::from_millis(500);
+/// The times between lines. Each is as long as the diagnosis has taken so far.
+const MIN_WAIT: Duration = Duration::from_secs(2);
+const MAX_WAIT: Duration = Duration::from_secs(30);
+
+/// What a diagnosis is doing, and until when.
+#[derive(Debug, Default)]
+pub(crate) struct Progress {
+    deadline: Option<Instant>,
+    stage: Mutex<Stage>,
+}
+
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) enum Stage {
+    #[default]
+    Repeating,
+    TurningPoint,
+    Storing,
+    /// With the size of the smallest run so far.
+    Shrinking(Option<Size>),
+}
+
+impl Progress {
+    pub(super) fn until(deadline: Option<Instant>) -> Self {
+        Self { deadline, ..Self::default() }
+    }
+
+    /// Whether no further search may begin a run.
+    pub(super) fn is_time_up(&self) -> bool {
+        is_past(self.deadline)
+    }
+
+    /// Returns the deadline of a stage that gets one of this many parts of the time that is left.
+    pub(super) fn deadline_of_part(&self, parts: u32) -> Option<Instant> {
+        let now = Instant::now();
+        self.deadline.map(|deadline| now + deadline.saturating_duration_since(now) / parts)
+    }
+
+    pub(super) fn enter(&self, stage: Stage) {
+        *self.stage.lock().unwrap_or_else(PoisonError::into_inner) = stage;
+    }
+
+    pub(super) fn shrunk_to(&self, size: Size) {
+        self.enter(Stage::Shrinking(Some(size)));
+    }
+
+    /// Does the work. If that takes a while, shows the `verdict` at once, and then a line now and then.
+    pub(super) fn show_during<T>(&self, verdict: &str, work: impl FnOnce() -> T) -> T {
+        let start = Instant::now();
+        let test = thread::current().name().filter(|name| *name != "main").map(|name| format!(" `{name}`"));
+        let test = test.unwrap_or_default();
+        let (is_working, ended) = mpsc::channel::<()>();
+
+        let show = move || {
+            let goes_on = |wait| ended.recv_timeout(wait) == Err(RecvTimeoutError::Timeout);
+
+            if goes_on(FIRST_WAIT) {
+                write_to_terminal(&format!("{verdict}; diagnosing{test}"));
+            }
+            while goes_on(start.elapsed().clamp(MIN_WAIT, MAX_WAIT)) {
+                let seconds = start.elapsed().as_secs();
+                write_to_terminal(&format!("diagnosing{test} for {seconds} s: {}", self.describe()));
+            }
+        };
+
+        thread::scope(|scope| {
+            // Without a thread there is only no progress to see.
+            let _ = thread::Builder::new().spawn_scoped(scope, show);
+
+            // It is also dropped if the work panics.
+            let _is_working = is_working;
+            work()
+        })
+    }
+
+    fn describe(&self) -> String {
+        match *self.stage.lock().unwrap_or_else(PoisonError::into_inner) {
+            Stage::Repeating => "checking that the run repeats".to_owned(),
+            Stage::TurningPoint => "looking for the turning point".to_owned(),
+            Stage::Storing => "writing the report".to_owned(),
+            Stage::Shrinking(None) => "shrinking".to_owned(),
+            Stage::Shrinking(Some(Size { operations, faults, .. })) => {
+                format!("shrunk to {} and {}", count(operations, "operation"), count(faults, "fault"))
+            }
+        }
+    }
+}
+
+pub(super) fn is_past(deadline: Option<Instant>) -> bool {
+    deadline.is_some_and(|deadline| Instant::now() >= deadline)
+}

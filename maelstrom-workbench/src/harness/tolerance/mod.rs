@@ -1,0 +1,123 @@
+//! What a test allows: the kinds of faults, their targets and recovery, the bound on delay, the load, and changes of nodes.
+//!
+//! A node is only wrong if it fails within that. So every run that the test has not asked for takes its limits from here: the
+//! runs of strategies, those that look for a turning point, and the smaller runs of shrinking, which [`Strain`] compares.
+
+mod strain;
+
+use std::time::Duration;
+
+pub(crate) use self::strain::Strain;
+use crate::{
+    base::layout::Roster,
+    harness::{
+        nemesis::{FaultKind, LinkFaultKind, Nemesis},
+        schedule::Schedule,
+    },
+};
+
+/// Shorter holds would begin and end more often than any option allows.
+const SHORTEST_HOLD: Duration = Duration::from_millis(2);
+
+/// What a test allows.
+#[derive(Clone, Debug)]
+pub(crate) struct Tolerance {
+    faults: Vec<Nemesis>,
+    /// The number of operations in a run, on average.
+    operations: f64,
+}
+
+impl Tolerance {
+    pub(crate) fn new(faults: Vec<Nemesis>, rate: f64, time_limit: Duration) -> Self {
+        Self { faults, operations: rate * time_limit.as_secs_f64() }
+    }
+
+    /// Adds holds, unless the test has its own. A network can always delay a message.
+    pub(crate) fn with_holds(mut self) -> Self {
+        if self.has(FaultKind::Hold) {
+            return self;
+        }
+
+        // A test that cuts links for that long does not rely on a calm recovery.
+        let recovery = self.longest_recovery();
+        let cuts = self.of_kind(FaultKind::Partition).chain(self.of_kind(FaultKind::OneWay));
+        let longest_cut = cuts.filter(|cut| cut.aimed_at().is_none()).map(Nemesis::max_length).max();
+
+        let mut holds = Nemesis::holds();
+        holds.suspends_recovery = longest_cut.unwrap_or_default() < recovery;
+        self.faults.insert(0, holds);
+        self
+    }
+
+    /// Lets no hold last longer than this.
+    pub(crate) fn with_max_delay(mut self, max_delay: Duration) -> Self {
+        self.faults.retain(|fault| fault.kind != FaultKind::Hold || max_delay >= SHORTEST_HOLD);
+
+        for holds in self.faults.iter_mut().filter(|fault| fault.kind == FaultKind::Hold) {
+            *holds = holds.interval_at_most(max_delay / 2);
+        }
+        self
+    }
+
+    pub(crate) fn faults(&self) -> &[Nemesis] {
+        &self.faults
+    }
+
+    pub(crate) fn has(&self, kind: FaultKind) -> bool {
+        self.of_kind(kind).next().is_some()
+    }
+
+    pub(crate) fn has_duplicates(&self) -> bool {
+        self.has(FaultKind::Messages(LinkFaultKind::Duplicate))
+    }
+
+    /// Returns the fault of a kind that may hit a node. Of several, the last counts.
+    pub(crate) fn at(&self, kind: FaultKind, node: usize, roster: &Roster) -> Option<&Nemesis> {
+        let may_hit = |fault: &&Nemesis| roster.has_role(node, fault.aimed_at());
+        self.of_kind(kind).rfind(may_hit)
+    }
+
+    /// Returns how long a fault of a kind may last, if the test has it.
+    pub(crate) fn max_length(&self, kind: FaultKind) -> Option<Duration> {
+        self.of_kind(kind).map(Nemesis::max_length).max()
+    }
+
+    /// Returns how much later than a message its copy may arrive, if there may be copies. A late copy is a duplicate that
+    /// was held.
+    pub(crate) fn max_age_of_copies(&self, receiver: usize, roster: &Roster) -> Option<Duration> {
+        let holds = self.at(FaultKind::Hold, receiver, roster).filter(|_| self.has_duplicates())?;
+        Some(holds.max_length())
+    }
+
+    /// Whether every link may be slower than the test says. That adds to each hold, and other faults multiply it, so
+    /// it takes a test that bounds no delay more tightly than the default does.
+    pub(crate) fn allows_more_latency(&self) -> bool {
+        let unbounded = Nemesis::holds().max_length();
+        let is_general = |holds: &Nemesis| holds.aimed_at().is_none();
+
+        self.of_kind(FaultKind::Hold).any(is_general)
+            && self.of_kind(FaultKind::Hold).all(|holds| holds.max_length() >= unbounded)
+    }
+
+    /// Returns how long the cluster needs without holds after a node was down, if holds do not count as time to recover.
+    pub(crate) fn calm_recovery(&self) -> Option<Duration> {
+        self.faults.iter().any(|fault| fault.suspends_recovery).then(|| self.longest_recovery())
+    }
+
+    /// Whether a run with this tolerance was given more operations than one with the `declared`, and has made more.
+    #[expect(clippy::cast_precision_loss, reason = "counts are far below 2^52")]
+    pub(crate) fn exceeds_load(&self, declared: &Self, schedule: &Schedule) -> bool {
+        let made = schedule.steps.iter().filter(|step| !step.is_fault()).count();
+        self.operations > declared.operations && made as f64 > declared.operations
+    }
+
+    /// Returns the longest time that a kill or a change of a node waits for the cluster to recover.
+    fn longest_recovery(&self) -> Duration {
+        let takes_down = |fault: &&Nemesis| matches!(fault.kind, FaultKind::Kill | FaultKind::Node(_));
+        self.faults.iter().filter(takes_down).map(Nemesis::time_to_recover).max().unwrap_or_default()
+    }
+
+    fn of_kind(&self, kind: FaultKind) -> impl DoubleEndedIterator<Item = &Nemesis> {
+        self.faults.iter().filter(move |fault| fault.kind == kind)
+    }
+}

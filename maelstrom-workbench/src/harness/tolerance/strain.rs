@@ -1,0 +1,192 @@
+//! How hard the faults of a schedule are on its cluster.
+//!
+//! Removing something from a schedule can make the rest harder: the kill of one node of three becomes the kill of the only node, a
+//! shorter wait leaves no time to recover, and without a `join` a `leave` takes the majority away.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    time::Duration,
+};
+
+use super::Tolerance;
+use crate::{
+    base::layout::{Layout, NodeChange, Roster, intended_role},
+    harness::{
+        nemesis::{Fault, FaultKind, FaultStep, windows},
+        schedule::Schedule,
+    },
+};
+
+/// The hardest of each thing that a schedule does.
+#[derive(Clone, Debug)]
+pub(crate) struct Strain {
+    /// The greatest share of a role that a kind of fault hits at once.
+    shares: BTreeMap<(FaultKind, Option<String>), Share>,
+    /// The longest fault of each kind.
+    lengths: BTreeMap<FaultKind, Duration>,
+    /// The shortest time with all nodes up and connected, between two faults that take a node down.
+    recovery: Duration,
+    /// The number of changes that a [careful operator](Roster::candidates) would not make.
+    careless_changes: usize,
+}
+
+/// A share of nodes, as coarse as the promises of protocols are.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Share {
+    Minority,
+    /// Half of them or more, but not all.
+    Most,
+    All,
+}
+
+/// A cluster that follows the faults of a schedule.
+struct Walk<'s> {
+    names: &'s [String],
+    roster: Roster,
+    /// The nodes that each kind of fault has hit, and that it has not let go.
+    hit: BTreeMap<FaultKind, BTreeSet<usize>>,
+    /// The kinds of faults that block links now.
+    blocking: BTreeSet<FaultKind>,
+    /// The calm time since a node was last down, if one was.
+    calm: Option<Duration>,
+    now: Duration,
+    strain: Strain,
+}
+
+impl Strain {
+    pub(crate) fn of(schedule: &Schedule, layout: &Layout) -> Self {
+        let mut walk = Walk {
+            names: &schedule.nodes,
+            roster: Roster::new(&schedule.nodes, layout),
+            hit: BTreeMap::new(),
+            blocking: BTreeSet::new(),
+            calm: None,
+            now: Duration::ZERO,
+            strain: Self {
+                shares: BTreeMap::new(),
+                lengths: lengths(schedule),
+                recovery: Duration::MAX,
+                careless_changes: 0,
+            },
+        };
+
+        for (time, step) in schedule.faults() {
+            walk.wait_until(time);
+            walk.follow(step);
+        }
+        walk.strain
+    }
+
+    /// Whether it is within what a test allows, given the strain of one of that test's runs. Only the run tells what the
+    /// targets of a fault mean for its cluster, and how long its nodes take to start.
+    pub(crate) fn is_within(&self, tolerance: &Tolerance, known: &Self) -> bool {
+        let keeps_share = |(target, share)| known.shares.get(target).is_some_and(|known| share <= known);
+        let keeps_length = |(kind, length): (&FaultKind, &Duration)| {
+            Some(*length) <= known.lengths.get(kind).copied().max(tolerance.max_length(*kind))
+        };
+
+        self.shares.iter().all(keeps_share)
+            && self.lengths.iter().all(keeps_length)
+            && self.recovery >= known.recovery
+            && self.careless_changes <= known.careless_changes
+    }
+}
+
+impl Share {
+    fn of(hit: usize, all: usize) -> Self {
+        if 2 * hit < all {
+            Self::Minority
+        } else if hit < all {
+            Self::Most
+        } else {
+            Self::All
+        }
+    }
+}
+
+impl Walk<'_> {
+    fn wait_until(&mut self, time: Duration) {
+        let is_calm = self.blocking.is_empty() && !self.hit.contains_key(&FaultKind::Kill);
+
+        if let Some(calm) = self.calm.as_mut().filter(|_| is_calm) {
+            *calm += time.saturating_sub(self.now);
+        }
+        self.now = time;
+    }
+
+    fn follow(&mut self, step: &FaultStep) {
+        let kind = step.kind();
+
+        match step {
+            FaultStep::Begin(Fault::Kill(nodes)) if !nodes.is_empty() => {
+                self.take_down();
+                self.hit(kind, nodes.iter().copied());
+            }
+            FaultStep::Begin(Fault::Pause(nodes)) => self.hit(kind, nodes.iter().copied()),
+            FaultStep::Begin(Fault::Clocks(clocks)) => self.hit(kind, clocks.iter().map(|(node, _)| *node)),
+            FaultStep::Begin(Fault::Partition(..) | Fault::OneWay(_) | Fault::Hold(_)) => {
+                self.blocking.insert(kind);
+            }
+            FaultStep::End(_) => {
+                self.hit.remove(&kind);
+                self.blocking.remove(&kind);
+            }
+            FaultStep::Node(change, node) => self.change(*change, *node),
+            FaultStep::Begin(_) | FaultStep::Message(_) => {}
+        }
+    }
+
+    fn change(&mut self, change: NodeChange, node: usize) {
+        if self.roster.obstacle(change, node).is_some() {
+            return;
+        }
+        if !self.roster.candidates(change, None).contains(&node) {
+            self.strain.careless_changes += 1;
+        }
+
+        self.take_down();
+        if change != NodeChange::Join {
+            self.hit(FaultKind::Node(change), [node]);
+            self.hit.remove(&FaultKind::Node(change));
+        }
+        self.roster.apply(change, node);
+    }
+
+    fn take_down(&mut self) {
+        if let Some(calm) = self.calm.replace(Duration::ZERO) {
+            self.strain.recovery = self.strain.recovery.min(calm);
+        }
+    }
+
+    fn hit(&mut self, kind: FaultKind, nodes: impl IntoIterator<Item = usize>) {
+        let hit = self.hit.entry(kind).or_default();
+        hit.extend(nodes.into_iter().filter(|node| self.roster.is_member(*node)));
+
+        let role_of = |node: usize| intended_role(&self.names[node]);
+        let roles: BTreeSet<Option<String>> = hit.iter().map(|node| role_of(*node)).collect();
+        for role in roles {
+            let has_role = |node: &usize| role_of(*node) == role;
+            let share = Share::of(
+                hit.iter().copied().filter(has_role).count(),
+                self.roster.members().filter(has_role).count(),
+            );
+
+            let greatest = self.strain.shares.entry((kind, role)).or_insert(share);
+            *greatest = share.max(*greatest);
+        }
+    }
+}
+
+/// Returns the length of the longest fault of each kind. One without an end lasts as long as the schedule.
+fn lengths(schedule: &Schedule) -> BTreeMap<FaultKind, Duration> {
+    let mut lengths: BTreeMap<FaultKind, Duration> = BTreeMap::new();
+
+    for (step, start, end) in windows(schedule.faults()) {
+        if let FaultStep::Begin(fault) = step {
+            let length = end.unwrap_or_else(|| schedule.length()).saturating_sub(start);
+            let longest = lengths.entry(fault.kind()).or_default();
+            *longest = length.max(*longest);
+        }
+    }
+    lengths
+}

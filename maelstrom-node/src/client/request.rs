@@ -88,7 +88,11 @@ impl Request {
         let runtime = &self.runtime;
         let payload = match &self.payload {
             Ok(payload) => payload,
-            Err(error) => return Err(error.clone().context(format_args!("serializing a request to {to}"))),
+            Err(error) => {
+                // Callers often treat all errors like a time-out.
+                runtime.warn(format_args!("could not send a request to {to}: {}", error.text()));
+                return Err(error.clone().context(format_args!("serializing a request to {to}")));
+            }
         };
 
         let msg_id = runtime.next_call_id(to, payload);

@@ -16,6 +16,7 @@
 //! | [`operation`] | which operation a request performs, and how a reply completes it |
 //! | [`reply`] | which errors are results, definite or indefinite |
 //! | [`unreadable`] | which messages and stored values that a node can't read are bugs |
+//! | [`unseen_errors`] | which errors within nodes a failing run names |
 //! | [`properties`] | invariants, liveness and reachability properties |
 //! | [`recovery`] | the time to recover, and the final operations after it |
 //! | [`recorder`], [`record`] | the entries of a history and a journal; a run with its verdict and reasons |
@@ -43,4 +44,5 @@ pub mod service;
 pub(crate) mod services;
 pub(crate) mod tolerance;
 pub(crate) mod unreadable;
+pub(crate) mod unseen_errors;
 pub mod workload;

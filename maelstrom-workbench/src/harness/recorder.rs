@@ -15,7 +15,8 @@ use crate::{
     },
     harness::{
         nemesis::{
-            Fault, FaultKind, FaultStep, MessageEvent, MessageFault, NodeChange, NodeEvent, links_to_json,
+            Fault, FaultKind, FaultLog, FaultStep, MessageEvent, MessageFault, NodeChange, NodeEvent,
+            links_to_json,
         },
         workload::Op,
     },
@@ -92,7 +93,8 @@ impl Recorder<'_> {
     /// Records a change of a node, or without one a change that was impossible.
     pub(crate) fn node_changed(&mut self, change: NodeChange, node: Option<usize>) {
         let name = node.map(|node| self.run.schedule.nodes[node].clone());
-        self.nemesis_entries(change.name(), Value::Null, name.as_deref().map_or(Value::Null, Value::from));
+        let done = name.as_deref().map_or(Value::Null, Value::from);
+        self.nemesis_entries(change.name(), Value::Null, done, Further::new());
 
         let time = self.history_time();
         self.run.faults.changes.extend(name.map(|node| NodeEvent { time, node, change }));
@@ -100,7 +102,7 @@ impl Recorder<'_> {
 
     /// Records that a fault has hit the message with this id.
     pub(crate) fn message_hit(&mut self, fault: MessageFault, id: u64) {
-        self.nemesis_entries(fault.fate.name(), Value::Null, fault.details(Some(id)));
+        self.nemesis_entries(fault.fate.name(), Value::Null, fault.details(Some(id)), Further::new());
 
         // The id has taken the place of the count.
         let fault = MessageFault { skip: 0, ..fault };
@@ -127,15 +129,21 @@ impl Recorder<'_> {
     }
 
     fn lasting_fault(&mut self, step: FaultStep, asked: Value, done: Value) {
-        self.nemesis_entries(step.name(), asked, done);
+        // Nothing else in a history tells which nodes count for a majority.
+        let spares = &self.run.faults.spares;
+        let mut further = Further::new();
+        if matches!(step, FaultStep::Begin(Fault::Partition(..) | Fault::OneWay(_))) && !spares.is_empty() {
+            further.insert(FaultLog::SPARES.to_owned(), spares.iter().map(String::as_str).collect());
+        }
+
+        self.nemesis_entries(step.name(), asked, done, further);
         self.run.faults.lasting.push((self.history_time(), step));
     }
 
     /// Each step of the nemesis has two entries: what was asked for, and what was done.
-    fn nemesis_entries(&mut self, name: &str, asked: Value, done: Value) {
-        for value in [asked, done] {
-            self.push(self.entry(Process::Nemesis, Kind::Info, name, value));
-        }
+    fn nemesis_entries(&mut self, name: &str, asked: Value, done: Value, further: Further) {
+        self.push(self.entry(Process::Nemesis, Kind::Info, name, asked));
+        self.push(Operation { further, ..self.entry(Process::Nemesis, Kind::Info, name, done) });
     }
 
     fn history_time(&self) -> u64 {

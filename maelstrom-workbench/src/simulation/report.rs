@@ -21,6 +21,7 @@ use crate::{
     harness::{
         checker::Verdict,
         record::{RunRecord, WarningKind, all_warnings, lines_of},
+        unseen_errors::UnseenErrors,
     },
     model_check::{debugger, trace::reproduce::debugger_command},
     released::{Run, Shrunk},
@@ -150,8 +151,9 @@ impl Report {
         }
         if let Some(name) = self.unreached() {
             let runs = self.searched.as_ref().map_or(self.runs.len() as u64, |searched| searched.runs);
+            let errors = self.logged_errors();
             panic!(
-                "\"{name}\" sometimes has to hold, but did not in any of {runs} runs: add seeds, faults or operations"
+                "\"{name}\" sometimes has to hold, but did not in any of {runs} runs: add seeds, faults or operations{errors}"
             );
         }
         for run in &self.runs {
@@ -163,6 +165,14 @@ impl Report {
                 );
             }
         }
+    }
+
+    /// Returns a line for each error in the logs of its runs, although those are valid.
+    fn logged_errors(&self) -> String {
+        let mut errors = UnseenErrors::default();
+        self.runs.iter().for_each(|run| errors.examine_logs(&run.logs));
+
+        errors.warnings().flat_map(|error| ["\n  ".to_owned(), error.text]).collect()
     }
 
     fn workload(&self) -> &'static str {
@@ -303,10 +313,20 @@ impl Report {
     }
 }
 
-/// Returns the warnings of a run, except that it does not repeat: that is shown at once.
+/// Returns the warnings of a run, except that it does not repeat, which is shown at once, and those that its failure names.
 fn other_warnings(run: &RunRecord) -> Vec<String> {
-    let others = run.warnings.iter().filter(|warning| warning.kind != WarningKind::DoesNotRepeat);
+    let others = run.warnings.iter().filter(|warning| match warning.kind {
+        WarningKind::DoesNotRepeat => false,
+        WarningKind::UnseenError => run.verdict() == Verdict::Valid,
+        _ => true,
+    });
     all_warnings(others.map(ToString::to_string).collect(), &run.check_results)
+}
+
+/// Returns the lines that name the errors within nodes.
+fn unseen_errors(run: &RunRecord) -> impl Iterator<Item = String> {
+    let errors = run.warnings.iter().filter(|warning| warning.kind == WarningKind::UnseenError);
+    errors.map(|error| format!("  {}", error.text.replace('\n', "\n      ")))
 }
 
 /// Writes a warning that also shows in a passing test, whose output is captured.
@@ -333,6 +353,7 @@ fn findings(run: &RunRecord, diagnosis: &Diagnosis, remarks: Vec<String>, reprod
     let errors = OperationErrors::of(&shown.history);
     lines.extend(lines_of(&shown.reasons()).iter().map(|reason| format!("  {}", reason.join("\n      "))));
     lines.extend(errors.iter().map(|error| format!("  {error}")));
+    lines.extend(unseen_errors(shown));
     lines.extend(warning.iter().map(|warning| format!("warning: {warning}")));
 
     match evidence {

@@ -119,8 +119,8 @@ fn a_node_that_is_silent_since_its_restart_is_named() {
     expect![[r#"
         value 35, acknowledged to process 8 (at n3) at 12.93 s, was missing from the final read that process 6 (at n1) began at 31.08 s (it is in 1 of 5 final reads); 1 other value lost as well
         n1 was killed and stayed down from 15.90 s to 19.63 s
-        n3 was restarted at 7.61 s and has sent no `gossip` since
-        n1 was restarted at 19.63 s and has sent no `gossip` since"#]].assert_eq(&run.explanations().join("\n"));
+        n3 was restarted at 7.61 s and has sent no `gossip` since (a possible cause)
+        n1 was restarted at 19.63 s and has sent no `gossip` since (a possible cause)"#]].assert_eq(&run.explanations().join("\n"));
 }
 
 #[test]
@@ -129,7 +129,7 @@ fn a_stale_answer_behind_a_wrong_read_is_named() {
     let run = simulation.seeds(0..20).run().first_failure().unwrap().clone();
     expect![[r#"
         the final read of process 4 (at n4) at 20.00 s is 35, but the acknowledged adds make 41
-        seq-kv answered n4 at 20.00 s with a value of "total" that was overwritten 11.36 s earlier"#]]
+        seq-kv answered n4 at 20.00 s with a value of "total" that was overwritten 11.36 s earlier (a possible cause)"#]]
     .assert_eq(&run.explanations().join("\n"));
 }
 

@@ -2,6 +2,7 @@
 
 #![allow(clippy::unwrap_used)]
 
+mod causes;
 mod changes;
 mod changing_traces;
 mod choices;
@@ -47,5 +48,6 @@ mod topologies;
 mod trace_verdicts;
 mod txn;
 mod txn_orders;
+mod unseen_errors;
 mod waits;
 mod warm_up;

@@ -134,6 +134,22 @@ impl Last {
     }
 }
 
+#[derive(Debug, Default, Hash)]
+struct Alarm {
+    rings: bool,
+}
+
+#[maelstrom::node]
+impl Alarm {
+    #[rpc]
+    fn ping(&self) {}
+
+    #[every(1s)]
+    fn ring(&mut self) {
+        self.rings = true;
+    }
+}
+
 fn is_on_a_quorum(cluster: ClusterView<'_>) -> bool {
     cluster.acknowledged("write").all(|write| {
         let value: u64 = write.request_field("value");
@@ -192,6 +208,10 @@ fn an_acknowledged_write_is_on_a_quorum_of_disks() {
     let text = &failure.problems[0].text;
     assert!(text.starts_with("the invariant \"quorum\" is violated after n"), "{text}");
     assert!(text.ends_with(" acknowledged `write`"), "{text}");
+
+    let shrunk = report.shrink().unwrap().run;
+    assert!(shrunk.problems[0].text.ends_with(" acknowledged `write`"), "{:?}", shrunk.problems);
+    assert_eq!(shrunk.history.invocations().count(), 1);
 
     let replayed = timed(false).nemesis(kills()).schedule(failure.schedule.clone()).run();
     assert_eq!(replayed.runs()[0].problems, failure.problems);
@@ -288,6 +308,39 @@ fn both_schedulers_show_the_same_acknowledged_calls() {
 
     test.run().assert_valid();
     test.every_order(no_faults()).assert_valid();
+}
+
+#[test]
+fn a_trace_that_continues_a_timed_run_has_its_memory_and_its_acknowledgements() {
+    let test = Simulation::<Last>::without_model()
+        .nodes(1)
+        .scenario(async |cluster| {
+            cluster.client("n0").set(5).await?;
+            cluster.client("n0").set(1).await?;
+            Ok(cluster.sleep(2 * SECOND).await)
+        })
+        .always_in_cluster("no third after 5", |cluster| {
+            let mut was_five = cluster.memory::<bool>();
+            *was_five |= cluster.states::<Last>().any(|(_, node)| node.value == 5);
+            !*was_five || cluster.acknowledged("set").count() < 3
+        });
+
+    let result = test.in_order("the run of seed 0 is left after 1000000000 ns\nc9 → n0: set {\"value\":7}");
+    assert_eq!(reason(&result), "the invariant \"no third after 5\" is violated after the last step");
+}
+
+#[test]
+fn a_violation_in_a_recovery_names_its_step() {
+    let test = Simulation::<Alarm>::without_model()
+        .nodes(1)
+        .scenario(async |cluster| Ok(cluster.client("n0").ping().await?))
+        .always("silent", |nodes| nodes.iter().all(|node| !node.rings))
+        .eventually("anything", |_| true);
+
+    assert_eq!(
+        reason(&test.every_order(no_faults())),
+        "the invariant \"silent\" is violated after a timer of n0 (after the last step, without further faults)"
+    );
 }
 
 #[test]

@@ -205,6 +205,16 @@ fn is_camel_case(name: &str) -> bool {
         && after_capitals.all(|rest| !rest.is_empty() && rest.bytes().all(|byte| byte.is_ascii_lowercase()))
 }
 
+/// Returns the type of a message if its body begins with it, as those of the runtime do.
+#[inline]
+pub(crate) fn leading_type(line: &str) -> Option<&str> {
+    let envelope = line.strip_prefix(r#"{"src":"#)?;
+    let body = &envelope[memchr::memchr(b'{', envelope.as_bytes())?..];
+
+    let kind = body.strip_prefix(r#"{"type":""#)?;
+    Some(&kind[..memchr::memchr(b'"', kind.as_bytes())?])
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

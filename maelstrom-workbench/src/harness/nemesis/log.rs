@@ -1,6 +1,8 @@
 //! The faults that have taken effect in a run.
 
-use super::{FaultStep, FaultWindows, MessageEvent, NodeEvent, message_fault, node_event};
+use super::{
+    Effect, Fault, FaultStep, FaultWindows, MessageEvent, NodeChange, NodeEvent, message_fault, node_event,
+};
 
 /// The faults that have taken effect in a run, each list in order of time. Times are in ns by the history's clock.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -11,12 +13,51 @@ pub struct FaultLog {
     pub changes: Vec<NodeEvent>,
     /// The faults that have hit single messages.
     pub messages: Vec<MessageEvent>,
+    /// The nodes that were no members at the beginning, though faults of links may name them.
+    pub(crate) spares: Vec<String>,
 }
 
 impl FaultLog {
+    /// The field of a partition's entry in a history that has the spare nodes, if there are any.
+    pub(crate) const SPARES: &str = "spare-nodes";
+
     /// Returns the effects of the faults that last, in the order in which they began. `nodes` are the run's.
     pub fn windows(&self, nodes: &[String]) -> Vec<FaultWindows> {
-        FaultWindows::of(&self.lasting, nodes)
+        let mut faults = FaultWindows::of(&self.lasting, nodes);
+
+        for FaultWindows { effect, windows } in &mut faults {
+            let Effect::Paused(node) = effect else { continue };
+
+            // A pause ends with its process.
+            for (start, end) in windows {
+                *end = self.stops_of(node, nodes).filter(|stop| *stop > *start).chain(*end).min();
+            }
+        }
+        faults
+    }
+
+    /// Returns those of the run's `nodes` that were members at some time up to this one.
+    pub(crate) fn ever_members<'n>(&self, nodes: &'n [String], until: u64) -> Vec<&'n String> {
+        let is_founder =
+            |node| !self.spares.contains(node) && !self.has_changed(node, NodeChange::Join, u64::MAX);
+        nodes
+            .iter()
+            .filter(|node| is_founder(node) || self.has_changed(node, NodeChange::Join, until))
+            .collect()
+    }
+
+    /// Returns those that were members at a time.
+    pub(crate) fn members<'n>(&self, nodes: &'n [String], time: u64) -> Vec<&'n String> {
+        let mut members = self.ever_members(nodes, time);
+        members.retain(|node| !self.has_changed(node, NodeChange::Leave, time));
+        members
+    }
+
+    /// Returns when a node has last joined or left up to a time, or 0.
+    pub(crate) fn last_change_of_members(&self, until: u64) -> u64 {
+        let changes =
+            self.changes.iter().filter(|it| matches!(it.change, NodeChange::Join | NodeChange::Leave));
+        changes.map(|event| event.time).rfind(|time| *time <= until).unwrap_or_default()
     }
 
     /// Describes the last changes of nodes up to a time in one sentence, if there are any.
@@ -27,5 +68,19 @@ impl FaultLog {
     /// Describes the last faults of single messages up to a time in one sentence, if there are any.
     pub fn summary_of_messages(&self, until: u64) -> Option<String> {
         message_fault::summary(self.messages.iter().filter(|event| event.time <= until).collect())
+    }
+
+    fn has_changed(&self, node: &str, change: NodeChange, until: u64) -> bool {
+        self.changes.iter().any(|event| event.node == node && event.change == change && event.time <= until)
+    }
+
+    /// Returns the times at which a node was killed or changed.
+    fn stops_of(&self, node: &str, nodes: &[String]) -> impl Iterator<Item = u64> {
+        let kills = self.lasting.iter().filter(move |(_, step)| {
+            matches!(step, FaultStep::Begin(Fault::Kill(killed)) if killed.iter().any(|it| nodes[*it] == node))
+        });
+        let changes = self.changes.iter().filter(move |event| event.node == node);
+
+        kills.map(|(time, _)| *time).chain(changes.map(|event| event.time))
     }
 }

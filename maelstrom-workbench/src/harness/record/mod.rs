@@ -1,5 +1,6 @@
 //! The record of one run: its history and messages, its faults and problems, and what checkers say of them.
 
+mod minority;
 mod problem;
 mod read_back;
 mod reasons;
@@ -11,17 +12,18 @@ use std::{collections::VecDeque, time::Duration};
 use maelstrom::engine::LogLine;
 use maelstrom_check::checker::CheckResult;
 
+pub use self::{
+    minority::MinorityActivity,
+    problem::{Problem, Warning, WarningKind},
+    reasons::Reason,
+    verdict::judge,
+};
 pub(crate) use self::{
     problem::{Gist, Limit, ProblemKind},
     read_back::read_back_differences,
     reasons::lines_of,
     status::{StatusChange, with_statuses},
     verdict::{all_warnings, differences, per_operation, verdict},
-};
-pub use self::{
-    problem::{Problem, Warning, WarningKind},
-    reasons::{MinorityActivity, Reason},
-    verdict::judge,
 };
 use super::possible_cause::PossibleCause;
 use crate::{

@@ -101,6 +101,8 @@ pub enum WarningKind {
     WithoutLoad,
     /// A node sent a message to one that was not ready.
     EarlyMessage,
+    /// An error within a node, which a failure is to name.
+    UnseenError,
     /// It is only shown.
     Remark,
 }
@@ -136,6 +138,7 @@ impl Warning {
     /// The words with which the text of each kind begins. Stored runs rely on these.
     pub(crate) const DOES_NOT_REPEAT: &str = "this run does not repeat: ";
     pub(crate) const FELL_BEHIND: &str = "the run fell behind";
+    pub(crate) const UNSEEN_ERROR: &str = "error at ";
     pub(crate) const WITHOUT_LOAD: &str = "the rate is 0, so the run shows only that the nodes start, send well-formed messages and do not crash";
 
     /// A warning that is only shown.

@@ -70,6 +70,7 @@ impl FaultLog {
                 .filter_map(|(asked, done)| Some((done.time, lasting_fault(asked, done, nodes)?)))
                 .collect(),
             changes: entries.clone().filter_map(change_of_node).collect(),
+            spares: entries.clone().find_map(spare_nodes).unwrap_or_default(),
             messages: entries.filter_map(fault_of_message).collect(),
         }
     }
@@ -97,6 +98,8 @@ impl WarningKind {
             Self::DoesNotRepeat
         } else if text.starts_with(Warning::FELL_BEHIND) {
             Self::FellBehind
+        } else if text.starts_with(Warning::UNSEEN_ERROR) {
+            Self::UnseenError
         } else if text == Warning::WITHOUT_LOAD {
             Self::WithoutLoad
         } else {
@@ -139,6 +142,11 @@ fn change_of_node(entry: &Operation) -> Option<NodeEvent> {
     let change = *NodeChange::ALL.iter().find(|change| change.name() == entry.f)?;
 
     Some(NodeEvent { time: entry.time, node: entry.value.as_str()?.to_owned(), change })
+}
+
+fn spare_nodes(entry: &Operation) -> Option<Vec<String>> {
+    let names = entry.further.get(FaultLog::SPARES)?.as_list()?;
+    Some(names.iter().filter_map(Value::as_str).map(str::to_owned).collect())
 }
 
 /// Only the second entry has a value.

@@ -6,17 +6,14 @@ use std::{
     ops::RangeInclusive,
 };
 
-use maelstrom_check::__private::CompactSort;
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    base::history::{History, Kind, Process, without_numbers},
+    base::history::{nanos::nanos, without_numbers},
     harness::{
-        checker::format,
         nemesis::{Effect, FaultWindows},
         possible_cause::PossibleCause,
-        record::{Problem, RunRecord},
-        schedule::Schedule,
+        record::{MinorityActivity, Problem, RunRecord, minority::minorities},
     },
 };
 
@@ -44,23 +41,10 @@ pub enum Reason {
     EarlierFault(FaultWindows),
 }
 
-/// The operations that nodes acknowledged while a partition separated them from a majority.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct MinorityActivity {
-    /// The nodes.
-    pub nodes: Vec<String>,
-    /// The operations by function: the name, the number of acknowledged ones, and the number of all.
-    pub operations: Vec<(String, usize, usize)>,
-    /// When the partition began, in ns by the history's clock.
-    pub start: u64,
-    /// Until when operations are counted.
-    pub end: u64,
-}
-
 impl RunRecord {
     /// Returns the reasons why it is not valid; none if it is.
     pub fn reasons(&self) -> Vec<Reason> {
-        let (history, schedule) = (&self.history, &self.schedule);
+        let history = &self.history;
         let results = || self.check_results.iter().map(|(_, check_result)| check_result);
         let findings = results().filter_map(|result| Some(Reason::Finding(result.explanation()?.to_owned())));
         let mut reasons: Vec<Reason> =
@@ -75,9 +59,12 @@ impl RunRecord {
 
         let faults = self.fault_windows();
         if needs_majority {
-            reasons.extend(minorities(history, schedule, &faults, *time.end()).map(Reason::WithoutMajority));
+            reasons.extend(minorities(self, &faults, *time.end()).into_iter().map(Reason::WithoutMajority));
         }
-        let faults = || faults.iter().filter(|fault| concerns(&fault.effect, &nodes));
+
+        let started = self.faults.ever_members(&self.schedule.nodes, *time.end());
+        let is_related = |effect| concerns(effect, &nodes) && hits(effect, &started);
+        let faults = || faults.iter().filter(|fault| is_related(&fault.effect));
         reasons.extend(faults().filter_map(|fault| fault.during(&time)).map(Reason::Fault));
         reasons.extend(self.possible_causes.iter().cloned().map(Reason::PossibleCause));
         if needs_majority {
@@ -131,24 +118,9 @@ impl fmt::Display for Reason {
             Self::Finding(text) | Self::Changes(text) | Self::SingleMessages(text) => f.write_str(text),
             Self::WithoutMajority(activity) => activity.fmt(f),
             Self::Fault(fault) => fault.fmt(f),
-            Self::PossibleCause(cause) => cause.fmt(f),
+            Self::PossibleCause(cause) => write!(f, "{cause} (a possible cause)"),
             Self::EarlierFault(fault) => write!(f, "earlier, {fault}"),
         }
-    }
-}
-
-impl fmt::Display for MinorityActivity {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { nodes, operations, start, end } = self;
-        let counts: Vec<_> =
-            operations.iter().map(|(name, ok, all)| format!("{ok} of {all} {name}")).collect();
-        write!(
-            f,
-            "{} acknowledged {} operations {}, separated from a majority",
-            format::list(nodes, "and"),
-            format::list(&counts, "and"),
-            format::from_to(*start, *end, format::seconds)
-        )
     }
 }
 
@@ -159,15 +131,29 @@ fn concerns(fault: &Effect, nodes: &BTreeSet<&str>) -> bool {
     nodes.is_empty() || node.is_none_or(|node| nodes.contains(node))
 }
 
+/// Returns whether a fault can have done anything to these nodes, which are all that have run.
+fn hits(fault: &Effect, nodes: &[&String]) -> bool {
+    let has_any = |group: &[String]| group.iter().any(|node| nodes.contains(&node));
+
+    match fault {
+        Effect::Partition(groups) => groups.iter().all(|group| has_any(group)),
+        Effect::Blocked { receiver, senders } | Effect::Held { receiver, senders } => {
+            nodes.contains(&receiver) && has_any(senders)
+        }
+        other => other.node().is_none_or(|node| nodes.iter().any(|name| *name == node)),
+    }
+}
+
 /// Returns when a failure may have begun, and whether it concerns operations for which nodes need a majority.
 ///
 /// The time is from the beginning of the operations that show the failure, or that may be wrong, to their end, in ns. Where
-/// they do not tell when it began, it is from the beginning of the run.
+/// they do not tell when it began, it is from the beginning of the run. Without such operations it ends with the last problem.
 fn suspicion(run: &RunRecord) -> (RangeInclusive<u64>, bool) {
     let mut results = run.check_results.iter().map(|(_, check_result)| check_result);
     let needs_majority = results.clone().any(|check_result| check_result.evidence().needs_majority());
     let Some(check_result) = results.find(|check_result| check_result.explanation().is_some()) else {
-        return (0..=u64::MAX, needs_majority);
+        let last = run.problems.iter().map(|problem| problem.time.saturating_sub(run.history_start)).max();
+        return (0..=last.map_or(u64::MAX, nanos), needs_majority);
     };
     let evidence = check_result.evidence();
     let suspects = evidence.linearization_failure.iter().flat_map(|failure| &failure.suspects);
@@ -185,59 +171,9 @@ fn suspicion(run: &RunRecord) -> (RangeInclusive<u64>, bool) {
     (since.map_or(0, |first| first.time)..=last.unwrap_or(u64::MAX), needs_majority)
 }
 
-/// Returns what minorities acknowledged during the partitions that lasted until a time, in ns. Nodes that need a majority
-/// can't acknowledge anything then.
-fn minorities<'f>(
-    history: &'f History,
-    schedule: &'f Schedule,
-    faults: &'f [FaultWindows],
-    until: u64,
-) -> impl Iterator<Item = MinorityActivity> + 'f {
-    let partitions = faults.iter().filter_map(|fault| match &fault.effect {
-        Effect::Partition([nodes, _]) if 2 * nodes.len() < schedule.nodes.len() => {
-            Some((nodes, &fault.windows))
-        }
-        _ => None,
-    });
-    partitions.flat_map(move |(nodes, windows)| {
-        let lasting =
-            windows.iter().filter(move |(start, end)| *start <= until && end.is_none_or(|end| end >= until));
-        lasting.filter_map(move |(start, _)| {
-            let operations = operations_of(history, schedule, nodes, *start..=until);
-            let activity = MinorityActivity { nodes: nodes.clone(), operations, start: *start, end: until };
-            activity.operations.iter().any(|(_, ok, _)| *ok > 0).then_some(activity)
-        })
-    })
-}
-
-/// Counts the operations of nodes in a time by function: the acknowledged ones, and all.
-fn operations_of(
-    history: &History,
-    schedule: &Schedule,
-    nodes: &[String],
-    time: RangeInclusive<u64>,
-) -> Vec<(String, usize, usize)> {
-    let mut counts: BTreeMap<&str, (usize, usize)> = BTreeMap::new();
-    for (invocation, completion) in history.outline().invocations() {
-        let Process::Client(process) = invocation.process else { continue };
-        let node = schedule.node_name_of(process);
-        if node.is_some_and(|node| nodes.iter().any(|name| name == node)) && time.contains(&invocation.time) {
-            let is_ok = completion.is_some_and(|it| it.kind == Kind::Ok && time.contains(&it.time));
-            let (ok, all) = counts.entry(&invocation.f).or_default();
-            (*ok, *all) = (*ok + usize::from(is_ok), *all + 1);
-        }
-    }
-    let mut counts: Vec<_> = counts.into_iter().map(|(f, (ok, all))| (f.to_owned(), ok, all)).collect();
-    counts.compact_sort_by_key(|(_, ok, _)| std::cmp::Reverse(*ok));
-    counts
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{Value, base::history::Operation};
-
-    const SECOND: u64 = 1_000_000_000;
 
     #[test]
     fn faults_of_other_nodes_are_no_reasons_unless_they_were_killed() {
@@ -252,40 +188,5 @@ mod tests {
         };
         assert_eq!(concerned(&["n1"]), [false, false, true, true, true]);
         assert_eq!(concerned(&[]), [true; 5]);
-    }
-
-    #[test]
-    fn a_minority_has_what_it_acknowledged_during_a_partition() {
-        let mut history = History::new();
-        // One before, one at a node of the majority, two at the minority, one that took too long, and one that failed.
-        for (process, start, end, f, outcome) in [
-            (2, 0, 1, "read", Kind::Ok),
-            (1, 2, 3, "read", Kind::Ok),
-            (2, 2, 3, "read", Kind::Ok),
-            (2, 3, 4, "write", Kind::Fail),
-            (2, 4, 5, "read", Kind::Ok),
-            (2, 6, 8, "read", Kind::Ok),
-        ] {
-            for (time, kind) in [(start, Kind::Invoke), (end, outcome)] {
-                let (index, process) = (history.len(), Process::Client(process));
-                history.push(Operation::new(index, time * SECOND, process, kind, f, Value::Null)).unwrap();
-            }
-        }
-        let nodes = ["n0", "n1", "n2"].map(str::to_owned);
-        let groups = [vec![nodes[2].clone()], nodes[..2].to_vec()];
-        let windows = vec![(SECOND, Some(9 * SECOND))];
-        let partition = FaultWindows { effect: Effect::Partition(groups), windows };
-        let schedule = Schedule { nodes: nodes.to_vec(), concurrency: 3, ..Schedule::default() };
-        let text = |until: u64| -> Vec<String> {
-            let faults = [partition.clone()];
-            minorities(&history, &schedule, &faults, until * SECOND).map(|it| it.to_string()).collect()
-        };
-        assert_eq!(
-            text(7),
-            [
-                "n2 acknowledged 2 of 3 read and 0 of 1 write operations from 1.00 s to 7.00 s, separated from a majority"
-            ]
-        );
-        assert_eq!(text(10), [""; 0], "the partition was over");
     }
 }

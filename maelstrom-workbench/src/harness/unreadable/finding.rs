@@ -3,7 +3,10 @@
 use std::fmt;
 
 use super::symptom::Flaw;
-use crate::base::history::without_numbers;
+use crate::{
+    base::history::without_numbers,
+    harness::record::{Warning, WarningKind},
+};
 
 /// Something that a node could not read.
 #[derive(Clone, Debug)]
@@ -75,6 +78,10 @@ impl Finding {
 
     pub(crate) fn with_weight(self, weight: Weight) -> Self {
         Self { weight, ..self }
+    }
+
+    pub(crate) fn to_warning(&self) -> Warning {
+        Warning { text: self.to_string(), kind: WarningKind::UnseenError }
     }
 
     fn remedy(&self) -> &'static str {

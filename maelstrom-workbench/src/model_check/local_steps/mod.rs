@@ -22,7 +22,7 @@ use super::{
     messages::Messages,
     participant::{Failure, Fingerprint, Firing, Participant, StepReport},
 };
-use crate::harness::unreadable::Finding;
+use crate::harness::{unreadable::Finding, unseen_errors::UnseenErrors};
 
 /// The number of causes of [findings](LocalSteps::findings) that are kept. Their names can contain data.
 const MAX_FINDINGS: usize = 10;
@@ -58,6 +58,8 @@ pub(super) struct LocalSteps {
     pub(super) observed: Observed,
     /// What a node could not read without that being a bug, by its cause.
     pub(super) findings: BTreeMap<String, Finding>,
+    /// Its errors in steps without findings.
+    pub(super) unseen: UnseenErrors,
 }
 
 /// What the table has learnt about its participant.
@@ -145,6 +147,7 @@ impl LocalSteps {
             output: Output::default(),
             observed: Observed::default(),
             findings: BTreeMap::new(),
+            unseen: UnseenErrors::default(),
         }
     }
 
@@ -289,6 +292,10 @@ impl LocalSteps {
             if self.findings.len() < MAX_FINDINGS {
                 self.findings.entry(finding.cause()).or_insert_with(|| finding.clone());
             }
+        }
+
+        if failure.is_none() && participant.findings().is_empty() {
+            self.unseen.examine(&self.output);
         }
 
         let identity = fingerprint.map(|Fingerprint { identity, clock, .. }| match merging {

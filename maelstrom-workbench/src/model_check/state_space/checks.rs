@@ -6,7 +6,7 @@ use maelstrom_check::__private::CompactCollect;
 
 use super::{State, StateSpace};
 use crate::{
-    harness::{checker::Verdict, unreadable::Weight},
+    harness::{checker::Verdict, unreadable::Weight, unseen_errors::UnseenErrors},
     model_check::{
         Oracle, Recording,
         histories::Judgement,
@@ -27,13 +27,21 @@ impl StateSpace {
         self.check_participants(state)
     }
 
-    /// Returns warnings of what nodes could not read since the last call. Some only explain a failure.
+    /// Returns warnings of what nodes could not read since the last call, and of their other errors. Some only explain a failure.
     pub(crate) fn take_warnings(&mut self, has_failed: bool) -> Vec<String> {
         let findings: BTreeMap<_, _> =
             self.nodes.iter_mut().flat_map(|table| mem::take(&mut table.findings)).compact_collect();
 
         let shown = findings.into_values().filter(|finding| has_failed || finding.weight == Weight::Warning);
-        shown.map(|finding| finding.to_string().replace('\n', "; ")).collect()
+        let mut warnings: Vec<String> =
+            shown.map(|finding| finding.to_string().replace('\n', "; ")).collect();
+
+        let mut unseen = UnseenErrors::default();
+        self.nodes.iter_mut().for_each(|table| unseen.merge(mem::take(&mut table.unseen)));
+        if has_failed {
+            warnings.extend(unseen.warnings().map(|warning| warning.text));
+        }
+        warnings
     }
 
     /// Like [`check`](Self::check), except that a workload's checker waits for the end of the final phase.

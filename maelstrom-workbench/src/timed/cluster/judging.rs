@@ -1,17 +1,29 @@
 //! The check of a run that has ended.
 
+use super::state::FailingOperations;
 use crate::{
+    base::history::History,
     harness::{
         checker::{CheckResult, Options, Verdict, is_non_blocking},
         possible_cause::PossibleCause,
-        record::{RunRecord, Warning, judge},
+        properties::PropertyViolation,
+        record::{Problem, RunRecord, Warning, judge},
     },
     timed::cluster::Cluster,
 };
 
 impl RunRecord {
     /// Checks a run that has ended, whichever host its nodes had.
-    pub(crate) fn judge(mut cluster: Cluster<'_>, checks: &Options) -> Self {
+    pub(crate) fn judge(cluster: Cluster<'_>, checks: &Options) -> Self {
+        Self::judge_with_liveness(cluster, checks, &[])
+    }
+
+    /// Like [`judge`](Self::judge), for a run at whose end these liveness properties do not hold.
+    pub(crate) fn judge_with_liveness(
+        mut cluster: Cluster<'_>,
+        checks: &Options,
+        unmet: &[PropertyViolation],
+    ) -> Self {
         let mut checks = checks.interrupted(cluster.is_interrupted());
         checks.quick = cluster.config.quick_checks;
         let check_results = judge(cluster.workload, &cluster.run.history, &checks);
@@ -24,6 +36,14 @@ impl RunRecord {
             });
         }
         cluster.report_mistakes();
+
+        // A run with a problem may have ended before it could recover.
+        if cluster.run.problems.is_empty() {
+            let time = cluster.run.duration;
+            let problem =
+                |unmet: &PropertyViolation| Problem { time, kind: unmet.kind(), text: unmet.to_string() };
+            cluster.run.problems.extend(unmet.iter().map(problem));
+        }
 
         let is_valid = check_results.iter().all(|(_, result)| result.verdict() == Verdict::Valid);
         cluster.report_unreadable(!is_valid || !cluster.run.problems.is_empty());
@@ -40,20 +60,37 @@ impl RunRecord {
 
 /// Returns what may have led to the wrong results that checkers have found.
 fn possible_causes(cluster: &Cluster<'_>, check_results: &[(String, CheckResult)]) -> Vec<PossibleCause> {
-    let Cluster { run: RunRecord { history, schedule, .. }, observations, .. } = cluster;
-    let wrong: Vec<_> =
-        check_results.iter().filter(|(_, result)| result.verdict() != Verdict::Valid).collect();
+    let Cluster { run: RunRecord { history, schedule, .. }, observations, nodes, .. } = cluster;
+    let results = check_results.iter().map(|(_, result)| result);
+    let wrong: Vec<_> = results.filter(|result| result.verdict() != Verdict::Valid).collect();
     if wrong.is_empty() {
         return Vec::new();
     }
-    let operation = |index: &usize| {
-        let position = history.position(*index)?;
-        let (operation, other) = (&history.outline().operations()[position], history.other_half(position));
-        let other = other.map_or(u64::MAX, |other| history.outline().operations()[other].time);
-        Some((history.node_of(operation.process)?, operation.time.min(other)..=operation.time.max(other)))
-    };
-    observations.possible_causes(
-        &schedule.nodes,
-        wrong.iter().flat_map(|(_, result)| &result.evidence().operations).filter_map(operation),
-    )
+
+    // The examples of a general finding show nothing about its time.
+    let evidence = wrong.iter().map(|result| result.evidence()).filter(|evidence| !evidence.is_general);
+    let indices = evidence.flat_map(|evidence| &evidence.operations);
+    let failure = failing_operations(history, indices.filter_map(|index| history.position(*index)));
+
+    observations.possible_causes(&schedule.nodes, &nodes.up, &failure)
+}
+
+fn failing_operations(history: &History, positions: impl Iterator<Item = usize>) -> FailingOperations<'_> {
+    let entries = history.outline().operations();
+    let mut each = Vec::new();
+    let mut are_reads = true;
+
+    for position in positions {
+        let entry = &entries[position];
+        let other = history.other_half(position).map_or(u64::MAX, |other| entries[other].time);
+        let time = entry.time.min(other)..=entry.time.max(other);
+
+        each.extend(history.node_of(entry.process).map(|node| (node, time)));
+        are_reads &= entry.f == "read";
+    }
+
+    // Reads alone do not tell which earlier operation has gone wrong.
+    let start = each.iter().map(|(_, time)| *time.start()).min().filter(|_| !are_reads);
+    let end = each.iter().map(|(_, time)| *time.end()).max();
+    FailingOperations { time: start.unwrap_or(0)..=end.unwrap_or(u64::MAX), each }
 }

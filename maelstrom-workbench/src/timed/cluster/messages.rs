@@ -51,10 +51,9 @@ impl Cluster<'_> {
                 InvalidLine::UnknownDestination { dest: shown_name(dest), meant: self.similar_name(dest) };
             return self.invalid_line(now, node, &unknown, &excerpt(line, MAX_EXCERPT));
         };
-        if self.checks_compatibility() {
-            // Only simulations know triggers, and their nodes all run on this runtime.
-            self.watch_message(node, line, if trigger.is_some() { Runtime::Ours } else { Runtime::Unknown });
-        }
+        // Only simulations know triggers, and their nodes all run on this runtime.
+        self.watch_message(node, line, if trigger.is_some() { Runtime::Ours } else { Runtime::Unknown });
+
         let is_client = self.network.is_client(dest);
         if is_client && self.has_begun() {
             self.silence.replied(node, dest, line);

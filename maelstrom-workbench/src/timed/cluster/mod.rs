@@ -219,6 +219,10 @@ impl<'w> Cluster<'w> {
             config,
             roster,
         };
+        let spares =
+            cluster.config.nodes.iter().filter(|node| cluster.config.layout.spare_nodes.contains(*node));
+        cluster.run.faults.spares = spares.cloned().collect();
+
         let (nodes, clients) = (cluster.config.nodes.len(), cluster.config.concurrency);
         // Maelstrom has no idle workers, so its rules for their number don't apply.
         let are_all_clients = (0..nodes).all(|node| cluster.roster.has_clients(node));

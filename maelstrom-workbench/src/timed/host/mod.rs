@@ -128,11 +128,8 @@ impl<'h> Host<'h> {
             cluster.run.statuses = statuses.into_changes();
         }
 
-        let mut run = RunRecord::judge(cluster, checks);
-        if let Some(properties) = properties {
-            properties.conclude(&mut run);
-        }
-        run
+        let unmet = properties.map(|properties| properties.conclude(&mut cluster.run));
+        RunRecord::judge_with_liveness(cluster, checks, &unmet.unwrap_or_default())
     }
 
     /// Runs up to a time, from which a trace or the step debugger continues.

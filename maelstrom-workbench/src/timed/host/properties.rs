@@ -17,8 +17,8 @@ use crate::{
     harness::{
         checker::format,
         node::NodeInput,
-        properties::{Member, Memory, Moment, Monitor, NodeFault, Property, Scene},
-        record::{Problem, RunRecord},
+        properties::{Member, Memory, Moment, Monitor, NodeFault, Property, PropertyViolation, Scene},
+        record::RunRecord,
     },
 };
 
@@ -42,20 +42,10 @@ impl PropertyChecks {
         Self { memories: monitor.empty_memories(), monitor, roster, handlers, known_entries: None }
     }
 
-    /// Adds to a run what its end shows.
-    pub(super) fn conclude(&self, run: &mut RunRecord) {
+    /// Adds to a run the properties that it has reached. Returns the liveness properties that do not hold at its end.
+    pub(super) fn conclude(&self, run: &mut RunRecord) -> Vec<PropertyViolation> {
         run.reached.extend(self.monitor.reached().map(str::to_owned));
-
-        // A run with a problem may have ended before it could recover.
-        if run.problems.is_empty() {
-            for violation in self.monitor.unmet_liveness() {
-                run.problems.push(Problem {
-                    time: run.duration,
-                    kind: violation.kind(),
-                    text: violation.to_string(),
-                });
-            }
-        }
+        self.monitor.unmet_liveness().collect()
     }
 }
 

@@ -57,11 +57,7 @@ impl Host<'_, '_> {
 
     pub(super) fn read_errors(&mut self, node: usize) -> Fill {
         let process = &mut self.nodes[node].process;
-        let watch = |line: &[u8]| {
-            if self.cluster.checks_compatibility() {
-                self.cluster.watch_log(node, &String::from_utf8_lossy(line));
-            }
-        };
+        let watch = |line: &[u8]| self.cluster.watch_log(node, &String::from_utf8_lossy(line));
         process.read_errors_with(watch).unwrap_or_else(|error| {
             let name = &process.name;
             self.cluster

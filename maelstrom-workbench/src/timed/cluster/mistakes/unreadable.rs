@@ -1,4 +1,5 @@
-//! What nodes can't read of each other's messages, or of what they have stored as another version.
+//! What nodes can't read of each other's messages, or of what they have stored as another version, and their other
+//! errors that no client sees.
 
 use std::collections::BTreeMap;
 
@@ -8,8 +9,9 @@ use crate::{
     base::{journal::message_kind, layout::Layout},
     harness::{
         network::InFlight,
-        record::{ProblemKind, Warning},
+        record::ProblemKind,
         unreadable::{Finding, Runtime, Watch, Weight, version_name},
+        unseen_errors::UnseenErrors,
     },
     timed::cluster::Cluster,
 };
@@ -24,6 +26,8 @@ pub(crate) struct Unreadable {
     nodes: Vec<WatchedNode>,
     /// The gravest finding of each cause.
     findings: BTreeMap<String, Finding>,
+    /// The errors that are no findings.
+    unseen: UnseenErrors,
 }
 
 #[derive(Debug)]
@@ -37,12 +41,12 @@ impl Unreadable {
     pub(crate) fn new(names: &[String], layout: &Layout) -> Self {
         let watched = names.iter().filter(|_| Watch::is_needed(layout));
         let nodes = watched.map(|name| WatchedNode { watch: Watch::new(name), starts: Vec::new() });
-        Self { nodes: nodes.collect(), findings: BTreeMap::new() }
+        Self { nodes: nodes.collect(), ..Self::default() }
     }
 }
 
 impl Cluster<'_> {
-    /// Whether it looks for what nodes can't read, and so needs their logs.
+    /// Whether it looks for what nodes can't read of other versions and roles.
     #[inline]
     pub(crate) fn checks_compatibility(&self) -> bool {
         !self.unreadable.nodes.is_empty()
@@ -69,19 +73,24 @@ impl Cluster<'_> {
     }
 
     /// Examines a message that a node has sent.
+    #[inline]
     pub(in crate::timed::cluster) fn watch_message(&mut self, node: usize, line: &str, runtime: Runtime) {
-        let finding = self.unreadable.nodes[node].watch.sent(line, runtime);
-        self.record_finding(finding);
+        match self.unreadable.nodes.get_mut(node).and_then(|node| node.watch.sent(line, runtime)) {
+            Some(finding) => self.record_finding(finding),
+            None => self.unreadable.unseen.sent(line),
+        }
     }
 
     /// Examines a log line of a node, with or without the time and the name that the runtime begins it with.
     pub(crate) fn watch_log(&mut self, node: usize, line: &str) {
-        let Some(WatchedNode { watch, .. }) = self.unreadable.nodes.get(node) else { return };
-
+        let name = &self.config.nodes[node];
         let after_time = line.split_once(' ').map(|(_, rest)| rest);
-        let text = after_time.and_then(|rest| rest.strip_prefix(&self.config.nodes[node])?.strip_prefix(' '));
-        let finding = watch.logged(text.unwrap_or(line));
-        self.record_finding(finding);
+        let text = after_time.and_then(|rest| rest.strip_prefix(name)?.strip_prefix(' ')).unwrap_or(line);
+
+        match self.unreadable.nodes.get(node).and_then(|node| node.watch.logged(text)) {
+            Some(finding) => self.record_finding(finding),
+            None => self.unreadable.unseen.logged(name, text),
+        }
     }
 
     /// Turns the findings that are no problems into warnings, when the run has ended.
@@ -91,11 +100,14 @@ impl Cluster<'_> {
             Weight::Warning => true,
             Weight::Problem => false,
         };
-        self.warnings.extend(self.unreadable.findings.values().filter(is_shown).map(Warning::remark));
+        self.warnings.extend(self.unreadable.findings.values().filter(is_shown).map(Finding::to_warning));
+
+        if has_failed {
+            self.warnings.extend(self.unreadable.unseen.warnings());
+        }
     }
 
-    fn record_finding(&mut self, finding: Option<Finding>) {
-        let Some(finding) = finding else { return };
+    fn record_finding(&mut self, finding: Finding) {
         let (cause, findings) = (finding.cause(), &self.unreadable.findings);
 
         let is_known = findings.get(&cause).is_some_and(|known| known.weight >= finding.weight);

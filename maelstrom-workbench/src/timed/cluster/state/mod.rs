@@ -13,7 +13,7 @@ mod workers;
 pub(super) use self::{
     main_phase::MainPhase,
     nodes::{EarlyMessage, Nodes},
-    observations::Observations,
+    observations::{FailingOperations, Observations},
     pending_requests::{PendingRequests, Requester, TimedOut},
     silence::{Request, Silence, Silent},
     strays::{Flaw, Stray, Strays},

@@ -6,11 +6,13 @@ use std::{
 };
 
 use maelstrom_check::__private::CompactSort;
-use memchr::memchr;
 
 use crate::{
     Value,
-    base::{journal::message_kind, layout::intended_role},
+    base::{
+        journal::{leading_type, message_kind},
+        layout::intended_role,
+    },
     harness::possible_cause::{PossibleCause, StaleAnswer},
 };
 
@@ -27,6 +29,14 @@ pub(crate) struct Observations {
     stale: Vec<Stale>,
     /// The index in `stale` of the last answer to each service, node and key, if it was stale.
     unrefreshed: BTreeMap<(&'static str, String, String), usize>,
+}
+
+/// The operations that show a wrong result.
+pub(crate) struct FailingOperations<'n> {
+    /// The node and the time of each.
+    pub(crate) each: Vec<(&'n str, RangeInclusive<u64>)>,
+    /// The time in which something can have caused it.
+    pub(crate) time: RangeInclusive<u64>,
 }
 
 #[derive(Debug, Default)]
@@ -113,16 +123,18 @@ impl Observations {
         self.stale.push(Stale { answer, refreshed: None });
     }
 
-    /// Returns the possible causes of a wrong result in which these operations are involved, each given by its node and
-    /// its time.
-    pub(crate) fn possible_causes<'n>(
+    /// Returns the possible causes of a wrong result.
+    pub(crate) fn possible_causes(
         &self,
         nodes: &[String],
-        operations: impl IntoIterator<Item = (&'n str, RangeInclusive<u64>)>,
+        running: &BTreeSet<usize>,
+        failure: &FailingOperations<'_>,
     ) -> Vec<PossibleCause> {
-        let mut causes = self.silent_since_restart(nodes);
-        let read = operations.into_iter().filter_map(|(node, time)| self.stale_answers(node, &time).last());
-        for answer in self.stale_writes().take(1).chain(read) {
+        let mut causes = self.silent_since_restart(nodes, running, *failure.time.end());
+
+        let written = self.stale_writes().find(|answer| failure.time.contains(&answer.answered));
+        let read = failure.each.iter().filter_map(|(node, time)| self.stale_answers(node, time).last());
+        for answer in written.into_iter().chain(read) {
             let cause = PossibleCause::StaleAnswer(answer.clone());
             if !causes.contains(&cause) {
                 causes.push(cause);
@@ -132,10 +144,16 @@ impl Observations {
     }
 
     /// Returns the nodes that have not sent messages of some type since their restart, though most others of their role have,
-    /// and not only to this one. They are in the order of restarts.
-    fn silent_since_restart(&self, nodes: &[String]) -> Vec<PossibleCause> {
+    /// and not only to this one. They are in the order of restarts, up to a time. Only nodes count that are still `running`.
+    fn silent_since_restart(
+        &self,
+        nodes: &[String],
+        running: &BTreeSet<usize>,
+        until: u64,
+    ) -> Vec<PossibleCause> {
         let of_node = |(node, restarted): (&usize, &u64)| {
-            let is_alike = |other: &usize| are_alike(&nodes[*node], &nodes[*other]);
+            let is_alike =
+                |other: &usize| running.contains(other) && are_alike(&nodes[*node], &nodes[*other]);
             let alike = (0..nodes.len()).filter(is_alike).count();
 
             let is_missing = |Sent { last, receivers }: &Sent| {
@@ -145,7 +163,7 @@ impl Observations {
                     && 2 * since.len() > alike - 1
                     && receivers.iter().any(|receiver| *receiver != nodes[*node])
             };
-            let missing = self.sent.iter().filter(|(_, sent)| is_missing(sent));
+            let missing = self.sent.iter().filter(|(kind, sent)| !is_reply(kind) && is_missing(sent));
             let messages: Vec<String> = missing.map(|(kind, _)| kind.clone()).collect();
             (!messages.is_empty()).then(|| PossibleCause::SilentSinceRestart {
                 node: nodes[*node].clone(),
@@ -154,6 +172,7 @@ impl Observations {
             })
         };
         let mut restarts: Vec<_> = self.restarted.iter().collect();
+        restarts.retain(|(node, restarted)| running.contains(node) && **restarted <= until);
         restarts.compact_sort_by_key(|(_, restarted)| **restarted);
         restarts.into_iter().filter_map(of_node).collect()
     }
@@ -174,18 +193,14 @@ impl Observations {
     }
 }
 
+/// Whether messages of a kind are sent only by nodes that are asked.
+fn is_reply(kind: &str) -> bool {
+    kind == "error" || kind.ends_with("_ok")
+}
+
 /// Whether two nodes have the same role, or both have none.
 fn are_alike(one: &str, other: &str) -> bool {
     intended_role(one) == intended_role(other)
-}
-
-/// Returns the type of a message if its body begins with it, as those of the runtime do.
-fn leading_type(line: &str) -> Option<&str> {
-    let envelope = line.strip_prefix(r#"{"src":"#)?;
-    let body = &envelope[memchr(b'{', envelope.as_bytes())?..];
-
-    let kind = body.strip_prefix(r#"{"type":""#)?;
-    Some(&kind[..memchr(b'"', kind.as_bytes())?])
 }
 
 #[cfg(test)]
@@ -199,6 +214,7 @@ mod tests {
     #[test]
     fn a_restarted_node_is_silent_if_most_others_go_on_sending() {
         let nodes: Vec<String> = (0..4).map(|k| format!("n{k}")).collect();
+        let all = BTreeSet::from_iter(0..4);
         let mut observations = Observations::default();
         let mut send = |node: usize, kind: &str, second: u64| {
             let line = format!(r#"{{"src":"n{node}","dest":"n0","body":{{"n":[1],"type":"{kind}"}}}}"#);
@@ -212,7 +228,11 @@ mod tests {
         send(0, "gossip", 3);
         observations.restarted(3, 2 * SECOND);
         observations.restarted(1, 2 * SECOND);
-        assert_eq!(observations.silent_since_restart(&nodes), [], "one of three others is not most of them");
+        assert_eq!(
+            observations.silent_since_restart(&nodes, &all, u64::MAX),
+            [],
+            "one of three others is not most of them"
+        );
         let mut send = |node: usize, dest: &str, kind: &str| {
             let line = format!(r#"{{"src":"n{node}","dest":"{dest}","body":{{"type":"{kind}"}}}}"#);
             observations.sent(node, dest, &line, 4 * SECOND);
@@ -223,8 +243,12 @@ mod tests {
         // It does not ask itself.
         for node in 0..3 {
             send(node, "n3", "ask");
+            send(node, "n0", "vote_ok");
         }
-        let causes = observations.silent_since_restart(&nodes);
+        assert_eq!(observations.silent_since_restart(&nodes, &all, SECOND), [], "the failure came first");
+        assert_eq!(observations.silent_since_restart(&nodes, &[0, 1, 2].into(), u64::MAX), [], "it has left");
+
+        let causes = observations.silent_since_restart(&nodes, &all, u64::MAX);
         let written: Vec<_> = causes.iter().map(ToString::to_string).collect();
         expect![[r#"n3 was restarted at 2.00 s and has sent no `gossip` since"#]]
             .assert_eq(&written.join("\n"));
@@ -239,7 +263,21 @@ mod tests {
             observations.sent(node, "n0", r#"{"body":{"type":"get"}}"#, 2 * SECOND);
         }
 
-        assert_eq!(observations.silent_since_restart(&nodes), []);
+        assert_eq!(observations.silent_since_restart(&nodes, &[0, 1, 2].into(), u64::MAX), []);
+    }
+
+    #[test]
+    fn a_write_after_a_stale_answer_is_a_cause_only_within_the_time_of_the_failure() {
+        let mut observations = Observations::default();
+        let request = |kind: &str| Value::object([("type", kind.into()), ("key", "total".into())]);
+        observations.answered("seq-kv", "n1", &request("read"), Some(SECOND), 3 * SECOND);
+        observations.answered("seq-kv", "n1", &request("write"), None, 4 * SECOND);
+
+        let count = |from: u64, to: u64| {
+            let failure = FailingOperations { each: Vec::new(), time: from * SECOND..=to * SECOND };
+            observations.possible_causes(&[], &BTreeSet::new(), &failure).len()
+        };
+        assert_eq!([count(0, 2), count(0, 5), count(5, 9)], [0, 1, 0]);
     }
 
     #[test]

@@ -1,0 +1,147 @@
+//! Errors within nodes that no client need learn of. They change no verdict, but often explain a failure.
+//!
+//! Nodes tell them in texts, which `docs/wire.md` lists, since those are all that a program has.
+
+use std::collections::BTreeMap;
+
+use maelstrom::{
+    Error, ErrorCode, RawMessage,
+    engine::{LogLine, Output},
+};
+
+use crate::{
+    base::{
+        history::without_numbers,
+        journal::{is_client, leading_type},
+    },
+    harness::record::{Warning, WarningKind},
+};
+
+/// How the runtime's log lines about such errors begin.
+const BEGINNINGS: [&str; 6] = [
+    "failed while handling ",
+    "a spawned task failed: ",
+    "could not send a request to ",
+    "invalid reply from ",
+    "ignored a line that ",
+    "refused `",
+];
+/// The number of different errors that are named. Their texts can contain data, so there may be any number.
+const MAX_KINDS: usize = 10;
+/// The length of a text, in characters.
+const MAX_CHARS: usize = 400;
+
+/// The errors of a run.
+#[derive(Debug, Default)]
+pub(crate) struct UnseenErrors {
+    /// By their texts without numbers, which are the same at all nodes.
+    kinds: BTreeMap<String, Occurrences>,
+    /// The number of those of further kinds.
+    others: usize,
+}
+
+#[derive(Debug)]
+struct Occurrences {
+    /// The node and the text of the first.
+    node: String,
+    text: String,
+    count: usize,
+}
+
+impl UnseenErrors {
+    /// Examines a line of a node's log, without its time and name.
+    pub(crate) fn logged(&mut self, node: &str, text: &str) {
+        if BEGINNINGS.iter().any(|beginning| text.starts_with(beginning)) {
+            self.add(Occurrences::one(node, text));
+        }
+    }
+
+    /// Examines a message that a node has sent, for its refusal of another node's request that it can't read. Callers often
+    /// treat that like a time-out.
+    #[inline]
+    pub(crate) fn sent(&mut self, line: &str) {
+        if leading_type(line) == Some("error")
+            && let Some(refusal) = refusal(line)
+        {
+            self.add(refusal);
+        }
+    }
+
+    /// Examines the log lines and the messages of a step.
+    pub(crate) fn examine(&mut self, output: &Output) {
+        self.examine_logs(&output.logs);
+        output.messages().for_each(|(_, line)| self.sent(line));
+    }
+
+    pub(crate) fn examine_logs(&mut self, lines: &[LogLine]) {
+        for line in lines {
+            self.logged(line.node.as_deref().unwrap_or("a node"), &line.text);
+        }
+    }
+
+    /// Adds the errors of another node.
+    pub(crate) fn merge(&mut self, other: Self) {
+        self.others += other.others;
+        other.kinds.into_values().for_each(|occurrences| self.add(occurrences));
+    }
+
+    pub(crate) fn warnings(&self) -> impl Iterator<Item = Warning> {
+        let prefix = Warning::UNSEEN_ERROR;
+        let texts = self.kinds.values().map(move |Occurrences { node, text, count }| match count - 1 {
+            0 => format!("{prefix}{node}: {text}"),
+            further => format!("{prefix}{node}: {text} (and {further} more like that)"),
+        });
+        let others =
+            (self.others > 0).then(|| format!("{prefix}other places: {} more, in the logs", self.others));
+
+        texts.chain(others).map(|text| Warning { text, kind: WarningKind::UnseenError })
+    }
+
+    fn add(&mut self, new: Occurrences) {
+        let kind = without_numbers(&new.text);
+
+        if let Some(known) = self.kinds.get_mut(&kind) {
+            known.count += new.count;
+        } else if self.kinds.len() < MAX_KINDS {
+            self.kinds.insert(kind, new);
+        } else {
+            self.others += new.count;
+        }
+    }
+}
+
+impl Occurrences {
+    fn one(node: &str, text: &str) -> Self {
+        let text = text.lines().next().unwrap_or_default().chars().take(MAX_CHARS).collect();
+        Self { node: node.to_owned(), text, count: 1 }
+    }
+}
+
+#[cold]
+fn refusal(line: &str) -> Option<Occurrences> {
+    let message = RawMessage::from_line(line).ok().filter(|message| !is_client(&message.dest))?;
+    let error: Error = message.body.payload.parse().ok()?;
+
+    matches!(error.code(), ErrorCode::NotSupported | ErrorCode::MalformedRequest)
+        .then(|| Occurrences::one(&message.src, &format!("refused a request from {}: {error}", message.dest)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn errors_are_counted_by_kind_and_only_the_first_kinds_are_named() {
+        let mut errors = UnseenErrors::default();
+        errors.logged("n0", "elected in term 3");
+        for (node, letter) in ["n1", "n2"].into_iter().flat_map(|node| ('a'..='l').map(move |it| (node, it)))
+        {
+            errors.logged(node, &format!("a spawned task failed: {letter} at {node}"));
+        }
+
+        let texts: Vec<String> = errors.warnings().map(|warning| warning.text).collect();
+        assert_eq!(texts.len(), MAX_KINDS + 1);
+        assert_eq!(texts[0], "error at n1: a spawned task failed: a at n1 (and 1 more like that)");
+        assert_eq!(texts[MAX_KINDS], "error at other places: 4 more, in the logs");
+    }
+}

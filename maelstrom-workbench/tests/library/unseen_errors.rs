@@ -1,0 +1,133 @@
+//! A test that fails names the errors within nodes that no client has seen, whatever it fails by.
+
+use std::{
+    collections::BTreeMap,
+    panic::{AssertUnwindSafe, catch_unwind},
+    time::Duration,
+};
+
+use maelstrom::{Context, Error, Result};
+use maelstrom_workbench::{Bounds, Simulation};
+use serde_json::json;
+
+#[derive(Clone, Copy, Debug)]
+enum Mishap {
+    Timer,
+    Task,
+    OneWay,
+    Request,
+    Reply,
+    Unsent,
+}
+
+/// Each with what a failure says of it.
+const MISHAPS: [(Mishap, &str); 6] = [
+    (Mishap::Timer, "error at n0: failed while handling "),
+    (Mishap::Task, "error at n0: a spawned task failed: abort (14): out of luck"),
+    (Mishap::OneWay, "error at n1: failed while handling `note` from n0: malformed-request (12): `note`: "),
+    (Mishap::Request, "error at n1: refused a request from n0: malformed-request (12): `ask`: "),
+    (Mishap::Reply, "error at n0: invalid reply from n1: "),
+    (Mishap::Unsent, "error at n0: could not send a request to n1: "),
+];
+
+/// n0 has its mishap after `poke`, and ignores it.
+#[derive(Debug)]
+struct Unlucky {
+    mishap: Mishap,
+    is_poked: std::cell::Cell<bool>,
+}
+
+#[maelstrom::node]
+impl Unlucky {
+    #[init]
+    fn new(mishap: Mishap) -> Self {
+        Self { mishap, is_poked: false.into() }
+    }
+
+    #[rpc]
+    async fn poke(&self, ctx: &Context<Self>) {
+        self.is_poked.set(true);
+
+        match self.mishap {
+            Mishap::Timer => {}
+            Mishap::Task => ctx.spawn(async |_, _| Err(Error::abort("out of luck"))),
+            Mishap::OneWay => ctx.send("n1", &json!({"type": "note", "number": "one"})),
+            Mishap::Request => drop(ctx.rpc::<serde_json::Value, _>("n1", &json!({"type": "ask"})).await),
+            Mishap::Reply => {
+                let request = json!({"type": "ask", "pairs": {}});
+                drop(ctx.rpc::<BTreeMap<u64, u64>, _>("n1", &request).await);
+            }
+            Mishap::Unsent => drop(ctx.peer("n1").ask(BTreeMap::from([((1, 2), 3)])).await),
+        }
+    }
+
+    #[rpc(reply(count))]
+    async fn ask(&self, pairs: BTreeMap<(u64, u64), u64>) -> usize {
+        pairs.len()
+    }
+
+    #[message]
+    async fn note(&self, number: u64) {
+        assert_eq!(number, 1);
+    }
+
+    #[every(1s)]
+    async fn tick(&self) -> Result<()> {
+        match self.mishap {
+            Mishap::Timer if self.is_poked.get() => Err(Error::abort("out of luck")),
+            _ => Ok(()),
+        }
+    }
+}
+
+fn poked(mishap: Mishap) -> Simulation<Unlucky> {
+    Simulation::<Unlucky>::without_model()
+        .nodes(2)
+        .config(move |_| mishap)
+        .recovery_time(Duration::from_secs(3))
+        .scenario(async |cluster| Ok(cluster.client("n0").poke().await?))
+}
+
+fn message(assert: impl FnOnce()) -> String {
+    *catch_unwind(AssertUnwindSafe(assert)).unwrap_err().downcast::<String>().unwrap()
+}
+
+#[test]
+fn a_run_that_fails_by_liveness_alone_names_them() {
+    for (mishap, expected) in MISHAPS {
+        let text = message(|| poked(mishap).eventually("never", |_| false).run().assert_valid());
+        assert!(text.contains(expected), "{mishap:?}: {text}");
+    }
+}
+
+#[test]
+fn a_counterexample_and_its_replay_name_them() {
+    for (mishap, expected) in MISHAPS {
+        let test = poked(mishap).eventually("never", |_| false);
+        let result = test.every_order(Bounds::default().timers(0).kills(0).losses(0).duplicates(0));
+        assert!(result.to_string().contains(expected), "{mishap:?}: {result}");
+
+        let replayed = test.in_order(&result.failure.as_ref().unwrap().steps.join("\n"));
+        assert!(replayed.to_string().contains(expected), "{mishap:?}: {replayed}");
+    }
+}
+
+#[test]
+fn a_test_that_does_not_reach_a_property_names_them() {
+    let (mishap, expected) = MISHAPS[1];
+    let test = poked(mishap).sometimes("never", |_| false);
+
+    let text = message(|| test.run().assert_valid());
+    assert!(text.contains(expected), "{text}");
+
+    let result = test.every_order(Bounds::default().timers(0).kills(0));
+    assert!(result.to_string().contains(expected), "{result}");
+}
+
+#[test]
+fn a_valid_run_does_not() {
+    for (mishap, _) in MISHAPS {
+        let run = poked(mishap).eventually("always", |_| true).run_seed(0);
+        assert_eq!(run.warnings, [""; 0], "{mishap:?}");
+    }
+}

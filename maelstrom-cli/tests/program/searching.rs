@@ -44,3 +44,36 @@ fn the_run_of_a_strategy_is_repeated_by_a_short_search_and_shrunk_to_its_copy() 
     assert_eq!(sandbox.run(command("reproduce")).status, 1);
     assert_eq!(history(""), whole);
 }
+
+#[test]
+fn a_search_without_delays_makes_no_late_copies() {
+    let sandbox = sandbox!();
+    sandbox.script(&NODE.replace("case $line in receive*)", FORGETFUL).replace("ECHO", "$text$garbled"));
+
+    let test = "test -w echo --bin node --node-count 2 --time-limit 4 --seed 1 --survives duplicate";
+    let searched = sandbox.run(&format!("{test} --max-delay 0 --find 6"));
+
+    assert_eq!(searched.status, 0, "{}{}", searched.stdout, searched.stderr);
+    assert!(searched.stdout.contains("runs by strategy: 4 plain, 2 swarm\n"), "{}", searched.stdout);
+}
+
+#[test]
+fn a_shrunk_schedule_replays_with_the_options_of_the_whole_run() {
+    let sandbox = sandbox!();
+    sandbox.script(&NODE.replace("ECHO", "wrong"));
+
+    let test = "test -w echo --bin node --simulate --time-limit 2";
+    assert_eq!(sandbox.run(&format!("{test} --node-count 3 --concurrency 2n --seed 1")).status, 1);
+
+    let shrunk = sandbox.read("store/latest/shrunk/history.jsonl");
+    std::fs::write(sandbox.path().join("shrunk.json"), sandbox.read("store/latest/shrunk/schedule.json"))
+        .unwrap();
+
+    for nodes in ["--node-count 3 --concurrency 2n", "--diagnosis-time 0"] {
+        let replay = sandbox.run(&format!("{test} {nodes} --schedule shrunk.json"));
+
+        assert!(replay.stdout.contains("(1 node, simulated"), "{}{}", replay.stdout, replay.stderr);
+        assert_eq!(sandbox.read("store/latest/history.jsonl"), shrunk);
+    }
+    assert!(!sandbox.path().join("store/latest/shrunk").exists(), "the diagnosis was off");
+}

@@ -14,7 +14,7 @@ pub use crate::programs::{
 pub use crate::{
     base::{format_version, input, parallel},
     diagnosis::{
-        Budget, DIAGNOSIS_TIME, Destination, Diagnosis, Evidence, Journal, StoreError,
+        Budget, Destination, Diagnosis, Evidence, Journal, StoreError, default_diagnosis_time,
         repeat::{Divergence, FirstRun, Simulator},
         shrink::{Effort, Shrunk, describe as describe_shrunk},
     },

@@ -11,8 +11,8 @@ use std::{
 
 use maelstrom_workbench::{
     __private::{
-        Budget, DIAGNOSIS_TIME, Destination, Diagnosis, Divergence, Effort, FirstRun, Journal, ProcessRecord,
-        ProcessRun, RunConfig, RunRecord, StoreError, Transcriber, Transcript, Warning, lockstep,
+        Budget, Destination, Diagnosis, Divergence, Effort, FirstRun, Journal, ProcessRecord, ProcessRun,
+        RunConfig, RunRecord, StoreError, Transcriber, Transcript, Warning, default_diagnosis_time, lockstep,
     },
     Value,
     checker::Verdict,
@@ -73,8 +73,8 @@ impl Diagnosing {
     /// Returns the limits of a diagnosis that begins now.
     pub(super) fn budget(self, plan: &Plan, shrinks: bool) -> Budget {
         let effort = if plan.diagnosis_time.is_some() { Effort::THOROUGH } else { self.effort };
-        let by_default = (!self.is_requested).then_some(DIAGNOSIS_TIME);
-        let time = plan.diagnosis_time.or(self.time_limit).or(by_default);
+        let by_default = || (!self.is_requested).then(default_diagnosis_time);
+        let time = plan.diagnosis_time.or(self.time_limit).or_else(by_default);
 
         Budget {
             turning_point: effort,

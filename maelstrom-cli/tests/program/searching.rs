@@ -77,3 +77,16 @@ fn a_shrunk_schedule_replays_with_the_options_of_the_whole_run() {
     }
     assert!(!sandbox.path().join("store/latest/shrunk").exists(), "the diagnosis was off");
 }
+
+#[test]
+fn a_slow_diagnosis_shows_the_verdict_first_and_ends_in_time() {
+    let sandbox = sandbox!();
+    sandbox.script(&NODE.replace("ECHO", "wrong").replace("while read", "sleep 1.2\nwhile read"));
+
+    let test = "test -w echo --bin node --simulate --node-count 1 --time-limit 2 --seed 1";
+    let output = sandbox.command(test.split(' ')).env("MAELSTROM_DIAGNOSIS_TIME", "1").output().unwrap();
+    let [stdout, stderr] = [output.stdout, output.stderr].map(|bytes| String::from_utf8(bytes).unwrap());
+
+    assert!(stderr.starts_with("the echo test is invalid with seed 1; diagnosing\n"), "{stderr}");
+    assert!(stdout.contains("it ran out of time; '--diagnosis-time' gives it more"), "{stdout}");
+}

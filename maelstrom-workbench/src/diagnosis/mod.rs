@@ -23,7 +23,7 @@ pub(crate) use self::progress::Progress;
 use self::progress::{Stage, is_past};
 pub use self::{
     evidence::Evidence,
-    progress::DIAGNOSIS_TIME,
+    progress::default_diagnosis_time,
     store::{Destination, Journal, StoreError},
 };
 use crate::{

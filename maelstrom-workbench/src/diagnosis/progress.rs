@@ -1,6 +1,7 @@
 //! The time that a diagnosis has, and the lines by which it shows that it goes on.
 
 use std::{
+    env,
     sync::{
         Mutex, PoisonError,
         mpsc::{self, RecvTimeoutError},
@@ -12,10 +13,12 @@ use std::{
 use crate::{base::terminal::write_to_terminal, harness::checker::format::count, report::findings::Size};
 
 /// The time that a diagnosis takes at most, unless the user sets another.
-pub const DIAGNOSIS_TIME: Duration = Duration::from_secs(10);
+const DIAGNOSIS_TIME: Duration = Duration::from_secs(10);
+/// The variable by which a slow machine gets the same diagnosis as a fast one.
+const VARIABLE: &str = "MAELSTROM_DIAGNOSIS_TIME";
 
 /// The time until the verdict is shown. A diagnosis that is over by then shows it itself, with the explanation.
-const FIRST_WAIT: Duration = Duration::from_millis(500);
+const FIRST_WAIT: Duration = Duration::from_secs(1);
 /// The times between lines. Each is as long as the diagnosis has taken so far.
 const MIN_WAIT: Duration = Duration::from_secs(2);
 const MAX_WAIT: Duration = Duration::from_secs(30);
@@ -101,6 +104,21 @@ impl Progress {
             }
         }
     }
+}
+
+/// Returns the time that a diagnosis has if the test sets none.
+pub fn default_diagnosis_time() -> Duration {
+    let Some(text) = env::var_os(VARIABLE).filter(|text| !text.is_empty()) else { return DIAGNOSIS_TIME };
+
+    // The failure that is being diagnosed matters more than this mistake.
+    let seconds = text.to_str().and_then(|text| text.parse().ok());
+    seconds.map(Duration::from_secs).unwrap_or_else(|| {
+        write_to_terminal(&format!(
+            "warning: {VARIABLE} is ignored, as `{}` is no whole number of seconds",
+            text.display()
+        ));
+        DIAGNOSIS_TIME
+    })
 }
 
 pub(super) fn is_past(deadline: Option<Instant>) -> bool {

@@ -14,7 +14,7 @@ use crate::{
     Difference, Quirk,
     base::{history::OperationErrors, terminal::write_to_terminal},
     diagnosis::{
-        Budget, DIAGNOSIS_TIME, Destination, Diagnosis, Journal, StoreError,
+        Budget, Destination, Diagnosis, Journal, StoreError, default_diagnosis_time,
         repeat::{Divergence, FirstRun},
         shrink::Effort,
     },
@@ -244,7 +244,8 @@ impl Report {
             None => (Effort::BRIEF, Effort::BRIEF),
         };
 
-        let deadline = Instant::now().checked_add(self.test.diagnosis_time.unwrap_or(DIAGNOSIS_TIME));
+        let deadline =
+            Instant::now().checked_add(self.test.diagnosis_time.unwrap_or_else(default_diagnosis_time));
         Budget { turning_point, shrinking: Some(shrinking), deadline }
     }
 

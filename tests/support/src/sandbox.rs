@@ -44,7 +44,7 @@ pub struct Outcome {
     pub status: i32,
     /// All that it wrote to stdout.
     pub stdout: String,
-    /// All that it wrote to stderr.
+    /// All that it wrote to stderr, but for the progress of a diagnosis.
     pub stderr: String,
 }
 
@@ -96,6 +96,8 @@ impl Sandbox {
         let mut command = Command::new(self.program);
         // As if it was installed: run by cargo, it calls itself `cargo workbench`.
         command.args(args).current_dir(self.path()).env_remove("CARGO");
+        // What a diagnosis finds must not depend on how busy the machine is.
+        command.env("MAELSTROM_DIAGNOSIS_TIME", "3600");
         command
     }
 
@@ -128,9 +130,10 @@ pub fn run(command: &mut Command, input: &str) -> Outcome {
     let _ = child.stdin.take().unwrap().write_all(input.as_bytes());
     let output = child.wait_with_output().unwrap();
     let text = |bytes| String::from_utf8(bytes).unwrap();
-    Outcome {
-        status: output.status.code().unwrap(),
-        stdout: text(output.stdout),
-        stderr: text(output.stderr),
-    }
+
+    // Whether there are any depends on the machine's speed.
+    let is_progress = |line: &&str| line.ends_with("; diagnosing\n") || line.starts_with("diagnosing for ");
+    let stderr = text(output.stderr).split_inclusive('\n').filter(|line| !is_progress(line)).collect();
+
+    Outcome { status: output.status.code().unwrap(), stdout: text(output.stdout), stderr }
 }

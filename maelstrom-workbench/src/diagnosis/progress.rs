@@ -110,15 +110,14 @@ impl Progress {
 pub fn default_diagnosis_time() -> Duration {
     let Some(text) = env::var_os(VARIABLE).filter(|text| !text.is_empty()) else { return DIAGNOSIS_TIME };
 
+    if let Some(seconds) = text.to_str().and_then(|text| text.parse().ok()) {
+        return Duration::from_secs(seconds);
+    }
+
     // The failure that is being diagnosed matters more than this mistake.
-    let seconds = text.to_str().and_then(|text| text.parse().ok());
-    seconds.map(Duration::from_secs).unwrap_or_else(|| {
-        write_to_terminal(&format!(
-            "warning: {VARIABLE} is ignored, as `{}` is no whole number of seconds",
-            text.display()
-        ));
-        DIAGNOSIS_TIME
-    })
+    let text = text.display();
+    write_to_terminal(&format!("warning: {VARIABLE} is ignored, as `{text}` is no whole number of seconds"));
+    DIAGNOSIS_TIME
 }
 
 pub(super) fn is_past(deadline: Option<Instant>) -> bool {

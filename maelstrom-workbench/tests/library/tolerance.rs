@@ -3,6 +3,10 @@
 use std::{
     cell::{Cell, RefCell},
     collections::BTreeSet,
+    sync::{
+        Arc, Mutex,
+        atomic::{AtomicU64, Ordering},
+    },
     time::Duration,
 };
 
@@ -271,4 +275,46 @@ fn a_search_finds_a_lack_of_progress_that_faults_have_caused() {
 
     assert_eq!(test(Flaw::NeverGossips).find(200).verdict(), Verdict::Invalid);
     assert_eq!(test(Flaw::None).find(100).verdict(), Verdict::Valid);
+}
+
+/// What a run has done to its nodes so far.
+#[derive(Clone, Debug, Default, Hash)]
+struct Downtimes {
+    down_since: Option<Duration>,
+    up_since: Option<Duration>,
+}
+
+/// The runs that a diagnosis discards count too, since its findings rest on them. A property sees all of them, and knows nothing of
+/// how they came about.
+#[test]
+fn every_run_of_a_search_a_turning_point_and_shrinking_keeps_to_the_declared_kills() {
+    let (breaches, kills_seen) = (Arc::new(Mutex::new(BTreeSet::new())), Arc::new(AtomicU64::new(0)));
+    let (record, count) = (Arc::clone(&breaches), Arc::clone(&kills_seen));
+
+    let test = |flaw| set(flaw).nodes(5).time_limit(ms(5_000)).rate(4.0).nemesis(kills().recovery(ms(700)));
+    let watched = test(Flaw::AnswersEarly).always_in_cluster("it only watches", move |cluster| {
+        let mut times = cluster.memory::<Downtimes>();
+        let down = cluster.nodes().filter(|node| node.is_down()).count();
+        let now = cluster.time();
+
+        let breach = |is_breach: bool, what| record.lock().unwrap().extend(is_breach.then_some(what));
+        breach(down > 1 || 2 * down >= cluster.nodes().len(), "too many nodes are down");
+        breach(times.down_since.is_some_and(|since| now > since + ms(1_000)), "a node is down for too long");
+
+        if down > 0 && times.down_since.is_none() {
+            breach(times.up_since.is_some_and(|since| now < since + ms(700)), "a kill comes too soon");
+            count.fetch_add(1, Ordering::Relaxed);
+            times.down_since = Some(now);
+        } else if down == 0 && times.down_since.take().is_some() {
+            times.up_since = Some(now);
+        }
+        true
+    });
+
+    let seed = (0..50).find(|seed| watched.shrink(*seed).is_some()).unwrap();
+    watched.turning_point(seed);
+    assert!(watched.seeds(seed + 1..seed + 2).find(100).shrink().is_some());
+
+    assert_eq!(*breaches.lock().unwrap(), BTreeSet::new());
+    assert!(kills_seen.load(Ordering::Relaxed) > 200);
 }

@@ -29,25 +29,26 @@ pub(super) fn read(
     layout: &Layout,
     latitude: Latitude,
 ) -> Result<Schedule, String> {
-    let text = read_file(file, MAX_SCHEDULE_MIB).map_err(|error| error.to_string())?;
+    let content = read_file(file, MAX_SCHEDULE_MIB).map_err(|error| error.to_string())?;
     let in_file = |error: &dyn std::fmt::Display| format!("{}: {error}", file.display());
 
     // Otherwise the comparison with the test has the error, and its line.
-    let own = text.parse::<Schedule>().ok().filter(|own| latitude.allows(own, test.nodes));
+    let own = content.parse::<Schedule>().ok().filter(|own| latitude.allows(own, test.nodes));
     let replay = match &own {
         Some(own) => ScheduleReplay { nodes: &own.nodes, concurrency: own.concurrency, ..test },
         None => test,
     };
     nodes::check_names(replay.nodes, latitude.is_compat).map_err(|error| in_file(&error))?;
 
-    let (schedule, remarks) = Schedule::read_for(&text, replay, layout).map_err(|error| in_file(&error))?;
+    let (schedule, remarks) =
+        Schedule::read_for(&content, replay, layout).map_err(|error| in_file(&error))?;
     for remark in remarks {
         warnings::add(format!("--schedule: {}", in_file(&remark)));
     }
 
-    let [theirs, ours] = [replay, test].map(|it| layout.clients(it.nodes, it.concurrency));
-    if latitude.has_concurrency && theirs != ours {
-        warnings::add(format!("--concurrency: the schedule has its own number of clients, {theirs}"));
+    let [scheduled, given] = [replay, test].map(|it| layout.clients(it.nodes, it.concurrency));
+    if latitude.has_concurrency && scheduled != given {
+        warnings::add(format!("--concurrency: the schedule has its own number of clients, {scheduled}"));
     }
     Ok(schedule)
 }

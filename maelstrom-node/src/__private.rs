@@ -25,11 +25,13 @@ pub use crate::{
         DeclaredHandler, Interception, NodeThread, RuntimeHashes, StateHash, StatusWatch, StepUses,
         Surroundings, UnrunHandlers,
         interception::{NodeThreads, is_short_of_threads},
+        observation::{has_drawn_jitter, skip_backoffs},
     },
     logging::is_silenced,
 };
 // For generated code, like all that is defined below.
 pub use crate::{
+    engine::event_fields::EventField,
     part::{BoundPart, Handlers, Messages, PartMessages, SameState},
     returned::{Fallible, Otherwise, Outcome, Probe, require_plain_value},
     wire::{Place, Written, declared_names},

@@ -1,7 +1,7 @@
 //! The enum of the events of timers and injectors.
 
-use proc_macro2::TokenStream;
-use quote::quote;
+use proc_macro2::{Span, TokenStream};
+use quote::{format_ident, quote};
 
 use super::{Names, allow_lints, doc, docs_or, parts};
 use crate::model::{EventField, EventHandler, Model};
@@ -11,11 +11,7 @@ pub(super) fn expand(model: &Model, names: &Names) -> TokenStream {
     let allow_lints = allow_lints();
     let (impl_generics, ty_generics, where_clause) = model.generics.split_for_impl();
     let declarations = model.events.iter().map(declaration);
-    let arms = model.events.iter().map(|event| {
-        let (cfg, variant) = (&event.callee.cfg, &event.variant);
-        let name = variant.to_string();
-        quote!(#cfg Self::#variant { .. } => f.write_str(#name),)
-    });
+    let arms = model.events.iter().map(|event| debug_arms(event, model, names));
     let part_declarations = parts::event_variants(model, names);
     let part_arms = parts::debug_arms(model, names);
     let types = model.generics.type_params().map(|ty| &ty.ident);
@@ -54,6 +50,33 @@ pub(super) fn expand(model: &Model, names: &Names) -> TokenStream {
 pub(super) fn needs_marker(model: &Model) -> bool {
     model.generics.type_params().next().is_some()
         || (model.parts.is_empty() && model.events.iter().all(|event| event.callee.cfg.is_some()))
+}
+
+/// Generates the arms of `Debug` for an event. It has its fields only with the flag `-`, for the model checker.
+fn debug_arms(event: &EventHandler, model: &Model, names: &Names) -> TokenStream {
+    let (krate, hasher) = (&model.krate, &names.hasher);
+    let (cfg, variant) = (&event.callee.cfg, &event.variant);
+    let name = variant.to_string();
+
+    let fields = event.fields.iter().map(|field| &field.ident);
+    let local = |index| format_ident!("field_{index}", span = Span::mixed_site());
+    let locals: Vec<_> = (0..event.fields.len()).map(local).collect();
+
+    let with_fields = (!locals.is_empty()).then(|| {
+        quote! {
+            #cfg
+            Self::#variant { #(#fields: #locals),* } if f.sign_minus() => {
+                use #krate::__private::{WithoutDebug as _, WithoutHash as _};
+                f.debug_tuple(#name)
+                    #(.field(&#krate::__private::EventField::new(
+                        &|#hasher| #krate::__private::HashIfPossible(#locals).write_to(#hasher),
+                        #krate::__private::DebugIfPossible(#locals).get(),
+                    )))*
+                    .finish()
+            }
+        }
+    });
+    quote!(#with_fields #cfg Self::#variant { .. } => f.write_str(#name),)
 }
 
 fn declaration(event: &EventHandler) -> TokenStream {

@@ -1,8 +1,10 @@
 //! Pauses between the attempts of a request.
 
-use std::time::Duration;
+use std::{rc::Rc, time::Duration};
 
 use rand::{Rng, RngExt};
+
+use crate::{engine::Runtime, task::Sleep};
 
 /// The pauses between the attempts of a [`Call`](crate::Call). By default they double from 50 ms to 1 s, and
 /// each is up to half shorter or longer.
@@ -59,7 +61,19 @@ impl Backoff {
         Self { jitter, ..self }
     }
 
-    pub(super) fn next_pause(&mut self, rng: &mut impl Rng) -> Duration {
+    /// Waits for the next pause.
+    pub(super) async fn pause(&mut self, runtime: &Rc<Runtime>) {
+        let pause = self.next_pause(&mut *runtime.rng().borrow_mut());
+        if self.jitter > 0.0 {
+            runtime.jitter_drawn();
+        }
+
+        if !runtime.skips_backoffs() {
+            Sleep::new(runtime, pause).await;
+        }
+    }
+
+    fn next_pause(&mut self, rng: &mut impl Rng) -> Duration {
         let pause = self.pause;
         self.pause = scaled(pause, self.factor).min(self.max);
 

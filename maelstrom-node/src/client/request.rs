@@ -79,8 +79,7 @@ impl Request {
             retries -= 1;
             may_have_happened |= !error.is_definite() && !self.is_read_only;
 
-            let pause = backoff.next_pause(&mut *self.runtime.rng().borrow_mut());
-            Sleep::new(&self.runtime, pause).await;
+            backoff.pause(&self.runtime).await;
         }
     }
 

@@ -13,7 +13,6 @@ use super::{
 use crate::{
     engine::Runtime,
     error::{Error, ErrorCode, Result},
-    task::Sleep,
     wire::{NodeId, PayloadSerializer, to_json},
 };
 
@@ -155,8 +154,7 @@ impl KeyValue {
                         result => return result.map(|()| new),
                     }
 
-                    let pause = backoff.next_pause(&mut *store.runtime.rng().borrow_mut());
-                    Sleep::new(&store.runtime, pause).await;
+                    backoff.pause(&store.runtime).await;
                 }
             };
             timeout(

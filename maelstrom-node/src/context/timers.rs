@@ -11,7 +11,10 @@ use std::{
 use rand::RngExt;
 
 use super::timer_queue::{Key, TimerQueue};
-use crate::{engine::Runtime, error::Error};
+use crate::{
+    engine::{Runtime, event_fields::hash_event},
+    error::Error,
+};
 
 /// A recurring timer: an interval, a jitter, and the event it creates.
 ///
@@ -108,7 +111,11 @@ pub(crate) struct Timers<E> {
 }
 
 enum Pending<E> {
-    Once(E),
+    Once {
+        event: E,
+        /// The name of the step that has set it, for fingerprints.
+        origin: u64,
+    },
     Recurring {
         timer: Every<E>,
         /// The number of the timer, in the order of their handlers.
@@ -143,11 +150,20 @@ impl<E> Timers<E> {
     }
 
     /// Returns the next event that is due, of a timer with an id below `max_id`.
-    pub(crate) fn pop_due(&self, max_id: u64) -> Option<E> {
+    pub(crate) fn pop_due(&self, max_id: u64) -> Option<E>
+    where
+        E: fmt::Debug,
+    {
         let key = self.pending.borrow().keys.first_due(self.runtime.now(), max_id)?;
         let pending = self.pending.borrow_mut().remove(key)?;
         match pending {
-            Pending::Once(event) => Some(event),
+            Pending::Once { event, origin } => {
+                // The tasks and events that its handler makes can keep its fields.
+                if self.runtime.fingerprints().is_some() {
+                    self.runtime.mix(hash_event(&event, origin));
+                }
+                Some(event)
+            }
             Pending::Recurring { timer, index, tick } => {
                 let event = (timer.event)();
                 // Before the event is handled, because the handler may panic.
@@ -167,7 +183,7 @@ impl<E> Timers<E> {
 
         self.pending.borrow().for_each(&mut |due, pending| {
             result = result.and(match pending {
-                Pending::Once(event) => write!(writer, "{} {event:?};", nanos_until(due, now)),
+                Pending::Once { event, .. } => write!(writer, "{} {event:?};", nanos_until(due, now)),
                 Pending::Recurring { index, .. } => write!(writer, "{} {index};", nanos_until(due, now)),
             });
         });
@@ -187,7 +203,7 @@ impl<E> Timers<E> {
             due.saturating_sub(now).hash(hasher);
 
             match pending {
-                Pending::Once(event) => format!("{event:-?}").hash(hasher),
+                Pending::Once { event, origin } => hash_event(event, *origin).hash(hasher),
                 Pending::Recurring { index, tick, .. } => (index, due.saturating_sub(*tick)).hash(hasher),
             }
         });
@@ -225,7 +241,8 @@ impl<E> Timers<E> {
 
 impl<E: 'static> Timers<E> {
     pub(super) fn after(self: &Rc<Self>, delay: Duration, event: E) -> Timer {
-        let key = self.insert(self.runtime.deadline_after(delay), Pending::Once(event));
+        let pending = Pending::Once { event, origin: self.runtime.name_event() };
+        let key = self.insert(self.runtime.deadline_after(delay), pending);
         let queue = Rc::clone(self) as Rc<dyn AnyTimers>;
         Timer { key: Cell::new(key), queue: Rc::downgrade(&queue) }
     }
@@ -242,7 +259,10 @@ fn next_tick(tick: Duration, interval: Duration, now: Duration) -> Option<Durati
 fn draw_jitter(runtime: &Runtime, max: Duration) -> Duration {
     match u64::try_from(max.as_nanos()).unwrap_or(u64::MAX) {
         0 => Duration::ZERO,
-        max => Duration::from_nanos(runtime.rng().borrow_mut().random_range(0..max)),
+        max => {
+            runtime.jitter_drawn();
+            Duration::from_nanos(runtime.rng().borrow_mut().random_range(0..max))
+        }
     }
 }
 

@@ -30,6 +30,7 @@
 //! state TEXT                the node's state, as a JSON string, or `null` if it does not implement `Debug`
 //! fingerprint HASHES        both, as a JSON array, or `null`
 //! uses CLOCK RNG            whether the step has read a clock, and drawn: `true` or `false`
+//! jitter DRAWN              whether any step has drawn the jitter of a timer or of a backoff: `true` or `false`
 //! hashes HASHES             as a JSON array: of the state or `null`, whether that is exact, of the storage, and of the rest;
 //!                           or `null`
 //! unrun HANDLERS            those that have not run yet, as a JSON array of `[part, method]`; the part is `outer/inner`, or
@@ -51,6 +52,7 @@
 //! Likewise it answers `start` with `idles` only if `MAELSTROM_LOCKSTEP_IDLE` is set. The simulation then sends such steps
 //! with the next command, which saves a switch to the program and back.
 //!
+//! It answers `jitter` only if `MAELSTROM_LOCKSTEP_JITTER` is set: then with each `uses`.
 //! It answers `unrun` only if `MAELSTROM_LOCKSTEP_HANDLERS` is set: to `start`, and whenever the list has changed.
 //! It answers `status` only if `MAELSTROM_LOCKSTEP_STATUS` is set: with `changes` whenever the status has changed, and with
 //! `with-state` to the command `state`.
@@ -71,6 +73,7 @@ use std::{
 
 use super::{output_writer::exit_without_stdout, unrun_answers::UnrunAnswers};
 use crate::{
+    __private::has_drawn_jitter,
     engine::{Engine, EngineOptions, Interception, Output, RuntimeHashes, StateHash, StatusWatch, Stopwatch},
     error::{Error, Result},
     limits::{MAX_LINE_BYTES, shortened},
@@ -83,6 +86,8 @@ pub(super) const VARIABLE: &str = "MAELSTROM_LOCKSTEP";
 
 /// The environment variable by which a simulation asks for observed steps.
 const OBSERVE_VARIABLE: &str = "MAELSTROM_LOCKSTEP_OBSERVE";
+/// The environment variable by which a simulation asks whether those have drawn jitter.
+const JITTER_VARIABLE: &str = "MAELSTROM_LOCKSTEP_JITTER";
 
 /// The environment variable by which a simulation offers to send `idle`.
 const IDLE_VARIABLE: &str = "MAELSTROM_LOCKSTEP_IDLE";
@@ -141,6 +146,7 @@ pub(super) fn drive<N: Node>(
     let mut line = Vec::new();
     let stopwatch = Stopwatch::new();
     let is_observed = env::var_os(OBSERVE_VARIABLE).is_some();
+    let reports_jitter = env::var_os(JITTER_VARIABLE).is_some();
     let mut unrun = UnrunAnswers::new::<N>();
     let when_status = env::var(STATUS_VARIABLE).unwrap_or_default();
     let mut status = (when_status == "changes").then(StatusWatch::default);
@@ -210,8 +216,7 @@ pub(super) fn drive<N: Node>(
         if let Some(engine) = &mut engine {
             report_blocking(&mut responses, &stopwatch)?;
             if is_observed {
-                let uses = engine.step_uses();
-                writeln!(responses, "uses {} {}", uses.clock, uses.rng)?;
+                report_uses(&mut responses, engine, reports_jitter)?;
             }
             if let Some(status) = status.as_mut().and_then(|watch| watch.change(|| engine.status())) {
                 answer(&mut responses, "status", Some(status))?;
@@ -227,6 +232,16 @@ pub(super) fn drive<N: Node>(
             input.skip_until(b'\n')?;
         }
     }
+}
+
+fn report_uses<N: Node>(responses: &mut Responses, engine: &Engine<N>, with_jitter: bool) -> Result<()> {
+    let uses = engine.step_uses();
+    writeln!(responses, "uses {} {}", uses.clock, uses.rng)?;
+
+    if with_jitter {
+        writeln!(responses, "jitter {}", has_drawn_jitter(engine))?;
+    }
+    Ok(())
 }
 
 /// Replaces `line` by the next command, or by its beginning if it is too long. Returns false at the end of input.

@@ -69,6 +69,9 @@ pub(crate) struct Observation {
     is_step_counted: Cell<bool>,
     /// The deadlines of timers and sleeping tasks at the beginning of the step.
     earlier_deadlines: RefCell<Vec<Duration>>,
+    /// Whether any step has drawn the jitter of a timer or of a backoff, for which outcomes are not tried.
+    pub(super) has_drawn_jitter: Cell<bool>,
+    pub(super) skips_backoffs: Cell<bool>,
 }
 
 impl Observation {
@@ -129,6 +132,19 @@ impl Observation {
         if let Some(position) = earlier.iter().position(|earlier| *earlier == deadline) {
             earlier.swap_remove(position);
         }
+    }
+}
+
+/// Whether an engine with fingerprints has drawn the jitter of a timer or of a backoff since its start.
+pub fn has_drawn_jitter<N: Node>(engine: &Engine<N>) -> bool {
+    let fingerprints = engine.runtime().fingerprints();
+    fingerprints.is_some_and(|fingerprints| fingerprints.observation.has_drawn_jitter.get())
+}
+
+/// Sets whether the calls of an engine with fingerprints retry without a pause.
+pub fn skip_backoffs<N: Node>(engine: &Engine<N>, skips: bool) {
+    if let Some(fingerprints) = engine.runtime().fingerprints() {
+        fingerprints.observation.skips_backoffs.set(skips);
     }
 }
 

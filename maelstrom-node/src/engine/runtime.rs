@@ -141,6 +141,23 @@ impl Runtime {
         self.fingerprints.as_ref().map_or(0, |fingerprints| fingerprints.step.get())
     }
 
+    /// Returns a name for an event that is made now, which differs from those of others in the step.
+    pub(crate) fn name_event(&self) -> u64 {
+        self.mix("event");
+        self.step_name()
+    }
+
+    /// Tells the model checker that a delay was drawn.
+    pub(crate) fn jitter_drawn(&self) {
+        if let Some(fingerprints) = &self.fingerprints {
+            fingerprints.observation.has_drawn_jitter.set(true);
+        }
+    }
+
+    pub(crate) fn skips_backoffs(&self) -> bool {
+        self.fingerprints.as_ref().is_some_and(|fingerprints| fingerprints.observation.skips_backoffs.get())
+    }
+
     /// Returns the deadline of a timer that is set now.
     pub(crate) fn deadline_after(&self, delay: Duration) -> Duration {
         let deadline = self.now().saturating_add(delay);

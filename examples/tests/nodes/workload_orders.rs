@@ -176,15 +176,19 @@ impl Counter {
 
 #[test]
 fn what_goes_wrong_during_the_recovery_fails() {
-    for (bug, reason) in [
-        (Bug::Panics, "the fifth tick"),
-        (Bug::Floods, "message limit exceeded"),
-        (Bug::Forgets, "final read"),
-    ] {
+    for (bug, reason) in [(Bug::Panics, "the fifth tick"), (Bug::Forgets, "final read")] {
         let result =
             Simulation::<Counter>::new(GCounter).nodes(1).config(move |_| bug).every_order(Bounds::default());
         assert!(result.failure.as_ref().is_some_and(|failure| failure.reason.contains(reason)), "{result}");
     }
+}
+
+#[test]
+fn a_flood_during_the_recovery_is_undecided() {
+    let simulation = Simulation::<Counter>::new(GCounter).nodes(1).config(|_| Bug::Floods);
+    let result = simulation.every_order(Bounds::default()).to_string();
+
+    assert!(result.starts_with("undecided") && result.contains("Do they multiply?"), "{result}");
 }
 
 /// Only reads. Its echo is wrong, after it has asked twice for a random number.

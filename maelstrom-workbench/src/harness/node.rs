@@ -69,6 +69,9 @@ pub(crate) trait SimulatedNode {
     /// See [`Engine::step_uses`].
     fn step_uses(&self) -> StepUses;
 
+    /// Whether an observable node may have drawn the jitter of a timer or of a backoff since its start.
+    fn may_have_jitter(&self) -> bool;
+
     /// Returns `None` unless it is observable and running.
     fn hashes(&mut self, now: Duration) -> Option<NodeHashes>;
 }
@@ -133,6 +136,10 @@ impl<N: Node> SimulatedNode for Engine<N> {
 
     fn step_uses(&self) -> StepUses {
         Engine::step_uses(self)
+    }
+
+    fn may_have_jitter(&self) -> bool {
+        maelstrom::__private::has_drawn_jitter(self)
     }
 
     fn hashes(&mut self, now: Duration) -> Option<NodeHashes> {

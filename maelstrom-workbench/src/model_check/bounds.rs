@@ -152,7 +152,8 @@ impl Bounds {
         Self { timers, ..self }
     }
 
-    /// Sets how many times a node can be killed. It restarts immediately, with its storage.
+    /// Sets how many times a node can be killed. It restarts immediately, with its storage. Messages to it may be
+    /// lost, calls to it may time out, and the messages of a step may never leave although its writes are on the disk.
     #[must_use]
     pub fn kills(self, kills: u8) -> Self {
         Self { kills, ..self }

@@ -6,7 +6,7 @@ use super::{StateSpace, participant::Failure, state_space::ImpossibleStep};
 use crate::{
     Value,
     harness::workload::Op,
-    model_check::trace::{Trace, TraceEvent},
+    model_check::trace::{Label, Trace, TraceEvent},
 };
 
 /// The usual causes of nondeterminism.
@@ -31,8 +31,12 @@ pub(crate) enum Doubt {
     NeverServed { f: String, error: Option<Value> },
     /// A node replied to no request in any history.
     SilentNode { node: String },
-    /// A client's script ended in no history.
-    UnfinishedClient { client: String },
+    /// A version or a role did not serve the requests that it got. The text says which.
+    UnservingNodes(String),
+    /// A client's script reached its end in no history. In some it may have given up with an error.
+    UnfinishedClient { client: String, error: Option<String> },
+    /// A trace could not be checked.
+    Limit(SearchLimit),
     /// A trace lacks evidence that a timed run would need, too, such as a final read.
     MissingEvidence { reason: String, trace: Option<Box<Trace>> },
     /// The checker found none of the longest histories valid.
@@ -43,6 +47,23 @@ pub(crate) enum Doubt {
     Diverged { at: ImpossibleStep, possible: Vec<TraceEvent> },
 }
 
+/// A size at which the search gives up. It is never a witness, since a right node may exceed it.
+#[derive(Clone, Debug)]
+pub(crate) enum SearchLimit {
+    InFlight {
+        limit: usize,
+        example: Box<Label>,
+    },
+    /// A check has failed after this many deliveries in a row had not ended an exchange.
+    Deliveries(usize),
+    /// A check has failed before the end of the final phase, after this many operations at each node.
+    FinalOperations(usize),
+    /// A scenario has not ended in a recovery.
+    WaitingScenario,
+    /// A state has more actions than this.
+    Actions(usize),
+}
+
 impl Doubt {
     /// Returns the evidence that a trace in this space has lacked, if one has.
     pub(super) fn of_missing_evidence(space: &StateSpace, trace: Option<Trace>) -> Option<Self> {
@@ -50,10 +71,12 @@ impl Doubt {
         Some(Self::MissingEvidence { reason, trace: trace.map(Box::new) })
     }
 
-    /// Returns what the histories or the properties of this space have needed that a search does not have.
+    /// Returns what the histories or the properties of this space have needed that a search does not have, or the
+    /// limit that it has reached.
     pub(super) fn of_test(space: &StateSpace) -> Option<Self> {
         let property = space.monitor.lacking_time().map(str::to_owned);
-        space.histories.doubt().or(property.map(|property| Self::NoCommonTime { property }))
+        let lack = space.histories.doubt().or(property.map(|property| Self::NoCommonTime { property }));
+        space.reached_limit.clone().map(Self::Limit).or(lack)
     }
 
     /// Whether the search may have skipped traces.
@@ -101,7 +124,14 @@ impl fmt::Display for Doubt {
             Self::SilentNode { node } => {
                 write!(out, "{node} replied to no request in any trace. Does it need `timers`?")
             }
-            Self::UnfinishedClient { client } => write!(
+            Self::UnservingNodes(text) => out.write_str(text),
+            Self::Limit(limit) => limit.fmt(out),
+            Self::UnfinishedClient { client, error: Some(error) } => write!(
+                out,
+                "the scenario of client {client} ends in no trace, since an error stops it {error}. Does it need \
+                 `timers` or a warm-up (`after`)?"
+            ),
+            Self::UnfinishedClient { client, error: None } => write!(
                 out,
                 "the scenario of client {client} ends in no trace, since it waits for a reply. Does it need \
                  `timers`?"
@@ -121,6 +151,31 @@ impl fmt::Display for Doubt {
                 write!(out, "{at}\n  these are:")?;
                 possible.iter().try_for_each(|step| write!(out, "\n    {step}"))
             }
+        }
+    }
+}
+
+impl fmt::Display for SearchLimit {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::InFlight { limit, example } => {
+                write!(out, "more than {limit} messages are in flight, such as {example}. Do they multiply?")
+            }
+            Self::Deliveries(limit) => write!(
+                out,
+                "a check fails after a recovery, but in that the nodes had not finished an exchange after {limit} \
+                 messages in a row"
+            ),
+            Self::FinalOperations(limit) => {
+                write!(
+                    out,
+                    "the checker is not content after {limit} final operations at each node, but more would follow"
+                )
+            }
+            Self::WaitingScenario => out.write_str(
+                "a scenario does not end in a recovery, since its calls keep timing out or wait too long",
+            ),
+            Self::Actions(limit) => write!(out, "more than {limit} steps are possible in one state"),
         }
     }
 }

@@ -31,6 +31,8 @@ ids! {
     InitId,
     /// Which nodes are members and in which version, and the budget for changes of that.
     RosterId,
+    /// The messages and calls that are for a node which has stopped since they were sent.
+    StrandedId,
     /// A state of one participant.
     LocalStateId,
     /// What all clients have done and seen.
@@ -47,6 +49,10 @@ impl LocalStateId {
 
 impl RosterId {
     pub(super) const INITIAL: Self = Self(0);
+}
+
+impl StrandedId {
+    pub(super) const NONE: Self = Self(0);
 }
 
 impl StateId {

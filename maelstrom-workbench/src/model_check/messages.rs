@@ -38,7 +38,7 @@ pub(super) struct Link {
     dest: usize,
 }
 
-/// The place of a request in its operation, which can have several or none if clients have sessions.
+/// The place of a message in its operation, which can have several requests or none if clients have sessions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Role {
     /// The first request, or any message that is none of a client.
@@ -46,6 +46,8 @@ pub(super) enum Role {
     Further,
     /// It stands for an operation without a request, and is never sent.
     Placeholder,
+    /// It stands for the reply to a request that has timed out, and is never sent.
+    Timeout,
 }
 
 /// The name that a participant has in messages.
@@ -72,6 +74,8 @@ pub(crate) struct Messages {
     all: Vec<Message>,
     /// A line has several ids if different operations have the same request.
     by_line: FastMap<Arc<str>, Vec<MessageId>>,
+    /// The [timeout](Self::timeout) of each request.
+    timeouts: FastMap<MessageId, MessageId>,
     /// Handshakes take no steps, so these are never in flight.
     inits: Vec<Arc<str>>,
 }
@@ -91,7 +95,13 @@ struct Ids {
 
 impl Messages {
     pub(super) fn new(endpoints: Vec<Endpoint>) -> Self {
-        Self { endpoints, all: Vec::new(), by_line: FastMap::default(), inits: Vec::new() }
+        Self {
+            endpoints,
+            all: Vec::new(),
+            by_line: FastMap::default(),
+            timeouts: FastMap::default(),
+            inits: Vec::new(),
+        }
     }
 
     #[inline]
@@ -179,6 +189,27 @@ impl Messages {
         self.intern_as(&line, op, role).expect("both participants exist")
     }
 
+    /// Returns the error that a client gets in place of a reply when its request times out.
+    pub(super) fn timeout(&mut self, request: MessageId) -> MessageId {
+        if let Some(known) = self.known_timeout(request) {
+            return known;
+        }
+
+        let Message { src, dest, msg_id, .. } = *self.get(request);
+        let (client, node) = (self.name(src), self.name(dest));
+        let text = format!("no reply from {node} in time");
+        let body = json!({"type": "error", "code": 0, "text": text, "in_reply_to": msg_id});
+
+        let line = format!(r#"{{"src":"{node}","dest":"{client}","body":{body}}}"#);
+        let timeout = self.intern_as(&line, None, Role::Timeout).expect("both participants exist");
+        self.timeouts.insert(request, timeout);
+        timeout
+    }
+
+    pub(super) fn known_timeout(&self, request: MessageId) -> Option<MessageId> {
+        self.timeouts.get(&request).copied()
+    }
+
     /// Returns the same reply from another sender.
     pub(super) fn with_sender(&mut self, reply: MessageId, src: Address) -> MessageId {
         let message = self.get(reply);
@@ -195,6 +226,11 @@ impl Messages {
 impl Message {
     pub(super) fn body(&self) -> Value {
         body_of(&self.line).expect("it was parsed before")
+    }
+
+    /// Whether a client sends it, and waits for a reply.
+    pub(super) fn is_call(&self) -> bool {
+        self.src.is_client() && self.msg_id.is_some()
     }
 
     pub(super) fn is_reply_to(&self, request: &Self) -> bool {

@@ -74,6 +74,9 @@ impl Replay {
 
         result.doubt = match self.follow(trace) {
             Ok(()) if self.space.histories.has_blocked_script => Some(Doubt::BlockedScenario),
+            Ok(()) if self.space.reached_limit.is_some() => {
+                self.space.reached_limit.clone().map(Doubt::Limit)
+            }
             Ok(()) => Doubt::of_missing_evidence(&self.space, None),
             Err(at) if at.is_mistake() => return self.refused(at),
             Err(at) => Some(Doubt::Diverged { at, possible: self.space.possible_events(&self.state) }),

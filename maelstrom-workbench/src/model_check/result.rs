@@ -233,6 +233,12 @@ impl Exploration {
                     "undecided: the {name} test did not fail in this order of {steps}, but is not valid either"
                 )
             }
+            Some(Doubt::Limit(_)) => {
+                write!(
+                    f,
+                    "undecided: the {name} test did not fail in this order of {steps}, but has reached a limit"
+                )
+            }
             Some(_) => write!(f, "the {name} test can't be repeated in this order after {steps}"),
             None => write!(f, "the {name} test is valid in this order of {steps}"),
         }
@@ -244,7 +250,11 @@ impl Exploration {
         let ScriptCount { samples, complete_samples, is_enumerated, .. } = self.scripts;
 
         if let Some(doubt) = &self.doubt {
-            let but = if doubt.is_about_determinism() { "can't be trusted" } else { "lacks evidence" };
+            let but = match doubt {
+                Doubt::Limit(_) => "has reached a limit",
+                _ if doubt.is_about_determinism() => "can't be trusted",
+                _ => "lacks evidence",
+            };
             return write!(f, "undecided: the {name} test did not fail, but the search {but}");
         }
         if let Some(property) = &self.unreached {

@@ -1,6 +1,6 @@
 //! Client scripts, and how they are sampled from a load or a workload.
 
-use std::{fmt, pin::Pin, rc::Rc, time::Duration};
+use std::{pin::Pin, rc::Rc, time::Duration};
 
 use maelstrom::{Context, testing::Participant as Caller};
 use serde::de::IgnoredAny;
@@ -13,6 +13,7 @@ use crate::{
         workload::{GeneratorContext, Next, Op, Workload},
     },
     model_check::trace::{Origin, Sample},
+    timed::host::ScenarioError,
 };
 
 /// The number of samples for each number of operations.
@@ -41,13 +42,16 @@ pub(crate) struct Scripts {
 /// What one client does.
 #[derive(Clone)]
 pub(crate) enum Script {
-    /// Calls in the node's own types: a scenario, or part of a load.
-    Calls(Rc<dyn Fn(Context<Caller>) -> ScriptFuture>),
+    Scenario(StartScript),
+    /// Calls in the node's own types, from a load.
+    Calls(StartScript),
     /// Operations of a workload, each after the reply to the one before.
     Operations(Rc<[ScriptedOperation]>),
 }
 
-pub(crate) type ScriptFuture = Pin<Box<dyn Future<Output = Result<(), Box<dyn fmt::Display>>>>>;
+type StartScript = Rc<dyn Fn(Context<Caller>) -> ScriptFuture>;
+
+pub(crate) type ScriptFuture = Pin<Box<dyn Future<Output = Result<(), ScenarioError>>>>;
 
 #[derive(PartialEq)]
 pub(crate) struct ScriptedOperation {
@@ -83,9 +87,13 @@ impl Scripts {
 }
 
 impl Script {
+    pub(super) fn is_scenario(&self) -> bool {
+        matches!(self, Self::Scenario(_))
+    }
+
     pub(super) fn start(&self, ctx: Context<Caller>) -> ScriptFuture {
         let operations = match self {
-            Self::Calls(start) => return start(ctx),
+            Self::Scenario(start) | Self::Calls(start) => return start(ctx),
             Self::Operations(operations) => Rc::clone(operations),
         };
 
@@ -102,7 +110,7 @@ impl Script {
     /// Returns the workload's operation for the script's request at this position.
     pub(super) fn operation(&self, position: usize) -> Option<&Op> {
         match self {
-            Self::Calls(_) => None,
+            Self::Scenario(_) | Self::Calls(_) => None,
             Self::Operations(operations) => Some(&operations.get(position)?.invocation.op),
         }
     }

@@ -3,12 +3,9 @@
 use std::{fmt, rc::Rc, time::Duration};
 
 use super::{ids::MessageId, participant::Failure};
-use crate::{
-    harness::{
-        properties::PropertyViolation,
-        record::{Gist, Limit, ProblemKind},
-    },
-    model_check::trace::Label,
+use crate::harness::{
+    properties::PropertyViolation,
+    record::{Gist, ProblemKind},
 };
 
 #[derive(Clone)]
@@ -28,16 +25,8 @@ pub(crate) enum Violation {
 pub(crate) enum Defect {
     Participant(Rc<Failure>),
     Property(Rc<PropertyViolation>),
-    /// Messages multiply.
-    Flood {
-        limit: usize,
-        example: Box<Label>,
-    },
     DuringRecovery(Box<Defect>),
-    DuringWarmUp {
-        defect: Box<Defect>,
-        time: Duration,
-    },
+    DuringWarmUp { defect: Box<Defect>, time: Duration },
 }
 
 impl Defect {
@@ -45,7 +34,6 @@ impl Defect {
         match self {
             Self::Participant(failure) => ProblemKind::NodeFailure(Gist::of(&failure.to_string())),
             Self::Property(violation) => violation.kind(),
-            Self::Flood { .. } => ProblemKind::Limit(Limit::Messages),
             Self::DuringRecovery(defect) | Self::DuringWarmUp { defect, .. } => defect.kind(),
         }
     }
@@ -68,9 +56,6 @@ impl fmt::Display for Defect {
         match self {
             Self::Participant(failure) => failure.fmt(f),
             Self::Property(violation) => violation.fmt(f),
-            Self::Flood { limit, example } => {
-                write!(f, "message limit exceeded: more than {limit} in flight, such as {example}")
-            }
             Self::DuringRecovery(defect) => {
                 write_with_time(f, defect, "after the last step, without further faults")
             }

@@ -35,8 +35,9 @@ impl<N: Node> Simulation<N> {
     /// finds bugs that no number of seeds is likely to find. If there are too many states, random walks go
     /// deeper, which the first [seed](Self::seeds) determines.
     ///
-    /// Each scenario is a client, which only calls nodes: time and faults are up to the search. It ends
-    /// without a failure if `?` passes on that a node did not serve a request. From a [`load`](Self::load) or
+    /// Each scenario is a client, which only calls nodes: time and faults are up to the search. A call
+    /// times out if its node is killed, or if no reply can come. If `?` passes on a timeout or error 11, the scenario
+    /// stops without a failure, but in some trace it has to reach its end. From a [`load`](Self::load) or
     /// a workload, all scripts over a small domain of operations are enumerated, and others are sampled. Keep
     /// the cluster and the scripts small, since the number of states grows quickly with both.
     ///
@@ -203,7 +204,7 @@ impl TestDefinition {
             ("distribution", given.latency.distribution != default.config.latency.distribution),
             ("rate", given.rate.total_cmp(&default.config.rate).is_ne()),
             ("time_limit", given.time_limit != default.config.time_limit),
-            ("client_timeout", given.client_timeout.is_some()),
+            ("client_timeout", given.client_timeout.is_some() && self.scripts.is_empty()),
             ("search_time", self.search.time_limit != default.search.time_limit),
             ("concurrency", self.clients_per_node.is_none()),
             ("clients_per_node", self.clients_per_node.is_some_and(|clients| clients != 1)),
@@ -327,14 +328,5 @@ fn load_script(draw: Draw, nodes: Vec<NodeIndex>, sample: Sample, client: usize)
 }
 
 fn scenario_script(scenario: Scenario) -> Script {
-    Script::Calls(Rc::new(move |ctx| {
-        let running = scenario(ScenarioControls { ctx, faults: Rc::default() });
-
-        Box::pin(async move {
-            match running.await {
-                Err(error) if !error.is_expected() => Err(Box::new(error) as _),
-                _ => Ok(()),
-            }
-        })
-    }))
+    Script::Scenario(Rc::new(move |ctx| scenario(ScenarioControls { ctx, faults: Rc::default() })))
 }

@@ -54,6 +54,8 @@ features! {
     QueuedMessage,
     FaultOfQueuedMessage,
     BrokenLink,
+    LossByKill,
+    KillBeforeSending,
     Recovery,
     ValidVerdict,
     ViolatedInvariant,

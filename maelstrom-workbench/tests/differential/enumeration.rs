@@ -59,11 +59,20 @@ pub(crate) enum Unsuitable {
 #[derive(Clone)]
 struct World {
     nodes: Vec<HistoryId>,
-    in_flight: Vec<Message>,
+    in_flight: Vec<InFlight>,
     /// The replies that each client has received.
     replies: Vec<Vec<u8>>,
     services: Services,
     left: Budget,
+    /// What an invariant has seen within the last step, if that has killed a node.
+    survivors: Option<Vec<NodeView>>,
+}
+
+#[derive(Clone)]
+struct InFlight {
+    message: Message,
+    /// Whether its receiver was killed since it was sent.
+    is_stranded: bool,
 }
 
 /// A recovery that is under way.
@@ -105,6 +114,10 @@ pub(crate) fn enumerate(protocol: &Arc<Protocol>) -> Result<Reachable, Unsuitabl
 }
 
 impl World {
+    fn send(&mut self, message: Message) {
+        self.in_flight.push(InFlight { message, is_stranded: false });
+    }
+
     fn reply_count(&self) -> usize {
         self.replies.iter().map(Vec::len).sum()
     }
@@ -118,6 +131,7 @@ impl Enumeration<'_> {
             replies: vec![Vec::new(); self.protocol.clients.len()],
             services: Services::new(),
             left: self.protocol.budget,
+            survivors: None,
         };
 
         for node in 0..world.nodes.len() {
@@ -131,6 +145,10 @@ impl Enumeration<'_> {
 
     /// Tries all traces from a state, which has this share of the tree.
     fn explore(&mut self, world: &World, depth: usize, share: f64) -> Result<(), Unsuitable> {
+        if let Some(survivors) = &world.survivors {
+            self.record(Observation::Nodes(survivors.clone()), Reach::After(depth));
+            return self.explore(&World { survivors: None, ..world.clone() }, depth, share);
+        }
         self.observe(world, Reach::After(depth))?;
 
         if self.protocol.recovers && world.in_flight.is_empty() {
@@ -142,6 +160,7 @@ impl Enumeration<'_> {
         successors.extend(self.message_faults(world, &clocks));
         successors.extend(self.timer_steps(world));
         successors.extend(self.kills(world));
+        successors.extend(self.kills_before_sending(world, &clocks));
 
         if successors.is_empty() {
             self.progress += share;
@@ -163,7 +182,7 @@ impl Enumeration<'_> {
             }
 
             let mut next = world.clone();
-            let message = next.in_flight.remove(index);
+            let message = next.in_flight.remove(index).message;
             successors.extend(self.deliver(next, message, clocks));
         }
         successors
@@ -172,8 +191,16 @@ impl Enumeration<'_> {
     fn message_faults(&mut self, world: &World, clocks: &[Grains]) -> Vec<World> {
         let mut successors = Vec::new();
 
-        for (index, message) in world.in_flight.iter().enumerate() {
+        for (index, InFlight { message, is_stranded }) in world.in_flight.iter().enumerate() {
             let is_queued = self.is_queued(world, index);
+
+            // Only a recovery tells a message that is lost from one that stays in flight.
+            if *is_stranded && self.protocol.recovers {
+                self.findings.note(Feature::LossByKill);
+                let mut next = world.clone();
+                next.in_flight.remove(index);
+                successors.push(next);
+            }
 
             // Any message can be lost, wherever it is in its queue.
             if message.is_between_nodes() && world.left.losses > 0 {
@@ -196,9 +223,9 @@ impl Enumeration<'_> {
 
     /// Whether a message waits for an earlier one of its link.
     fn is_queued(&self, world: &World, index: usize) -> bool {
-        let link = world.in_flight[index].link();
+        let link = world.in_flight[index].message.link();
         self.protocol.has_ordered_links
-            && world.in_flight[..index].iter().any(|earlier| earlier.link() == link)
+            && world.in_flight[..index].iter().any(|earlier| earlier.message.link() == link)
     }
 
     fn timer_steps(&mut self, world: &World) -> Vec<World> {
@@ -234,18 +261,56 @@ impl Enumeration<'_> {
         (0..world.nodes.len()).map(|node| self.kill(charged.clone(), node)).collect()
     }
 
-    /// On ordered links, the messages of nodes and services to a killed node are lost.
-    fn kill(&mut self, mut world: World, node: usize) -> World {
-        let is_lost = |message: &Message| {
-            let [src, dest] = message.link();
-            self.protocol.has_ordered_links && dest == NODE_NAMES[node] && !src.starts_with('c')
-        };
-
-        if world.in_flight.iter().any(is_lost) {
-            self.findings.note(Feature::BrokenLink);
-            world.in_flight.retain(|message| !is_lost(message));
+    /// A node that has stored something in a step can be killed before the messages of that step have left.
+    fn kills_before_sending(&mut self, world: &World, clocks: &[Grains]) -> Vec<World> {
+        if world.left.kills == 0 {
+            return Vec::new();
         }
-        self.step(world, node, Input::Kill)
+
+        let mut steps = Vec::new();
+        for index in (0..world.in_flight.len()).filter(|index| !self.is_queued(world, *index)) {
+            let mut next = world.clone();
+            if let Message::ToNode { node, line, .. } = next.in_flight.remove(index).message {
+                steps.push((next, node, Input::Receive { line, at: clocks[node] }));
+            }
+        }
+        for (node, history) in world.nodes.iter().enumerate() {
+            if world.left.timers > 0 && self.histories.outcome(*history).deadline.is_some() {
+                let mut next = world.clone();
+                next.left.timers -= 1;
+                steps.push((next, node, Input::FireUntilChange));
+            }
+        }
+
+        let mut successors = Vec::new();
+        for (mut next, node, input) in steps {
+            next.nodes[node] = self.histories.extend(node, next.nodes[node], input);
+
+            let outcome = self.histories.outcome(next.nodes[node]);
+            if outcome.has_stored && !outcome.sent.is_empty() {
+                self.findings.note(Feature::KillBeforeSending);
+                next.left.kills -= 1;
+                successors.push(self.kill(next, node));
+            }
+        }
+        successors
+    }
+
+    /// On ordered links, the messages of nodes and services to a killed node are lost. On others they may be.
+    fn kill(&mut self, mut world: World, node: usize) -> World {
+        for InFlight { message, is_stranded } in &mut world.in_flight {
+            let [src, dest] = message.link();
+            *is_stranded |= dest == NODE_NAMES[node] && !src.starts_with('c');
+        }
+
+        if self.protocol.has_ordered_links && world.in_flight.iter().any(|sent| sent.is_stranded) {
+            self.findings.note(Feature::BrokenLink);
+            world.in_flight.retain(|sent| !sent.is_stranded);
+        }
+
+        let mut survivors = self.views(&world);
+        survivors.remove(node);
+        self.step(World { survivors: Some(survivors), ..world }, node, Input::Kill)
     }
 
     fn recover(&mut self, world: &World) -> Result<(), Unsuitable> {
@@ -324,7 +389,7 @@ impl Enumeration<'_> {
             }
 
             let mut next = World { services: answer.services, ..world.clone() };
-            next.in_flight.push(answer.reply);
+            next.send(answer.reply);
             successors.push(next);
         }
         successors
@@ -342,7 +407,7 @@ impl Enumeration<'_> {
                 world.replies[client].push(value);
                 self.send_next_request(world, client);
             } else {
-                world.in_flight.push(message.clone());
+                world.send(message.clone());
             }
         }
     }
@@ -350,7 +415,8 @@ impl Enumeration<'_> {
     fn send_next_request(&self, world: &mut World, client: usize) {
         let replies = &world.replies[client];
         if let Some(call) = self.protocol.clients[client].get(replies.len()) {
-            world.in_flight.push(Message::request(client, *call, replies));
+            let request = Message::request(client, *call, replies);
+            world.send(request);
         }
     }
 

@@ -43,6 +43,7 @@ pub(crate) struct Outcome {
     pub(crate) now: Grains,
     pub(crate) deadline: Option<Grains>,
     pub(crate) sent: Vec<Message>,
+    pub(crate) has_stored: bool,
     /// How often the clock has jumped to a deadline.
     pub(crate) firings: usize,
 }
@@ -67,6 +68,7 @@ pub(crate) struct Replica {
     output: Output,
     /// The receivers and lines of the last step's messages.
     sent: Vec<(String, String)>,
+    has_stored: bool,
     firings: usize,
     /// Whether a step has depended on the noise that keeps clock readings distinct.
     pub(crate) is_ambiguous: bool,
@@ -83,6 +85,7 @@ impl Replica {
             restarts: 0,
             output: Output::default(),
             sent: Vec::new(),
+            has_stored: false,
             firings: 0,
             is_ambiguous: false,
         };
@@ -92,6 +95,7 @@ impl Replica {
 
     pub(crate) fn step(&mut self, input: &Input) {
         self.sent.clear();
+        self.has_stored = false;
         self.firings = 0;
 
         match input {
@@ -108,6 +112,7 @@ impl Replica {
             now: grains(self.now),
             deadline: self.engine.deadline().map(grains),
             sent: self.sent.iter().map(|(dest, line)| Message::parse(self.config.node, dest, line)).collect(),
+            has_stored: self.has_stored,
             firings: self.firings,
         }
     }
@@ -186,6 +191,7 @@ impl Replica {
         self.engine.take_output(&mut self.output);
         assert!(self.output.failures.is_empty(), "{:?} in\n{}", self.output.failures, self.config.protocol);
         self.disk.apply(&self.output.writes);
+        self.has_stored |= !self.output.writes.is_empty();
 
         let messages = self.output.messages().filter(|(dest, _)| dest.as_str() != SETUP_CLIENT);
         self.sent.extend(messages.map(|(dest, line)| (dest.as_str().to_owned(), line.to_owned())));

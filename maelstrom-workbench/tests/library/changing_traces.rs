@@ -171,8 +171,8 @@ fn a_version_that_can_not_be_rolled_back_fails_with_a_downgrade() {
     expect![[r#"
         the Coordinator test is valid in every order within these bounds: timers=0, kills=0, losses=0, duplicates=0, upgrades=1, operations=2 (up to 7 steps)
           exhaustive   the order of message deliveries; up to 1 upgrade; client scripts of up to 2 operations, 2 at a time
-          sampled      nothing
-          not checked  timers, kills, lost messages, duplicated messages, downgrades, disk losses (bound 0); partitions, pauses and clock jumps as such"#]].assert_eq(&coverage(&test.every_order(two_operations())));
+          sampled      one downtime of each restart
+          not checked  timers, kills, lost messages, duplicated messages, downgrades, disk losses (bound 0); partitions, pauses and clock jumps as such; a restart between a write and the messages that wait for it (bound `kills`)"#]].assert_eq(&coverage(&test.every_order(two_operations())));
     assert!(replayed_steps(&test, two_operations().downgrades(1)).contains("store0 is downgraded"));
 }
 

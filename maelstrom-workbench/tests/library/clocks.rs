@@ -84,6 +84,43 @@ fn a_counterexample_says_whether_it_needs_clock_drift() {
     assert!(!assert_fails(&lease(ms(50)), bounds, "could only be").needs_clock_drift);
 }
 
+/// Takes the claim of another node for a vote.
+#[derive(Debug, Default)]
+struct Claimant {
+    round: u64,
+    leads: bool,
+}
+
+#[maelstrom::node]
+impl Claimant {
+    #[every(100ms)]
+    fn begin_round(&mut self, ctx: &Context<Self>) {
+        (self.round, self.leads) = (self.round + 1, false);
+        ctx.peers(ctx.others()).claim(self.round);
+    }
+
+    #[message]
+    fn claim(&mut self, round: u64) {
+        self.leads |= round == self.round;
+    }
+
+    #[rpc]
+    fn ping(&self) {}
+}
+
+#[test]
+fn timers_for_the_same_time_need_no_drift() {
+    let test = Simulation::<Claimant>::without_model().nodes(2).load(|node, _| node.ping().into());
+    let needs_drift = |holds: fn(&[&Claimant]) -> bool| {
+        let bounds = Bounds::default().operations(1).timers(2);
+        assert_fails(&test.clone().always("it holds", holds), bounds, "it holds").needs_clock_drift
+    };
+
+    assert!(!needs_drift(|nodes| !(nodes[0].leads && nodes[1].leads)));
+    assert!(!needs_drift(|nodes| nodes[0].round == nodes[1].round));
+    assert!(needs_drift(|nodes| nodes[0].round.abs_diff(nodes[1].round) < 2));
+}
+
 #[test]
 fn with_synchronized_clocks_only_a_wrong_lease_fails() {
     let bounds = Bounds::default().timers(2).synchronized_clocks();

@@ -285,16 +285,24 @@ impl Repeater {
     fn told(&mut self, value: u64) {
         self.value = value;
     }
+
+    #[rpc]
+    fn forget(&mut self) {
+        self.value = 0;
+    }
 }
 
 #[test]
-fn a_message_that_was_ignored_does_not_repair_a_later_kill() {
+fn a_message_that_was_ignored_does_not_repair_a_later_loss() {
     let test = Simulation::<Repeater>::without_model()
         .nodes(2)
-        .scenario(async |cluster| Ok(cluster.client("n0").write(1).await?))
+        .scenario(async |cluster| {
+            cluster.client("n0").write(1).await?;
+            Ok(cluster.client("n1").forget().await?)
+        })
         .eventually("n1 has the value", |nodes| nodes[1].value == 1);
 
-    let failure = counterexample::assert_fails(&test, Bounds::default().kills(1), "n1 has the value");
+    let failure = counterexample::assert_fails(&test, Bounds::default(), "n1 has the value");
     let told = r#"n0 → n1: told {"value":1}"#;
-    assert_eq!(failure.steps[1..], [told, told, "n1 is killed, and restarts"]);
+    assert_eq!(failure.steps[1..], [told, told, "c0 → n1: forget"]);
 }

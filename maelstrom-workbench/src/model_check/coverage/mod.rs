@@ -1,10 +1,13 @@
 //! What a search covered: exhaustively, by samples, or not at all.
 
 pub(super) mod changes;
+pub(super) mod versions;
 
 use std::fmt;
 
-use super::{Address, Exploration, StateSpace, domain::Domains, doubt::Doubt, search::Audit};
+use super::{
+    Address, Exploration, StateSpace, domain::Domains, doubt::Doubt, histories::MAX_TIMEOUTS, search::Audit,
+};
 use crate::{base::layout::NodeChange, harness::checker::format::count, model_check::trace::WarmUp};
 
 /// The services that choose among several legal answers.
@@ -25,7 +28,9 @@ impl Coverage {
         coverage.add_interleavings(space);
         coverage.add_roles(space);
         coverage.add_links(space);
+        coverage.add_restarts(space);
         coverage.add_scripts(space, result);
+        coverage.add_scenarios(space);
         coverage.add_choices(space);
         coverage.add_time(space);
         coverage.add_properties(space);
@@ -75,19 +80,40 @@ impl Coverage {
     }
 
     fn add_links(&mut self, space: &StateSpace) {
-        if !space.has_ordered_links {
+        if space.has_ordered_links {
+            self.not_checked.push("messages that overtake each other on a link".to_owned());
+        }
+    }
+
+    fn add_restarts(&mut self, space: &StateSpace) {
+        let has_kills = space.setup.bounds.kills > 0;
+        let restarts = [NodeChange::Upgrade, NodeChange::Downgrade, NodeChange::DiskLoss];
+        if !has_kills && !restarts.iter().any(|change| space.rosters.was_possible(*change)) {
             return;
         }
-        self.not_checked.push("messages that overtake each other on a link".to_owned());
+        self.sampled.push("one downtime of each restart".to_owned());
 
-        // Without an order, a message that stays in flight stands for one that was never sent.
-        let bounds = space.setup.bounds;
-        let restarts = [NodeChange::Upgrade, NodeChange::Downgrade, NodeChange::DiskLoss];
-        let has_restarts =
-            bounds.kills > 0 || restarts.iter().any(|change| space.rosters.was_possible(*change));
-        if has_restarts && bounds.losses == 0 {
+        if space.has_observed(|node| node.has_stored_and_sent) {
+            let gap = if has_kills {
+                "a kill between the writes and the messages of several steps at once"
+            } else {
+                "a restart between a write and the messages that wait for it (bound `kills`)"
+            };
+            self.not_checked.push(gap.to_owned());
+        }
+    }
+
+    fn add_scenarios(&mut self, space: &StateSpace) {
+        if !space.histories.has_scenarios() {
+            return;
+        }
+
+        self.not_checked.push(format!(
+            "a scenario's timeouts while a reply can still come, beyond {MAX_TIMEOUTS} in a trace, or that `?` passes on"
+        ));
+        if let Some(error) = &space.evidence.scenario_error {
             self.not_checked
-                .push("the loss of a node's last messages before it restarts (bound `losses`)".to_owned());
+                .push(format!("the rest of a scenario in the traces in which an error stops it {error}"));
         }
     }
 
@@ -124,6 +150,9 @@ impl Coverage {
             self.not_checked.push("lost and duplicated messages of services".to_owned());
         }
 
+        if space.has_observed(|node| node.may_have_jitter || node.is_unobservable) {
+            self.sampled.push("1 value of each jitter of a timer or a backoff".to_owned());
+        }
         if space.evidence.has_drawing_scenario {
             self.sampled.push("1 outcome of each cluster.rng() draw in a scenario".to_owned());
         }
@@ -149,10 +178,15 @@ impl Coverage {
     }
 
     fn add_time(&mut self, space: &StateSpace) {
-        if space.has_end_checks() {
+        if space.has_recoveries() {
             self.sampled.push("one schedule per recovery".to_owned());
         }
+        if space.has_observed(|node| node.has_continued) {
+            self.not_checked
+                .push("messages that arrive before an event or a task without a delay".to_owned());
+        }
         if space.setup.bounds.timers > 0
+            || space.evidence.has_timing_scenario
             || space.has_observed(|node| node.has_read_clock || node.is_unobservable)
         {
             self.not_checked.push("time that passes while no timer fires".to_owned());

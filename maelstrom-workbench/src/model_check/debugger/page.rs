@@ -106,6 +106,9 @@ impl ByHand {
                 Action::Timer(node) => add(of_node(node), "timer", "fire a timer"),
                 Action::NextTimer(node) => add(of_node(node), "next timer", "fire only the next"),
                 Action::Kill(node) => add(of_node(node), "kill", "kill and restart"),
+                Action::TimeOut(request) => add(of_message(request), "time out", "let the call time out"),
+                // They would double the links of each message and timer. A trace can have them.
+                Action::DeliverAndKill(_) | Action::TimerAndKill(_) => {}
                 Action::Change(change, node) => add(of_node(node), verb_of(change), verb_of(change)),
             }
         }

@@ -64,7 +64,9 @@ impl ByHand {
     /// Returns each action with its first outcome, and then the other answers that services can give.
     pub(super) fn choices(&mut self, at: PointId) -> Vec<Choice> {
         let state = &self.tree[at].state;
-        let actions = self.space.actions(state);
+        let mut actions = self.space.actions(state);
+        actions.retain(|action| !action.kills_in_step());
+
         let mut choices: Vec<Choice> = actions.iter().copied().map(Choice::from).collect();
 
         for action in actions {

@@ -20,7 +20,7 @@ use crate::{
         doubt::Doubt,
         hashing::FastMap,
         ids::MessageId,
-        messages::Messages,
+        messages::{Messages, Role},
         recording::{is_served, missing_evidence},
     },
 };
@@ -36,6 +36,10 @@ pub(crate) struct Evidence {
     is_any_valid: BTreeMap<usize, bool>,
     /// Whether a scenario has drawn random numbers.
     pub(crate) has_drawing_scenario: bool,
+    /// Whether a scenario has read its clock.
+    pub(crate) has_timing_scenario: bool,
+    /// An error that a scenario has passed on in some trace, without failing.
+    pub(crate) scenario_error: Option<String>,
 }
 
 /// What a workload's checker and the rule for verdicts say of one history.
@@ -84,6 +88,8 @@ impl Evidence {
     pub(in crate::model_check) fn add_exchanges(&mut self, histories: &Histories, messages: &Messages) {
         for Exchange { request, reply } in histories.exchanges() {
             let request = messages.get(request);
+            let reply = reply.filter(|reply| messages.get(*reply).role != Role::Timeout);
+
             // A one-way message has no outcome.
             if request.msg_id.is_none() {
                 continue;

@@ -5,18 +5,22 @@
 mod evidence;
 mod linearizations;
 mod specification;
+mod timeouts;
 
 use std::{collections::BTreeSet, rc::Rc};
 
-pub(super) use self::evidence::{Evidence, Judgement};
 use self::linearizations::Linearizations;
 pub(crate) use self::specification::Specification;
+pub(super) use self::{
+    evidence::{Evidence, Judgement},
+    timeouts::{MAX_TIMEOUTS, OpenCall},
+};
 use super::{
     bounds::ClientPlacement,
     doubt::Doubt,
     hashing::FastMap,
     ids::{Address, ClientIndex, HistoryId, LocalStateId, MessageId, NodeIndex},
-    local_steps::{Cause, Input, LocalSteps},
+    local_steps::{Cause, Input, LocalState, LocalSteps},
     messages::{Messages, Role, Sender},
     participant::Failure,
     sessions::Sessions,
@@ -35,6 +39,8 @@ pub(super) enum Tracking {
 pub(super) struct Histories {
     /// Those of the first clients. The others send what the search or a person chooses.
     scripts: Vec<LocalSteps>,
+    /// The number of the last scripts that are scenarios.
+    scenarios: usize,
     clients: usize,
     tracking: Tracking,
     placement: ClientPlacement,
@@ -64,8 +70,10 @@ struct Exchange {
 struct Entry {
     history: Rc<History>,
     linearizations: Linearizations,
-    /// The failure of a script.
+    /// The failure of a script that is nearest to being a [witness](Failure::is_witness).
     failure: Option<Rc<Failure>>,
+    /// Whether a scenario waits for time.
+    is_blocked: bool,
 }
 
 #[derive(Clone, PartialEq, Eq, Hash)]
@@ -93,12 +101,14 @@ struct Operation {
 impl Histories {
     pub(super) fn new(
         scripts: Vec<LocalSteps>,
+        scenarios: usize,
         clients: usize,
         tracking: Tracking,
         placement: ClientPlacement,
     ) -> Self {
         Self {
             scripts,
+            scenarios,
             clients,
             tracking,
             placement,
@@ -220,6 +230,11 @@ impl Histories {
         self.all[id.index()].failure.as_ref()
     }
 
+    /// Whether a scenario would go on if time passed for it.
+    pub(super) fn is_blocked(&self, id: HistoryId) -> bool {
+        self.all[id.index()].is_blocked
+    }
+
     pub(super) fn events(&self, id: HistoryId) -> &[MessageId] {
         &self.history(id).events
     }
@@ -260,9 +275,36 @@ impl Histories {
         self.clients().skip(self.scripts.len())
     }
 
-    /// Returns a client whose script has ended in no history.
+    pub(super) fn has_scenarios(&self) -> bool {
+        self.scenarios > 0
+    }
+
+    pub(super) fn is_scenario(&self, client: ClientIndex) -> bool {
+        (self.scripts.len() - self.scenarios..self.scripts.len()).contains(&client.index())
+    }
+
+    /// Returns a client whose script has reached its end in no history.
     pub(super) fn unfinished_client(&self) -> Option<ClientIndex> {
-        self.scripts.iter().position(|script| !script.has_finished()).map(ClientIndex::new)
+        let mut scripted = self.clients().take(self.scripts.len());
+        scripted.find(|client| !self.script_states(*client).any(|state| state.is_finished))
+    }
+
+    /// Returns an error with which a client has given up in some history.
+    pub(super) fn error_of(&self, client: ClientIndex) -> Option<String> {
+        self.script_states(client).find_map(|state| match state.failure.as_deref()? {
+            Failure::ScenarioGaveUp(error) => Some(error.to_string()),
+            _ => None,
+        })
+    }
+
+    /// Returns an error with which any client has given up.
+    pub(super) fn any_error(&self) -> Option<String> {
+        self.clients().filter(|client| self.is_scenario(*client)).find_map(|client| self.error_of(client))
+    }
+
+    /// Whether any scenario has read its clock.
+    pub(super) fn has_timing_script(&self) -> bool {
+        self.scripts.iter().any(|script| script.observed.has_read_clock)
     }
 
     /// Whether any scenario has drawn random numbers.
@@ -289,6 +331,12 @@ impl Histories {
 
     fn history(&self, id: HistoryId) -> &History {
         &self.all[id.index()].history
+    }
+
+    /// Returns the states of a script in all histories. Its table also has some that were only tried.
+    fn script_states(&self, client: ClientIndex) -> impl Iterator<Item = &LocalState> {
+        let ids = self.all.iter().map(move |entry| entry.history.clients[client.index()].script);
+        ids.map(move |id| self.scripts[client.index()].state(id))
     }
 
     /// Runs a client's script up to its next requests, and returns them.
@@ -345,14 +393,16 @@ impl Histories {
     fn intern(&mut self, history: History, linearizations: Linearizations) -> HistoryId {
         *self.ids.entry(Rc::new(history)).or_insert_with_key(|history| {
             let clients = history.clients.iter().zip(&self.scripts);
-            let mut failures =
+            let failures =
                 clients.filter_map(|(client, script)| script.state(client.script).failure.as_ref());
-            let is_blocked = |failure: &Failure| matches!(failure, Failure::ScenarioBlocked);
 
-            self.has_blocked_script |= failures.clone().any(|failure| is_blocked(failure));
-            let failure = failures.find(|failure| !is_blocked(failure)).cloned();
+            let is_blocked = failures.clone().any(|failure| matches!(**failure, Failure::ScenarioBlocked));
+            self.has_blocked_script |= is_blocked;
 
-            self.all.push(Entry { history: Rc::clone(history), linearizations, failure });
+            let witness = |is_disturbed| failures.clone().find(|failure| failure.is_witness(is_disturbed));
+            let failure = witness(true).or_else(|| witness(false)).cloned();
+
+            self.all.push(Entry { history: Rc::clone(history), linearizations, failure, is_blocked });
             HistoryId::new(self.all.len() - 1)
         })
     }

@@ -9,7 +9,7 @@ use crate::{
     base::layout::NodeChange,
     model_check::{
         ids::{InitId, MessageId},
-        messages::Messages,
+        messages::{Messages, Role},
         participant::{Firing, StepInput},
         trace::Outcome,
     },
@@ -52,6 +52,9 @@ impl Input {
     pub(super) fn event(self, firing: Firing, messages: &Messages) -> StepInput<'_> {
         match self.cause {
             Cause::Start => StepInput::Start,
+            Cause::Message(id) if messages.get(id).role == Role::Timeout => {
+                StepInput::Timeout(&messages.get(id).line)
+            }
             Cause::Message(id) => StepInput::Message(&messages.get(id).line),
             Cause::Timers => StepInput::Timers(firing),
             Cause::NextTimer => StepInput::Timers(Firing::Exactly(1)),

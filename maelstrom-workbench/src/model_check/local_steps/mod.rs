@@ -6,6 +6,7 @@
 mod input;
 mod pool;
 mod probes;
+mod requests;
 
 use std::{collections::BTreeMap, rc::Rc, time::Duration};
 
@@ -22,7 +23,7 @@ use super::{
     messages::Messages,
     participant::{Failure, Fingerprint, Firing, Participant, StepReport},
 };
-use crate::harness::{unreadable::Finding, unseen_errors::UnseenErrors};
+use crate::harness::{handshake::Stage, unreadable::Finding, unseen_errors::UnseenErrors};
 
 /// The number of causes of [findings](LocalSteps::findings) that are kept. Their names can contain data.
 const MAX_FINDINGS: usize = 10;
@@ -72,6 +73,13 @@ pub(super) struct Observed {
     pub(super) has_diverged: bool,
     pub(super) has_read_clock: bool,
     pub(super) has_drawn: bool,
+    pub(super) may_have_jitter: bool,
+    /// See [`StepReport::has_continued`].
+    pub(super) has_continued: bool,
+    /// Whether a step has stored something, and sent messages that had to wait for that.
+    pub(super) has_stored_and_sent: bool,
+    /// Whether its handshake has taken more than the step in which it started.
+    pub(super) has_started_slowly: bool,
     /// The first version that has hidden a state, which was then kept apart.
     pub(super) hidden_version: Option<usize>,
     /// Whether states were merged by fingerprints that need not be exact.
@@ -95,8 +103,12 @@ pub(super) struct LocalState {
     pub(super) timer: Option<Duration>,
     /// The bug that the participant showed in the step that led here.
     pub(super) failure: Option<Rc<Failure>>,
-    /// Whether it is a client whose script has ended.
+    /// Whether it is a client whose script has reached its end, without an error.
     pub(super) is_finished: bool,
+    /// The part of the handshake that a node has yet to answer.
+    pub(super) unanswered: Option<Stage>,
+    /// The version of a node that is a member.
+    version: Option<usize>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -114,6 +126,8 @@ pub(super) struct LocalStep {
     /// The number of outcomes that its cause can have.
     pub(super) outcomes: u16,
     pub(super) timers_fired: u8,
+    /// Whether its messages leave only when the disk has what it has stored.
+    pub(super) waits_for_disk: bool,
     elapsed_nanos: u64,
 }
 
@@ -128,6 +142,7 @@ struct Executed {
     state: LocalState,
     is_exact: bool,
     sent: Vec<MessageId>,
+    waits_for_disk: bool,
     report: StepReport,
 }
 
@@ -163,11 +178,6 @@ impl LocalSteps {
 
     pub(super) fn merges(&self) -> usize {
         self.merges.len()
-    }
-
-    /// Whether any state is one of a client whose script has ended.
-    pub(super) fn has_finished(&self) -> bool {
-        self.states.iter().any(|state| state.is_finished)
     }
 
     /// Returns a step, which is executed if it is new.
@@ -231,17 +241,17 @@ impl LocalSteps {
 
     fn live_step(&mut self, edge: Edge, messages: &mut Messages) -> LocalStep {
         let mut live = self.live.take().expect("a live run has begun");
-        let Executed { state, sent, report, .. } =
+        let Executed { state, sent, waits_for_disk, report, .. } =
             self.execute(&mut *live.participant, edge, Merging::Never, messages);
         self.live = Some(live);
 
         let to = self.add_state(state);
-        self.add_step(to, &sent, report)
+        self.add_step(to, &sent, waits_for_disk, report)
     }
 
     fn new_step(&mut self, edge: Edge, messages: &mut Messages) -> LocalStep {
         let mut participant = self.obtain(edge.from, messages);
-        let Executed { state, is_exact, sent, report } =
+        let Executed { state, is_exact, sent, waits_for_disk, report } =
             self.execute(&mut *participant, edge, self.merging, messages);
 
         let identity = state.identity;
@@ -260,7 +270,7 @@ impl LocalSteps {
             self.pool.insert(to, participant);
         }
 
-        let step = self.add_step(to, &sent, report);
+        let step = self.add_step(to, &sent, waits_for_disk, report);
         self.steps.insert(edge, step);
         step
     }
@@ -285,6 +295,9 @@ impl LocalSteps {
         self.observed.steps += 1;
         self.observed.has_read_clock |= report.uses.clock;
         self.observed.has_drawn |= report.uses.rng;
+        self.observed.may_have_jitter |= report.may_have_jitter;
+        self.observed.has_continued |= report.has_continued;
+        self.observed.has_started_slowly |= participant.unanswered().is_some();
         self.observed.hidden_version = self.observed.hidden_version.or(report.hidden_version);
         self.observed.is_unobservable |= report.is_unobservable;
 
@@ -312,11 +325,16 @@ impl LocalSteps {
             timer: participant.timer(),
             failure: failure.map(Rc::new),
             is_finished: participant.is_finished(),
+            unanswered: participant.unanswered(),
+            version: participant.version(),
         };
 
         let op = participant.operation();
-        let sent = self.output.messages().filter_map(|(_, line)| messages.intern(line, op)).collect();
-        Executed { state, is_exact: fingerprint.is_some_and(|it| it.is_exact), sent, report }
+        let sent: Vec<_> = self.output.messages().filter_map(|(_, line)| messages.intern(line, op)).collect();
+        let waits_for_disk = !sent.is_empty() && !self.output.writes.is_empty();
+        self.observed.has_stored_and_sent |= waits_for_disk;
+
+        Executed { state, is_exact: fingerprint.is_some_and(|it| it.is_exact), sent, waits_for_disk, report }
     }
 
     /// Returns a participant in a state. It is taken from there or from the nearest state before it, so that
@@ -376,7 +394,13 @@ impl LocalSteps {
         LocalStateId::new(self.states.len() - 1)
     }
 
-    fn add_step(&mut self, to: LocalStateId, sent: &[MessageId], report: StepReport) -> LocalStep {
+    fn add_step(
+        &mut self,
+        to: LocalStateId,
+        sent: &[MessageId],
+        waits_for_disk: bool,
+        report: StepReport,
+    ) -> LocalStep {
         let offset = |len: usize| u32::try_from(len).expect("all steps send fewer than 2³² messages");
 
         let sent_start = offset(self.sent.len());
@@ -388,6 +412,7 @@ impl LocalSteps {
             sent_end: offset(self.sent.len()),
             outcomes: report.outcomes,
             timers_fired: report.timers_fired,
+            waits_for_disk,
             elapsed_nanos: u64::try_from(report.elapsed.as_nanos()).unwrap_or(u64::MAX),
         }
     }

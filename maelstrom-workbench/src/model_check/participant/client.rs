@@ -1,8 +1,9 @@
 //! A client: a future that calls nodes. The replies that it got identify its state.
 
-use std::{task::Poll, time::Duration};
+use std::{rc::Rc, task::Poll, time::Duration};
 
 use maelstrom::{
+    __private::skip_backoffs,
     NodeId,
     engine::{Engine, EngineOptions, Output},
     testing::Participant as Caller,
@@ -10,12 +11,13 @@ use maelstrom::{
 
 use super::{Failure, Participant, StepInput, StepReport};
 use crate::{
-    harness::{panics, workload::Op},
+    harness::{panics, reply::body_of, workload::Op},
     model_check::{
         hashing::Digest,
         scripts::{Script, ScriptFuture},
         trace::Outcome,
     },
+    timed::host::ScenarioError,
 };
 
 pub(crate) struct RunningClient {
@@ -23,31 +25,32 @@ pub(crate) struct RunningClient {
     script: Script,
     /// `None` when the script has ended.
     future: Option<ScriptFuture>,
+    /// The error that has ended the script.
+    error: Option<Rc<ScenarioError>>,
+    /// One-way messages don't count.
     requests: usize,
     replies: usize,
 }
 
 impl RunningClient {
-    pub(crate) fn new(name: &str, nodes: &[String], script: Script) -> Self {
+    pub(crate) fn new(name: &str, nodes: &[String], script: Script, timeout: Duration) -> Self {
         let nodes: Vec<NodeId> = nodes.iter().map(|node| node.as_str().into()).collect();
-        let options = EngineOptions::new(0).fingerprints(true);
+        let options = EngineOptions::new(0).fingerprints(true).call_timeout(timeout);
         let (engine, ctx) = Caller::start(&name.into(), &nodes, options);
 
-        Self { engine, future: Some(script.start(ctx)), script, requests: 0, replies: 0 }
+        Self { engine, future: Some(script.start(ctx)), script, error: None, requests: 0, replies: 0 }
     }
 
     /// Runs the script until it waits or ends.
     fn poll(&mut self) -> Result<(), Failure> {
-        let Some(mut future) = self.future.take() else { return Ok(()) };
-
-        match panics::catch(|| Caller::poll(future.as_mut())) {
-            Ok(Poll::Pending) => {
-                self.future = Some(future);
-                Ok(())
+        if let Some(mut future) = self.future.take() {
+            match panics::catch(|| Caller::poll(future.as_mut())) {
+                Ok(Poll::Pending) => self.future = Some(future),
+                Ok(Poll::Ready(result)) => self.error = result.err().map(Rc::new),
+                Err((location, message)) => return Err(Failure::ScenarioPanicked { location, message }),
             }
-            Ok(Poll::Ready(result)) => result.map_err(Failure::ScenarioFailed),
-            Err((location, message)) => Err(Failure::ScenarioPanicked { location, message }),
         }
+        self.error.clone().map_or(Ok(()), |error| Err(Failure::of_scenario(error)))
     }
 }
 
@@ -59,14 +62,18 @@ impl Participant for RunningClient {
         _: Outcome,
         output: &mut Output,
     ) -> Result<(), Failure> {
-        if let StepInput::Message(line) = event {
+        // A retry can arrive at any later time. After an error reply, what a pause waits for might never have happened.
+        skip_backoffs(&self.engine, matches!(event, StepInput::Timeout(_)));
+
+        if let StepInput::Message(line) | StepInput::Timeout(line) = event {
             self.replies += 1;
             self.engine.receive(Duration::ZERO, line.as_bytes());
         }
 
         let result = self.poll();
         self.engine.take_output(output);
-        self.requests += output.messages().count();
+        let bodies = output.messages().filter_map(|(_, line)| body_of(line));
+        self.requests += bodies.filter(|body| body.get("msg_id").is_some()).count();
 
         if self.future.is_some() && self.replies >= self.requests {
             return Err(Failure::ScenarioBlocked);
@@ -79,7 +86,11 @@ impl Participant for RunningClient {
     }
 
     fn is_finished(&self) -> bool {
-        self.future.is_none()
+        self.future.is_none() && self.error.is_none()
+    }
+
+    fn timer(&self) -> Option<Duration> {
+        self.engine.deadline()
     }
 
     fn operation(&self) -> Option<&Op> {

@@ -6,10 +6,11 @@ mod node_plan;
 mod services;
 mod unreadable;
 
-use std::{fmt, io, sync::Arc, time::Duration};
+use std::{fmt, io, rc::Rc, sync::Arc, time::Duration};
 
 use maelstrom::{
     __private::StepUses,
+    ErrorCode,
     engine::{self, Output},
     storage::Snapshot,
 };
@@ -23,8 +24,14 @@ pub(super) use self::{
 use super::hashing::{Digest, PinnedHash};
 use crate::{
     base::layout::NodeChange,
-    harness::{handshake::HandshakeError, properties::Condition, unreadable::Finding, workload::Op},
+    harness::{
+        handshake::{HandshakeError, Stage},
+        properties::Condition,
+        unreadable::Finding,
+        workload::Op,
+    },
     model_check::trace::Outcome,
+    timed::host::ScenarioError,
 };
 
 pub(super) trait Participant {
@@ -57,13 +64,23 @@ pub(super) trait Participant {
         None
     }
 
-    /// Whether it is a client whose script has ended.
+    /// Whether it is a client whose script has reached its end, without an error.
     fn is_finished(&self) -> bool {
         false
     }
 
     /// Returns the time until its next timer fires.
     fn timer(&self) -> Option<Duration> {
+        None
+    }
+
+    /// Returns the part of the handshake that a node has yet to answer.
+    fn unanswered(&self) -> Option<Stage> {
+        None
+    }
+
+    /// Returns the version that a node runs, if it is a member.
+    fn version(&self) -> Option<usize> {
         None
     }
 
@@ -101,6 +118,8 @@ pub(super) enum StepInput<'l> {
     /// Any other change of a node.
     Change(NodeChange),
     Message(&'l Arc<str>),
+    /// A call of a client times out, with this error.
+    Timeout(&'l Arc<str>),
     Timers(Firing),
     /// Its clock advances, and timers fire when they are due.
     Wait(Duration),
@@ -118,6 +137,7 @@ pub(super) enum Firing {
 
 /// What a step has involved besides messages.
 #[derive(Clone, Copy, Debug)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 pub(super) struct StepReport {
     /// The number of outcomes that its event can have.
     pub(super) outcomes: u16,
@@ -125,6 +145,9 @@ pub(super) struct StepReport {
     /// How far the participant's clock has advanced.
     pub(super) elapsed: Duration,
     pub(super) uses: StepUses,
+    pub(super) may_have_jitter: bool,
+    /// Whether it went on with what a handler had left for later, but without a delay.
+    pub(super) has_continued: bool,
     /// Whether it has started a node whose steps can't be observed.
     pub(super) is_unobservable: bool,
     /// The version of the node, if a fingerprint after it has found that the node hides its state.
@@ -155,12 +178,39 @@ pub(crate) enum Failure {
         dest: String,
         message: String,
     },
-    ScenarioFailed(Box<dyn fmt::Display>),
+    ScenarioFailed(Rc<ScenarioError>),
+    /// `?` has passed on that a node did not serve a request, or may not have.
+    ScenarioGaveUp(Rc<ScenarioError>),
     ScenarioPanicked {
         location: String,
         message: String,
     },
     ScenarioBlocked,
+}
+
+impl Failure {
+    fn of_scenario(error: Rc<ScenarioError>) -> Self {
+        match error.code() {
+            Some(code) if !code.is_definite() || code == ErrorCode::TemporarilyUnavailable => {
+                Self::ScenarioGaveUp(error)
+            }
+            _ => Self::ScenarioFailed(error),
+        }
+    }
+
+    /// Whether it makes a trace invalid, given whether a fault or a timer has disturbed that.
+    pub(super) fn is_witness(&self, is_disturbed: bool) -> bool {
+        match self {
+            Self::ScenarioBlocked => false,
+            // The order of deliveries alone explains only these two.
+            Self::ScenarioGaveUp(error) => {
+                let is_expected =
+                    matches!(error.code(), Some(ErrorCode::Timeout | ErrorCode::TemporarilyUnavailable));
+                !is_expected && !is_disturbed
+            }
+            _ => true,
+        }
+    }
 }
 
 impl Default for StepReport {
@@ -170,6 +220,8 @@ impl Default for StepReport {
             timers_fired: 0,
             elapsed: Duration::ZERO,
             uses: StepUses::default(),
+            may_have_jitter: false,
+            has_continued: false,
             is_unobservable: false,
             hidden_version: None,
         }
@@ -180,7 +232,7 @@ impl Default for StepReport {
 fn released_seed(state: PinnedHash, event: StepInput<'_>) -> PinnedHash {
     state.and(match event {
         StepInput::Start | StepInput::Join(_) | StepInput::Change(_) => PinnedHash(1),
-        StepInput::Message(line) => PinnedHash::of_text(line),
+        StepInput::Message(line) | StepInput::Timeout(line) => PinnedHash::of_text(line),
         StepInput::Timers(_) | StepInput::Wait(_) => PinnedHash(0),
     })
 }
@@ -195,7 +247,7 @@ impl fmt::Display for Failure {
             Self::UnknownDestination { node, dest, message } => {
                 write!(f, "{node} sent a message to {dest}, which does not exist: `{message}`")
             }
-            Self::ScenarioFailed(error) => write!(f, "the scenario failed {error}"),
+            Self::ScenarioFailed(error) | Self::ScenarioGaveUp(error) => write!(f, "the scenario failed {error}"),
             Self::ScenarioPanicked { location, message } => {
                 write!(f, "the scenario panicked at {location}: {message}")
             }

@@ -13,6 +13,7 @@ use super::{
 use crate::{
     base::layout::NodeChange,
     harness::{
+        handshake::Stage,
         node::{NodeHashes, NodeInput, NodePast, NodeStart, SimulatedNode},
         properties::Condition,
         unreadable::{Finding, Weight},
@@ -38,6 +39,8 @@ pub(crate) struct RunningNode {
     init: Option<Arc<str>>,
     /// `None` before its start, and while it is down.
     node: Option<Box<dyn SimulatedNode>>,
+    /// The parts of the handshake that it has yet to answer.
+    unanswered: Vec<Stage>,
     /// The time since its last start.
     now: Duration,
     /// The seed of its last step, if that was not observed.
@@ -66,6 +69,7 @@ impl RunningNode {
             plan,
             next_start,
             node: None,
+            unanswered: Vec::new(),
             now: Duration::ZERO,
             seed: PinnedHash::default(),
             report: StepReport::default(),
@@ -89,13 +93,19 @@ impl RunningNode {
         match event {
             StepInput::Start | StepInput::Join(_) | StepInput::Change(_) => {}
             StepInput::Message(line) => node.give(self.now, &NodeInput::Message(Arc::clone(line)))?,
+            StepInput::Timeout(_) => unreachable!("the calls of a node time out by its timers"),
             StepInput::Timers(firing) => self.report.timers_fired = fire_timers(node, &mut self.now, firing)?,
             StepInput::Wait(time) => wait(node, &mut self.now, time)?,
         }
+
+        // What is due at the end of a wait was set for that time.
+        let is_due = node.deadline().is_some_and(|deadline| deadline <= self.now);
+        self.report.has_continued = is_due && !matches!(event, StepInput::Wait(_));
         continue_tasks(node, self.now)?;
 
         if node.is_observable() && beginning.outcome != Outcome::RELEASED {
             self.report.uses = node.step_uses();
+            self.report.may_have_jitter = node.may_have_jitter();
         }
         if self.report.uses.rng {
             self.report.outcomes = self.plan.setup.bounds.outcomes;
@@ -160,6 +170,7 @@ impl RunningNode {
         self.node = None;
         self.node = Some((plan.setup.start_node)(self.next_start.clone())?);
         self.next_start.restarts += 1;
+        self.unanswered = plan.stages(is_first);
         self.begin_step(beginning, StepInput::Start)?;
 
         let node = self.node.as_mut().expect("it has just started");
@@ -238,7 +249,13 @@ impl Participant for RunningNode {
 
         // It says more than the failure of `init` that it may have caused.
         self.watch(event, output).inspect_err(|_| output.failures.clear())?;
-        output.messages().try_for_each(|(dest, line)| self.plan.check_message(dest, line))
+
+        for (dest, line) in output.messages() {
+            if let Some(answered) = self.plan.check_message(dest, line)? {
+                self.unanswered.retain(|stage| *stage != answered);
+            }
+        }
+        Ok(())
     }
 
     fn report(&self) -> StepReport {
@@ -272,12 +289,21 @@ impl Participant for RunningNode {
         };
 
         let readable = Digest::of((state, runtime.storage));
-        let identity = Digest::of((readable, runtime.pending, restarts, version, &self.init));
+        let identity =
+            Digest::of((readable, runtime.pending, restarts, version, &self.init, self.unanswered.len()));
         Some(Fingerprint { identity, clock, readable, is_exact })
     }
 
     fn timer(&self) -> Option<Duration> {
         self.node.as_ref()?.deadline().map(|deadline| deadline.saturating_sub(self.now))
+    }
+
+    fn unanswered(&self) -> Option<Stage> {
+        self.unanswered.first().copied()
+    }
+
+    fn version(&self) -> Option<usize> {
+        self.init.is_some().then_some(self.next_start.version)
     }
 
     fn condition(&self) -> Option<(Condition<'_>, &Snapshot)> {

@@ -1,6 +1,6 @@
 //! How a node is started, and which messages it may send.
 
-use std::{cell::RefCell, collections::BTreeSet, rc::Rc, sync::Arc};
+use std::{cell::RefCell, collections::BTreeMap, rc::Rc, sync::Arc};
 
 use super::{Failure, unreadable::SenderVersions};
 use crate::{
@@ -27,7 +27,7 @@ pub(crate) struct NodePlan {
     pub(super) init: Option<Arc<str>>,
     pub(super) version: usize,
     set_up: Option<SetUpMessage>,
-    accepted_replies: RefCell<BTreeSet<String>>,
+    accepted_replies: RefCell<BTreeMap<String, Stage>>,
     /// All nodes share them.
     pub(super) sender_versions: Rc<SenderVersions>,
 }
@@ -85,11 +85,18 @@ impl NodePlan {
         self.set_up.as_ref().map(|set_up| &set_up.input)
     }
 
-    pub(super) fn check_message(&self, dest: &str, line: &str) -> Result<(), Failure> {
+    /// Returns the parts of the handshake that it has to answer after a start.
+    pub(super) fn stages(&self, is_first: bool) -> Vec<Stage> {
+        let set_up = self.set_up.as_ref().filter(|_| is_first).map(|set_up| set_up.stage);
+        [Stage::Init].into_iter().chain(set_up).collect()
+    }
+
+    /// Returns the part of the handshake that a message answers, if any.
+    pub(super) fn check_message(&self, dest: &str, line: &str) -> Result<Option<Stage>, Failure> {
         if dest == HANDSHAKE_CLIENT {
             self.check_handshake_reply(line).map_err(Failure::Handshake)
         } else {
-            self.check_destination(dest, line)
+            self.check_destination(dest, line).map(|()| None)
         }
     }
 
@@ -107,20 +114,20 @@ impl NodePlan {
         })
     }
 
-    fn check_handshake_reply(&self, line: &str) -> Result<(), HandshakeError> {
-        if self.accepted_replies.borrow().contains(line) {
-            return Ok(());
+    fn check_handshake_reply(&self, line: &str) -> Result<Option<Stage>, HandshakeError> {
+        if let Some(stage) = self.accepted_replies.borrow().get(line) {
+            return Ok(Some(*stage));
         }
 
         let body = body_of(line).unwrap_or_default();
-        let Some(request) = body.get("in_reply_to") else { return Ok(()) };
+        let Some(request) = body.get("in_reply_to") else { return Ok(None) };
         let stage = match &self.set_up {
             Some(set_up) if *request != INIT_MSG_ID.into() => set_up.stage,
             _ => Stage::Init,
         };
         stage.check(self.name(), Some(body))?;
 
-        self.accepted_replies.borrow_mut().insert(line.to_owned());
-        Ok(())
+        self.accepted_replies.borrow_mut().insert(line.to_owned(), stage);
+        Ok(Some(stage))
     }
 }

@@ -24,7 +24,7 @@ use super::{
 };
 use crate::{
     base::{
-        history::{History, Kind, Process},
+        history::{History, Kind, NO_REPLY, Process},
         journal::{Cause, EventKind, Trigger},
     },
     harness::{
@@ -240,15 +240,12 @@ impl Recording {
                 None
             }
             Action::Deliver(message) | Action::Request(message) => {
-                // The operation of a local client begins when its request arrives.
-                let is_sent = self.in_flight.iter().any(|sent| sent.message == message);
-                if space.messages.get(message).src.is_client() && !is_sent {
-                    self.invoke(space, message);
-                }
+                self.invoke_if_unsent(space, message);
                 Some(self.arrive(space, message, Fate::Delivered))
             }
             Action::Duplicate(message) => Some(self.arrive(space, message, Fate::Duplicated)),
             Action::Lose(message) => {
+                self.invoke_if_unsent(space, message);
                 self.arrive(space, message, Fate::Lost);
                 None
             }
@@ -263,6 +260,29 @@ impl Recording {
                 self.recorder().node_changed(change, Some(node.index()));
                 None
             }
+            Action::TimeOut(request) => {
+                if self.open.iter().all(|open| open.request != request) {
+                    self.invoke(space, request);
+                }
+                self.complete(space, space.messages.known_timeout(request).expect("it has timed out"));
+                None
+            }
+            Action::DeliverAndKill(message) => {
+                let cause = self.add_action(space, Action::Deliver(message));
+                if let Address::Node(node) = space.messages.get(message).dest {
+                    self.add_action(space, Action::Kill(node));
+                }
+                cause
+            }
+            Action::TimerAndKill(node) => self.add_action(space, Action::Kill(node)).or(Some(Cause::Timer)),
+        }
+    }
+
+    /// The operation of a local client begins only when something happens to its request.
+    fn invoke_if_unsent(&mut self, space: &StateSpace, message: MessageId) {
+        let is_sent = self.in_flight.iter().any(|sent| sent.message == message);
+        if space.messages.get(message).src.is_client() && !is_sent {
+            self.invoke(space, message);
         }
     }
 
@@ -281,6 +301,8 @@ impl Recording {
 
             if space.messages.get(event).src.is_client() {
                 self.add_action(space, Action::Deliver(event));
+            } else if space.messages.get(event).role == Role::Timeout {
+                self.complete(space, event);
             } else {
                 self.send(space, event, None);
                 self.arrive(space, event, Fate::Delivered);
@@ -317,7 +339,7 @@ impl Recording {
         let position = self.position_of(message);
         let sent = match fate {
             Fate::Duplicated => self.in_flight[position],
-            Fate::Delivered | Fate::Lost => self.in_flight.remove(position),
+            _ => self.in_flight.remove(position),
         };
 
         if fate == Fate::Lost {
@@ -435,6 +457,8 @@ impl Recording {
 
         let reader = ReplyReader { workload: space.setup.workload(), compat: space.setup.test.config.compat };
         let completion = match &request.op {
+            Some(op) if reply.role == Role::Timeout => reader.timed_out(op),
+            None if reply.role == Role::Timeout => Completion::Info { error: Some(NO_REPLY.into()) },
             Some(op) => reader.complete(op, reply.body()),
             None => Completion::of_call(reply.body()),
         };

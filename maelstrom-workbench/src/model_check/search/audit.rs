@@ -55,7 +55,11 @@ pub(super) fn audit(mut pass: Pass<'_>) -> Result<Pass<'_>, HiddenState> {
 
     if is_thorough && pass.result.failure.is_none() {
         pass.result.failure = walk(&mut pass.space, steps);
-        pass.result.doubt = pass.result.doubt.or(Doubt::of_missing_evidence(&pass.space, None));
+        pass.result.doubt = pass
+            .result
+            .doubt
+            .or(Doubt::of_test(&pass.space))
+            .or(Doubt::of_missing_evidence(&pass.space, None));
     }
 
     if pass.space.must_stop() {

@@ -3,15 +3,18 @@
 use super::frontier::Frontier;
 use crate::model_check::{
     Action, Choice, State, StateSpace,
+    doubt::SearchLimit,
     hashing::{Digest, FastSet},
-    ids::StateId,
+    ids::{StateId, StrandedId},
     state_space::Counterexample,
     trace::Outcome,
-    violation::Violation,
 };
 
 /// The number of states between two looks at the clock, while all their steps are known.
 const STATES_PER_POLL: usize = 16;
+
+/// The position of an action has 16 bits.
+const MAX_ACTIONS: usize = u16::MAX as usize;
 
 /// A search that can be paused and continued.
 pub(super) struct Bfs {
@@ -45,6 +48,16 @@ struct Parent {
 struct Scratch {
     actions: Vec<Action>,
     successor: State,
+}
+
+/// Which deliveries of a state lead on. Those of stranded messages need not happen.
+#[derive(Default)]
+struct Onward {
+    /// Whether a message that is not stranded has an effect.
+    has_effect: bool,
+    /// Whether such a message leads to the next depth. Only known if the end of the trace is checked.
+    goes_deeper: bool,
+    stranded_goes_deeper: bool,
 }
 
 impl Bfs {
@@ -129,12 +142,15 @@ impl Bfs {
         let Scratch { actions, successor } = scratch;
         let id = StateId::new(self.expanded);
 
-        // A trace can end where no delivery leads deeper: none is left, or messages circulate, and this is
-        // the deepest state of their cycle. Timers need not fire, and faults need not happen.
-        let has_end_checks = space.has_end_checks();
-        let mut can_end = has_end_checks;
+        let has_end_checks = space.must_check_end(state);
+        let mut onward = Onward::default();
 
         space.list_actions(state, actions);
+        if actions.len() > MAX_ACTIONS {
+            space.reached_limit.get_or_insert(SearchLimit::Actions(MAX_ACTIONS));
+            return Ok(());
+        }
+
         for (position, &action) in actions.iter().enumerate() {
             // Asked only of an action that is ignored, since it can apply all the others.
             let may_skip = |space: &mut StateSpace, may_draw| {
@@ -159,25 +175,57 @@ impl Bfs {
                     continue;
                 }
 
-                space.normalize(successor);
-                let digest = Digest::of(&*successor);
-                let is_new = self.seen.insert(digest);
-
-                if is_new && has_end_checks {
-                    self.next_digests.insert(digest);
-                }
-                if can_end && matches!(action, Action::Deliver(_)) {
-                    can_end = !self.next_digests.contains(&digest);
-                }
-
-                if is_new {
-                    let action = u16::try_from(position).expect("a state has fewer than 2¹⁶ actions");
-                    self.add(space, successor, Parent { state: id, action, outcome })?;
+                let digest =
+                    self.visit(space, successor, Parent::new(id, position, outcome), has_end_checks)?;
+                if let Action::Deliver(message) = action {
+                    let goes_deeper = has_end_checks && self.next_digests.contains(&digest);
+                    onward.add(space.may_be_lost(state, message), goes_deeper);
                 }
             }
         }
 
-        if can_end { self.check_end(space, state, id) } else { Ok(()) }
+        // What has no effect or may be lost stays in flight, unless a client can time out only when it is gone.
+        if !onward.has_effect && !state.in_flight.is_empty() && space.awaits_timeout(state) {
+            let removal = space.next_free_loss(state).unwrap_or(Action::Deliver(state.in_flight[0]));
+            let position = actions.iter().position(|action| *action == removal).expect("it is possible");
+
+            successor.copy_from(state);
+            space.apply(successor, removal.into());
+            self.visit(space, successor, Parent::new(id, position, Outcome::FIRST), has_end_checks)?;
+        }
+
+        // A trace can end where no delivery leads deeper: none is left, or messages circulate, and this is
+        // the deepest state of their cycle. Timers need not fire, and faults need not happen.
+        if has_end_checks && !onward.goes_deeper {
+            if !onward.stranded_goes_deeper {
+                self.check_end(space, state, id, &[])?;
+            }
+            if state.stranded != StrandedId::NONE {
+                self.check_end_after_losses(space, state, id)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Checks and queues a successor if it is new.
+    #[inline]
+    fn visit(
+        &mut self,
+        space: &mut StateSpace,
+        successor: &mut State,
+        parent: Parent,
+        has_end_checks: bool,
+    ) -> Result<Digest, Counterexample> {
+        space.normalize(successor);
+        let digest = Digest::of(&*successor);
+
+        if self.seen.insert(digest) {
+            if has_end_checks {
+                self.next_digests.insert(digest);
+            }
+            self.add(space, successor, parent)?;
+        }
+        Ok(digest)
     }
 
     #[inline]
@@ -186,29 +234,48 @@ impl Bfs {
 
         if let Err(violation) = space.check(state) {
             self.depth += 1;
-            return Err(self.counterexample(space, StateId::new(self.parents.len()), violation));
+            let choices = self.path(space, StateId::new(self.parents.len()));
+            return Err(Counterexample { choices, violation });
         }
         self.next_frontier.push(state);
         Ok(())
     }
 
-    fn check_end(
+    /// Checks the end of the trace in which all stranded messages are lost. Other states stand for those in which some
+    /// have arrived.
+    fn check_end_after_losses(
         &mut self,
         space: &mut StateSpace,
         state: &State,
         id: StateId,
     ) -> Result<(), Counterexample> {
-        let had_evidence = space.missing_evidence.is_none();
-        space.check_end(state).map_err(|violation| self.counterexample(space, id, violation))?;
+        let mut state = state.clone();
+        let mut losses = Vec::new();
 
-        if had_evidence && space.missing_evidence.is_some() {
-            self.lacks_evidence = Some(self.path(space, id));
+        while let Some(loss) = space.next_free_loss(&state) {
+            space.apply(&mut state, loss.into());
+            losses.push(loss.into());
         }
-        Ok(())
+        if losses.is_empty() { Ok(()) } else { self.check_end(space, &state, id, &losses) }
     }
 
-    fn counterexample(&self, space: &mut StateSpace, id: StateId, violation: Violation) -> Counterexample {
-        Counterexample { choices: self.path(space, id), violation }
+    /// Checks the end of a trace in a state, to which some `last` choices lead from the one with this id.
+    fn check_end(
+        &mut self,
+        space: &mut StateSpace,
+        state: &State,
+        id: StateId,
+        last: &[Choice],
+    ) -> Result<(), Counterexample> {
+        let had_evidence = space.missing_evidence.is_none();
+        if let Err(violation) = space.check_end(state) {
+            return Err(Counterexample { choices: [&self.path(space, id), last].concat(), violation });
+        }
+
+        if had_evidence && space.missing_evidence.is_some() {
+            self.lacks_evidence = Some([&self.path(space, id), last].concat());
+        }
+        Ok(())
     }
 
     /// Reconstructs the path to a state.
@@ -229,5 +296,24 @@ impl Bfs {
             choices.push(choice);
         }
         choices
+    }
+}
+
+impl Parent {
+    #[inline]
+    fn new(state: StateId, position: usize, outcome: Outcome) -> Self {
+        Self { state, action: u16::try_from(position).expect("the number of actions is limited"), outcome }
+    }
+}
+
+impl Onward {
+    #[inline]
+    fn add(&mut self, is_stranded: bool, goes_deeper: bool) {
+        if is_stranded {
+            self.stranded_goes_deeper |= goes_deeper;
+        } else {
+            self.has_effect = true;
+            self.goes_deeper |= goes_deeper;
+        }
     }
 }

@@ -1,10 +1,17 @@
 //! The confirmation of a counterexample, by runs in which no states are merged.
 
+use std::time::Duration;
+
 use super::{Plan, shrink::follow};
 use crate::{
     harness::record::Warning,
-    model_check::{Choice, FailingOrder, Recording, State, StateSpace, replay, trace::Trace},
+    model_check::{Action, Choice, FailingOrder, Recording, State, StateSpace, replay, trace::Trace},
 };
+
+/// By this much a clock may be behind the others without counting as drift. Nodes never start at the very same time.
+const CLOCK_LAG: Duration = Duration::from_micros(1);
+/// The number of timers of a trace that are tried to be left out, in all combinations.
+const MAX_OPTIONAL_TIMERS: usize = 5;
 
 /// Makes these choices in a live run. Returns its trace, history and journal if it fails.
 pub(super) fn confirm(space: &mut StateSpace, choices: &[Choice]) -> Option<FailingOrder> {
@@ -53,15 +60,39 @@ fn record(space: &mut StateSpace, choices: &[Choice]) -> (Trace, Option<FailingO
     })
 }
 
+/// Whether the trace passes however it is read with one clock. Then a timer fires those of other nodes that are due
+/// before it, so their own steps may be too many. Those for the same time may fire with it, or after it.
 fn passes_with_one_clock(space: &mut StateSpace, choices: &[Choice]) -> bool {
     if space.has_synchronized_clocks || space.nodes.len() == 1 {
         return false;
     }
 
     space.has_synchronized_clocks = true;
-    let passes = space.walk(follow(choices)).is_none();
+    let passes = [Duration::ZERO, CLOCK_LAG].into_iter().all(|lag| {
+        space.clock_lag = lag;
+        with_fewer_timers(choices).all(|choices| space.walk(follow(&choices)).is_none())
+    });
+
     space.has_synchronized_clocks = false;
+    space.clock_lag = Duration::ZERO;
     passes
+}
+
+/// Returns the choices, and then the same without each combination of their last timers.
+fn with_fewer_timers(choices: &[Choice]) -> impl Iterator<Item = Vec<Choice>> {
+    let is_timer =
+        |position: &usize| matches!(choices[*position].action, Action::Timer(_) | Action::NextTimer(_));
+    let timers: Vec<usize> = (0..choices.len()).rev().filter(is_timer).take(MAX_OPTIONAL_TIMERS).collect();
+
+    (0..1_u32 << timers.len()).map(move |combination| {
+        let mut fewer = choices.to_vec();
+        for (bit, position) in timers.iter().enumerate() {
+            if combination >> bit & 1 == 1 {
+                fewer.remove(*position);
+            }
+        }
+        fewer
+    })
 }
 
 fn without_limits<T>(space: &mut StateSpace, work: impl FnOnce(&mut StateSpace) -> T) -> T {

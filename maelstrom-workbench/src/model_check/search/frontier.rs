@@ -2,7 +2,7 @@
 
 use crate::model_check::{
     State,
-    ids::{HistoryId, LocalStateId, MessageId, PastId, RosterId},
+    ids::{HistoryId, LocalStateId, MessageId, PastId, RosterId, StrandedId},
     state_space::Budget,
 };
 
@@ -20,6 +20,7 @@ struct Header {
     history: HistoryId,
     budget: Budget,
     roster: RosterId,
+    stranded: StrandedId,
     services: LocalStateId,
     past: PastId,
     in_flight: u32,
@@ -44,10 +45,10 @@ impl Frontier {
     }
 
     pub(super) fn push(&mut self, state: &State) {
-        let State { history, budget, roster, services, past, .. } = *state;
+        let State { history, budget, roster, stranded, services, past, .. } = *state;
         let in_flight = u32::try_from(state.in_flight.len()).expect("fewer than 2³² messages are in flight");
 
-        self.headers.items.push(Header { history, budget, roster, services, past, in_flight });
+        self.headers.items.push(Header { history, budget, roster, stranded, services, past, in_flight });
         self.nodes.items.extend_from_slice(&state.nodes);
         self.in_flight.items.extend_from_slice(&state.in_flight);
     }
@@ -58,6 +59,7 @@ impl Frontier {
         state.history = header.history;
         state.budget = header.budget;
         state.roster = header.roster;
+        state.stranded = header.stranded;
         state.services = header.services;
         state.past = header.past;
 

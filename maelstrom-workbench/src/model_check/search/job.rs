@@ -62,7 +62,7 @@ impl Job<'_> {
 
         // The warm-up may not have reached its end.
         if space.warm_up.is_some() && space.must_stop() {
-            return Findings::default();
+            return Findings { doubt: Doubt::of_test(space), ..Findings::default() };
         }
 
         let mut bfs = Bfs::new(space, initial);
@@ -92,7 +92,8 @@ impl Job<'_> {
 
             let is_last_round = states >= self.max_states;
             let is_exhausted = is_last_round && findings.walked.walks >= self.min_walks.unwrap_or_default();
-            if bfs.is_complete || is_exhausted || space.must_stop() {
+            let has_reached_limit = matches!(findings.doubt, Some(Doubt::Limit(_)));
+            if bfs.is_complete || is_exhausted || has_reached_limit || space.must_stop() {
                 return findings;
             }
 
@@ -132,7 +133,7 @@ impl Findings {
         self.failure = confirm(space, &counterexample.choices);
         match &mut self.failure {
             // A recovery that begins with messages still in flight may fail sooner.
-            Some(failure) => failure.is_shortest = !space.has_end_checks(),
+            Some(failure) => failure.is_shortest = !space.has_recoveries(),
             None => self.doubt = Some(Doubt::Unconfirmed { reason: None }),
         }
     }

@@ -8,7 +8,7 @@ use super::{
 };
 use crate::model_check::{
     Address, Exploration, Oracle, StateSpace,
-    coverage::{Coverage, changes},
+    coverage::{Coverage, changes, versions},
     doubt::Doubt,
     local_steps::Merging,
     state_space::Limits,
@@ -51,6 +51,11 @@ impl<'p> Pass<'p> {
                 Err(doubt) => result.doubt = result.doubt.or(Some(doubt)),
             }
             result.doubt = result.doubt.or(unfinished_client);
+
+            match versions::assess(&space) {
+                Ok(warnings) => result.warnings.extend(warnings),
+                Err(doubt) => result.doubt = result.doubt.or(Some(doubt)),
+            }
             result.warnings.extend(changes::impossible(&space));
         }
 
@@ -138,6 +143,9 @@ impl<'p> Pass<'p> {
     fn add_evidence(&mut self, is_sample: bool, is_complete: bool) {
         let space = &mut self.space;
         space.evidence.has_drawing_scenario |= space.histories.has_drawing_script();
+        space.evidence.has_timing_scenario |= space.histories.has_timing_script();
+        space.evidence.scenario_error =
+            space.evidence.scenario_error.take().or_else(|| space.histories.any_error());
 
         // Otherwise the result needs no evidence, and the time may be over.
         if is_complete {
@@ -149,15 +157,18 @@ impl<'p> Pass<'p> {
 
         // A sampled script may ask for what can't be served. One trace in which a scenario ends is enough.
         if matches!(space.setup.oracle, Oracle::Calls { .. }) && !is_sample {
-            let client = space.histories.unfinished_client();
-            let name = client.map(|client| space.messages.name(Address::Client(client)).to_owned());
-            self.unfinished_client = name.map(|client| Doubt::UnfinishedClient { client });
+            self.unfinished_client =
+                space.histories.unfinished_client().map(|client| Doubt::UnfinishedClient {
+                    client: space.messages.name(Address::Client(client)).to_owned(),
+                    error: space.histories.error_of(client),
+                });
         }
     }
 
     fn is_over(&self) -> bool {
         self.result.failure.is_some()
             || self.result.doubt.as_ref().is_some_and(Doubt::is_about_determinism)
+            || matches!(self.result.doubt, Some(Doubt::Limit(_)))
             || self.space.must_stop()
     }
 }

@@ -23,6 +23,8 @@ const REQUEST_WEIGHT: u64 = 200;
 const ENUMERATED_WEIGHT: u64 = 2 * REQUEST_WEIGHT;
 const TIMER_WEIGHT: u64 = 150;
 const FAULT_WEIGHT: u64 = 20;
+/// Each delivery and each timer has such a variant.
+const KILL_IN_STEP_WEIGHT: u64 = 5;
 const STARVED_WEIGHT: u64 = 1;
 
 pub(super) struct RandomWalks {
@@ -91,7 +93,9 @@ impl RandomWalks {
                 _ => DELIVERY_WEIGHT,
             },
             Action::Request(_) => ENUMERATED_WEIGHT.div_ceil(enumerated),
+            Action::TimeOut(_) => REQUEST_WEIGHT,
             Action::Timer(_) => TIMER_WEIGHT,
+            Action::DeliverAndKill(_) | Action::TimerAndKill(_) => KILL_IN_STEP_WEIGHT,
             // Timers without a visible effect would use up the few that a walk has.
             Action::NextTimer(_) => 0,
             Action::Duplicate(_) | Action::Lose(_) | Action::Kill(_) | Action::Change(..) => FAULT_WEIGHT,

@@ -190,8 +190,8 @@ impl Attempt {
                     Choice { action: self.best_match(space, actions, step)?, ..step.choice }
                 }
                 Planned::Random => {
-                    // Single timers come last, and are rarely of use.
-                    let usual = actions.iter().take_while(|action| !matches!(action, Action::NextTimer(_)));
+                    // Variants are rarely of use.
+                    let usual = actions.iter().take_while(|action| !action.is_variant());
                     actions[random.index(usual.count())].into()
                 }
             };

@@ -51,7 +51,9 @@ impl StateSpace {
 
     fn check_participants(&mut self, state: &State) -> Result<(), Violation> {
         self.check_nodes(state)?;
-        if let Some(failure) = self.histories.failure(state.history) {
+        if let Some(failure) = self.histories.failure(state.history)
+            && failure.is_witness(state.budget.is_disturbed)
+        {
             return Err(Defect::Participant(Rc::clone(failure)).into());
         }
 

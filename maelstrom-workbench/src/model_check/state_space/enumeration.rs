@@ -13,7 +13,7 @@ use crate::{
         domain::{Domains, Earlier},
         hashing::{Digest, FastMap},
         ids::{ClientIndex, HistoryId, MessageId, RosterId},
-        messages::{Role, Sender},
+        messages::{Messages, Role, Sender},
         sessions::Sessions,
         trace::Origin,
     },
@@ -63,26 +63,35 @@ impl StateSpace {
         self.histories.unscripted_clients().skip(node.index()).step_by(self.nodes.len())
     }
 
+    /// Whether the bounds allow a further operation, but not while so many wait.
+    pub(super) fn is_held_up_by_concurrency(&self, history: HistoryId) -> bool {
+        let bounds = self.setup.bounds;
+        let clients = self.histories.unscripted_clients();
+        let waiting = clients.filter(|client| !self.histories.is_idle(history, *client)).count();
+
+        waiting >= bounds.concurrency && self.count_operations(history) < bounds.operations
+    }
+
+    fn count_operations(&self, history: HistoryId) -> usize {
+        if let Oracle::Calls { .. } = self.setup.oracle {
+            self.histories.unscripted_clients().map(|client| self.histories.requests(history, client)).sum()
+        } else {
+            operations_in(self.histories.events(history), &self.messages).count()
+        }
+    }
+
     /// Returns `None` if the bounds allow no further operation now.
     fn next_domain(&mut self, history: HistoryId) -> Option<(Digest, Rc<Domain>)> {
-        let clients = self.histories.unscripted_clients();
-        let waiting = clients.clone().filter(|client| !self.histories.is_idle(history, *client)).count();
-
-        let events = self.histories.events(history).iter().map(|event| self.messages.get(*event));
-        let first_requests = events.filter(|event| event.role != Role::Further);
-        let operations: Vec<&Op> = first_requests.filter_map(|request| request.op.as_deref()).collect();
-
-        let (count, earlier) = if let Oracle::Calls { .. } = self.setup.oracle {
-            let calls = clients.map(|client| self.histories.requests(history, client)).sum();
-            (calls, Earlier::Calls(calls))
-        } else {
-            (operations.len(), Earlier::Operations(&operations))
-        };
-
-        let bounds = self.setup.bounds;
-        if count >= bounds.operations || waiting >= bounds.concurrency {
+        let count = self.count_operations(history);
+        if count >= self.setup.bounds.operations || self.is_held_up_by_concurrency(history) {
             return None;
         }
+
+        let operations: Vec<&Op> = operations_in(self.histories.events(history), &self.messages).collect();
+        let earlier = match self.setup.oracle {
+            Oracle::Calls { .. } => Earlier::Calls(count),
+            _ => Earlier::Operations(&operations),
+        };
 
         let workload = self.setup.workload();
         Some(match self.origin {
@@ -129,4 +138,11 @@ impl StateSpace {
         }
         requests
     }
+}
+
+/// Returns the operations of a workload that these requests and replies begin.
+fn operations_in<'m>(events: &'m [MessageId], messages: &'m Messages) -> impl Iterator<Item = &'m Op> {
+    let first_requests =
+        events.iter().map(|event| messages.get(*event)).filter(|event| event.role != Role::Further);
+    first_requests.filter_map(|request| request.op.as_deref())
 }

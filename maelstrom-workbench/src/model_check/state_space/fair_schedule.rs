@@ -9,6 +9,7 @@ use super::{Action, State, StateSpace, warm_up::seeded_outcome};
 use crate::model_check::{
     Address, NodeIndex,
     bounds::ClientPlacement,
+    doubt::SearchLimit,
     hashing::{Digest, PinnedHash},
     ids::MessageId,
     local_steps::Input,
@@ -17,8 +18,12 @@ use crate::model_check::{
     violation::{Defect, Violation},
 };
 
-/// The maximum number of messages that are delivered between two timers, and that are in flight.
-const MAX_DELIVERIES: usize = 1_000;
+/// The number of deliveries between two timers after which messages may turn out to circulate.
+const USUAL_DELIVERIES: usize = 1_000;
+/// They go on for at most [`MAX_LAPS`] laps of this many. A cycle of up to eight ends each lap where it began.
+const DELIVERIES_PER_LAP: usize = 840;
+const MAX_LAPS: usize = 24;
+const MAX_IN_FLIGHT: usize = 50_000;
 /// Once [`MAX_SHORT_WAITS`] timers in a row were nearer than this, those within it fire in one step. So time
 /// passes even at a node that is always busy.
 const SHORT_WAIT: Duration = Duration::from_millis(1);
@@ -27,7 +32,7 @@ const MAX_SHORT_WAITS: usize = 100;
 /// Why a schedule was not followed to its end.
 pub(super) enum Stop {
     Violation(Violation),
-    /// The search [must stop](StateSpace::must_stop).
+    /// The search [must stop](StateSpace::must_stop), or has reached a limit.
     Interrupted,
 }
 
@@ -53,6 +58,8 @@ pub(super) struct Progress {
     service_choices: u64,
     /// Whether messages were left when the last timer fired.
     is_busy: bool,
+    /// Whether time has passed while messages were left that were not seen to circulate.
+    is_cut_short: bool,
     /// The number of timers in a row that were [near](SHORT_WAIT).
     short_waits: usize,
     /// That of a warm-up. Without one, each step of a node has its first outcome.
@@ -76,6 +83,7 @@ impl<'s> FairRun<'s> {
             node_times,
             service_choices: 0,
             is_busy: false,
+            is_cut_short: false,
             short_waits: 0,
             seed: None,
         };
@@ -102,6 +110,19 @@ impl<'s> FairRun<'s> {
         Digest::of((nodes, services, roster, past, in_flight, &self.progress))
     }
 
+    /// Returns what a check at the end has found, unless a limit of this schedule may be the cause.
+    pub(super) fn fail(&mut self, violation: Violation) -> Stop {
+        if self.progress.is_cut_short {
+            return self.reach(SearchLimit::Deliveries(USUAL_DELIVERIES + MAX_LAPS * DELIVERIES_PER_LAP));
+        }
+        Stop::Violation(violation)
+    }
+
+    pub(super) fn reach(&mut self, limit: SearchLimit) -> Stop {
+        self.space.reached_limit.get_or_insert(limit);
+        Stop::Interrupted
+    }
+
     /// Lets some time pass.
     ///
     /// Most ends of traces soon reach the same states. So if no client takes part in the rest, its result is
@@ -123,7 +144,8 @@ impl<'s> FairRun<'s> {
 
                 if let Some(known) = self.space.recovered.get(&place) {
                     let Checkpoint { state, progress } = known.clone();
-                    self.state = State { history: self.state.history, budget: self.state.budget, ..state };
+                    let State { history, budget, stranded, .. } = self.state;
+                    self.state = State { history, budget, stranded, ..state };
                     self.progress = progress;
                     break;
                 }
@@ -160,10 +182,55 @@ impl<'s> FairRun<'s> {
         }
     }
 
+    /// Lets the call with this request time out.
+    pub(super) fn time_out(&mut self, request: MessageId) -> Result<(), Stop> {
+        self.space.apply_alone(&mut self.state, Action::TimeOut(request), Outcome::FIRST);
+        self.events.push(self.space.messages.timeout(request));
+        self.check_step(Action::TimeOut(request))
+    }
+
     /// Delivers what is in flight. If nodes never stop answering each other, each message gets one hop further
     /// between two timers.
     fn deliver_round(&mut self) -> Result<(), Stop> {
-        self.deliver_oldest(if self.progress.is_busy { self.state.in_flight.len() } else { MAX_DELIVERIES })
+        if self.progress.is_busy {
+            return self.deliver_oldest(self.state.in_flight.len());
+        }
+        self.deliver_oldest(USUAL_DELIVERIES)?;
+
+        // Nothing is checked at the end of a warm-up, and saved traces rely on its schedule.
+        if self.progress.is_busy && self.progress.seed.is_none() { self.deliver_laps() } else { Ok(()) }
+    }
+
+    /// Goes on with a long exchange until it ends, or is seen to circulate.
+    fn deliver_laps(&mut self) -> Result<(), Stop> {
+        let mut earlier = Vec::new();
+
+        for _ in 0..MAX_LAPS {
+            earlier.push(self.appearance());
+            let before = self.digest_of_servers();
+
+            // A burst takes one lap, however large it is.
+            self.deliver_oldest(self.state.in_flight.len().next_multiple_of(DELIVERIES_PER_LAP))?;
+            if !self.progress.is_busy || self.digest_of_servers() == before {
+                return Ok(());
+            }
+        }
+
+        self.progress.is_cut_short |= !earlier.contains(&self.appearance());
+        Ok(())
+    }
+
+    /// Returns a hash of the fields and the storage of all nodes, and of the messages without their ids. Unlike the ids
+    /// of states, it also repeats where nothing is merged.
+    fn appearance(&mut self) -> Digest {
+        let StateSpace { nodes, messages, .. } = &mut *self.space;
+
+        let nodes = nodes.iter_mut().zip(&self.state.nodes);
+        let fingerprints = nodes.map(|(table, local)| table.participant(*local, messages).fingerprint());
+        let fields: Vec<_> = fingerprints.map(|fingerprint| fingerprint.map(|it| it.readable)).collect();
+
+        let in_flight: Vec<_> = self.state.in_flight.iter().map(|id| messages.get(*id).sort_key()).collect();
+        Digest::of((fields, in_flight))
     }
 
     fn deliver_oldest(&mut self, max_deliveries: usize) -> Result<(), Stop> {
@@ -201,7 +268,7 @@ impl<'s> FairRun<'s> {
         self.space.node_indices().try_for_each(|node| self.catch_up(node))?;
 
         // Messages that circulate would have done so all the time, so none is as old as the last timer.
-        self.deliver_oldest(MAX_DELIVERIES)
+        self.deliver_oldest(USUAL_DELIVERIES)
     }
 
     fn deliver(&mut self, action: Action, message: MessageId) -> Result<(), Stop> {
@@ -283,26 +350,22 @@ impl<'s> FairRun<'s> {
                 .extend(space.last_sent.iter().filter(|sent| space.messages.get(**sent).dest.is_client()));
         }
 
-        let flood = self.state.in_flight.get(MAX_DELIVERIES).map(|excess| {
-            let example = Box::new(space.messages.get(*excess).label().clone());
-            Defect::Flood { limit: MAX_DELIVERIES, example }.into()
-        });
-
-        match space.check_in_recovery(&self.state).err().or(flood) {
-            Some(Violation::History { .. }) => Err(self.invalid_history()),
-            Some(Violation::Defect(defect)) => {
+        match space.check_in_recovery(&self.state) {
+            Err(Violation::History { .. }) => return Err(Stop::Violation(self.invalid_history())),
+            Err(Violation::Defect(defect)) => {
                 let defect = space.with_step(defect, step);
-                Err(Stop::Violation(Defect::DuringRecovery(defect.into()).into()))
+                return Err(Stop::Violation(Defect::DuringRecovery(defect.into()).into()));
             }
-            None if space.must_stop() => Err(Stop::Interrupted),
-            None => Ok(()),
+            Ok(()) if space.must_stop() => return Err(Stop::Interrupted),
+            Ok(()) => {}
         }
+
+        let Some(excess) = self.state.in_flight.get(MAX_IN_FLIGHT) else { return Ok(()) };
+        let example = Box::new(self.space.messages.get(*excess).label().clone());
+        Err(self.reach(SearchLimit::InFlight { limit: MAX_IN_FLIGHT, example }))
     }
 
-    pub(super) fn invalid_history(&self) -> Stop {
-        Stop::Violation(Violation::History {
-            later_events: self.events.clone(),
-            has_stale_answers: self.has_stale_answers,
-        })
+    pub(super) fn invalid_history(&self) -> Violation {
+        Violation::History { later_events: self.events.clone(), has_stale_answers: self.has_stale_answers }
     }
 }

@@ -2,6 +2,7 @@
 //! after [recovery], and the [steps] and [requests] by which traces name transitions. The initial state may follow a
 //! [warm-up](warm_up). [`links`] has the order of messages, and [`restarts`] and [`rosters`] what happens to nodes.
 //! [`properties`] has what they see and remember.
+//! What a node was sent before it stopped is [`stranded`], and a client that waits in vain has [`timeouts`].
 
 mod checks;
 mod enumeration;
@@ -15,15 +16,21 @@ mod restarts;
 mod rosters;
 mod state;
 mod steps;
+mod stranded;
+mod timeouts;
 mod transitions;
 mod warm_up;
 
-use std::{cell::OnceCell, rc::Rc, time::Instant};
+use std::{
+    cell::OnceCell,
+    rc::Rc,
+    time::{Duration, Instant},
+};
 
 pub(super) use self::state::Budget;
 use self::{
     enumeration::Enumeration, fair_schedule::Checkpoint, properties::Pasts, recovery::FinalPhase,
-    rosters::Rosters,
+    rosters::Rosters, stranded::StrandedSets,
 };
 pub(crate) use self::{
     requests::RequestError,
@@ -31,6 +38,7 @@ pub(crate) use self::{
     steps::{ImpossibleStep, Transition},
 };
 use super::{
+    doubt::SearchLimit,
     examples::Examples,
     hashing::{Digest, FastMap, FastSet},
     histories::{Evidence, Histories, Tracking},
@@ -47,6 +55,7 @@ use super::{
 use crate::{
     harness::{properties::Monitor, services::Services},
     model_check::trace::{Origin, Outcome, Trace, Version, WarmUp},
+    timed::host::CALL_TIMEOUT,
 };
 
 /// The least number of clients for a person's requests, and so of those that can wait for a reply at the same
@@ -67,6 +76,8 @@ pub(crate) struct StateSpace {
     /// What has ended the last warm-up early.
     defect_of_warm_up: Option<Defect>,
     pub(super) has_synchronized_clocks: bool,
+    /// How much less time passes at the other nodes then. With any, their timers for the same time do not fire yet.
+    pub(super) clock_lag: Duration,
     pub(super) has_ordered_links: bool,
     pub(super) merging: Merging,
     /// The least number of clients without a script.
@@ -76,6 +87,7 @@ pub(crate) struct StateSpace {
     pub(super) nodes: Vec<LocalSteps>,
     services: LocalSteps,
     pub(crate) rosters: Rosters,
+    stranded: StrandedSets,
     pub(super) histories: Histories,
     enumeration: Enumeration,
     pub(super) unfinished: Unfinished,
@@ -97,6 +109,8 @@ pub(crate) struct StateSpace {
     /// The states after a recovery that have passed their checks.
     passed_ends: FastSet<Digest>,
     pub(super) limits: Limits,
+    /// What has kept a trace from being checked. That ends the search.
+    pub(super) reached_limit: Option<SearchLimit>,
     examples: OnceCell<Examples>,
 }
 
@@ -157,6 +171,7 @@ impl StateSpace {
             warm_up: setup.warm_up(),
             defect_of_warm_up: None,
             has_synchronized_clocks: setup.bounds.has_synchronized_clocks,
+            clock_lag: Duration::ZERO,
             has_ordered_links,
             merging,
             min_spare_clients,
@@ -164,7 +179,8 @@ impl StateSpace {
             nodes: (0..setup.nodes().len()).map(node).collect(),
             services: LocalSteps::new(Box::new(services), Merging::IgnoringClocks, MAX_RUNNING),
             rosters: Rosters::new(setup.roster(), setup.bounds),
-            histories: Histories::new(Vec::new(), 0, Tracking::Nothing, setup.bounds.clients),
+            stranded: StrandedSets::new(),
+            histories: Histories::new(Vec::new(), 0, 0, Tracking::Nothing, setup.bounds.clients),
             enumeration: Enumeration::default(),
             unfinished: unfinished.unwrap_or_default(),
             last_sent: Vec::new(),
@@ -178,6 +194,7 @@ impl StateSpace {
             recovered: FastMap::default(),
             passed_ends: FastSet::default(),
             limits: Limits::default(),
+            reached_limit: None,
             examples: OnceCell::new(),
             setup,
         }
@@ -187,7 +204,9 @@ impl StateSpace {
     pub(super) fn load_scripts(&mut self, scripts: &Scripts) {
         let client = |(name, script): (String, Script)| {
             let setup = Rc::clone(&self.setup);
-            let factory = move || Box::new(RunningClient::new(&name, setup.nodes(), script.clone())) as _;
+            let timeout = setup.test.config.client_timeout.unwrap_or(CALL_TIMEOUT);
+            let factory =
+                move || Box::new(RunningClient::new(&name, setup.nodes(), script.clone(), timeout)) as _;
             LocalSteps::new(Box::new(factory), Merging::Never, MAX_RUNNING)
         };
         let names = self.setup.client_names(scripts.clients.len());
@@ -205,7 +224,8 @@ impl StateSpace {
         };
 
         let clients = count_clients(&self.setup, scripts, self.min_spare_clients);
-        self.histories = Histories::new(scripted, clients, tracking, self.setup.bounds.clients);
+        let scenarios = scripts.clients.iter().filter(|script| script.is_scenario()).count();
+        self.histories = Histories::new(scripted, scenarios, clients, tracking, self.setup.bounds.clients);
         self.origin = scripts.origin;
         self.has_choosing_clients = scripts.origin == Some(Origin::Enumerated) || self.setup.has_sessions();
         self.enumeration = Enumeration::default();
@@ -298,7 +318,10 @@ impl StateSpace {
 
         is_search && (self.needs_clocks() || is_nondeterministic)
             || self.limits.steps.is_some_and(|steps| self.executed_steps() >= steps)
-            || self.limits.deadline.is_some_and(|deadline| Instant::now() >= deadline)
+            || self
+                .limits
+                .deadline
+                .is_some_and(|deadline| self.reached_limit.is_some() || Instant::now() >= deadline)
     }
 
     /// Whether clients talk to a node in this state.

@@ -177,6 +177,7 @@ impl StateSpace {
         let Defect::Property(violation) = &defect else { return defect };
 
         let step = match (self.label_of(step), step) {
+            (Some(label), Action::TimeOut(_)) => format!("`{}` to {} timed out", label.kind, label.dest),
             (Some(label), _) => format!("{} handled `{}` from {}", label.dest, label.kind, label.src),
             (None, Action::Timer(node)) => format!("a timer of {}", self.messages.name(Address::Node(node))),
             (None, _) => return defect,

@@ -1,6 +1,7 @@
-//! The end of a trace: one fair schedule without faults, then liveness properties and final operations.
+//! The end of a trace: one fair schedule without faults, in which nodes finish their start and scenarios go on, then
+//! liveness properties and final operations.
 
-use std::time::Duration;
+use std::{rc::Rc, time::Duration};
 
 use super::{
     State, StateSpace,
@@ -13,10 +14,17 @@ use crate::{
     },
     harness::{
         checker::Verdict,
+        handshake::Stage,
         recovery::{FINAL_PHASE_LIMIT, FinalOperation, FinalOperations, has_final_operations},
         workload::Op,
     },
-    model_check::{NodeIndex, Oracle, Recording, Setup, ids::MessageId, violation::Violation},
+    model_check::{
+        NodeIndex, Oracle, Recording, Setup,
+        doubt::SearchLimit,
+        ids::MessageId,
+        participant::Failure,
+        violation::{Defect, Violation},
+    },
 };
 
 /// The maximum number of generated final operations at each node. They need not take any time here.
@@ -24,6 +32,12 @@ const MAX_FINAL_OPERATIONS: usize = 100;
 /// The number of choices of services that are for the most stale answer in each final operation. Nothing makes a
 /// service catch up by then. A node that keeps asking still gets the newest value.
 const STALE_ANSWERS: usize = 8;
+
+/// The time between two looks at whether all nodes have started.
+const START_POLL: Duration = Duration::from_millis(500);
+/// The maximum number of timeouts of scenarios in a recovery, and the longest that is waited for.
+const MAX_LATE_TIMEOUTS: usize = 20;
+const MAX_PATIENCE: Duration = Duration::from_secs(60);
 
 /// The source of a workload's final operations.
 pub(super) enum FinalPhase {
@@ -53,10 +67,28 @@ impl StateSpace {
         self.monitor.has_liveness() || self.ends_with_final_operations()
     }
 
+    /// Whether a trace that ends in this state can fail there.
+    #[inline]
+    pub(crate) fn must_check_end(&self, state: &State) -> bool {
+        self.has_end_checks() || self.starting_node(state).is_some()
+    }
+
+    /// Whether any trace had a recovery, or could have had one.
+    pub(crate) fn has_recoveries(&self) -> bool {
+        self.has_end_checks() || self.has_observed(|node| node.has_started_slowly)
+    }
+
+    /// Returns a node that has yet to answer a part of its handshake.
+    #[inline]
+    pub(super) fn starting_node(&self, state: &State) -> Option<(NodeIndex, Stage)> {
+        let mut nodes = self.node_indices().zip(self.nodes.iter().zip(&state.nodes));
+        nodes.find_map(|(node, (table, local))| Some((node, table.state(*local).unanswered?)))
+    }
+
     /// Lets the cluster recover from the last state of a trace, and checks what needs time. It also passes
     /// if the search [must stop](Self::must_stop).
     pub(crate) fn check_end(&mut self, state: &State) -> Result<(), Violation> {
-        if !self.has_end_checks() {
+        if !self.must_check_end(state) {
             return Ok(());
         }
 
@@ -83,7 +115,16 @@ impl StateSpace {
 
 impl FairRun<'_> {
     fn check_end(&mut self) -> Result<(), Stop> {
+        self.await_starts()?;
+        if !self.space.has_end_checks() {
+            return Ok(());
+        }
         self.recover()?;
+
+        // The rest of that scenario may be what the checks wait for. The result says that it could not run.
+        if self.space.histories.is_blocked(self.state.history) {
+            return Ok(());
+        }
 
         // Many ends differ only in their budgets, or in what the recovery has made up for.
         let end = self.digest();
@@ -91,12 +132,12 @@ impl FairRun<'_> {
             return Ok(());
         }
 
-        self.space.check_liveness(&self.state).map_err(|defect| Stop::Violation(defect.into()))?;
+        self.space.check_liveness(&self.state).map_err(|defect| self.fail(defect.into()))?;
         if self.space.ends_with_final_operations() {
             self.perform_final_phase()?;
 
             if self.space.history_verdict(self.state.history) == Verdict::Invalid {
-                return Err(self.invalid_history());
+                return Err(self.fail(self.invalid_history()));
             }
         }
 
@@ -106,19 +147,71 @@ impl FairRun<'_> {
         Ok(())
     }
 
+    /// Gives the nodes that are starting as much time for their handshake as a timed run does.
+    fn await_starts(&mut self) -> Result<(), Stop> {
+        if self.space.starting_node(&self.state).is_some() {
+            self.run_for(Duration::ZERO)?;
+        }
+
+        // The request that follows `init` has a time of its own.
+        let mut since = (self.space.starting_node(&self.state).map(|(_, stage)| stage), self.now());
+        while let Some((node, stage)) = self.space.starting_node(&self.state) {
+            if since.0 == Some(Stage::Init) && stage != Stage::Init {
+                since = (Some(stage), self.now());
+            }
+
+            let name = &self.space.setup.nodes()[node.index()];
+            if self.now() >= since.1 + stage.timeout()
+                && let Err(error) = stage.check(name, None)
+            {
+                let defect = Defect::Participant(Rc::new(Failure::Handshake(error)));
+                return Err(self.fail(Defect::DuringRecovery(defect.into()).into()));
+            }
+            self.run_for(START_POLL)?;
+        }
+        Ok(())
+    }
+
     fn recover(&mut self) -> Result<(), Stop> {
         // What was in flight arrives before any time passes.
         self.run_for(Duration::ZERO)?;
+        let mut timeouts = 0;
 
         loop {
-            let before = self.state.history;
+            let (before, since) = (self.state.history, self.now());
             self.run_for(self.space.setup.test.config.time_to_recover())?;
 
             // An operation that ended meanwhile needs the time to spread, too.
+            if self.state.history != before {
+                continue;
+            }
+
+            // In a timed run the scenarios end before the recovery begins.
+            let Some((patience, request)) = self.next_timeout() else { return Ok(()) };
+            if timeouts == MAX_LATE_TIMEOUTS || patience > MAX_PATIENCE {
+                return Err(self.reach(SearchLimit::WaitingScenario));
+            }
+
+            self.run_for((since + patience).saturating_sub(self.now()))?;
             if self.state.history == before {
-                return Ok(());
+                timeouts += 1;
+                self.time_out(request)?;
             }
         }
+    }
+
+    /// Returns the first call of a scenario that would go on after a timeout, with how long it waits.
+    fn next_timeout(&mut self) -> Option<(Duration, MessageId)> {
+        let Self { space, state, .. } = self;
+        if !space.histories.has_scenarios() {
+            return None;
+        }
+
+        let mut calls = space.histories.open_calls(state.history, &space.messages);
+        calls.retain(|call| space.histories.is_scenario(call.client) && space.goes_on_after(state, *call));
+
+        let waits = calls.iter().map(|call| (space.patience(state, *call).unwrap_or_default(), call.request));
+        waits.min_by_key(|(patience, _)| *patience)
     }
 
     fn perform_final_phase(&mut self) -> Result<(), Stop> {
@@ -147,10 +240,13 @@ impl FairRun<'_> {
         );
         let Some(mut operations) = operations else { return Ok(()) };
 
-        for _ in 0..MAX_FINAL_OPERATIONS * workers {
+        for count in 0.. {
             // Workers take turns, so the time that one waits for a reply does not count for the others.
             let Some(due) = operations.deadline() else { break };
             let Some(FinalOperation { worker, op, .. }) = operations.take(due) else { break };
+            if count == MAX_FINAL_OPERATIONS * workers {
+                return self.skip_final_operations();
+            }
             if !self.space.has_clients(&self.state, NodeIndex::new(worker)) {
                 continue;
             }
@@ -166,6 +262,14 @@ impl FairRun<'_> {
             if let Some(completion) = last.filter(|entry| entry.kind != Kind::Invoke) {
                 operations.completed(worker, completion, due);
             }
+        }
+        Ok(())
+    }
+
+    /// Ends the final phase early. What its checker misses then, the other operations might have read.
+    fn skip_final_operations(&mut self) -> Result<(), Stop> {
+        if self.space.history_verdict(self.state.history) == Verdict::Invalid {
+            return Err(self.reach(SearchLimit::FinalOperations(MAX_FINAL_OPERATIONS)));
         }
         Ok(())
     }

@@ -1,10 +1,12 @@
 //! A state of the whole cluster, and the choices that lead from one to the next.
 
+use std::hash::{Hash, Hasher};
+
 use crate::{
     base::layout::NodeChange,
     model_check::{
         Bounds,
-        ids::{Address, HistoryId, LocalStateId, MessageId, NodeIndex, PastId, RosterId},
+        ids::{Address, HistoryId, LocalStateId, MessageId, NodeIndex, PastId, RosterId, StrandedId},
         messages::Messages,
         trace::Outcome,
     },
@@ -15,6 +17,7 @@ pub(crate) struct State {
     pub(crate) history: HistoryId,
     pub(crate) budget: Budget,
     pub(crate) roster: RosterId,
+    pub(crate) stranded: StrandedId,
     pub(crate) services: LocalStateId,
     pub(crate) past: PastId,
     pub(crate) nodes: Vec<LocalStateId>,
@@ -23,12 +26,14 @@ pub(crate) struct State {
 }
 
 /// What is left of the [`Bounds`].
-#[derive(Clone, Copy, Debug, Default, Hash)]
+#[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Budget {
     pub(super) timers: Allowance,
     pub(super) kills: Allowance,
     pub(super) losses: Allowance,
     pub(super) duplicates: Allowance,
+    /// Whether a timer has fired, or there was a fault or a change. Unlimited allowances don't tell.
+    pub(super) is_disturbed: bool,
 }
 
 /// How often something can still happen.
@@ -57,6 +62,12 @@ pub(crate) enum Action {
     Change(NodeChange, NodeIndex),
     /// Send and deliver a request that is in no script: an enumerated one, a person's, or a final one.
     Request(MessageId),
+    /// The client of this request stops waiting for the reply.
+    TimeOut(MessageId),
+    /// Deliver a message or a request, and kill its receiver when that has stored what it has to, but sent nothing.
+    DeliverAndKill(MessageId),
+    /// The same for the timers of a node.
+    TimerAndKill(NodeIndex),
 }
 
 impl State {
@@ -66,6 +77,7 @@ impl State {
         self.history = other.history;
         self.budget = other.budget;
         self.roster = other.roster;
+        self.stranded = other.stranded;
         self.services = other.services;
         self.past = other.past;
 
@@ -89,7 +101,25 @@ impl From<Bounds> for Budget {
             kills: Allowance(bounds.kills),
             losses: Allowance(bounds.losses),
             duplicates: Allowance(bounds.duplicates),
+            is_disturbed: false,
         }
+    }
+}
+
+/// One word, since each state of a search is hashed.
+impl Hash for Budget {
+    #[inline]
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        let Self { timers, kills, losses, duplicates, is_disturbed } = *self;
+        let bytes = [timers.0, kills.0, losses.0, duplicates.0, is_disturbed.into(), 0, 0, 0];
+        hasher.write_u64(u64::from_le_bytes(bytes));
+    }
+}
+
+impl Budget {
+    pub(super) fn spend(&mut self, allowance: fn(&mut Self) -> &mut Allowance) {
+        allowance(self).spend();
+        self.is_disturbed = true;
     }
 }
 
@@ -119,18 +149,41 @@ impl From<Action> for Choice {
 impl Action {
     pub(crate) fn message(self) -> Option<MessageId> {
         match self {
-            Self::Deliver(id) | Self::Duplicate(id) | Self::Lose(id) | Self::Request(id) => Some(id),
-            Self::Timer(_) | Self::NextTimer(_) | Self::Kill(_) | Self::Change(..) => None,
+            Self::Deliver(id)
+            | Self::Duplicate(id)
+            | Self::Lose(id)
+            | Self::Request(id)
+            | Self::TimeOut(id)
+            | Self::DeliverAndKill(id) => Some(id),
+            Self::Timer(_)
+            | Self::NextTimer(_)
+            | Self::Kill(_)
+            | Self::Change(..)
+            | Self::TimerAndKill(_) => None,
         }
+    }
+
+    /// Whether it differs from another action only in a detail. These come last among the actions of a state.
+    pub(crate) fn is_variant(self) -> bool {
+        matches!(self, Self::NextTimer(_)) || self.kills_in_step()
+    }
+
+    pub(crate) fn kills_in_step(self) -> bool {
+        matches!(self, Self::DeliverAndKill(_) | Self::TimerAndKill(_))
     }
 
     /// Returns the participant that makes a step.
     pub(crate) fn actor(self, messages: &Messages) -> Option<Address> {
         match self {
-            Self::Deliver(id) | Self::Duplicate(id) | Self::Request(id) => Some(messages.get(id).dest),
-            Self::Timer(node) | Self::NextTimer(node) | Self::Kill(node) | Self::Change(_, node) => {
-                Some(Address::Node(node))
+            Self::Deliver(id) | Self::Duplicate(id) | Self::Request(id) | Self::DeliverAndKill(id) => {
+                Some(messages.get(id).dest)
             }
+            Self::TimeOut(request) => Some(messages.get(request).src),
+            Self::Timer(node)
+            | Self::NextTimer(node)
+            | Self::Kill(node)
+            | Self::Change(_, node)
+            | Self::TimerAndKill(node) => Some(Address::Node(node)),
             Self::Lose(_) => None,
         }
     }

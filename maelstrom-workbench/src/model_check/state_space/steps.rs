@@ -79,14 +79,12 @@ impl StateSpace {
         self.nodes[node.index()].participant(state.nodes[node.index()], &self.messages).show()
     }
 
-    /// Leaves out single timers, disk losses and leaves, which would lengthen the list of every cluster.
+    /// Leaves out single timers, kills within steps, disk losses and leaves, which would lengthen the list of every cluster.
     pub(crate) fn possible_events(&mut self, state: &State) -> Vec<TraceEvent> {
         let actions = self.actions(state);
         let listed = actions.iter().filter(|action| {
-            !matches!(
-                action,
-                Action::NextTimer(_) | Action::Change(NodeChange::DiskLoss | NodeChange::Leave, _)
-            )
+            !action.is_variant()
+                && !matches!(action, Action::Change(NodeChange::DiskLoss | NodeChange::Leave, _))
         });
         listed.map(|action| self.event_of(*action, &actions)).collect()
     }
@@ -172,13 +170,29 @@ impl StateSpace {
             (None, TraceEvent::Message { label, fate: Fate::Delivered, skip: 0 })
                 if self.is_client(&label.src) =>
             {
-                self.body_of(label)
-                    .and_then(|body| self.request(state, &label.dest, body))
-                    .map_err(|error| ImpossibleStep::of_request(trace, position, error))?
+                self.written_request(state, label, trace, position)?
+            }
+            (None, TraceEvent::Message { label, fate: Fate::DeliveredBeforeKill, skip: 0 })
+                if self.is_client(&label.src) =>
+            {
+                let request = self.written_request(state, label, trace, position)?;
+                Action::DeliverAndKill(request.message().expect("a request is a message"))
             }
             (None, _) => return Err(ImpossibleStep::new(trace, position, self.obstacle(state, &event))),
         };
         Ok(Choice { action, outcome: step.outcome })
+    }
+
+    fn written_request(
+        &mut self,
+        state: &State,
+        label: &Label,
+        trace: &Trace,
+        position: usize,
+    ) -> Result<Action, ImpossibleStep> {
+        self.body_of(label)
+            .and_then(|body| self.request(state, &label.dest, body))
+            .map_err(|error| ImpossibleStep::of_request(trace, position, error))
     }
 
     /// Adds the variants of a message, if a trace names it by its type alone.
@@ -219,6 +233,7 @@ impl StateSpace {
             }
             TraceEvent::Timer { node }
             | TraceEvent::NextTimer { node }
+            | TraceEvent::TimerAndKill { node }
             | TraceEvent::Kill { node }
             | TraceEvent::Change { node, .. } => (!self.setup.nodes().contains(node)).then_some(node),
             TraceEvent::Unrecognized(_) => None,
@@ -246,6 +261,9 @@ impl StateSpace {
             Action::Deliver(message) | Action::Request(message) => of_message(message, Fate::Delivered),
             Action::Duplicate(message) => of_message(message, Fate::Duplicated),
             Action::Lose(message) => of_message(message, Fate::Lost),
+            Action::TimeOut(request) => of_message(request, Fate::TimedOut),
+            Action::DeliverAndKill(message) => of_message(message, Fate::DeliveredBeforeKill),
+            Action::TimerAndKill(node) => TraceEvent::TimerAndKill { node: name(node) },
             Action::Timer(node) => TraceEvent::Timer { node: name(node) },
             Action::NextTimer(node) => TraceEvent::NextTimer { node: name(node) },
             Action::Kill(node) => TraceEvent::Kill { node: name(node) },

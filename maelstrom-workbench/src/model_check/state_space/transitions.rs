@@ -7,9 +7,9 @@ use crate::model_check::{
     Oracle,
     bounds::ClientPlacement,
     histories::ClientStep,
-    ids::{Address, ClientIndex, LocalStateId, MessageId, NodeIndex, PastId, RosterId},
-    local_steps::{Cause, Input},
-    messages::Role,
+    ids::{Address, ClientIndex, LocalStateId, MessageId, NodeIndex, PastId, RosterId, StrandedId},
+    local_steps::{Cause, Input, LocalStep},
+    messages::{Message, Role},
     trace::{Outcome, Version},
 };
 
@@ -25,7 +25,7 @@ pub(crate) struct Applied {
 }
 
 impl Applied {
-    const CHANGED: Self = Self { is_ignored: false, outcomes: 1, elapsed: Duration::ZERO };
+    pub(super) const CHANGED: Self = Self { is_ignored: false, outcomes: 1, elapsed: Duration::ZERO };
 }
 
 impl StateSpace {
@@ -53,8 +53,9 @@ impl StateSpace {
         let budget = self.setup.bounds.into();
         let roster = RosterId::INITIAL;
         in_flight.retain(|message| !self.is_for_absent_node(roster, *message));
-        let (history, past) = (clients.history, PastId::default());
-        let mut started = State { history, budget, roster, services: services.to, past, nodes, in_flight };
+        let (history, past, stranded) = (clients.history, PastId::default(), StrandedId::NONE);
+        let mut started =
+            State { history, budget, roster, stranded, services: services.to, past, nodes, in_flight };
         self.observe_start(&mut started);
 
         let mut state = self.warm_up(started);
@@ -95,7 +96,7 @@ impl StateSpace {
             }
 
             actions.push(Action::Deliver(message));
-            if budget.losses.is_left() && self.is_between_nodes(message) {
+            if budget.losses.is_left() && self.is_between_nodes(message) || self.may_be_lost(state, message) {
                 actions.push(Action::Lose(message));
             }
             if budget.duplicates.is_left() && self.is_between_nodes(message) {
@@ -105,6 +106,10 @@ impl StateSpace {
 
         if self.has_choosing_clients {
             actions.extend(self.possible_requests(state).iter().copied().map(Action::Request));
+        }
+
+        if state.stranded != StrandedId::NONE || state.in_flight.is_empty() {
+            self.list_timeouts(state, actions);
         }
 
         let waiting = || self.node_indices().filter(|node| self.timer(state, *node).is_some());
@@ -120,6 +125,9 @@ impl StateSpace {
         if budget.timers.is_left() {
             actions.extend(waiting().map(Action::NextTimer));
         }
+        if budget.kills.is_left() {
+            self.list_kills_in_steps(state, actions);
+        }
     }
 
     /// Changes a state into the one after a choice.
@@ -129,8 +137,10 @@ impl StateSpace {
 
         if self.has_synchronized_clocks && !applied.elapsed.is_zero() {
             let actor = choice.action.actor(&self.messages);
+            let wait = Input::wait(applied.elapsed.checked_sub(self.clock_lag).unwrap_or(applied.elapsed));
+
             for other in self.node_indices().map(Address::Node).filter(|other| Some(*other) != actor) {
-                applied.is_ignored &= self.step_server(state, other, Input::wait(applied.elapsed)).is_ignored;
+                applied.is_ignored &= self.step_server(state, other, wait).is_ignored;
             }
         }
         applied
@@ -138,9 +148,19 @@ impl StateSpace {
 
     /// Like [`apply`](Self::apply), but no time passes at other nodes.
     pub(super) fn apply_alone(&mut self, state: &mut State, action: Action, outcome: Outcome) -> Applied {
-        let input = |cause| Input { cause, outcome };
         self.last_sent.clear();
         self.last_dropped.clear();
+
+        let applied = self.perform(state, action, outcome);
+        if state.stranded != StrandedId::NONE {
+            self.forget_settled(state);
+        }
+        applied
+    }
+
+    #[inline]
+    fn perform(&mut self, state: &mut State, action: Action, outcome: Outcome) -> Applied {
+        let input = |cause| Input { cause, outcome };
 
         match action {
             Action::Deliver(message) => {
@@ -151,20 +171,22 @@ impl StateSpace {
                 Applied { is_ignored: applied.is_ignored && !self.has_ordered_links, ..applied }
             }
             Action::Duplicate(message) => {
-                state.budget.duplicates.spend();
+                state.budget.spend(|budget| &mut budget.duplicates);
                 self.deliver(state, message, outcome)
             }
             Action::Lose(message) => {
-                state.budget.losses.spend();
+                if !self.unstrand(state, message) {
+                    state.budget.spend(|budget| &mut budget.losses);
+                }
                 state.remove(message);
                 Applied::CHANGED
             }
             Action::Timer(node) => {
-                state.budget.timers.spend();
+                state.budget.spend(|budget| &mut budget.timers);
                 self.step_server(state, Address::Node(node), input(Cause::Timers))
             }
             Action::NextTimer(node) => {
-                state.budget.timers.spend();
+                state.budget.spend(|budget| &mut budget.timers);
                 self.step_server(state, Address::Node(node), input(Cause::NextTimer))
             }
             Action::Kill(node) => self.kill(state, node, outcome),
@@ -176,6 +198,12 @@ impl StateSpace {
                     return Applied::CHANGED;
                 }
                 Applied { is_ignored: false, ..self.deliver(state, request, outcome) }
+            }
+            Action::TimeOut(request) => self.time_out(state, request),
+            Action::DeliverAndKill(message) => self.deliver_and_kill(state, message, outcome),
+            Action::TimerAndKill(node) => {
+                state.budget.spend(|budget| &mut budget.timers);
+                self.step_and_kill(state, node, input(Cause::Timers))
             }
         }
     }
@@ -196,6 +224,10 @@ impl StateSpace {
                     self.nodes[node.index()].step(state.nodes[node.index()], timers, &mut self.messages);
                 step.timers_fired <= 1 && step.outcomes == 1
             }
+            // A stranded message is as good as lost while it stays in flight. The end of a trace is tried without it.
+            Action::Lose(_) => !self.has_ordered_links && !state.budget.losses.is_left(),
+            Action::TimeOut(request) => self.is_needless_timeout(state, request),
+            Action::DeliverAndKill(_) | Action::TimerAndKill(_) => self.is_needless_kill(state, action),
             _ => false,
         }
     }
@@ -207,6 +239,17 @@ impl StateSpace {
 
     /// Performs a step of a node or of the services, and sends its messages.
     pub(super) fn step_server(&mut self, state: &mut State, server: Address, input: Input) -> Applied {
+        self.step_and_send_if(state, server, input, |_| true)
+    }
+
+    #[inline]
+    pub(super) fn step_and_send_if(
+        &mut self,
+        state: &mut State,
+        server: Address,
+        input: Input,
+        do_messages_leave: impl FnOnce(LocalStep) -> bool,
+    ) -> Applied {
         let (table, local) = match server {
             Address::Node(node) => (&mut self.nodes[node.index()], &mut state.nodes[node.index()]),
             Address::Services => (&mut self.services, &mut state.services),
@@ -214,7 +257,7 @@ impl StateSpace {
         };
 
         let step = table.step(*local, input, &mut self.messages);
-        let sent = table.sent(step);
+        let sent = if do_messages_leave(step) { table.sent(step) } else { &[] };
         let is_ignored = step.to == *local && sent.is_empty();
         *local = step.to;
 
@@ -253,21 +296,38 @@ impl StateSpace {
     }
 
     fn deliver(&mut self, state: &mut State, id: MessageId, outcome: Outcome) -> Applied {
-        let message = self.messages.get(id);
+        let Message { src, dest, .. } = *self.messages.get(id);
 
-        if let Address::Client(client) = message.dest {
+        if let Address::Client(client) = dest {
             return self.deliver_reply(state, client, id);
         }
-        if message.src.is_client() {
-            state.history = self.histories.request_arrived(state.history, id);
+        if src.is_client() {
+            self.request_arrived(state, id);
         }
 
-        let mut applied = self.step_server(state, message.dest, Input { cause: Cause::Message(id), outcome });
+        let mut applied = self.step_server(state, dest, Input { cause: Cause::Message(id), outcome });
         applied.is_ignored = applied.is_ignored && !self.invokes_operation(id);
         applied
     }
 
-    fn deliver_reply(&mut self, state: &mut State, client: ClientIndex, reply: MessageId) -> Applied {
+    /// Notes that the message of a client has reached its node, or has found that to be no member.
+    pub(super) fn request_arrived(&mut self, state: &mut State, request: MessageId) {
+        state.history = self.histories.request_arrived(state.history, request);
+        self.unstrand(state, request);
+
+        if let Address::Node(node) = self.messages.get(request).dest
+            && !self.rosters.get(state.roster).is_member(node.index())
+        {
+            self.strand(state, node);
+        }
+    }
+
+    pub(super) fn deliver_reply(
+        &mut self,
+        state: &mut State,
+        client: ClientIndex,
+        reply: MessageId,
+    ) -> Applied {
         let step = self.histories.reply_arrived(state.history, client, reply, &mut self.messages);
         let is_ignored = step.is_none();
 

@@ -120,6 +120,10 @@ pub(crate) enum TraceEvent {
     NextTimer {
         node: String,
     },
+    /// Like `Timer`, but the node is killed before the messages that wait for its disk have left.
+    TimerAndKill {
+        node: String,
+    },
     Kill {
         node: String,
     },
@@ -138,6 +142,10 @@ pub(crate) enum Fate {
     /// A copy is delivered, and it stays in flight.
     Duplicated,
     Lost,
+    /// Its receiver handles it, and is killed before the messages that wait for its disk have left.
+    DeliveredBeforeKill,
+    /// It is a client's request, which may have arrived. The client stops waiting for the reply.
+    TimedOut,
 }
 
 /// A message without its ids.

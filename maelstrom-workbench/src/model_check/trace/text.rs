@@ -22,6 +22,8 @@ const SYNCHRONIZED_CLOCKS: &str = "all nodes share one clock";
 const START_OUTCOMES: &str = "the nodes start with outcomes ";
 const WARM_UP: &str = "the nodes first run for ";
 
+const TIMER_AND_KILL: &str = " fires (and it is killed while it syncs its disk, and restarts)";
+
 const MAX_STEPS: usize = 100_000;
 /// The number of operations in a sample of client scripts. A search draws far fewer.
 const MAX_SAMPLED_OPERATIONS: usize = 1_000;
@@ -353,6 +355,9 @@ impl TraceEvent {
         if let Some(node) = between(line, "only the next timer of ", " fires") {
             return Ok(Self::NextTimer { node: node.to_owned() });
         }
+        if let Some(node) = between(line, "a timer of ", TIMER_AND_KILL) {
+            return Ok(Self::TimerAndKill { node: node.to_owned() });
+        }
         if let Some(node) = between(line, "a timer of ", " fires") {
             return Ok(Self::Timer { node: node.to_owned() });
         }
@@ -379,7 +384,7 @@ impl TraceEvent {
                 position.ok_or_else(|| format!("messages are numbered from 1, not `{}`", excerpt(number)))?;
         }
 
-        let with_fate = [Fate::Duplicated, Fate::Lost]
+        let with_fate = [Fate::Duplicated, Fate::Lost, Fate::DeliveredBeforeKill, Fate::TimedOut]
             .into_iter()
             .find_map(|fate| Some((line.strip_suffix(fate.suffix())?, fate)));
         let (message, fate) = with_fate.unwrap_or((line, Fate::Delivered));
@@ -395,6 +400,7 @@ impl fmt::Display for TraceEvent {
                 write!(f, "{label}{} (number {} of those in flight)", fate.suffix(), skip + 1)
             }
             Self::Timer { node } => write!(f, "a timer of {node} fires"),
+            Self::TimerAndKill { node } => write!(f, "a timer of {node}{TIMER_AND_KILL}"),
             Self::NextTimer { node } => write!(f, "only the next timer of {node} fires"),
             Self::Kill { node } => write!(f, "{node} is killed, and restarts"),
             Self::Change { node, change } => write!(f, "{node}{}", suffix_of(*change)),
@@ -409,6 +415,10 @@ impl Fate {
             Self::Delivered => "",
             Self::Duplicated => " (and it stays in flight)",
             Self::Lost => " is lost",
+            Self::DeliveredBeforeKill => {
+                " (and its receiver is killed while it syncs its disk, and restarts)"
+            }
+            Self::TimedOut => " times out",
         }
     }
 }
@@ -475,6 +485,9 @@ n0 → n1: ping (and it stays in flight)
 a timer of n0 fires
 only the next timer of n0 fires (outcome 3)
 n1 is killed, and restarts
+c0 → n1: write {"value":1} (and its receiver is killed while it syncs its disk, and restarts)
+c0 → n1: write {"value":1} times out
+a timer of n0 fires (and it is killed while it syncs its disk, and restarts) (outcome 2)
 n1 is upgraded (outcome 2)
 n1 is downgraded
 n1 loses its disk

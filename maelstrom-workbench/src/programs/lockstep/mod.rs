@@ -164,6 +164,8 @@ pub(super) struct LockstepProcess {
     hashes: Option<NodeHashes>,
     /// `None` unless it makes observed steps.
     uses: Option<StepUses>,
+    /// A program of an earlier release does not tell.
+    has_drawn_jitter: Option<bool>,
 }
 
 impl LockstepProcess {
@@ -185,6 +187,7 @@ impl LockstepProcess {
             }
             Mode::Untimed(bounds) => {
                 program.env("MAELSTROM_LOCKSTEP_OBSERVE", "1");
+                program.env("MAELSTROM_LOCKSTEP_JITTER", "1");
                 program.env(STATUS_VARIABLE, "with-state");
                 let command = format!("fingerprints {}", u8::from(bounds.has_unique_ids()));
                 (start.untimed_seed(), Timed::default(), Some(command))
@@ -220,6 +223,7 @@ impl LockstepProcess {
             released_state_hash: None,
             hashes: None,
             uses: None,
+            has_drawn_jitter: None,
         };
         let stored = start.stored.to_batches().map(|batch| format!("stored {batch}"));
         let mut commands =
@@ -345,6 +349,7 @@ impl LockstepProcess {
                 let (clock, rng) = rest.trim_end().split_once(' ').ok_or_else(unknown)?;
                 self.uses = Some(StepUses { clock: clock == "true", rng: rng == "true" });
             }
+            "jitter" => self.has_drawn_jitter = Some(rest.trim_end() == "true"),
             "failure" | "ended" => {
                 // A node that has ended says so in each step.
                 self.can_idle &= word != "ended";
@@ -422,6 +427,10 @@ impl SimulatedNode for LockstepProcess {
 
     fn step_uses(&self) -> StepUses {
         self.uses.unwrap_or_default()
+    }
+
+    fn may_have_jitter(&self) -> bool {
+        self.has_drawn_jitter.unwrap_or(self.deadline.is_some())
     }
 
     fn hashes(&mut self, now: Duration) -> Option<NodeHashes> {

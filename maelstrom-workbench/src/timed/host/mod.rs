@@ -19,7 +19,7 @@ use self::{deadlines::Deadlines, node::HostedNode, recent::Recent, statuses::Sta
 pub(crate) use self::{
     prefix::Prefix,
     properties::{PropertyChecks, StepHandlers},
-    scenario::{Scenario, ScenarioControls, ScenarioRun},
+    scenario::{CALL_TIMEOUT, Scenario, ScenarioControls, ScenarioRun},
     transcribing::HandlerNames,
 };
 use crate::{

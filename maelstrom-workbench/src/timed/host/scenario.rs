@@ -18,7 +18,7 @@ use crate::{
 };
 
 /// The default time-out of a scenario's calls. Clusters take longer to recover than their nodes wait for each other.
-const CALL_TIMEOUT: Duration = Duration::from_secs(5);
+pub(crate) const CALL_TIMEOUT: Duration = Duration::from_secs(5);
 
 type ScenarioFuture = Pin<Box<dyn Future<Output = Result<(), ScenarioError>>>>;
 
@@ -107,15 +107,11 @@ impl<E: Error + 'static> From<E> for ScenarioError {
 }
 
 impl ScenarioError {
-    /// Whether a node did not serve a request, or may not have: a search of every order causes that by losing messages.
-    pub(crate) fn is_expected(&self) -> bool {
+    /// Returns the code of the error, if a call has failed with it.
+    pub(crate) fn code(&self) -> Option<ErrorCode> {
         // That of a typed call is within a `CallError`.
         let mut chain = std::iter::successors(Some(&*self.error), |&error| error.source());
-        let error = chain.find_map(|error| error.downcast_ref::<maelstrom::Error>());
-
-        error.is_some_and(|error| {
-            !error.code().is_definite() || error.code() == ErrorCode::TemporarilyUnavailable
-        })
+        chain.find_map(|error| error.downcast_ref()).map(maelstrom::Error::code)
     }
 }
 

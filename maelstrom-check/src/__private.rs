@@ -11,6 +11,6 @@ pub use crate::{
         compact::{CompactCollect, CompactSort},
         format, model, quantile,
     },
-    history::{Outline, node_changes::NODE_CHANGE_NAMES, version},
-    rule,
+    history::{Outline, operation::ONE_WAY, version},
+    rule::{self, unobserved::unobserved},
 };

@@ -91,6 +91,10 @@ quirks! {
     UnansweredPolls = "kafka-unanswered-polls",
     /// A client whose commit was refused goes on after messages that the history does not have.
     RefusedCommits = "kafka-refused-commits",
+    /// Errors 20 and 22 of `lin-kv` are not checked.
+    UncheckedRefusals = "unchecked-refusals",
+    /// A partition of two or three nodes may block no link.
+    EmptyPartitions = "empty-partitions",
 }
 
 impl fmt::Display for Quirk {

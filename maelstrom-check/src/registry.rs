@@ -3,7 +3,7 @@
 #[cfg(feature = "kafka")]
 use crate::checker::check_kafka;
 #[cfg(feature = "lin-kv")]
-use crate::checker::{check_lin_kv, first_wrong_refusal};
+use crate::checker::check_lin_kv;
 #[cfg(feature = "txn")]
 use crate::checker::{check_txn_list_append, check_txn_rw_register};
 use crate::{
@@ -12,7 +12,7 @@ use crate::{
         CheckResult, Checker, Options, check_availability, check_counter, check_echo, check_exceptions,
         check_set_full, check_stats, check_unique_ids,
     },
-    history::{History, Operation},
+    history::History,
 };
 
 /// One of Maelstrom's workloads, as far as verdicts depend on it.
@@ -24,7 +24,19 @@ pub(crate) struct Workload {
     others: Functions,
     /// The function that reads what is left at the end of a run.
     pub(crate) final_read: Option<&'static str>,
-    pub(crate) refusals: Option<Refusals>,
+    /// The functions that the state may rightly refuse.
+    refusable: &'static [&'static str],
+    pub(crate) reads: Reads,
+}
+
+/// What the reads of a workload return.
+#[derive(Clone, Copy)]
+pub(crate) enum Reads {
+    /// Its checker fails a read that lacks an acknowledged write, or it has no reads.
+    Binding,
+    Sums,
+    #[cfg_attr(not(feature = "txn"), expect(dead_code, reason = "only these workloads have transactions"))]
+    InTransactions,
 }
 
 /// The functions of a workload besides its write.
@@ -34,31 +46,29 @@ enum Functions {
     Any,
 }
 
-/// The functions that the state may rightly refuse.
-pub(crate) struct Refusals {
-    pub(crate) functions: &'static [&'static str],
-    /// Returns the first refusal of a function that is certainly wrong.
-    pub(crate) first_wrong: for<'h> fn(&'h History, &str) -> Option<&'h Operation>,
-}
-
 const WORKLOADS: &[Workload] = &[
     Workload::new("broadcast", check_broadcast, "broadcast").with(&["read"]).ending_with("read"),
     Workload::new("echo", check_echo, "echo"),
-    Workload::new("g-counter", check_counter, "add").with(&["read"]).ending_with("read"),
+    Workload::new("g-counter", check_counter, "add").with(&["read"]).ending_with("read").reading(Reads::Sums),
     Workload::new("g-set", check_g_set, "add").with(&["read"]).ending_with("read"),
     #[cfg(feature = "kafka")]
     Workload::new("kafka", check_kafka, "send")
         .with(&["poll", "txn", "assign", "subscribe", "crash", "debug-topic-partitions"])
         .ending_with("poll"),
     #[cfg(feature = "lin-kv")]
-    Workload::new("lin-kv", check_lin_kv, "write")
-        .with(&["read", "cas"])
-        .with_refusals(Refusals { functions: &["read", "cas"], first_wrong: first_wrong_refusal }),
-    Workload::new("pn-counter", check_counter, "add").with(&["read"]).ending_with("read"),
+    Workload::new("lin-kv", check_lin_kv, "write").with(&["read", "cas"]).refusing(&["read", "cas"]),
+    Workload::new("pn-counter", check_counter, "add")
+        .with(&["read"])
+        .ending_with("read")
+        .reading(Reads::Sums),
     #[cfg(feature = "txn")]
-    Workload::new("txn-list-append", check_txn_list_append, "txn").with_any_function(),
+    Workload::new("txn-list-append", check_txn_list_append, "txn")
+        .with_any_function()
+        .reading(Reads::InTransactions),
     #[cfg(feature = "txn")]
-    Workload::new("txn-rw-register", check_txn_rw_register, "txn").with_any_function(),
+    Workload::new("txn-rw-register", check_txn_rw_register, "txn")
+        .with_any_function()
+        .reading(Reads::InTransactions),
     Workload::new("unique-ids", check_unique_ids, "generate"),
 ];
 
@@ -131,8 +141,21 @@ impl Workload {
         }
     }
 
+    /// Whether the state may rightly refuse a function. The workload's checker judges each refusal.
+    pub(crate) fn may_refuse(&self, f: &str) -> bool {
+        self.refusable.contains(&f)
+    }
+
     const fn new(name: &'static str, checker: Checker, write: &'static str) -> Self {
-        Self { name, checker, write, others: Functions::Only(&[]), final_read: None, refusals: None }
+        Self {
+            name,
+            checker,
+            write,
+            others: Functions::Only(&[]),
+            final_read: None,
+            refusable: &[],
+            reads: Reads::Binding,
+        }
     }
 
     const fn with(self, functions: &'static [&'static str]) -> Self {
@@ -147,8 +170,12 @@ impl Workload {
         Self { final_read: Some(final_read), ..self }
     }
 
-    const fn with_refusals(self, refusals: Refusals) -> Self {
-        Self { refusals: Some(refusals), ..self }
+    const fn reading(self, reads: Reads) -> Self {
+        Self { reads, ..self }
+    }
+
+    const fn refusing(self, refusable: &'static [&'static str]) -> Self {
+        Self { refusable, ..self }
     }
 }
 

@@ -23,8 +23,8 @@ pub enum RequiredAvailability {
 ///
 /// Maelstrom rounds the fraction to 32 bits, and compares it with one of 64: to it 9 of 10 is less than 0.9.
 pub fn check_availability(history: &History, options: &Options) -> CheckResult {
-    let count =
-        |kind| history.outline().client_operations().filter(|(_, operation)| operation.kind == kind).count();
+    let entries = || history.outline().client_operations().map(|(_, it)| it).filter(|it| !it.is_one_way());
+    let count = |kind| entries().filter(|entry| entry.kind == kind).count();
     let ok = count(Kind::Ok);
     // When a run is interrupted, operations are in flight.
     let invoked =
@@ -58,8 +58,7 @@ pub fn check_availability(history: &History, options: &Options) -> CheckResult {
     };
     let percent = format::percent(ok, invoked);
     let text = format!("{ok} of {invoked} operations succeeded, which is {percent}; {required} had to");
-    let mut completions = history.outline().client_operations().map(|(_, operation)| operation);
-    let example = completions.find(|operation| matches!(operation.kind, Kind::Fail | Kind::Info));
+    let example = entries().find(|operation| matches!(operation.kind, Kind::Fail | Kind::Info));
     let evidence = example.map(|example| Evidence::example(example.index));
 
     let is_of_share =

@@ -38,8 +38,6 @@ pub(crate) use kafka::has_unrecorded_polls;
 pub use linearizability::lin_kv::check_lin_kv;
 #[doc(hidden)]
 pub use linearizability::model;
-#[cfg(feature = "lin-kv")]
-pub(crate) use linearizability::refusals::first_wrong_refusal;
 #[cfg(feature = "edn")]
 pub(crate) use linearizability::{SingleObject, check_single_object};
 pub(crate) use result::Cause;

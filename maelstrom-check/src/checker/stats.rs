@@ -19,8 +19,8 @@ pub(crate) const EXEMPT: [&str; 2] = ["crash", "debug-topic-partitions"];
 ///
 /// This is Maelstrom's rule. Without [`Options::compat`], a run keeps these counts, but needs a wrong reply to be invalid.
 pub fn check_stats(history: &History, options: &Options) -> CheckResult {
-    let completions =
-        || history.outline().client_operations().map(|(_, it)| it).filter(|it| it.kind != Kind::Invoke);
+    let entries = || history.outline().client_operations().map(|(_, it)| it);
+    let completions = || entries().filter(|it| it.kind != Kind::Invoke && !it.is_one_way());
     let mut all = Counts::default();
     let mut by_f: BTreeMap<&str, Counts> = BTreeMap::new();
     for operation in completions() {

@@ -5,8 +5,7 @@
 
 mod lines;
 mod moment;
-pub(crate) mod node_changes;
-mod operation;
+pub(crate) mod operation;
 mod outline;
 mod packed;
 pub(crate) mod simple_lines;

@@ -7,6 +7,9 @@ use smol_str::SmolStr;
 use super::Moment;
 use crate::Value;
 
+/// The further field that marks both entries of a one-way message.
+pub const ONE_WAY: &str = "one-way?";
+
 /// An entry of a history: an invocation or a completion.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Operation {
@@ -32,6 +35,11 @@ pub struct Operation {
 }
 
 impl Operation {
+    /// Whether it is a message that has no reply. Its outcome is unknown, and it counts neither as a success nor as a failure.
+    pub fn is_one_way(&self) -> bool {
+        self.further.contains_key(ONE_WAY)
+    }
+
     /// Returns the name of a completion's error.
     pub(crate) fn error_name(&self) -> Option<&str> {
         let error = self.error.as_ref()?;

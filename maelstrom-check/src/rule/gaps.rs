@@ -1,15 +1,14 @@
 //! The evidence that a history lacks.
 
 use std::{
-    cell::LazyCell,
     collections::{BTreeMap, BTreeSet},
     fmt,
 };
 
 use crate::{
     checker::{EXEMPT, Options, Verdict, format, model::is_error_about_state},
-    history::{History, Kind, Operation, Process, node_changes::NODE_CHANGE_NAMES},
-    registry::{Refusals, Workload},
+    history::{History, Kind, Operation, Process},
+    registry::Workload,
 };
 
 /// The number of requests without a reply from which on silence is no longer bad luck.
@@ -31,11 +30,11 @@ pub enum Gap {
         indeterminate: usize,
         /// One of them.
         example: usize,
-        /// A reply that neither faults nor bad luck explain.
+        /// A reply that is malformed, or says that the node does not know the request.
         witness: Option<usize>,
     },
-    /// An operation was refused although its precondition held. That is checked if no operation of its function succeeded,
-    /// or if nodes were changed.
+    /// No longer returned: the checker of `lin-kv` judges each refusal.
+    #[doc(hidden)]
     WronglyRefused {
         /// The refusal.
         witness: usize,
@@ -55,6 +54,12 @@ pub enum Gap {
     OnlyRefused(String),
     /// This function, which changes the state, was never invoked.
     NeverInvoked(String),
+    /// No read shows the effect of a write, which the workload's checker does not demand.
+    #[non_exhaustive]
+    Unobserved {
+        /// What the reads lack.
+        text: &'static str,
+    },
     /// All operations at a node timed out, though there were no faults.
     TimedOut {
         /// The node.
@@ -82,9 +87,10 @@ impl Gap {
     /// The best verdict that a history with this gap can have. If that is valid, the gap is worth a warning.
     pub fn verdict(&self) -> Verdict {
         match self {
-            Self::OnlyRefused(_) | Self::NeverInvoked(_) | Self::Unfinished { is_needed: false, .. } => {
-                Verdict::Valid
-            }
+            Self::OnlyRefused(_)
+            | Self::NeverInvoked(_)
+            | Self::Unobserved { .. }
+            | Self::Unfinished { is_needed: false, .. } => Verdict::Valid,
             _ if self.witness().is_some() => Verdict::Invalid,
             _ => Verdict::Unknown,
         }
@@ -117,6 +123,7 @@ impl fmt::Display for Gap {
                 write!(out, "no `{f}` succeeded: {failed} failed, {indeterminate} indeterminate")
             }
             Self::WronglyRefused { text, .. } | Self::Unfinished { text, .. } => out.write_str(text),
+            Self::Unobserved { text } => out.write_str(text),
             Self::NoFinal { f, nodes, .. } => {
                 write!(out, "no final {f} succeeded at {}", format::list(nodes, "or"))
             }
@@ -140,32 +147,16 @@ pub fn gaps(workload: &str, history: &History, options: &Options) -> Vec<Gap> {
 pub(super) fn of_workload(workload: Option<&Workload>, history: &History, options: &Options) -> Vec<Gap> {
     let mut by_f: BTreeMap<&str, Vec<Call<'_>>> = BTreeMap::new();
     for call @ (invocation, _) in history.outline().invocations() {
-        if !EXEMPT.contains(&invocation.f.as_str()) {
+        if !EXEMPT.contains(&invocation.f.as_str()) && !invocation.is_one_way() {
             by_f.entry(&invocation.f).or_default().push(call);
         }
     }
 
-    // Once, as a file can have as many functions as entries.
-    let has_faults = LazyCell::new(|| has_faults(history));
-    let has_changed_nodes = LazyCell::new(|| has_changed_nodes(history));
-
     let mut gaps = Vec::new();
     for (f, calls) in &by_f {
         if !options.may_fail && !calls.iter().any(is_success) {
-            gaps.push(without_success(workload, f, calls, history, *has_faults, options));
-            continue;
-        }
-
-        if *has_changed_nodes {
-            let refusal = wrong_refusal(workload, f, history);
-            gaps.extend(
-                refusal.map(|(witness, text)| Gap::WronglyRefused {
-                    witness,
-                    text: format!("the `{f}` {text}"),
-                }),
-            );
-        }
-        if !options.interrupted {
+            gaps.push(without_success(workload, f, calls, history, options));
+        } else if !options.interrupted {
             gaps.extend(missing_finals(f, calls, history));
         }
     }
@@ -211,18 +202,13 @@ pub(super) fn timed_out_nodes(history: &History) -> Vec<Gap> {
 
 /// A client of a log crashes, and goes back to the beginning, without asking its node.
 fn sends_request(operation: &Operation) -> bool {
-    !EXEMPT.contains(&operation.f.as_str()) && !operation.further.contains_key("seek-to-beginning?")
+    let is_local =
+        EXEMPT.contains(&operation.f.as_str()) || operation.further.contains_key("seek-to-beginning?");
+    !is_local && !operation.is_one_way()
 }
 
 fn has_faults(history: &History) -> bool {
     history.outline().operations().iter().any(|entry| entry.process == Process::Nemesis)
-}
-
-/// Whether nodes were replaced, or lost their disks. A store that loses a key then, and is not written again, shows that
-/// only by refusals.
-fn has_changed_nodes(history: &History) -> bool {
-    let mut entries = history.outline().operations().iter();
-    entries.any(|entry| entry.process == Process::Nemesis && NODE_CHANGE_NAMES.contains(&entry.f.as_str()))
 }
 
 /// Whether any operation succeeded.
@@ -240,23 +226,17 @@ fn without_success(
     f: &str,
     calls: &[Call<'_>],
     history: &History,
-    has_faults: bool,
     options: &Options,
 ) -> Gap {
     let completions = || calls.iter().filter_map(|(_, completion)| *completion);
 
-    if let Some((witness, text)) = wrong_refusal(workload, f, history) {
-        return Gap::WronglyRefused { witness, text: format!("no `{f}` succeeded, and {text}") };
-    }
-
-    let witness = completions().find(|completion| match completion.error_name() {
-        Some("malformed-reply" | "malformed-request" | "not-supported") => true,
-        Some("crash") => !has_faults,
-        _ => false,
+    // An indefinite error is no witness, not even `crash`: a right node may pass one on.
+    let witness = completions().find(|completion| {
+        matches!(completion.error_name(), Some("malformed-reply" | "malformed-request" | "not-supported"))
     });
 
     // In a user's own workload, its model or checker decides which refusals are right.
-    let may_refuse = refusals_of(workload, f).is_some() || workload.is_none();
+    let may_refuse = workload.is_none_or(|workload| workload.may_refuse(f));
     let is_refused = completions().filter_map(Operation::error_name).any(is_error_about_state);
     if may_refuse && is_refused && witness.is_none() && has_success(history) {
         return Gap::OnlyRefused(f.to_owned());
@@ -271,22 +251,6 @@ fn without_success(
         // A later operation might have succeeded.
         witness: witness.filter(|_| !options.interrupted).map(|completion| completion.index),
     }
-}
-
-fn refusals_of<'w>(workload: Option<&'w Workload>, f: &str) -> Option<&'w Refusals> {
-    workload?.refusals.as_ref().filter(|refusals| refusals.functions.contains(&f))
-}
-
-/// Returns the index and the description of the first refusal of a function that is certainly wrong.
-fn wrong_refusal(workload: Option<&Workload>, f: &str, history: &History) -> Option<(usize, String)> {
-    let refusal = (refusals_of(workload, f)?.first_wrong)(history, f)?;
-    let text = format!(
-        "{} of {} was refused at {} although its precondition held",
-        format::value(&refusal.value),
-        history.describe_process(refusal.process),
-        format::time(refusal.time),
-    );
-    Some((refusal.index, text))
 }
 
 fn missing_finals(f: &str, calls: &[Call<'_>], history: &History) -> Option<Gap> {

@@ -5,6 +5,7 @@
 
 mod gaps;
 mod recorded;
+pub(crate) mod unobserved;
 
 #[cfg(feature = "edn")]
 pub(crate) use self::recorded::judge_recorded;
@@ -30,12 +31,13 @@ pub fn judge_run(
     history: &History,
     options: &Options,
 ) -> Vec<(String, CheckResult)> {
+    let is_valid = own.verdict() == Verdict::Valid;
     let mut results = vec![("workload".to_owned(), own)];
 
     for (name, checker) in COMMON_CHECKERS {
         let mut result = checker(history, options);
         if name == STATS && !options.compat {
-            result = apply(&result, &gaps_of_run(workload, history, options));
+            result = apply(&result, &gaps_of_run(workload, is_valid, history, options));
         }
         results.push((name.to_owned(), result));
     }
@@ -71,12 +73,17 @@ pub fn divergences(results: &[(String, CheckResult)]) -> Vec<&Divergence> {
         .collect()
 }
 
-fn gaps_of_run(workload: &str, history: &History, options: &Options) -> Vec<Gap> {
+/// `is_valid` is what the workload's own checker says.
+fn gaps_of_run(workload: &str, is_valid: bool, history: &History, options: &Options) -> Vec<Gap> {
     let mut gaps = gaps(workload, history, options);
 
     // Any other gap says more precisely what these nodes did not serve.
     if !options.interrupted && gaps.iter().all(|gap| gap.verdict() == Verdict::Valid) {
         gaps.extend(gaps::timed_out_nodes(history));
+    }
+
+    if is_valid && gaps.is_empty() && !options.may_fail {
+        gaps.extend(unobserved::unobserved(workload, history));
     }
     gaps
 }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::{Gap, STATS, apply, divergences, gaps, warning};
+use super::{Gap, STATS, apply, divergences, gaps, unobserved::unobserved, warning};
 use crate::{
     UnknownName, check,
     checker::{
@@ -80,6 +80,9 @@ fn sorted_gaps(workload: &Workload, history: &History, options: &Options) -> (Ve
     if has_success {
         all.extend(unfinished(workload, history));
     }
+    if all.is_empty() && !options.may_fail {
+        all.extend(unobserved(workload.name(), history));
+    }
 
     let finals = history.outline().operations().iter().filter(|operation| operation.is_final);
     let finals: BTreeSet<&str> = finals.map(|operation| operation.f.as_str()).collect();
@@ -130,7 +133,7 @@ fn unfinished(workload: &Workload, history: &History) -> Option<Gap> {
 
 /// Whether an entry is an answer that the state may have called for, like a `cas` that fails. Knossos's files have no errors.
 fn is_refusal(workload: &Workload, entry: &Operation) -> bool {
-    let may_be_refused =
-        workload.refusals.as_ref().is_some_and(|it| it.functions.contains(&entry.f.as_str()));
-    may_be_refused && entry.kind == Kind::Fail && entry.error_name().is_none_or(is_error_about_state)
+    workload.may_refuse(&entry.f)
+        && entry.kind == Kind::Fail
+        && entry.error_name().is_none_or(is_error_about_state)
 }

@@ -33,6 +33,7 @@ fn a_correct_register_is_valid_with_many_clients_and_timeouts() {
             for values in [Some(5), Some(50), None] {
                 let shape = Shape { clients, timeouts, values, ..BUSY };
                 assert_eq!(judged(&shape.history()).verdict(), Verdict::Valid, "{shape:?}");
+                assert_eq!(judged(&shape.history_with_errors()).verdict(), Verdict::Valid, "{shape:?}");
             }
         }
     }
@@ -47,6 +48,31 @@ fn a_stale_read_among_many_clients_is_named_with_the_possible_values() {
     assert_eq!(failure.index, late_read(&history, &0.into()).index);
     assert_eq!(failure.states.len(), 10);
     assert!(result.explanation().unwrap().contains("its value could only be "));
+    assert_evidence_is_complete(&history, &result);
+}
+
+#[test]
+fn a_wrong_refusal_is_found_at_the_end_of_a_long_history() {
+    let shape = Shape { clients: 20, operations: 10_000, timeouts: 0, values: Some(5), ..BUSY };
+    let mut history = shape.history_with_errors();
+
+    let end = history.last().unwrap().time;
+    let cas = Value::from(vec![1, 2]);
+    for (kind, f, value) in [
+        (Kind::Invoke, "write", 1.into()),
+        (Kind::Ok, "write", 1.into()),
+        (Kind::Invoke, "cas", cas.clone()),
+        (Kind::Fail, "cas", cas),
+    ] {
+        let entry =
+            Operation::new(history.len(), end, Process::Client(0), kind, f, vec![0.into(), value].into());
+        let error = (kind == Kind::Fail).then(|| "precondition-failed".into());
+        history.push(Operation { error, ..entry }).unwrap();
+    }
+
+    let result = judged(&history);
+    assert_eq!(result.evidence().linearization_failure.as_ref().unwrap().index, history.len() - 1);
+    assert_eq!(result.maelstrom_would()[0].quirk, Quirk::UncheckedRefusals);
     assert_evidence_is_complete(&history, &result);
 }
 

@@ -84,7 +84,7 @@ const FILES: [(&str, usize); 7] = [
 ];
 
 /// The differences from Maelstrom without compat: file, quirk, Maelstrom's verdict, ours, and in how many cases.
-const DIFFERENCES: [Difference; 12] = [
+const DIFFERENCES: [Difference; 13] = [
     ("counters", Quirk::UncheckedCounterReads, Verdict::Valid, Verdict::Unknown, 11),
     ("counters", Quirk::OpenAdds, Verdict::Invalid, Verdict::Valid, 4),
     ("kafka", Quirk::FailingKafkaChecker, Verdict::Unknown, Verdict::Invalid, 7),
@@ -92,6 +92,7 @@ const DIFFERENCES: [Difference; 12] = [
     ("kafka", Quirk::SeenLast, Verdict::Invalid, Verdict::Valid, 1),
     ("kafka", Quirk::UnansweredPolls, Verdict::Invalid, Verdict::Unknown, 1),
     ("lin-kv", Quirk::NullReads, Verdict::Valid, Verdict::Invalid, 2),
+    ("lin-kv", Quirk::UncheckedRefusals, Verdict::Invalid, Verdict::Invalid, 3),
     ("set-full", Quirk::BlindSetChecker, Verdict::Valid, Verdict::Invalid, 12),
     ("set-full", Quirk::BlindSetChecker, Verdict::Unknown, Verdict::Invalid, 2),
     ("set-full", Quirk::OneFinalRead, Verdict::Valid, Verdict::Invalid, 3),
@@ -143,7 +144,9 @@ fn without_compat_every_difference_is_known() {
                 _ => false,
             };
             let names: Vec<_> = names.into_iter().filter(|name| !follows(name)).collect();
-            assert_eq!(names, ["valid?"], "{}", case.name);
+            // Another key may be invalid to Maelstrom, too.
+            assert_eq!(names == ["valid?"], theirs != ours.verdict(), "{}: {names:?}", case.name);
+            assert!(names.len() <= 1, "{}: {names:?}", case.name);
             assert_eq!(theirs, compat.verdict(), "{}", case.name);
         }
     }

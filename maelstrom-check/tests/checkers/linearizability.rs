@@ -5,7 +5,7 @@ use expect_test::expect;
 use maelstrom_check::{
     Value, check,
     checker::{Options, Placement, Verdict},
-    history::{History, Kind},
+    history::{History, Kind, Operation, Process},
 };
 use test_support::histories::registers::{Op, draw, history, ops, plain};
 use test_support::random::Stream;
@@ -51,6 +51,55 @@ fn verdicts_are_those_of_a_search_through_all_orders() {
         }
     }
     assert!(found.iter().all(|found| *found > count / 10), "{found:?}");
+}
+
+/// Whether any order is legal in which each failed operation observes the register. Those of even processes got error 20, and
+/// the others error 22.
+fn has_order_with_refusals(left: &[(u64, &Op)], value: &Value) -> bool {
+    let is_due = |op: &Op| op.kind != Kind::Info;
+
+    !left.iter().any(|(_, op)| is_due(op))
+        || left.iter().any(|(process, op)| {
+            let next = match (op.kind, op.f) {
+                (Kind::Fail, _) if process % 2 == 0 => value.is_null().then_some(value),
+                (Kind::Fail, f) => (f != "cas" || op.a.is_null() || op.a != *value).then_some(value),
+                (_, "read") => (op.a == *value).then_some(value),
+                (_, "write") => Some(&op.a),
+                _ => (op.a == *value).then_some(&op.b),
+            };
+
+            let rest: Vec<_> = left.iter().copied().filter(|(other, _)| other != process).collect();
+            let may_come = rest.iter().all(|(_, other)| !is_due(other) || other.completed >= op.invoked);
+            may_come && next.is_some_and(|next| has_order_with_refusals(&rest, next))
+        })
+}
+
+#[test]
+fn errors_20_and_22_are_observations_except_to_maelstrom() {
+    let mut random = Stream::new(18, "histories");
+    let mut wrongly_refused = 0;
+
+    for _ in 0..test_support::histories::count_or(10_000) {
+        let ops = ops(&mut random, 6);
+        let bare = plain(&ops);
+
+        let mut history = History::new();
+        for entry in bare.operations() {
+            let is_even = matches!(entry.process, Process::Client(process) if process % 2 == 0);
+            let name = if is_even { "key-does-not-exist" } else { "precondition-failed" };
+            let error = (entry.kind == Kind::Fail).then(|| vec![name, ""].into());
+            history.push(Operation { error, ..entry.clone() }).unwrap();
+        }
+
+        let has_order = has_order_with_refusals(&(0..).zip(&ops).collect::<Vec<_>>(), &Value::Null);
+        let result = check("lin-kv", &history, &Options::default()).unwrap();
+        assert_eq!(result.verdict(), if has_order { Verdict::Valid } else { Verdict::Invalid }, "{ops:#?}");
+
+        let in_maelstrom = result.maelstrom_would().first().map_or(result.verdict(), |it| it.verdict);
+        assert_eq!([verdict(&history, true), in_maelstrom], [verdict(&bare, true); 2], "{ops:#?}");
+        wrongly_refused += usize::from(result.verdict() != verdict(&bare, false));
+    }
+    assert!(wrongly_refused > 200, "{wrongly_refused}");
 }
 
 #[test]

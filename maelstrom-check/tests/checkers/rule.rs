@@ -75,12 +75,39 @@ fn a_function_without_a_success_is_invalid_only_with_a_wrong_reply() {
         ("net-timeout", Unknown, Unknown),
         ("temporarily-unavailable", Unknown, Unknown),
         ("precondition-failed", Unknown, Unknown),
-        ("crash", Invalid, Unknown),
+        ("crash", Unknown, Unknown),
         ("not-supported", Invalid, Invalid),
     ] {
         assert_eq!(verdict(&run("g-counter", &[lines], error)), without_faults, "{error}");
         assert_eq!(verdict(&run("g-counter", &["nemesis info kill", lines], error)), with_faults, "{error}");
     }
+}
+
+#[test]
+fn a_pass_in_which_no_read_shows_a_write_has_a_warning() {
+    let write = r#"0 invoke txn [["w",1,5]]
+                   0 ok txn [["w",1,5]]"#;
+    let read = |process: u64, seen: &str| {
+        format!("{process} invoke txn [[\"r\",1,null]]\n{process} ok txn [[\"r\",1,{seen}]]")
+    };
+    let warned = |workload, lines: &[&str]| warnings(&run(workload, lines, "")[1].1);
+
+    assert_eq!(warned("txn-rw-register", &[write, &read(1, "5")]), [""; 0]);
+    assert_eq!(warned("txn-rw-register", &[write, &read(0, "5")]), [""; 0]);
+    assert_eq!(
+        warned("txn-rw-register", &[&read(0, "null"), write]),
+        ["no transaction read what another one wrote, so a node that stores nothing would pass, too"]
+    );
+    assert_eq!(
+        warned("txn-rw-register", &[&read(1, "null"), write, &read(0, "5")]),
+        [
+            "no transaction read what was written at another node, so nodes that replicate nothing would pass, too"
+        ]
+    );
+    assert_eq!(
+        warned("pn-counter", &[ADD, "0 invoke add -1\n0 ok add -1\n0 invoke read!\n0 ok read! 0"]),
+        ["every read returned 0, so a node that stores nothing would pass, too"]
+    );
 }
 
 #[test]
@@ -98,7 +125,7 @@ fn each_node_has_to_serve_a_final_read() {
 fn maelstrom_differs_only_if_its_whole_verdict_does() {
     let lines = [ADD, "0 invoke read!\n0 fail read!"];
 
-    assert_eq!(in_maelstrom(&run("g-counter", &lines, "crash")), []);
+    assert_eq!(in_maelstrom(&run("g-counter", &lines, "not-supported")), []);
     assert_eq!(in_maelstrom(&run("g-counter", &lines, "net-timeout")), [Invalid]);
 }
 

@@ -170,7 +170,7 @@ fn a_store_that_denies_a_key_after_losing_its_disk_is_invalid() {
     store.clone().upgrade::<Registers, Registers>().nemesis(Nemesis::upgrades()).run().assert_valid();
 
     let explanations = store.nemesis(Nemesis::disk_losses()).run_seed(0).explanations();
-    assert!(explanations[0].contains("was refused at"), "{explanations:?}");
+    assert!(explanations[0].contains("got `key-does-not-exist`"), "{explanations:?}");
 }
 
 #[test]

@@ -229,7 +229,7 @@ impl Careless {
 fn a_wrong_refusal_is_a_counterexample() {
     let test = Simulation::<Careless>::new(LinKv).nodes(1);
 
-    assert_fails(&test, Bounds::default().operations(2), "although its precondition held");
+    assert_fails(&test, Bounds::default().operations(2), "got `precondition-failed` for a cas of key 0");
 }
 
 #[test]

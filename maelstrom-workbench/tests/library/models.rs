@@ -25,11 +25,20 @@ fn assert_agreement(history: &History, name: &str) -> Verdict {
     found.verdict()
 }
 
+/// Returns a history whose failures say only that nothing happened, as they do to [`Store`].
+fn without_errors(history: &History) -> History {
+    let mut bare = History::new();
+    for entry in history.operations() {
+        bare.push(Operation { error: None, ..entry.clone() }).unwrap();
+    }
+    bare
+}
+
 #[test]
 fn a_model_agrees_with_the_checker_of_lin_kv_on_all_recorded_histories() {
     let mut invalid = 0;
     for mut case in golden::cases("lin-kv") {
-        let (name, history) = (case.text("name"), case.history());
+        let (name, history) = (case.text("name"), without_errors(&case.history()));
         let is_malformed =
             check("lin-kv", &history, &Options::default()).unwrap().result().contains_key("error");
         if !is_malformed {

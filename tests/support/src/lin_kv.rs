@@ -41,7 +41,7 @@ pub fn typed(history: &History) -> History {
     let mut typed = History::new();
     for operation in history.operations() {
         let mut operation = operation.clone();
-        // The checker of lin-kv does not look at errors.
+        // The store has other errors than a node, since to it every key exists.
         operation.error = None;
         if let (Process::Client(_), Some([key, value])) = (operation.process, operation.value.as_list()) {
             let is_ok = operation.kind == Kind::Ok;

@@ -1,9 +1,9 @@
-//! How Maelstrom's checker differs: it accepts a read of null whatever was written (quirk Q-23).
+//! How Maelstrom's checker differs: it accepts a read of null whatever was written (quirk Q-23), and it ignores refusals.
 
 use super::{
     budget::SharedBudget,
     objects::{Object, ObjectResult},
-    register::Register,
+    register::{Access, Register},
     search::Calls,
     specification::Specification,
 };
@@ -12,25 +12,37 @@ use crate::{
     checker::{Divergence, Verdict, format},
 };
 
-/// Removes the reads that Maelstrom's checker accepts in any order.
-pub(super) fn remove_null_reads(calls: &mut Calls, register: &Register<'_>) {
-    calls.ok.retain(|call| !register.is_null_read(call.effect));
+/// Calls that Maelstrom's checker accepts in any order.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Unchecked {
+    NullReads,
+    Refusals,
 }
 
-/// Returns Maelstrom's verdict for a key, given ours.
-fn verdict(key: &Object<'_, Register<'_>>, ours: Verdict, budget: SharedBudget, share: u64) -> Verdict {
-    if ours == Verdict::Valid {
-        return ours;
+impl Unchecked {
+    const ALL: [Self; 2] = [Self::NullReads, Self::Refusals];
+
+    fn remove(self, calls: &mut Calls, register: &Register<'_>) {
+        let is_unchecked = match self {
+            Self::NullReads => Access::is_null_read,
+            Self::Refusals => Access::is_refusal,
+        };
+        calls.ok.retain(|call| !is_unchecked(register.access(*call)));
     }
-    let mut others = key.calls.clone();
-    remove_null_reads(&mut others, &key.data);
-    if others.ok.len() == key.calls.ok.len() {
-        return ours;
+
+    fn divergence(self, verdict: Verdict, keys: &str) -> Divergence {
+        let (quirk, habit) = match self {
+            Self::NullReads => (Quirk::NullReads, "accepts a read of null whatever was written"),
+            Self::Refusals => (Quirk::UncheckedRefusals, "does not check errors 20 and 22"),
+        };
+        Divergence::new(quirk, verdict, format!("it {habit}, and so finds nothing wrong with {keys}"))
     }
-    match (&key.data).is_linearizable(&others, &mut budget.of_object(share, others.len())) {
-        Some(true) => Verdict::Valid,
-        Some(false) => Verdict::Invalid,
-        None => Verdict::Unknown,
+}
+
+/// Removes the calls that Maelstrom's checker accepts in any order.
+pub(super) fn remove_unchecked(calls: &mut Calls, register: &Register<'_>) {
+    for unchecked in Unchecked::ALL {
+        unchecked.remove(calls, register);
     }
 }
 
@@ -45,19 +57,48 @@ pub(super) fn divergence(
     let share = budget.total.steps.checked_div(searches as u64)?;
 
     let theirs = keys.iter().zip(results).map(|(key, ours)| verdict(key, ours.verdict, budget, share));
-    let theirs: Vec<Verdict> = theirs.collect();
+    let (verdicts, causes): (Vec<_>, Vec<_>) = theirs.unzip();
 
-    let differing: Vec<usize> = (0..keys.len()).filter(|key| results[*key].verdict != theirs[*key]).collect();
-    let names = match differing[..] {
-        [] => return None,
-        [only] => keys[only].name.clone(),
-        _ => {
-            let values: Vec<_> = differing.iter().map(|key| format::value(results[*key].key)).collect();
-            format!("keys {}", format::list(&values, "and"))
-        }
+    let cause = *causes.iter().flatten().next()?;
+    let differing: Vec<usize> = (0..keys.len()).filter(|key| causes[*key] == Some(cause)).collect();
+    let names = if let [only] = differing[..] {
+        keys[only].name.clone()
+    } else {
+        let values: Vec<_> = differing.iter().map(|key| format::value(results[*key].key)).collect();
+        format!("keys {}", format::list(&values, "and"))
     };
 
-    let text =
-        format!("it accepts a read of null whatever was written, and so finds nothing wrong with {names}");
-    Some(Divergence::new(Quirk::NullReads, Verdict::all(theirs), text))
+    Some(cause.divergence(Verdict::all(verdicts), &names))
+}
+
+/// Returns Maelstrom's verdict for a key, with the cause if it differs from ours.
+fn verdict(
+    key: &Object<'_, Register<'_>>,
+    ours: Verdict,
+    budget: SharedBudget,
+    share: u64,
+) -> (Verdict, Option<Unchecked>) {
+    let (mut theirs, mut cause) = (ours, None);
+    let mut calls = None;
+
+    for unchecked in Unchecked::ALL {
+        if theirs == Verdict::Valid {
+            break;
+        }
+
+        let calls = calls.get_or_insert_with(|| key.calls.clone());
+        let before = calls.len();
+        unchecked.remove(calls, &key.data);
+        if calls.len() == before {
+            continue;
+        }
+
+        theirs = match (&key.data).is_linearizable(calls, &mut budget.of_object(share, calls.len())) {
+            Some(true) => Verdict::Valid,
+            Some(false) => Verdict::Invalid,
+            None => Verdict::Unknown,
+        };
+        cause = Some(unchecked);
+    }
+    (theirs, cause.filter(|_| theirs != ours))
 }

@@ -139,7 +139,8 @@ impl<S: Specification> Counterexample<'_, S> {
         if !without.is_empty() {
             return (false, without);
         }
-        let failed = self.failed.iter().filter(|call| call.invoked < end);
+        // If the call that can't be linearized is a refusal, it is among the failed ones, too.
+        let failed = self.failed.iter().filter(|call| call.invoked < end && call.completed != end);
         let effective = failed.rev().take(tried).filter(|call| {
             let mut calls = before.clone();
             let at = calls.indeterminate.partition_point(|other| other.invoked < call.invoked);

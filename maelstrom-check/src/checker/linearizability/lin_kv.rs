@@ -18,6 +18,9 @@ use crate::{
 /// Failed operations did not happen. Indeterminate ones may have, at any time after their invocation. A read of null is
 /// legal where the value is null; to Maelstrom's checker it always is (quirk Q-23).
 ///
+/// Two errors are observations, which have to be linearizable like reads: `key-does-not-exist` says that the value is null, and
+/// `precondition-failed` that it is not the one which a `cas` expects. Maelstrom's checker ignores them.
+///
 /// The result's `counterexamples` have for each invalid key `op`, the first completion up to which the operations are not
 /// linearizable; `previous-ok`, the last success before it; and `configs`, up to ten states that are possible before `op`,
 /// each with the operations that could come next and why none leads on. The first key to go wrong can also have
@@ -57,7 +60,7 @@ fn check_registers<'h>(
 ) -> Result<CheckResult, CheckError> {
     if options.compat {
         for key in &mut keys {
-            compat::remove_null_reads(&mut key.calls, &key.data);
+            compat::remove_unchecked(&mut key.calls, &key.data);
         }
     }
     let (result, results) = check_objects(history, &keys, |register| register, budget)?;

@@ -19,8 +19,6 @@ mod model_run;
 mod objects;
 mod overlaps;
 #[cfg(feature = "lin-kv")]
-pub(super) mod refusals;
-#[cfg(feature = "lin-kv")]
 mod register;
 #[cfg(feature = "lin-kv")]
 mod register_search;

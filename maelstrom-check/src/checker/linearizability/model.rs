@@ -1,6 +1,9 @@
 //! Linearizability to the sequential specification of any protocol. The workbench implements it for nodes.
 
-use std::{collections::BTreeMap, fmt};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fmt,
+};
 
 pub use super::specification::{Numbers, State};
 use super::{
@@ -23,7 +26,15 @@ pub trait StateMachine {
     /// If the specification does not cover the request.
     fn reply(&mut self, state: State, request: Request<'_>) -> Result<Reply, CheckError>;
 
-    /// Returns the state after the last request. Most replies are not the recorded one, so this is a step of its own.
+    /// Handles a one-way message in a state. Returns whether it has a handler for it.
+    ///
+    /// # Errors
+    /// If that handler fails.
+    fn receive(&mut self, state: State, message: Request<'_>) -> Result<bool, CheckError> {
+        self.reply(state, message).map(|_| true)
+    }
+
+    /// Returns the state after the last request or message. Most replies are not the recorded one, so this is a step of its own.
     fn next_state(&mut self) -> State;
 
     /// Returns a state as counterexamples show it.
@@ -63,7 +74,7 @@ pub fn check_state_machine(
     options: &Options,
 ) -> CheckResult {
     let check = || {
-        let objects = objects(history, independent_by)?;
+        let objects = objects(history, independent_by, &ignored_messages(history, start)?)?;
         // Few objects are hard to check, and each needs some thousand replies of the model.
         let total = Budget::default();
         let budget =
@@ -80,17 +91,42 @@ pub(super) struct Exchange<'h> {
     pub(super) request: Request<'h>,
     /// The fields of the reply, or the name of an error about the state. `None` if it is unknown.
     pub(super) returned: Option<Result<&'h Value, &'h str>>,
+    pub(super) is_one_way: bool,
 }
 
 pub(super) type Exchanges<'h> = Numbers<Exchange<'h>>;
 
+/// Returns the types of the one-way messages for which the machine has no handler. They change none of its objects.
+fn ignored_messages(
+    history: &History,
+    start: fn() -> Box<dyn StateMachine>,
+) -> Result<BTreeSet<&str>, CheckError> {
+    let mut seen = BTreeSet::new();
+    let mut ignored = BTreeSet::new();
+
+    for (_, entry) in history.client_operations().filter(|(_, entry)| entry.is_one_way()) {
+        let message = Request { f: &entry.f, fields: &entry.value };
+
+        if seen.insert(message.f) && !start().receive(0, message)? {
+            ignored.insert(message.f);
+        }
+    }
+    Ok(ignored)
+}
+
 fn objects<'h>(
     history: &'h History,
     independent_by: Option<&str>,
+    ignored: &BTreeSet<&str>,
 ) -> Result<Vec<Object<'h, Exchanges<'h>>>, CheckError> {
     static ALL: Value = Value::Null;
     let mut objects: BTreeMap<&Value, Object<'h, Exchanges<'h>>> = BTreeMap::new();
     for (invoked, invocation) in history.client_operations().filter(|(_, it)| it.kind == Kind::Invoke) {
+        let is_one_way = invocation.is_one_way();
+        if is_one_way && ignored.contains(&*invocation.f) {
+            continue;
+        }
+
         let key = match independent_by {
             None => &ALL,
             Some(field) => invocation.value.get(field).ok_or_else(|| {
@@ -118,7 +154,7 @@ fn objects<'h>(
             _ => (None, Kind::Info),
         };
         let request = Request { f: &invocation.f, fields: &invocation.value };
-        let effect = object.data.number(Exchange { request, returned });
+        let effect = object.data.number(Exchange { request, returned, is_one_way });
         object.add(effect, outcome, invoked, completed);
     }
     Ok(objects.into_values().collect())

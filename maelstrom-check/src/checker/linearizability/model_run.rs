@@ -6,7 +6,7 @@ use std::{
 };
 
 use super::{
-    model::{Exchanges, Reply, StateMachine},
+    model::{Exchange, Exchanges, Reply, StateMachine},
     specification::{Effect, Specification, State, one_of},
 };
 use crate::{
@@ -38,7 +38,14 @@ impl<'o, 'h> ModelRun<'o, 'h> {
 
     /// Returns what the model replies in a state, and leaves it in the next one.
     fn try_reply(&self, effect: Effect, state: State) -> Result<Reply, CheckError> {
-        self.machine.borrow_mut().reply(state, self.exchanges.get(effect).request)
+        let Exchange { request, is_one_way, .. } = self.exchanges.get(effect);
+        let mut machine = self.machine.borrow_mut();
+
+        if is_one_way {
+            machine.receive(state, request).map(|_| Ok(Value::Null))
+        } else {
+            machine.reply(state, request)
+        }
     }
 
     fn reply(&self, effect: Effect, state: State) -> Reply {

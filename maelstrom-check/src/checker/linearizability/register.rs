@@ -18,6 +18,8 @@ use crate::{
 
 /// The initial value of a register.
 static NULL: Value = Value::Null;
+/// Its number.
+pub(super) const INITIAL: State = 0;
 
 /// A register: its values are numbered as states of the search, and what calls do to it as effects. Null is 0.
 pub(super) struct Register<'h> {
@@ -34,27 +36,61 @@ pub(super) enum Access {
     Read(State),
     Write(State),
     Cas(State, State),
+    /// Error 20: the register is null.
+    Missing,
+    /// Error 22 of a cas: the register has any value but this one.
+    Differs(State),
 }
 
 impl Access {
-    /// Returns the value that the register must have before it. A write takes any.
+    /// Returns the value that the register must have before it, if only one will do.
     pub(super) fn expected(self) -> Option<State> {
         match self {
             Self::Read(value) | Self::Cas(value, _) => Some(value),
-            Self::Write(_) => None,
+            Self::Missing => Some(INITIAL),
+            Self::Write(_) | Self::Differs(_) => None,
         }
     }
 
-    /// Returns the value that the register has after it.
-    pub(super) fn result(self) -> State {
+    /// Returns the value that the register has after it, if that is known.
+    pub(super) fn result(self) -> Option<State> {
         match self {
-            Self::Read(value) | Self::Write(value) | Self::Cas(_, value) => value,
+            Self::Read(value) | Self::Write(value) | Self::Cas(_, value) => Some(value),
+            Self::Missing => Some(INITIAL),
+            Self::Differs(_) => None,
         }
     }
 
-    /// Whether it changes nothing, like a read or a cas from a value to itself.
+    /// Returns the value after it, if it is legal where the register has this one.
+    pub(super) fn apply(self, value: State) -> Option<State> {
+        match self {
+            Self::Differs(other) => (value != other).then_some(value),
+            _ if self.expected().is_some_and(|expected| expected != value) => None,
+            _ => self.result(),
+        }
+    }
+
+    /// Whether it changes nothing, like a read, a refusal, or a cas from a value to itself.
     pub(super) fn is_read(self) -> bool {
-        self.expected() == Some(self.result())
+        self.expected() == self.result()
+    }
+
+    pub(super) fn is_null_read(self) -> bool {
+        self == Self::Read(INITIAL)
+    }
+
+    pub(super) fn is_refusal(self) -> bool {
+        matches!(self, Self::Missing | Self::Differs(_))
+    }
+
+    /// Returns what it has observed, if it was refused with the error of this name.
+    fn refused_with(self, error: &str) -> Option<Self> {
+        match (error, self) {
+            ("key-does-not-exist", _) => Some(Self::Missing),
+            // To a store, a key that does not exist may differ from null.
+            ("precondition-failed", Self::Cas(from, _)) if from != INITIAL => Some(Self::Differs(from)),
+            _ => None,
+        }
     }
 }
 
@@ -85,8 +121,8 @@ impl<'h> Register<'h> {
         Ok(registers.into_values().collect())
     }
 
-    pub(super) fn is_null_read(&self, effect: Effect) -> bool {
-        self.accesses.get(effect) == Access::Read(0)
+    pub(super) fn access(&self, call: Call) -> Access {
+        self.accesses.get(call.effect)
     }
 
     fn problem<'p>(&'p self, calls: &'p Calls) -> Problem<'p> {
@@ -107,7 +143,10 @@ impl<'h> Register<'h> {
 
     /// Returns what a call does, if the register stands for a lock.
     fn lock_call(&self, effect: Effect) -> Option<LockCall> {
-        self.is_lock().then(|| LockCall::leading_to(self.accesses.get(effect).result()))
+        match self.accesses.get(effect) {
+            Access::Cas(_, to) if self.is_lock() => Some(LockCall::leading_to(to)),
+            _ => None,
+        }
     }
 
     fn text(&self, state: State) -> String {
@@ -125,11 +164,7 @@ impl Specification for &Register<'_> {
     }
 
     fn apply(&self, effect: Effect, state: State, _: &mut u64) -> Option<State> {
-        match self.accesses.get(effect) {
-            Access::Read(value) => (state == value).then_some(state),
-            Access::Write(value) => Some(value),
-            Access::Cas(from, to) => (state == from).then_some(to),
-        }
+        self.accesses.get(effect).apply(state)
     }
 
     fn is_read_only(&self, effect: Effect) -> bool {
@@ -152,6 +187,10 @@ impl Specification for &Register<'_> {
             Access::Cas(from, to) => {
                 format!("changed {name} from {} to {}", self.text(from), self.text(to))
             }
+            Access::Missing => format!("got `key-does-not-exist` for {name}"),
+            Access::Differs(from) => {
+                format!("got `precondition-failed` for a cas of {name} from {}", self.text(from))
+            }
         }
     }
 
@@ -164,6 +203,8 @@ impl Specification for &Register<'_> {
             Access::Read(value) => format!("the read of {}", self.text(value)),
             Access::Write(value) => format!("the write of {}", self.text(value)),
             Access::Cas(from, to) => format!("the cas from {} to {}", self.text(from), self.text(to)),
+            Access::Missing => "the `key-does-not-exist`".to_owned(),
+            Access::Differs(from) => format!("the refusal of the cas from {}", self.text(from)),
         }
     }
 
@@ -176,6 +217,8 @@ impl Specification for &Register<'_> {
             Access::Read(value) => format!("read {}", self.text(value)),
             Access::Write(value) => format!("write {}", self.text(value)),
             Access::Cas(from, to) => format!("cas {} → {}", self.text(from), self.text(to)),
+            Access::Missing => "not found".to_owned(),
+            Access::Differs(from) => format!("not {}", self.text(from)),
         }
     }
 
@@ -183,8 +226,7 @@ impl Specification for &Register<'_> {
         let Access::Read(value) = self.accesses.get(read.effect) else { return false };
         let mut before = calls.ok.iter().take_while(|call| call.completed < read.invoked);
 
-        // Null is the first value.
-        value == 0 || before.any(|call| self.accesses.get(call.effect).result() == value)
+        value == INITIAL || before.any(|call| self.access(*call).result() == Some(value))
     }
 
     fn alternatives(&self, _: Effect, states: &BTreeSet<State>) -> String {
@@ -206,6 +248,8 @@ impl Specification for &Register<'_> {
             Access::Read(read) => format!("it has read {}, and the value is {value}", self.text(read)),
             Access::Cas(from, _) => format!("it expects {}, and the value is {value}", self.text(from)),
             Access::Write(_) => "it is always legal".to_owned(),
+            Access::Missing => format!("it has found no value, and the value is {value}"),
+            Access::Differs(_) => format!("it was refused, and the value is the {value} that it expects"),
         }
     }
 }
@@ -221,7 +265,8 @@ fn add<'h>(
     // Only a success has a value of its own.
     let operation = completion.filter(|_| kind == Kind::Ok).unwrap_or(invocation);
     let (_, value) = pair(operation)?;
-    let Register { values, accesses, .. } = &mut object.data;
+    let Register { values, single, .. } = &mut object.data;
+    let is_lock = *single == Some(SingleObject::Lock);
     let access = match (&*invocation.f, value.as_list()) {
         ("read", _) => Access::Read(values.number(value)),
         ("write", _) => Access::Write(values.number(value)),
@@ -233,10 +278,18 @@ fn add<'h>(
             return Err(CheckError::malformed(index, text));
         }
     };
+
     // A read without a result says nothing.
     if kind == Kind::Ok || invocation.f != "read" {
-        let effect = accesses.number(access);
+        let effect = object.data.accesses.number(access);
         object.add(effect, kind, invoked, completed);
+    }
+
+    // Any other failure, also one without an error, says only that nothing happened. These errors are not those of a lock.
+    let error = completion.filter(|_| kind == Kind::Fail && !is_lock).and_then(Operation::error_name);
+    if let Some(observation) = error.and_then(|error| access.refused_with(error)) {
+        let effect = object.data.accesses.number(observation);
+        object.add(effect, Kind::Ok, invoked, completed);
     }
     Ok(())
 }

@@ -38,7 +38,7 @@ pub(super) struct Call {
 
 #[derive(Clone, Default)]
 pub(super) struct Calls {
-    /// Calls that succeeded, by completion.
+    /// Calls that succeeded, by completion. A refusal that reports the state counts as a success.
     pub(super) ok: Vec<Call>,
     /// Calls of unknown outcome, by invocation.
     pub(super) indeterminate: Vec<Call>,

@@ -1,7 +1,5 @@
 //! What can happen to a node once and for all.
 
-use maelstrom_check::__private::NODE_CHANGE_NAMES;
-
 /// A change of one node. Unlike other faults it has no end.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 #[non_exhaustive]
@@ -24,15 +22,12 @@ impl NodeChange {
 
     /// The name on the command line, in histories and in schedules.
     pub fn name(self) -> &'static str {
-        // The rule for verdicts finds changes in a history by these names, so a new change has to add its name there.
-        let [upgrade, downgrade, disk_loss, join, leave] = NODE_CHANGE_NAMES;
-
         match self {
-            Self::Upgrade => upgrade,
-            Self::Downgrade => downgrade,
-            Self::DiskLoss => disk_loss,
-            Self::Join => join,
-            Self::Leave => leave,
+            Self::Upgrade => "upgrade",
+            Self::Downgrade => "downgrade",
+            Self::DiskLoss => "disk-loss",
+            Self::Join => "join",
+            Self::Leave => "leave",
         }
     }
 

@@ -2,7 +2,10 @@
 
 use std::{collections::BTreeMap, rc::Rc, time::Duration};
 
-use maelstrom_check::__private::rule::{self, Gap};
+use maelstrom_check::__private::{
+    rule::{self, Gap},
+    unobserved,
+};
 
 use super::{Exchange, Histories};
 use crate::{
@@ -34,6 +37,9 @@ pub(crate) struct Evidence {
     has_replied: BTreeMap<NodeIndex, bool>,
     /// Whether any history with this number of successful operations is valid.
     is_any_valid: BTreeMap<usize, bool>,
+    /// Whether a read of any history shows a write. If not, the gap of the last one.
+    has_observed: bool,
+    unobserved: Option<Gap>,
     /// Whether a scenario has drawn random numbers.
     pub(crate) has_drawing_scenario: bool,
     /// Whether a scenario has read its clock.
@@ -75,6 +81,11 @@ impl Evidence {
 
         let successes = checked.history.operations().iter().filter(|entry| entry.kind == Kind::Ok).count();
         *self.is_any_valid.entry(successes).or_default() |= judgement.verdict == Verdict::Valid;
+
+        if !self.has_observed {
+            self.unobserved = unobserved(setup.name(), &checked.history);
+            self.has_observed = self.unobserved.is_none();
+        }
 
         for (invocation, completion) in checked.history.invocations() {
             let op =
@@ -130,6 +141,8 @@ impl Evidence {
                 _ => return Err(Doubt::MissingEvidence { reason: gap.to_string(), trace: None }),
             }
         }
+
+        warnings.extend(self.unobserved.as_ref().map(Gap::to_string));
 
         if let Some((node, _)) = self.has_replied.iter().find(|(_, has_replied)| !**has_replied) {
             return Err(Doubt::SilentNode { node: setup.nodes()[node.index()].clone() });

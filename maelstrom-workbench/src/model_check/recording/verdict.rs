@@ -2,7 +2,7 @@
 //!
 //! A trace can end at any step, so it needs no share of successful operations: the search as a whole needs
 //! [evidence](crate::model_check::histories::Evidence). Of the [rule for verdicts](rule), what concerns
-//! refusals and final operations holds for each trace.
+//! final operations holds for each trace.
 
 use maelstrom_check::__private::{
     model::error_about_state,
@@ -87,7 +87,6 @@ fn gap(setup: &Setup, history: &History, verdict: Verdict) -> Option<String> {
             Some(format!("no final `{f}` succeeded: {}", error_of(history, witness.unwrap_or(*example))))
         }
         Gap::NoFinal { example, .. } => Some(format!("{gap}: {}", error_of(history, *example))),
-        Gap::WronglyRefused { .. } if !setup.test.checks.compat => Some(gap.to_string()),
         _ => None,
     })
 }

@@ -62,6 +62,17 @@ struct Generator {
 }
 
 impl Shape {
+    /// Like [`history`](Self::history), but each failed cas has the error 22, as in a history of Maelstrom.
+    pub fn history_with_errors(self) -> History {
+        let mut history = History::new();
+
+        for entry in self.history().operations() {
+            let error = (entry.kind == Kind::Fail).then(|| vec!["precondition-failed", ""].into());
+            history.push(Operation { error, ..entry.clone() }).expect("the history is in order");
+        }
+        history
+    }
+
     pub fn history(self) -> History {
         let random = Stream::new(self.seed, "contended");
         let mut generator =

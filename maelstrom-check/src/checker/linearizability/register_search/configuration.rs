@@ -35,7 +35,7 @@ impl Configuration {
 
     /// Adds calls that were just invoked.
     pub(super) fn admit(&mut self, window: &Window<'_>, calls: Slots) {
-        self.owed |= calls & !window.of(self.value).reads;
+        self.owed |= calls & !window.reads_of(self.value);
         self.available |= calls & !window.reads;
     }
 

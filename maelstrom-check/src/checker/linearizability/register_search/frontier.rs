@@ -17,10 +17,10 @@ const EFFORTS: [Effort; 5] = [Effort(2), Effort(3), Effort(4), Effort(5), Effort
 
 /// Returns what the necessary conditions say of the values before a call that is not linearizable.
 pub(super) fn without_search(problem: Problem<'_>, prefix: usize) -> Frontier {
-    let expected = problem.access(problem.calls.ok[prefix]).expected();
+    let misfit = problem.access(problem.calls.ok[prefix]);
 
     let mut states = sources::possible_values(problem, prefix);
-    states.retain(|value| Some(*value) != expected);
+    states.retain(|value| misfit.apply(*value).is_none());
     Frontier { prefix, states, ends: Vec::new() }
 }
 
@@ -108,7 +108,7 @@ impl<'p> Paths<'p> {
         let mut left = vec![None, Some(from.value)];
         while let Some(expected) = left.pop() {
             for call in by_expected.remove(&expected).unwrap_or_default() {
-                let value = problem.access(call).result();
+                let Some(value) = problem.access(call).result() else { continue };
                 if let Entry::Vacant(entry) = last_call.entry(value) {
                     entry.insert(Some(call));
                     left.push(Some(value));
@@ -133,7 +133,8 @@ impl<'p> Paths<'p> {
 
         let is_left = |call: &&Call| {
             let access = self.problem.access(**call);
-            let is_read_on_path = access.is_read() && passed.contains(&access.result());
+            let is_read_on_path =
+                access.is_read() && passed.iter().any(|value| access.apply(*value).is_some());
             !is_read_on_path && !taken.contains(&call.invoked)
         };
         End { state: value, next: self.next.iter().filter(is_left).copied().collect() }

@@ -24,7 +24,7 @@ mod window;
 use self::bounds::Bounds;
 use super::{
     budget::{Budget, Exhausted},
-    register::Access,
+    register::{Access, INITIAL},
     search::{self, Call, Calls, End, Frontier, MAX_ENDS, Outcome},
     specification::{Specification, State},
 };

@@ -12,14 +12,19 @@
 //! 4. What remains of a burst is the *head* of a chain, up to the due call; and if that begins with a write, before it the
 //!    *tail* of the previous chain. A hidden chain is a head up to the due call, and a tail after it.
 //! 5. A read changes nothing, so it is linearized as soon as the register has its value.
+//! 6. A refused cas is a read of any value but one, so it is linearized as soon as the register has another. If it is still owed
+//!    when it is due, it reads the first other value: that of a write, or of a cas from the one that it excludes.
 //!
 //! Heads are found backwards from the due call, so an indeterminate call is only tried where its value is needed.
 
+use std::collections::BTreeSet;
+
 use super::{
-    Access, Budget, Call, Exhausted, State,
+    Budget, Call, Exhausted, State,
     configuration::Configuration,
     window::{Cas, Group, Slots, Window, each},
 };
+use crate::checker::compact::CompactCollect;
 
 /// The steps of the budget that it takes to make a configuration.
 const CONFIGURATION_COST: u64 = 3;
@@ -42,6 +47,14 @@ pub(super) struct Moves<'w, 'p> {
     /// Its bytes are those of `following`.
     pub(super) budget: Budget,
     pub(super) following: &'w mut Vec<Configuration>,
+}
+
+/// What the due call does where it is put.
+#[derive(Clone, Copy)]
+struct Due {
+    /// A write takes any value.
+    expected: Option<State>,
+    result: State,
 }
 
 /// Where sequences of cas lead.
@@ -81,38 +94,64 @@ impl Moves<'_, '_> {
             self.add(from.clone())?;
         }
 
-        if (from.owed | from.available) & due != 0 {
-            self.put_due(from, Place::End)?;
-            if from.covered & due != 0 {
-                self.put_due(from, Place::Hidden)?;
-            }
+        if (from.owed | from.available) & due == 0 {
+            return Ok(());
+        }
+
+        let access = self.window.problem.access(self.window.call(self.window.due()));
+        if let Some(result) = access.result() {
+            return self.put_anywhere(from, Due { expected: access.expected(), result });
+        }
+
+        for value in self.next_values(from)? {
+            self.put_anywhere(from, Due { expected: Some(value), result: value })?;
         }
         Ok(())
     }
 
-    fn put_due(&mut self, from: &Configuration, place: Place) -> Result<(), Exhausted> {
-        let due = self.window.due();
-        let access = self.window.problem.access(self.window.call(due));
-        let mut start = from.clone();
-        start.take(due);
-        self.visit(&mut start, access.result(), place);
+    /// Returns the other values that one call can give the register. A refusal that is owed excludes the present one.
+    fn next_values(&mut self, from: &Configuration) -> Result<BTreeSet<State>, Exhausted> {
+        let window = self.window;
+        self.budget.try_spend(1 + window.groups.len() as u64)?;
 
-        let Some(expected) = access.expected() else {
-            return self.add_tails(start, from.value, access, place);
+        let ok = each(from.available).map(|slot| Choice::Ok { slot });
+        let indeterminate =
+            window.groups.iter().filter_map(|group| self.first_unused(group.clone(), from, Place::End));
+
+        let after = |choice| window.problem.access(self.call(choice)).apply(from.value);
+        Ok(ok.chain(indeterminate).filter_map(after).filter(|value| *value != from.value).compact_collect())
+    }
+
+    fn put_anywhere(&mut self, from: &Configuration, due: Due) -> Result<(), Exhausted> {
+        self.put_due(from, due, Place::End)?;
+
+        if from.covered >> self.window.due() & 1 == 1 {
+            self.put_due(from, due, Place::Hidden)?;
+        }
+        Ok(())
+    }
+
+    fn put_due(&mut self, from: &Configuration, due: Due, place: Place) -> Result<(), Exhausted> {
+        let mut start = from.clone();
+        start.take(self.window.due());
+        self.visit(&mut start, due.result, place);
+
+        let Some(expected) = due.expected else {
+            return self.add_tails(start, from.value, due, place);
         };
         self.visit(&mut start, expected, place);
 
         let heads = self.walk(&start, Direction::Backwards, place)?;
         if heads.needs_merge {
-            return self.add_tails(forgiven(start, place), from.value, access, place);
+            return self.add_tails(forgiven(start, place), from.value, due, place);
         }
 
         for head in heads.found.into_iter().chain([start]) {
             if place == Place::End && head.value == from.value {
-                self.add(Configuration { value: access.result(), ..head.clone() })?;
+                self.add(Configuration { value: due.result, ..head.clone() })?;
             }
             if let Some(write) = self.write_of(head.value, &head, place) {
-                self.add_tails(self.with(&head, write), from.value, access, place)?;
+                self.add_tails(self.with(&head, write), from.value, due, place)?;
             }
         }
         Ok(())
@@ -123,12 +162,12 @@ impl Moves<'_, '_> {
         &mut self,
         mut head: Configuration,
         before: State,
-        due: Access,
+        due: Due,
         place: Place,
     ) -> Result<(), Exhausted> {
         let (start, after) = match place {
-            Place::End => (before, due.result()),
-            Place::Hidden => (due.result(), before),
+            Place::End => (before, due.result),
+            Place::Hidden => (due.result, before),
         };
         head.value = start;
 
@@ -170,11 +209,14 @@ impl Moves<'_, '_> {
                 let access = self.window.problem.access(self.call(choice));
                 let value = match direction {
                     Direction::Forwards => access.result(),
-                    Direction::Backwards => access.expected().expect("a cas expects a value"),
+                    Direction::Backwards => access.expected(),
                 };
+                let value = value.expect("a cas leads from one value to another");
 
                 // It need not happen, and nothing could follow it but a write.
-                if matches!(choice, Choice::Indeterminate { .. }) && !self.window.of(value).is_expected {
+                let is_needed =
+                    self.window.of(value).is_expected || from.owed & self.window.reads_of(value) != 0;
+                if matches!(choice, Choice::Indeterminate { .. }) && !is_needed {
                     continue;
                 }
 
@@ -283,7 +325,7 @@ impl Moves<'_, '_> {
     /// Gives the register a value at a place, and linearizes the reads of it that can be there.
     fn visit(&self, configuration: &mut Configuration, value: State, place: Place) {
         configuration.value = value;
-        configuration.owed &= !(self.window.of(value).reads & eligible(configuration, place));
+        configuration.owed &= !(self.window.reads_of(value) & eligible(configuration, place));
     }
 }
 

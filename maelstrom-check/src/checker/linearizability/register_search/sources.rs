@@ -72,7 +72,8 @@ impl<'p> Sources<'p> {
 
     fn invoke_before(&mut self, position: usize) {
         while let Some(source) = self.future.pop_if(|source| source.invoked < position) {
-            let of_value = &mut self.of_value[self.problem.access(source).result() as usize];
+            let value = self.problem.access(source).result().expect("a source writes a value");
+            let of_value = &mut self.of_value[value as usize];
             of_value.sources += 1;
             of_value.deadline = of_value.deadline.max(source.completed);
         }
@@ -83,7 +84,9 @@ impl<'p> Sources<'p> {
         let call = self.problem.calls.ok[number];
         let access = self.problem.access(call);
         self.invoke_before(call.completed);
-        self.latest.push(self.latest[number].with(access.result(), call.invoked));
+
+        let latest = self.latest[number];
+        self.latest.push(access.result().map_or(latest, |value| latest.with(value, call.invoked)));
 
         let Some(value) = access.expected() else { return true };
         let before = self.problem.calls.ok.partition_point(|other| other.completed < call.invoked);

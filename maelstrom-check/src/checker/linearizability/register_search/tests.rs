@@ -35,6 +35,7 @@ impl Case {
         let clients = 2 + random.index(most_clients - 1);
         let value_count = 2 + random.index(5);
         let (timeouts, errors, cas) = (random.below(6), random.below(5), 1 + random.below(4));
+        let refusals = 3 * random.below(3);
         let draw = |random: &mut Stream| State::try_from(random.index(value_count)).unwrap();
 
         let (mut calls, mut accesses) = (Calls::default(), Numbers::default());
@@ -50,12 +51,15 @@ impl Case {
                     if random.below(one_in) < errors {
                         value = draw(random);
                     }
-                    let access = match random.below(3 + cas) {
+                    let other = draw(random);
+                    let access = match random.below(3 + cas + refusals) {
+                        0 if value == INITIAL => Access::Missing,
                         0 | 1 => Access::Read(value),
-                        2 => Access::Write(draw(random)),
-                        _ => Access::Cas(value, draw(random)),
+                        2 => Access::Write(other),
+                        drawn if drawn < 3 + cas || other == value => Access::Cas(value, other),
+                        _ => Access::Differs(other),
                     };
-                    value = access.result();
+                    value = access.result().unwrap_or(value);
                     *client = Some((invoked, Some(access)));
                 }
                 Some((invoked, Some(access))) => {
@@ -97,7 +101,9 @@ impl Case {
                     Access::Read(read) if read == value => value,
                     Access::Write(new) => new,
                     Access::Cas(expected, new) if expected == value => new,
-                    Access::Read(_) | Access::Cas(..) => continue,
+                    Access::Missing if value == 0 => value,
+                    Access::Differs(other) if other != value => value,
+                    Access::Read(_) | Access::Cas(..) | Access::Missing | Access::Differs(_) => continue,
                 };
                 let may_come = taken >> number & 1 == 0 && call.invoked < due.completed;
                 if may_come && seen.insert((taken | 1 << number, next)) {

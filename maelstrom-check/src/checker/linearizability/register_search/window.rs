@@ -2,7 +2,7 @@
 
 use std::{iter, ops::Range};
 
-use super::{Access, Call, Problem, State};
+use super::{Access, Call, INITIAL, Problem, State};
 use crate::checker::compact::CompactSort;
 
 /// A set of successful calls in flight. Each has a bit, its slot, which another call gets after its completion.
@@ -24,17 +24,24 @@ pub(super) struct Window<'p> {
     slot_of_call: Vec<usize>,
     call_in_slot: [usize; SLOTS],
     pub(super) in_flight: Slots,
+    /// The calls that change nothing.
     pub(super) reads: Slots,
+    /// Those of them that exclude one value.
+    differing: Slots,
     pub(super) writes: Slots,
     of_value: Vec<OfValue>,
     /// The indeterminate calls, by effect and then by invocation.
     pub(super) indeterminate: Vec<Call>,
+    /// Their groups, by their first invocation.
+    pub(super) groups: Vec<Group>,
 }
 
 /// The calls that expect or write one value.
 #[derive(Clone, Default)]
 pub(super) struct OfValue {
-    pub(super) reads: Slots,
+    reads: Slots,
+    /// The refusals that have seen any value but this one.
+    differing: Slots,
     pub(super) writes: Slots,
     pub(super) indeterminate_writes: Group,
     pub(super) cas_to: Cas,
@@ -76,9 +83,11 @@ impl<'p> Window<'p> {
             call_in_slot: [0; SLOTS],
             in_flight: 0,
             reads: 0,
+            differing: 0,
             writes: 0,
             of_value: vec![OfValue::default(); problem.value_count],
             indeterminate: problem.calls.indeterminate.clone(),
+            groups: Vec::new(),
         };
         for call in ok.iter().chain(&problem.calls.indeterminate) {
             if let Some(value) = problem.access(*call).expected() {
@@ -105,6 +114,12 @@ impl<'p> Window<'p> {
 
     pub(super) fn of(&self, value: State) -> &OfValue {
         &self.of_value[value as usize]
+    }
+
+    /// Returns the calls that change nothing, and are legal where the register has this value.
+    pub(super) fn reads_of(&self, value: State) -> Slots {
+        let of_value = self.of(value);
+        of_value.reads | self.differing & !of_value.differing
     }
 
     /// Moves on to the next completion. Returns the calls that were invoked in between.
@@ -163,6 +178,15 @@ impl<'p> Window<'p> {
                 self.reads ^= bit;
                 self.of_value[value as usize].reads ^= bit;
             }
+            Access::Missing => {
+                self.reads ^= bit;
+                self.of_value[INITIAL as usize].reads ^= bit;
+            }
+            Access::Differs(value) => {
+                self.reads ^= bit;
+                self.differing ^= bit;
+                self.of_value[value as usize].differing ^= bit;
+            }
         }
         bit
     }
@@ -176,6 +200,7 @@ impl<'p> Window<'p> {
             groups.push(start..start + calls.len());
         }
         groups.sort_by_key(|group| self.indeterminate[group.start].invoked);
+        self.groups.clone_from(&groups);
 
         for group in groups {
             match self.problem.access(self.indeterminate[group.start]) {
@@ -185,7 +210,7 @@ impl<'p> Window<'p> {
                     self.of_value[to as usize].cas_to.indeterminate.push(group);
                 }
                 // It changes nothing, and need not have happened.
-                Access::Read(_) | Access::Cas(..) => {}
+                Access::Read(_) | Access::Cas(..) | Access::Missing | Access::Differs(_) => {}
             }
         }
     }

@@ -20,7 +20,7 @@ use crate::{
     },
     harness::{
         checker::Verdict,
-        record::{RunRecord, WarningKind, all_warnings, lines_of},
+        record::{RunRecord, UnusedFaults, WarningKind, all_warnings, lines_of},
         unseen_errors::UnseenErrors,
     },
     model_check::{debugger, trace::reproduce::debugger_command},
@@ -79,11 +79,16 @@ impl Report {
             warn_visibly(run.seed, warning);
         }
 
+        let mut unused_faults = UnusedFaults::default();
+        for run in &runs {
+            unused_faults.add(run);
+        }
+
         Self {
             failure: failure.map(|run| (run.clone(), transcript)),
             warnings: runs
                 .iter()
-                .map(|run| (run.seed, other_warnings(run)))
+                .map(|run| (run.seed, other_warnings(run, &unused_faults)))
                 .find(|(_, texts)| !texts.is_empty()),
             runs: runs.into_iter().map(Run::from).collect(),
             sometimes: test.sometimes_properties(),
@@ -315,11 +320,11 @@ impl Report {
 }
 
 /// Returns the warnings of a run, except that it does not repeat, which is shown at once, and those that its failure names.
-fn other_warnings(run: &RunRecord) -> Vec<String> {
+fn other_warnings(run: &RunRecord, unused_faults: &UnusedFaults) -> Vec<String> {
     let others = run.warnings.iter().filter(|warning| match warning.kind {
         WarningKind::DoesNotRepeat => false,
         WarningKind::UnseenError => run.verdict() == Verdict::Valid,
-        _ => true,
+        _ => unused_faults.confirm(warning),
     });
     all_warnings(others.map(ToString::to_string).collect(), &run.check_results)
 }

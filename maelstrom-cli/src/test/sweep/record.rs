@@ -31,8 +31,8 @@ const FIGURES: [&str; 6] =
     ["availability", "messages-per-op", "stable-median", "stable-max", "operation-median", "operation-max"];
 const WHOLE_NUMBERS: [&str; 3] = ["nodes", "latency", "seed"];
 const TEXTS: [&str; 3] = ["workload", "verdict", "again"];
-const OTHER_MEMBERS: [&str; 7] =
-    ["format-version", "rate", "explanation", "place", "real-time", "stored", "not-repeated"];
+const OTHER_MEMBERS: [&str; 8] =
+    ["warnings", "format-version", "rate", "explanation", "place", "real-time", "stored", "not-repeated"];
 
 /// The file of `--output`, if there is one.
 pub(super) struct Output(Option<(PathBuf, File)>);
@@ -57,6 +57,9 @@ pub(super) struct Record {
     pub(super) operation_median: Option<f64>,
     pub(super) operation_max: Option<f64>,
     pub(super) explanation: Option<String>,
+    /// Those of a valid run.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(super) warnings: Vec<String>,
     /// The command that reproduces it.
     pub(super) again: String,
     /// Files of earlier releases have none.
@@ -99,6 +102,7 @@ impl Record {
             operation_median: operation_latency_ms(&run.history, 50),
             operation_max: operation_latency_ms(&run.history, 100),
             explanation: run.explanations().into_iter().next(),
+            warnings: if run.verdict() == Verdict::Valid { run.all_warnings() } else { Vec::new() },
             again,
             place: Some(place),
             real_time: !plan.test.simulate,
@@ -178,6 +182,7 @@ fn parse(line: &str) -> Result<Record, InputError> {
     Ok(Record {
         workload,
         again: printable(&record.again),
+        warnings: record.warnings.iter().map(|warning| printable(warning)).collect(),
         stored: record.stored.as_deref().map(printable),
         ..record
     })

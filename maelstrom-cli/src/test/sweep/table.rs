@@ -21,9 +21,16 @@ pub(super) fn text(records: &[Record]) -> String {
         let key = (&*record.workload, record.nodes, record.rate.to_bits(), record.latency);
         cells.entry(key).or_default().push(record);
     }
-    [rows(&cells), real_time_note(records), chart(&cells), failures(records), not_repeated(records)]
-        .concat()
-        .join("\n")
+    [
+        rows(&cells),
+        real_time_note(records),
+        chart(&cells),
+        warnings(&cells),
+        failures(records),
+        not_repeated(records),
+    ]
+    .concat()
+    .join("\n")
         + "\n"
 }
 
@@ -111,6 +118,21 @@ fn chart(cells: &Cells<'_>) -> Vec<String> {
 fn bar(value: f64, longest: f64) -> String {
     let length = if longest > 0.0 { (MAX_WIDTH * value / longest).round() as usize } else { 0 };
     "█".repeat(length)
+}
+
+/// Returns the warnings that all runs of a row have. One of only some runs, such as of a fault that missed, is bad luck.
+fn warnings(cells: &Cells<'_>) -> Vec<String> {
+    let mut lines = Vec::new();
+
+    for ((workload, nodes, rate, latency), records) in cells {
+        let is_common = |warning: &&String| records.iter().all(|record| record.warnings.contains(warning));
+        let row = format!("{workload}, {nodes} nodes, rate {}, latency {latency} ms", f64::from_bits(*rate));
+
+        for warning in records[0].warnings.iter().filter(is_common) {
+            lines.push(format!("\nwarning in every run ({row}): {}", Style::of_stdout().prose(warning)));
+        }
+    }
+    lines
 }
 
 fn failures(records: &[Record]) -> Vec<String> {

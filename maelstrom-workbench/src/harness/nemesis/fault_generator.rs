@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use super::{
     Fault, FaultKind, FaultStep, LinkFault, Nemesis, PartitionKind, Targets, blocked_links,
-    partition::{one_way, separation},
+    partition::{links_among_members, one_way, separation},
 };
 use crate::base::{
     layout::Roster,
@@ -17,6 +17,8 @@ pub(crate) struct FaultGenerator {
     nemesis: Nemesis,
     times: Stream,
     kinds: Stream,
+    /// Draws again where `kinds` has drawn no link, so that its later draws stay the same. Maelstrom does not draw again.
+    second_draws: Option<Stream>,
     next: Duration,
     /// The latest time that could have been drawn for the next step.
     latest: Duration,
@@ -31,6 +33,7 @@ impl FaultGenerator {
             nemesis,
             times: streams.stream(&format!("nemesis.{name}.times")),
             kinds: streams.stream(&format!("nemesis.{name}.kinds")),
+            second_draws: Some(streams.stream(&format!("nemesis.{name}.second-draws"))),
             next: Duration::ZERO,
             latest: Duration::ZERO,
             is_active: false,
@@ -43,11 +46,20 @@ impl FaultGenerator {
         generator
     }
 
+    /// Sets whether a partition may block no link, as in Maelstrom.
+    pub(crate) fn compat(mut self, compat: bool) -> Self {
+        self.second_draws.take_if(|_| compat);
+        self
+    }
+
     /// Draws everything after the time `now` from another seed. The next step is due at any of the times that are left, also a
     /// kill that only waits for nodes to recover: if its time were certain, the event before it would get the blame.
     pub(crate) fn redraw(&mut self, now: Duration, seed: u64) {
         self.times.redraw(seed);
         self.kinds.redraw(seed);
+        if let Some(second_draws) = &mut self.second_draws {
+            second_draws.redraw(seed);
+        }
         self.next = now + self.times.uniform(self.latest.saturating_sub(now));
     }
 
@@ -87,19 +99,20 @@ impl FaultGenerator {
         let Nemesis { kind, probability, services, role, targets, .. } = self.nemesis;
         let n = roster.len();
         let is_aimed_at = |node| roster.has_role(node, role);
-        let random = &mut self.kinds;
 
         let fault = match kind {
             FaultKind::Partition if role.is_some() => {
                 let kind = if targets == Targets::One { PartitionKind::One } else { PartitionKind::Majority };
                 Fault::Partition(kind, separation(&self.targets(roster), n))
             }
-            FaultKind::Partition => {
+            FaultKind::Partition => self.blocking(roster, |random| {
                 let kind = PartitionKind::ALL[random.index(4)];
                 Fault::Partition(kind, blocked_links(kind, n, random))
+            }),
+            FaultKind::OneWay => {
+                self.blocking(roster, |random| Fault::OneWay(one_way(n, is_aimed_at, random)))
             }
-            FaultKind::OneWay => Fault::OneWay(one_way(n, is_aimed_at, random)),
-            FaultKind::Hold => Fault::Hold(one_way(n, is_aimed_at, random)),
+            FaultKind::Hold => self.blocking(roster, |random| Fault::Hold(one_way(n, is_aimed_at, random))),
             FaultKind::Kill => Fault::Kill(self.targets(roster)),
             FaultKind::Pause => Fault::Pause(self.targets(roster)),
             FaultKind::Messages(kind) => Fault::Links(LinkFault { kind, probability, services }),
@@ -111,12 +124,32 @@ impl FaultGenerator {
             }
             FaultKind::Node(change) => {
                 let mut candidates = roster.candidates(change, role);
-                random.shuffle(&mut candidates);
+                self.kinds.shuffle(&mut candidates);
                 return Some(FaultStep::Node(change, *candidates.first()?));
             }
         };
 
         Some(FaultStep::Begin(fault))
+    }
+
+    /// Draws a fault of links until it blocks one between members, if the cluster has such a link.
+    fn blocking(&mut self, roster: &Roster, draw: impl Fn(&mut Stream) -> Fault) -> Fault {
+        let has_link = roster.members().count() > 1
+            && roster.members().any(|node| roster.has_role(node, self.nemesis.role));
+        let blocks = |fault: &Fault| match fault {
+            Fault::Partition(_, links) | Fault::OneWay(links) | Fault::Hold(links) => {
+                links_among_members(links, roster).next().is_some()
+            }
+            _ => true,
+        };
+
+        let mut fault = draw(&mut self.kinds);
+        if let Some(random) = self.second_draws.as_mut().filter(|_| has_link) {
+            while !blocks(&fault) {
+                fault = draw(random);
+            }
+        }
+        fault
     }
 
     fn targets(&mut self, roster: &Roster) -> Vec<usize> {
@@ -163,6 +196,22 @@ mod tests {
         assert!(due > Duration::ZERO && due < Duration::from_secs(20));
         assert_eq!(partitions.next(due, &roster(5)).unwrap(), FaultStep::End(FaultKind::Partition));
         assert!(matches!(partitions.next(due, &roster(5)).unwrap(), FaultStep::Begin(Fault::Partition(..))));
+    }
+
+    #[test]
+    fn a_partition_blocks_a_link_except_as_in_maelstrom() {
+        let empty = |nodes, compat| {
+            let mut partitions = generator(Nemesis::partitions()).compat(compat);
+            let steps = (0..200).map(|_| partitions.next(Duration::ZERO, &roster(nodes)).unwrap());
+            steps
+                .filter(
+                    |step| matches!(step, FaultStep::Begin(Fault::Partition(_, links)) if links.is_empty()),
+                )
+                .count()
+        };
+
+        assert_eq!([1, 2, 3, 4, 7].map(|nodes| empty(nodes, false)), [100, 0, 0, 0, 0]);
+        assert!(empty(2, true) > 30 && empty(3, true) > 10);
     }
 
     #[test]

@@ -22,7 +22,10 @@ mod windows;
 use std::{fmt, str::FromStr, time::Duration};
 
 pub(crate) use self::{
-    details::links_to_json, fault_generator::FaultGenerator, partition::isolation, windows::windows,
+    details::links_to_json,
+    fault_generator::FaultGenerator,
+    partition::{isolation, links_among_members},
+    windows::windows,
 };
 pub use self::{
     fitness::{Lack, Unfit, check_fitness},
@@ -262,6 +265,23 @@ impl Nemesis {
     pub fn recovery(mut self, time: Duration) -> Self {
         self.recovery = time;
         self
+    }
+
+    /// Returns the methods that have changed an option which its kind of fault does not have.
+    pub(crate) fn unused_options(&self) -> impl Iterator<Item = &'static str> {
+        use FaultKind::{Clock, Kill, Messages, Node, Partition, Pause};
+
+        let (kind, default) = (self.kind, Self::of_kind(self.kind));
+        let has_targets = matches!(kind, Kill | Pause | Clock) || kind == Partition && self.role.is_some();
+        let has_probability = matches!(kind, Messages(kind) if kind != LinkFaultKind::Slow);
+
+        let options = [
+            ("targets", self.targets != default.targets && !has_targets),
+            ("probability", self.probability.total_cmp(&default.probability).is_ne() && !has_probability),
+            ("with_services", self.services && !matches!(kind, Messages(_))),
+            ("recovery", self.recovery != default.recovery && !matches!(kind, Kill | Node(_))),
+        ];
+        options.into_iter().filter_map(|(name, is_unused)| is_unused.then_some(name))
     }
 
     /// Returns the time that it never exceeds.

@@ -1,6 +1,6 @@
 //! Partitions, and the links that they block.
 
-use crate::base::random::Stream;
+use crate::base::{layout::Roster, random::Stream};
 
 /// How a partition divides the nodes, as in Maelstrom.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -9,7 +9,8 @@ pub enum PartitionKind {
     One,
     /// Half of the nodes (rounded down) are separated from the rest.
     Majority,
-    /// At most a third of the nodes are separated from the rest. With up to three nodes, nothing happens.
+    /// At most a third of the nodes are separated from the rest. With up to three nodes that is none, so only
+    /// Maelstrom draws it there.
     MinorityThird,
     /// Every node is connected to a majority, but no two to the same one.
     MajoritiesRing,
@@ -60,6 +61,14 @@ pub(super) fn separation(separated: &[usize], n: usize) -> BlockedLinks {
 pub(crate) fn isolation(isolated: &[usize], n: usize) -> BlockedLinks {
     links(n, |receiver, sender| {
         receiver != sender && (isolated.contains(&receiver) || isolated.contains(&sender))
+    })
+}
+
+/// Returns the receiver and the sender of those links whose ends are both members. No others carry messages.
+pub(crate) fn links_among_members(links: &BlockedLinks, roster: &Roster) -> impl Iterator<Item = [usize; 2]> {
+    let all = links.iter().flat_map(|(receiver, senders)| senders.iter().map(|sender| [*receiver, *sender]));
+    all.filter(|[receiver, sender]| {
+        receiver != sender && roster.is_member(*receiver) && roster.is_member(*sender)
     })
 }
 

@@ -74,6 +74,8 @@ pub(crate) struct Network {
     pub(crate) blocked: BlockedLinks,
     /// The active faults of all links. They hit messages that are sent from now on.
     pub(crate) faults: BTreeMap<LinkFaultKind, LinkFault>,
+    /// Whether each kind of them has hit a message.
+    hits: [bool; LinkFaultKind::ALL.len()],
 }
 
 #[derive(Debug)]
@@ -126,6 +128,7 @@ impl Network {
             bytes_in_flight: 0,
             blocked: BlockedLinks::default(),
             faults: BTreeMap::new(),
+            hits: Default::default(),
         };
         for name in nodes.iter().map(AsRef::as_ref).chain(services.iter().map(AsRef::as_ref)) {
             network.open(name);
@@ -277,6 +280,12 @@ impl Network {
         let is_lost = is_hit_by(LinkFaultKind::Loss);
         let is_duplicated = is_hit_by(LinkFaultKind::Duplicate);
         let is_reordered = is_hit_by(LinkFaultKind::Reorder);
+
+        self.hits[LinkFaultKind::Loss as usize] |= is_lost;
+        self.hits[LinkFaultKind::Duplicate as usize] |= is_duplicated && !is_lost;
+        self.hits[LinkFaultKind::Reorder as usize] |= is_reordered && !is_lost;
+        self.hits[LinkFaultKind::Slow as usize] |= is_slow && !is_lost;
+
         let max_delay = mean * 2 + Duration::from_millis(20);
         let delay = fates.uniform(max_delay);
         if is_reordered {
@@ -289,6 +298,11 @@ impl Network {
         let duplicate_time = || if self.is_ordered { first } else { draw() + fates.uniform(max_delay) };
         let duplicate = is_duplicated.then(duplicate_time);
         if is_lost { [None, None] } else { [Some(first), duplicate] }
+    }
+
+    /// Whether a fault of all links of this kind has hit a message.
+    pub(crate) fn has_hit(&self, kind: LinkFaultKind) -> bool {
+        self.hits[kind as usize]
     }
 
     pub(crate) fn deadline(&self) -> Option<Duration> {

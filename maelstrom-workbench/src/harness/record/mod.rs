@@ -5,6 +5,7 @@ mod problem;
 mod read_back;
 mod reasons;
 mod status;
+mod unused_faults;
 mod verdict;
 
 use std::{collections::VecDeque, time::Duration};
@@ -23,6 +24,7 @@ pub(crate) use self::{
     read_back::read_back_differences,
     reasons::lines_of,
     status::{StatusChange, with_statuses},
+    unused_faults::UnusedFaults,
     verdict::{all_warnings, differences, per_operation, verdict},
 };
 use super::possible_cause::PossibleCause;

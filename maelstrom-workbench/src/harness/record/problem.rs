@@ -103,6 +103,8 @@ pub enum WarningKind {
     EarlyMessage,
     /// An error within a node, which a failure is to name.
     UnseenError,
+    /// A fault that the test asked for had no effect. Of several runs, that is worth showing only if it holds for all.
+    UnusedFault,
     /// It is only shown.
     Remark,
 }

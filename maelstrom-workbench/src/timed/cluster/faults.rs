@@ -16,6 +16,8 @@ impl Cluster<'_> {
         }
         self.main_phase.follow(step, self.main_elapsed());
 
+        self.note_effect(step);
+
         match step {
             FaultStep::Begin(fault) => self.begin_fault(fault.clone(), actions),
             FaultStep::End(kind) => self.end_faults(*kind, actions),

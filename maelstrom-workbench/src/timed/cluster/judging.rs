@@ -52,6 +52,7 @@ impl RunRecord {
         let mut warnings = cluster.warnings();
         if is_valid {
             warnings.extend(cluster.missed_message_faults().map(Warning::remark));
+            warnings.extend(cluster.unused_faults());
         }
         let maelstrom_would = cluster.maelstrom_would.into_iter().collect();
         Self { check_results, possible_causes, maelstrom_would, warnings, ..cluster.run }

@@ -21,6 +21,7 @@ mod phases;
 mod reactions;
 mod scenario;
 mod state;
+mod unused_faults;
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -39,6 +40,7 @@ use self::{
     phases::Phase,
     scenario::ScenarioClient,
     state::{MainPhase, Nodes, Observations, PendingRequests, Silence, Silent, Strays, Volume},
+    unused_faults::FaultEffects,
 };
 pub(crate) use self::{
     invalid_line::InvalidLine,
@@ -148,6 +150,7 @@ pub(crate) struct Cluster<'w> {
     scenario: Option<ScenarioClient>,
     /// The kinds of faults so far.
     fault_kinds: Vec<FaultKind>,
+    fault_effects: FaultEffects,
     waiting_faults: Vec<WaitingFault>,
     /// They are kept only if copies of messages can arrive late.
     inboxes: Option<Inboxes>,
@@ -215,6 +218,7 @@ impl<'w> Cluster<'w> {
             invalid_lines: BTreeMap::new(),
             scenario,
             fault_kinds: Vec::new(),
+            fault_effects: FaultEffects::default(),
             line_buffer: String::new(),
             config,
             roster,

@@ -23,7 +23,7 @@ use crate::{
         checker::{Verdict, format::count},
         nemesis::Nemesis,
         panics::without_messages,
-        record::{RunRecord, Warning},
+        record::{RunRecord, UnusedFaults, Warning},
     },
     timed::{
         config::RunConfig,
@@ -78,6 +78,8 @@ struct Findings {
     /// The numbers of the runs whose failure their strategy may have [caused](starvation).
     excused: BTreeSet<u64>,
     has_success: bool,
+    /// Of the valid runs with the options as given.
+    unused_faults: UnusedFaults,
     /// The run to return, with its number.
     best: Option<(Rank, u64, Attempt)>,
 }
@@ -113,6 +115,9 @@ impl Findings {
             _ => Rank::Failure,
         };
 
+        if let (Rank::ValidAsGiven, Ok((run, _))) = (rank, &run) {
+            self.unused_faults.add(run);
+        }
         if rank == Rank::Undecided && [PLAIN, SWARM].contains(&strategy) && !is_excused {
             self.undecided.insert(number);
         }
@@ -129,9 +134,10 @@ impl Findings {
     }
 
     fn conclude(self, rounds: &Rounds<'_>) -> io::Result<Found> {
-        let Self { mut runs, coverage, undecided, excused, best, .. } = self;
+        let Self { mut runs, coverage, undecided, excused, unused_faults, best, .. } = self;
         let (rank, number, run) = best.expect("the first run was added");
         let (mut run, transcript) = run?;
+        run.warnings.retain(|warning| unused_faults.confirm(warning));
 
         if rank != Rank::Failure
             && let Some(&first) = undecided.first()
@@ -192,6 +198,7 @@ pub fn find(
         undecided: BTreeSet::new(),
         excused: BTreeSet::new(),
         has_success: false,
+        unused_faults: UnusedFaults::default(),
         best: None,
     });
     let lock = || findings.lock().unwrap_or_else(PoisonError::into_inner);

@@ -1,0 +1,22 @@
+//! The faults that had no effect in any of several runs.
+
+use super::{RunRecord, Warning, WarningKind};
+
+/// The warnings about unused faults that all runs so far have. That a fault misses in some runs is only bad luck.
+#[derive(Debug, Default)]
+pub(crate) struct UnusedFaults {
+    /// `None` before the first run.
+    common: Option<Vec<Warning>>,
+}
+
+impl UnusedFaults {
+    pub(crate) fn add(&mut self, run: &RunRecord) {
+        let common = self.common.get_or_insert_with(|| run.warnings.clone());
+        common.retain(|warning| run.warnings.contains(warning));
+    }
+
+    /// Whether a warning of one run is worth showing for all of them.
+    pub(crate) fn confirm(&self, warning: &Warning) -> bool {
+        warning.kind != WarningKind::UnusedFault || self.common.iter().flatten().any(|it| it == warning)
+    }
+}

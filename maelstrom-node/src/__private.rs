@@ -20,6 +20,7 @@ use crate::{
 };
 // For hosts of engines: `maelstrom-workbench` and `maelstrom-deterministic`.
 pub use crate::{
+    client::Patience,
     driver::run_intercepted,
     engine::{
         DeclaredHandler, Interception, NodeThread, RuntimeHashes, StateHash, StatusWatch, StepUses,

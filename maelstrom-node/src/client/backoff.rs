@@ -22,10 +22,10 @@ use crate::{engine::Runtime, task::Sleep};
 #[must_use]
 pub struct Backoff {
     /// The next pause, before jitter.
-    pause: Duration,
-    max: Duration,
-    factor: f64,
-    jitter: f64,
+    pub(super) pause: Duration,
+    pub(super) max: Duration,
+    pub(super) factor: f64,
+    pub(super) jitter: f64,
 }
 
 impl Backoff {
@@ -73,7 +73,7 @@ impl Backoff {
         }
     }
 
-    fn next_pause(&mut self, rng: &mut impl Rng) -> Duration {
+    pub(super) fn next_pause(&mut self, rng: &mut impl Rng) -> Duration {
         let pause = self.pause;
         self.pause = scaled(pause, self.factor).min(self.max);
 

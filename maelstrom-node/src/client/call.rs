@@ -59,7 +59,7 @@ pub struct Call<T: ?Sized, S = reply::Flat, E = Error> {
     runtime: Rc<Runtime>,
     to: NodeId,
     /// `None` when it has been sent.
-    request: Option<Request>,
+    pub(super) request: Option<Request>,
     reply: Option<BoxFuture<Result<Box<str>>>>,
     expected: Expected<S>,
     value: PhantomData<fn() -> T>,

@@ -4,6 +4,7 @@ mod backoff;
 mod call;
 mod call_error;
 mod calls;
+mod patience;
 mod peer_handle;
 mod pending_calls;
 pub mod reply;
@@ -15,6 +16,7 @@ pub use self::{
     call::Call,
     call_error::CallError,
     calls::{Calls, Replies},
+    patience::Patience,
     peer_handle::{CallTarget, PeerHandle, Recipients},
     services::{KeyValue, Timestamps},
 };

@@ -2,6 +2,8 @@
 
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
+use maelstrom_check::__private::ONE_WAY;
+
 use super::{
     observer::RunObserver,
     operation::Completion,
@@ -62,6 +64,14 @@ impl Recorder<'_> {
 
         let entry = self.entry(Process::Client(process), kind, &op.f, value);
         self.push(Operation { is_final: op.is_final, error, further, ..entry });
+    }
+
+    /// Records a message that has no reply, as an operation that may take effect. Returns the index of its invocation.
+    pub(crate) fn one_way(&mut self, process: u64, op: &Op) -> usize {
+        let invocation = self.invoke(process, op, one_way_mark());
+
+        self.complete(process, op, Completion::Info { error: None }, one_way_mark());
+        invocation
     }
 
     /// Records the beginning of a fault, as it took effect.
@@ -168,6 +178,11 @@ impl NumberedLine {
         let (id, fields) = line.strip_prefix("{\"id\":")?.split_once(',')?;
         Some(Self { id: id.parse().ok()?, line: format!("{{{fields}") })
     }
+}
+
+/// Returns the further fields of an entry that records a one-way message.
+pub(crate) fn one_way_mark() -> Further {
+    Further::from([(ONE_WAY.to_owned(), true.into())])
 }
 
 /// Returns a message with this id, from the pieces of its text without the opening brace. `buffer` is reused.

@@ -14,7 +14,7 @@ use super::{
 use crate::{
     Value,
     base::random::{Dictation, Streams},
-    harness::workload::{Domain, Op, Workload},
+    harness::workload::{Domain, Op, Workload, plain_request},
 };
 
 /// The maximum number of calls of one type that are enumerated.
@@ -82,10 +82,10 @@ fn of_load(load: &dyn Workload, position: usize) -> Domain {
     while let Some(digits) = runs.get(done).filter(|_| done < MAX_RUNS).cloned() {
         let random = Streams::new(position as u64).stream("domain");
         let mut random = random.dictate(Dictation::Digits(digits.clone()));
-        let op = generator.next(&mut random, &CONTEXT, Duration::ZERO);
+        let (op, is_all) = plain_request(|| generator.next(&mut random, &CONTEXT, Duration::ZERO));
 
         by_type.entry(op.f).or_default().insert(op.value);
-        is_whole &= !random.has_random_draws();
+        is_whole &= is_all && !random.has_random_draws();
         done += 1;
 
         for (draw, &bound) in random.dictated_bounds().iter().enumerate().skip(digits.len()) {

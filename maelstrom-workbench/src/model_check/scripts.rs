@@ -10,7 +10,7 @@ use crate::{
     base::random::{Stream, Streams},
     harness::{
         operation::Invocation,
-        workload::{GeneratorContext, Next, Op, Workload},
+        workload::{GeneratorContext, Next, Op, Workload, plain_request},
     },
     model_check::trace::{Origin, Sample},
     timed::host::ScenarioError,
@@ -190,6 +190,7 @@ pub(super) fn generate(workload: &dyn Workload, mut random: Stream) -> impl Iter
     let mut generator = workload.generator();
 
     std::iter::repeat_with(move || {
-        Invocation::new(workload, generator.next(&mut random, &CONTEXT, Duration::ZERO))
+        let (op, _) = plain_request(|| generator.next(&mut random, &CONTEXT, Duration::ZERO));
+        Invocation::new(workload, op)
     })
 }

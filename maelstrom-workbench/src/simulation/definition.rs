@@ -27,8 +27,8 @@ use crate::{
 pub(super) struct TestDefinition {
     pub(super) operations: Operations,
     pub(super) scripts: Vec<Scenario>,
-    /// Draws operations of the load, if there is one in the node's types.
-    pub(super) draw: Option<Draw>,
+    /// The loads in the node's types.
+    pub(super) loads: Vec<Draw>,
     pub(super) properties: Vec<DeclaredProperty>,
     /// Creates the model for the model checker.
     pub(super) specification: Option<fn() -> Specification>,
@@ -68,7 +68,7 @@ impl TestDefinition {
         Self {
             operations,
             scripts: Vec::new(),
-            draw: None,
+            loads: Vec::new(),
             properties: Vec::new(),
             specification: None,
             fingerprint: None,

@@ -9,7 +9,7 @@ use maelstrom::{
 
 use super::{
     Operations, Simulation, TestDefinition,
-    load::{AnyCall, Draw},
+    load::{self, Draw},
     runner::engine,
 };
 use crate::{
@@ -296,11 +296,11 @@ impl TestDefinition {
         let mut clients = Vec::new();
 
         if let Some(Origin::Sample(sample)) = origin
-            && let Some(draw) = &self.draw
+            && let Some(draw) = load::mixed(&self.loads)
         {
             let with_clients = self.test_spec().nodes_with_clients();
             for (client, nodes) in sample.nodes_of_clients(&with_clients).into_iter().enumerate() {
-                clients.push(load_script(Arc::clone(draw), nodes, sample, client));
+                clients.push(load_script(Arc::clone(&draw), nodes, sample, client));
             }
         }
         clients.extend(self.scripts.iter().cloned().map(scenario_script));
@@ -319,8 +319,7 @@ fn load_script(draw: Draw, nodes: Vec<NodeIndex>, sample: Sample, client: usize)
         Box::pin(async move {
             for node in nodes {
                 let name = ctx.node_ids()[node.index()].clone();
-                let AnyCall(call) = draw(&ctx, name, &mut random);
-                call.await;
+                draw(&ctx, name, &mut random).reply.await;
             }
             Ok(())
         })

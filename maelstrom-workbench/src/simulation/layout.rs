@@ -88,7 +88,7 @@ impl<N: Node> Simulation<N> {
         self
     }
 
-    /// Gives a role further nodes, which are absent until [`Nemesis::joins`](crate::nemesis::Nemesis::joins) or a
+    /// Sets the number of further nodes of a role, which are absent until [`Nemesis::joins`](crate::nemesis::Nemesis::joins) or a
     /// [scenario](crate::TestCluster::join) starts them. The test's own nodes have the role `n`, unless they are
     /// [`named`](Self::named).
     ///

@@ -7,7 +7,7 @@
 //! | [`typed`], [`load`], [`scenario`] | models, loads and scenarios in a node's own types |
 //! | [`properties`], [`node_states`], [`cluster_view`], [`acknowledged`] | properties, and what they see |
 //! | [`runner`], [`every_order`], [`diagnosis`] | seeds and searches; the model checker; shrinking on request |
-//! | [`report`] | the runs of a test, and how it fails |
+//! | [`report`], [`hollow`] | the runs of a test, and how it fails; what a pass has not tested |
 
 mod acknowledged;
 mod cluster_view;
@@ -15,6 +15,7 @@ mod definition;
 mod deprecated;
 mod diagnosis;
 mod every_order;
+mod hollow;
 
 mod interception;
 mod layout;

@@ -50,7 +50,7 @@ impl<N: Node> Simulation<N> {
     ///
     /// # Panics
     /// If there is a [`schedule`](Self::schedule) with nodes of another role, or if a test in the
-    /// node's own types does nothing or checks nothing.
+    /// node's own types does nothing or checks nothing, or if there are no seeds.
     #[track_caller]
     pub fn run(&self) -> Report {
         self.test.run()
@@ -99,11 +99,15 @@ impl TestDefinition {
     #[track_caller]
     fn run(&self) -> Report {
         self.check_setup();
+        assert!(!self.seeds.is_empty(), "`seeds({:?})` is empty, so the test would run nothing", self.seeds);
+
         let count = self.seeds.end.saturating_sub(self.seeds.start);
         let ended = Mutex::new(EndedRuns::default());
 
         let ControlFlow::<Infallible>::Continue(()) = for_each(self.seeds.clone(), |seed| {
             let (mut run, transcript) = self.run_checked(self.config_of(seed, self.config.journal));
+            run.warnings.extend(self.unused_options_of_search());
+
             // The other cores have work meanwhile.
             if seed == self.seeds.start {
                 self.spot_check(&mut run, &transcript, count);
@@ -243,6 +247,7 @@ impl TestDefinition {
         let mut run = self.host(config, &stopwatch, handlers.clone()).run(&self.checks(), transcriber);
         transcriber.handlers = handlers.map(|handlers| handlers.coverage(&self.roles));
         run.warnings.extend(self.unused_declarations());
+        run.warnings.extend(self.hollow_warnings(&run));
         run.warnings.extend(stopwatch.take().iter().map(Warning::remark));
         run
     }

@@ -52,7 +52,11 @@ impl<N: Node> Simulation<N> {
     }
 
     /// Adds a random load: clients perform the operations that `draw` returns, at the [`rate`](Self::rate) and for the
-    /// [time](Self::time_limit) of any test.
+    /// [time](Self::time_limit) of any test. Several loads share the clients and the rate equally.
+    ///
+    /// A call keeps its options, such as its [`timeout`](maelstrom::Call::timeout). Each of its
+    /// [retries](maelstrom::Call::retries) is an operation of the history, and none begins after the time limit. One-way
+    /// messages that `draw` sends are operations before the call.
     ///
     #[doc = concat!("```\n", include_str!("register.txt"), "
 Simulation::<Register>::model::<Model>()
@@ -71,12 +75,12 @@ Simulation::<Register>::model::<Model>()
         mut self,
         draw: impl Fn(N::Client<'_, NodeId>, &mut Stream) -> AnyCall + Send + Sync + 'static,
     ) -> Self {
-        self.test.set_load(Arc::new(move |ctx, node, random| draw(ctx.peer_as::<N>(node), random)));
+        self.test.add_load(Arc::new(move |ctx, node, random| draw(ctx.peer_as::<N>(node), random)));
         self
     }
 
     /// Adds a scenario: an async function over the cluster, in virtual time. It calls nodes with their typed clients, and
-    /// causes faults by hand. All its requests are operations of the history. The run ends with the scenario, unless there
+    /// causes faults by hand. All its requests and one-way messages are operations of the history. The run ends with the scenario, unless there
     /// is a load.
     ///
     /// Beside a [workload](Self::new), its requests are administration, such as `add_node`, and not in the history.
@@ -119,8 +123,10 @@ Simulation::<Register>::model::<Model>()
 
 impl TestDefinition {
     #[track_caller]
-    fn set_load(&mut self, draw: Draw) {
-        self.draw = Some(Arc::clone(&draw));
+    fn add_load(&mut self, draw: Draw) {
+        self.loads.push(draw);
+
+        let draw = load::mixed(&self.loads).expect("one was just added");
         self.typed_mut().load = Some(Arc::new(move || load::generator(Arc::clone(&draw))));
     }
 

@@ -72,7 +72,7 @@ impl OperationErrors {
         let mut functions: BTreeMap<&str, (usize, BTreeMap<OperationError, ErrorCount>)> = BTreeMap::new();
         for operation in history.outline().client_operations().map(|(_, operation)| operation) {
             // Clients of `kafka` crash on purpose.
-            if operation.kind == Kind::Invoke || operation.f == "crash" {
+            if operation.kind == Kind::Invoke || operation.f == "crash" || operation.is_one_way() {
                 continue;
             }
             let (operations, errors) = functions.entry(&operation.f).or_default();

@@ -48,8 +48,16 @@ fn non_blocking<'h>(history: &'h History, model: &mut dyn StateMachine) -> BTree
 
     for (invocation, completion) in history.invocations() {
         let f = invocation.f.as_str();
-        let reply = model.reply(state, Request { f, fields: &invocation.value });
+        let request = Request { f, fields: &invocation.value };
 
+        if invocation.is_one_way() {
+            if model.receive(state, request).is_ok() {
+                state = model.next_state();
+            }
+            continue;
+        }
+
+        let reply = model.reply(state, request);
         if matches!(&reply, Ok(Ok(fields)) if !is_nothing(fields)) {
             served.insert(f);
         } else {

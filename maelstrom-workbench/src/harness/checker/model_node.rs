@@ -3,7 +3,7 @@
 use std::{fmt::Write, hash::Hash, rc::Rc, time::Duration};
 
 use maelstrom::{
-    Node,
+    ErrorCode, Node,
     engine::{Engine, EngineOptions, Output},
 };
 
@@ -40,7 +40,7 @@ impl<M: Node<State = M, Config = ()> + Clone + Eq + Hash> Model for M {}
 /// operations with different values of it do not affect each other, and are checked separately, which is much faster.
 ///
 /// Errors about the state (codes 20, 21 and 22) have to be those of the model. After other definite errors the operation did
-/// not happen, and after all others it may have.
+/// not happen, and after all others it may have. So may a one-way message, unless the model has no handler for it.
 ///
 /// The search has a budget, counted in steps, so that verdicts do not depend on the machine. A history that exhausts it is
 /// unknown.
@@ -93,6 +93,16 @@ impl<M: Model> StateMachine for ModelNode<M> {
     fn reply(&mut self, state: State, request: Request<'_>) -> Result<Reply, CheckError> {
         let body = self.request(state, &request_line(request));
         read_reply(request, body)
+    }
+
+    fn receive(&mut self, state: State, message: Request<'_>) -> Result<bool, CheckError> {
+        // It is sent as a request, because only a request is told that it has no handler.
+        let Some(body) = self.request(state, &request_line(message)) else { return Ok(true) };
+
+        if ErrorReply::of(&body).is_some_and(|error| error.code == ErrorCode::NotSupported) {
+            return Ok(false);
+        }
+        read_reply(message, Some(body)).map(|_| true)
     }
 
     fn next_state(&mut self) -> State {

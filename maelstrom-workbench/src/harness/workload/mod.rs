@@ -64,6 +64,7 @@ mod kafka;
 #[cfg(feature = "lin-kv")]
 mod lin_kv;
 mod registry;
+mod sending;
 mod session;
 mod txn;
 mod typed;
@@ -73,7 +74,10 @@ use std::{borrow::Cow, fmt, time::Duration};
 
 use maelstrom_check::checker::{CheckResult, Options};
 
-pub(crate) use self::typed::{CheckModel, Typed};
+pub(crate) use self::{
+    sending::{Sending, plain_request},
+    typed::{CheckModel, Typed},
+};
 pub use maelstrom_check::{COMMON_CHECKERS, CheckFn, check, checker_of};
 
 #[cfg(feature = "kafka")]

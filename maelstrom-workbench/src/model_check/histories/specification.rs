@@ -112,6 +112,7 @@ impl Specification {
         let reply = self.model.reply(before, &message.line);
         let outcome = match reply {
             Some(body) if !ErrorReply::of(&body).is_some_and(ErrorReply::is_unhandled) => self.classify(body),
+            None if message.msg_id.is_none() => CallResult::Unknown,
             reply => {
                 self.doubt.get_or_insert(Doubt::UnhandledByModel { call: op_of_call(message.body()), reply });
                 CallResult::Unknown

@@ -32,7 +32,7 @@ use crate::{
         nemesis::{Fault, FaultKind},
         operation::{Completion, ReplyReader, op_of_call},
         record::{NodeState, RunRecord, StatusChange, Warning},
-        recorder::{Further, Recorder, line_with_id},
+        recorder::{Further, Recorder, line_with_id, one_way_mark},
         schedule::Schedule,
         workload::Op,
     },
@@ -365,7 +365,8 @@ impl Recording {
         }
 
         let process = self.begin_process(space, message.src, node.index());
-        let invocation = self.recorder().invoke(process, &op_of(message), Further::new());
+        let further = if message.msg_id.is_some() { Further::new() } else { one_way_mark() };
+        let invocation = self.recorder().invoke(process, &op_of(message), further);
         self.open.push(OpenOperation { process, request });
         self.send(space, request, Some(Cause::Operation(invocation)));
     }

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use super::{
     Cluster,
+    patient_calls::PatientCall,
     phases::Phase,
     state::{MAX_KEPT_BYTES, Request, Requester, TimedOut},
 };
@@ -19,7 +20,7 @@ use crate::{
         operation::{Completion, ReplyReader},
         recorder::{Further, line_with_id},
         reply::body_of,
-        workload::{Next, Op, RequestBody, Session},
+        workload::{Next, Op, RequestBody, Sending, Session},
     },
 };
 
@@ -33,11 +34,13 @@ pub(super) struct Worker {
     op: Option<Op>,
     invocation: usize,
     session: Option<Box<dyn Session>>,
+    /// The options of the current operation, if it is a load's call that has any.
+    pub(super) call: Option<PatientCall>,
 }
 
 impl Worker {
     pub(super) fn new(process: u64) -> Self {
-        Self { process, client: None, next_msg_id: 1, op: None, invocation: 0, session: None }
+        Self { process, client: None, next_msg_id: 1, op: None, invocation: 0, session: None, call: None }
     }
 
     /// Returns the type of a request of the current operation.
@@ -95,7 +98,10 @@ impl Cluster<'_> {
         match requester {
             Requester::Init(_) => Stage::Init.timeout(),
             Requester::SetUp(_, stage) => stage.timeout(),
-            Requester::Worker(_) => self.config.timeout_of(self.workload),
+            Requester::Worker(worker) => {
+                let usual = self.config.timeout_of(self.workload);
+                self.workers[worker].call.as_ref().map_or(usual, |call| call.timeout(usual))
+            }
         }
     }
 
@@ -138,9 +144,9 @@ impl Cluster<'_> {
         ));
     }
 
-    /// Handles the requests that have timed out. Returns whether there were any.
+    /// Handles the retries that are due, and the requests that have timed out. Returns whether there were any.
     pub(super) fn handle_timeouts(&mut self) -> bool {
-        let mut any = false;
+        let mut any = self.make_due_retries();
         while let Some(timed_out @ TimedOut { client, requester, .. }) =
             self.requests.remove_timed_out(self.now)
         {
@@ -165,14 +171,53 @@ impl Cluster<'_> {
         }
     }
 
-    pub(super) fn invoke(&mut self, worker: usize, op: Op) {
+    pub(super) fn invoke(&mut self, worker: usize, mut op: Op) {
+        match Sending::detach(&mut op) {
+            None => self.attempt(worker, op, None),
+            Some(Sending::OneWay) => self.send_one_way(worker, &op),
+            Some(Sending::Call(patience)) => {
+                let call = PatientCall::new(op.clone(), patience);
+                self.attempt(worker, op, Some(call));
+            }
+        }
+    }
+
+    /// Returns the client of a worker, which gets a new one if it has none.
+    fn connect(&mut self, worker: usize) -> Address {
+        let state = &mut self.workers[worker];
+
+        state.client.unwrap_or_else(|| {
+            let client = self.network.open_client();
+            *state = Worker {
+                client: Some(client),
+                session: self.workload.session(),
+                ..Worker::new(state.process)
+            };
+            client
+        })
+    }
+
+    /// The worker stays free, and keeps its client, so that its next request arrives after the message.
+    fn send_one_way(&mut self, worker: usize, op: &Op) {
+        let (client, node) = (self.connect(worker), self.node_of_worker(worker));
+
+        let process = self.workers[worker].process;
+        let invocation = self.recorder().one_way(process, op);
+        self.workers[worker].process += self.workers.len() as u64;
+
+        let (src, dest) = (self.network.name(client), &self.nodes.quoted_names[node]);
+        let body = self.workload.request(op);
+        let line = format!(r#"{{"src":"{src}","dest":{dest},"body":{{{}}}}}"#, body.fields());
+        self.send_line(client, Address(node), &line, Some(Trigger::from(Cause::Operation(invocation))));
+    }
+
+    /// Begins an operation of the history.
+    pub(super) fn attempt(&mut self, worker: usize, op: Op, call: Option<PatientCall>) {
         self.main_phase.workers.free.remove(&worker);
+        self.connect(worker);
 
         let state = &mut self.workers[worker];
-        if state.client.is_none() {
-            let client = Some(self.network.open_client());
-            *state = Worker { client, session: self.workload.session(), ..Worker::new(state.process) };
-        }
+        state.call = call;
 
         let next = match &mut state.session {
             Some(session) => session.begin(&op),
@@ -244,7 +289,9 @@ impl Cluster<'_> {
                 self.network.close(client);
             }
         }
-        self.main_phase.workers.free.insert(worker);
+        if !self.plan_retry(worker) {
+            self.main_phase.workers.free.insert(worker);
+        }
 
         let operation = self.run.history.last().expect("it was recorded");
         self.main_phase.completed(operation);

@@ -17,6 +17,7 @@ mod message_faults;
 mod messages;
 mod mistakes;
 
+mod patient_calls;
 mod phases;
 mod reactions;
 mod scenario;

@@ -61,7 +61,7 @@ impl Cluster<'_> {
         self.scenario.as_ref().map(|scenario| &**self.network.name(scenario.address))
     }
 
-    /// Sends a message of the scenario to a node. A request is recorded as an operation, unless it is administration.
+    /// Sends a message of the scenario to a node. It is recorded as an operation, unless it is administration.
     pub(crate) fn send_of_scenario(&mut self, dest: &str, line: &str) {
         let dest = self.network.find(dest).expect("a scenario calls nodes that exist");
         let body = body_of(line).expect("an engine writes messages");
@@ -71,7 +71,6 @@ impl Cluster<'_> {
             scenario.unrecorded.insert(type_of(&body).unwrap_or_default().to_owned());
             return self.send_line(address, dest, line, None);
         }
-        let Some(msg_id) = integer(&body, "msg_id") else { return self.send_line(address, dest, line, None) };
 
         // Each node has one of the last workers, which have no other operations.
         let nodes = self.config.nodes.len();
@@ -80,7 +79,11 @@ impl Cluster<'_> {
         let mut processes = (worker.expect("each node has one") as u64..).step_by(workers);
         let process = processes.find(|process| scenario.busy.insert(*process)).expect("there are enough");
 
-        let op = op_of_call(body);
+        let (msg_id, op) = (integer(&body, "msg_id"), op_of_call(body));
+        let Some(msg_id) = msg_id else {
+            let invocation = self.recorder().one_way(process, &op);
+            return self.send_line(address, dest, line, Some(Trigger::from(Cause::Operation(invocation))));
+        };
         scenario.pending.insert(msg_id, PendingCall { process, op: op.clone() });
 
         let request = Request { node: dest.0, kind: op.f.to_string(), sent: self.now };

@@ -34,7 +34,8 @@ fn has_recovered(run: &RunRecord) -> bool {
 
 /// Whether any operation succeeded. If there are none, none had to.
 pub(crate) fn has_success(run: &RunRecord) -> bool {
-    let completions = run.history.outline().client_operations().map(|(_, operation)| operation.kind);
+    let entries = run.history.outline().client_operations().map(|(_, entry)| entry);
+    let completions = entries.filter(|entry| !entry.is_one_way()).map(|entry| entry.kind);
     let mut completions = completions.filter(|kind| *kind != Kind::Invoke).peekable();
     completions.peek().is_none() || completions.any(|kind| kind == Kind::Ok)
 }

@@ -2,11 +2,14 @@
 
 use std::{
     cmp::Reverse,
-    collections::{BTreeMap, BinaryHeap},
+    collections::{BTreeMap, BTreeSet, BinaryHeap},
     time::Duration,
 };
 
-use crate::harness::{handshake::Stage, network::Address};
+use crate::{
+    harness::{handshake::Stage, network::Address},
+    timed::cluster::earlier,
+};
 
 /// What a request was sent for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -36,6 +39,8 @@ pub(crate) struct PendingRequests {
     pub(crate) by_client: BTreeMap<Address, (u64, Requester)>,
     /// Includes those of requests that have been answered.
     timeouts: BinaryHeap<Reverse<(Duration, Address, u64)>>,
+    /// The workers that pause before a retry, by the end of the pause.
+    pub(crate) retries: BTreeSet<(Duration, usize)>,
 }
 
 impl PendingRequests {
@@ -78,6 +83,7 @@ impl PendingRequests {
     }
 
     pub(crate) fn deadline(&self) -> Option<Duration> {
-        self.timeouts.peek().map(|Reverse((timeout_at, ..))| *timeout_at)
+        let timeout = self.timeouts.peek().map(|Reverse((timeout_at, ..))| *timeout_at);
+        earlier(timeout, self.retries.first().map(|(due, _)| *due))
     }
 }

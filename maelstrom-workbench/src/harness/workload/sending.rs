@@ -1,0 +1,100 @@
+//! How a client sends an operation of a load, if not as one request with the test's timeout.
+//!
+//! It is a field of the operation's value, so that a schedule has it and replays it. Neither the request nor the history has
+//! that field.
+
+use std::{collections::BTreeMap, time::Duration};
+
+use maelstrom::__private::Patience;
+
+use super::Op;
+use crate::{Value, base::history::nanos::nanos};
+
+/// No field of a request has such a name.
+const FIELD: &str = "@sending";
+const ONE_WAY: &str = "one-way";
+
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(crate) enum Sending {
+    /// As a request, with the options of its call.
+    Call(Patience),
+    /// As a message without a reply.
+    OneWay,
+}
+
+impl Sending {
+    /// Returns an operation in a node's own types that is to be sent in this way.
+    pub(crate) fn attach(self, op: Op) -> Op {
+        let sending = match self {
+            Self::Call(patience) if patience == Patience::default() => return op,
+            Self::Call(patience) => write_patience(patience),
+            Self::OneWay => ONE_WAY.into(),
+        };
+
+        let mut fields = if let Value::Object(fields) = op.value { fields } else { BTreeMap::new() };
+        fields.insert(FIELD.to_owned(), sending);
+        Op { value: Value::Object(fields), ..op }
+    }
+
+    /// The inverse of [`attach`](Self::attach). There is nothing to detach from a plain request.
+    pub(crate) fn detach(op: &mut Op) -> Option<Self> {
+        let Value::Object(fields) = &mut op.value else { return None };
+        let sending = fields.remove(FIELD)?;
+        if fields.is_empty() {
+            op.value = Value::Null;
+        }
+
+        Some(if sending.as_str() == Some(ONE_WAY) {
+            Self::OneWay
+        } else {
+            Self::Call(read_patience(&sending))
+        })
+    }
+}
+
+/// Returns the next request that `draw` returns, for clients that send nothing but plain requests, and whether that leaves
+/// nothing out: neither options, nor one-way messages before it.
+pub(crate) fn plain_request(mut draw: impl FnMut() -> Op) -> (Op, bool) {
+    let mut is_all = true;
+
+    // Each draw of a load ends with a call.
+    loop {
+        let mut op = draw();
+        let sending = Sending::detach(&mut op);
+        is_all &= sending.is_none();
+
+        if sending != Some(Sending::OneWay) {
+            return (op, is_all);
+        }
+    }
+}
+
+fn write_patience(patience: Patience) -> Value {
+    Value::object([
+        ("timeout", patience.timeout.map(nanos).into()),
+        ("deadline", patience.deadline.map(nanos).into()),
+        ("retries", patience.retries.into()),
+        ("pause", nanos(patience.pause).into()),
+        ("max-pause", nanos(patience.max_pause).into()),
+        ("factor", Value::Float(patience.factor)),
+        ("jitter", Value::Float(patience.jitter)),
+    ])
+}
+
+/// What a schedule that was edited lacks, or has out of range, is the default.
+fn read_patience(value: &Value) -> Patience {
+    let integer = |name| value.get(name)?.as_integer()?.as_i128();
+    let time = |name| Some(Duration::from_nanos(integer(name)?.try_into().ok()?));
+    let float = |name| if let Value::Float(number) = value.get(name)? { Some(*number) } else { None };
+
+    let mut patience = Patience::default();
+    patience.timeout = time("timeout");
+    patience.deadline = time("deadline");
+    patience.retries = integer("retries").and_then(|retries| retries.try_into().ok()).unwrap_or_default();
+    patience.pause = time("pause").unwrap_or(patience.pause);
+    patience.max_pause = time("max-pause").unwrap_or(patience.max_pause);
+    patience.factor = float("factor").filter(|factor| *factor >= 1.0).unwrap_or(patience.factor);
+    patience.jitter =
+        float("jitter").filter(|jitter| (0.0..=1.0).contains(jitter)).unwrap_or(patience.jitter);
+    patience
+}

@@ -1,6 +1,6 @@
 //! `challenge`: the criteria, the summary line, and the exit status.
 //!
-//! This program runs itself as the node: a broadcast whose arguments select a defect.
+//! This program runs itself as the node: a broadcast whose arguments select a defect, or a lazy node.
 
 #![allow(clippy::unwrap_used)]
 
@@ -9,13 +9,20 @@ use std::{collections::BTreeSet, env, fs, time::Duration};
 use maelstrom::Context;
 use maelstrom_workbench::Value;
 use test_support::{
+    lazy::{Laziness, Lazy},
     sandbox,
     sandbox::{Outcome, Sandbox},
 };
 
 fn main() {
     if env::var_os("NODE_UNDER_TEST").is_some() {
-        return maelstrom::run::<Gossip>().unwrap();
+        return match &env::args().collect::<Vec<_>>()[1..] {
+            [lazy, number, workload] if lazy == "lazy" => {
+                let laziness = Laziness::ALL[number.parse::<usize>().unwrap()];
+                maelstrom::run_with::<Lazy>((laziness, workload.clone())).unwrap();
+            }
+            _ => maelstrom::run::<Gossip>().unwrap(),
+        };
     }
     test_support::run_waiting(test_support::trials![
         all_challenges_fit_on_a_screen,
@@ -30,6 +37,7 @@ fn main() {
         requests_to_a_service_are_counted,
         a_failed_handshake_ends_the_challenge,
         processes_are_the_default,
+        no_challenge_passes_a_lazy_node_without_a_word,
     ]);
 }
 
@@ -255,4 +263,33 @@ fn processes_are_the_default() {
     assert_eq!(outcome.status, 0, "{}", outcome.stdout);
     assert!(outcome.stdout.contains("valid (1 node, processes, seed "), "{}", outcome.stdout);
     assert_eq!(last_line(&outcome), "1: passed · 1 node, 10 s at rate 5 · correct");
+}
+
+/// All challenges take minutes, so they need `ALL_CHALLENGES`.
+fn no_challenge_passes_a_lazy_node_without_a_word() {
+    let by_workload = [
+        ("echo", &["1"][..]),
+        ("unique-ids", &["2"]),
+        ("broadcast", &["3a", "3b", "3c", "3d", "3e"]),
+        ("g-counter", &["4"]),
+        ("kafka", &["5a", "5b", "5c"]),
+        ("txn-rw-register", &["6a", "6b", "6c"]),
+    ];
+
+    let is_tried = |name: &&&str| env::var_os("ALL_CHALLENGES").is_some() || ["1", "3a", "6a"].contains(name);
+
+    for (workload, names) in by_workload {
+        // The other kinds of refusals are tried on each workload, which is quicker.
+        let kinds = Laziness::ALL.into_iter().enumerate().take(4);
+
+        for (number, laziness) in kinds.filter(|(_, laziness)| !laziness.solves(workload)) {
+            for name in names.iter().filter(is_tried) {
+                let outcome =
+                    challenge(&format!("{name} --bin NODE --simulate --seed 1 -- lazy {number} {workload}"));
+
+                let has_warning = outcome.stdout.contains("a node that stores nothing would pass");
+                assert!(matches!(outcome.status, 1 | 2) || has_warning, "{laziness:?}: {}", outcome.stdout);
+            }
+        }
+    }
 }

@@ -15,6 +15,7 @@ mod faults;
 mod handler_coverage;
 mod kafka;
 mod kafka_nodes;
+mod lazy_nodes;
 mod loads;
 mod long_reads;
 mod merging;

@@ -9,6 +9,8 @@ mod harness;
 #[cfg(feature = "check")]
 pub mod histories;
 #[cfg(feature = "workbench")]
+pub mod lazy;
+#[cfg(feature = "workbench")]
 pub mod lin_kv;
 pub mod logging;
 #[cfg(feature = "workbench")]

@@ -318,3 +318,51 @@ fn every_run_of_a_search_a_turning_point_and_shrinking_keeps_to_the_declared_kil
     assert_eq!(*breaches.lock().unwrap(), BTreeSet::new());
     assert!(kills_seen.load(Ordering::Relaxed) > 200);
 }
+
+/// Suspects its peer after a silence. It has no heartbeat of that until the start-up delay is over, or a client has called.
+#[derive(Debug)]
+struct Detector {
+    patience: Duration,
+    heard: Duration,
+    suspects: bool,
+}
+
+#[maelstrom::node]
+impl Detector {
+    #[init]
+    fn new(patience: Duration) -> Self {
+        Self { patience, heard: Duration::ZERO, suspects: false }
+    }
+
+    #[rpc]
+    fn ping(&self) {}
+
+    #[every(100ms)]
+    fn beat(&mut self, ctx: &Context<Self>) {
+        ctx.peers(ctx.others()).alive();
+        self.suspects |= ctx.now() > self.heard + self.patience;
+    }
+
+    #[message]
+    fn alive(&mut self, ctx: &Context<Self>) {
+        self.heard = ctx.now();
+    }
+}
+
+#[test]
+fn an_invariant_that_the_load_upholds_is_not_broken_by_leaving_that_out() {
+    let detector = |patience| {
+        Simulation::<Detector>::without_model()
+            .config(move |_| patience)
+            .load(|node, _| node.ping().into())
+            .nodes(2)
+            .time_limit(ms(5_000))
+            .max_delay(ms(200))
+            .always("nobody is suspected", |nodes| nodes.iter().all(|node| !node.suspects))
+    };
+    assert_eq!(detector(ms(450)).find(60).verdict(), Verdict::Valid);
+
+    let shrunk = detector(ms(250)).find(100).shrink().unwrap();
+    assert_ne!(shrunk.reduction.left.faults, 0, "{shrunk}");
+    assert_ne!(detector(ms(450)).schedule(shrunk.run.schedule).run().verdict(), Verdict::Invalid);
+}

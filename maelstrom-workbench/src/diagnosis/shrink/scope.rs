@@ -15,6 +15,9 @@ use crate::{
     timed::config::RunConfig,
 };
 
+/// By how much the time of one and the same failure can differ between two runs, as other messages draw other latencies.
+const MARGIN: Duration = Duration::from_millis(50);
+
 /// The schedules that may stand for a failing run. A node without its bug passes each of them.
 #[derive(Debug)]
 pub(crate) struct Scope {
@@ -42,13 +45,20 @@ impl Scope {
             |kind: &ProblemKind| matches!(kind, ProblemKind::Property(_) | ProblemKind::Liveness(_));
         let lacks_progress = kinds.clone().any(ProblemKind::is_lack_of_progress);
 
-        // What happens in a run with nothing in it needs no operation, and no time.
-        let happens_at_rest = || {
-            let empty =
-                Schedule { steps: Vec::new(), end: Some(Duration::ZERO), ..original.schedule.clone() };
-            rerun(config.replaying(empty)).is_some_and(|control| control.problems.is_empty())
+        let at_rest = |end| {
+            let empty = Schedule { steps: Vec::new(), end: Some(end), ..original.schedule.clone() };
+            rerun(config.replaying(empty)).map(|control| control.problems)
         };
-        let is_of_whole_load = original.check_results.iter().any(|(_, result)| needs_all_operations(result));
+
+        let keeps_load = match original.problems.first() {
+            None => original.check_results.iter().any(|(_, result)| needs_all_operations(result)),
+            // What happens in a run with nothing in it needs no operation, and no time.
+            Some(_) if lacks_progress => at_rest(Duration::ZERO).is_none_or(|problems| !problems.is_empty()),
+            // If an invariant fails sooner without the load, it is the load that upholds it.
+            Some(first) if is_of_property(&first.kind) => at_rest(original.schedule.length())
+                .is_some_and(|problems| problems.iter().any(|problem| problem.time + MARGIN < first.time)),
+            Some(_) => false,
+        };
 
         Self {
             tolerance: config.tolerance(),
@@ -57,11 +67,7 @@ impl Scope {
             strain: Strain::of(&original.schedule, &config.layout),
             keeps_nodes: config.scenario || kinds.any(is_of_property),
             keeps_changes: lacks_progress,
-            keeps_load: if original.problems.is_empty() {
-                is_of_whole_load
-            } else {
-                lacks_progress && !happens_at_rest()
-            },
+            keeps_load,
         }
     }
 

@@ -1,7 +1,8 @@
 //! Failures that a strategy has caused, and not the nodes.
 //!
 //! A test's properties and scenarios are written for its own load. A strategy may leave out operations or changes of nodes, end a
-//! run early, or stall the clients, and then "a seat is sold" fails without any bug. No option tells what a property needs, so
+//! run early, or stall the clients, and then "a seat is sold" fails without any bug. So does an invariant that relies on
+//! heartbeats, since a node holds its first messages back until it gets one. No option tells what a property needs, so
 //! control runs without the faults find that out.
 
 use std::io;
@@ -12,7 +13,7 @@ use crate::{
     base::history::Kind,
     harness::{
         nemesis::FaultStep,
-        record::{ProblemKind, RunRecord},
+        record::RunRecord,
         schedule::{Schedule, Scheduled, Step},
     },
     timed::config::RunConfig,
@@ -24,20 +25,18 @@ pub(super) fn has_only_excused_problems(
     [given, varied]: [&RunConfig; 2],
     rerun: &dyn Fn(RunConfig) -> io::Result<RunRecord>,
 ) -> io::Result<bool> {
-    let mut kinds = run.problems.iter().map(|problem| &problem.kind);
-
-    if run.problems.is_empty() || !kinds.clone().all(ProblemKind::is_of_test) {
+    if run.problems.is_empty() || !run.problems.iter().all(|problem| problem.kind.is_of_test()) {
         return Ok(false);
     }
     if varied.tolerance().exceeds_load(&given.tolerance(), &run.schedule) {
         return Ok(true);
     }
-    Ok(kinds.all(ProblemKind::is_lack_of_progress) && !is_due_to_faults(run, [given, varied], rerun)?)
+    Ok(!has_had_enough(run, [given, varied], rerun)?)
 }
 
-/// Whether the run had all that its progress needs: it makes progress without faults, either with no operation at all, or with
-/// those that have succeeded.
-fn is_due_to_faults(
+/// Whether the run had all the load that the test's expectations need: they are met without faults, either with no operation at
+/// all, or with those that have succeeded.
+fn has_had_enough(
     run: &RunRecord,
     [given, varied]: [&RunConfig; 2],
     rerun: &dyn Fn(RunConfig) -> io::Result<RunRecord>,

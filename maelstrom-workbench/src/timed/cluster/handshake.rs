@@ -87,7 +87,6 @@ impl Cluster<'_> {
             _ => return false,
         };
         self.requests.insert(client, INIT_MSG_ID, requester, timeout_at);
-        self.nodes.was_init_extended = true;
         true
     }
 

@@ -72,9 +72,9 @@ impl Cluster<'_> {
             }
             Phase::Main => return self.step_main(actions),
             Phase::Draining if self.main_phase.workers.are_all_free() => {
-                // Only a recovery shows whether faults kept a node from starting.
-                let is_init_overdue = self.nodes.was_init_extended && self.requests.has_init();
-                let recovers = self.config.recovers || is_init_overdue;
+                // Only a recovery shows whether a restarted node ever starts.
+                let is_starting = self.requests.has_init() && !self.config.compat;
+                let recovers = self.config.recovers || is_starting;
 
                 if !recovers && !has_final_operations(self.workload, &self.run.history) {
                     self.phase = Phase::Done;

@@ -37,8 +37,6 @@ pub(crate) struct Nodes {
     pub(crate) early_bytes: u64,
     /// The node that ended the run by not answering its `init` or the set-up request.
     pub(crate) timed_out_in_handshake: Option<usize>,
-    /// Whether a restarted node got more time for its `init`, because of faults.
-    pub(crate) was_init_extended: bool,
 }
 
 /// A message that waits for its receiver to be started.

@@ -41,7 +41,7 @@ impl Operation {
     }
 
     /// Returns the name of a completion's error.
-    pub(crate) fn error_name(&self) -> Option<&str> {
+    pub fn error_name(&self) -> Option<&str> {
         let error = self.error.as_ref()?;
         error.as_list().and_then(<[_]>::first).unwrap_or(error).as_str()
     }

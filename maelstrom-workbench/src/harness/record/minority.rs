@@ -6,12 +6,12 @@ use std::{
     ops::RangeInclusive,
 };
 
-use maelstrom_check::__private::CompactSort;
+use maelstrom_check::__private::{CompactSort, model::is_error_about_state};
 use serde::{Deserialize, Serialize};
 
 use crate::{
     base::{
-        history::{Kind, Process},
+        history::{Kind, Operation, Process},
         layout::intended_role,
     },
     harness::{
@@ -82,7 +82,7 @@ fn activity(run: &RunRecord, nodes: &[&String], time: &RangeInclusive<u64>) -> O
         let Some(node) = run.schedule.node_name_of(process) else { continue };
 
         if nodes.iter().any(|name| *name == node) && time.contains(&invocation.time) {
-            let is_ok = completion.is_some_and(|it| it.kind == Kind::Ok && time.contains(&it.time));
+            let is_ok = completion.is_some_and(|it| tells_state(it) && time.contains(&it.time));
             let (ok, all) = counts.entry(&invocation.f).or_default();
             (*ok, *all) = (*ok + usize::from(is_ok), *all + 1);
             asked.insert(node);
@@ -96,6 +96,11 @@ fn activity(run: &RunRecord, nodes: &[&String], time: &RangeInclusive<u64>) -> O
     let nodes =
         nodes.iter().filter(|node| asked.contains(node.as_str())).map(|node| (*node).clone()).collect();
     Some(MinorityActivity { nodes, operations, start: *time.start(), end: *time.end() })
+}
+
+/// Whether a reply claims something of the data, as "no such key" does, too.
+fn tells_state(completion: &Operation) -> bool {
+    completion.kind == Kind::Ok || completion.error_name().is_some_and(is_error_about_state)
 }
 
 impl fmt::Display for MinorityActivity {
@@ -116,11 +121,7 @@ impl fmt::Display for MinorityActivity {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{
-        Value,
-        base::history::{History, Operation},
-        harness::schedule::Schedule,
-    };
+    use crate::{Value, base::history::History, harness::schedule::Schedule};
 
     const SECOND: u64 = 1_000_000_000;
 

@@ -220,3 +220,46 @@ fn the_time_for_the_init_of_a_restarted_node_counts_from_the_end_of_faults() {
     let problem = "expected node n0 to respond to an init message, but it did not within 10 s";
     assert_eq!(outcome(&paused_during_init(NEVER)), (Verdict::Invalid, vec![problem]));
 }
+
+/// It never gets past a lock that its first start has left behind, and it fails each request if it is told to.
+#[derive(Debug)]
+struct Locked {
+    crashes: bool,
+}
+
+#[maelstrom::node]
+impl Locked {
+    #[init]
+    async fn new(ctx: &Context<Self>, crashes: bool) -> Result<Self> {
+        while ctx.storage().contains("lock") {
+            ctx.sleep(Duration::from_millis(500)).await;
+        }
+        ctx.storage().put("lock", &true)?;
+        Ok(Self { crashes })
+    }
+
+    #[rpc(reply(echo))]
+    fn echo(&self, echo: String) -> Result<String> {
+        if self.crashes { Err(Error::crash("there is no table")) } else { Ok(echo) }
+    }
+}
+
+fn locked(crashes: bool) -> Simulation<Locked> {
+    Simulation::<Locked>::new(Echo).config(move |_| crashes).nodes(2).time_limit(Duration::from_secs(3))
+}
+
+#[test]
+fn a_short_run_waits_for_a_restarted_node_to_start() {
+    let kills = Nemesis::kills().interval(Duration::from_millis(400));
+    let explanations = locked(false).nemesis(kills).run_seed(0).explanations();
+
+    assert!(explanations.first().is_some_and(|first| first.contains("`init`")), "{explanations:?}");
+}
+
+#[test]
+fn nodes_that_fail_every_request_by_themselves_are_invalid() {
+    let run = locked(true).run_seed(0);
+
+    assert_eq!(run.verdict(), Verdict::Invalid);
+    assert!(run.explanations()[0].contains("requests got error 13, though there were no faults"));
+}

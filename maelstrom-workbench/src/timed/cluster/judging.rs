@@ -1,13 +1,16 @@
 //! The check of a run that has ended.
 
+use maelstrom::ErrorCode;
+use maelstrom_check::__private::rule::MIN_SILENT_REQUESTS;
+
 use super::state::FailingOperations;
 use crate::{
-    base::history::History,
+    base::history::{History, Operation},
     harness::{
         checker::{CheckResult, Options, Verdict, is_non_blocking},
         possible_cause::PossibleCause,
         properties::PropertyViolation,
-        record::{Problem, RunRecord, Warning, judge},
+        record::{Problem, ProblemKind, RunRecord, Warning, judge},
     },
     timed::cluster::Cluster,
 };
@@ -34,6 +37,7 @@ impl RunRecord {
             cluster.report_silent_nodes(|kind| {
                 never_block || check_results.iter().any(|(_, result)| is_non_blocking(result, kind))
             });
+            cluster.report_only_crashes();
         }
         cluster.report_mistakes();
 
@@ -56,6 +60,29 @@ impl RunRecord {
         }
         let maelstrom_would = cluster.maelstrom_would.into_iter().collect();
         Self { check_results, possible_causes, maelstrom_would, warnings, ..cluster.run }
+    }
+}
+
+impl Cluster<'_> {
+    /// Reports nodes that serve nothing. Error 13 is no witness, as a right node may pass one on. But these have asked nobody.
+    fn report_only_crashes(&mut self) {
+        let is_undisturbed = !self.is_interrupted() && self.fault_kinds.is_empty();
+        if !is_undisturbed || self.run.servers.sent > 0 {
+            return;
+        }
+
+        let is_crash = |completion: &Operation| completion.error_name() == Some(ErrorCode::Crash.name());
+        let operations = || self.run.history.outline().invocations();
+        let count = operations().count();
+
+        if count >= MIN_SILENT_REQUESTS
+            && operations().all(|(_, completion)| completion.is_some_and(is_crash))
+        {
+            let text = format!(
+                "all {count} requests got error 13, though there were no faults and no node sent a message"
+            );
+            self.problem(ProblemKind::Silence, text);
+        }
     }
 }
 

@@ -155,7 +155,8 @@ impl<'c> NodeView<'c> {
 
 impl fmt::Debug for ClusterView<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("ClusterView").field("nodes", &Vec::from_iter(self.nodes())).finish_non_exhaustive()
+        let nodes: Vec<_> = self.nodes().collect();
+        f.debug_struct("ClusterView").field("nodes", &nodes).finish_non_exhaustive()
     }
 }
 

@@ -50,7 +50,7 @@ fn minority(test: &Simulation<Alone>) -> String {
 
     let nodes: BTreeSet<String> =
         told.map(|line| line.split(" acknowledged").next().unwrap().to_owned()).collect();
-    Vec::from_iter(nodes).join("; ")
+    nodes.into_iter().collect::<Vec<_>>().join("; ")
 }
 
 /// Returns the reasons of a run that fails by a panic in its scenario's first `write`, besides that panic.
@@ -72,8 +72,12 @@ async fn fail(cluster: &TestCluster<Alone>) {
 
 #[test]
 fn spare_nodes_and_other_roles_make_no_majority() {
-    let split =
-        || registers().nodes(3).scenario(async |cluster| Ok(cluster.partition([&["n0", "n1"]]).await));
+    let split = || {
+        registers().nodes(3).scenario(async |cluster| {
+            cluster.partition([&["n0", "n1"]]).await;
+            Ok(())
+        })
+    };
 
     assert_eq!(minority(&split()), "n2");
     assert_eq!(minority(&split().spare_nodes("n", 2)), "n2");
@@ -85,7 +89,8 @@ fn nodes_that_have_left_make_no_majority() {
     let test = registers().nodes(5).scenario(async |cluster| {
         cluster.leave("n3").await;
         cluster.leave("n4").await;
-        Ok(cluster.partition([&["n0", "n1"]]).await)
+        cluster.partition([&["n0", "n1"]]).await;
+        Ok(())
     });
 
     assert_eq!(minority(&test), "n2");

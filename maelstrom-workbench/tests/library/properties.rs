@@ -8,7 +8,7 @@ use std::{
 
 use maelstrom::{Context, Result};
 use maelstrom_workbench::{
-    Bounds, ClusterView, Exploration, Simulation, TestCluster,
+    Acknowledged, Bounds, ClusterView, Exploration, NodeView, Simulation, TestCluster,
     checker::Verdict,
     nemesis::{Nemesis, Targets},
     workload::Broadcast,
@@ -205,9 +205,9 @@ fn an_acknowledged_write_is_on_a_quorum_of_disks() {
 
     let report = timed(false).nemesis(kills()).seeds(0..5).run();
     let failure = report.first_failure().unwrap();
-    let text = &failure.problems[0].text;
-    assert!(text.starts_with("the invariant \"quorum\" is violated after n"), "{text}");
-    assert!(text.ends_with(" acknowledged `write`"), "{text}");
+    let printed = &failure.problems[0].text;
+    assert!(printed.starts_with("the invariant \"quorum\" is violated after n"), "{printed}");
+    assert!(printed.ends_with(" acknowledged `write`"), "{printed}");
 
     let shrunk = report.shrink().unwrap().run;
     assert!(shrunk.problems[0].text.ends_with(" acknowledged `write`"), "{:?}", shrunk.problems);
@@ -241,9 +241,9 @@ fn no_term_ever_has_two_leaders() {
     timed(true).survives([kills()]).find(100).assert_valid();
 
     for report in [timed(false).nemesis(kills()).run(), timed(false).survives([kills()]).find(100)] {
-        let text = &report.first_failure().unwrap().problems[0].text;
-        assert!(text.starts_with("the invariant \"one leader\" is violated after n"), "{text}");
-        assert!(text.contains("handled `vote_ok`"), "{text}");
+        let printed = &report.first_failure().unwrap().problems[0].text;
+        assert!(printed.starts_with("the invariant \"one leader\" is violated after n"), "{printed}");
+        assert!(printed.contains("handled `vote_ok`"), "{printed}");
     }
 }
 
@@ -285,7 +285,7 @@ fn states_that_differ_only_in_a_memory_or_in_the_order_of_replies_are_not_merged
         by_memory.every_order(no_faults()).assert_valid();
 
         let by_replies = test().sometimes_in_cluster("it is first", move |cluster| {
-            let order: Vec<&str> = cluster.acknowledged("set").map(|set| set.node()).collect();
+            let order: Vec<&str> = cluster.acknowledged("set").map(Acknowledged::node).collect();
             order.len() == 2 && order[0] == first
         });
         by_replies.every_order(no_faults()).assert_valid();
@@ -317,7 +317,8 @@ fn a_trace_that_continues_a_timed_run_has_its_memory_and_its_acknowledgements() 
         .scenario(async |cluster| {
             cluster.client("n0").set(5).await?;
             cluster.client("n0").set(1).await?;
-            Ok(cluster.sleep(2 * SECOND).await)
+            cluster.sleep(2 * SECOND).await;
+            Ok(())
         })
         .always_in_cluster("no third after 5", |cluster| {
             let mut was_five = cluster.memory::<bool>();
@@ -346,7 +347,7 @@ fn a_violation_in_a_recovery_names_its_step() {
 #[test]
 fn the_operations_of_a_workload_have_the_values_of_its_history() {
     let test = Simulation::<Last>::new(Broadcast).nodes(1).always_in_cluster("kept", |cluster| {
-        let values: BTreeSet<u64> = cluster.acknowledged("broadcast").map(|it| it.request()).collect();
+        let values: BTreeSet<u64> = cluster.acknowledged("broadcast").map(Acknowledged::request).collect();
         cluster.states::<Last>().all(|(_, node)| values.iter().all(|value| *value == node.value))
     });
 
@@ -360,7 +361,7 @@ fn a_violation_names_the_fault_that_caused_it() {
     type Fault = fn(TestCluster<Member>) -> std::pin::Pin<Box<dyn Future<Output = ()>>>;
     type Holds = fn(ClusterView<'_>) -> bool;
 
-    let all_are_up: Holds = |cluster| cluster.nodes().all(|node| node.is_up());
+    let all_are_up: Holds = |cluster| cluster.nodes().all(NodeView::is_up);
     let cases: [(Fault, Holds, Bounds, &str); 5] = [
         (|c| Box::pin(async move { c.kill("n0").await }), all_are_up, no_faults().kills(1), "n0 was killed"),
         (
@@ -370,7 +371,7 @@ fn a_violation_names_the_fault_that_caused_it() {
                     c.restart().await;
                 })
             },
-            |cluster| !cluster.nodes().any(|node| node.is_starting()),
+            |cluster| !cluster.nodes().any(NodeView::is_starting),
             no_faults().kills(1),
             "n0 was restarted",
         ),
@@ -418,7 +419,11 @@ fn a_property_of_states_misses_a_node_at_its_kill() {
     let test = || members().always("leader", |nodes| nodes.iter().any(|node| node.leads));
     let expected = "the invariant \"leader\" is violated after n0 was killed";
 
-    assert_eq!(problem(&test().scenario(async |cluster| Ok(cluster.kill("n0").await))), expected);
+    let timed = test().scenario(async |cluster| {
+        cluster.kill("n0").await;
+        Ok(())
+    });
+    assert_eq!(problem(&timed), expected);
 
     let untimed = test().scenario(async |cluster| Ok(cluster.client("n1").save(1).await?));
     assert_eq!(reason(&untimed.every_order(no_faults().kills(1))), expected);
@@ -433,7 +438,8 @@ fn a_disk_that_is_lost_while_its_node_is_down_is_empty_at_once() {
         .scenario(async |cluster| {
             cluster.client("n0").save(7).await?;
             cluster.kill("n0").await;
-            Ok(cluster.lose_disk("n0").await)
+            cluster.lose_disk("n0").await;
+            Ok(())
         });
 
     assert_eq!(problem(&test), "the invariant \"kept\" is violated after n0 lost its disk");
@@ -450,7 +456,12 @@ fn a_write_is_on_the_disk_after_its_sync() {
 
 #[test]
 fn properties_are_evaluated_without_any_step() {
-    let idle = || members().scenario(async |cluster| Ok(cluster.sleep(SECOND).await));
+    let idle = || {
+        members().scenario(async |cluster| {
+            cluster.sleep(SECOND).await;
+            Ok(())
+        })
+    };
     let has_leader = |nodes: &[&Member]| nodes.iter().any(|node| node.leads);
 
     assert_eq!(problem(&idle().eventually("leader", has_leader)), "");
@@ -460,10 +471,16 @@ fn properties_are_evaluated_without_any_step() {
         "the invariant \"none\" is violated after the start of the nodes"
     );
 
-    let left = members().eventually("leader", has_leader).scenario(async |c| Ok(c.leave("n0").await));
-    let text = problem(&left);
-    assert!(text.starts_with("the liveness property \"leader\" does not hold at the end, since"), "{text}");
-    assert!(text.ends_with("after n0 left"), "{text}");
+    let left = members().eventually("leader", has_leader).scenario(async |c| {
+        c.leave("n0").await;
+        Ok(())
+    });
+    let printed = problem(&left);
+    assert!(
+        printed.starts_with("the liveness property \"leader\" does not hold at the end, since"),
+        "{printed}"
+    );
+    assert!(printed.ends_with("after n0 left"), "{printed}");
 }
 
 #[test]
@@ -473,7 +490,8 @@ fn a_property_may_index_the_only_node() {
     let timed = test().scenario(async |cluster| {
         cluster.kill("n0").await;
         cluster.restart().await;
-        Ok(cluster.sleep(SECOND).await)
+        cluster.sleep(SECOND).await;
+        Ok(())
     });
     assert_eq!(problem(&timed), "");
 
@@ -488,8 +506,11 @@ fn a_panic_names_the_nodes_that_a_property_did_not_get() {
         Ok(cluster.client("n1").save(1).await?)
     });
 
-    let text = problem(&test);
-    assert!(text.contains("after n1 handled `save` from c0, while n0 was not up: index out of"), "{text}");
+    let printed = problem(&test);
+    assert!(
+        printed.contains("after n1 handled `save` from c0, while n0 was not up: index out of"),
+        "{printed}"
+    );
 }
 
 #[test]

@@ -95,8 +95,8 @@ fn message(assert: impl FnOnce()) -> String {
 #[test]
 fn a_run_that_fails_by_liveness_alone_names_them() {
     for (mishap, expected) in MISHAPS {
-        let text = message(|| poked(mishap).eventually("never", |_| false).run().assert_valid());
-        assert!(text.contains(expected), "{mishap:?}: {text}");
+        let printed = message(|| poked(mishap).eventually("never", |_| false).run().assert_valid());
+        assert!(printed.contains(expected), "{mishap:?}: {printed}");
     }
 }
 
@@ -117,8 +117,8 @@ fn a_test_that_does_not_reach_a_property_names_them() {
     let (mishap, expected) = MISHAPS[1];
     let test = poked(mishap).sometimes("never", |_| false);
 
-    let text = message(|| test.run().assert_valid());
-    assert!(text.contains(expected), "{text}");
+    let printed = message(|| test.run().assert_valid());
+    assert!(printed.contains(expected), "{printed}");
 
     let result = test.every_order(Bounds::default().timers(0).kills(0));
     assert!(result.to_string().contains(expected), "{result}");

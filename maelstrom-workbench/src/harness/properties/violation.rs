@@ -69,8 +69,10 @@ impl Moment<'_> {
 
 impl NodeFault {
     fn describe(&self, names: &[String]) -> String {
-        let subject =
-            |nodes: &[usize]| with_was(&Vec::from_iter(nodes.iter().map(|node| names[*node].clone())));
+        let subject = |nodes: &[usize]| {
+            let nodes: Vec<String> = nodes.iter().map(|node| names[*node].clone()).collect();
+            with_was(&nodes)
+        };
 
         match self {
             Self::Kill(nodes) => format!("{} killed", subject(nodes)),

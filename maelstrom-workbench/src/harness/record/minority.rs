@@ -141,8 +141,8 @@ mod tests {
             ("n0 store0", "n1 n2 store1 store2", "n0 n1 n2 store0 store1 store2", "n0 store0"),
         ] {
             let members = names(members);
-            let found = outvoted(&names(side), &names(other_side), &Vec::from_iter(&members));
-            assert_eq!(found, Vec::from_iter(&names(expected)), "{side} | {other_side}");
+            let found = outvoted(&names(side), &names(other_side), &members.iter().collect::<Vec<_>>());
+            assert_eq!(found, names(expected).iter().collect::<Vec<_>>(), "{side} | {other_side}");
         }
     }
 

@@ -149,6 +149,12 @@ impl Host<'_> {
         let checks = self.properties.as_mut().filter(|checks| checks.known_entries.is_some() && !is_aborted);
         let Some(PropertyChecks { monitor, memories, roster, .. }) = checks else { return };
 
+        // The prefix of a trace goes on to its time, and only fills the memories.
+        let is_prefix = self.until < Duration::MAX;
+        if is_prefix && !monitor.sees_cluster() {
+            return;
+        }
+
         let member = |node: usize| Member {
             name: &self.names[node],
             version: roster.version(node),
@@ -158,9 +164,8 @@ impl Host<'_> {
         let members: Vec<Member<'_>> = roster.members().map(member).collect();
         let scene = Scene { members: &members, time: Some(self.now), runs: &[&self.cluster.run] };
 
-        // The prefix of a trace goes on to its time, and only fills the memories.
         if let Err(violation) = monitor.observe(&scene, memories, moment)
-            && self.until == Duration::MAX
+            && !is_prefix
         {
             self.cluster.give_up(violation.kind(), violation.to_string());
         }

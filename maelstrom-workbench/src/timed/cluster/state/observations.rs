@@ -214,7 +214,7 @@ mod tests {
     #[test]
     fn a_restarted_node_is_silent_if_most_others_go_on_sending() {
         let nodes: Vec<String> = (0..4).map(|k| format!("n{k}")).collect();
-        let all = BTreeSet::from_iter(0..4);
+        let all = BTreeSet::from([0, 1, 2, 3]);
         let mut observations = Observations::default();
         let mut send = |node: usize, kind: &str, second: u64| {
             let line = format!(r#"{{"src":"n{node}","dest":"n0","body":{{"n":[1],"type":"{kind}"}}}}"#);

@@ -58,7 +58,7 @@ impl Log {
     }
 
     #[rpc]
-    async fn copy(&self, ctx: &Context<Self>, value: u64) -> Result<()> {
+    fn copy(&self, ctx: &Context<Self>, value: u64) -> Result<()> {
         ctx.storage().append(&value).map(drop)
     }
 }
@@ -90,7 +90,7 @@ impl Voter {
     }
 
     #[rpc(reply(is_granted))]
-    async fn vote(&self, ctx: &Context<Self>, term: u64) -> Result<bool> {
+    fn vote(&self, ctx: &Context<Self>, term: u64) -> Result<bool> {
         self.grant(ctx, term)
     }
 

@@ -62,17 +62,17 @@ impl Unlucky {
     }
 
     #[rpc(reply(count))]
-    async fn ask(&self, pairs: BTreeMap<(u64, u64), u64>) -> usize {
+    fn ask(&self, pairs: BTreeMap<(u64, u64), u64>) -> usize {
         pairs.len()
     }
 
     #[message]
-    async fn note(&self, number: u64) {
+    fn note(&self, number: u64) {
         assert_eq!(number, 1);
     }
 
     #[every(1s)]
-    async fn tick(&self) -> Result<()> {
+    fn tick(&self) -> Result<()> {
         match self.mishap {
             Mishap::Timer if self.is_poked.get() => Err(Error::abort("out of luck")),
             _ => Ok(()),

@@ -10,6 +10,7 @@ pub use crate::{
     checker::{
         compact::{CompactCollect, CompactSort},
         format, model, quantile,
+        receiver::{Receiver, check_receiver},
     },
     history::{Outline, operation::ONE_WAY, version},
     rule::{self, unobserved::unobserved},

@@ -38,6 +38,7 @@ pub(crate) use kafka::has_unrecorded_polls;
 pub use linearizability::lin_kv::check_lin_kv;
 #[doc(hidden)]
 pub use linearizability::model;
+pub(crate) use linearizability::receiver;
 #[cfg(feature = "edn")]
 pub(crate) use linearizability::{SingleObject, check_single_object};
 pub(crate) use result::Cause;

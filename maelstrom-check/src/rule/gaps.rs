@@ -54,12 +54,6 @@ pub enum Gap {
     OnlyRefused(String),
     /// This function, which changes the state, was never invoked.
     NeverInvoked(String),
-    /// No read shows the effect of a write, which the workload's checker does not demand.
-    #[non_exhaustive]
-    Unobserved {
-        /// What the reads lack.
-        text: &'static str,
-    },
     /// All operations at a node timed out, though there were no faults.
     TimedOut {
         /// The node.
@@ -87,10 +81,9 @@ impl Gap {
     /// The best verdict that a history with this gap can have. If that is valid, the gap is worth a warning.
     pub fn verdict(&self) -> Verdict {
         match self {
-            Self::OnlyRefused(_)
-            | Self::NeverInvoked(_)
-            | Self::Unobserved { .. }
-            | Self::Unfinished { is_needed: false, .. } => Verdict::Valid,
+            Self::OnlyRefused(_) | Self::NeverInvoked(_) | Self::Unfinished { is_needed: false, .. } => {
+                Verdict::Valid
+            }
             _ if self.witness().is_some() => Verdict::Invalid,
             _ => Verdict::Unknown,
         }
@@ -123,7 +116,6 @@ impl fmt::Display for Gap {
                 write!(out, "no `{f}` succeeded: {failed} failed, {indeterminate} indeterminate")
             }
             Self::WronglyRefused { text, .. } | Self::Unfinished { text, .. } => out.write_str(text),
-            Self::Unobserved { text } => out.write_str(text),
             Self::NoFinal { f, nodes, .. } => {
                 write!(out, "no final {f} succeeded at {}", format::list(nodes, "or"))
             }

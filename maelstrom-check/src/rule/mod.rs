@@ -37,7 +37,12 @@ pub fn judge_run(
     for (name, checker) in COMMON_CHECKERS {
         let mut result = checker(history, options);
         if name == STATS && !options.compat {
-            result = apply(&result, &gaps_of_run(workload, is_valid, history, options));
+            let gaps = gaps_of_run(workload, history, options);
+            result = apply(&result, &gaps);
+
+            if is_valid && gaps.is_empty() && !options.may_fail {
+                result = result.warn(unobserved::unobserved(workload, history));
+            }
         }
         results.push((name.to_owned(), result));
     }
@@ -73,17 +78,12 @@ pub fn divergences(results: &[(String, CheckResult)]) -> Vec<&Divergence> {
         .collect()
 }
 
-/// `is_valid` is what the workload's own checker says.
-fn gaps_of_run(workload: &str, is_valid: bool, history: &History, options: &Options) -> Vec<Gap> {
+fn gaps_of_run(workload: &str, history: &History, options: &Options) -> Vec<Gap> {
     let mut gaps = gaps(workload, history, options);
 
     // Any other gap says more precisely what these nodes did not serve.
     if !options.interrupted && gaps.iter().all(|gap| gap.verdict() == Verdict::Valid) {
         gaps.extend(gaps::timed_out_nodes(history));
-    }
-
-    if is_valid && gaps.is_empty() && !options.may_fail {
-        gaps.extend(unobserved::unobserved(workload, history));
     }
     gaps
 }

@@ -50,8 +50,14 @@ pub(crate) fn judge_recorded(
         Verdict::Valid => sorted_gaps(workload, history, options),
         _ => Default::default(),
     };
+
+    let mut warnings: Vec<_> = tolerated.iter().map(warning).collect();
+    if own.verdict() == Verdict::Valid && tolerated.is_empty() && missing.is_empty() && !options.may_fail {
+        warnings.extend(unobserved(name, history));
+    }
+
     let results = [
-        ("workload".to_owned(), own.clone().warn(tolerated.iter().map(warning))),
+        ("workload".to_owned(), own.clone().warn(warnings)),
         (STATS.to_owned(), apply(&check_stats(history, options), &missing)),
         ("availability".to_owned(), check_availability(history, options)),
     ];
@@ -79,9 +85,6 @@ fn sorted_gaps(workload: &Workload, history: &History, options: &Options) -> (Ve
     let mut all = gaps::of_workload(Some(workload), history, options);
     if has_success {
         all.extend(unfinished(workload, history));
-    }
-    if all.is_empty() && !options.may_fail {
-        all.extend(unobserved(workload.name(), history));
     }
 
     let finals = history.outline().operations().iter().filter(|operation| operation.is_final);

@@ -5,21 +5,21 @@
 
 use std::collections::{BTreeSet, HashMap};
 
-use super::Gap;
 use crate::{
-    Value,
+    Quirk, Value,
+    checker::Warning,
     history::{History, Kind, Operation},
     registry::{Reads, Workload},
 };
 
-/// Returns the gap of a valid history of this workload in which no read shows a write.
-pub fn unobserved(workload: &str, history: &History) -> Option<Gap> {
+/// Returns the warning for a valid history of this workload in which no read shows a write.
+pub fn unobserved(workload: &str, history: &History) -> Option<Warning> {
     let text = match Workload::find(workload)?.reads {
         Reads::Binding => None,
         Reads::Sums => of_counter(history),
         Reads::InTransactions => of_transactions(history),
     };
-    text.map(|text| Gap::Unobserved { text })
+    text.map(|text| Warning::new(Quirk::SuccessOfEachKind, text, 1))
 }
 
 fn of_counter(history: &History) -> Option<&'static str> {
@@ -32,8 +32,8 @@ fn of_counter(history: &History) -> Option<&'static str> {
 fn of_transactions(history: &History) -> Option<&'static str> {
     let mut writers = HashMap::new();
     for (invocation, _) in history.invocations() {
-        let writes = micro_operations(invocation).filter(|(name, ..)| *name != "r");
-        writers.extend(writes.map(|(_, key, value)| ((key, value), invocation)));
+        let written = micro_operations(invocation).filter(|(name, ..)| *name != "r");
+        writers.extend(written.map(|(_, key, value)| ((key, value), invocation)));
     }
 
     let node = |entry: &Operation| history.node_of(entry.process);

@@ -97,7 +97,7 @@ fn histories_in_edn_are_checked() {
     let sandbox = sandbox_of("a8dd321f");
 
     for (workload, run, reason) in [
-        ("lin-kv", DISK_LOSS_RUN, "[0,[0,3]] of process 3"),
+        ("lin-kv", DISK_LOSS_RUN, "its value could only be 1 or 2"),
         ("broadcast", VERSION_2_TRACE_RUN, "2 of 3 final reads"),
     ] {
         let outcome = sandbox.run(&format!("check -w {workload} {run}/history.edn"));
@@ -145,8 +145,19 @@ fn a_check_corrects_the_verdict_of_a_run_whose_every_cas_was_rightly_refused() {
 }
 
 #[test]
+fn a_check_explains_a_wrong_refusal_by_the_values_of_its_register() {
+    let sandbox = sandbox_of("a8dd321f");
+    assert_contains(&sandbox.run(&format!("check {DISK_LOSS_RUN}")).stdout, &["still invalid"]);
+
+    let after = results(&sandbox, DISK_LOSS_RUN);
+    assert_contains(after["explanation"][0].as_str().unwrap(), &["its value could only be 1 or 2"]);
+}
+
+#[test]
 fn a_check_keeps_the_results() {
-    for (release, run, verdict) in RUNS.into_iter().filter(|(_, run, _)| *run != SHRUNK_RUN) {
+    for (release, run, verdict) in
+        RUNS.into_iter().filter(|(_, run, _)| ![SHRUNK_RUN, DISK_LOSS_RUN].contains(run))
+    {
         let sandbox = sandbox_of(release);
         let before = results(&sandbox, run);
 

@@ -18,6 +18,7 @@ pub mod model;
 mod model_run;
 mod objects;
 mod overlaps;
+pub(crate) mod receiver;
 #[cfg(feature = "lin-kv")]
 mod register;
 #[cfg(feature = "lin-kv")]

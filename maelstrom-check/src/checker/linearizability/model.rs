@@ -10,6 +10,7 @@ use super::{
     budget::{Budget, SharedBudget},
     model_run::ModelRun,
     objects::{Object, check_objects},
+    receiver::{RequestsOnly, Start},
     search::Calls,
 };
 use crate::{
@@ -26,15 +27,7 @@ pub trait StateMachine {
     /// If the specification does not cover the request.
     fn reply(&mut self, state: State, request: Request<'_>) -> Result<Reply, CheckError>;
 
-    /// Handles a one-way message in a state. Returns whether it has a handler for it.
-    ///
-    /// # Errors
-    /// If that handler fails.
-    fn receive(&mut self, state: State, message: Request<'_>) -> Result<bool, CheckError> {
-        self.reply(state, message).map(|_| true)
-    }
-
-    /// Returns the state after the last request or message. Most replies are not the recorded one, so this is a step of its own.
+    /// Returns the state after the last request. Most replies are not the recorded one, so this is a step of its own.
     fn next_state(&mut self) -> State;
 
     /// Returns a state as counterexamples show it.
@@ -73,6 +66,15 @@ pub fn check_state_machine(
     independent_by: Option<&str>,
     options: &Options,
 ) -> CheckResult {
+    check(history, &|| Box::new(RequestsOnly(start())), independent_by, options)
+}
+
+pub(super) fn check(
+    history: &History,
+    start: Start<'_>,
+    independent_by: Option<&str>,
+    options: &Options,
+) -> CheckResult {
     let check = || {
         let objects = objects(history, independent_by, &ignored_messages(history, start)?)?;
         // Few objects are hard to check, and each needs some thousand replies of the model.
@@ -97,10 +99,7 @@ pub(super) struct Exchange<'h> {
 pub(super) type Exchanges<'h> = Numbers<Exchange<'h>>;
 
 /// Returns the types of the one-way messages for which the machine has no handler. They change none of its objects.
-fn ignored_messages(
-    history: &History,
-    start: fn() -> Box<dyn StateMachine>,
-) -> Result<BTreeSet<&str>, CheckError> {
+fn ignored_messages<'h>(history: &'h History, start: Start<'_>) -> Result<BTreeSet<&'h str>, CheckError> {
     let mut seen = BTreeSet::new();
     let mut ignored = BTreeSet::new();
 

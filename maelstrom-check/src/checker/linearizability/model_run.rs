@@ -6,7 +6,8 @@ use std::{
 };
 
 use super::{
-    model::{Exchange, Exchanges, Reply, StateMachine},
+    model::{Exchange, Exchanges, Reply},
+    receiver::Receiver,
     specification::{Effect, Specification, State, one_of},
 };
 use crate::{
@@ -20,7 +21,7 @@ const REPLY_COST: u64 = 1_000;
 /// A model that runs for one search.
 pub(super) struct ModelRun<'o, 'h> {
     exchanges: &'o Exchanges<'h>,
-    machine: RefCell<Box<dyn StateMachine>>,
+    machine: RefCell<Box<dyn Receiver>>,
     /// The states after calls, which are computed once.
     known: RefCell<HashMap<(Effect, State), Option<State>>>,
     error: RefCell<Option<CheckError>>,
@@ -31,7 +32,7 @@ fn borrowed(reply: &Reply) -> Result<&Value, &str> {
 }
 
 impl<'o, 'h> ModelRun<'o, 'h> {
-    pub(super) fn new(exchanges: &'o Exchanges<'h>, machine: Box<dyn StateMachine>) -> Self {
+    pub(super) fn new(exchanges: &'o Exchanges<'h>, machine: Box<dyn Receiver>) -> Self {
         let machine = RefCell::new(machine);
         Self { exchanges, machine, known: RefCell::default(), error: RefCell::default() }
     }

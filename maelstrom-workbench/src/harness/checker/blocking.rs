@@ -5,12 +5,9 @@
 
 use std::collections::BTreeSet;
 
-use maelstrom_check::__private::rule::MIN_SILENT_REQUESTS;
+use maelstrom_check::__private::{Receiver, rule::MIN_SILENT_REQUESTS};
 
-use super::{
-    CheckResult,
-    model::{Request, StateMachine},
-};
+use super::{CheckResult, model::Request};
 use crate::{
     Value,
     base::history::{History, Kind, NO_REPLY, Operation, Process},
@@ -29,7 +26,7 @@ pub(crate) fn is_non_blocking(result: &CheckResult, f: &str) -> bool {
 pub(super) fn with_non_blocking(
     result: CheckResult,
     history: &History,
-    start: fn() -> Box<dyn StateMachine>,
+    start: fn() -> Box<dyn Receiver>,
 ) -> CheckResult {
     let has_faults = history.operations().iter().any(|entry| entry.process == Process::Nemesis);
     let unanswered = history.invocations().filter(|(_, completion)| is_unanswered(*completion));
@@ -41,7 +38,7 @@ pub(super) fn with_non_blocking(
 }
 
 /// Returns the functions whose every request the model serves, if it gets them in the order of their invocations.
-fn non_blocking<'h>(history: &'h History, model: &mut dyn StateMachine) -> BTreeSet<&'h str> {
+fn non_blocking<'h>(history: &'h History, model: &mut dyn Receiver) -> BTreeSet<&'h str> {
     let mut served = BTreeSet::new();
     let mut blocked = BTreeSet::new();
     let mut state = 0;

@@ -6,11 +6,12 @@ use maelstrom::{
     ErrorCode, Node,
     engine::{Engine, EngineOptions, Output},
 };
+use maelstrom_check::__private::{Receiver, check_receiver};
 
 use super::{
     CheckError, CheckResult, Options,
     blocking::with_non_blocking,
-    model::{Numbers, Reply, Request, State, StateMachine, check_state_machine},
+    model::{Numbers, Reply, Request, State, StateMachine},
 };
 use crate::{
     Value,
@@ -49,8 +50,8 @@ pub fn check_model<M: Model>(
     independent_by: Option<&str>,
     options: &Options,
 ) -> CheckResult {
-    let start: fn() -> Box<dyn StateMachine> = || Box::new(ModelNode::<M>::new());
-    let result = check_state_machine(history, start, independent_by, options);
+    let start: fn() -> Box<dyn Receiver> = || Box::new(ModelNode::<M>::new());
+    let result = check_receiver(history, start, independent_by, options);
     with_non_blocking(result, history, start)
 }
 
@@ -95,6 +96,17 @@ impl<M: Model> StateMachine for ModelNode<M> {
         read_reply(request, body)
     }
 
+    fn next_state(&mut self) -> State {
+        self.current()
+    }
+
+    fn describe(&self, state: State) -> Value {
+        let state = self.states.get(state);
+        M::debug(&state).map_or_else(|| "a state without `Debug`".into(), |state| format!("{state:?}").into())
+    }
+}
+
+impl<M: Model> Receiver for ModelNode<M> {
     fn receive(&mut self, state: State, message: Request<'_>) -> Result<bool, CheckError> {
         // It is sent as a request, because only a request is told that it has no handler.
         let Some(body) = self.request(state, &request_line(message)) else { return Ok(true) };
@@ -103,15 +115,6 @@ impl<M: Model> StateMachine for ModelNode<M> {
             return Ok(false);
         }
         read_reply(message, Some(body)).map(|_| true)
-    }
-
-    fn next_state(&mut self) -> State {
-        self.current()
-    }
-
-    fn describe(&self, state: State) -> Value {
-        let state = self.states.get(state);
-        M::debug(&state).map_or_else(|| "a state without `Debug`".into(), |state| format!("{state:?}").into())
     }
 }
 

@@ -12,7 +12,7 @@ use crate::{
     Value,
     base::history::{History, Kind, Operation},
     harness::{
-        checker::Verdict,
+        checker::{Verdict, Warning},
         operation::{Completion, op_of_call},
         record::RunRecord,
         recorder::{Further, Recorder},
@@ -37,9 +37,9 @@ pub(crate) struct Evidence {
     has_replied: BTreeMap<NodeIndex, bool>,
     /// Whether any history with this number of successful operations is valid.
     is_any_valid: BTreeMap<usize, bool>,
-    /// Whether a read of any history shows a write. If not, the gap of the last one.
+    /// Whether a read of any history shows a write. If not, the warning for the last one.
     has_observed: bool,
-    unobserved: Option<Gap>,
+    unobserved: Option<Warning>,
     /// Whether a scenario has drawn random numbers.
     pub(crate) has_drawing_scenario: bool,
     /// Whether a scenario has read its clock.
@@ -142,7 +142,7 @@ impl Evidence {
             }
         }
 
-        warnings.extend(self.unobserved.as_ref().map(Gap::to_string));
+        warnings.extend(self.unobserved.as_ref().map(Warning::to_string));
 
         if let Some((node, _)) = self.has_replied.iter().find(|(_, has_replied)| !**has_replied) {
             return Err(Doubt::SilentNode { node: setup.nodes()[node.index()].clone() });

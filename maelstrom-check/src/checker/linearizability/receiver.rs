@@ -1,0 +1,53 @@
+//! Sequential specifications that also get the one-way messages of clients.
+
+use super::model::{self, Reply, Request, State, StateMachine};
+use crate::{
+    Value,
+    checker::{CheckError, CheckResult, Options},
+    history::History,
+};
+
+/// A state machine with handlers for one-way messages.
+pub trait Receiver: StateMachine {
+    /// Handles a message in a state, as [`reply`](StateMachine::reply) does a request. Returns whether it has a handler for it.
+    ///
+    /// # Errors
+    /// If that handler fails.
+    fn receive(&mut self, state: State, message: Request<'_>) -> Result<bool, CheckError>;
+}
+
+/// Starts a machine in its first state.
+pub(super) type Start<'s> = &'s (dyn Fn() -> Box<dyn Receiver> + Sync);
+
+/// A state machine that takes each message for a request.
+pub(super) struct RequestsOnly(pub(super) Box<dyn StateMachine>);
+
+/// Like [`model::check_state_machine`]. A one-way message may have happened at any time after it was sent.
+pub fn check_receiver(
+    history: &History,
+    start: fn() -> Box<dyn Receiver>,
+    independent_by: Option<&str>,
+    options: &Options,
+) -> CheckResult {
+    model::check(history, &start, independent_by, options)
+}
+
+impl StateMachine for RequestsOnly {
+    fn reply(&mut self, state: State, request: Request<'_>) -> Result<Reply, CheckError> {
+        self.0.reply(state, request)
+    }
+
+    fn next_state(&mut self) -> State {
+        self.0.next_state()
+    }
+
+    fn describe(&self, state: State) -> Value {
+        self.0.describe(state)
+    }
+}
+
+impl Receiver for RequestsOnly {
+    fn receive(&mut self, state: State, message: Request<'_>) -> Result<bool, CheckError> {
+        self.reply(state, message).map(|_| true)
+    }
+}

@@ -82,6 +82,11 @@ impl Tolerance {
         self.of_kind(kind).map(Nemesis::max_length).max()
     }
 
+    /// Returns how long a kill or a change of a node waits for the cluster to recover, if the test has it.
+    pub(crate) fn time_to_recover(&self, kind: FaultKind) -> Option<Duration> {
+        self.of_kind(kind).map(Nemesis::time_to_recover).min()
+    }
+
     /// Returns how much later than a message its copy may arrive, if there may be copies. A late copy is a duplicate that
     /// was held.
     pub(crate) fn max_age_of_copies(&self, receiver: usize, roster: &Roster) -> Option<Duration> {

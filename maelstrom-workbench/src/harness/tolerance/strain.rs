@@ -26,6 +26,9 @@ pub(crate) struct Strain {
     lengths: BTreeMap<FaultKind, Duration>,
     /// The shortest time with all nodes up and connected, between two faults that take a node down.
     recovery: Duration,
+    /// The shortest time from the start of a node to a kill, or to each kind of change. Unlike the recovery, it is not zero
+    /// just because links were blocked.
+    waits: BTreeMap<FaultKind, Duration>,
     /// The number of changes that a [careful operator](Roster::candidates) would not make.
     careless_changes: usize,
 }
@@ -49,6 +52,8 @@ struct Walk<'s> {
     blocking: BTreeSet<FaultKind>,
     /// The calm time since a node was last down, if one was.
     calm: Option<Duration>,
+    /// When a node last restarted or joined, if one has.
+    last_start: Option<Duration>,
     now: Duration,
     strain: Strain,
 }
@@ -61,11 +66,13 @@ impl Strain {
             hit: BTreeMap::new(),
             blocking: BTreeSet::new(),
             calm: None,
+            last_start: None,
             now: Duration::ZERO,
             strain: Self {
                 shares: BTreeMap::new(),
                 lengths: lengths(schedule),
                 recovery: Duration::MAX,
+                waits: BTreeMap::new(),
                 careless_changes: 0,
             },
         };
@@ -84,9 +91,15 @@ impl Strain {
         let keeps_length = |(kind, length): (&FaultKind, &Duration)| {
             Some(*length) <= known.lengths.get(kind).copied().max(tolerance.max_length(*kind))
         };
+        let keeps_wait = |(kind, wait): (&FaultKind, &Duration)| {
+            let mut allowed =
+                known.waits.get(kind).copied().into_iter().chain(tolerance.time_to_recover(*kind));
+            allowed.any(|allowed| *wait >= allowed)
+        };
 
         self.shares.iter().all(keeps_share)
             && self.lengths.iter().all(keeps_length)
+            && self.waits.iter().all(keeps_wait)
             && self.recovery >= known.recovery
             && self.careless_changes <= known.careless_changes
     }
@@ -119,7 +132,7 @@ impl Walk<'_> {
 
         match step {
             FaultStep::Begin(Fault::Kill(nodes)) if !nodes.is_empty() => {
-                self.take_down();
+                self.take_down(kind);
                 self.hit(kind, nodes.iter().copied());
             }
             FaultStep::Begin(Fault::Pause(nodes)) => self.hit(kind, nodes.iter().copied()),
@@ -128,7 +141,9 @@ impl Walk<'_> {
                 self.blocking.insert(kind);
             }
             FaultStep::End(_) => {
-                self.hit.remove(&kind);
+                if self.hit.remove(&kind).is_some() && kind == FaultKind::Kill {
+                    self.last_start = Some(self.now);
+                }
                 self.blocking.remove(&kind);
             }
             FaultStep::Node(change, node) => self.change(*change, *node),
@@ -144,15 +159,25 @@ impl Walk<'_> {
             self.strain.careless_changes += 1;
         }
 
-        self.take_down();
+        self.take_down(FaultKind::Node(change));
         if change != NodeChange::Join {
             self.hit(FaultKind::Node(change), [node]);
             self.hit.remove(&FaultKind::Node(change));
         }
+
         self.roster.apply(change, node);
+        if self.roster.is_member(node) {
+            self.last_start = Some(self.now);
+        }
     }
 
-    fn take_down(&mut self) {
+    fn take_down(&mut self, kind: FaultKind) {
+        if let Some(start) = self.last_start {
+            let wait = self.now.saturating_sub(start);
+            let shortest = self.strain.waits.entry(kind).or_insert(wait);
+            *shortest = wait.min(*shortest);
+        }
+
         if let Some(calm) = self.calm.replace(Duration::ZERO) {
             self.strain.recovery = self.strain.recovery.min(calm);
         }

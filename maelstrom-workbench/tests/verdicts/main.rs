@@ -1,0 +1,131 @@
+//! A test of the workbench's verdicts, on protocols whose answers are known.
+//!
+//! Each seed gives a case: a small protocol, once right and once with a planted mistake, and a test of it with faults that
+//! the right one tolerates. Both go through seeds, `find`, shrinking, replays and the model checker.
+//!
+//! `CASES` sets the number of cases, and `FIRST_CASE` the first seed.
+//!
+//! | Job | Files |
+//! | --- | --- |
+//! | what is tested | `protocols` has the nodes, each with the facts that `protocol` asks for |
+//! | how it is tested | `test` and `limits` are drawn to suit these facts, and `subject` gives them to the workbench |
+//! | what has to hold | `case` has the `rule`s, and asks `declared` about schedules, and `evidence` about single runs |
+//! | the test's own evidence | `coverage` lists what has to occur |
+
+mod case;
+mod coverage;
+mod declared;
+mod draw;
+mod evidence;
+mod limits;
+mod protocol;
+mod protocols;
+mod rule;
+mod subject;
+mod test;
+
+use std::{
+    collections::BTreeMap,
+    env,
+    num::NonZero,
+    ops::Range,
+    sync::{
+        Mutex,
+        atomic::{AtomicU64, Ordering},
+    },
+    thread,
+};
+
+use crate::{
+    case::Case,
+    coverage::Coverage,
+    rule::{Disagreement, Rule},
+};
+
+/// Fewer cases than these need not cover everything.
+const DEFAULT_CASES: u64 = 400;
+
+/// For each rule. Further disagreements are printed as one line each.
+const MAX_DETAILED_DISAGREEMENTS: usize = 2;
+
+#[derive(Default)]
+struct Results {
+    coverage: Coverage,
+    /// The descriptions of disagreements, by the seeds of their cases.
+    disagreements: BTreeMap<Rule, BTreeMap<u64, String>>,
+}
+
+#[test]
+fn verdicts_agree_with_the_known_answers() {
+    let count = variable("CASES", DEFAULT_CASES);
+    let first = variable("FIRST_CASE", 0);
+    println!("checking {count} cases");
+
+    let Results { coverage, disagreements } = check_on_all_cores(first..first + count);
+    println!("{coverage}");
+
+    for descriptions in disagreements.values() {
+        for (index, description) in descriptions.values().enumerate() {
+            if index < MAX_DETAILED_DISAGREEMENTS {
+                println!("{description}\n");
+            } else {
+                println!("{}", description.lines().next().unwrap_or_default());
+            }
+        }
+    }
+
+    let counts: Vec<_> = disagreements.iter().map(|(rule, cases)| (rule, cases.len())).collect();
+    assert!(counts.is_empty(), "of {count} cases, these many break each rule: {counts:?}");
+
+    if count >= DEFAULT_CASES {
+        let missing = coverage.missing();
+        assert!(missing.is_empty(), "no case covers {missing:?}: generate each, or list it in `coverage.rs`");
+    }
+}
+
+fn check_on_all_cores(seeds: Range<u64>) -> Results {
+    let next_seed = AtomicU64::new(seeds.start);
+    let results = Mutex::new(Results::default());
+
+    let work = || {
+        loop {
+            let seed = next_seed.fetch_add(1, Ordering::Relaxed);
+            if seed >= seeds.end {
+                break;
+            }
+            check(seed, &results);
+        }
+    };
+
+    let cores = thread::available_parallelism().map_or(1, NonZero::get);
+    thread::scope(|scope| {
+        for _ in 0..cores {
+            scope.spawn(work);
+        }
+    });
+
+    results.into_inner().expect("no worker panics with the lock")
+}
+
+fn check(seed: u64, results: &Mutex<Results>) {
+    let case = Case::generate(seed);
+    let disagreements = case.check();
+
+    let mut results = results.lock().expect("no worker panics with the lock");
+    results.coverage.add(coverage::take_noted());
+
+    for Disagreement { rule, summary, details } in disagreements {
+        let describe = || {
+            format!(
+                "{rule:?} in case {seed} ({}): {summary}\n{details}\n{:?}\nreproduce with FIRST_CASE={seed} CASES=1",
+                case.mistake, case.test
+            )
+        };
+        results.disagreements.entry(rule).or_default().entry(seed).or_insert_with(describe);
+    }
+}
+
+fn variable(name: &str, default: u64) -> u64 {
+    let Ok(text) = env::var(name) else { return default };
+    text.parse().unwrap_or_else(|_| panic!("{name} must be a number, but is {text:?}"))
+}

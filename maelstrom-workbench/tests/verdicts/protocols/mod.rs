@@ -1,0 +1,38 @@
+//! The protocols, one in each file. A node gets its mistake as its configuration, and is right without one.
+
+mod bank;
+mod collector;
+mod election;
+mod gossip;
+mod lease;
+mod ledger;
+mod memory_set;
+mod migration;
+mod proxy;
+mod quorum;
+mod seats;
+mod stamps;
+mod store;
+mod versions;
+
+use crate::protocol::Planted;
+
+pub(crate) fn all() -> impl Iterator<Item = &'static Planted> {
+    let of_each_protocol = [
+        bank::PLANTED,
+        collector::PLANTED,
+        election::PLANTED,
+        gossip::PLANTED,
+        lease::PLANTED,
+        ledger::PLANTED,
+        memory_set::PLANTED,
+        migration::PLANTED,
+        proxy::PLANTED,
+        quorum::PLANTED,
+        seats::PLANTED,
+        stamps::PLANTED,
+        store::PLANTED,
+        versions::PLANTED,
+    ];
+    of_each_protocol.into_iter().flatten()
+}

@@ -204,8 +204,66 @@ fn a_timeout_makes_room_for_the_next_operation_of_a_load() {
         0 => node.transfer().into(),
         _ => node.total().into(),
     });
-    let order = "the clients choose their operations\nc0 → n0: transfer\nn0 is killed, and restarts\n\
-                 c0 → n0: transfer times out\nc0 → n0: total";
+    let one_at_a_time = Bounds::default().operations(2).concurrency(1);
 
-    assert_verdict(&test.in_order(order), Verdict::Invalid, "total");
+    test.every_order(one_at_a_time).assert_valid();
+    let failure = assert_fails(&test, one_at_a_time.kills(1), "total");
+    assert!(failure.steps.iter().any(|step| step.ends_with("transfer times out")), "{:?}", failure.steps);
+}
+
+/// Replies when the other node has answered a one-way message.
+#[derive(Debug)]
+struct Relay {
+    has_restarted: bool,
+    waiting: Option<Reply<()>>,
+}
+
+#[maelstrom::node]
+impl Relay {
+    #[init]
+    fn new(ctx: &Context<Self>) -> Result<Self> {
+        Ok(Self { has_restarted: ctx.storage().append(&true)? > 0, waiting: None })
+    }
+
+    #[rpc]
+    fn relay(&mut self, ctx: &Context<Self>) -> Later<()> {
+        let (reply, later) = ctx.later();
+        self.waiting = Some(reply);
+        ctx.peer("n1").ask();
+        later
+    }
+
+    #[message]
+    fn ask(&self, ctx: &Context<Self>) {
+        ctx.peer("n0").answer();
+    }
+
+    #[message]
+    fn answer(&mut self) {
+        if let Some(reply) = self.waiting.take() {
+            reply.send(());
+        }
+    }
+
+    #[rpc(reply(has_restarted))]
+    fn has_restarted(&self) -> bool {
+        self.has_restarted
+    }
+}
+
+#[test]
+fn a_call_times_out_if_a_kill_has_lost_what_its_node_waits_for() {
+    let test = Simulation::<Relay>::without_model().nodes(2).scenario(async |cluster| {
+        let called = cluster.client("n0").relay().await;
+        let has_restarted = cluster.client("n0").has_restarted().await?;
+
+        assert!(called.is_ok() || has_restarted, "no reply");
+        Ok(())
+    });
+
+    for bounds in [Bounds::default(), Bounds::default().remote_clients()] {
+        test.every_order(bounds).assert_valid();
+        let failure = assert_fails(&test, bounds.kills(1), "no reply");
+        assert!(failure.steps.iter().any(|step| step == "n0 → n1: ask is lost"), "{:?}", failure.steps);
+    }
 }

@@ -210,7 +210,8 @@ impl FairRun<'_> {
         let mut calls = space.histories.open_calls(state.history, &space.messages);
         calls.retain(|call| space.histories.is_scenario(call.client) && space.goes_on_after(state, *call));
 
-        let waits = calls.iter().map(|call| (space.patience(state, *call).unwrap_or_default(), call.request));
+        let waits =
+            calls.iter().map(|call| (space.patience(state, *call).unwrap_or(MAX_PATIENCE), call.request));
         waits.min_by_key(|(patience, _)| *patience)
     }
 

@@ -119,6 +119,20 @@ impl ::core::fmt::Debug for CounterEvent {
     fn fmt(&self, f: &mut ::core::fmt::Formatter<'_>) -> ::core::fmt::Result {
         match self {
             Self::Refresh { .. } => f.write_str("Refresh"),
+            Self::Arrived { total: field_0 } if f.sign_minus() => {
+                use ::maelstrom::__private::{WithoutDebug as _, WithoutHash as _};
+                f.debug_tuple("Arrived")
+                    .field(
+                        &::maelstrom::__private::EventField::new(
+                            &|hasher| {
+                                ::maelstrom::__private::HashIfPossible(field_0)
+                                    .write_to(hasher)
+                            },
+                            ::maelstrom::__private::DebugIfPossible(field_0).get(),
+                        ),
+                    )
+                    .finish()
+            }
             Self::Arrived { .. } => f.write_str("Arrived"),
         }
     }

@@ -215,6 +215,20 @@ where
     fn fmt(&self, f: &mut ::core::fmt::Formatter<'_>) -> ::core::fmt::Result {
         match self {
             Self::Tick { .. } => f.write_str("Tick"),
+            Self::Timeout { term: field_0 } if f.sign_minus() => {
+                use ::maelstrom::__private::{WithoutDebug as _, WithoutHash as _};
+                f.debug_tuple("Timeout")
+                    .field(
+                        &::maelstrom::__private::EventField::new(
+                            &|hasher| {
+                                ::maelstrom::__private::HashIfPossible(field_0)
+                                    .write_to(hasher)
+                            },
+                            ::maelstrom::__private::DebugIfPossible(field_0).get(),
+                        ),
+                    )
+                    .finish()
+            }
             Self::Timeout { .. } => f.write_str("Timeout"),
             Self::__Parameters(never, _) => match *never {}
         }

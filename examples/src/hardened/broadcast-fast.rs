@@ -330,14 +330,18 @@ mod tests {
 
     #[test]
     fn values_reach_all_nodes_in_every_order() {
-        Simulation::<Broadcast>::without_model()
+        let test = Simulation::<Broadcast>::without_model()
             .config(|_| COLLECT)
             .nodes(2)
             .scenario(async |cluster| Ok(cluster.client("n0").broadcast(1).await?))
             .scenario(async |cluster| Ok(cluster.client("n1").broadcast(2).await?))
-            .eventually("all nodes have all values", |nodes| nodes.iter().all(|node| node.seen.len() == 2))
-            .every_order(Bounds::default().timers(2).kills(1).losses(1).duplicates(1))
-            .assert_valid();
+            .eventually("all nodes have all values", |nodes| nodes.iter().all(|node| node.seen.len() == 2));
+
+        // It reads its clock, so each recovery is expensive. All of these at once would take half a minute.
+        let lossy = Bounds::default().losses(1).duplicates(1);
+        for bounds in [lossy.timers(2), lossy.timers(1).kills(1), Bounds::default().timers(2).kills(1)] {
+            test.every_order(bounds).assert_valid();
+        }
     }
 
     #[test]

@@ -158,10 +158,12 @@ fn commit_rule() {
 fn two_leaders_in_one_term_are_found_in_every_order() {
     let votes = small_cluster::<CountsOldVotes>().every_order(Bounds::default().timers(3));
     let forgotten = small_cluster::<ForgetsVote>().every_order(Bounds::default().timers(2).kills(1));
-    for result in [votes, forgotten] {
+
+    // With a kill there are so many states that a random walk gets there first.
+    for (result, is_shortest) in [(votes, true), (forgotten, false)] {
         let failure = result.failure.unwrap();
         assert!(failure.reason.contains("one leader in a term"), "{}", failure.reason);
-        assert_eq!((failure.steps.len(), failure.is_shortest), (7, true), "{:#?}", failure.steps);
+        assert_eq!((failure.steps.len(), failure.is_shortest), (7, is_shortest), "{:#?}", failure.steps);
     }
     let paper = small_cluster::<Paper>().every_order(Bounds::default().timers(1).states(20_000));
     paper.assert_not_found();

@@ -16,6 +16,7 @@ pub(super) const CHANGES: usize = NodeChange::ALL.len();
 /// Each number is that of a whole trace. With `timers(2)`, for example, up to two timers fire, at any node
 /// and any time. States multiply with each, so begin with small numbers.
 #[derive(Clone, Copy, Debug)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 pub struct Bounds {
     pub(super) timers: u8,
     pub(super) kills: u8,
@@ -35,6 +36,8 @@ pub struct Bounds {
     pub(super) has_synchronized_clocks: bool,
     /// Whether a node may use the id of an answered request again, so that more states are equal.
     pub(super) may_reuse_ids: bool,
+    /// Whether every scenario may be taken to stop at its first timeout, so that fewer messages are marked as stranded.
+    pub(super) do_scenarios_give_up: bool,
     pub(super) states: usize,
     pub(super) walks: u64,
     pub(super) time: Duration,
@@ -66,6 +69,7 @@ impl Default for Bounds {
             clients: ClientPlacement::Local,
             has_synchronized_clocks: false,
             may_reuse_ids: true,
+            do_scenarios_give_up: true,
             states: 100_000_000,
             walks: 0,
             time: Duration::from_secs(60),
@@ -88,6 +92,7 @@ impl Bounds {
             duplicates: Self::UNLIMITED,
             changes: [Some(Self::UNLIMITED); CHANGES],
             has_careful_operator: false,
+            do_scenarios_give_up: false,
             outcomes: Outcome::MAX_COUNT,
             operations: usize::MAX,
             concurrency: Self::MAX_CONCURRENCY,

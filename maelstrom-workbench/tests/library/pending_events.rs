@@ -21,7 +21,7 @@ struct Keeper {
 #[maelstrom::node]
 impl Keeper {
     #[rpc]
-    async fn keep(&self, ctx: &Context<Self>, way: u64, value: u64) {
+    fn keep(&self, ctx: &Context<Self>, way: u64, value: u64) {
         let event = match way {
             0 => KeeperEvent::Hashed { value },
             1 => KeeperEvent::Hidden { value: Opaque(value) },
@@ -31,12 +31,12 @@ impl Keeper {
     }
 
     #[event]
-    async fn hashed(&self, value: u64) {
+    fn hashed(&self, value: u64) {
         self.last.set(value);
     }
 
     #[event]
-    async fn hidden(&self, value: Opaque) {
+    fn hidden(&self, value: Opaque) {
         self.last.set(value.0);
     }
 
@@ -77,7 +77,7 @@ impl<const JITTER_MS: u64> Ticker<JITTER_MS> {
     fn tick(&self) {}
 
     #[rpc]
-    async fn ping(&self) {}
+    fn ping(&self) {}
 
     #[rpc]
     async fn insist(&self, ctx: &Context<Self>) {

@@ -57,7 +57,7 @@ impl Mover {
     }
 
     #[rpc(reply(total))]
-    async fn total(&self, ctx: &Context<Self>) -> Result<u64> {
+    fn total(&self, ctx: &Context<Self>) -> Result<u64> {
         Ok(ctx.storage().get("from")?.unwrap_or(100) + ctx.storage().get("to")?.unwrap_or(0))
     }
 

@@ -25,7 +25,7 @@ impl<const SECONDS: u64> Slow<SECONDS> {
     }
 
     #[rpc]
-    async fn ping(&self) {}
+    fn ping(&self) {}
 }
 
 fn pinged<const SECONDS: u64>() -> Simulation<Slow<SECONDS>> {

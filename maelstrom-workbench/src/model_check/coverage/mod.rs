@@ -8,7 +8,7 @@ use std::fmt;
 use super::{
     Address, Exploration, StateSpace, domain::Domains, doubt::Doubt, histories::MAX_TIMEOUTS, search::Audit,
 };
-use crate::{base::layout::NodeChange, harness::checker::format::count, model_check::trace::WarmUp};
+use crate::{harness::checker::format::count, model_check::trace::WarmUp};
 
 /// The services that choose among several legal answers.
 const CHOOSING_SERVICES: [&str; 2] = ["seq-kv", "lww-kv"];
@@ -86,15 +86,13 @@ impl Coverage {
     }
 
     fn add_restarts(&mut self, space: &StateSpace) {
-        let has_kills = space.setup.bounds.kills > 0;
-        let restarts = [NodeChange::Upgrade, NodeChange::Downgrade, NodeChange::DiskLoss];
-        if !has_kills && !restarts.iter().any(|change| space.rosters.was_possible(*change)) {
+        if !space.has_restarts() {
             return;
         }
         self.sampled.push("one downtime of each restart".to_owned());
 
         if space.has_observed(|node| node.has_stored_and_sent) {
-            let gap = if has_kills {
+            let gap = if space.setup.bounds.kills > 0 {
                 "a kill between the writes and the messages of several steps at once"
             } else {
                 "a restart between a write and the messages that wait for it (bound `kills`)"

@@ -64,6 +64,16 @@ impl Histories {
         self.scripts[client.index()].state(state.script).timer.filter(|_| has_one_call)
     }
 
+    /// Whether a scenario would go on after the timeout of any call in any history.
+    pub(in crate::model_check) fn has_persistent_scenario(&mut self, messages: &mut Messages) -> bool {
+        (0..self.all.len()).map(HistoryId::new).any(|id| {
+            let calls = self.open_calls(id, messages);
+            calls
+                .into_iter()
+                .any(|call| self.is_scenario(call.client) && self.goes_on_after(id, call, messages))
+        })
+    }
+
     /// Whether a timeout would show anything of a script that waiting for ever does not.
     pub(in crate::model_check) fn goes_on_after(
         &mut self,

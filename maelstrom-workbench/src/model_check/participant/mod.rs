@@ -137,7 +137,6 @@ pub(super) enum Firing {
 
 /// What a step has involved besides messages.
 #[derive(Clone, Copy, Debug)]
-#[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 pub(super) struct StepReport {
     /// The number of outcomes that its event can have.
     pub(super) outcomes: u16,

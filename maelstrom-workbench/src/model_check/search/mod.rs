@@ -47,6 +47,8 @@ enum Difference {
     /// A node tells requests apart by their ids.
     RequestIds,
     HiddenState,
+    /// A scenario goes on after a timeout.
+    Timeouts,
 }
 
 /// Searches for a counterexample.
@@ -62,6 +64,7 @@ pub(crate) fn check(mut plan: Plan<'_>) -> Exploration {
                 Err(Difference::Clocks) => merging = Merging::WithClocks,
                 Err(Difference::RequestIds) => plan.bounds.may_reuse_ids = false,
                 Err(Difference::HiddenState) => merging = Merging::Never,
+                Err(Difference::Timeouts) => plan.bounds.do_scenarios_give_up = false,
             }
         }
     });
@@ -83,6 +86,9 @@ fn verify(mut pass: Pass<'_>) -> Result<Pass<'_>, Difference> {
     // Nothing that was merged bears on a counterexample, except for the claim that none is shorter.
     let relies_on_merging = pass.result.failure.as_ref().is_none_or(|failure| failure.is_shortest);
 
+    if relies_on_merging && pass.has_missed_timeouts {
+        return Err(Difference::Timeouts);
+    }
     if relies_on_merging && pass.space.merging != Merging::Never {
         if pass.space.needs_clocks() {
             return Err(Difference::Clocks);

@@ -21,6 +21,8 @@ pub(super) struct Pass<'p> {
     pub(super) result: Exploration,
     /// What a complete search of one set of scripts has lacked.
     unfinished_client: Option<Doubt>,
+    /// Whether it has taken scenarios to give up at a timeout, and one does not.
+    pub(super) has_missed_timeouts: bool,
 }
 
 impl<'p> Pass<'p> {
@@ -30,7 +32,7 @@ impl<'p> Pass<'p> {
         let result = Exploration::of_search(setup.name(), setup.bounds);
         let space = StateSpace::for_search(setup, merging, limits);
 
-        let mut pass = Self { plan, space, result, unfinished_client: None };
+        let mut pass = Self { plan, space, result, unfinished_client: None, has_missed_timeouts: false };
         pass.search_all_scripts();
         pass
     }
@@ -146,6 +148,8 @@ impl<'p> Pass<'p> {
         space.evidence.has_timing_scenario |= space.histories.has_timing_script();
         space.evidence.scenario_error =
             space.evidence.scenario_error.take().or_else(|| space.histories.any_error());
+
+        self.has_missed_timeouts = self.has_missed_timeouts || space.may_miss_timeouts();
 
         // Otherwise the result needs no evidence, and the time may be over.
         if is_complete {

@@ -13,6 +13,12 @@ use crate::{
 };
 
 impl StateSpace {
+    /// Whether a node could restart in any state so far.
+    pub(crate) fn has_restarts(&self) -> bool {
+        let restarts = [NodeChange::Upgrade, NodeChange::Downgrade, NodeChange::DiskLoss];
+        self.setup.bounds.kills > 0 || restarts.iter().any(|change| self.rosters.was_possible(*change))
+    }
+
     pub(super) fn kill(&mut self, state: &mut State, node: NodeIndex, outcome: Outcome) -> Applied {
         state.budget.spend(|budget| &mut budget.kills);
         self.observe_restart(state, node, None);

@@ -51,6 +51,12 @@ impl StateSpace {
         self.is_stranded(state, message) && !self.messages.get(message).is_call()
     }
 
+    /// Whether all copies of a message that are in flight are stranded.
+    pub(super) fn may_all_be_lost(&self, state: &State, message: MessageId) -> bool {
+        state.stranded != StrandedId::NONE
+            && copies(self.stranded.get(state.stranded), message) == copies(&state.in_flight, message)
+    }
+
     /// Returns the next loss of a stranded message that is possible.
     pub(crate) fn next_free_loss(&self, state: &State) -> Option<Action> {
         let mut in_flight = state.in_flight.iter().copied().enumerate();
@@ -68,7 +74,8 @@ impl StateSpace {
         stranded.retain(|id| !is_for_node(self, *id));
 
         // Nothing else tells a message that is lost from one that stays in flight.
-        if self.must_check_end(state) || self.histories.has_scenarios() {
+        let may_wait_for_it = self.histories.has_scenarios() && !self.setup.bounds.do_scenarios_give_up;
+        if self.must_check_end(state) || may_wait_for_it {
             let in_flight = state.in_flight.iter().copied();
             stranded
                 .extend(in_flight.filter(|id| is_for_node(self, *id) && !self.messages.get(*id).is_call()));
@@ -97,7 +104,6 @@ impl StateSpace {
 
     /// Removes the marks of messages that have arrived in the last step, and of calls that have ended.
     pub(super) fn forget_settled(&mut self, state: &mut State) {
-        let copies = |messages: &[MessageId], id| messages.iter().filter(|other| **other == id).count();
         let stranded = self.stranded.get(state.stranded);
 
         let is_left = |&(position, &id): &(usize, &MessageId)| {
@@ -123,4 +129,8 @@ impl StateSpace {
         let has_arrived = !state.in_flight.contains(&call.request);
         (has_arrived || self.histories.is_scenario(call.client)) && self.goes_on_after(state, call)
     }
+}
+
+fn copies(messages: &[MessageId], id: MessageId) -> usize {
+    messages.iter().filter(|other| **other == id).count()
 }

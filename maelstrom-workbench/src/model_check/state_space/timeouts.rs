@@ -35,6 +35,16 @@ impl StateSpace {
         })
     }
 
+    /// Whether a scenario might go on after a restart has lost a message that was not marked as stranded.
+    pub(crate) fn may_miss_timeouts(&mut self) -> bool {
+        let has_unmarked_losses = self.setup.bounds.do_scenarios_give_up
+            && self.histories.has_scenarios()
+            && self.has_restarts()
+            && !self.has_end_checks();
+
+        has_unmarked_losses && !self.must_stop() && self.histories.has_persistent_scenario(&mut self.messages)
+    }
+
     /// Another client can do the same as one without a script, unless too many of them wait.
     pub(super) fn is_needless_timeout(&self, state: &State, request: MessageId) -> bool {
         let Address::Client(client) = self.messages.get(request).src else { return true };

@@ -225,7 +225,10 @@ impl StateSpace {
                 step.timers_fired <= 1 && step.outcomes == 1
             }
             // A stranded message is as good as lost while it stays in flight. The end of a trace is tried without it.
-            Action::Lose(_) => !self.has_ordered_links && !state.budget.losses.is_left(),
+            Action::Lose(message) => {
+                !self.has_ordered_links
+                    && (!state.budget.losses.is_left() || self.may_all_be_lost(state, message))
+            }
             Action::TimeOut(request) => self.is_needless_timeout(state, request),
             Action::DeliverAndKill(_) | Action::TimerAndKill(_) => self.is_needless_kill(state, action),
             _ => false,

@@ -8,6 +8,7 @@
 
 pub use crate::{
     checker::{
+        availability::needs_all_operations,
         compact::{CompactCollect, CompactSort},
         format, model, quantile,
         receiver::{Receiver, check_receiver},

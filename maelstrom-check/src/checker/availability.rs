@@ -67,6 +67,11 @@ pub fn check_availability(history: &History, options: &Options) -> CheckResult {
     result.explain(Some(text)).prove(evidence.unwrap_or_default().titled("too few operations succeeded"))
 }
 
+/// Whether a result is about all operations together, so that a part of them can get the same without any bug.
+pub fn needs_all_operations(result: &CheckResult) -> bool {
+    result.cause() == Some(Cause::SmallShare)
+}
+
 fn verdict(required: Option<RequiredAvailability>, fraction: f64) -> Verdict {
     let is_met = match required {
         None => true,

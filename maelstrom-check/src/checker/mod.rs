@@ -1,6 +1,6 @@
 //! A checker for each kind of history, with their options and results.
 
-mod availability;
+pub(crate) mod availability;
 mod clojure;
 pub(crate) mod compact;
 mod consistency;

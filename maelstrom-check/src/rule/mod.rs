@@ -15,7 +15,7 @@ pub use self::{
 };
 use crate::{
     COMMON_CHECKERS, Quirk,
-    checker::{Cause, CheckResult, Divergence, Evidence, Options, Verdict, Warning, format},
+    checker::{CheckResult, Divergence, Evidence, Options, Verdict, Warning, format},
     history::History,
 };
 
@@ -52,11 +52,6 @@ pub fn judge_run(
 /// Whether the result of this name shows wrong behaviour. Maelstrom's `stats` is also invalid without any.
 pub fn has_witness(name: &str, result: &CheckResult) -> bool {
     result.verdict() == Verdict::Invalid && (name != STATS || result.result().contains_key(WITNESS))
-}
-
-/// Whether a result is about all operations together, so that a part of them can get the same without any bug.
-pub fn needs_all_operations(result: &CheckResult) -> bool {
-    result.cause() == Some(Cause::SmallShare)
 }
 
 /// Returns why Maelstrom's verdict over all checkers differs from ours; nothing if it is the same.

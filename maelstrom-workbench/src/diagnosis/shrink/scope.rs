@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use maelstrom_check::__private::rule::needs_all_operations;
+use maelstrom_check::__private::needs_all_operations;
 
 use crate::{
     base::layout::Layout,

@@ -130,7 +130,7 @@ fn rare_failures_begin_at_the_event_that_caused_them() {
 fn a_partition_that_loses_a_run_is_named_with_the_message_in_flight() {
     let simulation = Simulation::<SendsIncrements>::new(PnCounter).nodes(2).rate(0.5).time_limit(secs(3));
     let simulation =
-        simulation.latency(Duration::from_millis(100)).nemesis(Nemesis::partitions().interval(secs(1)));
+        simulation.latency(Duration::from_millis(400)).nemesis(Nemesis::partitions().interval(secs(1)));
     let mut events = (0..500).filter_map(|seed| simulation.turning_point(seed)?.event);
     let event = events.find(|event| event.text.contains("in flight")).expect("a partition begins then");
     assert!(

@@ -84,7 +84,7 @@ fn a_node_that_forgets_its_term_and_vote_is_found_by_kills() {
             .run_seed(seed)
     }
     let (run, explanation) = find_bug(50, run::<Paper>, run::<ForgetsVote>);
-    assert!(explanation.contains(" from key "), "{explanation}");
+    assert!(explanation.contains(" got `key-does-not-exist` for key "), "{explanation}");
     assert!(run.explanations().iter().any(|text| text.contains(" was killed and stayed down from ")));
 }
 

@@ -145,7 +145,7 @@ fn kills_keep_to_their_targets_and_wait_for_recovery() {
         let kills = Nemesis::kills().targets(targets).recovery(ms(700));
         let (mut most, mut repeated) = (0, 0);
 
-        for (_, run) in runs(&cluster().rate(100.0).survives([kills])) {
+        for (_, run) in runs(&cluster().rate(100.0).survives([kills, Nemesis::holds()])) {
             let mut restarted = None;
             for (time, fault) in faults(&run) {
                 match fault {

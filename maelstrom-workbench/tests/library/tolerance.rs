@@ -362,7 +362,7 @@ fn an_invariant_that_the_load_upholds_is_not_broken_by_leaving_that_out() {
     };
     assert_eq!(detector(ms(450)).find(60).verdict(), Verdict::Valid);
 
-    let shrunk = detector(ms(250)).find(100).shrink().unwrap();
+    let shrunk = detector(ms(150)).find(100).shrink().unwrap();
     assert_ne!(shrunk.reduction.left.faults, 0, "{shrunk}");
     assert_ne!(detector(ms(450)).schedule(shrunk.run.schedule).run().verdict(), Verdict::Invalid);
 }

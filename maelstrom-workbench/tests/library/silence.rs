@@ -253,7 +253,10 @@ fn a_short_run_waits_for_a_restarted_node_to_start() {
     let kills = Nemesis::kills().interval(Duration::from_millis(400));
     let explanations = locked(false).nemesis(kills).run_seed(0).explanations();
 
-    assert!(explanations.first().is_some_and(|first| first.contains("respond to an init message")), "{explanations:?}");
+    assert!(
+        explanations.first().is_some_and(|first| first.contains("respond to an init message")),
+        "{explanations:?}"
+    );
 }
 
 #[test]

@@ -23,6 +23,8 @@ pub(crate) enum Doubt {
     BlockedScenario,
     /// A property has asked for the time.
     NoCommonTime { property: String },
+    /// A liveness property needs the whole load.
+    StarvedProperty { property: String },
     /// The model specifies nothing for a call.
     UnhandledByModel { call: Op, reply: Option<Value> },
     /// A call lacks the field by which operations are independent.
@@ -104,6 +106,11 @@ impl fmt::Display for Doubt {
                 out,
                 "\"{property}\" was not checked: it calls `time()`, and here nodes have no common clock. Leave it \
                  to timed runs"
+            ),
+            Self::StarvedProperty { property } => write!(
+                out,
+                "\"{property}\" was not checked: it holds after the test's load and changes of nodes, but not without \
+                 them, and a trace may lack these. Use a scenario, or leave it to timed runs"
             ),
             Self::UnhandledByModel { call: Op { f, value, .. }, reply } => {
                 let fields = if value.is_null() { String::new() } else { format!(" {value}") };

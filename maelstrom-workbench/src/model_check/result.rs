@@ -122,6 +122,14 @@ impl FailingOrder {
 }
 
 impl Exploration {
+    /// Notes that the search has left out a property, as traces starve it. A counterexample stands.
+    pub(crate) fn without_liveness_property(mut self, name: &str) -> Self {
+        if self.failure.is_none() {
+            self.doubt.get_or_insert(Doubt::StarvedProperty { property: name.to_owned() });
+        }
+        self
+    }
+
     pub(super) fn of_search(name: &str, bounds: Bounds) -> Self {
         Self { name: name.to_owned(), mode: Mode::Search(bounds), ..Self::default() }
     }
@@ -227,7 +235,9 @@ impl Exploration {
         let steps = count(self.depth, "step");
 
         match self.doubt {
-            Some(Doubt::MissingEvidence { .. } | Doubt::NoCommonTime { .. }) => {
+            Some(
+                Doubt::MissingEvidence { .. } | Doubt::NoCommonTime { .. } | Doubt::StarvedProperty { .. },
+            ) => {
                 write!(
                     f,
                     "undecided: the {name} test did not fail in this order of {steps}, but is not valid either"

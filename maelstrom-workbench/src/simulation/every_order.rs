@@ -14,7 +14,7 @@ use super::{
 };
 use crate::{
     diagnosis::repeat::{Divergence, FirstRun},
-    harness::node::StartNode,
+    harness::{node::StartNode, properties::When},
     model_check::{
         self, Bounds, Digest, Exploration, NodeIndex, Oracle, Plan, Script, Scripts, Setup, TestSpec,
         debugger::{self, ByHand, last_good_time, replay_or_debug},
@@ -154,6 +154,13 @@ impl TestDefinition {
         let create_setup = &|bounds, origins: &[Origin]| self.setup(bounds, origins);
         let mut result = model_check::check(Plan { create_setup, origins: &origins, bounds });
         result.ignored_options = self.ignored_options();
+
+        if let Some(name) = result.failure.as_ref().and_then(|failure| self.starved_property(&failure.run)) {
+            let mut others = self.clone();
+            others.properties.retain(|property| property.when != When::Eventually || property.name != name);
+
+            return others.every_order(bounds).without_liveness_property(&name);
+        }
 
         if let Some(failure) = &result.failure
             && debugger::is_requested()

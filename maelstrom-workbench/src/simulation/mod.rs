@@ -29,6 +29,7 @@ mod report;
 mod roles;
 mod runner;
 mod scenario;
+mod starved_traces;
 
 #[cfg(test)]
 mod strategy_tests;

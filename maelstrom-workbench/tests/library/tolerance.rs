@@ -12,7 +12,7 @@ use std::{
 
 use maelstrom::{Context, Result};
 use maelstrom_workbench::{
-    Simulation,
+    Bounds, Simulation,
     checker::{RequiredAvailability, Verdict},
     nemesis::Nemesis,
     workload::GSet,
@@ -263,6 +263,25 @@ fn a_search_skips_the_runs_that_it_has_starved_or_overloaded() {
         let warnings = &report.runs()[0].warnings;
         assert!(warnings.iter().any(|text| text.contains("may have been due to their load")), "{warnings:?}");
     }
+}
+
+#[test]
+fn the_model_checker_names_a_property_that_its_traces_starve() {
+    let check = |name, holds: fn(&[&Set]) -> bool| {
+        typed_set(Flaw::None).nodes(2).eventually(name, holds).every_order(Bounds::default().operations(1))
+    };
+
+    let starved = check("none is empty", |nodes| sizes(nodes).all(|size| size > 0));
+    assert_eq!(starved.verdict(), Verdict::Unknown, "{starved}");
+    assert!(
+        starved.to_string().contains("\"none is empty\" was not checked: it holds after the test's load")
+    );
+
+    assert_eq!(check("pigs fly", |_| false).verdict(), Verdict::Invalid);
+    assert_eq!(
+        check("all are empty", |nodes| sizes(nodes).all(|size| size == 0)).verdict(),
+        Verdict::Invalid
+    );
 }
 
 #[test]

@@ -10,7 +10,7 @@ use rustix::process::Pid;
 use test_support::{
     processes::assert_gone,
     sandbox,
-    sandbox::{NODE, Sandbox},
+    sandbox::{NODE, Sandbox, without_progress},
 };
 
 use crate::example_run::sandbox_with_run;
@@ -24,7 +24,7 @@ fn closed_pipe() -> PipeWriter {
 /// Returns the status and the standard error of a command whose standard output is closed.
 fn without_stdout(sandbox: &Sandbox, arguments: &str) -> (Option<i32>, String) {
     let output = sandbox.command(arguments.split(' ')).stdout(closed_pipe()).output().unwrap();
-    (output.status.code(), String::from_utf8(output.stderr).unwrap())
+    (output.status.code(), without_progress(&String::from_utf8(output.stderr).unwrap()))
 }
 
 #[test]

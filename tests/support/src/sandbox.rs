@@ -122,6 +122,12 @@ impl Sandbox {
     }
 }
 
+/// Returns the program's stderr without the progress of a diagnosis. Whether there is any depends on the machine's speed.
+pub fn without_progress(stderr: &str) -> String {
+    let is_progress = |line: &&str| line.ends_with("; diagnosing\n") || line.starts_with("diagnosing for ");
+    stderr.split_inclusive('\n').filter(|line| !is_progress(line)).collect()
+}
+
 /// Runs a command with this input.
 pub fn run(command: &mut Command, input: &str) -> Outcome {
     let mut child =
@@ -130,10 +136,7 @@ pub fn run(command: &mut Command, input: &str) -> Outcome {
     let _ = child.stdin.take().unwrap().write_all(input.as_bytes());
     let output = child.wait_with_output().unwrap();
     let text = |bytes| String::from_utf8(bytes).unwrap();
-
-    // Whether there are any depends on the machine's speed.
-    let is_progress = |line: &&str| line.ends_with("; diagnosing\n") || line.starts_with("diagnosing for ");
-    let stderr = text(output.stderr).split_inclusive('\n').filter(|line| !is_progress(line)).collect();
+    let stderr = without_progress(&text(output.stderr));
 
     Outcome { status: output.status.code().unwrap(), stdout: text(output.stdout), stderr }
 }

@@ -157,7 +157,12 @@ impl TestDefinition {
 
         if let Some(name) = result.failure.as_ref().and_then(|failure| self.starved_property(&failure.run)) {
             let mut others = self.clone();
-            others.properties.retain(|property| property.when != When::Eventually || property.name != name);
+            for property in &mut others.properties {
+                // It stays in the list, since it may be all that the test checks.
+                if property.when == When::Eventually && property.name == name {
+                    property.holds = Arc::new(|_| true);
+                }
+            }
 
             return others.every_order(bounds).without_liveness_property(&name);
         }

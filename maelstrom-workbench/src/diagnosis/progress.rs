@@ -10,7 +10,11 @@ use std::{
     time::{Duration, Instant},
 };
 
-use crate::{base::terminal::write_to_terminal, harness::checker::format::count, report::findings::Size};
+use crate::{
+    base::terminal::{current_test, write_to_terminal},
+    harness::checker::format::count,
+    report::findings::Size,
+};
 
 /// The time that a diagnosis takes at most, unless the user sets another.
 const DIAGNOSIS_TIME: Duration = Duration::from_secs(10);
@@ -67,8 +71,7 @@ impl Progress {
     /// Does the work. If that takes a while, shows the `verdict` at once, and then a line now and then.
     pub(super) fn show_during<T>(&self, verdict: &str, work: impl FnOnce() -> T) -> T {
         let start = Instant::now();
-        let test = thread::current().name().filter(|name| *name != "main").map(|name| format!(" `{name}`"));
-        let test = test.unwrap_or_default();
+        let test = current_test().map(|name| format!(" `{name}`")).unwrap_or_default();
         let (is_working, ended) = mpsc::channel::<()>();
 
         let show = move || {

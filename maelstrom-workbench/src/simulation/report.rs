@@ -5,14 +5,16 @@ use std::{
     panic::{AssertUnwindSafe, Location},
     path::PathBuf,
     sync::Arc,
-    thread,
     time::Instant,
 };
 
 use super::{TestDefinition, diagnosis};
 use crate::{
     Difference, Quirk,
-    base::{history::OperationErrors, terminal::write_to_terminal},
+    base::{
+        history::OperationErrors,
+        terminal::{current_test, write_to_terminal},
+    },
     diagnosis::{
         Budget, Destination, Diagnosis, Journal, StoreError, default_diagnosis_time,
         repeat::{Divergence, FirstRun},
@@ -337,8 +339,7 @@ fn unseen_errors(run: &RunRecord) -> impl Iterator<Item = String> {
 
 /// Writes a warning that also shows in a passing test, whose output is captured.
 pub(super) fn warn_visibly(seed: u64, warning: &dyn fmt::Display) {
-    let thread = thread::current();
-    let test = thread.name().filter(|name| *name != "main").map(|name| format!(" of `{name}`"));
+    let test = current_test().map(|name| format!(" of `{name}`"));
 
     write_to_terminal(&format!("warning, with seed {seed}{}: {warning}", test.unwrap_or_default()));
 }

@@ -10,7 +10,6 @@ use crate::{
     harness::{
         nemesis::{Effect, Fate, Fault, FaultKind, FaultLog, FaultStep, Nemesis, Targets},
         record::RunRecord,
-        schedule::Scheduled,
         workload::Broadcast,
     },
     simulation::Simulation,
@@ -76,16 +75,9 @@ fn runs(simulation: &Simulation<Gossip>) -> Vec<(Simulation<Gossip>, RunRecord)>
     [AFTER_ACK, LATE_COPIES, NEW_LEADER].into_iter().flat_map(of).collect()
 }
 
-fn faults(run: &RunRecord) -> impl Iterator<Item = (Duration, &FaultStep)> {
-    run.schedule.steps.iter().filter_map(|step| match &step.action {
-        Scheduled::Fault(fault) => Some((step.time, fault)),
-        Scheduled::Op { .. } => None,
-    })
-}
-
 fn fault_names(simulation: &Simulation<Gossip>) -> Vec<&'static str> {
     let runs = runs(simulation);
-    let names = runs.iter().flat_map(|(_, run)| faults(run)).map(|(_, fault)| fault.name());
+    let names = runs.iter().flat_map(|(_, run)| run.schedule.faults()).map(|(_, fault)| fault.name());
     names.collect::<BTreeSet<_>>().into_iter().collect()
 }
 
@@ -147,7 +139,7 @@ fn kills_keep_to_their_targets_and_wait_for_recovery() {
 
         for (_, run) in runs(&cluster().rate(100.0).survives([kills, Nemesis::holds()])) {
             let mut restarted = None;
-            for (time, fault) in faults(&run) {
+            for (time, fault) in run.schedule.faults() {
                 match fault {
                     FaultStep::End(FaultKind::Kill) => restarted = Some(time),
                     FaultStep::Begin(Fault::Kill(nodes)) => {

@@ -1,19 +1,16 @@
 //! The test and the command with which a user reproduces a trace.
 
-use std::{
-    path::{self, Path},
-    thread,
-};
+use std::path::{self, Path};
 
 use super::Trace;
+use crate::base::terminal::current_test;
 
 /// The environment variable that opens a failing test in the step debugger: `1`, or a file with steps.
 pub(crate) const DEBUGGER_VARIABLE: &str = "MAELSTROM_STEP";
 
 /// Returns the line with the command that opens the current test in the step debugger.
 pub(crate) fn debugger_command() -> Option<String> {
-    let thread = thread::current();
-    let test = thread.name().filter(|name| *name != "main")?;
+    let test = current_test()?;
 
     Some(format!(
         "open the step debugger at the last good step: `{DEBUGGER_VARIABLE}=1 cargo test {test} -- --exact`"

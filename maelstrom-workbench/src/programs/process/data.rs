@@ -8,10 +8,7 @@ use std::{
 
 use super::node::context;
 use crate::{
-    harness::{
-        nemesis::{FaultKind, NodeChange},
-        schedule::Scheduled,
-    },
+    harness::nemesis::{FaultKind, NodeChange},
     timed::config::RunConfig,
 };
 
@@ -58,11 +55,8 @@ pub(super) fn erase(directory: &Path) -> io::Result<()> {
 }
 
 fn has_disk_loss(config: &RunConfig) -> bool {
-    let steps = config.schedule.iter().flat_map(|schedule| &schedule.steps);
-    let scheduled = steps.filter_map(|step| match &step.action {
-        Scheduled::Fault(fault) => Some(fault.kind()),
-        Scheduled::Op { .. } => None,
-    });
+    let faults = config.schedule.iter().flat_map(|schedule| schedule.faults());
+    let scheduled = faults.map(|(_, fault)| fault.kind());
 
     let mut kinds = config.all_faults().map(|nemesis| nemesis.kind).chain(scheduled);
     kinds.any(|kind| kind == FaultKind::Node(NodeChange::DiskLoss))

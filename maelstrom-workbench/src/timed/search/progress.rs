@@ -1,12 +1,12 @@
 //! The lines by which a long search shows that it goes on.
 
-use std::{
-    thread,
-    time::{Duration, Instant},
-};
+use std::time::{Duration, Instant};
 
 use super::Coverage;
-use crate::{base::terminal::write_to_terminal, harness::checker::format::count};
+use crate::{
+    base::terminal::{current_test, write_to_terminal},
+    harness::checker::format::count,
+};
 
 /// The time of the first line. Each further one comes after as long again, up to the maximum.
 const FIRST_WAIT: Duration = Duration::from_secs(3);
@@ -23,8 +23,7 @@ pub(super) struct Progress {
 
 impl Progress {
     pub(super) fn new(start: Instant) -> Self {
-        let test = thread::current().name().filter(|name| *name != "main").map(str::to_owned);
-        Self { start, due: FIRST_WAIT, test }
+        Self { start, due: FIRST_WAIT, test: current_test() }
     }
 
     pub(super) fn show(&mut self, coverage: &Coverage) {

@@ -26,13 +26,15 @@ impl TestDefinition {
         let mut loaded = RunConfig { quick_checks: true, ..self.config_of(self.seeds.start, false) };
         loaded.nemeses.retain(|nemesis| matches!(nemesis.kind, FaultKind::Node(_)));
 
-        let at_rest = loaded.replaying(Schedule {
+        let cluster = Schedule {
+            seed: loaded.seed,
             nodes: loaded.nodes.clone(),
             concurrency: loaded.clients(self.workload()),
-            // A scenario takes its own time.
-            end: (!loaded.scenario).then_some(Duration::ZERO),
             ..Schedule::default()
-        });
+        };
+        // A scenario takes its own time.
+        let end = (!loaded.scenario).then_some(Duration::ZERO);
+        let at_rest = loaded.control(&cluster, Vec::new(), end);
 
         let is_starved = run(at_rest)?.has_problem(kind) && run(loaded)?.problems.is_empty();
         is_starved.then(|| Arc::clone(name))

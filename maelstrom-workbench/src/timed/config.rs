@@ -10,7 +10,7 @@ use crate::{
         network::{Latency, topology::Topology},
         observer::RunObserver,
         recovery::RECOVERY_TIME,
-        schedule::Schedule,
+        schedule::{Schedule, Step},
         tolerance::Tolerance,
         workload::Workload,
     },
@@ -154,6 +154,15 @@ impl RunConfig {
             schedule: Some(Arc::new(schedule)),
             ..self.clone()
         }
+    }
+
+    /// Returns the configuration of a control run: the cluster of a schedule with only these steps. It shows what a property
+    /// needs, so nobody reads its journal or its explanations.
+    pub(crate) fn control(&self, like: &Schedule, steps: Vec<Step>, end: Option<Duration>) -> Self {
+        let Schedule { seed, concurrency, latency, .. } = *like;
+        let schedule = Schedule { seed, nodes: like.nodes.clone(), concurrency, latency, steps, end };
+
+        Self { seed, journal: false, quick_checks: true, ..self.replaying(schedule) }
     }
 
     /// How long a client of a workload waits for a reply.

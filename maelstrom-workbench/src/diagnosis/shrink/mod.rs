@@ -156,7 +156,7 @@ impl Search<'_> {
         let config = self.config_of(&schedule, time_limit);
         let Some(run) = self.make(config.clone()) else { return false };
 
-        let is_alike = self.failure.is_alone_in(&run);
+        let is_alike = self.failure.is_alone_in(&run) && self.scope.has_as_played(&schedule, &run);
         if is_alike {
             self.progress.shrunk_to(Size::of(&run));
             (self.best, self.time_limit, self.found) = (schedule, time_limit, Some((run, config)));

@@ -18,7 +18,8 @@ use crate::{
 /// By how much the time of one and the same failure can differ between two runs, as other messages draw other latencies.
 const MARGIN: Duration = Duration::from_millis(50);
 
-/// The schedules that may stand for a failing run. A node without its bug passes each of them.
+/// The schedules that may stand for a failing run: none is harder on the nodes than the test allows, or lacks the load that
+/// a property needs.
 #[derive(Debug)]
 pub(crate) struct Scope {
     tolerance: Tolerance,
@@ -46,8 +47,8 @@ impl Scope {
         let lacks_progress = kinds.clone().any(ProblemKind::is_lack_of_progress);
 
         let at_rest = |end| {
-            let empty = Schedule { steps: Vec::new(), end: Some(end), ..original.schedule.clone() };
-            rerun(config.replaying(empty)).map(|control| control.problems)
+            let control = config.control(&original.schedule, Vec::new(), Some(end));
+            rerun(control).map(|control| control.problems)
         };
 
         let keeps_load = match original.problems.first() {
@@ -64,7 +65,7 @@ impl Scope {
             tolerance: config.tolerance(),
             layout: config.layout.clone(),
             original: original.schedule.clone(),
-            strain: Strain::of(&original.schedule, &config.layout),
+            strain: Strain::of(&as_played(&original.schedule, original), &config.layout),
             keeps_nodes: config.scenario || kinds.any(is_of_property),
             keeps_changes: lacks_progress,
             keeps_load,
@@ -86,6 +87,11 @@ impl Scope {
             && Strain::of(smaller, &self.layout).is_within(&self.tolerance, &self.strain)
     }
 
+    /// Whether it still has a schedule whose `run` is known. A fault without an end has lasted as long as the main phase.
+    pub(super) fn has_as_played(&self, smaller: &Schedule, run: &RunRecord) -> bool {
+        self.has(&as_played(smaller, run))
+    }
+
     /// Returns the schedule with the length that it has to have.
     pub(super) fn lengthened(&self, smaller: Schedule) -> Schedule {
         let length = self.original.length();
@@ -95,6 +101,10 @@ impl Scope {
     }
 }
 
+fn as_played(schedule: &Schedule, run: &RunRecord) -> Schedule {
+    Schedule { end: schedule.end.max(Some(run.main_phase)), ..schedule.clone() }
+}
+
 fn operations(schedule: &Schedule) -> impl Iterator<Item = &Step> {
     schedule.steps.iter().filter(|step| !step.is_fault())
 }
@@ -102,4 +112,34 @@ fn operations(schedule: &Schedule) -> impl Iterator<Item = &Step> {
 fn changes(schedule: &Schedule) -> impl Iterator<Item = &Scheduled> {
     let actions = schedule.steps.iter().map(|step| &step.action);
     actions.filter(|action| matches!(action, Scheduled::Fault(FaultStep::Node(..))))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::harness::nemesis::{Fault, Nemesis};
+
+    const fn ms(millis: u64) -> Duration {
+        Duration::from_millis(millis)
+    }
+
+    /// A run whose only step is a pause without an end.
+    fn paused(since: Duration, main_phase: Duration) -> RunRecord {
+        let action = Scheduled::Fault(FaultStep::Begin(Fault::Pause(vec![0])));
+        let steps = vec![Step { time: since, action }];
+        let schedule = Schedule { nodes: vec!["n0".to_owned()], steps, ..Schedule::default() };
+
+        RunRecord { main_phase, ..RunRecord::new(schedule) }
+    }
+
+    #[test]
+    fn a_scenario_may_not_stretch_a_fault_that_was_moved_forward() {
+        let config =
+            RunConfig { nemeses: vec![Nemesis::pauses().interval(ms(200))], ..RunConfig::new(["n0"]) };
+        let scope = Scope::of(&paused(ms(600), ms(700)), &config, |_| None);
+        let has = |run: RunRecord| scope.has_as_played(&run.schedule, &run);
+
+        assert!(has(paused(ms(300), ms(700))));
+        assert!(!has(paused(ms(299), ms(700))));
+    }
 }

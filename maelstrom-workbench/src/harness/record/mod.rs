@@ -49,6 +49,8 @@ pub struct RunRecord {
     pub duration: Duration,
     /// When the history's clock began, by that of the journal: after the handshakes.
     pub history_start: Duration,
+    /// The length of the main phase. A scenario can make it longer than the schedule.
+    pub(crate) main_phase: Duration,
     /// The result of each checker, by its name in Maelstrom's results.
     pub check_results: Vec<(String, CheckResult)>,
     /// What makes the run invalid whatever its history says, such as panics and messages to unknown nodes.

@@ -62,8 +62,13 @@ impl Cluster<'_> {
         ends
     }
 
-    /// Gives the schedule an end, if a replay would leave the main phase earlier without one.
+    /// Records the end of the main phase, and gives it to the schedule if a replay would leave that phase earlier without.
     fn record_end(&mut self, elapsed: Duration) {
+        if !matches!(self.phase, Phase::Main) {
+            return;
+        }
+        self.run.main_phase = elapsed;
+
         let config = &self.config;
         let schedule = &mut self.run.schedule;
 
@@ -71,7 +76,7 @@ impl Cluster<'_> {
         let ends_by_itself = config.rate <= 0.0 && (config.scenario || config.schedule.is_none());
         let is_waiting = !self.main_phase.workers.are_all_free();
 
-        if matches!(self.phase, Phase::Main) && !ends_by_itself && !is_waiting {
+        if !ends_by_itself && !is_waiting {
             schedule.end = Some(elapsed.min(config.time_limit)).filter(|end| *end > schedule.length());
         }
     }

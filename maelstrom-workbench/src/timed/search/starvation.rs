@@ -41,25 +41,21 @@ fn has_had_enough(
     [given, varied]: [&RunConfig; 2],
     rerun: &dyn Fn(RunConfig) -> io::Result<RunRecord>,
 ) -> io::Result<bool> {
+    let tolerance = given.tolerance();
     let is_own_change = |step: &&Step| match &step.action {
-        Scheduled::Fault(fault @ FaultStep::Node(..)) => given.tolerance().has(fault.kind()),
+        Scheduled::Fault(fault @ FaultStep::Node(..)) => tolerance.has(fault.kind()),
         _ => false,
     };
     let changes: Vec<&Step> = run.schedule.steps.iter().filter(is_own_change).collect();
+
+    let at_given_latency = Schedule { latency: None, ..run.schedule.clone() };
+    let end = (given.rate > 0.0).then_some(varied.time_limit);
 
     for operations in [Vec::new(), successful_operations(run)] {
         let mut steps: Vec<Step> = changes.iter().copied().chain(operations).cloned().collect();
         steps.compact_sort_by_key(|step| step.time);
 
-        let end = (given.rate > 0.0).then_some(varied.time_limit);
-        let schedule = Schedule { steps, latency: None, end, ..run.schedule.clone() };
-        let control = rerun(RunConfig {
-            seed: run.seed,
-            journal: false,
-            quick_checks: true,
-            ..given.replaying(schedule)
-        })?;
-
+        let control = rerun(given.control(&at_given_latency, steps, end))?;
         if control.problems.is_empty() {
             return Ok(true);
         }

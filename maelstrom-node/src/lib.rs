@@ -4,8 +4,7 @@
 // `engine` is the state machine, and `context` what handlers see of it. `client` has typed calls, `task` runs `async` handlers,
 // and `part` makes a node of other nodes. `driver` makes a program of a node, and `testing` a subject of unit tests.
 
-// Generated code uses the path `::maelstrom`, also in the tests of this crate.
-#[cfg(test)]
+// Generated code uses the path `::maelstrom`, also in this crate.
 extern crate self as maelstrom;
 
 #[doc(hidden)]
@@ -17,6 +16,7 @@ mod deprecated;
 mod driver;
 pub mod engine;
 mod error;
+pub mod gossip;
 pub mod guide;
 mod limits;
 pub mod logging;

@@ -1,0 +1,29 @@
+//! [`Merge`], state that is the sum of its deltas.
+
+use serde::{Serialize, de::DeserializeOwned};
+
+/// State that replicas change independently, and that is equal once they have merged the same deltas.
+///
+/// The empty state is `default()`. An implementation has to obey three laws:
+///
+/// - Neither the order of deltas matters, nor how often one is merged.
+/// - [`merge`](Self::merge) tells whether the state has changed. Only then gossip passes the delta on.
+/// - The [`deltas`](Self::deltas) of a state rebuild it, whichever deltas it has merged.
+///
+/// This is a delta-state CRDT (Almeida, Shoker and Baquero, 2018) whose deltas are its join decomposition (Enes, Almeida, Baquero
+/// and Leitão, 2019).
+#[diagnostic::on_unimplemented(
+    message = "`{Self}` can't be merged",
+    label = "does not implement `maelstrom::gossip::Merge`",
+    note = "use a set, a map or a type of `maelstrom::gossip`, or add `#[derive(Merge)]` to a struct of these"
+)]
+pub trait Merge: Default + 'static {
+    /// One small change, such as an element of a set. It is never split between messages.
+    type Delta: Clone + Serialize + DeserializeOwned + 'static;
+
+    /// Adds a change. Returns whether the state has changed.
+    fn merge(&mut self, delta: Self::Delta) -> bool;
+
+    /// Returns the whole state, as deltas.
+    fn deltas(&self) -> impl Iterator<Item = Self::Delta>;
+}

@@ -1,0 +1,9 @@
+//! State that converges: every node changes its own replica, and gossip brings each change to the others.
+
+// The files of this folder use only the public API of the crate, by the name `maelstrom`, and each other by `super`.
+
+mod edit;
+mod merge;
+mod replica;
+
+pub use self::{edit::Edit, merge::Merge, replica::Replica};

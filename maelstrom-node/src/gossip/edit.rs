@@ -49,6 +49,11 @@ impl<'e, T: Merge> Edit<'e, T> {
         self.0.unix_time()
     }
 
+    /// Lends it to a method that would use it up, such as `entry`.
+    pub fn by_ref(&mut self) -> Edit<'_, T> {
+        Edit::new(self)
+    }
+
     /// Narrows it to a value within this one. `get` finds that value, and `wrap` makes a delta of the whole from one of that.
     pub fn within<U, G, W>(self, get: G, wrap: W) -> Edit<'e, U>
     where
@@ -79,6 +84,24 @@ where
 
     fn unix_time(&self) -> Duration {
         self.outer.unix_time()
+    }
+}
+
+impl<T: Merge> Place<T> for &mut Edit<'_, T> {
+    fn get(&self) -> Option<&T> {
+        self.0.get()
+    }
+
+    fn apply(&mut self, delta: T::Delta) -> bool {
+        self.0.apply(delta)
+    }
+
+    fn replica(&self) -> Replica {
+        self.0.replica()
+    }
+
+    fn unix_time(&self) -> Duration {
+        self.0.unix_time()
     }
 }
 

@@ -5,5 +5,9 @@
 mod edit;
 mod merge;
 mod replica;
+mod types;
 
+pub use self::types::{
+    Counter, GrowCounter, Max, Min, OrMap, OrMapDelta, OrSet, OrSetDelta, Register, Stamp,
+};
 pub use self::{edit::Edit, merge::Merge, replica::Replica};

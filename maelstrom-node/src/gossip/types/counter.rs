@@ -1,0 +1,114 @@
+//! [`Counter`] and [`GrowCounter`], the sum of what each replica has added.
+
+use std::collections::BTreeMap;
+
+use serde::{Serialize, Serializer};
+
+use super::super::{Edit, Merge, Replica};
+
+/// A counter that goes up and down. It serializes as its value.
+///
+/// It keeps a share for each [`Replica`] that has changed it. A share and the value stop at the limits of `i64`.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
+pub struct Counter {
+    shares: BTreeMap<Replica, Share>,
+}
+
+/// A counter that only goes up. It serializes as its value.
+///
+/// It keeps a share for each [`Replica`] that has changed it. A share and the value stop at `u64::MAX`.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
+pub struct GrowCounter {
+    shares: BTreeMap<Replica, u64>,
+}
+
+/// The sum of a replica's changes. Their number tells which of two sums is the later one.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
+struct Share {
+    changes: u64,
+    sum: i64,
+}
+
+impl Counter {
+    /// Returns the sum of all changes that this replica knows.
+    pub fn value(&self) -> i64 {
+        let sum: i128 = self.shares.values().map(|share| i128::from(share.sum)).sum();
+        i64::try_from(sum).unwrap_or(if sum < 0 { i64::MIN } else { i64::MAX })
+    }
+}
+
+impl Merge for Counter {
+    /// A replica, the number of its changes, and their sum.
+    type Delta = (Replica, u64, i64);
+
+    fn merge(&mut self, (replica, changes, sum): Self::Delta) -> bool {
+        raise(&mut self.shares, replica, Share { changes, sum })
+    }
+
+    fn deltas(&self) -> impl Iterator<Item = Self::Delta> {
+        self.shares.iter().map(|(replica, share)| (replica.clone(), share.changes, share.sum))
+    }
+}
+
+impl Edit<'_, Counter> {
+    /// Adds an amount, which may be negative.
+    pub fn add(&mut self, amount: i64) {
+        if amount == 0 {
+            return;
+        }
+
+        let replica = self.replica();
+        let share = self.get().and_then(|counter| counter.shares.get(&replica)).copied().unwrap_or_default();
+        self.apply((replica, share.changes.saturating_add(1), share.sum.saturating_add(amount)));
+    }
+}
+
+impl Serialize for Counter {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        self.value().serialize(serializer)
+    }
+}
+
+impl GrowCounter {
+    /// Returns the sum of all changes that this replica knows.
+    pub fn value(&self) -> u64 {
+        self.shares.values().copied().fold(0, u64::saturating_add)
+    }
+}
+
+impl Merge for GrowCounter {
+    /// A replica, and the sum of its changes.
+    type Delta = (Replica, u64);
+
+    fn merge(&mut self, (replica, sum): Self::Delta) -> bool {
+        raise(&mut self.shares, replica, sum)
+    }
+
+    fn deltas(&self) -> impl Iterator<Item = Self::Delta> {
+        self.shares.iter().map(|(replica, &sum)| (replica.clone(), sum))
+    }
+}
+
+impl Edit<'_, GrowCounter> {
+    /// Adds an amount.
+    pub fn add(&mut self, amount: u64) {
+        let replica = self.replica();
+        let sum = self.get().and_then(|counter| counter.shares.get(&replica)).copied().unwrap_or_default();
+        self.apply((replica, sum.saturating_add(amount)));
+    }
+}
+
+impl Serialize for GrowCounter {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        self.value().serialize(serializer)
+    }
+}
+
+/// Keeps the greater share of a replica. Returns whether that is the given one.
+fn raise<S: Ord + Copy + Default>(shares: &mut BTreeMap<Replica, S>, replica: Replica, share: S) -> bool {
+    let is_greater = share > shares.get(&replica).copied().unwrap_or_default();
+    if is_greater {
+        shares.insert(replica, share);
+    }
+    is_greater
+}

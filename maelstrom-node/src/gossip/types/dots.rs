@@ -1,0 +1,167 @@
+//! [`Dots`], with which a set or a map tells what has been removed from what has not arrived yet.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fmt,
+};
+
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
+
+use super::super::Replica;
+
+/// The name of one insertion: its replica, and its number among those of that replica.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub(super) struct Dot {
+    pub(super) replica: Replica,
+    pub(super) number: u64,
+}
+
+/// Consecutive dots of one replica.
+#[derive(Clone, PartialEq, Eq, Hash)]
+pub(super) struct DotRange {
+    first: Dot,
+    last_number: u64,
+}
+
+/// All dots that a replica knows. Each is live, with the key that it has inserted, or removed for good.
+#[derive(Clone, PartialEq, Eq, Hash)]
+pub(super) struct Dots<K> {
+    /// The key is always `Some`. `None` is the bound of a search by the dot alone.
+    live: BTreeSet<(Dot, Option<K>)>,
+    /// The first dot and the last number of each range. No two ranges overlap or touch, so equal sets look the same.
+    removed: BTreeMap<Dot, u64>,
+}
+
+impl<K> Dots<K> {
+    pub(super) fn removed(&self) -> impl Iterator<Item = DotRange> {
+        self.removed.iter().map(|(first, &last_number)| DotRange { first: first.clone(), last_number })
+    }
+
+    pub(super) fn is_removed(&self, dot: &Dot) -> bool {
+        self.last_range_up_to(dot).is_some_and(|range| dot.number <= range.last_number)
+    }
+
+    /// Returns the last removed range of this dot's replica that does not begin after the dot.
+    fn last_range_up_to(&self, dot: &Dot) -> Option<DotRange> {
+        let (first, &last_number) = self.removed.range(dot.with_number(0)..=dot.clone()).next_back()?;
+        Some(DotRange { first: first.clone(), last_number })
+    }
+
+    /// Joins a range with all that it overlaps or touches. Returns whether any of its dots is new.
+    fn add_removed(&mut self, mut range: DotRange) -> bool {
+        let is_known =
+            self.last_range_up_to(&range.first).is_some_and(|known| range.last_number <= known.last_number);
+        if is_known || range.last_number < range.first.number {
+            return false;
+        }
+
+        let following = range.first.with_number(range.last_number.saturating_add(1));
+        while let Some(known) = self.last_range_up_to(&following)
+            && range.first.number <= known.last_number.saturating_add(1)
+        {
+            self.removed.remove(&known.first);
+            range.first.number = range.first.number.min(known.first.number);
+            range.last_number = range.last_number.max(known.last_number);
+        }
+
+        self.removed.insert(range.first, range.last_number);
+        true
+    }
+}
+
+impl<K: Ord + Clone> Dots<K> {
+    /// Returns a dot that a replica has not used. It knows all of its own, since it is the first to merge them.
+    pub(super) fn next(known: Option<&Self>, replica: Replica) -> Dot {
+        let end = Dot { replica, number: u64::MAX };
+        let own = (end.with_number(0), None)..(end.clone(), None);
+
+        let last_live = known.and_then(|dots| dots.live.range(own).next_back()).map(|(dot, _)| dot.number);
+        let last_removed = known.and_then(|dots| dots.last_range_up_to(&end)).map(|range| range.last_number);
+        end.with_number(last_live.max(last_removed).unwrap_or(0).saturating_add(1))
+    }
+
+    /// Notes an insertion. Returns whether it is neither known nor removed.
+    pub(super) fn insert(&mut self, dot: &Dot, key: &K) -> bool {
+        !self.is_removed(dot) && self.live.insert((dot.clone(), Some(key.clone())))
+    }
+
+    /// Removes dots, also those that are yet to arrive, and passes on the live ones. Returns whether anything has changed.
+    pub(super) fn remove(&mut self, ranges: Vec<DotRange>, mut on_removal: impl FnMut(Dot, K)) -> bool {
+        let mut has_changed = false;
+
+        for range in ranges {
+            let from_first = self.live.range((range.first.clone(), None)..);
+            let ended: Vec<_> = from_first.take_while(|(dot, _)| range.contains(dot)).cloned().collect();
+
+            for insertion in ended {
+                if let Some((dot, Some(key))) = self.live.take(&insertion) {
+                    on_removal(dot, key);
+                }
+            }
+            has_changed |= self.add_removed(range);
+        }
+        has_changed
+    }
+}
+
+impl<K> Default for Dots<K> {
+    fn default() -> Self {
+        Self { live: BTreeSet::new(), removed: BTreeMap::new() }
+    }
+}
+
+impl Dot {
+    fn with_number(&self, number: u64) -> Self {
+        Self { replica: self.replica.clone(), number }
+    }
+}
+
+/// Formats it as `n1#7:3`.
+impl fmt::Debug for Dot {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{:?}:{}", self.replica, self.number)
+    }
+}
+
+impl Serialize for Dot {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        (&self.replica, self.number).serialize(serializer)
+    }
+}
+
+impl<'de> Deserialize<'de> for Dot {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let (replica, number) = Deserialize::deserialize(deserializer)?;
+        Ok(Self { replica, number })
+    }
+}
+
+impl DotRange {
+    pub(super) fn of(dot: &Dot) -> Self {
+        Self { first: dot.clone(), last_number: dot.number }
+    }
+
+    fn contains(&self, dot: &Dot) -> bool {
+        dot.replica == self.first.replica && (self.first.number..=self.last_number).contains(&dot.number)
+    }
+}
+
+/// Formats it as `n1#7:3..=5`.
+impl fmt::Debug for DotRange {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{:?}..={}", self.first, self.last_number)
+    }
+}
+
+impl Serialize for DotRange {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        (&self.first.replica, self.first.number, self.last_number).serialize(serializer)
+    }
+}
+
+impl<'de> Deserialize<'de> for DotRange {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let (replica, number, last_number) = Deserialize::deserialize(deserializer)?;
+        Ok(Self { first: Dot { replica, number }, last_number })
+    }
+}

@@ -1,0 +1,48 @@
+//! `BTreeMap`, a map of mergeable values that keeps its keys.
+
+use std::collections::{BTreeMap, btree_map::Entry};
+
+use serde::{Serialize, de::DeserializeOwned};
+
+use super::super::{Edit, Merge};
+
+/// A map whose values are merged key by key. A delta is a key and a delta of its value. A key appears with the first change of its value.
+impl<K, V> Merge for BTreeMap<K, V>
+where
+    K: Ord + Clone + Serialize + DeserializeOwned + 'static,
+    V: Merge,
+{
+    type Delta = (K, V::Delta);
+
+    fn merge(&mut self, (key, delta): Self::Delta) -> bool {
+        match self.entry(key) {
+            Entry::Occupied(entry) => entry.into_mut().merge(delta),
+            Entry::Vacant(entry) => {
+                let mut value = V::default();
+                let has_changed = value.merge(delta);
+
+                // An empty value has no deltas, so no other replica would learn of its key.
+                if has_changed {
+                    entry.insert(value);
+                }
+                has_changed
+            }
+        }
+    }
+
+    fn deltas(&self) -> impl Iterator<Item = Self::Delta> {
+        self.iter().flat_map(|(key, value)| value.deltas().map(move |delta| (key.clone(), delta)))
+    }
+}
+
+impl<'e, K, V> Edit<'e, BTreeMap<K, V>>
+where
+    K: Ord + Clone + Serialize + DeserializeOwned + 'static,
+    V: Merge,
+{
+    /// Narrows it to the value of a key, which starts empty.
+    pub fn entry(self, key: K) -> Edit<'e, V> {
+        let wanted = key.clone();
+        self.within(move |map| map.get(&wanted), move |delta| (key.clone(), delta))
+    }
+}

@@ -1,0 +1,168 @@
+//! [`OrSet`], a set with removal.
+
+use std::{
+    borrow::Borrow,
+    collections::{BTreeMap, BTreeSet, btree_map::Entry},
+    fmt,
+};
+
+use serde::{Deserialize, Deserializer, Serialize, Serializer, de::DeserializeOwned};
+
+use super::{
+    super::{Edit, Merge},
+    dots::{Dot, DotRange, Dots},
+};
+
+/// A set with removal: an observed-remove set. It serializes as the list of its elements.
+///
+/// A removal undoes the insertions that its replica has seen. So **an insertion wins over a concurrent removal**, also if the element was
+/// there already.
+///
+/// Removed elements are not kept. What remains of them is ranges of numbers: about one for each replica and each present element.
+/// `==` compares these too.
+#[derive(Clone, PartialEq, Eq, Hash)]
+pub struct OrSet<T> {
+    elements: BTreeMap<T, BTreeSet<Dot>>,
+    dots: Dots<T>,
+}
+
+/// A change of an [`OrSet`].
+#[derive(Debug, Clone)]
+pub struct OrSetDelta<T> {
+    inserted: Option<(T, Dot)>,
+    removed: Vec<DotRange>,
+}
+
+impl<T> OrSet<T> {
+    /// Returns whether it has an element.
+    pub fn contains<Q: Ord + ?Sized>(&self, element: &Q) -> bool
+    where
+        T: Ord + Borrow<Q>,
+    {
+        self.elements.contains_key(element)
+    }
+
+    /// Returns the elements, in ascending order.
+    pub fn iter(&self) -> impl DoubleEndedIterator<Item = &T> + ExactSizeIterator {
+        self.elements.keys()
+    }
+
+    /// Returns the number of elements.
+    pub fn len(&self) -> usize {
+        self.elements.len()
+    }
+
+    /// Returns whether it has no elements.
+    pub fn is_empty(&self) -> bool {
+        self.elements.is_empty()
+    }
+}
+
+impl<T: Ord + Clone + Serialize + DeserializeOwned + 'static> Merge for OrSet<T> {
+    type Delta = OrSetDelta<T>;
+
+    fn merge(&mut self, delta: Self::Delta) -> bool {
+        let has_removed = self.dots.remove(delta.removed, |dot, element| {
+            if let Entry::Occupied(mut entry) = self.elements.entry(element) {
+                entry.get_mut().remove(&dot);
+                if entry.get().is_empty() {
+                    entry.remove();
+                }
+            }
+        });
+
+        match delta.inserted {
+            Some((element, dot)) if self.dots.insert(&dot, &element) => {
+                self.elements.entry(element).or_default().insert(dot)
+            }
+            _ => has_removed,
+        }
+    }
+
+    fn deltas(&self) -> impl Iterator<Item = Self::Delta> {
+        let insertions = self.elements.iter().flat_map(|(element, dots)| {
+            dots.iter()
+                .map(|dot| OrSetDelta { inserted: Some((element.clone(), dot.clone())), removed: Vec::new() })
+        });
+        let removals = self.dots.removed().map(|range| OrSetDelta { inserted: None, removed: vec![range] });
+
+        // In this order, an element that was inserted again is never missing in between.
+        insertions.chain(removals)
+    }
+}
+
+impl<T: Ord + Clone + Serialize + DeserializeOwned + 'static> Edit<'_, OrSet<T>> {
+    /// Adds an element. Returns whether it is new to this replica.
+    pub fn insert(&mut self, element: T) -> bool {
+        // It replaces the earlier insertions, which would pile up.
+        let removed = self.insertions_of(&element);
+        let is_new = removed.is_empty();
+
+        let dot = Dots::next(self.get().map(|set| &set.dots), self.replica());
+        self.apply(OrSetDelta { inserted: Some((element, dot)), removed });
+        is_new
+    }
+
+    /// Adds elements.
+    pub fn extend(&mut self, elements: impl IntoIterator<Item = T>) {
+        for element in elements {
+            self.insert(element);
+        }
+    }
+
+    /// Removes an element. Returns whether this replica had it; if not, nothing changes anywhere.
+    pub fn remove<Q: Ord + ?Sized>(&mut self, element: &Q) -> bool
+    where
+        T: Borrow<Q>,
+    {
+        let removed = self.insertions_of(element);
+        self.apply(OrSetDelta { inserted: None, removed })
+    }
+
+    fn insertions_of<Q: Ord + ?Sized>(&self, element: &Q) -> Vec<DotRange>
+    where
+        T: Borrow<Q>,
+    {
+        let dots = self.get().and_then(|set| set.elements.get(element));
+        dots.into_iter().flatten().map(DotRange::of).collect()
+    }
+}
+
+impl<T> Default for OrSet<T> {
+    fn default() -> Self {
+        Self { elements: BTreeMap::new(), dots: Dots::default() }
+    }
+}
+
+impl<T: fmt::Debug> fmt::Debug for OrSet<T> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let removed: Vec<_> = self.dots.removed().collect();
+        f.debug_struct("OrSet").field("elements", &self.elements).field("removed", &removed).finish()
+    }
+}
+
+impl<T: Serialize> Serialize for OrSet<T> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_seq(self.iter())
+    }
+}
+
+impl<T> OrSetDelta<T> {
+    /// Returns the element that it inserts. A removal does not name its element.
+    pub fn inserted(&self) -> Option<&T> {
+        self.inserted.as_ref().map(|(element, _)| element)
+    }
+}
+
+impl<T: Serialize> Serialize for OrSetDelta<T> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        (&self.inserted, &self.removed).serialize(serializer)
+    }
+}
+
+impl<'de, T: Deserialize<'de>> Deserialize<'de> for OrSetDelta<T> {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let (inserted, removed) = Deserialize::deserialize(deserializer)?;
+        Ok(Self { inserted, removed })
+    }
+}

@@ -1,0 +1,159 @@
+//! [`Register`], a value whose last write wins, and [`Stamp`], which orders writes.
+
+use std::{cmp::Ordering, collections::BTreeMap, fmt, time::Duration};
+
+use serde::{Deserialize, Deserializer, Serialize, Serializer, de::DeserializeOwned};
+
+use super::super::{Edit, Merge, Replica};
+
+/// A value whose last write wins. It serializes as that value, or as `null`.
+///
+/// A write wins over all writes that its replica has seen in this register, even if its clock is behind. Among concurrent writes the wall
+/// clocks decide, and then the replicas' names.
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
+pub struct Register<T>(Option<(Stamp, T)>);
+
+/// The place of a write in the order of all writes, from [`Edit::stamp_after`].
+///
+/// It is a reading of a hybrid logical clock (Kulkarni and others, 2014) whose logical part counts on in microseconds.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct Stamp {
+    unix_micros: u64,
+    replica: Replica,
+}
+
+impl<T> Register<T> {
+    /// Returns the value, unless none has been written.
+    pub fn get(&self) -> Option<&T> {
+        self.0.as_ref().map(|(_, value)| value)
+    }
+
+    /// Returns the stamp of the value.
+    pub fn stamp(&self) -> Option<&Stamp> {
+        self.0.as_ref().map(|(stamp, _)| stamp)
+    }
+}
+
+impl<T> Default for Register<T> {
+    fn default() -> Self {
+        Self(None)
+    }
+}
+
+impl<T: PartialEq + Clone + Serialize + DeserializeOwned + 'static> Merge for Register<T> {
+    type Delta = (Stamp, T);
+
+    fn merge(&mut self, write: Self::Delta) -> bool {
+        let is_later = self.0.as_ref().is_none_or(|present| is_later(&write, present));
+        if is_later {
+            self.0 = Some(write);
+        }
+        is_later
+    }
+
+    fn deltas(&self) -> impl Iterator<Item = Self::Delta> {
+        self.0.iter().cloned()
+    }
+}
+
+impl<T: Serialize> Serialize for Register<T> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        self.get().serialize(serializer)
+    }
+}
+
+impl<T: PartialEq + Clone + Serialize + DeserializeOwned + 'static> Edit<'_, Register<T>> {
+    /// Writes a value.
+    pub fn set(&mut self, value: T) {
+        let stamp = self.stamp_after(self.get().and_then(Register::stamp));
+        self.set_at(stamp, value);
+    }
+
+    /// Writes a value with a stamp that other registers may share. Returns whether it wins over the present value.
+    ///
+    /// If one register gets two values with the same stamp, the one with the greater JSON text wins.
+    pub fn set_at(&mut self, stamp: Stamp, value: T) -> bool {
+        self.apply((stamp, value))
+    }
+}
+
+impl<K, T> Edit<'_, BTreeMap<K, Register<T>>>
+where
+    K: Ord + Clone + Serialize + DeserializeOwned + 'static,
+    T: PartialEq + Clone + Serialize + DeserializeOwned + 'static,
+{
+    /// Writes several registers with one stamp, so that all of them order two such calls in the same way. Returns that stamp.
+    ///
+    /// It is later than the stamps of these registers, and than those in `after`, such as the stamps of what a transaction has read. Of
+    /// several values for a key, the last one counts. Other replicas may get the writes one by one.
+    pub fn set_all(
+        &mut self,
+        writes: impl IntoIterator<Item = (K, T)>,
+        after: impl IntoIterator<Item = Stamp>,
+    ) -> Stamp {
+        let mut last_writes = BTreeMap::new();
+        last_writes.extend(writes);
+
+        let latest_given = after.into_iter().max();
+        let overwritten = last_writes.keys().filter_map(|key| self.get()?.get(key)?.stamp());
+        let stamp = self.stamp_after(overwritten.chain(&latest_given));
+
+        for (key, value) in last_writes {
+            self.apply((key, (stamp.clone(), value)));
+        }
+        stamp
+    }
+}
+
+impl<T: Merge> Edit<'_, T> {
+    /// Returns a stamp of this replica that is later than the given ones, and not before its wall clock.
+    pub fn stamp_after<'s>(&self, earlier: impl IntoIterator<Item = &'s Stamp>) -> Stamp {
+        let now = u64::try_from(self.unix_time().as_micros()).unwrap_or(u64::MAX);
+        let unix_micros =
+            earlier.into_iter().map(|stamp| stamp.unix_micros.saturating_add(1)).fold(now, u64::max);
+        Stamp { unix_micros, replica: self.replica() }
+    }
+}
+
+impl Stamp {
+    /// Returns its time since the Unix epoch. It is ahead of the writer's clock if that had seen a later stamp.
+    pub fn unix_time(&self) -> Duration {
+        Duration::from_micros(self.unix_micros)
+    }
+
+    /// Returns the writer.
+    pub fn replica(&self) -> &Replica {
+        &self.replica
+    }
+}
+
+/// Formats it as `1500@n1#7`, in microseconds.
+impl fmt::Debug for Stamp {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}@{:?}", self.unix_micros, self.replica)
+    }
+}
+
+impl Serialize for Stamp {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        (self.unix_micros, &self.replica).serialize(serializer)
+    }
+}
+
+impl<'de> Deserialize<'de> for Stamp {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let (unix_micros, replica) = Deserialize::deserialize(deserializer)?;
+        Ok(Self { unix_micros, replica })
+    }
+}
+
+fn is_later<T: PartialEq + Serialize>(
+    (stamp, value): &(Stamp, T),
+    (other_stamp, other): &(Stamp, T),
+) -> bool {
+    match stamp.cmp(other_stamp) {
+        // Values need not be `Ord`, yet all replicas have to choose the same one.
+        Ordering::Equal => value != other && serde_json::to_vec(value).ok() > serde_json::to_vec(other).ok(),
+        order => order.is_gt(),
+    }
+}

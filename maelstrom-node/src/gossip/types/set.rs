@@ -1,0 +1,34 @@
+//! `BTreeSet`, a set that only grows.
+
+use std::collections::BTreeSet;
+
+use serde::{Serialize, de::DeserializeOwned};
+
+use super::super::{Edit, Merge};
+
+/// A set that only grows. A delta is an element.
+impl<T: Ord + Clone + Serialize + DeserializeOwned + 'static> Merge for BTreeSet<T> {
+    type Delta = T;
+
+    fn merge(&mut self, element: T) -> bool {
+        self.insert(element)
+    }
+
+    fn deltas(&self) -> impl Iterator<Item = T> {
+        self.iter().cloned()
+    }
+}
+
+impl<T: Ord + Clone + Serialize + DeserializeOwned + 'static> Edit<'_, BTreeSet<T>> {
+    /// Adds an element. Returns whether it is new to this replica.
+    pub fn insert(&mut self, element: T) -> bool {
+        self.apply(element)
+    }
+
+    /// Adds elements.
+    pub fn extend(&mut self, elements: impl IntoIterator<Item = T>) {
+        for element in elements {
+            self.insert(element);
+        }
+    }
+}

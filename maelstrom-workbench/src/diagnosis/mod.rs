@@ -29,7 +29,7 @@ pub use self::{
 use crate::{
     diagnosis::{
         repeat::{Divergence, FirstRun, RerunError},
-        shrink::{Effort, Failure, Shrunk},
+        shrink::{Effort, Shrunk},
         turning_point::turning_point,
     },
     harness::record::{RunRecord, Warning},
@@ -170,25 +170,22 @@ impl FirstRun<'_> {
         effort: Effort,
         progress: &Progress,
     ) -> Result<Option<(Shrunk, Transcript)>, Divergence> {
-        let Some(failure) = Failure::of(self.run).filter(|_| !progress.is_time_up()) else { return Ok(None) };
+        if progress.is_time_up() {
+            return Ok(None);
+        }
 
         let layout = &self.config.layout;
-        let mut last_alike = Transcript::default();
         let mut rerun = |config: RunConfig| {
             let mut transcriber = Transcriber::default();
             let run = self.simulator.rerun(config, &mut transcriber).ok()?;
-
-            if failure.is_alone_in(&run) {
-                (last_alike, _) = run.transcribe_end(transcriber);
-            }
-            Some(run)
+            Some((run, transcriber))
         };
 
         // Of hundreds of attempts, only the last is worth a journal.
         let config = RunConfig { journal: false, ..self.config.clone() };
         let shrunk =
             shrink::shrink(self.run, &config, self.simulator.workload(), effort, progress, &mut rerun);
-        let Some(mut shrunk) = shrunk else { return Ok(None) };
+        let Some((mut shrunk, transcript)) = shrunk else { return Ok(None) };
 
         // Workers of nodes without clients do nothing.
         let clients = |run: &RunRecord| layout.clients(&run.schedule.nodes, run.schedule.concurrency);
@@ -196,9 +193,9 @@ impl FirstRun<'_> {
         shrunk.reduction.left.clients = clients(&shrunk.run);
 
         // After the deadline, the rerun for its report still compares it.
-        let smaller = self.of_shrunk(&shrunk, &last_alike);
+        let smaller = self.of_shrunk(&shrunk, &transcript);
         smaller.confirm(effort, progress.deadline_of_part(1)).map_err(Divergence::of_shrunk_run)?;
-        Ok(Some((shrunk, last_alike)))
+        Ok(Some((shrunk, transcript)))
     }
 
     pub(crate) fn of_shrunk<'s>(&'s self, shrunk: &'s Shrunk, transcript: &'s Transcript) -> FirstRun<'s> {

@@ -24,7 +24,7 @@ use crate::{
     base::history::History,
     diagnosis::{Progress, shrink as inner},
     harness::{record::RunRecord, workload::Workload},
-    timed::config::RunConfig,
+    timed::{config::RunConfig, transcript::Transcriber},
 };
 
 /// Makes a run with other options, if it can.
@@ -63,9 +63,11 @@ pub fn shrink(
 ) -> Option<Shrunk> {
     let config = options.clone().into();
     let progress = Progress::default();
+    let mut with_records = with_records(rerun);
+    let mut rerun = |config| with_records(config).map(|run| (run, Transcriber::default()));
 
-    inner::shrink(&original.outline(), &config, workload, effort, &progress, &mut with_records(rerun))
-        .map(Shrunk::from)
+    let (shrunk, _) = inner::shrink(&original.outline(), &config, workload, effort, &progress, &mut rerun)?;
+    Some(shrunk.into())
 }
 
 /// Returns the same reruns, for the layers below.

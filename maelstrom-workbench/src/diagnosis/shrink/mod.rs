@@ -34,7 +34,10 @@ use crate::{
         workload::Workload,
     },
     report::findings::{Reduction, Size},
-    timed::config::{self, RunConfig},
+    timed::{
+        config::{self, RunConfig},
+        transcript::{Transcriber, Transcript},
+    },
 };
 
 /// With fewer operations, a run is small enough without fixing its latencies.
@@ -58,6 +61,9 @@ impl Effort {
 
 /// Makes a run with other options, if it can.
 pub(crate) type Rerun<'r> = &'r mut dyn FnMut(RunConfig) -> Option<RunRecord>;
+
+/// Like [`Rerun`], with the steps of the run, to which later runs of the result are compared.
+type TranscribedRerun<'r> = &'r mut dyn FnMut(RunConfig) -> Option<(RunRecord, Transcriber)>;
 
 /// A smaller run that fails in the same way as the original one.
 #[derive(Clone, Debug)]
@@ -86,10 +92,10 @@ pub(crate) fn shrink(
     workload: &dyn Workload,
     effort: Effort,
     progress: &Progress,
-    rerun: Rerun<'_>,
-) -> Option<Shrunk> {
+    rerun: TranscribedRerun<'_>,
+) -> Option<(Shrunk, Transcript)> {
     let failure = Failure::of(original)?;
-    let scope = Scope::of(original, config, &mut *rerun);
+    let scope = Scope::of(original, config, |control| rerun(control).map(|(run, _)| run));
 
     let mut search = Search {
         failure,
@@ -116,11 +122,12 @@ pub(crate) fn shrink(
     }
     search.run();
 
-    let (mut run, config) = search.found?;
+    let (mut run, config, transcriber) = search.found?;
+    let (transcript, _) = run.transcribe_end(transcriber);
     drop_new_findings(&mut run, original);
 
     let reduction = Reduction { runs: search.runs, left: Size::of(&run), original: Size::of(original) };
-    Some(Shrunk { run, config, reduction })
+    Some((Shrunk { run, config, reduction }, transcript))
 }
 
 struct Search<'o> {
@@ -128,7 +135,7 @@ struct Search<'o> {
     scope: Scope,
     config: &'o RunConfig,
     workload: &'o dyn Workload,
-    rerun: Rerun<'o>,
+    rerun: TranscribedRerun<'o>,
     effort: Effort,
     progress: &'o Progress,
     runs: usize,
@@ -136,8 +143,8 @@ struct Search<'o> {
     /// The schedule and the time limit of the smallest run so far.
     best: Schedule,
     time_limit: Duration,
-    /// That run, if it is not the original one, with its options.
-    found: Option<(RunRecord, RunConfig)>,
+    /// That run, if it is not the original one, with its options and its steps.
+    found: Option<(RunRecord, RunConfig, Transcriber)>,
 }
 
 impl Search<'_> {
@@ -154,12 +161,13 @@ impl Search<'_> {
         }
 
         let config = self.config_of(&schedule, time_limit);
-        let Some(run) = self.make(config.clone()) else { return false };
+        let Some((run, transcriber)) = self.make(config.clone()) else { return false };
 
         let is_alike = self.failure.is_alone_in(&run) && self.scope.has_as_played(&schedule, &run);
         if is_alike {
             self.progress.shrunk_to(Size::of(&run));
-            (self.best, self.time_limit, self.found) = (schedule, time_limit, Some((run, config)));
+            (self.best, self.time_limit) = (schedule, time_limit);
+            self.found = Some((run, config, transcriber));
         }
         is_alike
     }
@@ -169,15 +177,15 @@ impl Search<'_> {
     }
 
     /// Makes a run, if the effort allows it.
-    fn make(&mut self, config: RunConfig) -> Option<RunRecord> {
+    fn make(&mut self, config: RunConfig) -> Option<(RunRecord, Transcriber)> {
         if self.is_exhausted() {
             return None;
         }
 
-        let run = (self.rerun)(config)?;
+        let (run, transcriber) = (self.rerun)(config)?;
         self.runs += 1;
         self.steps += run.steps;
-        Some(run)
+        Some((run, transcriber))
     }
 
     /// Tries the schedule up to the first problem, or the end of the operations that show the failure, and else all of it. What follows can't
@@ -203,7 +211,7 @@ impl Search<'_> {
         }
 
         let config = RunConfig { journal: true, ..self.config_of(&self.best, self.time_limit) };
-        let run = self.make(config);
+        let run = self.make(config).map(|(run, _)| run);
         let Some(schedule) = run.and_then(|run| single_messages::with_single_messages(&run, fixes_latencies))
         else {
             return false;
@@ -356,7 +364,7 @@ impl Search<'_> {
 
     fn end_earlier(&mut self) {
         // A run that its failure has ended needs no more time than it took.
-        if let Some((run, _)) = &self.found
+        if let Some((run, ..)) = &self.found
             && run.schedule.end.is_some_and(|end| Some(end) < self.best.end)
         {
             self.try_schedule(Schedule { end: run.schedule.end, ..self.best.clone() });

@@ -82,7 +82,7 @@ pub use self::{
         network::{self, topology},
         observer::RunObserver,
         possible_cause::{PossibleCause, StaleAnswer},
-        record::{MinorityActivity, NodeState, judge},
+        record::{MessageBytes, MinorityActivity, NodeState, TypeBytes, judge},
         schedule::ParseScheduleError,
         service, workload,
     },

@@ -12,7 +12,10 @@ use crate::{
     harness::{
         checker::{CheckResult, Verdict},
         possible_cause::PossibleCause,
-        record::{self as inner, MinorityActivity, NodeState, ProblemKind, RunRecord, Traffic, Warning},
+        record::{
+            self as inner, ByteCounter, MessageBytes, MinorityActivity, NodeState, ProblemKind, RunRecord,
+            Traffic, Warning,
+        },
     },
 };
 
@@ -125,6 +128,13 @@ impl Run {
         inner::per_operation(self.servers.sent, &self.history)
     }
 
+    /// Returns the bytes between nodes, if it has a [journal](crate::Simulation::journal). [`Report::bytes`](crate::Report::bytes)
+    /// needs none.
+    pub fn bytes(&self) -> Option<MessageBytes> {
+        let operations = self.history.outline().invocations().count();
+        Some(self.byte_counter()?.into_bytes(operations as u64))
+    }
+
     /// Returns the time around the failure, by the journal's clock. A simulation that runs again can record the
     /// [states](crate::cluster::ClusterOptions::states) of nodes in it.
     pub fn failure_window(&self) -> RangeInclusive<Duration> {
@@ -133,7 +143,11 @@ impl Run {
 
     /// Returns its record.
     pub(super) fn record(&self) -> RunRecord {
-        RunRecord { journal: self.journal.clone(), ..self.outline() }
+        RunRecord { journal: self.journal.clone(), byte_counter: self.byte_counter(), ..self.outline() }
+    }
+
+    fn byte_counter(&self) -> Option<ByteCounter> {
+        (!self.journal.is_empty()).then(|| ByteCounter::of_journal(&self.journal))
     }
 
     /// Returns its record without the journal, which may be very long.

@@ -22,7 +22,7 @@ use crate::{
     },
     harness::{
         checker::Verdict,
-        record::{RunRecord, UnusedFaults, WarningKind, all_warnings, lines_of},
+        record::{MessageBytes, RunRecord, UnusedFaults, WarningKind, all_warnings, lines_of},
         unseen_errors::UnseenErrors,
     },
     model_check::{debugger, trace::reproduce::debugger_command},
@@ -44,6 +44,7 @@ const SHRINKING_AFTER_SEARCH: Effort = Effort { steps: 5_000_000, ..Effort::THOR
 #[derive(Clone, Debug)]
 pub struct Report {
     runs: Vec<Run>,
+    bytes: MessageBytes,
     /// The first run that is not valid, with its steps.
     failure: Option<(RunRecord, Transcript)>,
     /// The warnings of the first run that has any to print, with its seed.
@@ -92,6 +93,7 @@ impl Report {
                 .iter()
                 .map(|run| (run.seed, other_warnings(run, &unused_faults)))
                 .find(|(_, texts)| !texts.is_empty()),
+            bytes: MessageBytes::sum(runs.iter().filter_map(RunRecord::bytes)),
             runs: runs.into_iter().map(Run::from).collect(),
             sometimes: test.sometimes_properties(),
             searched,
@@ -102,6 +104,18 @@ impl Report {
     /// The runs, by seed.
     pub fn runs(&self) -> &[Run] {
         &self.runs
+    }
+
+    /// The bytes between nodes in all its [runs](Self::runs) together.
+    ///
+    #[doc = concat!("```\n", include_str!("gossip.txt"), "
+let report = Simulation::<Gossip>::new(Broadcast).time_limit(Duration::from_secs(5)).run();
+
+assert!(report.bytes().per_operation().unwrap() < 10_000.0);
+assert_eq!(report.bytes().by_type()[0].name, \"gossip\");
+```")]
+    pub fn bytes(&self) -> &MessageBytes {
+        &self.bytes
     }
 
     /// The verdict over all seeds. A property that is [unreached](Self::unreached) makes it unknown: the runs lack evidence,

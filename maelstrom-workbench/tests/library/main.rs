@@ -2,6 +2,7 @@
 
 #![allow(clippy::unwrap_used)]
 
+mod bytes;
 mod causes;
 mod changes;
 mod changing_traces;

@@ -38,6 +38,11 @@ pub fn message_kind(line: &str) -> Cow<'_, str> {
     Heading::of(line).kind
 }
 
+/// Returns the `type` of a message alone, or `?` without one.
+pub(crate) fn message_type(line: &str) -> Cow<'_, str> {
+    Heading::with_type(line).0.kind
+}
+
 /// The sender, the receiver and the [kind](message_kind) of a message, with `?` for what it lacks.
 #[derive(Debug)]
 pub(crate) struct Heading<'l> {
@@ -63,6 +68,14 @@ pub(crate) struct Clues<'l> {
 impl<'l> Heading<'l> {
     /// Reads a message in one pass, and without allocating, unless it wraps another.
     pub(crate) fn of(line: &'l str) -> Self {
+        let (Self { src, dest, mut kind }, body) = Self::with_type(line);
+
+        body.add_variants([&src, &dest], &mut kind);
+        Self { src, dest, kind }
+    }
+
+    /// Returns it with the type as its kind, and what the body tells besides.
+    fn with_type(line: &'l str) -> (Self, Clues<'l>) {
         #[derive(Default, Deserialize)]
         #[serde(default)]
         struct Envelope<'l> {
@@ -76,11 +89,9 @@ impl<'l> Heading<'l> {
 
         let Envelope { src, dest, body } = serde_json::from_str(line).unwrap_or_default();
         let own_type = body.own_type.and_then(|json| serde_json::from_str(json.get()).ok());
-        let [src, dest, mut kind] =
-            [src, dest, own_type].map(|text| text.map_or(MISSING.into(), |text| text.0));
+        let [src, dest, kind] = [src, dest, own_type].map(|text| text.map_or(MISSING.into(), |text| text.0));
 
-        body.add_variants([&src, &dest], &mut kind);
-        Self { src, dest, kind }
+        (Self { src, dest, kind }, body)
     }
 }
 

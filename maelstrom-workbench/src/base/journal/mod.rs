@@ -15,7 +15,7 @@ use std::{
 use serde::Deserialize;
 
 pub use self::kind::message_kind;
-pub(crate) use self::kind::{Clues, Heading, is_client, leading_type};
+pub(crate) use self::kind::{Clues, Heading, is_client, leading_type, message_type};
 use self::parse::Parser;
 use crate::base::{
     format_version::{Format, without_bom},

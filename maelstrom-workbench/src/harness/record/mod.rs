@@ -1,5 +1,6 @@
 //! The record of one run: its history and messages, its faults and problems, and what checkers say of them.
 
+mod bytes;
 mod minority;
 mod problem;
 mod read_back;
@@ -13,19 +14,21 @@ use std::{collections::VecDeque, time::Duration};
 use maelstrom::engine::LogLine;
 use maelstrom_check::checker::CheckResult;
 
-pub use self::{
-    minority::MinorityActivity,
-    problem::{Problem, Warning, WarningKind},
-    reasons::Reason,
-    verdict::judge,
-};
 pub(crate) use self::{
+    bytes::ByteCounter,
     problem::{Gist, Limit, ProblemKind},
     read_back::read_back_differences,
     reasons::lines_of,
     status::{StatusChange, with_statuses},
     unused_faults::UnusedFaults,
     verdict::{all_warnings, differences, per_operation, verdict},
+};
+pub use self::{
+    bytes::{MessageBytes, TypeBytes},
+    minority::MinorityActivity,
+    problem::{Problem, Warning, WarningKind},
+    reasons::Reason,
+    verdict::judge,
 };
 use super::possible_cause::PossibleCause;
 use crate::{
@@ -67,6 +70,8 @@ pub struct RunRecord {
     pub clients: Traffic,
     /// The number of messages between nodes.
     pub servers: Traffic,
+    /// Their bytes. A trace has none, and neither has a run that was stored without them.
+    pub(crate) byte_counter: Option<ByteCounter>,
     /// The operations of clients, with their results.
     pub history: History,
     /// The operations and faults of the main phase.

@@ -143,6 +143,9 @@ impl Cluster<'_> {
     pub(super) fn send(&mut self, src: Address, dest: Address, line: Arc<str>, trigger: Option<Trigger>) {
         let id = self.network.next_id;
         self.traffic(src, dest).sent += 1;
+        if !self.has_client(src, dest) {
+            self.run.byte_counter.get_or_insert_default().count(&line);
+        }
         self.log(EventKind::Send, id, trigger, &line);
 
         let ends = [src, dest];
@@ -165,8 +168,11 @@ impl Cluster<'_> {
 
     /// Returns the counts to which the messages between these two belong.
     fn traffic(&mut self, src: Address, dest: Address) -> &mut Traffic {
-        let has_client = self.network.is_client(src) || self.network.is_client(dest);
-        if has_client { &mut self.run.clients } else { &mut self.run.servers }
+        if self.has_client(src, dest) { &mut self.run.clients } else { &mut self.run.servers }
+    }
+
+    fn has_client(&self, src: Address, dest: Address) -> bool {
+        self.network.is_client(src) || self.network.is_client(dest)
     }
 
     /// Adds an event to the journal, and passes it to the observer.

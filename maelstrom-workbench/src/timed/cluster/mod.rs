@@ -55,7 +55,7 @@ use crate::{
         nemesis::FaultKind,
         network::{Address, Inboxes, Network},
         properties::NodeFault,
-        record::{ProblemKind, RunRecord, Warning, WarningKind},
+        record::{ByteCounter, ProblemKind, RunRecord, Warning, WarningKind},
         recorder::Recorder,
         recovery::RECOVERY_TIME,
         schedule::Schedule,
@@ -191,7 +191,7 @@ impl<'w> Cluster<'w> {
         };
         let main_phase = MainPhase::new(&config, &roster, workload, streams);
         let mut cluster = Self {
-            run: RunRecord::new(schedule),
+            run: RunRecord { byte_counter: Some(ByteCounter::default()), ..RunRecord::new(schedule) },
             workload,
             now: Duration::ZERO,
             phase: Phase::Handshake,

@@ -1,0 +1,220 @@
+//! The bytes that nodes send to each other, by the type of the message.
+
+use std::{borrow::Cow, cmp::Reverse, fmt};
+
+use maelstrom_check::__private::CompactSort;
+use serde::{Deserialize, Serialize};
+
+use super::RunRecord;
+use crate::{
+    base::journal::{Event, EventKind, Heading, is_client, message_type},
+    harness::envelope::usual_body,
+};
+
+/// The number of types that are counted by name, and the length of such a name in bytes.
+const MAX_TYPES: usize = 32;
+const MAX_NAME: usize = 64;
+/// What all further types are counted as.
+const OTHER_TYPES: &str = "(other)";
+
+/// The bytes of the messages between nodes: see [`Report::bytes`](crate::Report::bytes).
+///
+/// A message counts with the length of its line of JSON as its sender wrote it, without the line break. It counts once,
+/// also if the network loses or duplicates it. Messages from and to services are among them, as they are in
+/// [`messages_per_operation`](crate::Run::messages_per_operation). Those from and to clients are not.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct MessageBytes {
+    /// The largest first.
+    types: Vec<TypeBytes>,
+    operations: u64,
+}
+
+/// The messages of one type between nodes.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct TypeBytes {
+    /// The `type` of their bodies. After 32 types, further ones are counted together as `(other)`.
+    #[serde(rename = "type")]
+    pub name: String,
+    /// How many were sent.
+    pub messages: u64,
+    /// Their length together.
+    pub bytes: u64,
+}
+
+/// Counts messages by their type.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub(crate) struct ByteCounter(Vec<TypeBytes>);
+
+impl MessageBytes {
+    /// The bytes of all messages.
+    pub fn total(&self) -> u64 {
+        self.types.iter().fold(0, |total, of_type| total.saturating_add(of_type.bytes))
+    }
+
+    /// The bytes for each operation of a client, if there were operations.
+    #[expect(clippy::cast_precision_loss, reason = "counts are far below 2^52")]
+    pub fn per_operation(&self) -> Option<f64> {
+        (self.operations > 0).then(|| self.total() as f64 / self.operations as f64)
+    }
+
+    /// The types of the messages, from that with the most bytes on.
+    pub fn by_type(&self) -> &[TypeBytes] {
+        &self.types
+    }
+
+    /// Returns the bytes of several runs together.
+    pub(crate) fn sum(runs: impl Iterator<Item = Self>) -> Self {
+        let mut counter = ByteCounter::default();
+        let mut operations = 0;
+
+        for run in runs {
+            operations += run.operations;
+            for of_type in &run.types {
+                counter.add(&of_type.name, of_type.messages, of_type.bytes);
+            }
+        }
+        counter.into_bytes(operations)
+    }
+}
+
+/// `312 bytes per operation, 624.0 kB in all: 80% gossip, 20% gossip_ok`
+impl fmt::Display for MessageBytes {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        const MAX_SHOWN: usize = 4;
+
+        let total = self.total();
+        if let Some(bytes) = self.per_operation() {
+            write!(f, "{bytes:.0} bytes per operation, ")?;
+        }
+        write!(f, "{} in all", Size(total))?;
+
+        for (position, of_type) in self.types.iter().take(MAX_SHOWN).enumerate() {
+            let percent = (u128::from(of_type.bytes) * 200 / u128::from(total.max(1))).div_ceil(2);
+            let separator = if position == 0 { ":" } else { "," };
+            write!(f, "{separator} {percent}% {}", of_type.name.escape_debug())?;
+        }
+        if self.types.len() > MAX_SHOWN {
+            f.write_str(", …")?;
+        }
+        Ok(())
+    }
+}
+
+impl ByteCounter {
+    /// Counts the messages between nodes that a journal has.
+    pub(crate) fn of_journal(journal: &[Event]) -> Self {
+        let mut counter = Self::default();
+
+        for event in journal.iter().filter(|event| event.kind == EventKind::Send) {
+            let Heading { src, dest, .. } = Heading::of(&event.line);
+            if !is_client(&src) && !is_client(&dest) {
+                counter.count(&event.line);
+            }
+        }
+        counter
+    }
+
+    /// Counts a message. The id that the network has given it is not among its bytes.
+    #[inline]
+    pub(crate) fn count(&mut self, line: &str) {
+        let id =
+            if line.starts_with(r#"{"id":"#) { line.bytes().position(|byte| byte == b',') } else { None };
+
+        self.add(&type_of_line(line), 1, (line.len() - id.unwrap_or(0)) as u64);
+    }
+
+    pub(crate) fn into_bytes(mut self, operations: u64) -> MessageBytes {
+        self.0.compact_sort_by_key(|of_type| Reverse(of_type.bytes));
+        MessageBytes { types: self.0, operations }
+    }
+
+    fn add(&mut self, name: &str, messages: u64, bytes: u64) {
+        if let Some(known) = self.0.iter_mut().find(|known| known.name == name) {
+            known.messages += messages;
+            known.bytes += bytes;
+        } else if name == OTHER_TYPES || self.0.len() < MAX_TYPES && name.len() <= MAX_NAME {
+            self.0.push(TypeBytes { name: name.to_owned(), messages, bytes });
+        } else {
+            self.add(OTHER_TYPES, messages, bytes);
+        }
+    }
+}
+
+impl RunRecord {
+    /// Returns the bytes between nodes, if they were counted.
+    pub fn bytes(&self) -> Option<MessageBytes> {
+        let counter = self.byte_counter.clone()?;
+        Some(counter.into_bytes(self.history.outline().invocations().count() as u64))
+    }
+}
+
+/// A number of bytes, with a unit that suits it.
+struct Size(u64);
+
+impl fmt::Display for Size {
+    #[expect(clippy::cast_precision_loss, reason = "only a few digits are shown")]
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.0 {
+            bytes @ ..1_000 => write!(f, "{bytes} bytes"),
+            bytes @ ..1_000_000 => write!(f, "{:.1} kB", bytes as f64 / 1e3),
+            bytes => write!(f, "{:.1} MB", bytes as f64 / 1e6),
+        }
+    }
+}
+
+/// Returns the `type` of a message. Only a line that the runtime has not written is parsed for it.
+#[inline]
+fn type_of_line(line: &str) -> Cow<'_, str> {
+    let leading = usual_body(line).and_then(|body| body.strip_prefix(r#"{"type":""#));
+    let plain = leading.and_then(|rest| {
+        let end = rest.bytes().position(|byte| matches!(byte, b'"' | b'\\'))?;
+        rest[end..].starts_with('"').then(|| &rest[..end])
+    });
+
+    plain.map_or_else(|| message_type(line), Cow::Borrowed)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn counted(lines: impl IntoIterator<Item = String>) -> MessageBytes {
+        let mut counter = ByteCounter::default();
+        for line in lines {
+            counter.count(&line);
+        }
+        counter.into_bytes(2)
+    }
+
+    #[test]
+    fn a_message_has_its_type_and_its_length_however_it_is_written() {
+        for (line, name) in [
+            (r#"{"src":"n0","dest":"n1","body":{"type":"a","msg":"Ping"}}"#, "a"),
+            (r#"{"src":"n0","dest":"n1","body":{"msg":"Ping","type":"a"}}"#, "a"),
+            (r#"{"body": {"x": {"type": "b"}, "type": "a/b"}, "src": "n0", "dest": "n1"}"#, "a/b"),
+            (r#"{"src":"n0","x":{"type":"b"},"dest":"n1","body":{"type":"a"}}"#, "a"),
+            (r#"{"src":"n0","dest":"n1","body":{"type":"a\"ü"}}"#, "a\"ü"),
+            (r#"{"src":"n0","dest":"n1","body":{"type":4}}"#, "?"),
+        ] {
+            let bytes = counted([format!(r#"{{"id":4711,{}"#, &line[1..])]);
+            let expected = TypeBytes { name: name.to_owned(), messages: 1, bytes: line.len() as u64 };
+            assert_eq!(bytes.by_type(), [expected], "{line}");
+        }
+    }
+
+    #[test]
+    fn types_without_end_are_counted_together() {
+        let line = |name: String| format!(r#"{{"src":"n0","dest":"n1","body":{{"type":"{name}"}}}}"#);
+        let names = ["a".repeat(MAX_NAME + 1)].into_iter().chain((0..1_000).map(|k| format!("t{k}")));
+        let lines: Vec<String> = names.map(line).collect();
+
+        let bytes = counted(lines.clone());
+        assert_eq!(bytes.total(), lines.concat().len() as u64);
+        assert_eq!(bytes.by_type().len(), MAX_TYPES);
+        assert_eq!((&*bytes.by_type()[0].name, bytes.by_type()[0].messages), (OTHER_TYPES, 970));
+
+        let twice = MessageBytes::sum([bytes.clone(), bytes.clone()].into_iter());
+        assert_eq!((twice.total(), twice.per_operation()), (2 * bytes.total(), bytes.per_operation()));
+    }
+}

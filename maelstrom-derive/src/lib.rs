@@ -2,13 +2,14 @@
 //!
 //! Each phase is a module: `syntax` splits the impl block into methods without parsing their bodies, `parse` reads the
 //! annotations and builds the `model`, `check` finds conflicts between handlers, and `expand` generates the code. All
-//! errors are collected and reported together.
+//! errors are collected and reported together. `merge` is all of `#[derive(Merge)]`.
 
 mod annotation;
 mod check;
 mod errors;
 mod expand;
 mod field_options;
+mod merge;
 mod model;
 mod names;
 mod owned_type;
@@ -35,8 +36,17 @@ pub fn handlers(arguments: TokenStream, item: TokenStream) -> TokenStream {
     expand(Block::Handlers, arguments, item)
 }
 
+/// Use it as `maelstrom::gossip::Merge`.
+#[proc_macro_derive(Merge, attributes(merge))]
+pub fn merge(item: TokenStream) -> TokenStream {
+    with_errors(merge::derive(item.into()))
+}
+
 fn expand(block: Block, arguments: TokenStream, item: TokenStream) -> TokenStream {
-    let (mut tokens, errors) = expand::block(block, arguments.into(), item.into());
+    with_errors(expand::block(block, arguments.into(), item.into()))
+}
+
+fn with_errors((mut tokens, errors): (proc_macro2::TokenStream, Vec<syn::Error>)) -> TokenStream {
     tokens.extend(errors.iter().map(syn::Error::to_compile_error));
     tokens.into()
 }

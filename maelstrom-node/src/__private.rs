@@ -8,7 +8,7 @@ use std::{
     hash::{Hash, Hasher},
 };
 
-pub use serde::{Serialize, Serializer};
+pub use serde::{Deserialize, Deserializer, Serialize, Serializer, de::VariantAccess};
 
 use crate::{
     client::with_detail,
@@ -35,7 +35,7 @@ pub use crate::{
     engine::event_fields::EventField,
     part::{BoundPart, Handlers, Messages, PartMessages, SameState},
     returned::{Fallible, Otherwise, Outcome, Probe, require_plain_value},
-    wire::{Place, Written, declared_names},
+    wire::{FieldDelta, Place, Written, declared_names, read_field_delta},
 };
 
 /// A node without an `#[init]` handler.

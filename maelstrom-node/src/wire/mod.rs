@@ -5,6 +5,7 @@
 
 mod decode;
 mod encode;
+mod field_delta;
 mod field_path;
 mod field_reader;
 mod flat;
@@ -22,6 +23,7 @@ mod writer;
 pub use self::{
     decode::Decode,
     encode::{Encode, PayloadSerializer},
+    field_delta::{FieldDelta, read_field_delta},
     flat::{Place, Written, declared_names},
     maybe_borrowed::MaybeBorrowed,
     message::{Body, Message, RawMessage},

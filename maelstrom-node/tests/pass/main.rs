@@ -27,6 +27,7 @@ pub mod attributes_and_other_items;
 pub mod cfg_handlers;
 pub mod context_without_self;
 pub mod defaults;
+pub mod derived_merge;
 pub mod few_handlers;
 pub mod functions_as_values;
 pub mod generic_node;

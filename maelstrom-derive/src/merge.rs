@@ -1,0 +1,281 @@
+//! `#[derive(Merge)]`: a struct merges field by field.
+
+use proc_macro2::{Ident, TokenStream, TokenTree};
+use quote::{ToTokens, format_ident, quote, quote_spanned};
+use syn::{Fields, Generics, Item, ItemStruct, Path, Type, Visibility, ext::IdentExt, spanned::Spanned};
+
+use crate::{errors::Errors, names};
+
+/// A struct with named fields, and the names of what is generated for it.
+struct Model {
+    krate: Path,
+    visibility: Visibility,
+    name: Ident,
+    /// The struct's own, and the bounds under which it merges.
+    generics: Generics,
+    fields: Vec<Field>,
+    delta: Ident,
+}
+
+struct Field {
+    name: Ident,
+    ty: Type,
+    variant: Ident,
+}
+
+pub(crate) fn derive(item: TokenStream) -> (TokenStream, Vec<syn::Error>) {
+    let mut errors = Errors::default();
+    let tokens = parse(item, &mut errors).map(|model| expand(&model));
+    (tokens.unwrap_or_default(), errors.into_vec())
+}
+
+fn parse(item: TokenStream, errors: &mut Errors) -> Option<Model> {
+    let item = named_struct(item).map_err(|error| errors.add_result(Err(error))).ok()?;
+    let krate = crate_path(&item, errors);
+
+    let mut fields = Vec::new();
+    for field in item.fields {
+        if let Some(attribute) = field.attrs.iter().find(|attribute| attribute.path().is_ident("merge")) {
+            errors.add(attribute, "a field has no options: keep what is not merged outside this struct");
+        }
+
+        let name = field.ident?;
+        let variant = names::variant(&name.unraw().to_string(), name.span());
+        fields.push(Field { name, ty: field.ty, variant });
+    }
+
+    // `for` keeps rustc from reporting a wrong field at each generated item. `field_checks` reports it once.
+    let mut generics = item.generics;
+    let bounds = &mut generics.make_where_clause().predicates;
+    for Field { ty, .. } in &fields {
+        bounds.push(syn::parse_quote!(for<'__any> #ty: #krate::gossip::Merge));
+    }
+
+    let delta = format_ident!("{}Delta", item.ident);
+    Some(Model { krate, visibility: item.vis, name: item.ident, generics, fields, delta })
+}
+
+fn named_struct(item: TokenStream) -> syn::Result<ItemStruct> {
+    const NOT_A_STRUCT: &str = "`Merge` can only be derived for a struct: to keep one of several variants, put the value \
+                                in a `Register`, or in a `Max` if they are ordered";
+    const NO_NAMES: &str = "`Merge` needs a struct with named fields, since a delta names its field";
+
+    match syn::parse2(item)? {
+        Item::Struct(item) if matches!(item.fields, Fields::Named(_)) && !item.fields.is_empty() => Ok(item),
+        Item::Struct(item) => Err(syn::Error::new(item.ident.span(), NO_NAMES)),
+        Item::Enum(item) => Err(syn::Error::new(item.enum_token.span, NOT_A_STRUCT)),
+        item => Err(syn::Error::new_spanned(item, NOT_A_STRUCT)),
+    }
+}
+
+/// Reads `#[merge(crate = path)]`.
+fn crate_path(item: &ItemStruct, errors: &mut Errors) -> Path {
+    let mut krate = syn::parse_quote!(::maelstrom);
+
+    for attribute in item.attrs.iter().filter(|attribute| attribute.path().is_ident("merge")) {
+        errors.add_result(attribute.parse_nested_meta(|option| {
+            if !option.path.is_ident("crate") {
+                return Err(
+                    option.error("the only option is `crate = path`, for the path of the maelstrom crate")
+                );
+            }
+            krate = option.value()?.call(Path::parse_mod_style)?;
+            Ok(())
+        }));
+    }
+    krate
+}
+
+fn expand(model: &Model) -> TokenStream {
+    [delta_enum, delta_on_the_wire, merge_impl, edit_trait, field_checks]
+        .iter()
+        .map(|part| part(model))
+        .collect()
+}
+
+fn delta_enum(model: &Model) -> TokenStream {
+    let Model { krate, visibility, name, generics, fields, delta } = model;
+    let (parameters, arguments, bounds) = generics.split_for_impl();
+    let variants: Vec<_> = fields.iter().map(|field| &field.variant).collect();
+    let types = fields.iter().map(|field| &field.ty);
+
+    let doc = format!("A change of one field of `{name}`.");
+    let docs = fields.iter().map(|field| format!("A change of `{}`.", field.name.unraw()));
+
+    quote! {
+        #[doc = #doc]
+        #[allow(private_bounds, private_interfaces)]
+        #visibility enum #delta #parameters #bounds {
+            #(#[doc = #docs] #variants(<#types as #krate::gossip::Merge>::Delta),)*
+        }
+
+        #[automatically_derived]
+        impl #parameters ::core::clone::Clone for #delta #arguments #bounds {
+            fn clone(&self) -> Self {
+                match self {
+                    #(Self::#variants(delta) => Self::#variants(::core::clone::Clone::clone(delta)),)*
+                }
+            }
+        }
+
+        #[automatically_derived]
+        impl #parameters ::core::fmt::Debug for #delta #arguments #bounds {
+            fn fmt(&self, f: &mut ::core::fmt::Formatter<'_>) -> ::core::fmt::Result {
+                #krate::__private::debug_payload(self, f)
+            }
+        }
+    }
+}
+
+/// A delta is `{"field": delta}`.
+fn delta_on_the_wire(model: &Model) -> TokenStream {
+    let Model { krate, generics, fields, delta, .. } = model;
+    let (parameters, arguments, bounds) = generics.split_for_impl();
+    let with_input = with_lifetime(generics, quote!('__de));
+    let (parameters_with_input, ..) = with_input.split_for_impl();
+
+    let private = quote!(#krate::__private);
+    let variants: Vec<_> = fields.iter().map(|field| &field.variant).collect();
+    let names: Vec<_> = fields.iter().map(|field| field.name.unraw().to_string()).collect();
+    let indices = (0_u32..).take(fields.len());
+    let delta_name = delta.to_string();
+
+    quote! {
+        #[automatically_derived]
+        impl #parameters #private::Serialize for #delta #arguments #bounds {
+            fn serialize<__S: #private::Serializer>(&self, serializer: __S) -> ::core::result::Result<__S::Ok, __S::Error> {
+                match self {
+                    #(Self::#variants(delta) => serializer.serialize_newtype_variant(#delta_name, #indices, #names, delta),)*
+                }
+            }
+        }
+
+        #[automatically_derived]
+        impl #parameters #private::FieldDelta for #delta #arguments #bounds {
+            const NAME: &'static ::core::primitive::str = #delta_name;
+            const FIELDS: &'static [&'static ::core::primitive::str] = &[#(#names),*];
+
+            fn read<'__de, __A: #private::VariantAccess<'__de>>(
+                field: &::core::primitive::str,
+                delta: __A,
+            ) -> ::core::option::Option<::core::result::Result<Self, __A::Error>> {
+                match field {
+                    #(#names => ::core::option::Option::Some(delta.newtype_variant().map(Self::#variants)),)*
+                    _ => ::core::option::Option::None,
+                }
+            }
+        }
+
+        #[automatically_derived]
+        impl #parameters_with_input #private::Deserialize<'__de> for #delta #arguments #bounds {
+            fn deserialize<__D: #private::Deserializer<'__de>>(deserializer: __D) -> ::core::result::Result<Self, __D::Error> {
+                #private::read_field_delta(deserializer)
+            }
+        }
+    }
+}
+
+fn merge_impl(model: &Model) -> TokenStream {
+    let Model { krate, name, fields, delta, .. } = model;
+    let generics = merging_generics(model);
+    let (parameters, arguments, bounds) = generics.split_for_impl();
+
+    let variants: Vec<_> = fields.iter().map(|field| &field.variant).collect();
+    let names: Vec<_> = fields.iter().map(|field| &field.name).collect();
+    let types: Vec<_> = fields.iter().map(|field| &field.ty).collect();
+
+    quote! {
+        #[automatically_derived]
+        impl #parameters #krate::gossip::Merge for #name #arguments #bounds {
+            type Delta = #delta #arguments;
+
+            fn merge(&mut self, delta: Self::Delta) -> ::core::primitive::bool {
+                match delta {
+                    #(#delta::#variants(delta) => <#types as #krate::gossip::Merge>::merge(&mut self.#names, delta),)*
+                }
+            }
+
+            fn deltas(&self) -> impl ::core::iter::Iterator<Item = Self::Delta> {
+                let all = ::core::iter::empty();
+                #(
+                    let of_field = <#types as #krate::gossip::Merge>::deltas(&self.#names);
+                    let all = ::core::iter::Iterator::chain(all, ::core::iter::Iterator::map(of_field, #delta::#variants));
+                )*
+                all
+            }
+        }
+    }
+}
+
+/// Only a trait can add methods to `Edit`, which is of another crate.
+fn edit_trait(model: &Model) -> TokenStream {
+    let Model { krate, visibility, name, fields, delta, .. } = model;
+    let (_, arguments, _) = model.generics.split_for_impl();
+    let generics = with_lifetime(&merging_generics(model), quote!('__edit));
+    let (parameters, trait_arguments, bounds) = generics.split_for_impl();
+
+    let variants = fields.iter().map(|field| &field.variant);
+    let names: Vec<_> = fields.iter().map(|field| &field.name).collect();
+    let types: Vec<_> = fields.iter().map(|field| &field.ty).collect();
+
+    let edit = format_ident!("{name}Edit");
+    let doc = format!("The fields of an `Edit<{name}>`.");
+    let docs = names.iter().map(|name| format!("Narrows it to `{}`.", name.unraw()));
+
+    quote! {
+        #[doc = #doc]
+        #[allow(dead_code, private_bounds, private_interfaces, clippy::wrong_self_convention)]
+        #visibility trait #edit #parameters #bounds {
+            #(#[doc = #docs] fn #names(self) -> #krate::gossip::Edit<'__edit, #types>;)*
+        }
+
+        #[automatically_derived]
+        impl #parameters #edit #trait_arguments for #krate::gossip::Edit<'__edit, #name #arguments> #bounds {
+            #(
+                fn #names(self) -> #krate::gossip::Edit<'__edit, #types> {
+                    self.within::<#types, _, _>(|state| ::core::option::Option::Some(&state.#names), #delta::#variants)
+                }
+            )*
+        }
+    }
+}
+
+/// Requires `Merge` of each field whose type is known here. The others are checked where the struct is used.
+fn field_checks(model: &Model) -> TokenStream {
+    let Model { krate, generics, fields, .. } = model;
+    let known = fields.iter().filter(|field| !mentions_parameter(field.ty.to_token_stream(), generics));
+    let checks = known
+        .map(|Field { ty, .. }| quote_spanned!(ty.span()=> let _ = <#ty as #krate::gossip::Merge>::merge;));
+
+    quote!(const _: () = { #(#checks)* };)
+}
+
+fn mentions_parameter(tokens: TokenStream, generics: &Generics) -> bool {
+    tokens.into_iter().any(|token| match token {
+        TokenTree::Group(group) => mentions_parameter(group.stream(), generics),
+        TokenTree::Ident(word) => {
+            generics.type_params().any(|parameter| parameter.ident == word)
+                || generics.const_params().any(|parameter| parameter.ident == word)
+                || generics.lifetimes().any(|parameter| parameter.lifetime.ident == word)
+        }
+        _ => false,
+    })
+}
+
+/// Adds what `Merge` requires of a generic struct itself.
+fn merging_generics(Model { name, generics, .. }: &Model) -> Generics {
+    let (_, arguments, _) = generics.split_for_impl();
+    let mut merging = generics.clone();
+
+    if !generics.params.is_empty() {
+        let bound = syn::parse_quote!(#name #arguments: ::core::default::Default + 'static);
+        merging.make_where_clause().predicates.push(bound);
+    }
+    merging
+}
+
+fn with_lifetime(generics: &Generics, lifetime: TokenStream) -> Generics {
+    let mut generics = generics.clone();
+    generics.params.insert(0, syn::parse_quote!(#lifetime));
+    generics
+}

@@ -36,6 +36,8 @@ pub(crate) struct MessageOptions {
     pub(crate) aliases: Vec<LitStr>,
     /// The word `optional`.
     pub(crate) optional: Option<Ident>,
+    /// The word `reliable`.
+    pub(crate) reliable: Option<Ident>,
     /// `None` for `#[message]`.
     pub(crate) reply: Option<ReplyOptions>,
 }
@@ -111,8 +113,8 @@ fn message(attr: &Attribute, is_rpc: bool, errors: &mut Errors) -> Annotation {
                  for the names of its fields, and `typed_error`",
     };
     const MESSAGE: Options = Options {
-        names: &["name", "alias", "optional"],
-        syntax: "`name = \"…\"`, `alias = \"…\"`, and `optional`",
+        names: &["name", "alias", "optional", "reliable"],
+        syntax: "`name = \"…\"`, `alias = \"…\"`, `optional`, and `reliable`",
     };
     let options = if is_rpc { RPC } else { MESSAGE };
     let mut given = MessageOptions { reply: is_rpc.then(ReplyOptions::default), ..MessageOptions::default() };
@@ -124,6 +126,12 @@ fn message(attr: &Attribute, is_rpc: bool, errors: &mut Errors) -> Annotation {
             ("optional", Some(_)) => {
                 let message = "a request can't be ignored: handle the error `not-supported` of a node that \
                                does not know it, or use `#[message(optional)]`";
+                return Err(syn::Error::new(word.span(), message));
+            }
+            ("reliable", None) => set(&mut given.reliable, word, word.clone(), errors),
+            ("reliable", Some(_)) => {
+                let message = "a request can't be `reliable`: repeat it with `.retries(n)`, or use \
+                               `#[message(reliable)]`, and answer with another one";
                 return Err(syn::Error::new(word.span(), message));
             }
             ("reply" | "typed_error", None) => {

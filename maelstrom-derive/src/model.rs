@@ -93,6 +93,7 @@ pub(crate) struct Stub {
     pub(crate) params: Vec<Option<TokenStream>>,
     /// The type that a call returns; `None` for `#[message]`.
     pub(crate) reply: Option<TokenStream>,
+    pub(crate) is_reliable: bool,
 }
 
 /// A handler of messages: `#[rpc]` or `#[message]`.
@@ -106,6 +107,8 @@ pub(crate) struct Handler {
     pub(crate) outcome: Outcome,
     /// Whether it repeats another handler under an `alias`, which is received, but never sent.
     pub(crate) is_alias: bool,
+    /// Whether the client resends its message until it is acknowledged.
+    pub(crate) is_reliable: bool,
 }
 
 /// Whether what a handler replies with, at once or in a `Later`, may still be an error.

@@ -22,6 +22,7 @@ mod limits;
 pub mod logging;
 mod node;
 mod part;
+mod reliable;
 #[allow(missing_docs, clippy::missing_errors_doc)]
 mod returned;
 pub mod storage;

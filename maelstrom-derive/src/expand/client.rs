@@ -90,6 +90,9 @@ fn method(handler: &Handler, model: &Model, names: &Names) -> TokenStream {
     let (message, ty) = (payload_of(message, model, names), payload::type_argument(model, names));
     let Some(reply) = reply else {
         let argument = ty.map(|ty| quote!(::<#ty>));
+        if handler.is_reliable {
+            return quote!(#signature -> #krate::Result<()> { self.0.send_reliably #argument (&#message) });
+        }
         return quote!(#signature { self.0.send #argument (&#message); });
     };
     let argument = ty.map(|ty| quote!(::<#ty, _, _, _>));
@@ -134,12 +137,13 @@ fn payload_of(message: &Message, model: &Model, names: &Names) -> TokenStream {
 fn stub_method(stub: &Stub, model: &Model, names: &Names) -> TokenStream {
     let recipients = &names.recipients;
     let krate = &model.krate;
-    let Stub { method, cfg, params, reply } = stub;
+    let Stub { method, cfg, params, reply, is_reliable } = stub;
     let params = params.iter().map(|ty| {
         let ty = ty.clone().unwrap_or_else(|| quote!(impl ::core::marker::Sized));
         quote!(_: #ty)
     });
     let result =
         reply.as_ref().map(|ty| quote!(-> #recipients::Call<#ty, #krate::reply::Flat, #krate::Error>));
+    let result = result.or_else(|| is_reliable.then(|| quote!(-> #krate::Result<()>)));
     quote!(#cfg pub fn #method(&self, #(#params),*) #result { ::core::unimplemented!() })
 }

@@ -33,7 +33,7 @@ impl<'m> MethodParser<'m> {
     /// Returns the handler of an `#[rpc]`, or of a `#[message]` if it has no reply.
     pub(super) fn message(
         &self,
-        MessageOptions { name, optional, reply, .. }: MessageOptions,
+        MessageOptions { name, optional, reliable, reply, .. }: MessageOptions,
         errors: &mut Errors,
     ) -> Option<Handler> {
         let expected = reply.as_ref().map_or(Expected::Nothing, Expected::reply);
@@ -41,6 +41,12 @@ impl<'m> MethodParser<'m> {
         let fields = self.fields(&parameters, errors);
         let wire = self.wire_name(name, errors);
         let returned = self.returned(expected);
+
+        if let (Some(_), Some(token)) = (&reliable, &self.method.sig.asyncness) {
+            let message = "a reliable handler cannot be `async`, because its message is acknowledged in the same step: \
+                           remove `async`, store what is left to do, and do that in `ctx.spawn(…)`";
+            errors.add(token, message);
+        }
 
         let (reply, outcome) = if let Some(options) = reply {
             if let Some(word) = &options.typed_error {
@@ -59,7 +65,15 @@ impl<'m> MethodParser<'m> {
         let variant = names::variant(&wire.value(), wire.span());
         let message = Message { wire, variant, fields: fields?, flat: None, is_optional: optional.is_some() };
         let is_later = returned.later().is_some();
-        Some(Handler { callee, message, reply, is_later, outcome, is_alias: false })
+        Some(Handler {
+            callee,
+            message,
+            reply,
+            is_later,
+            outcome,
+            is_alias: false,
+            is_reliable: reliable.is_some(),
+        })
     }
 
     /// Returns the handler of a valid method under one of its aliases. Its reply is named as if that were its name.
@@ -125,7 +139,9 @@ impl<'m> MethodParser<'m> {
     }
 
     /// Returns the stub of a message handler, or `None` if the type of its reply is unknown.
-    pub(super) fn stub(&self, has_reply: bool) -> Option<Stub> {
+    pub(super) fn stub(&self, options: &MessageOptions) -> Option<Stub> {
+        let (has_reply, is_reliable) = (options.reply.is_some(), options.reliable.is_some());
+
         // Its errors are reported already.
         let (callee, returned, parameters) =
             self.callee(Expected::Reply { names: 0 }, &mut Errors::default());
@@ -141,7 +157,7 @@ impl<'m> MethodParser<'m> {
             self.is_known(ty).then(|| translate(types::peel(ty), self.self_ty, ELIDED).tokens)
         };
         let params = parameters.iter().map(param).collect();
-        Some(Stub { method: callee.method, cfg: callee.cfg, params, reply })
+        Some(Stub { method: callee.method, cfg: callee.cfg, params, reply, is_reliable })
     }
 
     pub(super) fn event(&self, every: Option<Every>, errors: &mut Errors) -> EventHandler {
@@ -287,6 +303,9 @@ impl<'m> MethodParser<'m> {
         match wire.value().as_str() {
             "init" => errors.add_at(wire.span(), "the library handles `init`: use an `#[init]` method"),
             "error" => errors.add_at(wire.span(), "`error` is reserved for error replies: use another name"),
+            name @ ("$reliable" | "$reliable_ack") => {
+                errors.add_at(wire.span(), format_args!("the library handles `{name}`: use another name"));
+            }
             _ => {}
         }
         wire

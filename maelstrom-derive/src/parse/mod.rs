@@ -230,7 +230,7 @@ fn add_method(
                         check::push_handler(model, handler, errors);
                     }
                 }
-            } else if let Some(stub) = parser.stub(options.reply.is_some()) {
+            } else if let Some(stub) = parser.stub(&options) {
                 check::push_stub(model, stub);
             }
         }

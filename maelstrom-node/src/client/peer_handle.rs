@@ -7,6 +7,7 @@ use serde::Serialize;
 use super::{Call, Calls, Request, reply::Expected};
 use crate::{
     engine::Runtime,
+    error::{Error, Result},
     wire::{NodeId, WithoutIds},
 };
 
@@ -88,6 +89,20 @@ impl<'c, N, To: Recipients> PeerHandle<'c, N, To> {
     /// Sends a one-way message to each receiver. The payload is serialized once.
     pub fn send<T: Serialize + ?Sized>(&self, payload: &T) {
         self.runtime.send(self.to.ids(), &self.prefix, payload);
+    }
+
+    /// Queues a one-way message for each receiver, which is resent until it is acknowledged, as with
+    /// `#[message(reliable)]`.
+    ///
+    /// # Errors
+    /// Code 11 if the queue of a receiver is full, 14 if the message has more than 1 MiB, and 13 if it cannot be serialized.
+    /// Then no receiver gets it.
+    pub fn send_reliably<T: Serialize + ?Sized>(&self, payload: &T) -> Result<()> {
+        let payload = self.runtime.serialize(payload);
+        let payload =
+            payload.map_err(|error| Error::crash(error).context("serializing a reliable message"))?;
+
+        self.runtime.send_reliably(self.to.ids(), &self.prefix, &payload)
     }
 
     /// Returns a handle of the receivers' parts with this prefix.

@@ -69,6 +69,13 @@ impl<N: Node> Context<N> {
         self.runtime().send(&[to.into()], "", payload);
     }
 
+    /// Stops resending to a node that has left for good, and returns the number of `#[message(reliable)]`s that it has not
+    /// acknowledged. It may have handled the first of them, or still do so. Those of all parts are dropped; later ones are
+    /// sent as usual.
+    pub fn cancel_reliable(&self, to: impl Into<NodeId>) -> usize {
+        self.runtime().cancel_reliable(&to.into())
+    }
+
     /// Returns a request with any payload to any node or service. Its reply can be any `Deserialize` type, `type`
     /// included. Use it for what the typed client ([`peer`](Self::peer)) does not know.
     ///

@@ -198,6 +198,7 @@ impl<N: Node> Engine<N> {
         self.timers.describe(&mut hasher).ok()?;
         runtime.sleepers.describe(runtime.now(), &mut hasher).ok()?;
         write!(hasher, "{:?}", runtime.stored()).ok()?;
+        runtime.links.hash_pending(runtime.now(), &mut hasher.0);
         fingerprints.hash_pending(&mut hasher.0);
         Some(hasher.0.finish())
     }

@@ -6,7 +6,7 @@ use super::runtime::{Identity, Runtime};
 use crate::{
     error::{Error, Result},
     limits::{MAX_LINE_BYTES, MAX_NAME_BYTES, MAX_NODE_IDS_BYTES},
-    wire::RawMessage,
+    wire::{NodeId, RawMessage},
 };
 
 impl Runtime {
@@ -83,11 +83,10 @@ impl Runtime {
         }
 
         let joins = payload.get("joins").is_some_and(|joins| joins.get() == "true");
-        Ok(Identity {
-            id: payload.field("node_id")?,
-            node_ids: payload.field("node_ids")?,
-            is_founder: !joins,
-        })
+        let id: NodeId = payload.field("node_id")?;
+        let node_ids: Vec<NodeId> = payload.field("node_ids")?;
+        let is_client = id.role() == "c" && !node_ids.contains(&id);
+        Ok(Identity { id, node_ids, is_founder: !joins, is_client })
     }
 
     #[cold]

@@ -29,9 +29,8 @@ impl<N: Node> Engine<N> {
         let Phase::AwaitingInit(config) = std::mem::replace(&mut self.phase, Phase::Stopped) else { return };
         self.runtime().identify(identity);
         let ctx = self.context(message.src.clone(), message.body.msg_id);
-        if let Some(owner) = &self.storage_owner
-            && let Err(error) = owner.check(ctx.id())
-        {
+        let is_owner = self.storage_owner.as_ref().map_or(Ok(()), |owner| owner.check(ctx.id()));
+        if let Err(error) = is_owner.and_then(|()| self.runtime().restore_links()) {
             ctx.reply(&error);
             self.stop(Err(error));
             return;

@@ -5,6 +5,7 @@
 
 // `interception.rs` runs the steps of a node through an `Interceptor`, and `observation.rs` tells the model checker what they
 // have used. `status.rs` asks a node for its status. `coverage.rs` lists the handlers that a node declares.
+// `links.rs` sends and receives reliable messages.
 
 mod backlog;
 mod cluster_startup;
@@ -15,6 +16,7 @@ mod fingerprint;
 mod input;
 pub(crate) mod interception;
 mod lifecycle;
+mod links;
 pub(crate) mod observation;
 mod options;
 mod output;
@@ -40,6 +42,7 @@ use smol_str::format_smolstr;
 pub use self::coverage::{DeclaredHandler, UnrunHandlers};
 #[doc(hidden)]
 pub use self::interception::{Interception, NodeThread, Surroundings};
+use self::links::Links;
 #[doc(hidden)]
 pub use self::observation::{RuntimeHashes, StateHash, StepUses};
 #[doc(hidden)]
@@ -211,6 +214,7 @@ impl<N: Node> Engine<N> {
             }
         }
         self.runtime().sleepers.wake(now);
+        self.runtime().time_out_batches();
         self.run_tasks();
     }
 
@@ -270,6 +274,7 @@ impl<N: Node> Engine<N> {
             return Some(self.runtime().now());
         }
         let pending = self.runtime().sleepers.deadline().into_iter().chain(self.runtime().startup.deadline());
+        let pending = pending.chain(self.runtime().links.deadline(self.runtime().now()));
         match &self.phase {
             Phase::Running(_) if self.has_injected_events() => Some(self.runtime().now()),
             Phase::Running(_) => pending.chain(self.timers.deadline()).min(),
@@ -356,16 +361,26 @@ impl<N: Node> Engine<N> {
         }
         self.runtime().finish_startup();
         match &mut self.phase {
-            Phase::Running(state) => {
-                self.shared.runtime.handled_bytes.set(line.len());
-                let ctx = Context::new(&self.shared, message.src.clone(), message.body.msg_id);
-                let result = catch_unwind(AssertUnwindSafe(|| part::receive::<N>(state, &ctx, message)));
-                ctx.finish(result, &|| format!("handling `{}` from {}", message.kind(), message.src));
-                self.runtime().handler_returned(format_args!("`{}`", message.kind()));
+            Phase::Running(state) if Links::handles(message.kind()) => {
+                let shared = &self.shared;
+                let mut handle =
+                    |message: &mut RawMessage<'_>, bytes| Self::dispatch(shared, state, message, bytes);
+                shared.runtime.receive_on_link(message, &mut handle);
             }
+            Phase::Running(state) => Self::dispatch(&self.shared, state, message, line.len()),
             Phase::AwaitingInit(_) | Phase::Initializing { .. } => self.enqueue(message, number, line),
             Phase::ShuttingDown { .. } | Phase::Stopped => {}
         }
+    }
+
+    /// Runs the handler of a message, whose text has this length.
+    #[inline]
+    fn dispatch(shared: &Rc<Shared<N>>, state: &mut N::State, message: &mut RawMessage<'_>, bytes: usize) {
+        shared.runtime.handled_bytes.set(bytes);
+        let ctx = Context::new(shared, message.src.clone(), message.body.msg_id);
+        let result = catch_unwind(AssertUnwindSafe(|| part::receive::<N>(state, &ctx, message)));
+        ctx.finish(result, &|| format!("handling `{}` from {}", message.kind(), message.src));
+        shared.runtime.handler_returned(format_args!("`{}`", message.kind()));
     }
 
     /// Keeps a message until `init` has been handled, if there is room.

@@ -53,7 +53,7 @@ pub enum StateHash {
 pub struct RuntimeHashes {
     /// Covers the storage.
     pub storage: u64,
-    /// Covers timers, waiting tasks, the ids of requests and the random generator, but not the clock.
+    /// Covers timers, waiting tasks, reliable links, the ids of requests and the random generator, but not the clock.
     pub pending: u64,
 }
 
@@ -174,6 +174,7 @@ impl<N: Node> Engine<N> {
         deadlines.clear();
         self.timers.list_deadlines(&mut deadlines);
         self.runtime().sleepers.list_deadlines(&mut deadlines);
+        self.runtime().links.list_deadlines(&mut deadlines);
         drop(deadlines);
 
         self.begin_sandboxed_step(seed);
@@ -216,6 +217,7 @@ impl<N: Node> Engine<N> {
         let mut hasher = StableHasher::default();
         self.timers.hash_pending(now, &mut hasher);
         runtime.sleepers.hash_pending(now, &mut hasher);
+        runtime.links.hash_pending(now, &mut hasher);
         fingerprints.hash_pending(&mut hasher);
         fingerprints.observation.drawing_steps.get().hash(&mut hasher);
         self.sandbox.iter().for_each(|sandbox| sandbox.hidden.hash(&mut hasher));

@@ -17,6 +17,7 @@ use super::{
     backlog::Backlog,
     cluster_startup::ClusterStartup,
     fingerprint::Fingerprints,
+    links::Links,
     options::{HandlerObserver, LogSink, Waker},
     output::{Ids, MAX_KEPT_BYTES, complete_body},
 };
@@ -57,6 +58,7 @@ pub(crate) struct Runtime {
     after_handler: RefCell<Option<HandlerObserver>>,
     pub(crate) sleepers: Sleepers,
     pub(crate) calls: PendingCalls,
+    pub(super) links: Links,
     /// New tasks for the engine's next step.
     pub(crate) spawned: RefCell<Vec<HandlerTask>>,
     /// The number of the input line that is being handled.
@@ -85,6 +87,8 @@ pub(crate) struct Identity {
     pub(crate) id: NodeId,
     pub(crate) node_ids: Vec<NodeId>,
     pub(crate) is_founder: bool,
+    /// Whether it is a client such as `c1`, like the [`Participant`](crate::testing::Participant) of a test.
+    pub(super) is_client: bool,
 }
 
 impl Runtime {
@@ -109,6 +113,7 @@ impl Runtime {
             after_handler: RefCell::new(options.after_handler),
             sleepers: Sleepers::default(),
             calls: PendingCalls::default(),
+            links: Links::new(options.seed),
             spawned: RefCell::default(),
             handled: Cell::default(),
             handled_bytes: Cell::default(),
@@ -396,6 +401,7 @@ impl Runtime {
     /// See [`Engine::take_output`](super::Engine::take_output).
     #[inline]
     pub(crate) fn take_output(&self, output: &mut Output) {
+        self.send_batches();
         self.log_failed_reads();
         output.clear();
         std::mem::swap(output, &mut *self.output.borrow_mut());

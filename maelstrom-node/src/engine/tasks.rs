@@ -13,6 +13,7 @@ impl<N: Node> Engine<N> {
         if self.executor.is_woken() || !self.runtime().spawned.borrow().is_empty() {
             self.poll_tasks();
         }
+        self.runtime().send_batches();
         if let Phase::ShuttingDown { .. } = self.phase {
             self.stop_if_done();
         }

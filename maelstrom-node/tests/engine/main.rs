@@ -12,6 +12,7 @@ mod limits;
 mod participant;
 mod parts;
 mod properties;
+mod reliable;
 mod storage;
 mod support;
 mod timers;

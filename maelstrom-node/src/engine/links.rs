@@ -1,0 +1,217 @@
+//! Connects the [protocol of reliable messages](crate::reliable) to a node's storage, clock and output.
+//!
+//! It belongs to the runtime, and is no part: a node's messages have one order, whichever of its parts sends them, and a node
+//! that only sends them declares nothing.
+
+use std::{
+    cell::RefCell,
+    collections::{BTreeMap, BTreeSet},
+    hash::{Hash, Hasher},
+    time::Duration,
+};
+
+use serde_json::value::RawValue;
+
+use super::{
+    Runtime,
+    output::{Ids, complete_body},
+};
+use crate::{
+    error::{Error, Result},
+    limits::shortened,
+    reliable::{ACKNOWLEDGEMENT, BATCH, Batch, Cursor, Inbox, Outbox},
+    wire::{Body, NodeId, RawMessage},
+};
+
+/// A node's ends of its reliable links.
+pub(super) struct Links {
+    outbox: RefCell<Outbox>,
+    inbox: RefCell<Inbox>,
+    timeouts: RefCell<Timeouts>,
+}
+
+/// When the batch to each receiver times out.
+#[derive(Default)]
+struct Timeouts {
+    by_receiver: BTreeMap<NodeId, Duration>,
+    by_time: BTreeSet<(Duration, NodeId)>,
+}
+
+impl Links {
+    pub(super) fn new(seed: u64) -> Self {
+        Self {
+            outbox: RefCell::new(Outbox::new(seed)),
+            inbox: RefCell::default(),
+            timeouts: RefCell::default(),
+        }
+    }
+
+    /// Returns whether messages of this type belong to the protocol.
+    #[inline]
+    pub(super) fn handles(kind: &str) -> bool {
+        kind == BATCH || kind == ACKNOWLEDGEMENT
+    }
+
+    #[inline]
+    pub(super) fn deadline(&self, now: Duration) -> Option<Duration> {
+        // A test can send between two steps.
+        if self.outbox.borrow().is_ready() {
+            return Some(now);
+        }
+        self.timeouts.borrow().by_time.first().map(|(due, _)| *due)
+    }
+
+    pub(super) fn list_deadlines(&self, deadlines: &mut Vec<Duration>) {
+        deadlines.extend(self.timeouts.borrow().by_receiver.values());
+    }
+
+    /// Hashes what is not in the storage, with times counted from `now`.
+    pub(super) fn hash_pending(&self, now: Duration, hasher: &mut impl Hasher) {
+        self.outbox.borrow().hash_volatile(hasher);
+
+        for (receiver, due) in &self.timeouts.borrow().by_receiver {
+            (receiver, due.saturating_sub(now)).hash(hasher);
+        }
+    }
+}
+
+impl Runtime {
+    /// Takes over what the node's earlier lives have stored.
+    pub(super) fn restore_links(&self) -> Result<()> {
+        self.links.inbox.replace(Inbox::restore(self.storage()));
+
+        let mut outbox = self.links.outbox.borrow_mut();
+        outbox
+            .restore(self.storage())
+            .map_err(|error| error.context("restoring the queues of reliable messages"))
+    }
+
+    /// Queues a message, whose payload is [serialized](Self::serialize) already.
+    pub(crate) fn send_reliably(&self, to: &[NodeId], prefix: &str, payload: &[u8]) -> Result<()> {
+        let mut text = payload.to_vec();
+        complete_body(&mut text, prefix, Ids { msg_id: None, in_reply_to: None })?;
+        let body: Box<RawValue> = serde_json::from_slice(&text)?;
+
+        if self.identity().is_client {
+            self.send(to, "", &body);
+            return Ok(());
+        }
+        self.links.outbox.borrow_mut().push(self.storage(), to, body)
+    }
+
+    /// See [`Context::cancel_reliable`](crate::Context::cancel_reliable).
+    pub(crate) fn cancel_reliable(&self, receiver: &NodeId) -> usize {
+        self.clear_timeout(receiver);
+        self.links.outbox.borrow_mut().cancel(self.storage(), receiver)
+    }
+
+    /// Handles a message of the protocol. `handle` gets each new message of a batch.
+    pub(super) fn receive_on_link(
+        &self,
+        message: &RawMessage<'_>,
+        handle: &mut dyn FnMut(&mut RawMessage<'_>, usize),
+    ) {
+        let result = match message.kind() {
+            BATCH => self.receive_batch(message, handle),
+            _ => self.receive_acknowledgement(message),
+        };
+
+        if let Err(error) = result {
+            self.warn(format_args!(
+                "failed while handling `{}` from {}: {error}",
+                message.kind(),
+                message.src
+            ));
+        }
+    }
+
+    /// Makes the batches ready that have timed out.
+    #[inline]
+    pub(super) fn time_out_batches(&self) {
+        while let Some(receiver) = self.first_timed_out() {
+            self.clear_timeout(&receiver);
+            self.links.outbox.borrow_mut().time_out(&receiver);
+        }
+    }
+
+    /// Sends the batches that are ready. At the end of a step they have all that it has queued.
+    #[inline]
+    pub(super) fn send_batches(&self) {
+        if self.links.outbox.borrow().is_ready() {
+            self.send_ready_batches();
+        }
+    }
+
+    fn send_ready_batches(&self) {
+        let mut outbox = self.links.outbox.borrow_mut();
+
+        while let Some((receiver, batch, pause)) = outbox.take_ready() {
+            self.send(std::slice::from_ref(&receiver), "", &batch);
+            self.set_timeout(receiver, pause + self.send_delay());
+        }
+    }
+
+    fn receive_batch(
+        &self,
+        message: &RawMessage<'_>,
+        handle: &mut dyn FnMut(&mut RawMessage<'_>, usize),
+    ) -> Result<()> {
+        let (sender, members) = (&message.src, &self.identity().node_ids);
+        let batch = Batch::read(&message.body.payload)?;
+        let (bodies, cursor) = self.links.inbox.borrow_mut().admit(self.storage(), members, sender, batch)?;
+
+        for body in bodies {
+            match unpack(message, body) {
+                Ok(mut inner) => handle(&mut inner, body.get().len()),
+                Err(error) => self.warn(format_args!("refused a reliable message from {sender}: {error}")),
+            }
+        }
+
+        self.send(std::slice::from_ref(sender), "", &cursor);
+        Ok(())
+    }
+
+    fn receive_acknowledgement(&self, message: &RawMessage<'_>) -> Result<()> {
+        let cursor = Cursor::read(&message.body.payload)?;
+        let mut outbox = self.links.outbox.borrow_mut();
+        outbox.acknowledge(self.storage(), &message.src, cursor)?;
+
+        if !outbox.waits_for(&message.src) {
+            self.clear_timeout(&message.src);
+        }
+        Ok(())
+    }
+
+    #[inline]
+    fn first_timed_out(&self) -> Option<NodeId> {
+        let timeouts = self.links.timeouts.borrow();
+        let (due, receiver) = timeouts.by_time.first()?;
+        (*due <= self.now()).then(|| receiver.clone())
+    }
+
+    fn set_timeout(&self, receiver: NodeId, delay: Duration) {
+        self.clear_timeout(&receiver);
+        let due = self.deadline_after(delay);
+
+        let mut timeouts = self.links.timeouts.borrow_mut();
+        timeouts.by_receiver.insert(receiver.clone(), due);
+        timeouts.by_time.insert((due, receiver));
+    }
+
+    fn clear_timeout(&self, receiver: &NodeId) {
+        let mut timeouts = self.links.timeouts.borrow_mut();
+        let Some(due) = timeouts.by_receiver.remove(receiver) else { return };
+
+        timeouts.by_time.remove(&(due, receiver.clone()));
+        self.deadline_cancelled(due);
+    }
+}
+
+/// Returns a message of a batch as if it had come alone, without ids.
+fn unpack<'m>(batch: &RawMessage<'_>, body: &'m RawValue) -> Result<RawMessage<'m>> {
+    let payload = serde_json::from_str(body.get());
+    let payload = payload.map_err(|error| Error::malformed_request(shortened(&error.to_string())))?;
+
+    let body = Body { msg_id: None, in_reply_to: None, payload };
+    Ok(RawMessage { src: batch.src.clone(), dest: batch.dest.clone(), body })
+}

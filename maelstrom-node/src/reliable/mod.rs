@@ -1,0 +1,22 @@
+//! The protocol of `#[message(reliable)]`: state machines without a clock, which `engine/links.rs` connects to a node.
+//!
+//! The messages from one node to another are a *stream*, in which they are numbered. The sender's [`Outbox`] stores them, and
+//! sends one [`Batch`] at a time. The receiver's [`Inbox`] stores a [`Cursor`] behind the last one that was handled, which is
+//! also its acknowledgement. A step's writes are atomic and durable before its messages leave, so no crash separates a message
+//! from the handler that has sent it, or a cursor from the handlers that have moved it.
+//!
+//! A sender that loses its storage begins a new stream. Their ids are random, so a receiver can't tell a new stream from a late
+//! batch of an old one. It answers with its cursor, and changes to the other stream only when a batch names the one that it
+//! *replaces*. Whoever could learn that id has lived after the stream began, so a receiver never goes back to an older one.
+//!
+//! These files use only the public API of the crate. The workbench's test `reliable` compiles copies of them with mistakes.
+
+mod inbox;
+mod outbox;
+mod wire;
+
+pub(crate) use self::{
+    inbox::Inbox,
+    outbox::Outbox,
+    wire::{ACKNOWLEDGEMENT, BATCH, Batch, Cursor},
+};

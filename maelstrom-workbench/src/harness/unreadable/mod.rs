@@ -15,7 +15,7 @@ mod symptom;
 
 use std::collections::{BTreeSet, VecDeque};
 
-use maelstrom::{Error, ErrorCode, RawMessage};
+use maelstrom::{Error, ErrorCode, RawMessage, RawPayload};
 use smol_str::{SmolStr, format_smolstr};
 
 pub(crate) use self::finding::{Finding, Weight};
@@ -37,6 +37,8 @@ const MAX_TYPE: usize = 200;
 const MAX_TEXT: usize = 4_000;
 /// The field that `#[message(optional)]` adds.
 const OPTIONAL: &str = "$optional";
+/// The type of a batch of `#[message(reliable)]`s.
+const RELIABLE: &str = "$reliable";
 
 /// Watches the input and the output of one node for things that it can't read.
 #[derive(Clone, Debug)]
@@ -114,14 +116,27 @@ impl Watch {
 
         let error = error_in(&message);
         let refused = error.as_ref().and_then(|error| symptom::unknown_type_within(error.text()));
-        if self.received.len() == MAX_RECEIVED {
-            self.received.pop_front();
+        let sender = Peer { name: message.src.as_str().into(), version };
+
+        // Each message of a batch is handled, and logged, as if it had come alone.
+        if kind == RELIABLE {
+            for payload in message.body.payload.field::<Vec<RawPayload<'_>>>("messages").unwrap_or_default() {
+                let (kind, is_optional) = (cut(payload.kind(), MAX_TYPE).into(), is_optional(&payload));
+                self.remember(Received {
+                    sender: sender.clone(),
+                    kind,
+                    msg_id: None,
+                    is_optional,
+                    refused: None,
+                });
+            }
         }
-        self.received.push_back(Received {
-            sender: Peer { name: message.src.as_str().into(), version },
+
+        self.remember(Received {
+            sender,
             kind,
             msg_id: message.body.msg_id.filter(|_| message.expects_reply()),
-            is_optional: message.body.payload.get(OPTIONAL).is_some_and(|value| value.get() == "true"),
+            is_optional: is_optional(&message.body.payload),
             refused: refused.map(|kind| cut(kind, MAX_TYPE).into()),
         });
     }
@@ -162,6 +177,13 @@ impl Watch {
         } else {
             None
         }
+    }
+
+    fn remember(&mut self, received: Received) {
+        if self.received.len() == MAX_RECEIVED {
+            self.received.pop_front();
+        }
+        self.received.push_back(received);
     }
 
     /// Examines a one-way message that the runtime has refused.
@@ -279,6 +301,10 @@ pub(crate) fn version_name(layout: &Layout, node: &str, version: usize) -> SmolS
     let namesakes = layout.versions[&role_of(node)].iter().filter(|other| *other == name).count();
 
     if namesakes > 1 { format_smolstr!("{name}, version {}", version + 1) } else { name.into() }
+}
+
+fn is_optional(payload: &RawPayload<'_>) -> bool {
+    payload.get(OPTIONAL).is_some_and(|value| value.get() == "true")
 }
 
 fn error_in(message: &RawMessage<'_>) -> Option<Error> {

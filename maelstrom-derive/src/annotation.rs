@@ -207,7 +207,7 @@ fn every(attr: &Attribute) -> Result<Every> {
 }
 
 /// Parses a literal such as `300ms`, or an expression of type `Duration`.
-fn duration(input: ParseStream<'_>) -> Result<TokenStream> {
+pub(crate) fn duration(input: ParseStream<'_>) -> Result<TokenStream> {
     let ahead = input.fork();
     let is_literal =
         ahead.parse::<Lit>().is_ok() && (ahead.is_empty() || ahead.peek(Token![,]) || ahead.peek(syn::Ident));

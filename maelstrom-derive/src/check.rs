@@ -97,9 +97,10 @@ pub(crate) fn push_event(model: &mut Model, event: EventHandler, errors: &mut Er
 /// Adds a part, unless its name conflicts with that of another, or of a handler.
 pub(crate) fn push_part(model: &mut Model, part: Part, errors: &mut Errors) {
     let Part { field, variant, .. } = &part;
+    let has_client = part.gossip.is_none();
     let message = if model.parts.iter().any(|other| other.variant == *variant) {
         "is declared twice"
-    } else if model.handlers.iter().any(|handler| handler.callee.method == *field) {
+    } else if has_client && model.handlers.iter().any(|handler| handler.callee.method == *field) {
         "is also a handler, and the client would have two methods of this name: rename one"
     } else if model.events.iter().any(|event| event.variant == *variant) {
         "is also an event, and both would be the same variant of the events: rename one"
@@ -107,7 +108,8 @@ pub(crate) fn push_part(model: &mut Model, part: Part, errors: &mut Errors) {
         model.parts.push(part);
         return;
     };
-    errors.add(field, format_args!("the part `{field}` {message}"));
+    let kind = if has_client { "part" } else { "field" };
+    errors.add(field, format_args!("the {kind} `{field}` {message}"));
 }
 
 /// Returns whether `method` is the only one with its annotation. `first` is the previous one.

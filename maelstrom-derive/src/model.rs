@@ -55,6 +55,17 @@ pub(crate) struct Part {
     pub(crate) prefix: String,
     /// The variant of its events.
     pub(crate) variant: Ident,
+    /// If the field is a `Gossip`, which has the part inside.
+    pub(crate) gossip: Option<Gossip>,
+}
+
+/// The options of a field in `gossip(…)`.
+#[derive(Default)]
+pub(crate) struct Gossip {
+    /// Fields of the runtime's `Options`, with their values.
+    pub(crate) options: Vec<(Ident, TokenStream)>,
+    /// The method of an event with one parameter.
+    pub(crate) on_change: Option<Ident>,
 }
 
 /// A method that generated code calls.

@@ -38,6 +38,10 @@ pub use crate::{
     wire::{FieldDelta, Place, Written, declared_names, read_field_delta},
 };
 
+pub mod gossip {
+    pub use crate::gossip::generated::*;
+}
+
 /// A node without an `#[init]` handler.
 #[diagnostic::on_unimplemented(
     message = "`{Self}` has neither an `#[init]` handler nor a `Default`",

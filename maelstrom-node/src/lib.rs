@@ -40,6 +40,7 @@ pub use deprecated::*;
 pub use driver::run_intercepted;
 pub use driver::{run, run_with};
 pub use error::{Error, ErrorCode, Result};
+pub use gossip::Gossip;
 #[doc = include_str!("../docs/handlers.md")]
 pub use maelstrom_derive::handlers;
 #[doc = include_str!("../docs/node.md")]

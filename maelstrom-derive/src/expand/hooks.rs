@@ -4,12 +4,12 @@ use proc_macro2::TokenStream;
 use quote::{quote, quote_spanned};
 use syn::spanned::Spanned;
 
-use super::{Names, call, clone_state, state_ty, tried};
+use super::{Names, call, clone_state, gossip, state_ty, tried};
 use crate::model::{Callee, Cfg, Init, Model, Status};
 
 /// Generates `Config` and `init`. If the handler has a `cfg`, generates default ones for the opposite condition.
 pub(super) fn init(model: &Model, names: &Names) -> TokenStream {
-    let Some(init) = &model.init else { return default_init(model, None) };
+    let Some(init) = &model.init else { return default_init(model, names, None) };
     let Init { callee, is_valid, config } = init;
     let (krate, ctx) = (&model.krate, &names.ctx);
     let config = config.clone().unwrap_or_else(|| quote!(()));
@@ -17,7 +17,8 @@ pub(super) fn init(model: &Model, names: &Names) -> TokenStream {
     let declaration = quote_spanned!(config.span()=> type Config = #config;);
     let cfg = &callee.cfg;
     let body = if *is_valid { init_body(callee, model, names) } else { quote!(::core::unimplemented!()) };
-    let default = cfg.as_ref().map(|Cfg(condition)| default_init(model, Some(&Cfg(quote!(not(#condition))))));
+    let default =
+        cfg.as_ref().map(|Cfg(condition)| default_init(model, names, Some(&Cfg(quote!(not(#condition))))));
     let state_ty = state_ty(model);
     quote! {
         #cfg
@@ -36,12 +37,17 @@ fn init_body(callee: &Callee, model: &Model, names: &Names) -> TokenStream {
     let krate = &model.krate;
     let config = |_, _| quote!(config);
     if callee.is_async {
-        let node = tried(callee, model, names, true, config);
+        let node = gossip::prepared(tried(callee, model, names, true, config), model, names);
         return future(model, names, &quote!(::core::result::Result::Ok(::std::rc::Rc::new(#node))));
     }
     let mut result = call(callee, model, names, false, config);
     if callee.error.is_none() {
         result = quote!(::core::result::Result::Ok(#result));
+    }
+    if gossip::has_fields(model) {
+        let node = &names.node;
+        let prepared = gossip::prepared(quote!(#node), model, names);
+        result = quote!(#result.map(|#node| #prepared));
     }
     let share = model.is_async.then(|| quote!(.map(::std::rc::Rc::new)));
     quote!(#krate::MaybeFuture::Ready(#result #share))
@@ -56,10 +62,12 @@ fn future(model: &Model, names: &Names, body: &TokenStream) -> TokenStream {
     }
 }
 
-fn default_init(model: &Model, cfg: Option<&Cfg>) -> TokenStream {
+fn default_init(model: &Model, names: &Names, cfg: Option<&Cfg>) -> TokenStream {
     let Model { krate, self_ty, .. } = model;
     let this = quote_spanned!(self_ty.span()=> Self);
-    let node = quote!(<#this as #krate::__private::Init>::init());
+    let ctx = &names.ctx;
+    let ctx = if gossip::has_fields(model) { quote!(#ctx) } else { quote!(_) };
+    let node = gossip::prepared(quote!(<#this as #krate::__private::Init>::init()), model, names);
     let node = if model.is_async { quote!(::std::rc::Rc::new(#node)) } else { node };
     let state_ty = state_ty(model);
     quote! {
@@ -67,7 +75,7 @@ fn default_init(model: &Model, cfg: Option<&Cfg>) -> TokenStream {
         type Config = ();
 
         #cfg
-        fn init(_: &#krate::Context<Self>, (): ()) -> #krate::MaybeFuture<#state_ty> {
+        fn init(#ctx: &#krate::Context<Self>, (): ()) -> #krate::MaybeFuture<#state_ty> {
             #krate::MaybeFuture::Ready(::core::result::Result::Ok(#node))
         }
     }

@@ -4,6 +4,7 @@ mod client;
 mod coverage;
 mod events;
 mod fields;
+mod gossip;
 mod hooks;
 mod node;
 mod parts;

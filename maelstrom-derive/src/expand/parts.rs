@@ -4,7 +4,7 @@ use proc_macro2::{Ident, Literal, Span, TokenStream, TokenTree};
 use quote::{ToTokens, format_ident, quote, quote_spanned};
 use syn::{ext::IdentExt, spanned::Spanned};
 
-use super::{Names, coverage, doc, state_ty};
+use super::{Names, coverage, doc, gossip, state_ty};
 use crate::model::{Block, Callee, Cfg, Model, Part};
 
 /// Generates a function for each part that returns its field, or the state for another block of handlers. Only there rustc
@@ -12,7 +12,8 @@ use crate::model::{Block, Callee, Cfg, Model, Part};
 pub(super) fn accessors(model: &Model, names: &Names) -> Option<TokenStream> {
     let Model { krate, self_ty, .. } = model;
     let (impl_generics, _, where_clause) = model.generics.split_for_impl();
-    let accessors = model.parts.iter().map(|part| {
+    let preparation = gossip::preparation(model, names);
+    let accessors = declared(model).map(|part| {
         let (accessor, Part { field, ty, .. }) = (accessor(part), part);
         let krate = at_type(part, krate);
         if part.block == Block::Handlers {
@@ -34,9 +35,15 @@ pub(super) fn accessors(model: &Model, names: &Names) -> Option<TokenStream> {
             #[doc(hidden)]
             impl #impl_generics #self_ty #where_clause {
                 #(#accessors)*
+                #preparation
             }
         }
     })
+}
+
+/// Returns the parts that the user has written, unlike those within fields that gossip.
+fn declared(model: &Model) -> impl Iterator<Item = &Part> {
+    model.parts.iter().filter(|part| part.gossip.is_none())
 }
 
 /// Generates a path of an item of the part's `Node` impl, or of the block's `Handlers` impl.
@@ -60,7 +67,7 @@ fn block_ty(part: &Part, names: &Names) -> TokenStream {
 
 /// Returns tokens as if they stood where the part's type is. If all that depends on its `Node` impl does, rustc reports
 /// only once that there is none.
-fn at_type(part: &Part, tokens: impl ToTokens) -> TokenStream {
+pub(super) fn at_type(part: &Part, tokens: impl ToTokens) -> TokenStream {
     let locate = |mut token: TokenTree| {
         // That one depends on where it stands.
         if token.to_string() != "$crate" {
@@ -133,7 +140,11 @@ pub(super) fn methods(model: &Model, names: &Names) -> Option<TokenStream> {
         let event = event_variant(part, names);
         match part.block {
             Block::Node => {
-                let field = access(part, &quote!(self));
+                let field = if part.gossip.is_some() {
+                    gossip::part(part, model)
+                } else {
+                    access(part, &quote!(self))
+                };
                 quote!(#krate::Part::bind::<Self>(#field, #event))
             }
             Block::Handlers => {
@@ -181,7 +192,12 @@ fn checks(model: &Model, node: &TokenStream) -> TokenStream {
 
 /// Generates the call that passes a message or an event to a part.
 fn call(part: &Part, model: &Model, names: &Names, method: &str, argument: &Ident) -> TokenStream {
-    let (krate, ctx, state) = (&model.krate, &names.ctx, access(part, &names.state));
+    let (krate, ctx) = (&model.krate, &names.ctx);
+    let state = if part.gossip.is_some() {
+        gossip::lent_part(part, model, names)
+    } else {
+        access(part, &names.state)
+    };
     let method = match part.block {
         Block::Node => {
             let method = Ident::new(method, Span::call_site());
@@ -244,7 +260,7 @@ pub(super) fn event_variants(model: &Model, names: &Names) -> impl Iterator<Item
 /// Generates the client's methods that return the clients of parts.
 pub(super) fn clients(model: &Model, names: &Names) -> impl Iterator<Item = TokenStream> {
     let recipients = &names.recipients;
-    model.parts.iter().map(move |part| {
+    declared(model).map(move |part| {
         let (client, Part { field, ty, prefix, .. }) = (item(part, model, names, "Client"), part);
         let doc = doc(&format!("Returns the client of the part `{field}`."));
         let client = quote_spanned!(ty.span()=> #client<'c, #recipients>);

@@ -8,6 +8,7 @@ use syn::{
     token::Paren,
 };
 
+use super::gossip;
 use crate::{
     annotation::Options,
     errors::Errors,
@@ -16,9 +17,9 @@ use crate::{
 };
 
 const NODE: Options = Options {
-    names: &["parts", "handlers", "async", "crate"],
-    syntax: "`parts(field: Type)` for nodes that are parts of this one, `handlers(module)` for handlers in other modules, \
-             `async` if only those are `async`, and `crate = path` for the path of the maelstrom crate",
+    names: &["gossip", "parts", "handlers", "async", "crate"],
+    syntax: "`gossip(field)` for state that converges, `parts(field: Type)` for nodes that are parts of this one, \
+             `handlers(module)` for handlers in other modules, `async` if only those are `async`, and `crate = path` for the path of the maelstrom crate",
 };
 
 const HANDLERS: Options = Options {
@@ -33,7 +34,7 @@ pub(crate) struct Arguments {
     pub(crate) krate: Path,
     /// The option `async`.
     pub(crate) is_async: Option<Ident>,
-    /// The parts, and then the other blocks of handlers.
+    /// The fields that gossip, the parts, and then the other blocks of handlers.
     pub(crate) parts: Vec<Part>,
 }
 
@@ -41,12 +42,14 @@ pub(crate) struct Arguments {
 pub(crate) fn arguments(block: Block, arguments: TokenStream, errors: &mut Errors) -> Arguments {
     let mut krate: Path = syn::parse_quote!(::maelstrom);
     let (mut parts, mut blocks, mut is_async) = (Vec::new(), Vec::new(), None);
+    let mut gossiping = Vec::new();
     let options = if block == Block::Node { NODE } else { HANDLERS };
     options.parse(arguments, errors, |word, input, errors| {
         match &*word.to_string() {
             name if !options.names.contains(&name) => return Err(options.unknown(word)),
-            "parts" => list(word, input, errors, part, &mut parts)?,
-            "handlers" => list(word, input, errors, handlers, &mut blocks)?,
+            "gossip" => list(word, input, errors, gossip::field, &mut gossiping)?,
+            "parts" => list(word, input, errors, |input, _| part(input), &mut parts)?,
+            "handlers" => list(word, input, errors, |input, _| handlers(input), &mut blocks)?,
             "async" => is_async = Some(word.clone()),
             _ => {
                 input.parse::<Token![=]>()?;
@@ -55,7 +58,12 @@ pub(crate) fn arguments(block: Block, arguments: TokenStream, errors: &mut Error
         }
         Ok(())
     });
-    parts.extend(blocks);
+
+    for Part { field, ty, .. } in &mut gossiping {
+        *ty = syn::parse_quote_spanned!(field.span()=> #krate::__private::gossip::Gossiper);
+    }
+
+    let parts = gossiping.into_iter().chain(parts).chain(blocks).collect();
     Arguments { block, krate, is_async, parts }
 }
 
@@ -64,7 +72,7 @@ fn list(
     word: &Ident,
     input: ParseStream<'_>,
     errors: &mut Errors,
-    item: fn(ParseStream<'_>) -> Result<Part>,
+    item: fn(ParseStream<'_>, &mut Errors) -> Result<Part>,
     items: &mut Vec<Part>,
 ) -> Result<()> {
     if !input.peek(Paren) {
@@ -73,7 +81,7 @@ fn list(
     let content;
     syn::parenthesized!(content in input);
     while !content.is_empty() {
-        match item(&content) {
+        match item(&content, errors) {
             Ok(item) => items.push(item),
             Err(error) => errors.add_result(Err(error)),
         }
@@ -105,7 +113,7 @@ fn part(input: ParseStream<'_>) -> Result<Part> {
         return Err(input.error(HELP));
     }
     let variant = names::variant(&field.unraw().to_string(), field.span());
-    Ok(Part { block: Block::Node, field, ty, prefix, variant })
+    Ok(Part { block: Block::Node, field, ty, prefix, variant, gossip: None })
 }
 
 /// Parses the path of a module that has another block of handlers.
@@ -115,5 +123,5 @@ fn handlers(input: ParseStream<'_>) -> Result<Part> {
         module.segments.last().map_or_else(|| Ident::new("_", input.span()), |last| last.ident.clone());
     let variant = names::variant(&name.unraw().to_string(), name.span());
     let ty = syn::parse_quote!(#module);
-    Ok(Part { block: Block::Handlers, field: name, ty, prefix: String::new(), variant })
+    Ok(Part { block: Block::Handlers, field: name, ty, prefix: String::new(), variant, gossip: None })
 }

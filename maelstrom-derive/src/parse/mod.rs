@@ -6,6 +6,7 @@
 
 mod arguments;
 mod fields;
+mod gossip;
 mod method;
 mod reply;
 mod returned;
@@ -123,7 +124,8 @@ pub(crate) fn model(block: &Impl, arguments: Arguments, errors: &mut Errors) -> 
             Item::Unfinished(_, error) => errors.add_result(Err(error.clone())),
         }
     }
-    for part in arguments.parts {
+    for mut part in arguments.parts {
+        gossip::check_on_change(&model, &mut part, errors);
         check::push_part(&mut model, part, errors);
     }
     let is_empty = model.handlers.is_empty()

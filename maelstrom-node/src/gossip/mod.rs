@@ -1,12 +1,29 @@
 //! State that converges: every node changes its own replica, and gossip brings each change to the others.
 
 // The files of this folder use only the public API of the crate, by the name `maelstrom`, and each other by `super`.
+//
+// | Job | Files |
+// | --- | --- |
+// | what a node sees | `field`, `edit`, `merge`, `replica`, `types`; `options` and `generated` serve the annotation |
+// | the protocol | `gossiper` is the part; it has a `link` with an `outbox` for each of its `peers`, and sends a `packet` |
+// | what it keeps | `replicated` is the state without its type, `log` has its recent deltas, and `disk` a durable copy |
 
+mod disk;
 mod edit;
+mod field;
+pub(crate) mod generated;
+mod gossiper;
 mod laws;
+mod link;
+mod log;
 mod merge;
+mod options;
+mod outbox;
+mod packet;
+mod peers;
 mod recording;
 mod replica;
+mod replicated;
 mod types;
 
 #[doc = include_str!("../../docs/merge.md")]
@@ -16,4 +33,4 @@ pub use self::laws::{BrokenLaw, Law, check_laws};
 pub use self::types::{
     Counter, GrowCounter, Max, Min, OrMap, OrMapDelta, OrSet, OrSetDelta, Register, Stamp,
 };
-pub use self::{edit::Edit, merge::Merge, replica::Replica};
+pub use self::{edit::Edit, field::Gossip, merge::Merge, peers::Peers, replica::Replica};

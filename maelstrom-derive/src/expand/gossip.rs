@@ -1,0 +1,86 @@
+//! What is generated for a field of `gossip(…)`, beyond what any part gets.
+
+use proc_macro2::{Ident, TokenStream};
+use quote::{format_ident, quote, quote_spanned};
+use syn::ext::IdentExt;
+
+use super::{Names, parts::at_type};
+use crate::model::{Gossip, Model, Part};
+
+/// Generates the method that gives each field its options, once `#[init]` has made the node.
+pub(super) fn preparation(model: &Model, names: &Names) -> Option<TokenStream> {
+    let (krate, ctx) = (&model.krate, &names.ctx);
+    let fields = fields(model).map(|(part, gossip)| prepare(part, gossip, model, names));
+
+    has_fields(model).then(|| {
+        quote! {
+            fn __prepare_gossip(mut self, #ctx: &#krate::Context<Self>) -> Self {
+                #(#fields)*
+                self
+            }
+        }
+    })
+}
+
+/// Generates a node whose fields are prepared, from the expression that makes it.
+pub(super) fn prepared(node: TokenStream, model: &Model, names: &Names) -> TokenStream {
+    let ctx = &names.ctx;
+    if has_fields(model) { quote!(Self::__prepare_gossip(#node, &#ctx)) } else { node }
+}
+
+pub(super) fn has_fields(model: &Model) -> bool {
+    fields(model).next().is_some()
+}
+
+/// Generates the part of a field of `self`.
+pub(super) fn part(part: &Part, model: &Model) -> TokenStream {
+    let (module, field) = (module(part, model), &part.field);
+    let this = quote!(self);
+
+    quote_spanned!(field.span()=> &#module::Field::part(&#this.#field))
+}
+
+/// Generates the part of a field of the local state, to which that field has lent its value.
+pub(super) fn lent_part(part: &Part, model: &Model, names: &Names) -> TokenStream {
+    let (module, field, state) =
+        (module(part, model), &part.field, super::located(&names.state, part.field.span()));
+
+    if model.is_async {
+        quote_spanned!(field.span()=> &#module::SharedField::lend(&#state.#field))
+    } else {
+        quote_spanned!(field.span()=> &#module::lend(&mut #state.#field))
+    }
+}
+
+fn fields(model: &Model) -> impl Iterator<Item = (&Part, &Gossip)> {
+    model.parts.iter().filter_map(|part| Some((part, part.gossip.as_ref()?)))
+}
+
+fn module(part: &Part, model: &Model) -> TokenStream {
+    let krate = &model.krate;
+    at_type(part, quote!(#krate::__private::gossip))
+}
+
+fn prepare(part: &Part, gossip: &Gossip, model: &Model, names: &Names) -> TokenStream {
+    let (krate, module, field, ctx) = (&model.krate, module(part, model), &part.field, &names.ctx);
+    let local = format_ident!("__{}_options", field.unraw(), span = proc_macro2::Span::mixed_site());
+    let this = quote!(self);
+
+    let options = gossip.options.iter().map(|(name, value)| quote!(#name: #value,));
+    let on_change = on_change(gossip.on_change.as_ref(), model, names);
+    let call = quote_spanned!(field.span()=> #module::prepare(&mut #this.#field, #ctx, #local, #on_change));
+
+    quote! {
+        let #local = #krate::__private::gossip::Options { #(#options)* ..::core::default::Default::default() };
+        #call;
+    }
+}
+
+/// Generates the function that makes an event from deltas, in an `Option`.
+fn on_change(method: Option<&Ident>, model: &Model, names: &Names) -> TokenStream {
+    let event = model.events.iter().find(|event| Some(&event.callee.method) == method);
+    let Some(event) = event else { return quote!(::core::option::Option::None) };
+
+    let (events, variant, deltas) = (&names.event, &event.variant, &event.fields[0].ident);
+    quote!(::core::option::Option::Some(|#deltas| #events::#variant { #deltas }))
+}

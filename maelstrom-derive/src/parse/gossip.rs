@@ -1,0 +1,109 @@
+//! The fields of `#[node(gossip(…))]`, and their options.
+
+use proc_macro2::{Ident, TokenStream};
+use quote::{ToTokens, quote_spanned};
+use syn::{
+    Expr, Token,
+    ext::IdentExt,
+    parse::{ParseStream, Result},
+    token::Paren,
+};
+
+use crate::{
+    annotation::{Options, duration, set},
+    errors::Errors,
+    model::{Block, Gossip, Model, Part},
+    names,
+};
+
+const OPTIONS: Options = Options {
+    names: &[
+        "interval",
+        "peers",
+        "durable",
+        "on_change",
+        "same_role",
+        "timeout",
+        "message_bytes",
+        "buffer_bytes",
+    ],
+    syntax: "`interval = 100ms`, `peers = Peers::Hub`, `durable`, `on_change = event`, `same_role`, `timeout = 2s`, \
+             `message_bytes = …` and `buffer_bytes = …`",
+};
+
+/// Parses `field` or `field(options)`. The field gets a part, whose messages begin with its name.
+pub(super) fn field(input: ParseStream<'_>, errors: &mut Errors) -> Result<Part> {
+    const HELP: &str = "expected a field of type `Gossip`: `field`, or `field(interval = 100ms, durable)`";
+
+    let field: Ident = input.parse().map_err(|error| syn::Error::new(error.span(), HELP))?;
+    let mut gossip = Gossip::default();
+
+    if input.peek(Paren) {
+        let content;
+        syn::parenthesized!(content in input);
+        OPTIONS
+            .parse(content.parse()?, errors, |word, input, errors| option(&mut gossip, word, input, errors));
+    }
+    if !input.is_empty() && !input.peek(Token![,]) {
+        return Err(input.error(HELP));
+    }
+
+    let name = field.unraw().to_string();
+    let variant = names::variant(&name, field.span());
+    // It gets the path of the crate once all arguments are known.
+    let ty = syn::parse_quote!(());
+    Ok(Part { block: Block::Node, field, ty, prefix: format!("{name}."), variant, gossip: Some(gossip) })
+}
+
+/// Reports an `on_change` that names no event with one parameter, and forgets it.
+pub(super) fn check_on_change(model: &Model, part: &mut Part, errors: &mut Errors) {
+    let Some(gossip) = &mut part.gossip else { return };
+    let Some(method) = &gossip.on_change else { return };
+
+    let event = model.events.iter().find(|event| event.callee.method == *method);
+    if event.is_some_and(|event| event.fields.len() == 1) {
+        return;
+    }
+
+    // An invalid event has its own error.
+    if event.is_none_or(|event| event.is_valid) {
+        let signature = format!("#[event] fn {method}(&mut self, deltas: Vec<…>)");
+        errors.add(
+            method,
+            format_args!("`on_change` needs an event with one parameter in this block: `{signature}`"),
+        );
+    }
+    gossip.on_change = None;
+}
+
+fn option(gossip: &mut Gossip, word: &Ident, input: ParseStream<'_>, errors: &mut Errors) -> Result<()> {
+    let name = word.to_string();
+    if !OPTIONS.names.contains(&&*name) {
+        return Err(OPTIONS.unknown(word));
+    }
+
+    let is_flag = matches!(&*name, "durable" | "same_role");
+    let has_value = input.parse::<Option<Token![=]>>()?.is_some();
+    if !is_flag && !has_value {
+        return Err(syn::Error::new(
+            word.span(),
+            format_args!("`{word}` needs a value. Options: {}", OPTIONS.syntax),
+        ));
+    }
+
+    let value: TokenStream = match &*name {
+        "on_change" => {
+            set(&mut gossip.on_change, word, input.parse()?, errors);
+            return Ok(());
+        }
+        "interval" | "timeout" => duration(input)?,
+        _ if has_value => input.parse::<Expr>()?.into_token_stream(),
+        _ => quote_spanned!(word.span()=> true),
+    };
+
+    if gossip.options.iter().any(|(other, _)| other == word) {
+        errors.add(word, format_args!("duplicate option `{word}`"));
+    }
+    gossip.options.push((word.clone(), value));
+    Ok(())
+}

@@ -1,0 +1,212 @@
+//! [`Gossip`], a field of a node that converges with the same field of the other nodes.
+
+use std::{
+    any::{Any, type_name},
+    cell::OnceCell,
+    fmt,
+    hash::{Hash, Hasher},
+    marker::PhantomData,
+    ops::{Deref, DerefMut},
+    rc::Rc,
+    time::Duration,
+};
+
+use maelstrom::{Context, NodeId, Part};
+
+use super::{
+    Edit, Merge, Replica,
+    edit::Place,
+    gossiper::{FirstEdit, Gossiper, OnChange, Setup},
+    options::Options,
+    replicated::Delta,
+};
+
+/// A field of a node that converges with the same field of the other nodes. The node declares it as
+/// `#[maelstrom::node(gossip(field))]`.
+///
+/// It dereferences to the state. Changes go through [`edit`](Self::edit), or a shorthand such as `insert`, and reach all replicas.
+/// A node with `async` handlers keeps it in a `RefCell`.
+///
+/// ```
+/// use std::collections::BTreeSet;
+///
+/// use maelstrom::{Gossip, testing::{TestNode, json}};
+///
+/// #[derive(Debug, Default)]
+/// struct Broadcast { seen: Gossip<BTreeSet<u64>> }
+///
+/// #[maelstrom::node(gossip(seen))]
+/// impl Broadcast {
+///     #[rpc]
+///     fn broadcast(&mut self, message: u64) { self.seen.insert(message); }
+///
+///     #[rpc(reply(messages))]
+///     fn read(&self) -> &BTreeSet<u64> { &self.seen }
+/// }
+///
+/// let mut node = TestNode::<Broadcast>::new("n1", ["n1", "n2"]);
+/// node.request(json!({"type": "broadcast", "message": 7})).unwrap();
+/// assert!(node.state().seen.contains(&7));
+/// ```
+///
+/// The options are in the reference of [`node`](maelstrom::node#gossip), and the guarantees in `docs/guide/gossip.md`.
+pub struct Gossip<T: Merge> {
+    /// Empty while the part has it. It is taken back when it is needed, so not even a panic loses it.
+    state: OnceCell<Box<T>>,
+    /// `None` until the node's `#[init]` has returned.
+    part: Option<Rc<Part<Gossiper>>>,
+    first_edit: Option<FirstEdit>,
+}
+
+/// The whole state, while the part has it.
+struct Whole<'c, T, G> {
+    gossiper: G,
+    ctx: &'c Context<Gossiper>,
+    state: PhantomData<T>,
+}
+
+impl<T: Merge> Gossip<T> {
+    /// Returns a field for the node's `#[init]` that is changed at each start, after a durable state has been loaded.
+    ///
+    /// ```
+    /// # use std::collections::BTreeSet;
+    /// # use maelstrom::{Context, Gossip, NodeId, testing::TestNode};
+    /// struct Roll { members: Gossip<BTreeSet<NodeId>> }
+    ///
+    /// #[maelstrom::node(gossip(members))]
+    /// impl Roll {
+    ///     #[init]
+    ///     fn new(ctx: &Context<Self>) -> Self {
+    ///         let me = ctx.id().clone();
+    ///         Roll { members: Gossip::starting_with(|mut members| { members.apply(me); }) }
+    ///     }
+    /// }
+    ///
+    /// assert!(TestNode::<Roll>::new("n1", ["n1"]).state().members.contains("n1"));
+    /// ```
+    pub fn starting_with(edit: impl FnOnce(Edit<'_, T>) + 'static) -> Self {
+        let first_edit: FirstEdit =
+            Box::new(|gossiper, ctx| edit(Edit::new(Whole { gossiper, ctx, state: PhantomData })));
+
+        Self { first_edit: Some(first_edit), ..Self::default() }
+    }
+
+    /// Returns the right to change the state.
+    ///
+    /// # Panics
+    /// If the field is not declared, or the node's `#[init]` has not returned. A change panics if its delta is no JSON that can be
+    /// read back, such as NaN, and then changes nothing.
+    #[track_caller]
+    pub fn edit(&mut self) -> Edit<'_, T> {
+        let part = self.lend();
+        Edit::new(Whole { gossiper: part.borrow_mut(), ctx: part.ctx(), state: PhantomData })
+    }
+
+    /// Makes these nodes the peers of this one, also after a restart with storage.
+    ///
+    /// # Panics
+    /// Unless the field has the option `peers = Peers::Topology`, and as [`edit`](Self::edit) does.
+    #[track_caller]
+    pub fn set_peers(&mut self, peers: impl IntoIterator<Item = impl Into<NodeId>>) {
+        let peers = peers.into_iter().map(Into::into).collect();
+        let part = self.part();
+
+        part.borrow_mut().set_peers(part.ctx(), peers);
+    }
+
+    /// Makes the part, which the node starts next.
+    pub(super) fn prepare(&mut self, options: Options, on_change: Option<OnChange>) {
+        let state = self.state.take().expect("a field is prepared once");
+        let setup = Setup { state, options, on_change, first_edit: self.first_edit.take() };
+
+        self.part = Some(Rc::new(Part::new(setup)));
+    }
+
+    #[track_caller]
+    pub(super) fn part(&self) -> &Rc<Part<Gossiper>> {
+        let Some(part) = &self.part else {
+            panic!(
+                "this `Gossip<{}>` has not started: declare it with `#[maelstrom::node(gossip(field))]`, never replace it, and \
+                 use `Gossip::starting_with` in `#[init]`",
+                type_name::<T>()
+            )
+        };
+        part
+    }
+
+    /// Returns the part, with the state.
+    #[track_caller]
+    pub(super) fn lend(&mut self) -> &Rc<Part<Gossiper>> {
+        if self.part.is_some()
+            && let Some(state) = self.state.take()
+        {
+            self.part().borrow_mut().state = Some(state);
+        }
+        self.part()
+    }
+}
+
+impl<T: Merge, G: DerefMut<Target = Gossiper>> Place<T> for Whole<'_, T, G> {
+    fn get(&self) -> Option<&T> {
+        let state: &dyn Any = self.gossiper.state.as_deref()?;
+        state.downcast_ref()
+    }
+
+    fn apply(&mut self, delta: T::Delta) -> bool {
+        // It is merged from its JSON, so this replica gets exactly what the others get.
+        match self.gossiper.merge(self.ctx, vec![Delta::of(&delta)], None) {
+            Ok(has_changed) => has_changed,
+            Err(error) => {
+                panic!("a change of a `{}` does not survive JSON: {}", type_name::<T>(), error)
+            }
+        }
+    }
+
+    fn replica(&self) -> Replica {
+        self.gossiper.memory.me.clone()
+    }
+
+    fn unix_time(&self) -> Duration {
+        self.ctx.unix_time()
+    }
+}
+
+impl<T: Merge> Default for Gossip<T> {
+    fn default() -> Self {
+        Self { state: OnceCell::from(Box::default()), part: None, first_edit: None }
+    }
+}
+
+impl<T: Merge> Deref for Gossip<T> {
+    type Target = T;
+
+    fn deref(&self) -> &T {
+        self.state.get_or_init(|| {
+            let state: Box<dyn Any> = self.part().borrow_mut().state.take().expect("the part has the state");
+            state.downcast().expect("it is the state that was lent")
+        })
+    }
+}
+
+/// Formats the state. The flag `-` adds what the protocol remembers, by which the model checker tells states apart.
+impl<T: Merge + fmt::Debug> fmt::Debug for Gossip<T> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let state: &T = self;
+
+        match &self.part {
+            Some(part) if f.sign_minus() => (state, &part.borrow().memory).fmt(f),
+            _ => state.fmt(f),
+        }
+    }
+}
+
+/// Hashes the state, and what the protocol remembers.
+impl<T: Merge + Hash> Hash for Gossip<T> {
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        T::hash(self, hasher);
+
+        if let Some(part) = &self.part {
+            part.borrow().memory.hash(hasher);
+        }
+    }
+}

@@ -1,0 +1,87 @@
+//! What the code for `gossip(field)` calls. It is exported from `__private`.
+
+#![allow(missing_docs, reason = "only generated code uses it")]
+
+use std::{cell::RefCell, rc::Rc};
+
+use maelstrom::{Context, Node, Part};
+
+use super::{Gossip, Merge, gossiper::OnChange, replicated::Delta};
+pub use super::{gossiper::Gossiper, options::Options};
+
+/// A field that `gossip(…)` can name.
+#[diagnostic::on_unimplemented(
+    message = "a field of type `{Self}` can't gossip",
+    label = "not a `Gossip`",
+    note = "give it the type `maelstrom::Gossip<{Self}>`, within a `RefCell` if the node has `async` handlers"
+)]
+pub trait Field {
+    type State: Merge;
+
+    fn get_mut(&mut self) -> &mut Gossip<Self::State>;
+
+    fn part(&self) -> Rc<Part<Gossiper>>;
+}
+
+/// A field that `gossip(…)` can name in a node whose handlers take `&self`.
+#[diagnostic::on_unimplemented(
+    message = "a field of type `{Self}` can't gossip in a node with `async` handlers",
+    label = "these share the node, so a change needs a `RefCell`",
+    note = "give it the type `RefCell<Gossip<…>>`"
+)]
+pub trait SharedField {
+    fn lend(&self) -> Rc<Part<Gossiper>>;
+}
+
+type MakeEvent<T, N> = fn(Vec<<T as Merge>::Delta>) -> <N as Node>::Event;
+
+const BORROWED: &str =
+    "a field cannot gossip while its node borrows it: end the borrow before the next `.await`";
+
+impl<T: Merge> Field for Gossip<T> {
+    type State = T;
+
+    fn get_mut(&mut self) -> &mut Self {
+        self
+    }
+
+    fn part(&self) -> Rc<Part<Gossiper>> {
+        Rc::clone(Self::part(self))
+    }
+}
+
+impl<T: Merge> Field for RefCell<Gossip<T>> {
+    type State = T;
+
+    fn get_mut(&mut self) -> &mut Gossip<T> {
+        Self::get_mut(self)
+    }
+
+    fn part(&self) -> Rc<Part<Gossiper>> {
+        Rc::clone(self.try_borrow().expect(BORROWED).part())
+    }
+}
+
+impl<T: Merge> SharedField for RefCell<Gossip<T>> {
+    fn lend(&self) -> Rc<Part<Gossiper>> {
+        Rc::clone(self.try_borrow_mut().expect(BORROWED).lend())
+    }
+}
+
+/// Makes the part of a field. `on_change` makes the node's event from new deltas.
+pub fn prepare<N: Node, F: Field>(
+    field: &mut F,
+    ctx: &Context<N>,
+    options: Options,
+    on_change: Option<MakeEvent<F::State, N>>,
+) {
+    let callback = |event: fn(_) -> N::Event| -> OnChange {
+        ctx.callback(move |deltas: Vec<Delta>| event(deltas.iter().map(Delta::read_again).collect()))
+    };
+    field.get_mut().prepare(options, on_change.map(callback));
+}
+
+/// Returns the part of a field, ready for a step.
+pub fn lend(field: &mut impl Field) -> Rc<Part<Gossiper>> {
+    Rc::clone(field.get_mut().lend())
+}

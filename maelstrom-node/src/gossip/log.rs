@@ -1,0 +1,82 @@
+//! The recent deltas of a replica, in the order in which they have changed its state.
+
+use std::collections::VecDeque;
+
+use super::{Replica, replicated::Delta};
+
+/// The number of changes of a replica so far. It names the state that the replica had then; at 0 that is empty.
+pub(super) type Position = u64;
+
+/// The memory of an entry, without the text of its delta.
+const ENTRY_BYTES: usize = 64;
+
+/// One log serves all peers, each of which has a position in it. So a peer that is away costs no memory of its own.
+#[derive(Debug, Default, Hash)]
+pub(super) struct Log {
+    /// The position before the first entry.
+    start: Position,
+    entries: VecDeque<Entry>,
+    /// The size of their deltas.
+    bytes: usize,
+}
+
+#[derive(Debug, Hash)]
+pub(super) struct Entry {
+    pub(super) delta: Delta,
+    /// The peer that has sent it, and so does not need it.
+    pub(super) source: Option<Replica>,
+}
+
+/// The whole state at a position, for peers that need more than the log has.
+#[derive(Debug, Hash)]
+pub(super) struct Snapshot {
+    pub(super) position: Position,
+    pub(super) deltas: Vec<Delta>,
+}
+
+impl Entry {
+    pub(super) fn is_from(&self, peer: Option<&Replica>) -> bool {
+        peer.is_some() && self.source.as_ref() == peer
+    }
+}
+
+impl Log {
+    /// Returns the log of a state that is not empty from the beginning.
+    pub(super) fn after_loading() -> Self {
+        Self { start: 1, ..Self::default() }
+    }
+
+    /// Returns the position of the present state.
+    pub(super) fn head(&self) -> Position {
+        self.start + self.entries.len() as u64
+    }
+
+    /// Whether it has all deltas since a position.
+    pub(super) fn covers(&self, position: Position) -> bool {
+        self.start <= position
+    }
+
+    /// Whether it has all deltas ever, in no more than this many bytes.
+    pub(super) fn is_whole_within(&self, bytes: usize) -> bool {
+        self.covers(0) && self.bytes <= bytes
+    }
+
+    /// Returns the entries since a position that it covers.
+    pub(super) fn since(&self, position: Position) -> impl Iterator<Item = &Entry> {
+        let index = usize::try_from(position - self.start).expect("it is not beyond the head");
+        self.entries.range(index..)
+    }
+
+    /// Adds an entry, and drops the oldest ones beyond `max_bytes` of memory.
+    pub(super) fn push(&mut self, entry: Entry, max_bytes: usize) {
+        self.bytes += entry.delta.bytes();
+        self.entries.push_back(entry);
+
+        while self.bytes + ENTRY_BYTES * self.entries.len() > max_bytes
+            && let Some(oldest) = self.entries.pop_front()
+        {
+            self.bytes -= oldest.delta.bytes();
+            self.start += 1;
+        }
+    }
+}

@@ -1,0 +1,297 @@
+// A set that gossips, and checks of the protocol. This file is compiled twice: `runtime` is the crate, or a copy with mistakes.
+
+use std::{collections::{BTreeMap, BTreeSet}, env, time::Duration};
+
+use maelstrom::{Context, NodeId};
+use maelstrom_workbench::{
+    Bounds, Run, ScenarioError, Simulation, TestCluster,
+    journal::EventKind,
+    nemesis::{Nemesis, Targets},
+    network::Distribution,
+    topology::Topology,
+    workload::Broadcast,
+};
+use runtime::gossip::{Gossip, Peers};
+use serde_json::Value;
+
+const fn ms(millis: u64) -> Duration {
+    Duration::from_millis(millis)
+}
+
+#[derive(Clone, Copy, Debug, Hash)]
+struct Tuning {
+    peers: Peers,
+    durable: bool,
+    message_bytes: usize,
+    buffer_bytes: usize,
+}
+
+const HUB: Tuning = Tuning { peers: Peers::Hub, durable: false, message_bytes: 64 << 10, buffer_bytes: 4 << 20 };
+const DURABLE: Tuning = Tuning { durable: true, ..HUB };
+/// One element in a message, and one in the log.
+const TINY: Tuning = Tuning { message_bytes: 1, buffer_bytes: 100, ..HUB };
+
+const GRAPHS: [Peers; 5] = [Peers::All, Peers::Hub, Peers::Tree(2), Peers::Random(2), Peers::Topology];
+
+#[derive(Debug, Hash)]
+struct Set {
+    tuning: Tuning,
+    seen: Gossip<BTreeSet<u64>>,
+}
+
+#[maelstrom::node(crate = runtime, gossip(seen(
+    peers = self.tuning.peers,
+    durable = self.tuning.durable,
+    message_bytes = self.tuning.message_bytes,
+    buffer_bytes = self.tuning.buffer_bytes,
+)))]
+impl Set {
+    #[init]
+    fn new(tuning: Tuning) -> Self {
+        Self { tuning, seen: Gossip::default() }
+    }
+
+    #[rpc]
+    fn topology(&mut self, ctx: &Context<Self>, topology: BTreeMap<NodeId, Vec<NodeId>>) {
+        if self.tuning.peers == Peers::Topology {
+            self.seen.set_peers(&topology[ctx.id()]);
+        }
+    }
+
+    #[rpc]
+    fn broadcast(&mut self, message: u64) {
+        self.seen.edit().insert(message);
+    }
+
+    #[rpc]
+    fn fill(&mut self, first: u64, count: u64) {
+        self.seen.edit().extend(first..first + count);
+    }
+
+    #[rpc(reply(messages))]
+    fn read(&self) -> &BTreeSet<u64> {
+        &self.seen
+    }
+}
+
+fn tuned(simulation: Simulation<Set>, nodes: usize, tuning: Tuning) -> Simulation<Set> {
+    let simulation = simulation.nodes(nodes).config(move |_| tuning);
+    if IS_PLANTED { simulation.diagnosis_time(Duration::ZERO) } else { simulation }
+}
+
+/// Returns a cluster whose replicas have to end up equal.
+fn cluster(nodes: usize, tuning: Tuning) -> Simulation<Set> {
+    tuned(Simulation::without_model(), nodes, tuning)
+        .eventually("all agree", |nodes| nodes.iter().all(|node| *node.seen == *nodes[0].seen))
+}
+
+/// Returns a cluster in which each of these nodes adds an element.
+fn adding_at(writers: &[&'static str], nodes: usize, tuning: Tuning) -> Simulation<Set> {
+    (0..).zip(writers).fold(cluster(nodes, tuning), |cluster, (element, &node)| {
+        cluster.scenario(async move |cluster| Ok(cluster.client(node).broadcast(element).await?))
+    })
+}
+
+async fn len_at(cluster: &TestCluster<Set>, node: &str) -> Result<usize, ScenarioError> {
+    Ok(cluster.client(node).read().await?.len())
+}
+
+/// A message between nodes.
+struct Sent {
+    time: Duration,
+    link: [String; 2],
+    bytes: usize,
+    deltas: usize,
+}
+
+fn gossip_of(simulation: Simulation<Set>) -> Vec<Sent> {
+    let report = simulation.journal().seeds(0..1).run();
+    report.assert_valid();
+
+    let run: &Run = &report.runs()[0];
+    let sent = run.journal.iter().filter(|event| event.kind == EventKind::Send);
+    let read = |event: &maelstrom_workbench::journal::Event| {
+        let message: Value = serde_json::from_str(&event.line).unwrap();
+        let link = ["src", "dest"].map(|end| message[end].as_str().unwrap().to_owned());
+        let deltas = message["body"]["batch"][1].as_array().map_or(0, Vec::len);
+
+        (message["body"]["type"] == "seen.gossip").then_some(Sent { time: event.time, link, bytes: event.line.len(), deltas })
+    };
+    sent.filter_map(read).collect()
+}
+
+fn a_durable_change_survives_in_every_order() {
+    let bounds = || Bounds::default().operations(1).timers(1).kills(1);
+
+    for bounds in [bounds().kills(2), bounds().losses(1).duplicates(1)] {
+        tuned(Simulation::new(Broadcast), 2, DURABLE).every_order(bounds).assert_valid();
+    }
+}
+
+fn a_hub_relays_in_every_order() {
+    adding_at(&["n1", "n2"], 3, HUB).every_order(Bounds::default().losses(1).duplicates(1)).assert_valid();
+}
+
+fn an_empty_node_gets_everything_back_in_every_order() {
+    adding_at(&["n0", "n1"], 2, HUB).every_order(Bounds::default().timers(2).kills(1)).assert_valid();
+}
+
+fn a_state_in_pieces_arrives_in_every_order() {
+    cluster(2, TINY)
+        .scenario(async |cluster| Ok(cluster.client("n0").fill(0, 2).await?))
+        .every_order(Bounds::default().timers(1).kills(1).losses(1).duplicates(1))
+        .assert_valid();
+}
+
+fn the_loss_of_a_hub_heals_in_every_order() {
+    adding_at(&["n1"], 3, HUB).every_order(Bounds::default().timers(2).leaves(1)).assert_valid();
+}
+
+fn no_search_finds_a_difference() {
+    let runs: u64 = env::var("GOSSIP_RUNS").map_or(300, |runs| runs.parse().expect("GOSSIP_RUNS is a number"));
+    let links = [Nemesis::partitions(), Nemesis::one_way_partitions(), Nemesis::pauses()].map(|it| it.interval(ms(2_000)));
+    let messages = [Nemesis::loss(), Nemesis::duplication(), Nemesis::reordering()].map(|it| it.interval(ms(1_000)));
+    let kills = |targets| Nemesis::kills().targets(targets).interval(ms(700)).recovery(ms(50));
+
+    for (index, peers) in GRAPHS.into_iter().enumerate() {
+        let size = if index % 2 == 0 { TINY } else { HUB };
+        let other_size = if index % 2 == 0 { HUB } else { TINY };
+
+        // Without storage an acknowledged element may be lost, but not at some nodes only.
+        let in_memory = cluster(5, Tuning { peers, ..size })
+            .load(|node, random| node.broadcast(random.below(1_000_000)).into())
+            .nemesis(kills(Targets::Minority));
+        let durable = tuned(Simulation::new(Broadcast), 5, Tuning { peers, durable: true, ..other_size })
+            .topology(Topology::Line)
+            .nemesis(kills(Targets::All));
+
+        for simulation in [in_memory, durable] {
+            simulation
+                .nemeses(links.into_iter().chain(messages))
+                .latency(ms(20))
+                .distribution(Distribution::Exponential)
+                .clients_per_node(2)
+                .client_timeout(ms(200))
+                .rate(10.0)
+                .time_limit(ms(5_000))
+                .recovery_time(ms(30_000))
+                .find((runs / 10).try_into().unwrap())
+                .assert_valid();
+        }
+    }
+    println!("{runs} runs of find");
+}
+
+fn every_graph_heals_behind_a_partition() {
+    for peers in [Peers::Hub, Peers::Tree(1), Peers::Tree(2), Peers::Random(2)] {
+        let healing = cluster(12, Tuning { peers, ..HUB }).latency(ms(10)).time_limit(ms(300_000));
+
+        let sent = gossip_of(healing.scenario(async |cluster| {
+            let cut_off = ["n5", "n8", "n11"];
+            let others = ["n0", "n1", "n2", "n3", "n4", "n6", "n7", "n9", "n10"];
+
+            cluster.sleep(ms(3_000)).await;
+            cluster.partition([&cut_off[..], &others[..]]).await;
+            cluster.client("n11").broadcast(1).await?;
+            cluster.client("n10").fill(2, 2).await?;
+            cluster.sleep(ms(57_000)).await;
+
+            for (nodes, len) in [(&cut_off[..], 1), (&others[..], 2)] {
+                for node in nodes {
+                    assert_eq!(len_at(&cluster, node).await?, len, "{node}");
+                }
+            }
+            cluster.heal().await;
+            Ok(())
+        }));
+
+        let last = sent.last().unwrap().time;
+        assert!(last < ms(60_000 + 7_000), "the detours of {peers:?} last until {last:?}");
+    }
+}
+
+fn a_detour_carries_only_the_difference() {
+    let deltas_after_the_cut = |state: u64| {
+        let sent = gossip_of(cluster(6, HUB).latency(ms(10)).time_limit(ms(60_000)).scenario(async move |cluster| {
+            for (node, first) in [("n3", 1_000), ("n5", 100_000)] {
+                cluster.client(node).fill(first, state).await?;
+            }
+            cluster.sleep(ms(10_000)).await;
+
+            cluster.partition([&["n0", "n1", "n2"], &["n3", "n4", "n5"]]).await;
+            cluster.client("n5").fill(0, 10).await?;
+            cluster.sleep(ms(20_000)).await;
+
+            assert_eq!(len_at(&cluster, "n4").await? as u64, 2 * state + 10);
+            cluster.heal().await;
+            Ok(())
+        }));
+        sent.iter().filter(|sent| sent.time > ms(10_000)).map(|sent| sent.deltas).sum::<usize>()
+    };
+
+    let (small, large) = (deltas_after_the_cut(500), deltas_after_the_cut(5_000));
+    assert!(small.max(large) < 300, "{small} and {large} deltas");
+}
+
+fn a_peer_that_was_away_gets_the_state_in_pieces() {
+    let tuning = Tuning { message_bytes: 1_000, buffer_bytes: 10_000, ..HUB };
+
+    let sent = gossip_of(cluster(3, tuning).latency(ms(10)).time_limit(ms(60_000)).scenario(async |cluster| {
+        cluster.sleep(ms(2_000)).await;
+        cluster.partition([&["n0", "n1"][..], &["n2"][..]]).await;
+
+        for batch in 0..50 {
+            cluster.client("n1").fill(100 * batch, 100).await?;
+            cluster.sleep(ms(500)).await;
+        }
+        cluster.heal().await;
+        cluster.sleep(ms(5_000)).await;
+
+        assert_eq!(len_at(&cluster, "n2").await?, 5_000);
+        Ok(())
+    }));
+
+    let longest = sent.iter().map(|sent| sent.bytes).max().unwrap();
+    assert!(longest < 1_000 + 200, "a message has {longest} bytes");
+
+    let while_away = sent.iter().filter(|sent| sent.link[1] == "n2" && (ms(6_000)..ms(26_000)).contains(&sent.time));
+    assert_eq!(while_away.map(|sent| sent.deltas).max(), Some(0), "it gets only probes");
+}
+
+fn a_delta_crosses_each_link_of_a_tree_once() {
+    let sent = gossip_of(adding_at(&["n0", "n3", "n6"], 7, Tuning { peers: Peers::Tree(2), ..HUB }).latency(ms(50)));
+
+    assert_eq!(sent.iter().map(|sent| sent.deltas).sum::<usize>(), 3 * 6);
+    assert!(sent.last().unwrap().time < ms(5_000), "it falls silent");
+}
+
+fn a_node_that_joins_is_not_forgotten() {
+    gossip_of(cluster(2, HUB).spare_nodes("n", 1).time_limit(ms(60_000)).scenario(async |cluster| {
+        cluster.client("n1").broadcast(1).await?;
+        cluster.join("n2").await;
+        cluster.sleep(ms(5_000)).await;
+
+        // The hub has never been told of the new node.
+        cluster.lose_disk("n0").await;
+        cluster.client("n1").broadcast(2).await?;
+        cluster.sleep(ms(5_000)).await;
+
+        assert_eq!(len_at(&cluster, "n2").await?, 2);
+        Ok(())
+    }));
+}
+
+fn chosen_peers_outlive_a_restart() {
+    let line = tuned(Simulation::new(Broadcast), 4, Tuning { peers: Peers::Topology, ..DURABLE }).topology(Topology::Line);
+
+    let sent = gossip_of(line.rate(10.0).time_limit(ms(10_000)).scenario(async |cluster| {
+        cluster.sleep(ms(5_000)).await;
+        cluster.kill("n1").await;
+        cluster.restart().await;
+        Ok(())
+    }));
+
+    let later = sent.iter().filter(|sent| sent.time > ms(3_000));
+    let links: BTreeSet<String> = later.map(|sent| sent.link.join(" ")).collect();
+    assert_eq!(Vec::from_iter(links), ["n0 n1", "n1 n0", "n1 n2", "n2 n1", "n2 n3", "n3 n2"]);
+}

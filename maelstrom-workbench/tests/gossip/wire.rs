@@ -1,0 +1,137 @@
+//! One node that gossips: its messages, its storage, and mistakes in its use.
+
+use std::{collections::BTreeSet, time::Duration};
+
+use maelstrom::{
+    Gossip,
+    gossip::{Counter, Peers, Register},
+    testing::{TestNode, Value, json},
+};
+
+#[derive(Debug, Default)]
+struct Node {
+    seen: Gossip<BTreeSet<u64>>,
+    total: Gossip<Counter>,
+    level: Gossip<Register<f64>>,
+    undeclared: Gossip<Counter>,
+}
+
+#[maelstrom::node(gossip(seen, total(durable), level))]
+impl Node {
+    #[rpc]
+    fn add(&mut self, times: u64) {
+        for _ in 0..times {
+            self.total.edit().add(1);
+        }
+    }
+
+    #[rpc]
+    fn divide(&mut self, by: f64) {
+        self.level.edit().set(1.0 / by);
+    }
+
+    #[rpc]
+    fn forget(&mut self) {
+        self.undeclared.edit().add(1);
+    }
+
+    #[rpc]
+    fn choose(&mut self) {
+        self.seen.set_peers(["n0"]);
+    }
+}
+
+fn node() -> TestNode<Node> {
+    TestNode::new("n1", ["n0", "n1"]).allow_failures()
+}
+
+fn sent(node: &mut TestNode<Node>, kind: &str) -> Vec<Value> {
+    let payloads = node.sent().into_iter().map(|message| message.body.payload);
+    payloads.filter(|payload| payload["type"] == kind).collect()
+}
+
+#[test]
+fn a_malformed_delta_is_logged_and_changes_nothing() {
+    let mut node = node();
+    node.send(
+        "n0",
+        json!({"type": "seen.gossip", "link": [7, null, 4, 0, ""], "batch": [9, [1, "two", [], 4]]}),
+    );
+
+    assert_eq!(*node.state().seen, BTreeSet::from([1, 4]));
+    assert!(node.logs().concat().contains("a delta can't be read: invalid type: string \"two\""));
+
+    // Sending it again would not help.
+    node.advance(Duration::from_millis(500));
+    assert_eq!(sent(&mut node, "seen.gossip")[0]["acks"], json!([9]));
+}
+
+#[test]
+fn no_header_or_summary_makes_a_node_fail() {
+    let numbers = [0, 1, u64::MAX];
+    let mut node = node();
+    node.request(json!({"type": "add", "times": 100})).unwrap();
+    node.advance(Duration::ZERO);
+    let life = sent(&mut node, "total.gossip")[0]["link"][0].clone();
+
+    for (index, flags) in (0..27 * 4).zip(["", "ab", "d", "g"].into_iter().cycle()) {
+        let [a, b, c] = [1, 3, 9].map(|digit| numbers[index / 4 / digit % 3]);
+        let has = json!([[["n1", life], b], [["n0", a], c]]);
+        node.send("n0", json!({"type": "total.gossip", "link": [a, life, b, c, flags], "acks": [b], "batch": [c, []], "has": has}));
+        node.advance(Duration::from_millis(200));
+    }
+
+    assert_eq!(node.failures().len(), 0);
+    assert_eq!(node.state().total.value(), 100);
+}
+
+#[test]
+fn only_the_last_step_of_a_counter_is_sent() {
+    let mut node = node();
+    node.request(json!({"type": "add", "times": 100})).unwrap();
+    node.advance(Duration::ZERO);
+
+    assert_eq!(sent(&mut node, "total.gossip")[0]["batch"][1].as_array().unwrap().len(), 1);
+}
+
+#[test]
+fn a_durable_state_is_compacted_and_loaded() {
+    let mut node = node();
+    for _ in 0..10 {
+        node.request(json!({"type": "add", "times": 1_000})).unwrap();
+    }
+    node.restart();
+
+    let storage = node.storage().part("total");
+    assert!(storage.log_len() - storage.first_index() < 1_000);
+    assert_eq!(node.state().total.value(), 10_000);
+}
+
+#[test]
+fn mistakes_are_named_and_change_nothing() {
+    for (request, cause) in [
+        (json!({"type": "divide", "by": 0.0}), "does not survive JSON"),
+        (json!({"type": "forget"}), "declare it with `#[maelstrom::node(gossip(field))]`"),
+        (json!({"type": "choose"}), "needs the gossip option `peers = Peers::Topology`"),
+    ] {
+        let mut node = node();
+        node.request(request).unwrap_err();
+
+        assert!(format!("{:?}", node.failures()).contains(cause), "{cause}");
+        assert_eq!((node.state().level.get(), node.state().undeclared.value()), (None, 0));
+    }
+}
+
+#[derive(Default)]
+struct Lonely {
+    seen: Gossip<BTreeSet<u64>>,
+}
+
+#[maelstrom::node(gossip(seen(peers = Peers::Tree(0))))]
+impl Lonely {}
+
+#[test]
+#[should_panic = "`peers` has the number 0"]
+fn a_graph_without_links_is_refused() {
+    TestNode::<Lonely>::new("n1", ["n0", "n1"]);
+}

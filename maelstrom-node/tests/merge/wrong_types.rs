@@ -125,7 +125,7 @@ fn a_register_that_ignores_ties_of_clocks_is_found() {
     );
 
     let write = |mut tied: Edit<'_, Tied>, rng: &mut ChaCha8Rng| {
-        _ = tied.apply((tied.unix_time().as_millis(), small(rng)))
+        _ = tied.apply((tied.unix_time().as_millis(), small(rng)));
     };
     assert_breaks(&check_laws(write).unwrap_err(), Law::Commutativity, 2);
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::{Serialize, Serializer};
 
-use super::super::{Edit, Merge, Replica};
+use super::super::{Edit, Gossip, Merge, Replica};
 
 /// A counter that goes up and down. It serializes as its value.
 ///
@@ -63,6 +63,14 @@ impl Edit<'_, Counter> {
     }
 }
 
+impl Gossip<Counter> {
+    /// Adds an amount, which may be negative.
+    #[track_caller]
+    pub fn add(&mut self, amount: i64) {
+        self.edit().add(amount);
+    }
+}
+
 impl Serialize for Counter {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         self.value().serialize(serializer)
@@ -95,6 +103,14 @@ impl Edit<'_, GrowCounter> {
         let replica = self.replica();
         let sum = self.get().and_then(|counter| counter.shares.get(&replica)).copied().unwrap_or_default();
         self.apply((replica, sum.saturating_add(amount)));
+    }
+}
+
+impl Gossip<GrowCounter> {
+    /// Adds an amount.
+    #[track_caller]
+    pub fn add(&mut self, amount: u64) {
+        self.edit().add(amount);
     }
 }
 

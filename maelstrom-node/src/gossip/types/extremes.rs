@@ -2,7 +2,7 @@
 
 use serde::{Serialize, Serializer, de::DeserializeOwned};
 
-use super::super::{Edit, Merge};
+use super::super::{Edit, Gossip, Merge};
 
 /// The greatest value that any replica has recorded. It serializes as that value, or as `null`.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
@@ -47,6 +47,14 @@ macro_rules! impl_extreme {
             /// Keeps a value if it beats the present one. Returns whether it does.
             pub fn record(&mut self, value: T) -> bool {
                 self.apply(value)
+            }
+        }
+
+        impl<T: Ord + Clone + Serialize + DeserializeOwned + 'static> Gossip<$extreme<T>> {
+            /// Keeps a value if it beats the present one. Returns whether it does.
+            #[track_caller]
+            pub fn record(&mut self, value: T) -> bool {
+                self.edit().record(value)
             }
         }
 

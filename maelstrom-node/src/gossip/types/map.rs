@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, btree_map::Entry};
 
 use serde::{Serialize, de::DeserializeOwned};
 
-use super::super::{Edit, Merge};
+use super::super::{Edit, Gossip, Merge};
 
 /// A map whose values are merged key by key. A delta is a key and a delta of its value. A key appears with the first change of its value.
 impl<K, V> Merge for BTreeMap<K, V>
@@ -44,5 +44,17 @@ where
     pub fn entry(self, key: K) -> Edit<'e, V> {
         let wanted = key.clone();
         self.within(move |map| map.get(&wanted), move |delta| (key.clone(), delta))
+    }
+}
+
+impl<K, V> Gossip<BTreeMap<K, V>>
+where
+    K: Ord + Clone + Serialize + DeserializeOwned + 'static,
+    V: Merge,
+{
+    /// Returns the right to change the value of a key, which starts empty.
+    #[track_caller]
+    pub fn entry(&mut self, key: K) -> Edit<'_, V> {
+        self.edit().entry(key)
     }
 }

@@ -10,7 +10,7 @@ use std::{
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de::DeserializeOwned};
 
 use super::{
-    super::{Edit, Merge, Replica, edit::Place},
+    super::{Edit, Gossip, Merge, Replica, edit::Place},
     dots::{Dot, DotRange, Dots},
 };
 
@@ -173,6 +173,27 @@ where
         let entries = self.get().and_then(|map| map.keys.get(key));
         let removed = entries.iter().flat_map(|entries| entries.by_dot.keys()).map(DotRange::of).collect();
         self.apply(OrMapDelta { updated: None, removed })
+    }
+}
+
+impl<K, V> Gossip<OrMap<K, V>>
+where
+    K: Ord + Clone + Serialize + DeserializeOwned + 'static,
+    V: Merge,
+{
+    /// Returns the right to change the value of a key. A missing key is created by the first change of its value.
+    #[track_caller]
+    pub fn entry(&mut self, key: K) -> Edit<'_, V> {
+        self.edit().entry(key)
+    }
+
+    /// Removes a key. Returns whether this replica had it; if not, nothing changes anywhere.
+    #[track_caller]
+    pub fn remove<Q: Ord + ?Sized>(&mut self, key: &Q) -> bool
+    where
+        K: Borrow<Q>,
+    {
+        self.edit().remove(key)
     }
 }
 

@@ -9,7 +9,7 @@ use std::{
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de::DeserializeOwned};
 
 use super::{
-    super::{Edit, Merge},
+    super::{Edit, Gossip, Merge},
     dots::{Dot, DotRange, Dots},
 };
 
@@ -125,6 +125,29 @@ impl<T: Ord + Clone + Serialize + DeserializeOwned + 'static> Edit<'_, OrSet<T>>
     {
         let dots = self.get().and_then(|set| set.elements.get(element));
         dots.into_iter().flatten().map(DotRange::of).collect()
+    }
+}
+
+impl<T: Ord + Clone + Serialize + DeserializeOwned + 'static> Gossip<OrSet<T>> {
+    /// Adds an element. Returns whether it is new to this replica.
+    #[track_caller]
+    pub fn insert(&mut self, element: T) -> bool {
+        self.edit().insert(element)
+    }
+
+    /// Adds elements.
+    #[track_caller]
+    pub fn extend(&mut self, elements: impl IntoIterator<Item = T>) {
+        self.edit().extend(elements);
+    }
+
+    /// Removes an element. Returns whether this replica had it; if not, nothing changes anywhere.
+    #[track_caller]
+    pub fn remove<Q: Ord + ?Sized>(&mut self, element: &Q) -> bool
+    where
+        T: Borrow<Q>,
+    {
+        self.edit().remove(element)
     }
 }
 

@@ -4,7 +4,7 @@ use std::{cmp::Ordering, collections::BTreeMap, fmt, time::Duration};
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de::DeserializeOwned};
 
-use super::super::{Edit, Merge, Replica};
+use super::super::{Edit, Gossip, Merge, Replica};
 
 /// A value whose last write wins. It serializes as that value, or as `null`.
 ///
@@ -77,6 +77,20 @@ impl<T: PartialEq + Clone + Serialize + DeserializeOwned + 'static> Edit<'_, Reg
     }
 }
 
+impl<T: PartialEq + Clone + Serialize + DeserializeOwned + 'static> Gossip<Register<T>> {
+    /// Writes a value.
+    #[track_caller]
+    pub fn set(&mut self, value: T) {
+        self.edit().set(value);
+    }
+
+    /// Writes a value with a stamp that other registers may share, as [`Edit::set_at`] does.
+    #[track_caller]
+    pub fn set_at(&mut self, stamp: Stamp, value: T) -> bool {
+        self.edit().set_at(stamp, value)
+    }
+}
+
 impl<K, T> Edit<'_, BTreeMap<K, Register<T>>>
 where
     K: Ord + Clone + Serialize + DeserializeOwned + 'static,
@@ -102,6 +116,22 @@ where
             self.apply((key, (stamp.clone(), value)));
         }
         stamp
+    }
+}
+
+impl<K, T> Gossip<BTreeMap<K, Register<T>>>
+where
+    K: Ord + Clone + Serialize + DeserializeOwned + 'static,
+    T: PartialEq + Clone + Serialize + DeserializeOwned + 'static,
+{
+    /// Writes several registers with one stamp, as [`Edit::set_all`] does.
+    #[track_caller]
+    pub fn set_all(
+        &mut self,
+        writes: impl IntoIterator<Item = (K, T)>,
+        after: impl IntoIterator<Item = Stamp>,
+    ) -> Stamp {
+        self.edit().set_all(writes, after)
     }
 }
 

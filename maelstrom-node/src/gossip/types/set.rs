@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use serde::{Serialize, de::DeserializeOwned};
 
-use super::super::{Edit, Merge};
+use super::super::{Edit, Gossip, Merge};
 
 /// A set that only grows. A delta is an element.
 impl<T: Ord + Clone + Serialize + DeserializeOwned + 'static> Merge for BTreeSet<T> {
@@ -30,5 +30,19 @@ impl<T: Ord + Clone + Serialize + DeserializeOwned + 'static> Edit<'_, BTreeSet<
         for element in elements {
             self.insert(element);
         }
+    }
+}
+
+impl<T: Ord + Clone + Serialize + DeserializeOwned + 'static> Gossip<BTreeSet<T>> {
+    /// Adds an element. Returns whether it is new to this replica.
+    #[track_caller]
+    pub fn insert(&mut self, element: T) -> bool {
+        self.edit().insert(element)
+    }
+
+    /// Adds elements.
+    #[track_caller]
+    pub fn extend(&mut self, elements: impl IntoIterator<Item = T>) {
+        self.edit().extend(elements);
     }
 }

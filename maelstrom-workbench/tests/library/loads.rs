@@ -4,7 +4,7 @@ use std::{cell::Cell, time::Duration};
 
 use maelstrom::{Backoff, Context, Error, Result};
 use maelstrom_workbench::{
-    Bounds, Run, Simulation,
+    Bounds, Run, ScenarioError, Simulation, TestCluster,
     checker::{RequiredAvailability, Verdict},
     history::{Kind, Operation},
 };
@@ -188,5 +188,86 @@ fn the_model_gets_the_one_way_messages_of_a_load() {
         let run = test.run_seed(0);
         assert_eq!((run.verdict(), run.all_warnings()), (verdict, Vec::new()));
         assert_eq!(test.every_order(Bounds::default().operations(2)).verdict(), verdict);
+    }
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+struct Tally {
+    count: u64,
+}
+
+#[maelstrom::node]
+impl Tally {
+    #[message]
+    fn increment(&mut self) {
+        self.count += 1;
+    }
+
+    #[rpc(reply(count))]
+    fn read(&self) -> u64 {
+        self.count
+    }
+}
+
+/// A tally that counts its second message twice, if its configuration says so.
+#[derive(Debug, Hash)]
+struct Stuttering {
+    stutters: bool,
+    count: u64,
+}
+
+#[maelstrom::node]
+impl Stuttering {
+    #[init]
+    fn new(stutters: bool) -> Self {
+        Self { stutters, count: 0 }
+    }
+
+    #[message]
+    fn increment(&mut self) {
+        self.count += if self.stutters && self.count == 1 { 2 } else { 1 };
+    }
+
+    #[rpc(reply(count))]
+    fn read(&self) -> u64 {
+        self.count
+    }
+}
+
+async fn increment_twice(cluster: TestCluster<Stuttering>) -> Result<(), ScenarioError> {
+    let node = cluster.client("n0");
+
+    node.increment();
+    node.increment();
+    node.read().await?;
+    Ok(())
+}
+
+#[test]
+fn each_of_several_equal_one_way_messages_takes_effect_once() {
+    for (stutters, verdict) in [(false, Verdict::Valid), (true, Verdict::Invalid)] {
+        let tally = || Simulation::<Stuttering>::model::<Tally>().nodes(1).config(move |_| stutters);
+        let tests = [
+            tally().scenario(increment_twice),
+            tally().scenario(increment_twice).scenario(increment_twice),
+            tally().load(|node, _| {
+                node.increment();
+                node.read().into()
+            }),
+        ];
+
+        let local = Bounds::default().operations(2);
+        for test in tests {
+            for bounds in [local, local.remote_clients()] {
+                let result = test.every_order(bounds);
+                assert_eq!(result.verdict(), verdict, "{result}");
+
+                if let Some(failure) = result.failure {
+                    let replayed = test.in_order(&failure.steps.join("\n")).failure.unwrap();
+                    assert!(failure.reason.contains("from `read`"), "{}", failure.reason);
+                    assert_eq!(replayed.reason, failure.reason);
+                }
+            }
+        }
     }
 }

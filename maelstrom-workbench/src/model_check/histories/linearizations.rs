@@ -83,7 +83,7 @@ impl Linearizations {
                 continue;
             }
 
-            for &request in open.iter().filter(|request| current.promised(**request).is_none()) {
+            for &request in open.iter().filter(|request| current.has_yet_to_apply(**request, open)) {
                 let next = current.followed_by(request, model, messages);
                 if !visited.contains(&next) {
                     visited.push(next.clone());
@@ -103,6 +103,13 @@ impl Linearization {
         self.promises.iter().find(|promise| promise.request == request).map(|promise| promise.outcome)
     }
 
+    /// Whether an open operation with this request has not taken effect. A one-way message has no `msg_id`, so several
+    /// operations can have the same one, and each takes effect by itself.
+    fn has_yet_to_apply(&self, request: MessageId, open: &[MessageId]) -> bool {
+        let applied = self.promises.iter().filter(|promise| promise.request == request).count();
+        applied == 0 || applied < open.iter().filter(|other| **other == request).count()
+    }
+
     fn followed_by(&self, request: MessageId, model: &mut Specification, messages: &Messages) -> Self {
         let step = model.apply(self.state, request, messages);
 
@@ -114,7 +121,7 @@ impl Linearization {
     }
 }
 
-/// Returns the requests that can still take effect.
+/// Returns the request of each operation that can still take effect.
 fn open_requests(history: &History, model: &mut Specification, messages: &Messages) -> Vec<MessageId> {
     history
         .operations()

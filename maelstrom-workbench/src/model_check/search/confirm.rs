@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use super::{Plan, shrink::follow};
 use crate::{
-    harness::record::Warning,
+    harness::{checker::Verdict, record::Warning},
     model_check::{Action, Choice, FailingOrder, Recording, State, StateSpace, replay, trace::Trace},
 };
 
@@ -50,11 +50,13 @@ fn record(space: &mut StateSpace, choices: &[Choice]) -> (Trace, Option<FailingO
             trace.steps.push(transition.step);
         });
 
-        let failure = result.err().map(|violation| {
+        let failure = result.err().and_then(|violation| {
             recording.add_violation(space, &violation);
             let mut run = recording.into_checked_run(&space.setup);
             run.warnings.extend(space.take_warnings(true).into_iter().map(Warning::remark));
-            FailingOrder::new(&trace, run)
+
+            // The search has its own test of histories, but only the checker's finding is a witness.
+            (run.verdict() == Verdict::Invalid).then(|| FailingOrder::new(&trace, run))
         });
         (trace, failure)
     })

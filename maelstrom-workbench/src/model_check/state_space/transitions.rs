@@ -179,6 +179,11 @@ impl StateSpace {
                     state.budget.spend(|budget| &mut budget.losses);
                 }
                 state.remove(message);
+
+                // Its client can't tell that it was lost, so the operation has begun.
+                if self.messages.get(message).src.is_client() {
+                    state.history = self.histories.request_arrived(state.history, message);
+                }
                 Applied::CHANGED
             }
             Action::Timer(node) => {

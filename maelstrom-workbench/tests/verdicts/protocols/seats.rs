@@ -202,12 +202,14 @@ fn with_model(mistake: Option<Mistake>) -> Simulation<Seats> {
     )
 }
 
-/// Only a model that gets the one-way message can explain the last reply.
+/// Only a model that gets both of the equal one-way messages can explain the replies.
 async fn buy_and_release(cluster: TestCluster<Seats>) -> Result<(), ScenarioError> {
     let node = cluster.client("n0");
 
-    drop(node.buy(SEAT_OF_SCENARIO).await);
-    node.release(SEAT_OF_SCENARIO);
+    for _ in 0..2 {
+        drop(node.buy(SEAT_OF_SCENARIO).await);
+        node.release(SEAT_OF_SCENARIO);
+    }
     drop(node.ask(SEAT_OF_SCENARIO).await);
     Ok(())
 }

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use super::{StateSpace, participant::Failure, state_space::ImpossibleStep};
+use super::{StateSpace, participant::Failure, scripts::ScriptKind, state_space::ImpossibleStep};
 use crate::{
     Value,
     harness::workload::Op,
@@ -19,8 +19,8 @@ pub(crate) enum Doubt {
     Nondeterministic { node: String },
     /// A counterexample did not fail again in the same way.
     Unconfirmed { reason: Option<String> },
-    /// A scenario waits for time.
-    BlockedScenario,
+    /// A scenario, or a call of a load, waits for time.
+    BlockedScript(ScriptKind),
     /// A property has asked for the time.
     NoCommonTime { property: String },
     /// A liveness property needs the whole load.
@@ -101,7 +101,7 @@ impl fmt::Display for Doubt {
                      and properties that keep state outside themselves"
                 )
             }
-            Self::BlockedScenario => Failure::ScenarioBlocked.fmt(out),
+            Self::BlockedScript(script) => Failure::ScriptBlocked(*script).fmt(out),
             Self::NoCommonTime { property } => write!(
                 out,
                 "\"{property}\" was not checked: it calls `time()`, and here nodes have no common clock. Leave it \

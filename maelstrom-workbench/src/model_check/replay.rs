@@ -73,7 +73,9 @@ impl Replay {
         let mut result = Exploration::of_replay(self.space.setup.name());
 
         result.doubt = match self.follow(trace) {
-            Ok(()) if self.space.histories.has_blocked_script => Some(Doubt::BlockedScenario),
+            Ok(()) if self.space.histories.blocked_script.is_some() => {
+                self.space.histories.blocked_script.map(Doubt::BlockedScript)
+            }
             Ok(()) if self.space.reached_limit.is_some() => {
                 self.space.reached_limit.clone().map(Doubt::Limit)
             }

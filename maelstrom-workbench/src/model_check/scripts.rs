@@ -49,6 +49,14 @@ pub(crate) enum Script {
     Operations(Rc<[ScriptedOperation]>),
 }
 
+/// The part of a test that a script comes from.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum ScriptKind {
+    Scenario,
+    /// A workload's operations count as one, too.
+    Load,
+}
+
 type StartScript = Rc<dyn Fn(Context<Caller>) -> ScriptFuture>;
 
 pub(crate) type ScriptFuture = Pin<Box<dyn Future<Output = Result<(), ScenarioError>>>>;
@@ -91,6 +99,10 @@ impl Script {
         matches!(self, Self::Scenario(_))
     }
 
+    pub(super) fn kind(&self) -> ScriptKind {
+        if self.is_scenario() { ScriptKind::Scenario } else { ScriptKind::Load }
+    }
+
     pub(super) fn start(&self, ctx: Context<Caller>) -> ScriptFuture {
         let operations = match self {
             Self::Scenario(start) | Self::Calls(start) => return start(ctx),
@@ -112,6 +124,15 @@ impl Script {
         match self {
             Self::Scenario(_) | Self::Calls(_) => None,
             Self::Operations(operations) => Some(&operations.get(position)?.invocation.op),
+        }
+    }
+}
+
+impl ScriptKind {
+    pub(super) fn name(self) -> &'static str {
+        match self {
+            Self::Scenario => "scenario",
+            Self::Load => "load",
         }
     }
 }

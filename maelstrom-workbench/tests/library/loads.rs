@@ -51,6 +51,17 @@ fn first_operations<const N: usize>(run: &Run) -> [(u64, u64, Kind); N] {
 }
 
 #[test]
+fn the_model_checker_blames_the_load_for_its_retries() {
+    let test = server().load(|node, _| node.reluctant().retries(2).into());
+    let result = test.every_order(Bounds::default().operations(3));
+    let printed = result.to_string();
+
+    assert_eq!(result.verdict(), Verdict::Unknown);
+    assert!(printed.contains("a call of the load pauses before a retry"), "{printed}");
+    assert!(!printed.contains("scenario"), "{printed}");
+}
+
+#[test]
 fn all_loads_run_equally_often() {
     let test = server().rate(30.0).load(|node, _| node.wait(0).into());
     let run =

@@ -23,6 +23,7 @@ use super::{
     local_steps::{Cause, Input, LocalState, LocalSteps},
     messages::{Messages, Role, Sender},
     participant::Failure,
+    scripts::ScriptKind,
     sessions::Sessions,
 };
 
@@ -44,8 +45,8 @@ pub(super) struct Histories {
     clients: usize,
     tracking: Tracking,
     placement: ClientPlacement,
-    /// Whether a scenario has waited for time. That is no fault of a node.
-    pub(super) has_blocked_script: bool,
+    /// The first script that has waited for time. That is no fault of a node.
+    pub(super) blocked_script: Option<ScriptKind>,
     all: Vec<Entry>,
     ids: FastMap<Rc<History>, HistoryId>,
     after_addition: FastMap<(HistoryId, MessageId), HistoryId>,
@@ -72,7 +73,7 @@ struct Entry {
     linearizations: Linearizations,
     /// The failure of a script that is nearest to being a [witness](Failure::is_witness).
     failure: Option<Rc<Failure>>,
-    /// Whether a scenario waits for time.
+    /// Whether a script waits for time.
     is_blocked: bool,
 }
 
@@ -112,7 +113,7 @@ impl Histories {
             clients,
             tracking,
             placement,
-            has_blocked_script: false,
+            blocked_script: None,
             all: Vec::new(),
             ids: FastMap::default(),
             after_addition: FastMap::default(),
@@ -230,7 +231,7 @@ impl Histories {
         self.all[id.index()].failure.as_ref()
     }
 
-    /// Whether a scenario would go on if time passed for it.
+    /// Whether a script would go on if time passed for it.
     pub(super) fn is_blocked(&self, id: HistoryId) -> bool {
         self.all[id.index()].is_blocked
     }
@@ -315,7 +316,7 @@ impl Histories {
     /// Returns why these histories can't be made or checked, if they can't.
     pub(super) fn doubt(&self) -> Option<Doubt> {
         match &self.tracking {
-            _ if self.has_blocked_script => Some(Doubt::BlockedScenario),
+            _ if self.blocked_script.is_some() => self.blocked_script.map(Doubt::BlockedScript),
             Tracking::Linearizations(model) => model.doubt.clone(),
             Tracking::Nothing | Tracking::Events(_) => None,
         }
@@ -396,8 +397,12 @@ impl Histories {
             let failures =
                 clients.filter_map(|(client, script)| script.state(client.script).failure.as_ref());
 
-            let is_blocked = failures.clone().any(|failure| matches!(**failure, Failure::ScenarioBlocked));
-            self.has_blocked_script |= is_blocked;
+            let blocked = failures.clone().find_map(|failure| match **failure {
+                Failure::ScriptBlocked(script) => Some(script),
+                _ => None,
+            });
+            let is_blocked = blocked.is_some();
+            self.blocked_script = self.blocked_script.or(blocked);
 
             let witness = |is_disturbed| failures.clone().find(|failure| failure.is_witness(is_disturbed));
             let failure = witness(true).or_else(|| witness(false)).cloned();

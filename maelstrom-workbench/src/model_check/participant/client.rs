@@ -47,7 +47,9 @@ impl RunningClient {
             match panics::catch(|| Caller::poll(future.as_mut())) {
                 Ok(Poll::Pending) => self.future = Some(future),
                 Ok(Poll::Ready(result)) => self.error = result.err().map(Rc::new),
-                Err((location, message)) => return Err(Failure::ScenarioPanicked { location, message }),
+                Err((location, message)) => {
+                    return Err(Failure::ScriptPanicked { script: self.script.kind(), location, message });
+                }
             }
         }
         self.error.clone().map_or(Ok(()), |error| Err(Failure::of_scenario(error)))
@@ -76,7 +78,7 @@ impl Participant for RunningClient {
         self.requests += bodies.filter(|body| body.get("msg_id").is_some()).count();
 
         if self.future.is_some() && self.replies >= self.requests {
-            return Err(Failure::ScenarioBlocked);
+            return Err(Failure::ScriptBlocked(self.script.kind()));
         }
         result
     }

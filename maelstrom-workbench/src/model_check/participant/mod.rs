@@ -30,7 +30,7 @@ use crate::{
         unreadable::Finding,
         workload::Op,
     },
-    model_check::trace::Outcome,
+    model_check::{scripts::ScriptKind, trace::Outcome},
     timed::host::ScenarioError,
 };
 
@@ -180,11 +180,13 @@ pub(crate) enum Failure {
     ScenarioFailed(Rc<ScenarioError>),
     /// `?` has passed on that a node did not serve a request, or may not have.
     ScenarioGaveUp(Rc<ScenarioError>),
-    ScenarioPanicked {
+    ScriptPanicked {
+        script: ScriptKind,
         location: String,
         message: String,
     },
-    ScenarioBlocked,
+    /// It waits for time.
+    ScriptBlocked(ScriptKind),
 }
 
 impl Failure {
@@ -200,7 +202,7 @@ impl Failure {
     /// Whether it makes a trace invalid, given whether a fault or a timer has disturbed that.
     pub(super) fn is_witness(&self, is_disturbed: bool) -> bool {
         match self {
-            Self::ScenarioBlocked => false,
+            Self::ScriptBlocked(_) => false,
             // The order of deliveries alone explains only these two.
             Self::ScenarioGaveUp(error) => {
                 let is_expected =
@@ -247,10 +249,14 @@ impl fmt::Display for Failure {
                 write!(f, "{node} sent a message to {dest}, which does not exist: `{message}`")
             }
             Self::ScenarioFailed(error) | Self::ScenarioGaveUp(error) => write!(f, "the scenario failed {error}"),
-            Self::ScenarioPanicked { location, message } => {
-                write!(f, "the scenario panicked at {location}: {message}")
+            Self::ScriptPanicked { script, location, message } => {
+                write!(f, "the {} panicked at {location}: {message}", script.name())
             }
-            Self::ScenarioBlocked => f.write_str(
+            Self::ScriptBlocked(ScriptKind::Load) => f.write_str(
+                "a call of the load pauses before a retry after an error, so it can't be model checked: remove its \
+                 `retries`. The search tries further calls by itself, up to `Bounds::operations`",
+            ),
+            Self::ScriptBlocked(ScriptKind::Scenario) => f.write_str(
                 "a scenario waits for something else than a reply, so it can't be model checked: remove `sleep`, \
                  `retries` and faults. Time is up to the search, and `Bounds` allow timers, kills and losses",
             ),

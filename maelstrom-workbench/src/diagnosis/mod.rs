@@ -134,7 +134,8 @@ impl FirstRun<'_> {
 
     /// Repeats the run several times, if it is short, unless it is known not to repeat.
     pub(crate) fn confirm(&self, effort: Effort, deadline: Option<Instant>) -> Result<(), Divergence> {
-        let known = self.run.problems.iter().find_map(Divergence::of_problem);
+        let known =
+            self.run.problems.iter().find_map(|problem| Divergence::of_problem(problem, self.run.clock()));
         let times = (effort.steps / REPETITIONS / self.run.steps.max(1)).min(REPETITIONS);
         let repeat = || (0..times).take_while(|_| !is_past(deadline)).find_map(|_| self.repeat(1));
 

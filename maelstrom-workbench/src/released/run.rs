@@ -66,7 +66,7 @@ pub struct Run {
 /// Something that makes a run invalid whatever its history says.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Problem {
-    /// The time since the beginning of the run.
+    /// The time since the beginning of the run. In a [`Reason`] it is by the history's clock, like all times there.
     #[serde(with = "crate::base::history::nanos")]
     pub time: Duration,
     /// A sentence that describes it.

@@ -11,6 +11,7 @@ mod client_scripts;
 mod clocks;
 mod compatibility;
 mod every_order;
+mod explanation_times;
 mod explanations;
 mod faults;
 mod handler_coverage;

@@ -477,10 +477,10 @@ fn properties_are_evaluated_without_any_step() {
     });
     let printed = problem(&left);
     assert!(
-        printed.starts_with("the liveness property \"leader\" does not hold at the end, since"),
+        printed.starts_with("the liveness property \"leader\" does not hold at the end: it stopped holding"),
         "{printed}"
     );
-    assert!(printed.ends_with("after n0 left"), "{printed}");
+    assert!(printed.contains("after n0 left, and never"), "{printed}");
 }
 
 #[test]

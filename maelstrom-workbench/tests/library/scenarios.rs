@@ -296,9 +296,9 @@ fn a_broken_property_names_the_step() {
         .eventually("n2 does not know it", |nodes| nodes[2].value == 0)
         .run_seed(0);
     assert!(
-        problem(&run)
-            .starts_with("the liveness property \"n2 does not know it\" does not hold at the end, since 0.")
-            && problem(&run).ends_with("s, after n2 handled `written` from n0"),
+        problem(&run).starts_with(
+            "the liveness property \"n2 does not know it\" does not hold at the end: it stopped holding at 0."
+        ) && problem(&run).contains("s, after n2 handled `written` from n0, and never"),
         "{}",
         problem(&run)
     );

@@ -5,7 +5,7 @@ use std::{collections::BTreeMap, fmt, io, time::Duration};
 use crate::{
     harness::{
         checker::format::count,
-        record::{Problem, ProblemKind, Reason, Warning, WarningKind},
+        record::{HistoryClock, Problem, ProblemKind, Warning, WarningKind},
     },
     timed::transcript::{Actor, Description, Digest, Finding, MAX_STEPS},
 };
@@ -24,6 +24,7 @@ const CHARS_BEFORE: usize = 60;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Divergence {
     time: Duration,
+    clock: HistoryClock,
     text: Text,
 }
 
@@ -39,7 +40,7 @@ enum Text {
 
 impl Divergence {
     /// Of two steps at the same place in two runs.
-    pub(super) fn between(one: &Finding, other: &Description) -> Self {
+    pub(super) fn between(one: &Finding, other: &Description, clock: HistoryClock) -> Self {
         let (index, one) = (one.index, &one.description);
 
         if one.event != other.event {
@@ -52,7 +53,14 @@ impl Divergence {
 
             let sides = [("one run", with_first_effect(one)), ("another", with_first_effect(other))];
             let actor = if one.actor == Actor::Node { other.actor } else { one.actor };
-            return Self::new(index, one.time.min(other.time), "first in what happened next", &sides, actor);
+            return Self::new(
+                index,
+                one.time.min(other.time),
+                "first in what happened next",
+                &sides,
+                actor,
+                clock,
+            );
         }
 
         let [only_one, only_other] =
@@ -70,11 +78,11 @@ impl Divergence {
             _ => 0,
         };
         let sides = [("one run", summary(&only_one, common)), ("another", summary(&only_other, common))];
-        Self::new(index, one.time, &place, &sides, one.actor)
+        Self::new(index, one.time, &place, &sides, one.actor, clock)
     }
 
     /// Of a step that all reruns make alike. The first run made another one, of which there is only the digest.
-    pub(super) fn from_first(rerun: &Finding, first: Digest) -> Self {
+    pub(super) fn from_first(rerun: &Finding, first: Digest, clock: HistoryClock) -> Self {
         let Finding { index, digest, description, .. } = rerun;
         let effects = summary(&description.effects.iter().collect::<Vec<_>>(), 0);
 
@@ -100,10 +108,18 @@ impl Divergence {
             &format!("first when {}", description.event),
             &sides,
             description.actor,
+            clock,
         )
     }
 
-    fn new(index: usize, time: Duration, place: &str, sides: &[(&str, String); 2], actor: Actor) -> Self {
+    fn new(
+        index: usize,
+        time: Duration,
+        place: &str,
+        sides: &[(&str, String); 2],
+        actor: Actor,
+        clock: HistoryClock,
+    ) -> Self {
         let (place, actor) = match index {
             MAX_STEPS.. => (format!("after their first {MAX_STEPS} steps, and before the end"), Actor::Node),
             _ => (place.to_owned(), actor),
@@ -131,21 +147,25 @@ impl Divergence {
             format!("remedy: use {remedy} (docs/guide/determinism.md)")
         });
 
-        Self { time, text: Text::Seed(lines.join("\n  ")) }
+        Self { time, clock, text: Text::Seed(lines.join("\n  ")) }
     }
 
     /// Says that the runs which differ are not the whole ones.
     #[must_use]
     pub(crate) fn of_shrunk_run(self) -> Self {
         match self.text {
-            Text::Seed(details) => Self { time: self.time, text: Text::ShrunkRun(details) },
+            Text::Seed(details) => Self { text: Text::ShrunkRun(details), ..self },
             Text::ShrunkRun(_) | Text::Whole(_) => self,
         }
     }
 
     /// The inverse of [`to_problem`](Self::to_problem).
-    pub(crate) fn of_problem(Problem { time, kind, text }: &Problem) -> Option<Self> {
-        (*kind == ProblemKind::DoesNotRepeat).then(|| Self { time: *time, text: Text::Whole(text.clone()) })
+    pub(crate) fn of_problem(Problem { time, kind, text }: &Problem, clock: HistoryClock) -> Option<Self> {
+        (*kind == ProblemKind::DoesNotRepeat).then(|| Self {
+            time: *time,
+            clock,
+            text: Text::Whole(text.clone()),
+        })
     }
 
     /// Returns it as a reason for which a run is invalid.
@@ -169,7 +189,7 @@ impl Divergence {
 
 impl fmt::Display for Divergence {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        Reason::Problem(self.to_problem()).fmt(f)
+        self.clock.reason(&self.to_problem()).fmt(f)
     }
 }
 

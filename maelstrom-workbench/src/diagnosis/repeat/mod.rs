@@ -124,24 +124,25 @@ impl FirstRun<'_> {
 
     /// Describes the difference that a rerun has found, or an earlier one.
     pub fn explain(&self, mut difference: Finding) -> Divergence {
+        let clock = self.run.clock();
         let attempts = (MAX_EXPLAINING_STEPS / (difference.index + 1)).clamp(1, MAX_EXPLAINING_RUNS);
 
         for _ in 0..attempts {
             if self.ends_at(difference.index) {
-                return Divergence::between(&difference, &Ending(self.run).describe());
+                return Divergence::between(&difference, &Ending(self.run).describe(), clock);
             }
 
             match self.find_step(difference.index) {
                 Some(other) if other.index < difference.index => difference = other,
                 Some(other) if other.digest != difference.digest => {
-                    return Divergence::between(&difference, &other.description);
+                    return Divergence::between(&difference, &other.description, clock);
                 }
                 _ => {}
             }
         }
 
         let first = self.transcript.digests().get(difference.index);
-        Divergence::from_first(&difference, first.copied().unwrap_or_default())
+        Divergence::from_first(&difference, first.copied().unwrap_or_default(), clock)
     }
 
     fn repeat_until(&self, last: usize) -> Option<Divergence> {

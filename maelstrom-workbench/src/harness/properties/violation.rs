@@ -4,7 +4,10 @@ use std::{error::Error, fmt, sync::Arc, time::Duration};
 
 use crate::{
     base::layout::NodeChange,
-    harness::{checker::format, record::ProblemKind},
+    harness::{
+        checker::format,
+        record::{HistoryClock, ProblemKind},
+    },
 };
 
 /// What has happened just before properties are evaluated.
@@ -112,37 +115,46 @@ impl From<Moment<'_>> for Cause {
     }
 }
 
-impl fmt::Display for PropertyViolation {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+impl PropertyViolation {
+    /// Returns its text, with any time by this clock.
+    pub(crate) fn describe(&self, clock: HistoryClock) -> String {
         let name = &self.name;
         let after = match &self.after {
             Some(Cause::EndOfTrace) => "the last step",
             Some(Cause::Described(text)) => text,
             None => {
-                return write!(f, "the liveness property \"{name}\" does not hold at the end, and never did");
+                return format!("the liveness property \"{name}\" does not hold at the end, and never did");
             }
         };
 
         match &self.kind {
-            ViolationKind::Invariant => write!(f, "the invariant \"{name}\" is violated after {after}"),
+            ViolationKind::Invariant => format!("the invariant \"{name}\" is violated after {after}"),
             ViolationKind::Panic { location, message, unseen } if unseen.is_empty() => {
-                write!(f, "\"{name}\" panicked at {location}, after {after}: {message}")
+                format!("\"{name}\" panicked at {location}, after {after}: {message}")
             }
             ViolationKind::Panic { location, message, unseen } => {
                 let unseen = with_was(unseen);
-                write!(
-                    f,
-                    "\"{name}\" panicked at {location}, after {after}, while {unseen} not up: {message}"
+                format!("\"{name}\" panicked at {location}, after {after}, while {unseen} not up: {message}")
+            }
+            ViolationKind::Liveness { since: None } => {
+                format!(
+                    "the liveness property \"{name}\" does not hold at the end, although there were no more faults"
                 )
             }
-            ViolationKind::Liveness { since } => {
-                write!(f, "the liveness property \"{name}\" does not hold at the end, ")?;
-                match since {
-                    None => f.write_str("although there were no more faults"),
-                    Some(time) => write!(f, "since {:.3} s, after {after}", time.as_secs_f64()),
-                }
-            }
+            // The time of the problem follows, which is the end of the run.
+            ViolationKind::Liveness { since: Some(time) } => format!(
+                "the liveness property \"{name}\" does not hold at the end: it stopped holding {}, after {after}, and \
+                 never held again before the run ended",
+                clock.read(*time)
+            ),
         }
+    }
+}
+
+/// For invariants and for traces, whose texts have no time.
+impl fmt::Display for PropertyViolation {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.describe(HistoryClock::default()))
     }
 }
 

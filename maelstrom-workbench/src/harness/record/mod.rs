@@ -1,6 +1,7 @@
 //! The record of one run: its history and messages, its faults and problems, and what checkers say of them.
 
 mod bytes;
+mod clock;
 mod minority;
 mod problem;
 mod read_back;
@@ -16,6 +17,7 @@ use maelstrom_check::checker::CheckResult;
 
 pub(crate) use self::{
     bytes::ByteCounter,
+    clock::{HistoryClock, HistoryTime},
     problem::{Gist, Limit, ProblemKind},
     read_back::read_back_differences,
     reasons::lines_of,
@@ -129,6 +131,10 @@ impl RunRecord {
         let history = history.with_nodes_of_clients(schedule.nodes_of_workers());
 
         Self { seed: schedule.seed, duration, history_start, history, schedule, ..Self::default() }
+    }
+
+    pub(crate) fn clock(&self) -> HistoryClock {
+        HistoryClock { start: self.history_start }
     }
 
     /// Returns the effects of the faults that last, in the order in which they began.

@@ -9,7 +9,7 @@ use crate::{base::history::without_numbers, harness::handshake::HandshakeError};
 /// Something that makes a run invalid whatever its history says.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Problem {
-    /// The time since the beginning of the run.
+    /// The time since the beginning of the run. In a [`Reason`](super::Reason) it is by the history's clock, like all times there.
     #[serde(with = "crate::base::history::nanos")]
     pub time: Duration,
     /// Files have only the text, from which [`read_back`](super::RunRecord::read_back) tells the kind.
@@ -107,6 +107,13 @@ pub enum WarningKind {
     UnusedFault,
     /// It is only shown.
     Remark,
+}
+
+impl Problem {
+    /// Returns the first line of its text, and the rest.
+    pub(super) fn headline_and_details(&self) -> (&str, &str) {
+        self.text.split_at(self.text.find('\n').unwrap_or(self.text.len()))
+    }
 }
 
 impl ProblemKind {

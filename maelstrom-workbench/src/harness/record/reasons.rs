@@ -13,7 +13,7 @@ use crate::{
     harness::{
         nemesis::{Effect, FaultWindows},
         possible_cause::PossibleCause,
-        record::{MinorityActivity, Problem, RunRecord, minority::minorities},
+        record::{HistoryTime, MinorityActivity, Problem, RunRecord, minority::minorities},
     },
 };
 
@@ -48,7 +48,7 @@ impl RunRecord {
         let results = || self.check_results.iter().map(|(_, check_result)| check_result);
         let findings = results().filter_map(|result| Some(Reason::Finding(result.explanation()?.to_owned())));
         let mut reasons: Vec<Reason> =
-            self.problems.iter().cloned().map(Reason::Problem).chain(findings).collect();
+            self.problems.iter().map(|problem| self.clock().reason(problem)).chain(findings).collect();
         if reasons.is_empty() {
             return reasons;
         }
@@ -111,9 +111,9 @@ pub(crate) fn lines_of<'r>(reasons: impl IntoIterator<Item = &'r Reason>) -> Vec
 impl fmt::Display for Reason {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Problem(Problem { time, text, .. }) => {
-                let (headline, details) = text.split_at(text.find('\n').unwrap_or(text.len()));
-                write!(f, "{headline} (at {:.3} s){details}", time.as_secs_f64())
+            Self::Problem(problem) => {
+                let (headline, details) = problem.headline_and_details();
+                write!(f, "{headline} ({}){details}", HistoryTime::At(problem.time))
             }
             Self::Finding(text) | Self::Changes(text) | Self::SingleMessages(text) => f.write_str(text),
             Self::WithoutMajority(activity) => activity.fmt(f),

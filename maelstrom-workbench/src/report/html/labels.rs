@@ -9,7 +9,7 @@ use crate::{
     base::history::OperationError,
     harness::{
         nemesis::Fate,
-        record::{Reason, RunRecord, WarningKind},
+        record::{RunRecord, WarningKind},
     },
 };
 
@@ -99,5 +99,5 @@ fn error_names(run: &RunRecord) -> BTreeMap<usize, String> {
 /// The explanation of a problem also has its time.
 fn same_as_headline(run: &RunRecord, headline: &str) -> BTreeSet<String> {
     let problems = run.problems.iter().filter(|problem| problem.text.eq_ignore_ascii_case(headline));
-    problems.map(|problem| Reason::Problem(problem.clone()).to_string()).collect()
+    problems.map(|problem| run.clock().reason(problem).to_string()).collect()
 }

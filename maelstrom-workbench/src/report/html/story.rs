@@ -11,7 +11,7 @@ use crate::{
     harness::{
         nemesis::{Fate, MessageEvent, MessageFault},
         possible_cause::PossibleCause,
-        record::{MinorityActivity, Reason, RunRecord},
+        record::{MinorityActivity, Problem, Reason, RunRecord},
     },
 };
 
@@ -54,7 +54,7 @@ pub(super) fn story(run: &RunRecord, data: &ReportData) -> Vec<StoryStep> {
         return Vec::new();
     }
     // Of steps at the same time, the first ones here come first.
-    let mut steps: Vec<StoryStep> = reasons.iter().filter_map(|reason| problem(run, data, reason)).collect();
+    let mut steps: Vec<StoryStep> = run.problems.iter().map(|it| problem(run, data, it)).collect();
     steps.extend(reasons.iter().filter_map(|reason| possible_cause(data, reason)));
     steps.extend(data.evidence.iter().filter_map(|index| operation(data, *index)));
     steps.extend(stale_write(data));
@@ -95,8 +95,7 @@ fn single_messages(run: &RunRecord, data: &ReportData, end: i64) -> impl Iterato
 }
 
 /// Returns the step of a problem such as a malformed reply, with the message that was sent or delivered then.
-fn problem(run: &RunRecord, data: &ReportData, reason: &Reason) -> Option<StoryStep> {
-    let Reason::Problem(problem) = reason else { return None };
+fn problem(run: &RunRecord, data: &ReportData, problem: &Problem) -> StoryStep {
     let time = i64::try_from(problem.time.as_micros()).unwrap_or(i64::MAX)
         - i64::try_from(run.history_start.as_micros()).unwrap_or(i64::MAX);
 
@@ -106,7 +105,7 @@ fn problem(run: &RunRecord, data: &ReportData, reason: &Reason) -> Option<StoryS
     let named = data.messages.rows().filter(is_near).find(|message| problem.text.contains(message.src()));
 
     let target = named.map_or(StoryTarget::Run, |message| StoryTarget::Message(message.id()));
-    Some(StoryStep { time, text: problem.text.clone(), target })
+    StoryStep { time, text: problem.text.clone(), target }
 }
 
 /// Returns the step of an operation that shows the failure: `n1: read → [1,2], without 3`.

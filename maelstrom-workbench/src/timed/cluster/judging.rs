@@ -43,9 +43,9 @@ impl RunRecord {
 
         // A run with a problem may have ended before it could recover.
         if cluster.run.problems.is_empty() {
-            let time = cluster.run.duration;
+            let (time, clock) = (cluster.run.duration, cluster.run.clock());
             let problem =
-                |unmet: &PropertyViolation| Problem { time, kind: unmet.kind(), text: unmet.to_string() };
+                |unmet: &PropertyViolation| Problem { time, kind: unmet.kind(), text: unmet.describe(clock) };
             cluster.run.problems.extend(unmet.iter().map(problem));
         }
 

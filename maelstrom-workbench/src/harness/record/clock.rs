@@ -1,0 +1,57 @@
+//! The clock of explanations.
+//!
+//! Problems, messages and states are recorded with the time since the run began. Operations and faults have the time since
+//! the history began, after the nodes' start-up. An explanation gives all its times by the history's clock.
+
+use std::{fmt, time::Duration};
+
+use super::{Problem, Reason};
+
+/// The clock of a history. The default is that of one which begins with its run, or never.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct HistoryClock {
+    pub(super) start: Duration,
+}
+
+/// A time by a history's clock.
+#[derive(Clone, Copy)]
+pub(crate) enum HistoryTime {
+    /// This long before the history began.
+    StartUp(Duration),
+    At(Duration),
+}
+
+impl HistoryClock {
+    /// Converts a time since the beginning of the run.
+    pub(crate) fn read(self, time: Duration) -> HistoryTime {
+        match time.checked_sub(self.start) {
+            Some(time) => HistoryTime::At(time),
+            None => HistoryTime::StartUp(self.start.saturating_sub(time)),
+        }
+    }
+
+    /// Returns a problem of the run as a reason, with its time by this clock.
+    pub(crate) fn reason(self, problem: &Problem) -> Reason {
+        let kind = problem.kind.clone();
+
+        Reason::Problem(match self.read(problem.time) {
+            HistoryTime::At(time) => Problem { time, kind, text: problem.text.clone() },
+            // The time of a reason can't be negative, so its text counts back from zero.
+            early @ HistoryTime::StartUp(_) => {
+                let (headline, details) = problem.headline_and_details();
+                Problem { time: Duration::ZERO, kind, text: format!("{headline}, {early}{details}") }
+            }
+        })
+    }
+}
+
+impl fmt::Display for HistoryTime {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::StartUp(time) => {
+                write!(f, "during start-up, {:.3} s before the history began", time.as_secs_f64())
+            }
+            Self::At(time) => write!(f, "at {:.3} s", time.as_secs_f64()),
+        }
+    }
+}

@@ -30,6 +30,7 @@ features! {
     ClockAcrossAwait,
     ContendedLock,
     Message,
+    ReliableMessage,
     Call,
     CallTimeout,
     DeferredReply,

@@ -61,6 +61,8 @@ enum Theme {
     Deferral,
     Clocks,
     Messages,
+    /// With `Messages`, most of which it makes reliable.
+    Reliability,
     Calls,
     Sleeps,
     LinKv,
@@ -138,6 +140,25 @@ impl Outline {
         }
     }
 
+    /// Draws two nodes that send reliable messages. They have no other timers, since the witness would not see a tie with
+    /// those of the runtime.
+    pub(crate) fn draw_reliable(random: &mut Stream) -> Self {
+        let node_types = SUBJECTS.iter().map(|subject| subject.node_type());
+        let node_types: Vec<NodeType> = node_types.filter(|node_type| !node_type.ticks).collect();
+
+        let mut themes = vec![Theme::Messages, Theme::Reliability];
+        themes.extend(random.coin().then_some(Theme::Storage));
+
+        Self {
+            node_type: node_types[random.index(node_types.len())],
+            nodes: 2,
+            themes,
+            recovers: random.below(3) == 0,
+            has_ordered_links: random.below(4) == 0,
+            goal: Some(Feature::ReliableMessage),
+        }
+    }
+
     pub(crate) fn protocol(&self, random: &mut Stream) -> Protocol {
         Generator { outline: self, random, first_target: 0 }.protocol()
     }
@@ -196,11 +217,13 @@ impl Generator<'_> {
     }
 
     fn handlers(&mut self) -> Vec<Handler> {
-        let may_wait = self.outline.node_type.is_async;
+        let may_wait = self.outline.node_type.is_async && !self.has(Theme::Reliability);
         let mut handlers: Vec<Handler> = (0..HANDLERS).map(|id| self.handler(id + 1, may_wait)).collect();
 
         // Otherwise most of the protocols that are small enough would be those whose nodes never talk.
-        let talks = |instruction: &Instruction| matches!(instruction, Send(..) | Broadcast(_) | Call(..));
+        let talks = |instruction: &Instruction| {
+            matches!(instruction, Send(..) | SendReliably(_) | Broadcast(_) | Call(..))
+        };
         if !handlers[0].iter().any(talks) {
             self.first_target = 1;
             if self.has(Theme::Calls) {
@@ -363,6 +386,10 @@ fn guard(generator: &mut Generator<'_>) -> Handler {
 
 fn send(generator: &mut Generator<'_>) -> Handler {
     let target = generator.target();
+    if generator.has(Theme::Reliability) && generator.random.below(4) > 0 {
+        return generator.stamped(SendReliably(target));
+    }
+
     let is_broadcast = generator.random.below(4) == 0;
     let instruction = if is_broadcast { Broadcast(target) } else { Send(generator.peer(), target) };
     generator.stamped(instruction)

@@ -227,6 +227,11 @@ impl<'f, N: Interpreter> Frame<'f, N> {
                 self.note_sent(Feature::Message);
                 ctx.peer_as::<AnyNode>(self.peer(peer)).tell(handler, value, stamp);
             }
+            Instruction::SendReliably(handler) => {
+                self.witness().reliably_sent();
+                let sent = ctx.peer_as::<AnyNode>(self.peer(Peer::Next)).insist(handler, value, stamp);
+                sent.expect("the queue has room");
+            }
             Instruction::Broadcast(handler) => {
                 self.note_sent(Feature::Message);
                 for other in ctx.others() {

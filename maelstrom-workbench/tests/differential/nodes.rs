@@ -91,6 +91,11 @@ macro_rules! node_types {
                     complete!($($async)? interpreter::handle(self, ctx, handler, Locals { value, stamp }));
                 }
 
+                #[message(reliable)]
+                pub(crate) fn insist(&self, ctx: &Context<Self>, handler: HandlerId, value: u8, stamp: Duration) {
+                    without_waiting(interpreter::handle(self, ctx, handler, Locals { value, stamp }));
+                }
+
                 #[event]
                 $($async)? fn alarm(&self, ctx: &Context<Self>, delay: Grains, handler: HandlerId, locals: Locals) {
                     complete!($($async)? interpreter::alarm(self, ctx, delay, handler, locals));

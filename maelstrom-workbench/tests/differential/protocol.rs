@@ -115,6 +115,7 @@ pub(crate) enum Instruction {
     /// Ends the handler if the value is this one.
     ReturnIf(u8),
     Send(Peer, HandlerId),
+    SendReliably(HandlerId),
     Broadcast(HandlerId),
     After(Grains, HandlerId),
     /// Completes the oldest deferred reply with the value.

@@ -90,6 +90,12 @@ impl Witness {
         self.update(|findings| findings.has_unmodelled_time |= now != self.modelled_now.get());
     }
 
+    /// The timers that resend a message are the runtime's, so a timed run can't tell how many have fired.
+    pub(crate) fn reliably_sent(&self) {
+        self.note(Feature::ReliableMessage);
+        self.update(|findings| findings.has_unmodelled_time = true);
+    }
+
     pub(crate) fn stamp_replaced(&self, old: Duration, new: Duration) {
         let is_reading = !(old.is_zero() && new.is_zero());
         self.update(|findings| {

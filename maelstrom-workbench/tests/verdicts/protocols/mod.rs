@@ -8,6 +8,7 @@ mod lease;
 mod ledger;
 mod memory_set;
 mod migration;
+mod payments;
 mod proxy;
 mod quorum;
 mod seats;
@@ -27,6 +28,7 @@ pub(crate) fn all() -> impl Iterator<Item = &'static Planted> {
         ledger::PLANTED,
         memory_set::PLANTED,
         migration::PLANTED,
+        payments::PLANTED,
         proxy::PLANTED,
         quorum::PLANTED,
         seats::PLANTED,

@@ -15,6 +15,7 @@ use crate::{
 pub(super) const PLANTED: &[Planted] = &[
     Planted { mistake: "a seat is sold twice", draw: sold_twice },
     Planted { mistake: "a seat is sold twice, in the first of two loads", draw: sold_twice_in_first_load },
+    Planted { mistake: "a seat is sold twice, in a scenario", draw: sold_twice_in_scenario },
     Planted { mistake: "a seat is released by a copy of a request", draw: released_by_copy },
     Planted { mistake: "no seat is ever sold", draw: never_sold },
 ];
@@ -141,6 +142,17 @@ fn sold_twice_in_first_load(draw: &mut Draw) -> Protocol {
                 .load(|node, _| node.buy(0).timeout(Duration::from_millis(120)).into())
                 .load(|node, _| node.ask(0).into())
         )
+    })
+}
+
+/// Without a load, the model check of the right one is small enough to reach the end of the scenario.
+fn sold_twice_in_scenario(draw: &mut Draw) -> Protocol {
+    Protocol::new(facts_of_selling_twice(Clients::Scenario, draw), |is_wrong| {
+        let simulation = with_model(is_wrong.then_some(Mistake::SellsTwice));
+        using!(simulation.scenario(async |cluster| {
+            drop(cluster.client("n0").buy(SEAT_OF_SCENARIO).await);
+            buy_and_release(cluster).await
+        }))
     })
 }
 

@@ -110,6 +110,7 @@ pub(super) fn figures(plan: &Plan, outcome: &Outcome) -> String {
         let operations = run.history.outline().invocations().count();
         lines.row("availability", &availability(&results, operations));
         lines.row("messages", &messages(&results));
+        lines.rows("traffic", run.bytes().filter(|bytes| bytes.total() > 0).as_slice());
         if let Some(latencies) = stable_latencies(&results) {
             lines.row("stable after", &latencies);
             let mean = plan.cluster.latency.mean.as_millis();
@@ -125,7 +126,8 @@ pub(super) fn figures(plan: &Plan, outcome: &Outcome) -> String {
     lines.verbatim("report", &outcome.store.report().display().to_string());
     let clients = Some(run.schedule.concurrency).filter(|clients| *clients != plan.cluster.concurrency);
     // It has one program for all nodes and fixed waits, and takes some names for those of clients.
-    let has_own_waits = plan.cluster.client_timeout.or(plan.cluster.recovery_time).is_some();
+    let has_own_waits =
+        plan.cluster.client_timeout.or(plan.cluster.recovery_time).or(plan.cluster.silent_within).is_some();
     if !plan.has_layout() && !has_own_waits && !plan.cluster.nodes.iter().any(|node| node.starts_with('c')) {
         lines.verbatim("in Maelstrom", &command_line::for_maelstrom(plan, clients));
     }

@@ -25,6 +25,7 @@ pub use crate::{
     engine::{
         DeclaredHandler, Interception, NodeThread, RuntimeHashes, StateHash, StatusWatch, StepUses,
         Surroundings, UnrunHandlers,
+        cluster_startup::startup_time,
         interception::{NodeThreads, is_short_of_threads},
         observation::{has_drawn_jitter, skip_backoffs},
     },

@@ -97,6 +97,15 @@ mod tests {
     }
 
     #[test]
+    fn the_nodes_converge_but_never_fall_silent() {
+        let simulation = Simulation::<Broadcast>::new(workload::Broadcast).time_limit(Duration::from_secs(5));
+        simulation.clone().converges(|node| node.seen.clone()).run().assert_valid();
+
+        let run = simulation.falls_silent(Duration::from_secs(5)).run_seed(0);
+        assert!(run.problems[0].text.contains("types: 50 `gossip`"), "{:?}", run.problems);
+    }
+
+    #[test]
     fn values_reach_all_nodes_in_every_order() {
         Simulation::<Broadcast>::without_model()
             .nodes(3)

@@ -80,6 +80,7 @@ fn replaying(plan: &Plan, replay: Replay<'_>) -> String {
     line.flag("--fault-services", options.fault_services);
     line.option("--client-timeout", options.client_timeout.as_deref().unwrap_or_default(), "");
     line.option("--recovery-time", options.recovery_time.as_deref().unwrap_or_default(), "");
+    line.option("--falls-silent", options.falls_silent.as_deref().unwrap_or_default(), "");
     line.path("--schedule", schedule);
     line.option("--store", &test.store.display().to_string(), "store");
     match replay {

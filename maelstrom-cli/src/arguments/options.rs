@@ -180,6 +180,10 @@ pub(crate) struct Options {
     #[arg(long, value_name = "S", help_heading = OURS)]
     pub(crate) recovery_time: Option<String>,
 
+    /// Require that nodes send nothing to nodes or services later than this many seconds after the last operation and fault
+    #[arg(long, value_name = "S", help_heading = OURS)]
+    pub(crate) falls_silent: Option<String>,
+
     /// Time to look for the turning point and a smaller run if a simulation fails, in seconds; 0 for neither [default: 10]
     #[arg(long, value_name = "S", help_heading = OURS)]
     pub(crate) diagnosis_time: Option<String>,

@@ -171,6 +171,8 @@ impl Plan {
             wait(&mut errors, "--client-timeout", options.client_timeout.as_deref(), 0.001, options);
         let recovery_time =
             wait(&mut errors, "--recovery-time", options.recovery_time.as_deref(), 0.0, options);
+        let silent_within =
+            wait(&mut errors, "--falls-silent", options.falls_silent.as_deref(), 0.0, options);
         let diagnosis_time = options
             .diagnosis_time
             .as_deref()
@@ -225,6 +227,7 @@ impl Plan {
             layout,
             client_timeout,
             recovery_time,
+            silent_within,
             nemeses: faults.active,
             topology,
             seed,
@@ -237,6 +240,9 @@ impl Plan {
 
         let mut errors = ArgErrors::default();
         load::check(&cluster, &mut errors);
+        if cluster.has_no_time_for_silence() {
+            errors.add("--falls-silent", "it would check nothing: --recovery-time has to be longer");
+        }
         errors.into_result()?;
 
         Ok(Self {

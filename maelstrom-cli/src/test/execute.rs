@@ -305,7 +305,11 @@ fn options(plan: &Plan) -> Value {
         options.roles.lists().map(|(name, values)| (name.trim_start_matches('-'), values.to_vec().into()));
     let ordered_links = plan.cluster.layout.ordered_links.then(|| ("ordered-links", true.into()));
 
-    let waits = [("client-timeout", cluster.client_timeout), ("recovery-time", cluster.recovery_time)];
+    let waits = [
+        ("client-timeout", cluster.client_timeout),
+        ("recovery-time", cluster.recovery_time),
+        ("falls-silent", cluster.silent_within),
+    ];
     let waits = waits.into_iter().filter_map(|(name, time)| Some((name, time?.as_secs_f64().into())));
 
     Value::object(common.into_iter().chain(lists).chain(ordered_links).chain(waits))

@@ -27,12 +27,16 @@ pub(super) struct ClusterStartup {
     delayed: RefCell<Output>,
 }
 
+/// Returns how long after its `init` a node delays its messages, if it receives none.
+pub fn startup_time(nodes: usize) -> Duration {
+    let nodes = u32::try_from(nodes).unwrap_or(u32::MAX);
+    BASE_STARTUP_TIME.saturating_add(STARTUP_TIME_PER_NODE.saturating_mul(nodes)).min(MAX_STARTUP_TIME)
+}
+
 impl ClusterStartup {
     /// Starts to delay messages.
     pub(super) fn begin(&self, now: Duration, nodes: usize) {
-        let nodes = u32::try_from(nodes).unwrap_or(u32::MAX);
-        let time = BASE_STARTUP_TIME.saturating_add(STARTUP_TIME_PER_NODE.saturating_mul(nodes));
-        self.end.set(Some(now + time.min(MAX_STARTUP_TIME)));
+        self.end.set(Some(now + startup_time(nodes)));
     }
 
     /// Returns the output for messages that must be delayed, or `None` if the cluster is up.

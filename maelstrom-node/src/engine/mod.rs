@@ -8,7 +8,7 @@
 // `links.rs` sends and receives reliable messages.
 
 mod backlog;
-mod cluster_startup;
+pub(crate) mod cluster_startup;
 mod coverage;
 mod debug_text;
 pub(crate) mod event_fields;

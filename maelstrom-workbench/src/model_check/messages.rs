@@ -118,6 +118,11 @@ impl Messages {
         &endpoint.expect("every participant has a name").name
     }
 
+    /// Returns the names of the sender and the receiver, which unlike their addresses tell services apart.
+    pub(super) fn ends(&self, message: &Message) -> [&str; 2] {
+        [message.link.src, message.link.dest].map(|end| &*self.endpoints[end].name)
+    }
+
     pub(super) fn address(&self, name: &str) -> Option<Address> {
         Some(self.endpoints[self.position(name)?].address)
     }

@@ -102,6 +102,9 @@ impl Replay {
         }
 
         result.warnings = space.take_warnings(false);
+        if result.failure.is_none() {
+            result.warnings.extend(space.hollow_warnings());
+        }
 
         let has_choices = space.version == Version::Released
             || space.has_observed(|node| node.has_drawn)

@@ -49,9 +49,14 @@ impl<N: Node> Simulator for Simulation<N> {
 
     fn rerun(&self, options: ClusterOptions, transcriber: &mut Transcriber) -> io::Result<Run> {
         // The options can't have these.
-        let RunConfig { client_timeout, recovery_time, .. } = self.test.config;
-        let config =
-            RunConfig { layout: self.test.layout(), client_timeout, recovery_time, ..options.into() };
+        let RunConfig { client_timeout, recovery_time, silent_within, .. } = self.test.config;
+        let config = RunConfig {
+            layout: self.test.layout(),
+            client_timeout,
+            recovery_time,
+            silent_within,
+            ..options.into()
+        };
 
         inner::Simulator::rerun(&self.test, config, transcriber).map(Run::from)
     }

@@ -10,6 +10,7 @@ use maelstrom::{
 use super::{
     Operations, Simulation, TestDefinition,
     load::{self, Draw},
+    node_states::DeclaredRule,
     runner::engine,
 };
 use crate::{
@@ -160,7 +161,7 @@ impl TestDefinition {
             for property in &mut others.properties {
                 // It stays in the list, since it may be all that the test checks.
                 if property.when == When::Eventually && property.name == name {
-                    property.holds = Arc::new(|_| true);
+                    property.rule = DeclaredRule::Holds(Arc::new(|_| true));
                 }
             }
 

@@ -6,7 +6,7 @@ use maelstrom::Node;
 
 use super::{
     Simulation, TestDefinition,
-    node_states::Sight,
+    node_states::{DeclaredRule, Sight},
     roles::{NodeType, Role, short_type_name},
 };
 use crate::{
@@ -127,8 +127,12 @@ impl TestDefinition {
         let blind = self.properties.iter().find(|property| property.sight == Sight::OwnType);
 
         if let (Some(other), Some(blind)) = (other, blind) {
+            let methods = match blind.rule {
+                DeclaredRule::Holds(_) => "`always_across` or `eventually_across`",
+                DeclaredRule::Converges(_) => "`converges_across`",
+            };
             panic!(
-                "\"{}\" would not see nodes that are upgraded to `{}`: use `always_across` or `eventually_across`",
+                "\"{}\" would not see nodes that are upgraded to `{}`: use {methods}",
                 blind.name, other.name
             );
         }

@@ -25,6 +25,7 @@ mod node_handlers;
 mod node_states;
 
 mod properties;
+mod ready_properties;
 mod report;
 mod roles;
 mod runner;

@@ -5,7 +5,7 @@ use std::{any::TypeId, fmt, sync::Arc};
 use maelstrom::Node;
 
 use super::{ClusterView, roles::Roles};
-use crate::harness::properties::{Memory, Property, Scene, When};
+use crate::harness::properties::{Memory, Property, Replicas, Rule, Scene, When};
 
 /// The states of all nodes that are up, of whatever type: see [`always_across`](crate::Simulation::always_across).
 #[derive(Clone, Copy)]
@@ -16,8 +16,17 @@ pub struct NodeStates<'s>(pub(super) ClusterView<'s>);
 pub(super) struct DeclaredProperty {
     pub(super) when: When,
     pub(super) name: Arc<str>,
-    pub(super) holds: Arc<dyn Fn(ClusterView<'_>) -> bool + Send + Sync>,
+    pub(super) rule: DeclaredRule,
     pub(super) sight: Sight,
+}
+
+type OfCluster<T> = Arc<dyn Fn(ClusterView<'_>) -> T + Send + Sync>;
+
+/// A [`Rule`] over the view that tests have of a cluster.
+#[derive(Clone)]
+pub(super) enum DeclaredRule {
+    Holds(OfCluster<bool>),
+    Converges(OfCluster<Replicas>),
 }
 
 /// How much a property sees.
@@ -45,14 +54,15 @@ impl DeclaredProperty {
     pub(super) fn for_roles(&self, roles: &Roles) -> Property {
         let types: Vec<TypeId> =
             roles.iter().flat_map(|role| &role.versions).map(|version| version.id).collect();
-        let holds = Arc::clone(&self.holds);
-        let in_scene =
-            move |scene: &Scene<'_>, memory: &Memory| holds(ClusterView { scene, memory, types: &types });
+        let rule = match self.rule.clone() {
+            DeclaredRule::Holds(holds) => Rule::Holds(Arc::new(in_scene(holds, types))),
+            DeclaredRule::Converges(replicas) => Rule::Converges(Arc::new(in_scene(replicas, types))),
+        };
 
         Property {
             when: self.when,
             name: Arc::clone(&self.name),
-            holds: Arc::new(in_scene),
+            rule,
             sees_cluster: self.sight == Sight::Cluster,
         }
     }
@@ -63,4 +73,8 @@ impl fmt::Debug for NodeStates<'_> {
         let up = self.0.nodes().filter(|node| node.is_up()).count();
         f.debug_struct("NodeStates").field("nodes", &up).finish_non_exhaustive()
     }
+}
+
+fn in_scene<T>(of_cluster: OfCluster<T>, types: Vec<TypeId>) -> impl Fn(&Scene<'_>, &Memory) -> T {
+    move |scene, memory| of_cluster(ClusterView { scene, memory, types: &types })
 }

@@ -6,7 +6,7 @@ use maelstrom::Node;
 
 use super::{
     ClusterView, NodeStates, Simulation, TestDefinition,
-    node_states::{DeclaredProperty, Sight},
+    node_states::{DeclaredProperty, DeclaredRule, Sight},
 };
 use crate::harness::properties::{Property, When};
 
@@ -128,18 +128,19 @@ Simulation::<Gossip>::new(Broadcast)
         name: &str,
         holds: impl Fn(ClusterView<'_>) -> bool + Send + Sync + 'static,
     ) -> Self {
-        self.test.config.recovers |= when == When::Eventually;
-        self.test.properties.push(DeclaredProperty {
-            when,
-            name: name.into(),
-            holds: Arc::new(holds),
-            sight,
-        });
+        let rule = DeclaredRule::Holds(Arc::new(holds));
+
+        self.test.add_property(DeclaredProperty { when, name: name.into(), rule, sight });
         self
     }
 }
 
 impl TestDefinition {
+    pub(super) fn add_property(&mut self, property: DeclaredProperty) {
+        self.config.recovers |= property.when == When::Eventually;
+        self.properties.push(property);
+    }
+
     /// Returns the properties as schedulers check them.
     pub(super) fn checked_properties(&self) -> Vec<Property> {
         self.properties.iter().map(|property| property.for_roles(&self.roles)).collect()

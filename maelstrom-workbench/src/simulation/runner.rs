@@ -198,6 +198,10 @@ impl TestDefinition {
         // It panics here, and not in a thread of `run`.
         self.roles.check_configurations();
         self.check_properties_see_all_versions();
+        assert!(
+            !self.config.has_no_time_for_silence(),
+            "`falls_silent` would check nothing: `recovery_time` has to be longer than its time"
+        );
 
         let nemeses = [&self.config.nemeses[..], &self.search.survives].concat();
         if let Err(mistake) = check_fitness(&self.config.nodes, &self.layout(), &nemeses) {
@@ -205,7 +209,8 @@ impl TestDefinition {
         }
 
         if let Operations::Typed(typed) = &self.operations {
-            let has_checks = typed.model.is_some() || !self.scripts.is_empty() || !self.properties.is_empty();
+            let has_properties = !self.properties.is_empty() || self.config.silent_within.is_some();
+            let has_checks = typed.model.is_some() || !self.scripts.is_empty() || has_properties;
             assert!(has_checks, "the test checks nothing: add a model, a scenario or a property");
             let has_operations = typed.load.is_some() || !self.scripts.is_empty();
             assert!(

@@ -9,6 +9,7 @@ use crate::{
         nemesis::Nemesis,
         network::{Latency, topology::Topology},
         observer::RunObserver,
+        properties::QuietTime,
         recovery::RECOVERY_TIME,
         schedule::{Schedule, Step},
         tolerance::Tolerance,
@@ -36,6 +37,8 @@ pub struct RunConfig {
     pub client_timeout: Option<Duration>,
     /// The time from the end of all faults to the final operations and the check of liveness, if not the default.
     pub recovery_time: Option<Duration>,
+    /// The time from the end of all operations and faults within which nodes have to stop sending, if they have to.
+    pub silent_within: Option<Duration>,
     /// The faults that recur at random times.
     pub nemeses: Vec<Nemesis>,
     /// The strategy of a search that causes further faults in reaction to the run.
@@ -107,6 +110,7 @@ impl RunConfig {
             latency: Latency::default(),
             client_timeout: None,
             recovery_time: None,
+            silent_within: None,
             nemeses: Vec::new(),
             steering: None,
             replayed_faults: Vec::new(),
@@ -172,7 +176,18 @@ impl RunConfig {
 
     /// The time that the cluster has to recover.
     pub(crate) fn time_to_recover(&self) -> Duration {
-        self.recovery_time.unwrap_or(RECOVERY_TIME)
+        let to_hear_silence = self.silent_within.unwrap_or_default().saturating_mul(2);
+        self.recovery_time.unwrap_or(RECOVERY_TIME.max(to_hear_silence))
+    }
+
+    /// The part of a recovery in which nodes have to be silent, if they have to.
+    pub(crate) fn quiet_time(&self) -> Option<QuietTime> {
+        Some(QuietTime { from: self.silent_within?, until: self.time_to_recover() })
+    }
+
+    /// Whether nodes have to fall silent, but the recovery is over by then.
+    pub fn has_no_time_for_silence(&self) -> bool {
+        self.quiet_time().is_some_and(|quiet| quiet.until <= quiet.from)
     }
 
     /// Whether the run records what only a report shows.

@@ -30,6 +30,7 @@ mod own_workload;
 mod pending_events;
 mod propagation;
 mod properties;
+mod ready_properties;
 mod released_traces;
 mod repeating;
 mod replays;

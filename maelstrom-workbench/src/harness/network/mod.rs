@@ -236,6 +236,11 @@ impl Network {
         self.queue.iter().chain(&self.held).map(|message| &*message.line)
     }
 
+    /// The time at which the last of the messages in flight is due.
+    pub(crate) fn last_arrival(&self) -> Option<Duration> {
+        self.queue.iter().map(|message| message.at).max()
+    }
+
     /// Draws the times at which a message and its duplicate arrive. The draws depend only on the link and on the number
     /// of messages that it has carried.
     fn arrival_times(&mut self, now: Duration, src: Address, dest: Address) -> [Option<Duration>; 2] {

@@ -2,17 +2,25 @@
 //!
 //! A scheduler shows the [`Monitor`] a [`Scene`] at the start, and after all that can change one. It keeps the
 //! [`Memory`] of each property, since only it knows which scenes belong to one run.
+//!
+//! Two properties come ready: [`convergence`], which explains a failure with a [`difference`], and that [`traffic`] stops,
+//! which sees messages instead of scenes.
 
+mod convergence;
+mod difference;
 mod memory;
 mod scene;
+mod traffic;
 mod violation;
 
 use std::sync::Arc;
 
-use self::violation::ViolationKind;
+use self::{convergence::Convergence, violation::ViolationKind};
 pub(crate) use self::{
+    convergence::Replicas,
     memory::Memory,
     scene::{Condition, Member, Scene},
+    traffic::{QuietTime, SentMessage, TrafficWatch},
     violation::{Moment, NodeFault, PropertyViolation},
 };
 use crate::harness::panics;
@@ -28,13 +36,21 @@ pub(crate) enum When {
     Sometimes,
 }
 
-type Predicate = Arc<dyn Fn(&Scene<'_>, &Memory) -> bool + Send + Sync>;
+type OfScene<T> = Arc<dyn Fn(&Scene<'_>, &Memory) -> T + Send + Sync>;
+
+/// What a property demands.
+#[derive(Clone)]
+pub(crate) enum Rule {
+    Holds(OfScene<bool>),
+    /// These replicas are equal. Only a liveness property has this rule.
+    Converges(OfScene<Replicas>),
+}
 
 #[derive(Clone)]
 pub(crate) struct Property {
     pub(crate) when: When,
     pub(crate) name: Arc<str>,
-    pub(crate) holds: Predicate,
+    pub(crate) rule: Rule,
     /// Whether it uses more than the states of the nodes that are up.
     pub(crate) sees_cluster: bool,
 }
@@ -52,11 +68,18 @@ struct Watched {
     lapse: Option<PropertyViolation>,
     /// Whether it has asked for the time in a scene that has none.
     lacks_time: bool,
+    convergence: Convergence,
 }
 
 impl Monitor {
     pub(crate) fn new(properties: &[Property]) -> Self {
-        let watch = |property| Watched { property, holds: false, lapse: None, lacks_time: false };
+        let watch = |property| Watched {
+            property,
+            holds: false,
+            lapse: None,
+            lacks_time: false,
+            convergence: Convergence::default(),
+        };
         Self { watched: properties.iter().cloned().map(watch).collect() }
     }
 
@@ -70,13 +93,18 @@ impl Monitor {
         self.watched.iter().any(|watched| watched.property.sees_cluster)
     }
 
-    /// Whether there is an invariant, or a reachability property that has not held yet.
+    /// Whether there is an invariant, a reachability property that has not held yet, or replicas that have not differed yet.
     pub(crate) fn needs_every_state(&self) -> bool {
         self.watched.iter().any(|watched| match watched.property.when {
             When::Always => true,
             When::Sometimes => !watched.holds,
-            When::Eventually => false,
+            When::Eventually => watched.is_convergence() && !watched.convergence.has_differed,
         })
+    }
+
+    /// Whether no scene matters any more, except for that at the end.
+    pub(crate) fn waits_for_end(&self) -> bool {
+        self.watched.iter().all(|watched| watched.is_convergence() && watched.convergence.has_differed)
     }
 
     pub(crate) fn has_liveness(&self) -> bool {
@@ -94,6 +122,11 @@ impl Monitor {
             if watched.property.when == When::Sometimes && watched.holds {
                 // Its past would keep states of the model checker apart for nothing.
                 *memory = Memory::default();
+                continue;
+            }
+
+            if watched.is_convergence() {
+                watched.compare(scene, memory, moment, matches!(moment, Moment::End))?;
                 continue;
             }
 
@@ -129,7 +162,10 @@ impl Monitor {
         memories: &[Memory],
     ) -> Result<(), PropertyViolation> {
         for (watched, memory) in self.watched.iter_mut().zip(memories) {
-            if watched.property.when == When::Eventually
+            if watched.is_convergence() {
+                watched.compare(scene, memory, Moment::EndOfTrace, true)?;
+                watched.lapse.take().map_or(Ok(()), Err)?;
+            } else if watched.property.when == When::Eventually
                 && watched.evaluate(scene, &memory.clone(), Moment::EndOfTrace)? == Some(false)
             {
                 let kind = ViolationKind::Liveness { since: None };
@@ -149,6 +185,14 @@ impl Monitor {
         self.of_kind(When::Sometimes).filter(|watched| !watched.holds).map(|watched| &*watched.property.name)
     }
 
+    /// Returns a warning for each comparison of replicas that had nothing to compare.
+    pub(crate) fn hollow_warnings(&self) -> impl Iterator<Item = String> {
+        self.watched.iter().filter(|watched| watched.is_convergence()).filter_map(|watched| {
+            let reason = watched.convergence.hollowness()?;
+            Some(format!("\"{}\" shows nothing: {reason}", watched.property.name))
+        })
+    }
+
     /// Returns the name of a property that was left unchecked, since it needs the time.
     pub(crate) fn lacking_time(&self) -> Option<&str> {
         self.watched.iter().find(|watched| watched.lacks_time).map(|watched| &*watched.property.name)
@@ -160,6 +204,10 @@ impl Monitor {
 }
 
 impl Watched {
+    fn is_convergence(&self) -> bool {
+        matches!(self.property.rule, Rule::Converges(_))
+    }
+
     /// Returns whether it holds, or `None` if this scene can't tell.
     fn evaluate(
         &mut self,
@@ -167,31 +215,63 @@ impl Watched {
         memory: &Memory,
         moment: Moment<'_>,
     ) -> Result<Option<bool>, PropertyViolation> {
-        let property = &self.property;
-        let result = panics::catch(|| (property.holds)(scene, memory));
+        let Rule::Holds(holds) = &self.property.rule else { return Ok(None) };
+        let result = self.property.guarded(scene, moment, || holds(scene, memory));
 
         // All that it remembers from then on may rest on a time that is none.
         if scene.time.is_none() && memory.has_read_time.get() {
             self.lacks_time = true;
             return Ok(None);
         }
+        result
+    }
 
-        let (location, message) = match result {
-            Ok(holds) => return Ok(Some(holds)),
+    /// Compares the replicas. Before the end that only serves to see them differ once, so that copying them costs little.
+    fn compare(
+        &mut self,
+        scene: &Scene<'_>,
+        memory: &Memory,
+        moment: Moment<'_>,
+        is_end: bool,
+    ) -> Result<(), PropertyViolation> {
+        let Self { property, convergence, .. } = self;
+        let Rule::Converges(replicas) = &property.rule else { return Ok(()) };
+
+        if is_end {
+            let difference =
+                property.guarded(scene, moment, || convergence.observe_end(replicas(scene, memory)))?;
+
+            self.lapse =
+                difference.flatten().map(|text| property.violation(ViolationKind::Divergence(text), moment));
+            self.holds = self.lapse.is_none();
+        } else if !convergence.has_differed {
+            property.guarded(scene, moment, || convergence.observe(&replicas(scene, memory)))?;
+        }
+        Ok(())
+    }
+}
+
+impl Property {
+    /// Calls the test's own code. Returns `None` if it has panicked for lack of a node that is not up.
+    fn guarded<T>(
+        &self,
+        scene: &Scene<'_>,
+        moment: Moment<'_>,
+        call: impl FnOnce() -> T,
+    ) -> Result<Option<T>, PropertyViolation> {
+        let (location, message) = match panics::catch(call) {
+            Ok(result) => return Ok(Some(result)),
             Err(panic) => panic,
         };
-        let unseen: Vec<String> =
-            scene.not_up().filter(|_| !property.sees_cluster).map(str::to_owned).collect();
+        let unseen: Vec<String> = scene.not_up().filter(|_| !self.sees_cluster).map(str::to_owned).collect();
 
         // `nodes[0]` is fine in a cluster of one node, which is up whenever it makes a step.
         if !unseen.is_empty() && !moment.is_step() {
             return Ok(None);
         }
-        Err(property.violation(ViolationKind::Panic { location, message, unseen }, moment))
+        Err(self.violation(ViolationKind::Panic { location, message, unseen }, moment))
     }
-}
 
-impl Property {
     fn violation(&self, kind: ViolationKind, moment: Moment<'_>) -> PropertyViolation {
         PropertyViolation { name: Arc::clone(&self.name), kind, after: Some(moment.into()) }
     }

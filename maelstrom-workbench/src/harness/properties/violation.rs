@@ -19,6 +19,8 @@ pub(crate) enum Moment<'m> {
     Step(&'m dyn Fn() -> String),
     /// The last step of a trace, which is printed with the violation.
     EndOfTrace,
+    /// A timed run has ended.
+    End,
     /// With the names of all nodes.
     Fault(&'m NodeFault, &'m [String]),
     /// Anything else, such as a sync of a disk. No node has another state.
@@ -38,7 +40,7 @@ pub(crate) enum NodeFault {
 pub(crate) struct PropertyViolation {
     pub(super) name: Arc<str>,
     pub(super) kind: ViolationKind,
-    /// It is `None` for a liveness property that never held.
+    /// It is `None` for a liveness property that never held, and for traffic that goes on.
     pub(super) after: Option<Cause>,
 }
 
@@ -56,6 +58,10 @@ pub(super) enum ViolationKind {
     Liveness {
         since: Option<Duration>,
     },
+    /// With how the replicas differ.
+    Divergence(String),
+    /// With the messages that go on.
+    Traffic(String),
     Panic {
         location: String,
         message: String,
@@ -90,7 +96,8 @@ impl PropertyViolation {
         let name = Arc::clone(&self.name);
 
         match self.kind {
-            ViolationKind::Liveness { .. } => ProblemKind::Liveness(name),
+            ViolationKind::Liveness { .. } | ViolationKind::Divergence(_) => ProblemKind::Liveness(name),
+            ViolationKind::Traffic(_) => ProblemKind::Traffic,
             _ => ProblemKind::Property(name),
         }
     }
@@ -108,6 +115,7 @@ impl From<Moment<'_>> for Cause {
     fn from(moment: Moment<'_>) -> Self {
         Self::Described(match moment {
             Moment::EndOfTrace => return Self::EndOfTrace,
+            Moment::End => "the last step".to_owned(),
             Moment::Start => "the start of the nodes".to_owned(),
             Moment::Step(describe) | Moment::Other(describe) => describe(),
             Moment::Fault(fault, names) => fault.describe(names),
@@ -122,9 +130,7 @@ impl PropertyViolation {
         let after = match &self.after {
             Some(Cause::EndOfTrace) => "the last step",
             Some(Cause::Described(text)) => text,
-            None => {
-                return format!("the liveness property \"{name}\" does not hold at the end, and never did");
-            }
+            None => "",
         };
 
         match &self.kind {
@@ -135,6 +141,9 @@ impl PropertyViolation {
             ViolationKind::Panic { location, message, unseen } => {
                 let unseen = with_was(unseen);
                 format!("\"{name}\" panicked at {location}, after {after}, while {unseen} not up: {message}")
+            }
+            ViolationKind::Liveness { .. } if self.after.is_none() => {
+                format!("the liveness property \"{name}\" does not hold at the end, and never did")
             }
             ViolationKind::Liveness { since: None } => {
                 format!(
@@ -147,6 +156,9 @@ impl PropertyViolation {
                  never held again before the run ended",
                 clock.read(*time)
             ),
+            ViolationKind::Divergence(finding) | ViolationKind::Traffic(finding) => {
+                format!("the liveness property \"{name}\" does not hold: {finding}")
+            }
         }
     }
 }

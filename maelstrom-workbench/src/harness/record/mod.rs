@@ -18,7 +18,7 @@ use maelstrom_check::checker::CheckResult;
 pub(crate) use self::{
     bytes::ByteCounter,
     clock::{HistoryClock, HistoryTime},
-    problem::{Gist, Limit, ProblemKind},
+    problem::{Gist, Limit, ProblemKind, TRAFFIC_STOPS},
     read_back::read_back_differences,
     reasons::lines_of,
     status::{StatusChange, with_statuses},

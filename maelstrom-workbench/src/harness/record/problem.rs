@@ -6,6 +6,9 @@ use serde::{Deserialize, Serialize};
 
 use crate::{base::history::without_numbers, harness::handshake::HandshakeError};
 
+/// The name of the property that nodes fall silent. Stored runs rely on it.
+pub(crate) const TRAFFIC_STOPS: &str = "traffic stops";
+
 /// Something that makes a run invalid whatever its history says.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Problem {
@@ -42,6 +45,8 @@ pub(crate) enum ProblemKind {
     Property(Arc<str>),
     /// The liveness property with this name does not hold at the end.
     Liveness(Arc<str>),
+    /// Nodes go on sending. Unlike a liveness property, that they stop needs no operation.
+    Traffic,
     /// A scenario returned an error, or panicked.
     ScenarioFailure(Gist),
     /// A scenario asked for an impossible change of a node.
@@ -105,6 +110,8 @@ pub enum WarningKind {
     UnseenError,
     /// A fault that the test asked for had no effect. Of several runs, that is worth showing only if it holds for all.
     UnusedFault,
+    /// A property had nothing to check. The same goes for that.
+    HollowProperty,
     /// It is only shown.
     Remark,
 }
@@ -126,7 +133,7 @@ impl ProblemKind {
     /// Whether the test has set this expectation, for its own cluster and its own load.
     pub(crate) fn is_of_test(&self) -> bool {
         let is_limit = matches!(self, Self::Limit(Limit::Messages | Limit::Memory | Limit::Disk));
-        is_limit || matches!(self, Self::Property(_)) || self.is_lack_of_progress()
+        is_limit || matches!(self, Self::Property(_) | Self::Traffic) || self.is_lack_of_progress()
     }
 }
 
@@ -149,6 +156,10 @@ impl Warning {
     pub(crate) const FELL_BEHIND: &str = "the run fell behind";
     pub(crate) const UNSEEN_ERROR: &str = "error at ";
     pub(crate) const WITHOUT_LOAD: &str = "the rate is 0, so the run shows only that the nodes start, send well-formed messages and do not crash";
+
+    pub(crate) fn of_hollow_property(text: String) -> Self {
+        Self { text, kind: WarningKind::HollowProperty }
+    }
 
     /// A warning that is only shown.
     pub fn remark(text: impl ToString) -> Self {

@@ -5,7 +5,7 @@
 
 use std::mem;
 
-use super::{Gist, Limit, ProblemKind, Reason, RunRecord, StatusChange, Warning, WarningKind};
+use super::{Gist, Limit, ProblemKind, Reason, RunRecord, StatusChange, TRAFFIC_STOPS, Warning, WarningKind};
 use crate::{
     Difference, Quirk, Value,
     base::history::{History, Operation, Process},
@@ -80,6 +80,8 @@ impl ProblemKind {
     pub(crate) fn read_back(text: &str) -> Self {
         if text.starts_with(Warning::DOES_NOT_REPEAT) {
             Self::DoesNotRepeat
+        } else if text.starts_with(&format!("the liveness property \"{TRAFFIC_STOPS}\" does not hold:")) {
+            Self::Traffic
         } else if text.starts_with(Limit::MEMORY) {
             Self::Limit(Limit::Memory)
         } else if text.ends_with(Limit::STEP) {

@@ -2,7 +2,7 @@
 
 use super::{RunRecord, Warning, WarningKind};
 
-/// The warnings about unused faults that all runs so far have. That a fault misses in some runs is only bad luck.
+/// The warnings about unused faults and hollow properties that all runs so far have. That a fault misses in some runs is only bad luck.
 #[derive(Debug, Default)]
 pub(crate) struct UnusedFaults {
     /// `None` before the first run.
@@ -17,6 +17,7 @@ impl UnusedFaults {
 
     /// Whether a warning of one run is worth showing for all of them.
     pub(crate) fn confirm(&self, warning: &Warning) -> bool {
-        warning.kind != WarningKind::UnusedFault || self.common.iter().flatten().any(|it| it == warning)
+        let may_be_bad_luck = matches!(warning.kind, WarningKind::UnusedFault | WarningKind::HollowProperty);
+        !may_be_bad_luck || self.common.iter().flatten().any(|it| it == warning)
     }
 }

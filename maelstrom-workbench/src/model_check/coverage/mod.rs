@@ -170,6 +170,11 @@ impl Coverage {
         if !setup.properties.is_empty() && setup.bounds.kills > 0 {
             self.not_checked.push("properties while a killed node stays down".to_owned());
         }
+        if let Some(quiet) = setup.test.config.quiet_time() {
+            let until = quiet.until;
+            self.not_checked
+                .push(format!("traffic later than {until:?} after a trace, or to nodes that are no members"));
+        }
         if space.monitor.sees_cluster() {
             self.not_checked.push("properties while writes wait for their sync".to_owned());
         }

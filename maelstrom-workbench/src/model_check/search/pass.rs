@@ -64,6 +64,7 @@ impl<'p> Pass<'p> {
         // What keeps a test from its evidence is often an error within a node.
         let is_undecided = result.doubt.is_some() || result.unreached.is_some();
         result.warnings.extend(space.take_warnings(is_undecided));
+        result.warnings.extend(space.hollow_warnings());
         result.bounds_of_changes = changes::bounds(&space.setup);
         result.coverage = Some(Coverage::of(&space, &result));
         result

@@ -6,16 +6,19 @@
 use std::time::Duration;
 
 use super::{Action, State, StateSpace, warm_up::seeded_outcome};
-use crate::model_check::{
-    Address, NodeIndex,
-    bounds::ClientPlacement,
-    doubt::SearchLimit,
-    hashing::{Digest, PinnedHash},
-    ids::MessageId,
-    local_steps::Input,
-    messages::Message,
-    trace::Outcome,
-    violation::{Defect, Violation},
+use crate::{
+    harness::properties::{SentMessage, TrafficWatch},
+    model_check::{
+        Address, NodeIndex,
+        bounds::ClientPlacement,
+        doubt::SearchLimit,
+        hashing::{Digest, PinnedHash},
+        ids::MessageId,
+        local_steps::Input,
+        messages::Message,
+        trace::Outcome,
+        violation::{Defect, Violation},
+    },
 };
 
 /// The number of deliveries between two timers after which messages may turn out to circulate.
@@ -45,6 +48,8 @@ pub(super) struct FairRun<'s> {
     /// The number of further choices of services that are for the most stale answer.
     pub(super) stale_answers: usize,
     has_stale_answers: bool,
+    /// What nodes have sent in the last time to recover, if they have to fall silent.
+    pub(super) traffic_watch: Option<TrafficWatch>,
     progress: Progress,
 }
 
@@ -62,6 +67,8 @@ pub(super) struct Progress {
     is_cut_short: bool,
     /// The number of timers in a row that were [near](SHORT_WAIT).
     short_waits: usize,
+    /// Whether the watch sees the messages.
+    is_watched: bool,
     /// That of a warm-up. Without one, each step of a node has its first outcome.
     seed: Option<u64>,
 }
@@ -85,9 +92,18 @@ impl<'s> FairRun<'s> {
             is_busy: false,
             is_cut_short: false,
             short_waits: 0,
+            is_watched: false,
             seed: None,
         };
-        Self { space, state, events: Vec::new(), stale_answers: 0, has_stale_answers: false, progress }
+        Self {
+            space,
+            state,
+            events: Vec::new(),
+            stale_answers: 0,
+            has_stale_answers: false,
+            traffic_watch: None,
+            progress,
+        }
     }
 
     /// Lets a seed decide what nodes and services draw.
@@ -123,19 +139,31 @@ impl<'s> FairRun<'s> {
         Stop::Interrupted
     }
 
+    /// Lets the time to recover pass, and watches the traffic in it if nodes have to fall silent.
+    pub(super) fn run_for_time_to_recover(&mut self) -> Result<(), Stop> {
+        let config = &self.space.setup.test.config;
+        let time = config.time_to_recover();
+        self.traffic_watch = config.quiet_time().map(|quiet| TrafficWatch::new(quiet, self.progress.now));
+
+        self.progress.is_watched = self.traffic_watch.is_some();
+        let result = self.run_for(time);
+        self.progress.is_watched = false;
+        result
+    }
+
     /// Lets some time pass.
     ///
-    /// Most ends of traces soon reach the same states. So if no client takes part in the rest, its result is
+    /// Most ends of traces soon reach the same states. So if nothing is noted in the rest, its result is
     /// remembered for some places on the way.
     pub(super) fn run_for(&mut self, time: Duration) -> Result<(), Stop> {
         let end = self.progress.now + time;
         let mut places = Vec::new();
-        let mut events = self.events.len();
+        let mut noted = self.noted();
 
         for round in 1_u32.. {
             self.deliver_round()?;
-            if events < self.events.len() {
-                events = self.events.len();
+            if noted < self.noted() {
+                noted = self.noted();
                 places.clear();
             }
 
@@ -158,11 +186,16 @@ impl<'s> FairRun<'s> {
             }
         }
 
-        if events == self.events.len() {
+        if noted == self.noted() {
             let result = Checkpoint { state: self.state.clone(), progress: self.progress.clone() };
             self.space.recovered.extend(places.into_iter().map(|place| (place, result.clone())));
         }
         Ok(())
+    }
+
+    /// The number of messages that a checkpoint would skip: those of clients, and those that are too late.
+    fn noted(&self) -> usize {
+        self.events.len() + self.traffic_watch.as_ref().map_or(0, TrafficWatch::messages)
     }
 
     /// Sends a request, and goes on until its client is idle again, for at most this time.
@@ -278,6 +311,8 @@ impl<'s> FairRun<'s> {
         }
         if src.is_client() || dest.is_client() {
             self.events.push(message);
+        } else if self.progress.is_watched && src != Address::Services {
+            self.watch_traffic(message);
         }
 
         let outcome = match dest {
@@ -293,6 +328,23 @@ impl<'s> FairRun<'s> {
             Address::Services | Address::Client(_) => {}
         }
         self.check_step(Action::Deliver(message))
+    }
+
+    /// Messages take no time here, so one that arrives was just sent.
+    fn watch_traffic(&mut self, message: MessageId) {
+        let Some(watch) = &mut self.traffic_watch else { return };
+        let message = self.space.messages.get(message);
+        let roster = self.space.rosters.get(self.state.roster);
+
+        let [src, dest] = self.space.messages.ends(message);
+        let is_for_outsider = matches!(message.dest, Address::Node(node) if !roster.is_member(node.index()));
+        watch.observe(&SentMessage {
+            time: self.progress.now,
+            src,
+            dest,
+            is_for_outsider,
+            line: &message.line,
+        });
     }
 
     fn outcome_at(&self, node: NodeIndex) -> Outcome {

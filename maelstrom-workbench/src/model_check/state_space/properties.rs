@@ -19,6 +19,7 @@ use crate::{
         Recording, Setup,
         hashing::{Digest, FastMap},
         ids::{Address, MessageId, NodeIndex, PastId},
+        messages::Message,
         violation::Defect,
     },
 };
@@ -170,6 +171,16 @@ impl StateSpace {
         self.evaluate(state, &mut past, None, |monitor, scene, memories| {
             monitor.check_liveness(scene, memories)
         })
+    }
+
+    /// Returns the warnings about properties that had nothing to check in any state so far.
+    pub(crate) fn hollow_warnings(&self) -> Vec<String> {
+        let is_traffic = |message: &Message| !message.src.is_client() && !message.dest.is_client();
+        let quiet = self.setup.test.config.quiet_time();
+        let of_traffic =
+            quiet.into_iter().flat_map(|quiet| quiet.warnings(self.messages.iter().any(is_traffic)));
+
+        self.monitor.hollow_warnings().chain(of_traffic).collect()
     }
 
     /// Names the step of a violation that is in no trace, as those of a recovery are: a delivery, or a timer.

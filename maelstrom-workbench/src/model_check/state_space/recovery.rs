@@ -15,6 +15,7 @@ use crate::{
     harness::{
         checker::Verdict,
         handshake::Stage,
+        properties::TrafficWatch,
         recovery::{FINAL_PHASE_LIMIT, FinalOperation, FinalOperations, has_final_operations},
         workload::Op,
     },
@@ -64,7 +65,8 @@ impl FinalPhase {
 impl StateSpace {
     /// Whether a trace that has passed every step can still fail at its end.
     pub(crate) fn has_end_checks(&self) -> bool {
-        self.monitor.has_liveness() || self.ends_with_final_operations()
+        let has_to_fall_silent = self.setup.test.config.silent_within.is_some();
+        self.monitor.has_liveness() || has_to_fall_silent || self.ends_with_final_operations()
     }
 
     /// Whether a trace that ends in this state can fail there.
@@ -126,6 +128,10 @@ impl FairRun<'_> {
             return Ok(());
         }
 
+        if let Some((_, violation)) = self.traffic_watch.as_ref().and_then(TrafficWatch::violation) {
+            return Err(self.fail(Defect::from(violation).into()));
+        }
+
         // Many ends differ only in their budgets, or in what the recovery has made up for.
         let end = self.digest();
         if !self.space.is_live() && self.space.passed_ends.contains(&end) {
@@ -179,7 +185,7 @@ impl FairRun<'_> {
 
         loop {
             let (before, since) = (self.state.history, self.now());
-            self.run_for(self.space.setup.test.config.time_to_recover())?;
+            self.run_for_time_to_recover()?;
 
             // An operation that ended meanwhile needs the time to spread, too.
             if self.state.history != before {

@@ -51,6 +51,7 @@ impl Cluster<'_> {
             Err(error) => self.fail_handshake(node, &error),
             Ok(()) => {
                 self.nodes.up.insert(node);
+                self.watch_start(node);
                 if is_restart {
                     self.note_if_all_are_up();
                 }

@@ -47,6 +47,9 @@ impl RunRecord {
             let problem =
                 |unmet: &PropertyViolation| Problem { time, kind: unmet.kind(), text: unmet.describe(clock) };
             cluster.run.problems.extend(unmet.iter().map(problem));
+
+            let late_traffic = cluster.late_traffic();
+            cluster.run.problems.extend(late_traffic);
         }
 
         let is_valid = check_results.iter().all(|(_, result)| result.verdict() == Verdict::Valid);
@@ -57,6 +60,9 @@ impl RunRecord {
         if is_valid {
             warnings.extend(cluster.missed_message_faults().map(Warning::remark));
             warnings.extend(cluster.unused_faults());
+        }
+        if cluster.run.problems.is_empty() {
+            warnings.extend(cluster.traffic_warnings());
         }
         let maelstrom_would = cluster.maelstrom_would.into_iter().collect();
         Self { check_results, possible_causes, maelstrom_would, warnings, ..cluster.run }

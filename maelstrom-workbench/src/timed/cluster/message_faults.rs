@@ -84,6 +84,9 @@ impl Cluster<'_> {
         let id = self.network.next_id;
 
         self.recorder().message_hit(hit, id);
+
+        let delay = if let Fate::Delay(latency) = fate { latency } else { Duration::ZERO };
+        self.disturb_until(self.now + delay);
         Some(fate)
     }
 

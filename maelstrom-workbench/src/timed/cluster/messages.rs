@@ -145,6 +145,7 @@ impl Cluster<'_> {
         self.traffic(src, dest).sent += 1;
         if !self.has_client(src, dest) {
             self.run.byte_counter.get_or_insert_default().count(&line);
+            self.watch_traffic(src, dest, &line);
         }
         self.log(EventKind::Send, id, trigger, &line);
 
@@ -216,6 +217,9 @@ impl Cluster<'_> {
                 self.watch_delivery(&message);
             }
             let InFlight { id, dest, line, .. } = message;
+            if !self.nodes.delaying.is_empty() {
+                self.nodes.delaying.remove(&dest.0);
+            }
             actions.push(HostAction::Deliver(Delivery { node: dest.0, id, line }));
         } else if self.network.service(message.dest).is_some() {
             self.serve(&message);

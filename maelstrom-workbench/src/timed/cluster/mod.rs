@@ -22,6 +22,7 @@ mod phases;
 mod reactions;
 mod scenario;
 mod state;
+mod traffic;
 mod unused_faults;
 
 use std::{
@@ -54,7 +55,7 @@ use crate::{
     harness::{
         nemesis::FaultKind,
         network::{Address, Inboxes, Network},
-        properties::NodeFault,
+        properties::{NodeFault, TrafficWatch},
         record::{ByteCounter, ProblemKind, RunRecord, Warning, WarningKind},
         recorder::Recorder,
         recovery::RECOVERY_TIME,
@@ -155,6 +156,8 @@ pub(crate) struct Cluster<'w> {
     waiting_faults: Vec<WaitingFault>,
     /// They are kept only if copies of messages can arrive late.
     inboxes: Option<Inboxes>,
+    /// It is there from the beginning of the recovery, if nodes have to fall silent.
+    traffic_watch: Option<TrafficWatch>,
     /// Reused for writing messages.
     line_buffer: String,
 }
@@ -220,6 +223,7 @@ impl<'w> Cluster<'w> {
             scenario,
             fault_kinds: Vec::new(),
             fault_effects: FaultEffects::default(),
+            traffic_watch: None,
             line_buffer: String::new(),
             config,
             roster,

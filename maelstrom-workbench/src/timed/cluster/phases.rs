@@ -9,6 +9,7 @@ use crate::{
     harness::{
         nemesis::{FaultKind, FaultStep},
         network::{Distribution, Latency},
+        properties::TrafficWatch,
         recovery::{FinalOperation, FinalOperations, has_final_operations},
         schedule::{Scheduled, Step},
         workload::GeneratorContext,
@@ -45,8 +46,7 @@ impl Cluster<'_> {
             }
             Phase::Draining => self.next_late_end(),
             Phase::Recovering { since } => {
-                let until = *since + self.config.time_to_recover();
-                Some(self.now.max(until)).filter(|_| !self.requests.has_init())
+                Some(self.now.max(self.end_of_recovery(*since))).filter(|_| !self.requests.has_init())
             }
             Phase::Final(phase) => phase.deadline(),
             _ => None,
@@ -74,7 +74,7 @@ impl Cluster<'_> {
             Phase::Draining if self.main_phase.workers.are_all_free() => {
                 // Only a recovery shows whether a restarted node ever starts.
                 let is_starting = self.requests.has_init() && !self.config.compat;
-                let recovers = self.config.recovers || is_starting;
+                let recovers = self.config.recovers || self.config.silent_within.is_some() || is_starting;
 
                 if !recovers && !has_final_operations(self.workload, &self.run.history) {
                     self.phase = Phase::Done;
@@ -83,12 +83,15 @@ impl Cluster<'_> {
                         self.inject(&FaultStep::End(kind), actions);
                     }
                     self.phase = Phase::Recovering { since: self.now };
+                    self.begin_to_watch_traffic();
                 }
             }
             Phase::Draining => return self.end_late_fault(actions),
-            Phase::Recovering { since }
-                if *since + self.config.time_to_recover() <= self.now && !self.requests.has_init() =>
-            {
+            &mut Phase::Recovering { since } => {
+                if self.now < self.end_of_recovery(since) || self.requests.has_init() {
+                    return false;
+                }
+
                 let streams = Streams::new(self.config.seed);
                 let workers = self.workers.len();
                 let operations =
@@ -111,6 +114,10 @@ impl Cluster<'_> {
             _ => return false,
         }
         true
+    }
+
+    fn end_of_recovery(&self, since: Duration) -> Duration {
+        self.traffic_watch.as_ref().map_or(since + self.config.time_to_recover(), TrafficWatch::end)
     }
 
     fn step_main(&mut self, actions: &mut Vec<HostAction>) -> bool {

@@ -128,8 +128,13 @@ impl<'h> Host<'h> {
             cluster.run.statuses = statuses.into_changes();
         }
 
-        let unmet = properties.map(|properties| properties.conclude(&mut cluster.run));
-        RunRecord::judge_with_liveness(cluster, checks, &unmet.unwrap_or_default())
+        let unmet = properties.as_ref().map(|properties| properties.conclude(&mut cluster.run));
+        let mut run = RunRecord::judge_with_liveness(cluster, checks, &unmet.unwrap_or_default());
+
+        if run.problems.is_empty() {
+            run.warnings.extend(properties.iter().flat_map(PropertyChecks::hollow_warnings));
+        }
+        run
     }
 
     /// Runs up to a time, from which a trace or the step debugger continues.

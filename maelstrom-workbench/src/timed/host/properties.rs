@@ -18,7 +18,7 @@ use crate::{
         checker::format,
         node::NodeInput,
         properties::{Member, Memory, Moment, Monitor, NodeFault, Property, PropertyViolation, Scene},
-        record::RunRecord,
+        record::{RunRecord, Warning},
     },
 };
 
@@ -46,6 +46,11 @@ impl PropertyChecks {
     pub(super) fn conclude(&self, run: &mut RunRecord) -> Vec<PropertyViolation> {
         run.reached.extend(self.monitor.reached().map(str::to_owned));
         self.monitor.unmet_liveness().collect()
+    }
+
+    /// Returns the warnings about properties that had nothing to check.
+    pub(super) fn hollow_warnings(&self) -> impl Iterator<Item = Warning> {
+        self.monitor.hollow_warnings().map(Warning::of_hollow_property)
     }
 }
 
@@ -140,7 +145,7 @@ impl Host<'_> {
     }
 
     pub(super) fn observe_end(&mut self) {
-        self.observe(Moment::Other(&|| "the last step".to_owned()));
+        self.observe(Moment::End);
     }
 
     /// Evaluates the properties. A violation ends the run.
@@ -148,6 +153,10 @@ impl Host<'_> {
         let is_aborted = self.cluster.is_done() && self.cluster.is_interrupted();
         let checks = self.properties.as_mut().filter(|checks| checks.known_entries.is_some() && !is_aborted);
         let Some(PropertyChecks { monitor, memories, roster, .. }) = checks else { return };
+
+        if monitor.waits_for_end() && !matches!(moment, Moment::End) {
+            return;
+        }
 
         // The prefix of a trace goes on to its time, and only fills the memories.
         let is_prefix = self.until < Duration::MAX;

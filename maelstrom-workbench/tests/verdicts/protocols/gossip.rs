@@ -1,6 +1,9 @@
 //! A durable set, whose nodes resend their elements until each peer has confirmed them.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    time::Duration,
+};
 
 use maelstrom::{Context, NodeId, Result};
 use maelstrom_workbench::{
@@ -33,12 +36,32 @@ pub(super) const PLANTED: &[Planted] = &[
         mistake: "a set ignores nodes that join",
         draw: |draw| protocol(Mistake::IgnoresJoins, &["join"], draw),
     },
+    Planted {
+        mistake: "a set diverges in what no read shows",
+        draw: |draw| protocol(Mistake::CountsCopies, &["duplicate"], draw),
+    },
+    Planted {
+        mistake: "a set never falls silent",
+        draw: |draw| protocol(Mistake::IgnoresConfirmations, &[], draw),
+    },
+    Planted {
+        mistake: "a set never falls silent after a restart",
+        draw: |draw| protocol(Mistake::RestlessAfterRestart, &["kill"], draw),
+    },
 ];
+
+/// A node sends with its next timer, and with one more if it has learnt something meanwhile. That has to be confirmed.
+const SILENT_WITHIN: Duration = Duration::from_millis(750);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 enum Mistake {
     SendsOnce,
     IgnoresJoins,
+    /// Its count of the elements includes those that arrive again.
+    CountsCopies,
+    IgnoresConfirmations,
+    /// It ignores confirmations if it has found elements in its storage.
+    RestlessAfterRestart,
 }
 
 #[derive(Debug, Hash)]
@@ -47,6 +70,9 @@ struct Gossip {
     /// Where the workload expects the result of a read.
     field: &'static str,
     elements: BTreeSet<u64>,
+    /// The number of elements, which only a property reads.
+    count: usize,
+    ignores_confirmations: bool,
     /// For each peer, how many elements this node had in the largest message that it has confirmed.
     confirmed: BTreeMap<NodeId, Option<usize>>,
 }
@@ -56,14 +82,17 @@ impl Gossip {
     #[init]
     fn new(ctx: &Context<Self>, config: (&'static str, Option<Mistake>)) -> Result<Self> {
         let (field, mistake) = config;
-        let elements = ctx.storage().get("elements")?.unwrap_or_default();
+        let elements: BTreeSet<u64> = ctx.storage().get("elements")?.unwrap_or_default();
         let joined: Vec<NodeId> = ctx.storage().entries(..)?;
 
         // A founder is known to its peers, and need not introduce itself.
         let known = ctx.is_founder().then_some(0);
         let confirmed = ctx.others().cloned().chain(joined).map(|peer| (peer, known)).collect();
 
-        Ok(Self { mistake, field, elements, confirmed })
+        let ignores_confirmations = mistake == Some(Mistake::IgnoresConfirmations)
+            || mistake == Some(Mistake::RestlessAfterRestart) && !elements.is_empty();
+
+        Ok(Self { mistake, field, count: elements.len(), elements, ignores_confirmations, confirmed })
     }
 
     #[rpc]
@@ -76,7 +105,7 @@ impl Gossip {
 
     #[rpc]
     fn add(&mut self, ctx: &Context<Self>, element: u64) -> Result<()> {
-        self.elements.insert(element);
+        self.count += usize::from(self.elements.insert(element));
 
         if self.mistake == Some(Mistake::SendsOnce) {
             ctx.peers(ctx.others()).merge(&BTreeSet::from([element]));
@@ -96,13 +125,19 @@ impl Gossip {
             ctx.peer(sender).merged(elements.len());
         }
 
+        let counts_copies = self.mistake == Some(Mistake::CountsCopies);
+        self.count +=
+            if counts_copies { elements.len() } else { elements.difference(&self.elements).count() };
+
         self.elements.extend(elements);
         ctx.storage().put("elements", &self.elements)
     }
 
     #[message]
     fn merged(&mut self, ctx: &Context<Self>, count: usize) {
-        if let Some(confirmed) = self.confirmed.get_mut(ctx.sender()) {
+        if let Some(confirmed) = self.confirmed.get_mut(ctx.sender())
+            && !self.ignores_confirmations
+        {
             *confirmed = Some(count).max(*confirmed);
         }
     }
@@ -129,10 +164,15 @@ fn protocol(mistake: Mistake, shown_by: &'static [&'static str], draw: &mut Draw
     let is_broadcast = draw.one_in(2);
     let has_properties = draw.one_in(3);
 
+    // No checker sees the other mistakes.
+    let loses_elements = matches!(mistake, Mistake::SendsOnce | Mistake::IgnoresJoins);
+    let has_ready_properties = !loses_elements || draw.one_in(2);
+    let is_across = draw.one_in(2);
+
     let mut facts = Facts {
         tolerates: Tolerated::all(&[DELAYS, LOSSES, &["duplicate", "kill", "pause", "upgrade", "downgrade"]]),
         shown_by,
-        shown_within: Some(Limits::new(1, &shown_by[..1])),
+        shown_within: Some(Limits::new(1, &shown_by[..shown_by.len().min(1)])),
         is_evident: evidence::has_lost_element,
         ..Facts::new(nodes, Clients::Workload)
     };
@@ -151,6 +191,9 @@ fn protocol(mistake: Mistake, shown_by: &'static [&'static str], draw: &mut Draw
         simulation =
             using!(simulation.config(move |_| config).upgrade_with::<Gossip, Gossip>(move |_| config));
 
+        if has_ready_properties {
+            simulation = with_ready_properties(simulation, is_across);
+        }
         if !has_properties {
             return simulation;
         }
@@ -162,4 +205,15 @@ fn protocol(mistake: Mistake, shown_by: &'static [&'static str], draw: &mut Draw
                     .any(|node| !node.elements.is_empty()))
         )
     })
+}
+
+fn with_ready_properties(mut simulation: Simulation<Gossip>, is_across: bool) -> Simulation<Gossip> {
+    let replica = |node: &Gossip| (node.elements.clone(), node.count);
+    simulation = using!(simulation.falls_silent(SILENT_WITHIN));
+
+    if is_across {
+        using!(simulation.converges_across(move |node| node.state().map(replica)))
+    } else {
+        using!(simulation.converges(replica))
+    }
 }

@@ -4,7 +4,7 @@
 //! not exist yet ends the test: Maelstrom stops reading the sender's output.
 
 use std::{
-    collections::{BTreeSet, VecDeque},
+    collections::{BTreeMap, BTreeSet, VecDeque},
     time::Duration,
 };
 
@@ -22,6 +22,9 @@ const MAX_START_TIME: Duration = Duration::from_secs(2);
 pub(crate) struct Nodes {
     /// The nodes that have answered their last `init`, and were not killed since.
     pub(crate) up: BTreeSet<usize>,
+    /// The nodes that have received nothing since, with the time until which the runtime delays their messages. They are
+    /// noted only if nodes have to fall silent.
+    pub(crate) delaying: BTreeMap<usize, Duration>,
     /// The names as JSON.
     pub(crate) quoted_names: Vec<String>,
     /// The nodes that are not started yet, with their times.

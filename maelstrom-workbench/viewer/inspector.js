@@ -97,9 +97,11 @@ function summary() {
   const { messages_per_operation: perOperation, messages: all, propagation } = report;
   const reached = propagation?.all.find(([quantile]) => quantile === 0.5);
   const rate = perOperation ? `, ${perOperation.toFixed(1)} between nodes for each operation` : "";
+  const bytes = report.bytes?.["per-op"];
   return [
     `${plural(successful, "operation")} of ${report.operations.length} successful`,
     ...(report.file ? [] : [plural(all.total, "message") + rate]),
+    ...(bytes ? [`${bytes.toFixed(0)} bytes between nodes for each operation`] : []),
     ...(reached ? [`half of the values had reached all nodes after ${duration(reached[1])}`] : []),
   ];
 }

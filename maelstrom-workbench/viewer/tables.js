@@ -60,10 +60,27 @@ function messageCounts() {
   const rate = perOperation == null ? "" : `, ${perOperation.toFixed(2)} between nodes for each operation`;
   const heads = ["type", "sent", "by timers", "received", "lost", "partitioned", "receiver down"];
   const byType = types.map(({ kind, sent, by_timers, ends }) => [kind, sent, by_timers, ...ends]);
-  const shown = [make("p", {}, plural(total, "message") + rate), table(heads, byType)];
+  const shown = [make("p", {}, plural(total, "message") + rate), table(heads, byType), ...byteCounts()];
   if (names.length > 40) return shown;
   const byPair = names.map((src) => [src, ...names.map((dest) => counts.get(`${src} ${dest}`) ?? "")]);
   return [...shown, table(["from ↓ to →", ...names], byPair)];
+}
+
+/** Lists the bytes between nodes by type. Traces, and runs that were stored without them, have none. */
+function byteCounts() {
+  if (!report.bytes?.total) return [];
+  const { total, types, "per-op": perOperation } = report.bytes;
+  const rate = perOperation == null ? "" : `, ${perOperation.toFixed(0)} for each operation`;
+  const rows = types.map(({ type, messages, bytes }) => [
+    type,
+    messages,
+    bytes,
+    perOperation == null ? "" : ((perOperation * bytes) / total).toFixed(0),
+  ]);
+  return [
+    make("p", {}, `${plural(total, "byte")} between nodes${rate}`),
+    table(["type", "sent between nodes", "bytes", "bytes for each operation"], rows),
+  ];
 }
 
 function logRows() {

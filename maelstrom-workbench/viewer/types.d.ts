@@ -51,6 +51,7 @@ export interface Report {
   statuses: StatusChange[];
   legal_order: LegalOrder | null;
   labels: Labels;
+  bytes: { total: number; "per-op": number | null; types: { type: string; messages: number; bytes: number }[] } | null;
   menu: { next: MenuEntry[]; path: Anchor[]; others: Anchor[] } | null;
   file: { name: string; unit: string | null } | null;
 }

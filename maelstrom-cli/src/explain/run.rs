@@ -55,6 +55,10 @@ pub(super) fn describe(stored: &Stored) -> Result<String, String> {
         lines.row("availability", &summary::availability(results, history.outline().invocations().count()));
         lines.rows("operations", &operations(history));
         lines.row("messages", &summary::messages(results));
+        if let Some(bytes) = stored.run.bytes().filter(|bytes| bytes.total() > 0) {
+            lines.row("traffic", &bytes.to_string());
+            lines.rows("", bytes.by_type());
+        }
         lines.rows("stable after", summary::stable_latencies(results).as_slice());
     } else if stored.unfinished.is_some() {
         lines.rows("operations", &operations(history));

@@ -26,4 +26,5 @@ mod searching;
 mod serve;
 mod stored_runs;
 mod terminal;
+mod traffic;
 mod waits;

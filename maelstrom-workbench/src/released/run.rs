@@ -146,7 +146,7 @@ impl Run {
         RunRecord { journal: self.journal.clone(), byte_counter: self.byte_counter(), ..self.outline() }
     }
 
-    fn byte_counter(&self) -> Option<ByteCounter> {
+    pub(super) fn byte_counter(&self) -> Option<ByteCounter> {
         (!self.journal.is_empty()).then(|| ByteCounter::of_journal(&self.journal))
     }
 

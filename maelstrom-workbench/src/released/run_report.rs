@@ -27,7 +27,6 @@
 use std::{fs, io, path::Path};
 
 use super::run::Run;
-use crate::base::journal::Event;
 #[doc(hidden)]
 pub use crate::report::html::{
     Charts, Controls, Delivery, FaultWindow, HistoryOrigin, LogEntry, MAX_MESSAGES, MAX_OPERATIONS,
@@ -35,6 +34,7 @@ pub use crate::report::html::{
     Rate, States, StoppedMessages, StoryStep, StoryTarget, TypeCounts, ValueTrace, latencies, runs_page,
 };
 pub use crate::report::html::{ReportData, ReportPage, RunInfo};
+use crate::{base::journal::Event, harness::record::RunRecord};
 
 impl ReportData {
     /// The data of a run that has its journal.
@@ -78,7 +78,7 @@ impl ReportPage {
 
     /// The page of a run, given its data.
     pub fn of(run: &Run, data: ReportData) -> Self {
-        run.outline().page(data)
+        RunRecord { byte_counter: run.byte_counter(), ..run.outline() }.page(data)
     }
 }
 

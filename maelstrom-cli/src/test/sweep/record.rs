@@ -1,6 +1,7 @@
 //! The result of a run of a sweep, as a line of JSON.
 
 use std::{
+    collections::BTreeMap,
     fs::File,
     io::{self, ErrorKind, Write},
     path::{Path, PathBuf},
@@ -12,6 +13,7 @@ use maelstrom_workbench::{
         format_version::Format,
         input::{InputError, Json, Members, excerpt, in_file, meant, numbered_lines, printable, read_file},
     },
+    MessageBytes,
     checker::Verdict,
     workload::WORKLOADS,
 };
@@ -27,12 +29,28 @@ use crate::{
 /// The size of a file, in MiB: about a kilobyte for each run.
 const MAX_FILE_MIB: u64 = 1024;
 
-const FIGURES: [&str; 6] =
-    ["availability", "messages-per-op", "stable-median", "stable-max", "operation-median", "operation-max"];
+const FIGURES: [&str; 7] = [
+    "availability",
+    "messages-per-op",
+    "bytes-per-op",
+    "stable-median",
+    "stable-max",
+    "operation-median",
+    "operation-max",
+];
 const WHOLE_NUMBERS: [&str; 3] = ["nodes", "latency", "seed"];
 const TEXTS: [&str; 3] = ["workload", "verdict", "again"];
-const OTHER_MEMBERS: [&str; 8] =
-    ["warnings", "format-version", "rate", "explanation", "place", "real-time", "stored", "not-repeated"];
+const OTHER_MEMBERS: [&str; 9] = [
+    "bytes-by-type",
+    "warnings",
+    "format-version",
+    "rate",
+    "explanation",
+    "place",
+    "real-time",
+    "stored",
+    "not-repeated",
+];
 
 /// The file of `--output`, if there is one.
 pub(super) struct Output(Option<(PathBuf, File)>);
@@ -52,6 +70,11 @@ pub(super) struct Record {
     verdict: String,
     pub(super) availability: Option<f64>,
     pub(super) messages_per_op: Option<f64>,
+    /// Files of earlier releases have no bytes.
+    pub(super) bytes_per_op: Option<f64>,
+    /// The bytes of the whole run.
+    #[serde(default)]
+    pub(super) bytes_by_type: BTreeMap<String, u64>,
     pub(super) stable_median: Option<f64>,
     pub(super) stable_max: Option<f64>,
     pub(super) operation_median: Option<f64>,
@@ -88,6 +111,9 @@ pub(super) struct Place {
 
 impl Record {
     pub(super) fn of(run: &RunRecord, plan: &Plan, again: String, place: Place) -> Self {
+        let bytes = run.bytes();
+        let types = bytes.iter().flat_map(MessageBytes::by_type);
+
         Self {
             workload: plan.workload.name().to_owned(),
             nodes: plan.cluster.nodes.len(),
@@ -97,6 +123,8 @@ impl Record {
             verdict: run.verdict().to_string(),
             availability: checker_field(run, "availability", "ok-fraction").and_then(number),
             messages_per_op: run.messages_per_operation(),
+            bytes_per_op: bytes.as_ref().and_then(MessageBytes::per_operation),
+            bytes_by_type: types.map(|of_type| (of_type.name.clone(), of_type.bytes)).collect(),
             stable_median: stable_latency_ms(run, "0.5"),
             stable_max: stable_latency_ms(run, "1"),
             operation_median: operation_latency_ms(&run.history, 50),
@@ -109,6 +137,15 @@ impl Record {
             not_repeated: None,
             stored: None,
         }
+    }
+
+    /// Returns the part of the bytes per operation that messages of a type have.
+    #[expect(clippy::cast_precision_loss, reason = "counts are far below 2^52")]
+    pub(super) fn bytes_per_op_of(&self, name: &str) -> Option<f64> {
+        let total: f64 = self.bytes_by_type.values().map(|bytes| *bytes as f64).sum();
+        let share = self.bytes_by_type.get(name).map_or(0.0, |bytes| *bytes as f64 / total.max(1.0));
+
+        Some(self.bytes_per_op? * share)
     }
 
     pub(super) fn verdict(&self) -> Verdict {
@@ -201,6 +238,12 @@ fn check_members(members: &Members<'_>) -> Result<(), InputError> {
     check_figure("rate", members.required("rate")?)?;
     for name in FIGURES {
         members.get(name).map_or(Ok(()), |figure| check_figure(name, figure))?;
+    }
+    if let Some(types) = members.get("bytes-by-type") {
+        types.decode::<BTreeMap<String, u64>>(
+            "bytes-by-type",
+            "an object with a whole number for each type",
+        )?;
     }
     members.get("place").map_or(Ok(()), check_place)
 }

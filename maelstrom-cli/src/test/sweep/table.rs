@@ -1,8 +1,11 @@
 //! The table of a sweep, with a chart if there are several latencies, and the failed seeds.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use maelstrom_workbench::{__private::quantile, checker::Verdict};
+use maelstrom_workbench::{
+    __private::{input::excerpt, quantile},
+    checker::Verdict,
+};
 
 use super::record::Record;
 use crate::{style::Style, test::reruns};
@@ -10,9 +13,13 @@ use crate::{style::Style, test::reruns};
 pub(super) const MAX_FAILURES: usize = 20;
 /// Width of the longest bar of the chart, in characters.
 const MAX_WIDTH: f64 = 50.0;
+/// The number of types whose bytes are listed for a row.
+const MAX_TYPES: usize = 4;
 
-/// The runs of one combination of options.
-type Cells<'r> = BTreeMap<(&'r str, usize, u64, u64), Vec<&'r Record>>;
+/// A combination of options: the workload, the nodes, the bits of the rate, and the latency.
+type Row<'r> = (&'r str, usize, u64, u64);
+/// The runs of each.
+type Cells<'r> = BTreeMap<Row<'r>, Vec<&'r Record>>;
 
 pub(super) fn text(records: &[Record]) -> String {
     let mut cells = Cells::new();
@@ -24,6 +31,7 @@ pub(super) fn text(records: &[Record]) -> String {
     [
         rows(&cells),
         real_time_note(records),
+        bytes_by_type(&cells),
         chart(&cells),
         warnings(&cells),
         failures(records),
@@ -35,8 +43,13 @@ pub(super) fn text(records: &[Record]) -> String {
 }
 
 fn rows(cells: &Cells<'_>) -> Vec<String> {
+    // Sweeps of earlier releases have none.
+    let has_bytes = cells.values().flatten().any(|record| record.bytes_per_op.is_some());
+    let bytes_column = |text: &str| if has_bytes { format!(" {text:>9}") } else { String::new() };
+
+    let bytes = bytes_column("bytes/op");
     let mut lines = vec![format!(
-        "{:<16} {:>5} {:>7} {:>8} {:>13} {:>9} {:>8} {:>17} {:>17}",
+        "{:<16} {:>5} {:>7} {:>8} {:>13} {:>9} {:>8}{bytes} {:>17} {:>17}",
         "workload", "nodes", "rate", "latency", "valid", "available", "msgs/op", "stable ms", "operation ms"
     )];
     for ((workload, nodes, rate, latency), records) in cells {
@@ -44,10 +57,11 @@ fn rows(cells: &Cells<'_>) -> Vec<String> {
         let available = mean(records, |record| record.availability);
         let available = available.map_or_else(|| "-".to_owned(), |part| format!("{:.1} %", 100.0 * part));
         lines.push(format!(
-            "{workload:<16} {nodes:>5} {:>7} {latency:>5} ms {:>13} {available:>9} {:>8} {:>17} {:>17}",
+            "{workload:<16} {nodes:>5} {:>7} {latency:>5} ms {:>13} {available:>9} {:>8}{} {:>17} {:>17}",
             f64::from_bits(*rate),
             format!("{valid} of {}", records.len()),
             figure(mean(records, |record| record.messages_per_op), 2),
+            bytes_column(&figure(bytes_per_op(records), 0)),
             times(records, |record| record.stable_median, |record| record.stable_max),
             times(records, |record| record.operation_median, |record| record.operation_max),
         ));
@@ -77,6 +91,45 @@ fn values(records: &[&Record], value: impl Fn(&Record) -> Option<f64>) -> Vec<f6
 fn mean(records: &[&Record], value: impl Fn(&Record) -> Option<f64>) -> Option<f64> {
     let values = values(records, value);
     (!values.is_empty()).then(|| values.iter().sum::<f64>() / values.len() as f64)
+}
+
+/// Returns the mean bytes per operation, unless it would be that of only some runs, since others were stored without.
+fn bytes_per_op(records: &[&Record]) -> Option<f64> {
+    let are_known =
+        records.iter().all(|record| record.bytes_per_op.is_some() || record.messages_per_op.is_none());
+    mean(records, |record| record.bytes_per_op).filter(|_| are_known)
+}
+
+/// Splits the bytes per operation of each row by the types of the messages.
+fn bytes_by_type(cells: &Cells<'_>) -> Vec<String> {
+    let mut lines = Vec::new();
+
+    for (key, records) in cells.iter().filter(|(_, records)| bytes_per_op(records) > Some(0.0)) {
+        let names: BTreeSet<&String> =
+            records.iter().flat_map(|record| record.bytes_by_type.keys()).collect();
+        let of_type =
+            |name: &String| mean(records, |record| record.bytes_per_op_of(name)).unwrap_or_default();
+
+        let mut types: Vec<(f64, &String)> = names.into_iter().map(|name| (of_type(name), name)).collect();
+        types.sort_by(|a, b| b.0.total_cmp(&a.0));
+
+        let mut shown: Vec<String> = types
+            .iter()
+            .take(MAX_TYPES)
+            .map(|(bytes, name)| format!("{} {bytes:.0}", excerpt(name)))
+            .collect();
+        shown.extend((types.len() > MAX_TYPES).then(|| "…".to_owned()));
+        lines.push(format!("  {}: {}", row_name(key), shown.join(", ")));
+    }
+
+    if !lines.is_empty() {
+        lines.insert(0, "\nbytes per operation by type".to_owned());
+    }
+    lines
+}
+
+fn row_name((workload, nodes, rate, latency): &Row<'_>) -> String {
+    format!("{workload}, {nodes} nodes, rate {}, latency {latency} ms", f64::from_bits(*rate))
 }
 
 /// Returns the median of the runs' medians, and the greatest time.
@@ -124,9 +177,9 @@ fn bar(value: f64, longest: f64) -> String {
 fn warnings(cells: &Cells<'_>) -> Vec<String> {
     let mut lines = Vec::new();
 
-    for ((workload, nodes, rate, latency), records) in cells {
+    for (key, records) in cells {
         let is_common = |warning: &&String| records.iter().all(|record| record.warnings.contains(warning));
-        let row = format!("{workload}, {nodes} nodes, rate {}, latency {latency} ms", f64::from_bits(*rate));
+        let row = row_name(key);
 
         for warning in records[0].warnings.iter().filter(is_common) {
             lines.push(format!("\nwarning in every run ({row}): {}", Style::of_stdout().prose(warning)));

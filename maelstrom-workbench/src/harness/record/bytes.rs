@@ -19,8 +19,10 @@ const OTHER_TYPES: &str = "(other)";
 
 /// The bytes of the messages between nodes: see [`Report::bytes`](crate::Report::bytes).
 ///
-/// A message counts with the length of its line of JSON as its sender wrote it, without the line break. It counts once,
-/// also if the network loses or duplicates it. Messages from and to services are among them, as they are in
+/// A message counts with the length of its line of JSON, without the line break, and without any spaces that a program
+/// writes outside of the body. It counts once, also if the network loses or duplicates it.
+///
+/// Messages from and to services are among them, as they are in
 /// [`messages_per_operation`](crate::Run::messages_per_operation). Those from and to clients are not.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct MessageBytes {
@@ -78,26 +80,34 @@ impl MessageBytes {
     }
 }
 
-/// `312 bytes per operation, 624.0 kB in all: 80% gossip, 20% gossip_ok`
+/// `312 bytes between nodes per operation, 624.0 kB in all: 80 % gossip, 20 % gossip_ok`
 impl fmt::Display for MessageBytes {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         const MAX_SHOWN: usize = 4;
 
         let total = self.total();
         if let Some(bytes) = self.per_operation() {
-            write!(f, "{bytes:.0} bytes per operation, ")?;
+            write!(f, "{bytes:.0} bytes between nodes per operation, ")?;
         }
         write!(f, "{} in all", Size(total))?;
 
         for (position, of_type) in self.types.iter().take(MAX_SHOWN).enumerate() {
             let percent = (u128::from(of_type.bytes) * 200 / u128::from(total.max(1))).div_ceil(2);
             let separator = if position == 0 { ":" } else { "," };
-            write!(f, "{separator} {percent}% {}", of_type.name.escape_debug())?;
+            write!(f, "{separator} {percent} % {}", of_type.name.escape_debug())?;
         }
         if self.types.len() > MAX_SHOWN {
             f.write_str(", …")?;
         }
         Ok(())
+    }
+}
+
+/// `gossip: 1200 messages, 499.2 kB`
+impl fmt::Display for TypeBytes {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let noun = if self.messages == 1 { "message" } else { "messages" };
+        write!(f, "{}: {} {noun}, {}", self.name.escape_debug(), self.messages, Size(self.bytes))
     }
 }
 
@@ -146,6 +156,21 @@ impl RunRecord {
     pub fn bytes(&self) -> Option<MessageBytes> {
         let counter = self.byte_counter.clone()?;
         Some(counter.into_bytes(self.history.outline().invocations().count() as u64))
+    }
+}
+
+/// The form of `results.json` and of a report.
+#[derive(Clone, Debug, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) struct StoredBytes {
+    total: u64,
+    per_op: Option<f64>,
+    types: Vec<TypeBytes>,
+}
+
+impl From<MessageBytes> for StoredBytes {
+    fn from(bytes: MessageBytes) -> Self {
+        Self { total: bytes.total(), per_op: bytes.per_operation(), types: bytes.types }
     }
 }
 

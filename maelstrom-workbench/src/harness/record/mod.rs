@@ -16,7 +16,7 @@ use maelstrom::engine::LogLine;
 use maelstrom_check::checker::CheckResult;
 
 pub(crate) use self::{
-    bytes::ByteCounter,
+    bytes::{ByteCounter, StoredBytes},
     clock::{HistoryClock, HistoryTime},
     problem::{Gist, Limit, ProblemKind, TRAFFIC_STOPS},
     read_back::read_back_differences,

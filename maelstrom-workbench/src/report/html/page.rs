@@ -18,7 +18,7 @@ use crate::{
     base::history::History,
     harness::{
         checker::{CheckResult, LegalOrder},
-        record::RunRecord,
+        record::{RunRecord, StoredBytes},
         schedule::Schedule,
     },
 };
@@ -39,7 +39,7 @@ pub fn runs_page() -> String {
         .replacen("{{scripts}}", &scripts::elements("runs.js"), 1)
 }
 
-/// The page of a report: its [data](ReportData), the statuses of nodes, and the picture of a linearizability failure.
+/// The page of a report: its [data](ReportData), the statuses of nodes, their bytes, and the picture of a linearizability failure.
 #[derive(Clone, Debug, Serialize)]
 pub struct ReportPage {
     #[serde(flatten)]
@@ -47,6 +47,7 @@ pub struct ReportPage {
     statuses: Vec<ShownStatus>,
     legal_order: Option<LegalOrder>,
     labels: Labels,
+    bytes: Option<StoredBytes>,
     /// Set in the step debugger.
     menu: Option<Menu>,
     /// Set if it shows a history alone.
@@ -69,6 +70,7 @@ impl RunRecord {
             statuses: steps::statuses(self),
             legal_order: Focus::of(self).evidence.legal_order,
             labels: Labels::of(self, &data),
+            bytes: self.bytes().map(StoredBytes::from),
             ..ReportPage::of_data(data)
         }
     }
@@ -77,7 +79,15 @@ impl RunRecord {
 impl ReportPage {
     fn of_data(data: ReportData) -> Self {
         let menu = data.by_hand.as_ref().map(Menu::of_texts);
-        Self { data, statuses: Vec::new(), legal_order: None, labels: Labels::default(), menu, file: None }
+        Self {
+            data,
+            statuses: Vec::new(),
+            legal_order: None,
+            labels: Labels::default(),
+            bytes: None,
+            menu,
+            file: None,
+        }
     }
 
     /// Adds the controls of the step debugger.

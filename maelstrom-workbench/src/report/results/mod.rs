@@ -32,7 +32,7 @@ use crate::{
         history::{History, OperationErrors, nanos::nanos},
     },
     harness::{
-        record::{RunRecord, Traffic, Warning, per_operation, read_back_differences},
+        record::{RunRecord, StoredBytes, Traffic, Warning, per_operation, read_back_differences},
         schedule::Schedule,
     },
     report::html::{self, RunInfo},
@@ -57,6 +57,7 @@ pub fn results(run: &RunRecord, interrupted: Option<i32>, info: &RunInfo) -> Val
         ("options", info.options.clone()),
     ];
     let sometimes = [
+        run.bytes().map(|bytes| ("bytes", to_value(&StoredBytes::from(bytes)))),
         interrupted.map(|signal| ("interrupted", signal_name(signal).into())),
         info.shrunk.as_ref().map(|reduction| ("shrunk", to_value(reduction))),
         info.turning_point.as_ref().map(|point| ("turning-point", to_value(point))),
@@ -122,6 +123,7 @@ pub fn stored_run(results: &Value, history: History, schedule: Schedule) -> RunR
     let run = RunRecord {
         problems: member(results, "problems").unwrap_or_default(),
         possible_causes: member(results, "possible-causes").unwrap_or_default(),
+        byte_counter: results.get("bytes").and_then(|bytes| member(bytes, "types")),
         maelstrom_would,
         warnings: warnings.into_iter().map(Warning::remark).collect(),
         ..RunRecord::of_history(history, schedule, start)

@@ -75,7 +75,7 @@ function byteCounts() {
     type,
     messages,
     bytes,
-    perOperation == null ? "" : ((perOperation * bytes) / total).toFixed(0),
+    perOperation == null ? "" : Math.round((perOperation * bytes) / total),
   ]);
   return [
     make("p", {}, `${plural(total, "byte")} between nodes${rate}`),

@@ -1,8 +1,8 @@
 //! `#[derive(Merge)]`: a struct merges field by field.
 
 use proc_macro2::{Ident, TokenStream, TokenTree};
-use quote::{ToTokens, format_ident, quote, quote_spanned};
-use syn::{Fields, Generics, Item, ItemStruct, Path, Type, Visibility, ext::IdentExt, spanned::Spanned};
+use quote::{ToTokens, format_ident, quote};
+use syn::{Fields, Generics, Item, ItemStruct, Path, Type, Visibility, ext::IdentExt};
 
 use crate::{errors::Errors, names};
 
@@ -243,11 +243,10 @@ fn edit_trait(model: &Model) -> TokenStream {
 /// Requires `Merge` of each field whose type is known here. The others are checked where the struct is used.
 fn field_checks(model: &Model) -> TokenStream {
     let Model { krate, generics, fields, .. } = model;
-    let known = fields.iter().filter(|field| !mentions_parameter(field.ty.to_token_stream(), generics));
-    let checks = known
-        .map(|Field { ty, .. }| quote_spanned!(ty.span()=> let _ = <#ty as #krate::gossip::Merge>::merge;));
+    let types = fields.iter().map(|field| &field.ty);
+    let known = types.filter(|ty| !mentions_parameter(ty.to_token_stream(), generics));
 
-    quote!(const _: () = { #(#checks)* };)
+    quote!(const _: () = { #(#krate::__private::require_merge::<#known>();)* };)
 }
 
 fn mentions_parameter(tokens: TokenStream, generics: &Generics) -> bool {

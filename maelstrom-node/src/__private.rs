@@ -132,6 +132,9 @@ pub fn handler_runs<N: Node>(ctx: &Context<N>, method: &str) {
 /// `Part<N>`, if `N` is a node. If not, rustc reports only that.
 pub type PartOf<N> = Part<<<N as Node>::State as NodeState<N>>::Node>;
 
+/// Called for a field of a struct that derives `Merge`.
+pub const fn require_merge<T: crate::gossip::Merge>() {}
+
 /// Formats a payload as its JSON.
 pub fn debug_payload(payload: &impl Serialize, f: &mut fmt::Formatter<'_>) -> fmt::Result {
     match serde_json::to_string(payload) {

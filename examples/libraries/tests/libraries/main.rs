@@ -2,6 +2,7 @@
 
 #![allow(clippy::unwrap_used)]
 
+mod automerge;
 mod network;
 mod omnipaxos;
 mod omnipaxos_late_sync;

@@ -33,6 +33,7 @@ fn main() {
     }
     test_support::run(test_support::trials![
         stored_data_survives_a_restart,
+        reliable_messages_are_resent_and_handled_once_across_kills,
         a_missing_directory_is_created,
         a_node_that_stores_nothing_creates_no_file,
         without_a_directory_storage_is_volatile_and_a_warning_is_logged,
@@ -104,6 +105,13 @@ impl Ledger {
     #[rpc(reply(unix_s))]
     fn clock(&self, ctx: &Context<Self>) -> u64 {
         ctx.unix_time().as_secs()
+    }
+
+    /// Passes itself on to the other node.
+    #[message(reliable)]
+    fn forward(&self, ctx: &Context<Self>, number: u64) -> Result<()> {
+        ctx.storage().append(&number)?;
+        ctx.peer("n2").forward(number)
     }
 
     #[shutdown]
@@ -188,6 +196,31 @@ fn stored_data_survives_a_restart() {
     let found = look(&mut node);
     assert_eq!((&found["last"], &found["base"], &found["log"]), (&json!(3), &json!(1), &json!([1, 2, 3])));
     assert_eq!(node.finish().2, "", "no write must be reported as incomplete");
+}
+
+fn reliable_messages_are_resent_and_handled_once_across_kills() {
+    let messages = json!([{"type": "forward", "number": 5}]);
+    let batch = json!({"type": "$reliable", "stream": 7, "first": 0, "messages": messages});
+    let batch = json!({"src": "n2", "dest": "n1", "body": batch}).to_string();
+
+    let data = data("reliable");
+    let mut node = start(&data);
+    node.write(&batch);
+    assert_eq!(body(&node.line()), json!({"type": "$reliable_ack", "stream": 7, "next": 1}));
+
+    let forwarded = body(&node.line());
+    assert_eq!(forwarded["messages"], messages);
+    assert_eq!(body(&node.line()), forwarded);
+    kill(node);
+
+    let mut node = start(&data);
+    assert_eq!(body(&node.line()), forwarded);
+    node.write(&batch);
+    node.write(LOOK);
+
+    let (lines, ..) = node.finish();
+    let found = lines.iter().map(|line| body(line)).find(|body| body["type"] == "look_ok").unwrap();
+    assert_eq!(found["log"], json!([5]));
 }
 
 fn a_missing_directory_is_created() {

@@ -41,6 +41,7 @@ pub mod patterns_in_hooks;
 pub mod places_of_nodes;
 pub mod raft_as_an_enum;
 pub mod raw_names;
+pub mod reliable_messages;
 pub mod renamed_crate;
 pub mod returned_types;
 pub mod shapes_of_values;

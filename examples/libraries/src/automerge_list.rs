@@ -37,7 +37,7 @@ impl AutomergeList {
 /// A document with one list of numbers.
 pub struct List {
     document: Automerge,
-    list: ObjId,
+    object: ObjId,
     /// The document hides a change until all that it depends on has arrived. Gossip has to pass it on at once.
     changes: Vec<Change>,
     hashes: BTreeSet<ChangeHash>,
@@ -80,7 +80,7 @@ impl Merge for List {
 impl List {
     /// Returns the items, in order.
     pub fn items(&self) -> Vec<i64> {
-        self.document.values(&self.list).filter_map(|(value, _)| value.as_i64()).collect()
+        self.document.values(&self.object).filter_map(|(value, _)| value.as_i64()).collect()
     }
 
     /// Makes the change that `choose` returns for the present items. It panics if the position is beyond their end.
@@ -93,7 +93,7 @@ impl List {
         let actor = ActorId::from(format!("{:?}", edit.replica()).as_bytes());
         let mut draft = present.document.clone().with_actor(actor);
         let mut transaction = draft.transaction();
-        transaction.splice(&present.list, at, delete, insert).expect("the position is in the list");
+        transaction.splice(&present.object, at, delete, insert).expect("the position is in the list");
 
         if let Some(change) = transaction.commit().0.and_then(|hash| draft.get_change_by_hash(&hash)) {
             edit.apply(Delta(change));
@@ -106,10 +106,10 @@ impl Default for List {
         // With the same actor, all replicas make the same first change. Otherwise each would have a list of its own.
         let mut document = Automerge::new().with_actor(ActorId::from(b"all"));
         let mut transaction = document.transaction();
-        let list = transaction.put_object(ROOT, "list", ObjType::List).expect("the root is a map");
+        let object = transaction.put_object(ROOT, "list", ObjType::List).expect("the root is a map");
         transaction.commit();
 
-        Self { document, list, changes: Vec::new(), hashes: BTreeSet::new() }
+        Self { document, object, changes: Vec::new(), hashes: BTreeSet::new() }
     }
 }
 

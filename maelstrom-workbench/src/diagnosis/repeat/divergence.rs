@@ -249,7 +249,7 @@ mod tests {
         };
         let one = Finding { index: 0, digest: Digest::default(), description: step(one), differs: true };
 
-        let text = Divergence::between(&one, &step(other)).to_problem().text;
+        let text = Divergence::between(&one, &step(other), HistoryClock::default()).to_problem().text;
         text.lines().skip(1).take(2).map(|line| line.trim().to_owned()).collect()
     }
 

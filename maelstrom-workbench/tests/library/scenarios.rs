@@ -324,3 +324,46 @@ fn a_load_without_checks_is_refused() {
 fn a_model_without_operations_is_refused() {
     Simulation::<Hasty>::model::<Model>().run().assert_valid();
 }
+
+/// Is done some time after a request.
+#[derive(Default)]
+struct Slow {
+    is_done: bool,
+}
+
+#[maelstrom::node]
+impl Slow {
+    #[rpc]
+    fn begin(&self, ctx: &Context<Self>, delay: Duration) {
+        ctx.after(delay, SlowEvent::Finish);
+    }
+
+    #[event]
+    fn finish(&mut self) {
+        self.is_done = true;
+    }
+}
+
+#[test]
+fn the_recovery_follows_at_once_whatever_a_scenario_does_last() {
+    for rest in [0, 1_000, 20_000].map(ms) {
+        for heals in [false, true] {
+            let run = Simulation::<Slow>::without_model()
+                .nodes(1)
+                .time_limit(ms(60_000))
+                .scenario(async move |cluster| {
+                    cluster.client("n0").begin(rest + ms(9_000)).await?;
+                    cluster.sleep(rest).await;
+                    if heals {
+                        cluster.heal().await;
+                    }
+                    Ok(())
+                })
+                .eventually("it is done", |nodes| nodes[0].is_done)
+                .run_seed(0);
+
+            assert_eq!(run.verdict(), Verdict::Valid, "{rest:?}");
+            assert_eq!(run.duration.as_secs(), rest.as_secs() + 10);
+        }
+    }
+}

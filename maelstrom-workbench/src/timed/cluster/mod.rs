@@ -256,7 +256,10 @@ impl<'w> Cluster<'w> {
     /// Returns the time at which [`advance`](Self::advance) has to be called next; `None` when the run is over.
     pub(crate) fn deadline(&self) -> Option<Duration> {
         let of_messages = earlier(self.network.deadline(), self.requests.deadline());
-        earlier(of_messages, self.phase_deadline()).filter(|_| !self.is_done())
+        let deadline = earlier(of_messages, self.phase_deadline());
+
+        debug_assert!(deadline.is_some() || self.is_done(), "a run would end without its last phases");
+        deadline.filter(|_| !self.is_done())
     }
 
     /// Advances the run to the time `now`. Actions for nodes are appended to `actions`, to be performed in this order.

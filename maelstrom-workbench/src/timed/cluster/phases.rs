@@ -40,9 +40,14 @@ impl Cluster<'_> {
         match &self.phase {
             Phase::Handshake => self.nodes.next_start(),
             Phase::Main => {
-                let due = self.main_phase.deadline(self.main_elapsed());
-                let limit = self.is_scenario_running().then_some(self.config.time_limit);
-                earlier(due, limit).map(|due| self.main_phase.start + due)
+                let elapsed = self.main_elapsed();
+                let end = if self.is_scenario_running() {
+                    Some(self.config.time_limit)
+                } else {
+                    // A scenario may have ended since the last step, with nothing else left to wait for.
+                    self.main_phase.is_over(elapsed).then_some(elapsed)
+                };
+                earlier(self.main_phase.deadline(elapsed), end).map(|due| self.main_phase.start + due)
             }
             Phase::Draining => self.next_late_end(),
             Phase::Recovering { since } => {

@@ -8,7 +8,7 @@ use super::super::{Edit, Gossip, Merge, Replica};
 
 /// A counter that goes up and down. It serializes as its value.
 ///
-/// It keeps a share for each [`Replica`] that has changed it. A share and the value stop at the limits of `i64`.
+/// It keeps a share for each [`Replica`] that has changed it.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 pub struct Counter {
     shares: BTreeMap<Replica, Share>,
@@ -26,20 +26,24 @@ pub struct GrowCounter {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 struct Share {
     changes: u64,
-    sum: i64,
+    sum: i128,
 }
 
 impl Counter {
-    /// Returns the sum of all changes that this replica knows.
+    /// Returns the sum of all changes that this replica knows. It stops at the limits of `i64`, unlike the serialized value.
     pub fn value(&self) -> i64 {
-        let sum: i128 = self.shares.values().map(|share| i128::from(share.sum)).sum();
+        let sum = self.sum();
         i64::try_from(sum).unwrap_or(if sum < 0 { i64::MIN } else { i64::MAX })
+    }
+
+    fn sum(&self) -> i128 {
+        self.shares.values().map(|share| share.sum).fold(0, i128::saturating_add)
     }
 }
 
 impl Merge for Counter {
     /// A replica, the number of its changes, and their sum.
-    type Delta = (Replica, u64, i64);
+    type Delta = (Replica, u64, i128);
 
     fn merge(&mut self, (replica, changes, sum): Self::Delta) -> bool {
         raise(&mut self.shares, replica, Share { changes, sum })
@@ -59,7 +63,7 @@ impl Edit<'_, Counter> {
 
         let replica = self.replica();
         let share = self.get().and_then(|counter| counter.shares.get(&replica)).copied().unwrap_or_default();
-        self.apply((replica, share.changes.saturating_add(1), share.sum.saturating_add(amount)));
+        self.apply((replica, share.changes.saturating_add(1), share.sum.saturating_add(amount.into())));
     }
 }
 
@@ -73,7 +77,7 @@ impl Gossip<Counter> {
 
 impl Serialize for Counter {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        self.value().serialize(serializer)
+        self.sum().serialize(serializer)
     }
 }
 

@@ -102,7 +102,7 @@ fn option(gossip: &mut Gossip, word: &Ident, input: ParseStream<'_>, errors: &mu
     };
 
     if gossip.options.iter().any(|(other, _)| other == word) {
-        errors.add(word, format_args!("duplicate option `{word}`"));
+        return Err(syn::Error::new(word.span(), format_args!("duplicate option `{word}`")));
     }
     gossip.options.push((word.clone(), value));
     Ok(())

@@ -8,7 +8,7 @@
 //! There are two timers, and both stop when all is acknowledged. `flush` sends new deltas. `round` sends acknowledgements that
 //! have found no batch to travel with, sends batches again, and finds the peers that are away. Neither reads a clock.
 
-use std::{collections::BTreeMap, mem, rc::Rc, time::Duration};
+use std::{collections::BTreeMap, mem, time::Duration};
 
 use maelstrom::{Context, Error, NodeId, Result, rand::Rng as _};
 
@@ -16,19 +16,21 @@ use super::{
     Peers, Replica,
     disk::Disk,
     link::Link,
-    log::{Entry, Log, Position, Snapshot},
+    log::{Entry, Log},
     options::Options,
     outbox::{MAX_BATCHES, Numbers, Source},
     packet::{Batch, Header, Number, Summary, Tie},
     peers::Presence,
     replicated::{Delta, Replicated, bytes_of},
+    sending::Acks,
 };
 
 /// The key under which the peers of `set_peers` are stored. Maelstrom sends no second `topology`.
 const CHOSEN_PEERS: &str = "peers";
 /// Enough that two lives of a node differ, and few, since each message has two.
 const LIFE_BITS: u32 = 40;
-const MAX_SUMMARY: usize = 64;
+/// The number of links beyond one for each node in `init`, as for nodes that join.
+const MAX_STRANGERS: usize = 4_096;
 
 /// Gossips one field of its owner.
 #[expect(missing_debug_implementations, reason = "its field formats it")]
@@ -36,7 +38,7 @@ pub struct Gossiper {
     /// The owner reads the state without a guard, so it keeps it, and lends it to the part for each step.
     pub(super) state: Option<Box<dyn Replicated>>,
     pub(super) memory: Memory,
-    options: Options,
+    pub(super) options: Options,
     on_change: Option<OnChange>,
 }
 
@@ -56,9 +58,9 @@ pub struct Setup {
 #[derive(Debug, Hash)]
 pub(super) struct Memory {
     pub(super) me: Replica,
-    log: Log,
-    links: BTreeMap<NodeId, Link>,
-    numbers: Numbers,
+    pub(super) log: Log,
+    pub(super) links: BTreeMap<NodeId, Link>,
+    pub(super) numbers: Numbers,
     chosen_peers: Option<Vec<NodeId>>,
     disk: Option<Disk>,
     is_flush_set: bool,
@@ -109,6 +111,8 @@ impl Gossiper {
         #[field(default, skip_serializing_if = Option::is_none)] batch: Option<Batch>,
         #[field(default, skip_serializing_if = Option::is_none)] has: Option<Summary>,
     ) -> Result<()> {
+        self.admit(ctx)?;
+
         let (header, sender) = (link, Replica::new(ctx.sender(), link.life));
         let Self { memory: Memory { me, log, links, .. }, options, .. } = self;
 
@@ -190,13 +194,6 @@ impl Gossiper {
     }
 }
 
-/// When acknowledgements are sent.
-#[derive(Clone, Copy, PartialEq)]
-enum Acks {
-    WithBatches,
-    Alone,
-}
-
 impl Gossiper {
     /// Merges deltas of this replica, or of the peer `source`. Returns whether the state has changed.
     ///
@@ -251,6 +248,20 @@ impl Gossiper {
         self.set_round(ctx);
     }
 
+    /// Refuses a new link if there are too many, so that no input takes memory without a limit.
+    fn admit(&self, ctx: &Context<Self>) -> Result<()> {
+        let links = &self.memory.links;
+        let is_full = links.len() >= ctx.node_ids().len() + MAX_STRANGERS;
+
+        if is_full && !links.contains_key(ctx.sender()) {
+            return Err(Error::temporarily_unavailable(format_args!(
+                "gossip has {} peers, and takes no more",
+                links.len()
+            )));
+        }
+        Ok(())
+    }
+
     fn tell_owner(&self, deltas: Vec<Delta>) {
         if let Some(on_change) = self.on_change.as_ref().filter(|_| !deltas.is_empty()) {
             on_change(deltas);
@@ -287,98 +298,7 @@ impl Gossiper {
         options.peers.ties(ctx.id(), nodes, |node| links.get(node).map_or(Presence::Unknown, Link::presence))
     }
 
-    /// Goes on with what a peer lacks, by its summary.
-    fn resume(&mut self, node: &NodeId, summary: &Summary) {
-        let Memory { log, links, .. } = &self.memory;
-        let position = summary.iter().map(|(replica, theirs)| self.included_in(replica, *theirs)).max();
-        let position = position.unwrap_or(0);
-
-        if log.covers(position) {
-            return self.link(node).outbox.resume_at(position);
-        }
-
-        let mut in_use = links.values().filter_map(|link| link.outbox.snapshot());
-        let snapshot = in_use.find(|snapshot| log.covers(snapshot.position)).cloned().unwrap_or_else(|| {
-            Rc::new(Snapshot { position: log.head(), deltas: lent(self.state.as_deref()).to_deltas() })
-        });
-        self.link(node).outbox.resume_with(snapshot);
-    }
-
-    /// Returns the position of this replica that the state of `replica` at `theirs` includes.
-    fn included_in(&self, replica: &Replica, theirs: Position) -> Position {
-        let Memory { me, log, links, .. } = &self.memory;
-        if replica == me {
-            return theirs.min(log.head());
-        }
-
-        let link = links.get(replica.node()).filter(|link| link.peer.as_ref() == Some(replica));
-        link.map_or(0, |link| link.included_in(theirs))
-    }
-
-    fn summary(&self) -> Summary {
-        let links = self.memory.links.values();
-        let (neighbours, others): (Vec<&Link>, Vec<&Link>) =
-            links.partition(|link| link.tie() == Tie::Neighbour);
-
-        neighbours.into_iter().chain(others).filter_map(Link::summary).take(MAX_SUMMARY).collect()
-    }
-
-    /// Acknowledges the present message at once.
-    fn answer(&mut self, ctx: &Context<Self>, with_summary: bool) {
-        let summary = with_summary.then(|| self.summary());
-        let behind = self.count_behind();
-
-        self.send(ctx, ctx.sender(), behind, None, summary);
-    }
-
-    /// Drops the link to the present message's sender.
-    fn say_goodbye(&mut self, ctx: &Context<Self>) {
-        if !self.link(ctx.sender()).acks.is_empty() {
-            self.answer(ctx, false);
-        }
-        self.memory.links.remove(ctx.sender());
-    }
-
-    fn send_to_all(&mut self, ctx: &Context<Self>, acks: Acks) {
-        let behind = self.count_behind();
-        let nodes: Vec<NodeId> = self.memory.links.keys().cloned().collect();
-
-        for node in &nodes {
-            let Memory { links, numbers, .. } = &mut self.memory;
-            let batches = links.get_mut(node).map(|link| link.outbox.take_due(numbers)).unwrap_or_default();
-
-            for batch in batches {
-                self.send(ctx, node, behind, Some(batch), None);
-            }
-            if acks == Acks::Alone && !self.link(node).acks.is_empty() {
-                self.send(ctx, node, behind, None, None);
-            }
-        }
-    }
-
-    /// Sends one message, with all acknowledgements for its receiver. `behind` peers may lack deltas.
-    fn send(
-        &mut self,
-        ctx: &Context<Self>,
-        to: &NodeId,
-        behind: usize,
-        batch: Option<Batch>,
-        has: Option<Summary>,
-    ) {
-        let acks = mem::take(&mut self.link(to).acks);
-        let Memory { me, log, links, .. } = &self.memory;
-        let link = &links[to];
-
-        let is_busy = self.options.peers.heals() && behind > usize::from(link.is_behind(log));
-        ctx.peer(to).gossip(link.header(me, log, is_busy), acks, batch, has);
-    }
-
-    fn count_behind(&self) -> usize {
-        let Memory { log, links, .. } = &self.memory;
-        links.values().filter(|link| link.is_behind(log)).count()
-    }
-
-    fn link(&mut self, node: &NodeId) -> &mut Link {
+    pub(super) fn link(&mut self, node: &NodeId) -> &mut Link {
         self.memory.links.get_mut(node).expect("the node has a link")
     }
 
@@ -408,6 +328,6 @@ impl Gossiper {
     }
 }
 
-fn lent<S>(state: Option<S>) -> S {
+pub(super) fn lent<S>(state: Option<S>) -> S {
     state.expect("the owner lends the state for each step")
 }

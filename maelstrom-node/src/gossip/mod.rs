@@ -6,6 +6,7 @@
 // | --- | --- |
 // | what a node sees | `field`, `edit`, `merge`, `replica`, `types`; `options` and `generated` serve the annotation |
 // | the protocol | `gossiper` is the part; it has a `link` with an `outbox` for each of its `peers`, and sends a `packet` |
+// | more of that part | `sending` makes its messages, and `resuming` finds what the peer of a new link lacks |
 // | what it keeps | `replicated` is the state without its type, `log` has its recent deltas, and `disk` a durable copy |
 
 mod disk;
@@ -24,6 +25,8 @@ mod peers;
 mod recording;
 mod replica;
 mod replicated;
+mod resuming;
+mod sending;
 mod types;
 
 #[doc = include_str!("../../docs/merge.md")]

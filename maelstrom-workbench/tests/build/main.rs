@@ -1,14 +1,42 @@
 //! Prepares the test programs.
 
+#[expect(dead_code, reason = "the test `gossip` reads the rest")]
+#[path = "../gossip/mistakes.rs"]
+mod gossip;
+mod planting;
 #[expect(dead_code, reason = "the test `reliable` reads the rest")]
 #[path = "../reliable/mistakes.rs"]
-mod mistakes;
-mod planting;
+mod reliable;
+
+use planting::Copy;
 
 fn main() {
     // Cargo sets this variable when it runs the tests. They compare what a diagnosis finds, so a busy machine must not cut
     // one short.
     println!("cargo::rustc-env=MAELSTROM_DIAGNOSIS_TIME=3600");
 
-    planting::copy_protocol();
+    copy_reliable();
+    copy_gossip();
+}
+
+fn copy_reliable() {
+    let mut copy = Copy::of("reliable", "inbox outbox wire");
+
+    // The runtime would take messages and storage with the original names for its own.
+    copy.source = copy.source.replace("$reliable", "copy");
+
+    for mistake in reliable::MISTAKES {
+        copy.plant(mistake.name, mistake.right, mistake.wrong);
+    }
+    copy.write();
+}
+
+fn copy_gossip() {
+    let modules = "disk edit field generated gossiper link log options outbox packet peers replica replicated resuming sending";
+    let mut copy = Copy::of("gossip", modules);
+
+    for mistake in gossip::MISTAKES {
+        copy.plant(mistake.name, mistake.right, mistake.wrong);
+    }
+    copy.write();
 }

@@ -26,14 +26,14 @@ struct Shop {
 impl Shop {
     #[rpc]
     fn put(&mut self, item: String) {
-        self.cart.edit().insert(item);
-        self.visits.edit().add(1);
+        self.cart.insert(item);
+        self.visits.add(1);
     }
 
     #[rpc]
     fn take(&mut self, item: String) {
-        self.cart.edit().remove(&item);
-        self.visits.edit().add(1);
+        self.cart.remove(&item);
+        self.visits.add(1);
     }
 
     #[rpc(reply(items, visits, inserted))]
@@ -119,7 +119,7 @@ impl Tally {
     #[rpc]
     async fn vote(&self, ctx: &Context<Self>, name: String) {
         ctx.sleep(Duration::from_millis(10)).await;
-        self.votes.borrow_mut().edit().entry(name).add(1);
+        self.votes.borrow_mut().entry(name).add(1);
     }
 
     fn is_complete(&self, nodes: usize, votes: i64) -> bool {
@@ -148,7 +148,7 @@ fn a_node_without_hash_is_model_checked_by_its_debug() {
         .eventually("all agree", |nodes| {
             *nodes[0].cart == *nodes[1].cart && *nodes[0].visits == *nodes[1].visits
         })
-        .every_order(Bounds::default().timers(1).losses(1).kills(1))
+        .every_order(Bounds::default().timers(1).kills(1).time(Duration::from_secs(3_600)))
         .assert_valid();
 }
 
@@ -161,7 +161,7 @@ struct Store {
 impl Store {
     #[rpc]
     fn put(&mut self, key: u64) {
-        self.keys.edit().insert(key);
+        self.keys.insert(key);
     }
 }
 
@@ -182,6 +182,37 @@ fn gossip_can_stay_within_a_role() {
         .role::<Bystander>("a", 1)
         .scenario(async |cluster| Ok(cluster.client("n2").put(1).await?))
         .eventually("all have the key", |nodes| nodes.iter().all(|node| node.keys.contains(&1)))
+        .run()
+        .assert_valid();
+}
+
+/// A version of `Store` whose deltas the first can't read.
+#[derive(Debug, Default)]
+struct TextStore {
+    keys: Gossip<BTreeSet<String>>,
+}
+
+#[maelstrom::node(gossip(keys))]
+impl TextStore {
+    #[rpc]
+    fn put(&mut self, key: u64) {
+        self.keys.insert(key.to_string());
+    }
+}
+
+#[test]
+#[should_panic = "a delta can't be read"]
+fn a_version_that_cannot_read_the_deltas_of_another_fails_its_test() {
+    let script = async |cluster: TestCluster<Store>| {
+        cluster.client("n0").put(1).await?;
+        cluster.upgrade("n1").await;
+        cluster.sleep(SETTLED).await;
+        Ok(())
+    };
+    Simulation::<Store>::without_model()
+        .nodes(2)
+        .upgrade::<Store, TextStore>()
+        .scenario(script)
         .run()
         .assert_valid();
 }

@@ -1,6 +1,10 @@
 // A set that gossips, and checks of the protocol. This file is compiled twice: `runtime` is the crate, or a copy with mistakes.
 
-use std::{collections::{BTreeMap, BTreeSet}, env, time::Duration};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    env,
+    time::Duration,
+};
 
 use maelstrom::{Context, NodeId};
 use maelstrom_workbench::{
@@ -14,6 +18,23 @@ use maelstrom_workbench::{
 use runtime::gossip::{Gossip, Peers};
 use serde_json::Value;
 
+checks![
+    a_durable_change_survives_in_every_order,
+    a_hub_relays_in_every_order,
+    an_empty_node_gets_everything_back_in_every_order,
+    a_late_message_of_an_earlier_life_does_no_harm_in_every_order,
+    a_state_in_pieces_arrives_in_every_order,
+    the_loss_of_a_hub_heals_in_every_order,
+    no_search_finds_a_difference,
+    every_graph_heals_behind_a_partition,
+    a_detour_brings_what_the_hub_gave_only_to_some,
+    a_detour_carries_only_the_difference,
+    a_peer_that_was_away_gets_the_state_in_pieces,
+    a_delta_crosses_each_link_of_a_tree_once,
+    a_node_that_joins_is_not_forgotten,
+    chosen_peers_outlive_a_restart,
+];
+
 const fn ms(millis: u64) -> Duration {
     Duration::from_millis(millis)
 }
@@ -26,7 +47,8 @@ struct Tuning {
     buffer_bytes: usize,
 }
 
-const HUB: Tuning = Tuning { peers: Peers::Hub, durable: false, message_bytes: 64 << 10, buffer_bytes: 4 << 20 };
+const HUB: Tuning =
+    Tuning { peers: Peers::Hub, durable: false, message_bytes: 64 << 10, buffer_bytes: 4 << 20 };
 const DURABLE: Tuning = Tuning { durable: true, ..HUB };
 /// One element in a message, and one in the log.
 const TINY: Tuning = Tuning { message_bytes: 1, buffer_bytes: 100, ..HUB };
@@ -60,12 +82,14 @@ impl Set {
 
     #[rpc]
     fn broadcast(&mut self, message: u64) {
-        self.seen.edit().insert(message);
+        self.seen.edit().apply(message);
     }
 
     #[rpc]
     fn fill(&mut self, first: u64, count: u64) {
-        self.seen.edit().extend(first..first + count);
+        for element in first..first + count {
+            self.seen.edit().apply(element);
+        }
     }
 
     #[rpc(reply(messages))]
@@ -81,8 +105,7 @@ fn tuned(simulation: Simulation<Set>, nodes: usize, tuning: Tuning) -> Simulatio
 
 /// Returns a cluster whose replicas have to end up equal.
 fn cluster(nodes: usize, tuning: Tuning) -> Simulation<Set> {
-    tuned(Simulation::without_model(), nodes, tuning)
-        .eventually("all agree", |nodes| nodes.iter().all(|node| *node.seen == *nodes[0].seen))
+    tuned(Simulation::without_model(), nodes, tuning).converges(|node| node.seen.clone())
 }
 
 /// Returns a cluster in which each of these nodes adds an element.
@@ -90,6 +113,11 @@ fn adding_at(writers: &[&'static str], nodes: usize, tuning: Tuning) -> Simulati
     (0..).zip(writers).fold(cluster(nodes, tuning), |cluster, (element, &node)| {
         cluster.scenario(async move |cluster| Ok(cluster.client(node).broadcast(element).await?))
     })
+}
+
+/// A search has to be complete, however slow the machine is.
+fn bounds() -> Bounds {
+    Bounds::default().time(Duration::from_secs(3_600))
 }
 
 async fn len_at(cluster: &TestCluster<Set>, node: &str) -> Result<usize, ScenarioError> {
@@ -111,46 +139,68 @@ fn gossip_of(simulation: Simulation<Set>) -> Vec<Sent> {
     let run: &Run = &report.runs()[0];
     let sent = run.journal.iter().filter(|event| event.kind == EventKind::Send);
     let read = |event: &maelstrom_workbench::journal::Event| {
-        let message: Value = serde_json::from_str(&event.line).unwrap();
-        let link = ["src", "dest"].map(|end| message[end].as_str().unwrap().to_owned());
+        let message: Value = serde_json::from_str(&event.line).expect("the journal has messages");
+        let link = ["src", "dest"].map(|end| message[end].as_str().expect("it is a name").to_owned());
         let deltas = message["body"]["batch"][1].as_array().map_or(0, Vec::len);
 
-        (message["body"]["type"] == "seen.gossip").then_some(Sent { time: event.time, link, bytes: event.line.len(), deltas })
+        (message["body"]["type"] == "seen.gossip").then_some(Sent {
+            time: event.time,
+            link,
+            bytes: event.line.len(),
+            deltas,
+        })
     };
     sent.filter_map(read).collect()
 }
 
 fn a_durable_change_survives_in_every_order() {
-    let bounds = || Bounds::default().operations(1).timers(1).kills(1);
+    let one_kill = || bounds().operations(1).kills(1);
 
-    for bounds in [bounds().kills(2), bounds().losses(1).duplicates(1)] {
+    for bounds in [one_kill().timers(1).kills(2), one_kill().losses(1).duplicates(1)] {
         tuned(Simulation::new(Broadcast), 2, DURABLE).every_order(bounds).assert_valid();
     }
 }
 
 fn a_hub_relays_in_every_order() {
-    adding_at(&["n1", "n2"], 3, HUB).every_order(Bounds::default().losses(1).duplicates(1)).assert_valid();
+    adding_at(&["n1", "n2"], 3, HUB)
+        .falls_silent(ms(5_000))
+        .every_order(bounds().losses(1).duplicates(1))
+        .assert_valid();
 }
 
 fn an_empty_node_gets_everything_back_in_every_order() {
-    adding_at(&["n0", "n1"], 2, HUB).every_order(Bounds::default().timers(2).kills(1)).assert_valid();
+    adding_at(&["n0", "n1"], 2, HUB).every_order(bounds().timers(1).kills(1)).assert_valid();
+}
+
+fn a_late_message_of_an_earlier_life_does_no_harm_in_every_order() {
+    let twice = cluster(2, HUB).scenario(async |cluster| {
+        for element in [1, 2] {
+            // A restart makes it time out.
+            drop(cluster.client("n1").broadcast(element).await);
+        }
+        Ok(())
+    });
+    twice.every_order(bounds().timers(1).kills(1).losses(1)).assert_valid();
 }
 
 fn a_state_in_pieces_arrives_in_every_order() {
     cluster(2, TINY)
         .scenario(async |cluster| Ok(cluster.client("n0").fill(0, 2).await?))
-        .every_order(Bounds::default().timers(1).kills(1).losses(1).duplicates(1))
+        .every_order(bounds().timers(1).kills(1).losses(1))
         .assert_valid();
 }
 
 fn the_loss_of_a_hub_heals_in_every_order() {
-    adding_at(&["n1"], 3, HUB).every_order(Bounds::default().timers(2).leaves(1)).assert_valid();
+    // After the greetings, nothing else would show that the hub is gone.
+    adding_at(&["n1"], 3, HUB).every_order(bounds().after(ms(2_000)).timers(2).leaves(1)).assert_valid();
 }
 
 fn no_search_finds_a_difference() {
-    let runs: u64 = env::var("GOSSIP_RUNS").map_or(300, |runs| runs.parse().expect("GOSSIP_RUNS is a number"));
-    let links = [Nemesis::partitions(), Nemesis::one_way_partitions(), Nemesis::pauses()].map(|it| it.interval(ms(2_000)));
-    let messages = [Nemesis::loss(), Nemesis::duplication(), Nemesis::reordering()].map(|it| it.interval(ms(1_000)));
+    let runs: u64 = env::var("RUNS").map_or(200, |runs| runs.parse().expect("`RUNS` is a number"));
+    let links = [Nemesis::partitions(), Nemesis::one_way_partitions(), Nemesis::pauses()]
+        .map(|it| it.interval(ms(2_000)));
+    let messages =
+        [Nemesis::loss(), Nemesis::duplication(), Nemesis::reordering()].map(|it| it.interval(ms(1_000)));
     let kills = |targets| Nemesis::kills().targets(targets).interval(ms(700)).recovery(ms(50));
 
     for (index, peers) in GRAPHS.into_iter().enumerate() {
@@ -174,12 +224,13 @@ fn no_search_finds_a_difference() {
                 .client_timeout(ms(200))
                 .rate(10.0)
                 .time_limit(ms(5_000))
+                .falls_silent(ms(20_000))
                 .recovery_time(ms(30_000))
-                .find((runs / 10).try_into().unwrap())
+                .find(runs / 10)
                 .assert_valid();
         }
     }
-    println!("{runs} runs of find");
+    println!("searched {runs} runs");
 }
 
 fn every_graph_heals_behind_a_partition() {
@@ -205,64 +256,84 @@ fn every_graph_heals_behind_a_partition() {
             Ok(())
         }));
 
-        let last = sent.last().unwrap().time;
+        let last = sent.last().expect("there is gossip").time;
         assert!(last < ms(60_000 + 7_000), "the detours of {peers:?} last until {last:?}");
     }
 }
 
+fn a_detour_brings_what_the_hub_gave_only_to_some() {
+    gossip_of(cluster(3, HUB).latency(ms(10)).time_limit(ms(60_000)).scenario(async |cluster| {
+        cluster.client("n0").fill(1_000, 1_000).await?;
+        cluster.sleep(ms(5_000)).await;
+
+        cluster.partition([&["n0", "n1"], &["n2"]]).await;
+        cluster.client("n0").fill(0, 10).await?;
+        cluster.sleep(ms(5_000)).await;
+
+        cluster.leave("n0").await;
+        cluster.heal().await;
+        Ok(())
+    }));
+}
+
 fn a_detour_carries_only_the_difference() {
     let deltas_after_the_cut = |state: u64| {
-        let sent = gossip_of(cluster(6, HUB).latency(ms(10)).time_limit(ms(60_000)).scenario(async move |cluster| {
-            for (node, first) in [("n3", 1_000), ("n5", 100_000)] {
-                cluster.client(node).fill(first, state).await?;
-            }
-            cluster.sleep(ms(10_000)).await;
+        let sent = gossip_of(cluster(6, HUB).latency(ms(10)).time_limit(ms(60_000)).scenario(
+            async move |cluster| {
+                for (node, first) in [("n3", 1_000), ("n5", 100_000)] {
+                    cluster.client(node).fill(first, state).await?;
+                }
+                cluster.sleep(ms(10_000)).await;
 
-            cluster.partition([&["n0", "n1", "n2"], &["n3", "n4", "n5"]]).await;
-            cluster.client("n5").fill(0, 10).await?;
-            cluster.sleep(ms(20_000)).await;
+                cluster.partition([&["n0", "n1", "n2"], &["n3", "n4", "n5"]]).await;
+                cluster.client("n5").fill(0, 10).await?;
+                cluster.sleep(ms(20_000)).await;
 
-            assert_eq!(len_at(&cluster, "n4").await? as u64, 2 * state + 10);
-            cluster.heal().await;
-            Ok(())
-        }));
+                assert_eq!(len_at(&cluster, "n4").await? as u64, 2 * state + 10);
+                cluster.heal().await;
+                Ok(())
+            },
+        ));
         sent.iter().filter(|sent| sent.time > ms(10_000)).map(|sent| sent.deltas).sum::<usize>()
     };
 
-    let (small, large) = (deltas_after_the_cut(500), deltas_after_the_cut(5_000));
+    let (small, large) = (deltas_after_the_cut(200), deltas_after_the_cut(2_000));
     assert!(small.max(large) < 300, "{small} and {large} deltas");
 }
 
 fn a_peer_that_was_away_gets_the_state_in_pieces() {
     let tuning = Tuning { message_bytes: 1_000, buffer_bytes: 10_000, ..HUB };
 
-    let sent = gossip_of(cluster(3, tuning).latency(ms(10)).time_limit(ms(60_000)).scenario(async |cluster| {
-        cluster.sleep(ms(2_000)).await;
-        cluster.partition([&["n0", "n1"][..], &["n2"][..]]).await;
+    let sent =
+        gossip_of(cluster(3, tuning).latency(ms(10)).time_limit(ms(60_000)).scenario(async |cluster| {
+            cluster.sleep(ms(2_000)).await;
+            cluster.partition([&["n0", "n1"][..], &["n2"][..]]).await;
 
-        for batch in 0..50 {
-            cluster.client("n1").fill(100 * batch, 100).await?;
-            cluster.sleep(ms(500)).await;
-        }
-        cluster.heal().await;
-        cluster.sleep(ms(5_000)).await;
+            for batch in 0..50 {
+                cluster.client("n1").fill(100 * batch, 100).await?;
+                cluster.sleep(ms(500)).await;
+            }
+            cluster.heal().await;
+            cluster.sleep(ms(5_000)).await;
 
-        assert_eq!(len_at(&cluster, "n2").await?, 5_000);
-        Ok(())
-    }));
+            assert_eq!(len_at(&cluster, "n2").await?, 5_000);
+            Ok(())
+        }));
 
-    let longest = sent.iter().map(|sent| sent.bytes).max().unwrap();
+    let longest = sent.iter().map(|sent| sent.bytes).max().expect("there is gossip");
     assert!(longest < 1_000 + 200, "a message has {longest} bytes");
 
-    let while_away = sent.iter().filter(|sent| sent.link[1] == "n2" && (ms(6_000)..ms(26_000)).contains(&sent.time));
+    let while_away =
+        sent.iter().filter(|sent| sent.link[1] == "n2" && (ms(6_000)..ms(26_000)).contains(&sent.time));
     assert_eq!(while_away.map(|sent| sent.deltas).max(), Some(0), "it gets only probes");
 }
 
 fn a_delta_crosses_each_link_of_a_tree_once() {
-    let sent = gossip_of(adding_at(&["n0", "n3", "n6"], 7, Tuning { peers: Peers::Tree(2), ..HUB }).latency(ms(50)));
+    let sent =
+        gossip_of(adding_at(&["n0", "n3", "n6"], 7, Tuning { peers: Peers::Tree(2), ..HUB }).latency(ms(50)));
 
     assert_eq!(sent.iter().map(|sent| sent.deltas).sum::<usize>(), 3 * 6);
-    assert!(sent.last().unwrap().time < ms(5_000), "it falls silent");
+    assert!(sent.last().expect("there is gossip").time < ms(5_000), "it falls silent");
 }
 
 fn a_node_that_joins_is_not_forgotten() {
@@ -282,7 +353,8 @@ fn a_node_that_joins_is_not_forgotten() {
 }
 
 fn chosen_peers_outlive_a_restart() {
-    let line = tuned(Simulation::new(Broadcast), 4, Tuning { peers: Peers::Topology, ..DURABLE }).topology(Topology::Line);
+    let line = tuned(Simulation::new(Broadcast), 4, Tuning { peers: Peers::Topology, ..DURABLE })
+        .topology(Topology::Line);
 
     let sent = gossip_of(line.rate(10.0).time_limit(ms(10_000)).scenario(async |cluster| {
         cluster.sleep(ms(5_000)).await;

@@ -21,18 +21,18 @@ impl Node {
     #[rpc]
     fn add(&mut self, times: u64) {
         for _ in 0..times {
-            self.total.edit().add(1);
+            self.total.add(1);
         }
     }
 
     #[rpc]
     fn divide(&mut self, by: f64) {
-        self.level.edit().set(1.0 / by);
+        self.level.set(1.0 / by);
     }
 
     #[rpc]
     fn forget(&mut self) {
-        self.undeclared.edit().add(1);
+        self.undeclared.add(1);
     }
 
     #[rpc]
@@ -134,4 +134,14 @@ impl Lonely {}
 #[should_panic = "`peers` has the number 0"]
 fn a_graph_without_links_is_refused() {
     TestNode::<Lonely>::new("n1", ["n0", "n1"]);
+}
+
+#[test]
+fn the_number_of_peers_has_a_limit() {
+    let mut node = node();
+    for stranger in 0..5_000 {
+        node.send(format!("x{stranger}"), json!({"type": "seen.gossip", "link": [7, null, 0, 0, ""]}));
+    }
+
+    assert!(node.logs().concat().contains("gossip has 4098 peers, and takes no more"));
 }

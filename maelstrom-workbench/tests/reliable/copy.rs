@@ -2,7 +2,7 @@
 
 #[allow(dead_code, unused_parens, clippy::all, clippy::pedantic)]
 mod protocol {
-    include!(concat!(env!("OUT_DIR"), "/protocol.rs"));
+    include!(concat!(env!("OUT_DIR"), "/reliable.rs"));
 }
 
 use std::{

@@ -2,6 +2,7 @@
 
 mod bank;
 mod collector;
+mod declared_set;
 mod election;
 mod gossip;
 mod lease;
@@ -22,6 +23,7 @@ pub(crate) fn all() -> impl Iterator<Item = &'static Planted> {
     let of_each_protocol = [
         bank::PLANTED,
         collector::PLANTED,
+        declared_set::PLANTED,
         election::PLANTED,
         gossip::PLANTED,
         lease::PLANTED,

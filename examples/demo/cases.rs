@@ -38,6 +38,11 @@ pub(super) const SIMULATED: &[(&str, &str)] = &[
          read-committed --nemesis partition,one-way,hold,pause,loss,duplicate,reorder,slow --nemesis-interval 5",
     ),
     (
+        "gossip-broadcast",
+        "-w broadcast --node-count 5 --time-limit 20 --rate 20 --latency 20 --nemesis-interval 5 --nemesis \
+         partition,one-way,hold,pause,loss,duplicate,reorder,slow",
+    ),
+    (
         "g-set",
         "-w g-set --node-count 5 --time-limit 20 --rate 20 --latency 20 --nemesis-interval 5 --nemesis \
          partition,one-way,hold,pause,loss,duplicate,reorder,slow",

@@ -13,7 +13,7 @@ use std::{collections::BTreeSet, mem};
 use maelstrom::{Context, Result, rand::seq::IteratorRandom};
 
 #[derive(Debug, Default)]
-struct Broadcast {
+pub(crate) struct Broadcast {
     seen: BTreeSet<u64>,
     /// Values from this node's clients that were not sent yet.
     batch: Vec<u64>,

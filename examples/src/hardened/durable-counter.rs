@@ -3,9 +3,9 @@
 //! - Adds to `4-grow-only-counter`: it needs no service, can be decremented, and is available during partitions.
 //! - Costs: a write to disk before each acknowledgement; a read may not have the latest adds of other nodes.
 //!
-//! It is the counter of `pn-counter`, with the sums of increments and decrements for each node, and gossip until all
-//! nodes have the same. Only two things are new: a line in `add`, which stores this node's own pair of sums before the
-//! acknowledgement, and `#[init]`, which reads it.
+//! It is the counter of `pn-counter`, written by hand to show what storage has to do. The state has the sums of increments and
+//! decrements for each node. Both only grow, so a merge takes their maximum, and nodes gossip until all have the same. Storage
+//! takes a line in `add`, which stores this node's own pair of sums before the acknowledgement, and `#[init]`, which reads it.
 //!
 //! **What would be lost without storage.** If a node crashes after `add_ok` and before it has sent its pair, the add is
 //! lost. And a restarted node counts from zero, while the others have 10 for it: its next 10 adds would have no effect,

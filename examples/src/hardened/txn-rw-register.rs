@@ -1,31 +1,28 @@
 //! Totally available transactions at read committed, after which all nodes agree in the end.
 //!
 //! - Adds to `6c-read-committed`: writes that a partition drops are sent again until they are acknowledged.
-//! - Costs: a set of unacknowledged registers for each other node, up to 50 ms more until others see a write, and 40
-//!   lines more.
+//! - Costs: up to 300 ms more until others see a write.
 //!
 //! A node executes a transaction immediately, on its own replica: a handler returns before the next message is handled.
-//! So there is nothing to wait for, also during a partition. Afterwards it sends the writes to the other nodes until
-//! they are acknowledged.
+//! So there is nothing to wait for, also during a partition. Afterwards gossip brings the writes to the other nodes.
 //!
 //! # Read committed
 //!
 //! No transaction aborts, and only the last write of a transaction to a register is sent, so there are no aborted or
 //! intermediate reads. Also, information must not flow in a cycle, neither through writes alone (G0) nor through reads
-//! as well (G1c). So every transaction that writes has a **timestamp**: a Lamport clock greater than all that the node
-//! has seen, and the node's id. A register keeps the write with the greatest timestamp. Then everything that a
-//! transaction has read or overwritten has a smaller timestamp than its own, and a cycle is impossible.
+//! as well (G1c). So every transaction that writes has a **timestamp**: a unique one, which is greater than those
+//! of all that it has read or overwritten. A register keeps the write with the greatest timestamp. Then information flows only
+//! towards greater timestamps, and a cycle is impossible.
 //!
 //! Stronger guarantees do not hold. During a partition, nodes may read different values, and a transaction may see a
 //! part of another's writes. (Section 5 of Bailis et al., *Highly Available Transactions*, lists what is possible in
 //! addition.)
 //!
-//! A crashed node loses its clock and the writes that it has not sent. To survive a crash, store both, as in
-//! `durable-counter`.
+//! A crashed node loses the writes that it has not sent. `gossip(values(durable))` would keep them.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
-use maelstrom::{Context, NodeId, Result};
+use maelstrom::{Gossip, Result, gossip::Register};
 use serde::{Deserialize, Serialize};
 
 /// `["r", key, null]` or `["w", key, value]`.
@@ -39,80 +36,31 @@ enum Kind {
     W,
 }
 
-/// A unique timestamp.
-type Stamp = (u64, NodeId);
-
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-struct Register {
-    stamp: Stamp,
-    value: u64,
-}
-
 #[derive(Debug, Default)]
 struct Registers {
-    /// The greatest clock value that this node has seen.
-    clock: u64,
-    values: BTreeMap<u64, Register>,
-    /// For each other node, the registers that this node has written, and that it may not have.
-    untold: BTreeMap<NodeId, BTreeSet<u64>>,
+    values: Gossip<BTreeMap<u64, Register<u64>>>,
 }
 
-#[maelstrom::node]
+#[maelstrom::node(gossip(values))]
 impl Registers {
     #[rpc(reply(txn))]
-    fn txn(&mut self, ctx: &Context<Self>, mut txn: Vec<MicroOp>) -> Vec<MicroOp> {
-        let stamp = (self.clock + 1, ctx.id().clone());
+    fn txn(&mut self, mut txn: Vec<MicroOp>) -> Vec<MicroOp> {
+        let mut writes = BTreeMap::new();
+        let mut read_stamps = Vec::new();
+
         for MicroOp(kind, key, value) in &mut txn {
-            match (kind, *value) {
-                (Kind::W, Some(value)) => self.write(ctx, *key, Register { stamp: stamp.clone(), value }),
-                _ => *value = self.values.get(key).map(|register| register.value),
+            if let (Kind::W, Some(value)) = (kind, *value) {
+                writes.insert(*key, value);
+                continue;
             }
+
+            let register = self.values.get(key);
+            *value = writes.get(key).or_else(|| register?.get()).copied();
+            read_stamps.extend(register.and_then(Register::stamp).cloned());
         }
+
+        self.values.edit().set_all(writes, read_stamps);
         txn
-    }
-
-    #[every(50ms)]
-    fn tell(&self, ctx: &Context<Self>) {
-        for (other, keys) in &self.untold {
-            if !keys.is_empty() {
-                let written = keys.iter().map(|key| (*key, self.values[key].clone())).collect();
-                ctx.peer(other).written(written);
-            }
-        }
-    }
-
-    /// Writes of another node, or later ones to the same registers.
-    #[message]
-    fn written(&mut self, ctx: &Context<Self>, registers: Vec<(u64, Register)>) {
-        let stamps = registers.iter().map(|(key, register)| (*key, register.stamp.clone())).collect();
-        ctx.peer(ctx.sender()).known(stamps);
-        for (key, register) in registers {
-            self.clock = self.clock.max(register.stamp.0);
-            if self.values.get(&key).is_none_or(|known| known.stamp < register.stamp) {
-                self.values.insert(key, register);
-            }
-        }
-    }
-
-    /// The sender has received these writes. Later ones still have to be sent.
-    #[message]
-    fn known(&mut self, ctx: &Context<Self>, stamps: Vec<(u64, Stamp)>) {
-        let Some(untold) = self.untold.get_mut(ctx.sender()) else { return };
-        for (key, stamp) in stamps {
-            if self.values.get(&key).is_some_and(|register| register.stamp == stamp) {
-                untold.remove(&key);
-            }
-        }
-    }
-}
-
-impl Registers {
-    fn write(&mut self, ctx: &Context<Self>, key: u64, register: Register) {
-        self.clock = register.stamp.0;
-        self.values.insert(key, register);
-        for other in ctx.others() {
-            self.untold.entry(other.clone()).or_default().insert(key);
-        }
     }
 }
 
@@ -148,28 +96,18 @@ mod tests {
     }
 
     #[test]
-    fn only_last_writes_are_sent_until_they_are_acknowledged() {
+    fn a_transaction_is_later_than_what_it_has_read_or_overwritten() {
         let mut node = TestNode::<Registers>::new("n0", ["n0", "n1"]);
-        txn(&mut node, json!([["w", 1, 5], ["w", 1, 6]]));
-        let written = json!({"type": "written", "registers": [[1, {"stamp": [1, "n0"], "value": 6}]]});
-        for _ in 0..2 {
-            node.advance(Duration::from_millis(50));
-            assert_eq!(node.sent().remove(0).body.payload, written);
-        }
-        node.send("n1", json!({"type": "known", "stamps": [[1, [1, "n0"]]]}));
-        node.advance(Duration::from_secs(1));
-        assert!(node.sent().is_empty());
-    }
+        let stamp = |node: &TestNode<Registers>, key| node.state().values[&key].stamp().cloned().unwrap();
 
-    #[test]
-    fn the_greatest_timestamp_wins_and_later_transactions_have_greater_ones() {
-        let mut node = TestNode::<Registers>::new("n0", ["n0", "n1"]);
+        // The clock stands still.
         txn(&mut node, json!([["w", 1, 5]]));
-        let from_n1 = |clock: u64, value: u64| json!({"type": "written", "registers": [[1, {"stamp": [clock, "n1"], "value": value}]]});
-        node.send("n1", from_n1(7, 70));
-        node.send("n1", from_n1(6, 60));
-        assert_eq!(txn(&mut node, json!([["r", 1, null], ["w", 1, 8]])), json!([["r", 1, 70], ["w", 1, 8]]));
-        assert_eq!(node.state().values[&1].stamp, (8, "n0".into()));
+        let first = stamp(&node, 1);
+        txn(&mut node, json!([["w", 1, 6]]));
+        txn(&mut node, json!([["r", 1, null], ["w", 2, 7], ["w", 3, 8]]));
+
+        assert!(first < stamp(&node, 1) && stamp(&node, 1) < stamp(&node, 2));
+        assert_eq!(stamp(&node, 2), stamp(&node, 3));
     }
 
     /// The criteria of Gossip Glomers, and in addition lost, duplicated and reordered messages.
@@ -225,7 +163,7 @@ mod tests {
             .nodes(2)
             .scenario(write("n0", 1))
             .scenario(write("n1", 2))
-            .eventually("all nodes have the same values", |nodes| nodes[0].values == nodes[1].values)
+            .eventually("all nodes have the same values", |nodes| *nodes[0].values == *nodes[1].values)
             .every_order(Bounds::default().timers(2).losses(1).duplicates(1))
             .assert_valid();
     }

@@ -1,81 +1,34 @@
 //! A counter that every node can increment and decrement without coordination.
 //!
-//! This is for Maelstrom's workload `pn-counter`, which is not one of fly.io's challenges. `durable-counter` is a
-//! version that survives crashes.
+//! This is for Maelstrom's workload `pn-counter`, which is not one of fly.io's challenges.
 //!
 //! As in `g-set`, each node has a replica of the state, and replicas are merged. A single number cannot be merged: the
 //! sum of two replicas counts common increments twice, and the maximum loses increments that only one of them has. So
-//! the state has a number for each *node*: the sum of the increments at that node. Only that node changes it, and it
-//! only grows, so the greater of two values is the later one. The merge takes the maximum for each node, which is
-//! idempotent, commutative and associative. The value of the counter is the sum over all nodes. This is a G-counter
-//! (grow-only).
+//! a `Counter` has a share for each *replica*, which only that replica changes, and a merge keeps the later version of each
+//! share. `durable-counter` does the same by hand.
 //!
-//! With decrements the numbers could shrink, and the maximum would be an older value. So there are two numbers for each
-//! node, the sum of its increments and that of its decrements. Both only grow, and the value is the difference of their
-//! sums. This is a PN-counter (positive-negative).
-//!
-//! The state is small, so a node sends all of it to each node that is not known to have it, and receives the other's
-//! state in reply. After these two messages both have the same state, whatever was lost before. When all nodes are
-//! known to have the same state, no messages are sent.
-//!
-//! The example tolerates partitions, lost, duplicated, reordered and slow messages, and pauses, but not crashes. A
-//! restarted node counts from zero. If the others have 10 for it, and it has counted 3 when it receives that, the
-//! maximum is 10, and the 3 are lost. `durable-counter` adds storage.
+//! The example tolerates partitions, lost, duplicated, reordered and slow messages, and pauses. A node that restarts is a new
+//! replica with a new share, so it can count at once. It loses only the adds that it had not sent yet, which
+//! `gossip(counter(durable))` would keep.
 
-use std::collections::BTreeMap;
-
-use maelstrom::{Context, NodeId, Result};
-
-/// For each node, the sums of its increments and decrements. Sums of 64-bit numbers need more than 64 bits.
-type Counts = BTreeMap<NodeId, (i128, i128)>;
+use maelstrom::{Gossip, Result, gossip::Counter};
 
 #[derive(Debug, Default)]
 struct PnCounter {
-    counts: Counts,
-    /// For each other node, the state that it is known to have; never more than `counts`.
-    known: BTreeMap<NodeId, Counts>,
+    counter: Gossip<Counter>,
 }
 
-#[maelstrom::node]
+#[maelstrom::node(gossip(counter))]
 impl PnCounter {
     #[rpc]
-    fn add(&mut self, ctx: &Context<Self>, delta: i64) {
-        let (added, taken) = self.counts.entry(ctx.id().clone()).or_default();
-        *if delta < 0 { taken } else { added } += i128::from(delta).abs();
+    fn add(&mut self, delta: i64) {
+        self.counter.add(delta);
     }
 
+    /// A counter is serialized as its value.
     #[rpc(reply(value))]
-    fn read(&self) -> i128 {
-        self.counts.values().map(|(added, taken)| added - taken).sum()
-    }
-
-    /// A message from a node that does not know whether this node has its state. The reply is this node's.
-    #[message]
-    fn gossip(&mut self, ctx: &Context<Self>, counts: &Counts) {
-        self.state(ctx, counts);
-        ctx.peer(ctx.sender()).state(&self.counts);
-    }
-
-    /// The reply.
-    #[message]
-    fn state(&mut self, ctx: &Context<Self>, counts: &Counts) {
-        merge(&mut self.counts, counts);
-        // It may be reordered, so it is merged as well.
-        merge(self.known.entry(ctx.sender().clone()).or_default(), counts);
-    }
-
-    #[every(200ms, jitter = 100ms)]
-    fn spread(&self, ctx: &Context<Self>) {
-        let agrees = |node: &NodeId| self.known.get(node).unwrap_or(&Counts::new()) == &self.counts;
-        ctx.peers(ctx.others().filter(|node| !agrees(node))).gossip(&self.counts);
-    }
-}
-
-/// Merges another replica into `counts`.
-fn merge(counts: &mut Counts, other: &Counts) {
-    for (node, &(added, taken)) in other {
-        let count = counts.entry(node.clone()).or_default();
-        *count = (count.0.max(added), count.1.max(taken));
+    fn read(&self) -> &Counter {
+        &self.counter
     }
 }
 
@@ -97,93 +50,15 @@ mod tests {
 
     use super::*;
 
-    const ROUND: Duration = Duration::from_millis(300);
-
-    fn counts(counts: &[(&'static str, i128, i128)]) -> Counts {
-        counts.iter().map(|&(node, added, taken)| (node.into(), (added, taken))).collect()
-    }
-
-    #[test]
-    fn increments_and_decrements_are_counted_separately() {
-        let kit = TestNode::<PnCounter>::new("n1", ["n1"]);
-        let mut node = PnCounter::default();
-        for delta in [5, -7, 0, 1] {
-            node.add(&kit.context("c1"), delta);
-        }
-        assert_eq!(node.counts, counts(&[("n1", 6, 7)]));
-        assert_eq!(node.read(), -1);
-    }
-
     #[test]
     fn sums_may_exceed_64_bits() {
         let mut node = TestNode::<PnCounter>::new("n1", ["n1"]);
         for _ in 0..3 {
             node.request(json!({"type": "add", "delta": i64::MIN})).unwrap();
         }
-        assert_eq!(node.state().read(), 3 * i128::from(i64::MIN));
-    }
 
-    #[test]
-    fn merge_is_idempotent_commutative_and_associative() {
-        let copies =
-            [counts(&[("n1", 5, 0), ("n2", 1, 1)]), counts(&[("n1", 3, 2)]), counts(&[("n3", 0, 4)])];
-        for order in [[0, 1, 2, 0], [2, 1, 0, 0], [1, 0, 1, 2]] {
-            let mut merged = Counts::new();
-            for k in order {
-                merge(&mut merged, &copies[k]);
-            }
-            assert_eq!(merged, counts(&[("n1", 5, 2), ("n2", 1, 1), ("n3", 0, 4)]));
-        }
-    }
-
-    /// Delivers the messages that `from` has sent, and returns their types.
-    fn pass_on(nodes: &mut [TestNode<PnCounter>; 2], from: usize) -> Vec<String> {
-        let sent = nodes[from].sent();
-        let passed = sent.into_iter().map(|message| {
-            nodes[1 - from].send(message.src, &message.body.payload);
-            message.body.payload["type"].as_str().unwrap().to_owned()
-        });
-        passed.collect()
-    }
-
-    #[test]
-    fn two_nodes_agree_after_one_message_each_way() {
-        let mut nodes = ["n1", "n2"].map(|id| TestNode::<PnCounter>::new(id, ["n1", "n2"]));
-        for (node, delta) in nodes.iter_mut().zip([4, -6]) {
-            let reply = node.request(json!({"type": "add", "delta": delta})).unwrap();
-            assert_eq!(reply, json!({"type": "add_ok"}));
-        }
-        nodes[0].advance(ROUND);
-        assert_eq!(pass_on(&mut nodes, 0), ["gossip"]);
-        assert_eq!(pass_on(&mut nodes, 1), ["state"]);
-        for node in &mut nodes {
-            assert_eq!(
-                node.request(json!({"type": "read"})).unwrap(),
-                json!({"type": "read_ok", "value": -2})
-            );
-        }
-        // n2 does not know yet that its reply has arrived.
-        nodes[1].advance(ROUND);
-        assert_eq!(pass_on(&mut nodes, 1), ["gossip"]);
-        assert_eq!(pass_on(&mut nodes, 0), ["state"]);
-        for node in &mut nodes {
-            node.advance(10 * ROUND);
-            assert!(node.sent().is_empty());
-        }
-    }
-
-    #[test]
-    fn the_state_is_sent_until_there_is_a_reply() {
-        let mut node = TestNode::<PnCounter>::new("n1", ["n1", "n2", "n3"]);
-        node.request(json!({"type": "add", "delta": 1})).unwrap();
-        for _ in 0..3 {
-            node.advance(ROUND);
-            node.send("n3", json!({"type": "state", "counts": {"n1": [1, 0]}}));
-        }
-        let receivers: Vec<String> =
-            node.sent().into_iter().map(|message| message.dest.to_string()).collect();
-        assert!(receivers.iter().filter(|dest| *dest == "n2").count() >= 3);
-        assert_eq!(receivers.iter().filter(|dest| *dest == "n3").count(), 1);
+        let value = serde_json::to_string(node.state().read()).unwrap();
+        assert_eq!(value, (3 * i128::from(i64::MIN)).to_string());
     }
 
     fn simulation(workload: impl Workload + Send + Sync + 'static) -> Simulation<PnCounter> {
@@ -218,7 +93,7 @@ mod tests {
     }
 
     #[test]
-    fn a_restarted_node_counts_from_zero_and_loses_adds() {
+    fn a_crashed_node_loses_adds_that_it_has_not_sent() {
         let report = simulation(workload::GCounter)
             .nemesis(Nemesis::kills().interval(Duration::from_secs(1)))
             .rate(50.0)
@@ -239,7 +114,7 @@ mod tests {
             .nodes(2)
             .scenario(async |cluster| Ok(cluster.client("n0").add(3).await?))
             .scenario(async |cluster| Ok(cluster.client("n1").add(-1).await?))
-            .eventually("all nodes have the sum", |nodes| nodes.iter().all(|node| node.read() == 2))
+            .eventually("all nodes have the sum", |nodes| nodes.iter().all(|node| node.counter.value() == 2))
             .every_order(Bounds::default().timers(2).losses(1).duplicates(1))
             .assert_valid();
     }

@@ -16,6 +16,19 @@ mod readme {
 
 mod tutorial {
     page!("docs/tutorial.md");
+
+    #[test]
+    fn the_last_node_passes_the_same_tests() {
+        use maelstrom_workbench::{Bounds, Simulation, nemesis::Nemesis, workload};
+
+        let cluster = || Simulation::<Converging>::new(workload::Broadcast);
+        cluster().nemesis(Nemesis::partitions()).rate(10.0).seeds(0..3).run().assert_valid();
+        cluster().nodes(3).every_order(Bounds::default().operations(2).losses(1)).assert_valid();
+    }
+}
+
+mod gossip {
+    page!("docs/guide/gossip.md");
 }
 
 mod faults {

@@ -183,7 +183,7 @@ fn traffic_that_goes_on_is_named_shown_and_shrunk() {
         the liveness property "traffic stops" does not hold: 120 messages from 5s to 10s after the last operation and fault, 24.0 per second
         types: 60 `merge`, 60 `merged`
         links: 20 n0 → n1, 20 n0 → n2, 20 n1 → n0, 20 n1 → n2, and 2 more
-        the first, after 5.476s: {"id":132,"src":"n2","dest":"n0","body":{"type":"merge","elements":[7]}}
+        the first, after 5.429s: {"id":144,"src":"n2","dest":"n0","body":{"type":"merge","elements":[7]}}
     "#]].assert_eq(&problems(&report));
 
     let run = &report.runs()[0];
@@ -209,10 +209,10 @@ fn the_model_checker_counts_each_message_that_goes_on_and_replays_them() {
 
 #[test]
 fn both_schedulers_hear_the_same() {
-    // Timers fire every half second, and the recovery begins within the first.
+    // Timers fire every half second, and the recovery begins within the first. A timed run also waits for the start-up delay.
     for (manner, within, is_heard) in [
         (Manner::SendsAt(9), 5_000, false),
-        (Manner::SendsAt(11), 5_000, true),
+        (Manner::SendsAt(12), 5_000, true),
         (Manner::SendsAt(19), 5_000, true),
         (Manner::SendsAt(22), 5_000, false),
         (Manner::SendsAt(22), 12_000, false),

@@ -172,16 +172,24 @@ impl Link {
             return;
         }
 
-        // Recent marks are the useful ones, so older ones get ever sparser.
-        if self.marks.len() == MAX_MARKS {
-            let mut index = 0;
-            self.marks.retain(|_| {
-                index += 1;
-                index % 2 == 1 || index > MAX_MARKS / 2
-            });
-        }
-
         self.marks.pop_if(|last| last.theirs == self.head);
         self.marks.push(Mark { theirs: self.head, mine });
+
+        if self.marks.len() > MAX_MARKS {
+            self.drop_a_mark(mine);
+        }
+    }
+
+    /// Drops the mark whose gap is the smallest for its age. Then a detour repeats only a small share of what it has to carry.
+    fn drop_a_mark(&mut self, latest: Position) {
+        let cost = |index: &usize| {
+            let gap = self.marks[index + 1].mine - self.marks[index - 1].mine;
+            let age = latest - self.marks[index + 1].mine;
+
+            (u128::from(gap) << u64::BITS) / (u128::from(age) + 1)
+        };
+
+        let cheapest = (1..self.marks.len() - 1).min_by_key(cost).expect("there are many");
+        self.marks.remove(cheapest);
     }
 }

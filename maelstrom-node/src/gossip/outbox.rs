@@ -18,6 +18,7 @@ const ROUNDS_TO_RESEND: u8 = 3;
 const ROUNDS_TO_AWAY: u8 = 5;
 
 /// No new batch is cut while this many are unacknowledged, or as many bytes as this many full messages have.
+/// A larger delta counts as one of these.
 pub(super) const MAX_BATCHES: usize = 64;
 const MAX_FULL_MESSAGES: usize = 4;
 
@@ -149,7 +150,8 @@ impl Outbox {
             Cursor::Snapshot(..) => true,
             Cursor::Log(position) => position < log.head(),
         };
-        let bytes = || self.unacknowledged.iter().map(|sent| bytes_of(&sent.batch.1)).sum::<usize>();
+        let size = |sent: &Sent| bytes_of(&sent.batch.1).min(options.message_bytes);
+        let bytes = || self.unacknowledged.iter().map(size).sum::<usize>();
 
         has_more
             && !self.is_away()

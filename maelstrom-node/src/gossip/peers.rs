@@ -16,9 +16,11 @@ pub enum Peers {
     All,
     /// Every node to the first one. A change takes two hops, and n messages.
     Hub,
-    /// A tree whose nodes have up to this many children. The default is `Tree(32)`, which is a hub for up to 33 nodes.
+    /// Made by [`tree`](Self::tree).
+    #[non_exhaustive]
     Tree(usize),
-    /// Every node to about this many others. They are drawn once, in the same way at all nodes, and connect the cluster.
+    /// Made by [`random`](Self::random).
+    #[non_exhaustive]
     Random(usize),
     /// Every node to those given to [`set_peers`](super::Gossip::set_peers), and until then to all.
     Topology,
@@ -40,6 +42,16 @@ struct Graph {
 }
 
 impl Peers {
+    /// A tree whose nodes have up to this many children. The default is `tree(32)`, which is a hub for up to 33 nodes.
+    pub const fn tree(children: usize) -> Self {
+        Self::Tree(children)
+    }
+
+    /// Every node to about this many others. They are drawn once, in the same way at all nodes, and connect the cluster.
+    pub const fn random(peers: usize) -> Self {
+        Self::Random(peers)
+    }
+
     /// Whether the loss of a node can cut others off, and they know its neighbours.
     pub(super) fn heals(self) -> bool {
         !matches!(self, Self::All | Self::Topology)

@@ -29,6 +29,7 @@ checks![
     every_graph_heals_behind_a_partition,
     a_detour_brings_what_the_hub_gave_only_to_some,
     a_detour_carries_only_the_difference,
+    a_late_detour_carries_only_the_difference,
     a_peer_that_was_away_gets_the_state_in_pieces,
     a_delta_crosses_each_link_of_a_tree_once,
     a_node_that_joins_is_not_forgotten,
@@ -53,7 +54,7 @@ const DURABLE: Tuning = Tuning { durable: true, ..HUB };
 /// One element in a message, and one in the log.
 const TINY: Tuning = Tuning { message_bytes: 1, buffer_bytes: 100, ..HUB };
 
-const GRAPHS: [Peers; 5] = [Peers::All, Peers::Hub, Peers::Tree(2), Peers::Random(2), Peers::Topology];
+const GRAPHS: [Peers; 5] = [Peers::All, Peers::Hub, Peers::tree(2), Peers::random(2), Peers::Topology];
 
 #[derive(Debug, Hash)]
 struct Set {
@@ -192,7 +193,9 @@ fn a_state_in_pieces_arrives_in_every_order() {
 
 fn the_loss_of_a_hub_heals_in_every_order() {
     // After the greetings, nothing else would show that the hub is gone.
-    adding_at(&["n1"], 3, HUB).every_order(bounds().after(ms(2_000)).timers(2).leaves(1)).assert_valid();
+    adding_at(&["n1"], 3, HUB)
+        .every_order(bounds().after(ms(2_000)).timers(2).losses(1).leaves(1))
+        .assert_valid();
 }
 
 fn no_search_finds_a_difference() {
@@ -234,7 +237,7 @@ fn no_search_finds_a_difference() {
 }
 
 fn every_graph_heals_behind_a_partition() {
-    for peers in [Peers::Hub, Peers::Tree(1), Peers::Tree(2), Peers::Random(2)] {
+    for peers in [Peers::Hub, Peers::tree(1), Peers::tree(2), Peers::random(2)] {
         let healing = cluster(12, Tuning { peers, ..HUB }).latency(ms(10)).time_limit(ms(300_000));
 
         let sent = gossip_of(healing.scenario(async |cluster| {
@@ -301,6 +304,26 @@ fn a_detour_carries_only_the_difference() {
     assert!(small.max(large) < 300, "{small} and {large} deltas");
 }
 
+/// The side with the hub goes on for many batches, and must still know what the other side had.
+fn a_late_detour_carries_only_the_difference() {
+    let sent = gossip_of(cluster(4, HUB).latency(ms(10)).time_limit(ms(90_000)).scenario(async |cluster| {
+        for batch in 0..200 {
+            if batch == 100 {
+                cluster.partition([&["n0", "n1"], &["n2", "n3"]]).await;
+            }
+            cluster.client("n0").fill(100 * batch, if batch < 100 { 10 } else { 1 }).await?;
+            cluster.sleep(ms(200)).await;
+        }
+
+        cluster.leave("n0").await;
+        cluster.heal().await;
+        Ok(())
+    }));
+
+    let to_n3 = sent.iter().filter(|sent| sent.link == ["n1", "n3"]).map(|sent| sent.deltas).sum::<usize>();
+    assert!((100..300).contains(&to_n3), "n3 gets {to_n3} deltas, of which it lacks 100");
+}
+
 fn a_peer_that_was_away_gets_the_state_in_pieces() {
     let tuning = Tuning { message_bytes: 1_000, buffer_bytes: 10_000, ..HUB };
 
@@ -330,7 +353,7 @@ fn a_peer_that_was_away_gets_the_state_in_pieces() {
 
 fn a_delta_crosses_each_link_of_a_tree_once() {
     let sent =
-        gossip_of(adding_at(&["n0", "n3", "n6"], 7, Tuning { peers: Peers::Tree(2), ..HUB }).latency(ms(50)));
+        gossip_of(adding_at(&["n0", "n3", "n6"], 7, Tuning { peers: Peers::tree(2), ..HUB }).latency(ms(50)));
 
     assert_eq!(sent.iter().map(|sent| sent.deltas).sum::<usize>(), 3 * 6);
     assert!(sent.last().expect("there is gossip").time < ms(5_000), "it falls silent");

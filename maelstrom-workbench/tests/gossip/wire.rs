@@ -127,7 +127,7 @@ struct Lonely {
     seen: Gossip<BTreeSet<u64>>,
 }
 
-#[maelstrom::node(gossip(seen(peers = Peers::Tree(0))))]
+#[maelstrom::node(gossip(seen(peers = Peers::tree(0))))]
 impl Lonely {}
 
 #[test]

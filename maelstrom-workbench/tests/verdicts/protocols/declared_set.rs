@@ -20,7 +20,7 @@ pub(super) const PLANTED: &[Planted] =
 struct Options {
     durable: bool,
     peers: Peers,
-    /// Whether states travel in pieces of one element.
+    /// Whether states travel in pieces of a few elements.
     is_tiny: bool,
 }
 
@@ -31,10 +31,13 @@ struct Set {
     elements: Gossip<BTreeSet<u64>>,
 }
 
+// The recovery is short.
 #[maelstrom::node(gossip(elements(
+    interval = 20ms,
+    timeout = 200ms,
     durable = self.options.durable,
     peers = self.options.peers,
-    message_bytes = if self.options.is_tiny { 1 } else { 1 << 16 },
+    message_bytes = if self.options.is_tiny { 8 } else { 1 << 16 },
     buffer_bytes = if self.options.is_tiny { 200 } else { 1 << 20 },
 )))]
 impl Set {
@@ -56,13 +59,16 @@ impl Set {
 
 fn protocol(draw: &mut Draw) -> Protocol {
     let nodes = Role { versions: 2, ..Role::new("n", draw.one_of(&[2, 2, 3])) };
-    let peers = draw.one_of(&[Peers::All, Peers::Hub, Peers::Tree(1)]);
+    let peers = draw.one_of(&[Peers::All, Peers::Hub, Peers::tree(1)]);
     let is_tiny = draw.one_in(3);
 
     let facts = Facts {
         tolerates: Tolerated::all(&[DELAYS, LOSSES, &["duplicate", "kill", "pause", "upgrade", "downgrade"]]),
         shown_by: &["kill"],
-        shown_within: Some(Limits::new(1, &["kill"])),
+        // The first change leaves at once, and the second waits for the interval.
+        shown_within: Some(Limits::new(2, &["kill"])),
+        // So does the first, if a hold has outlasted the timers after which a peer is away.
+        excuse: Some("timers"),
         is_evident: evidence::has_lost_element,
         ..Facts::new(nodes, Clients::Workload)
     };

@@ -260,8 +260,10 @@ impl Case {
     fn check_wrong_in_every_order(&self, shrunk: Option<&Shrunk>) {
         let Some(known) = self.facts.shown_within.as_ref().filter(|_| !self.is_compat()) else { return };
 
-        // No schedule has the faults of a scenario.
-        let timed = shrunk.filter(|_| self.test.by_hand.is_none());
+        // No schedule has the faults of a scenario. And if one node is left of several, one kill does what would take more.
+        let is_alone =
+            |shrunk: &&Shrunk| shrunk.run.schedule.nodes.len() == 1 && self.facts.roles[0].founders > 1;
+        let timed = shrunk.filter(|shrunk| self.test.by_hand.is_none() && !is_alone(shrunk));
         let around_timed = timed.and_then(|shrunk| known.around(&shrunk.run.schedule));
         if around_timed.is_some() {
             note(coverage::WITHIN_BOUNDS);

@@ -2,11 +2,11 @@
 //!
 //! `cargo bench -p examples --bench gossip`
 
-use std::{collections::BTreeMap, env, process::Command, time::Duration};
+use std::{collections::BTreeMap, env, ops::Range, process::Command, time::Duration};
 
 use maelstrom::{Node, NodeId};
 use maelstrom_workbench::{
-    Report, Run, Simulation,
+    Report, Run, ScenarioError, Simulation, TestCluster,
     journal::{Event, EventKind},
     workload,
 };
@@ -46,11 +46,13 @@ fn main() {
     // `cargo test` only checks that it runs.
     let scale = if measure::is_smoke_run() { 10 } else { 1 };
 
+    // First, since a child inherits this process's peak of memory.
+    resources(scale);
+
     bytes_per_value(scale);
     silence();
     after_a_partition(scale);
     large_cluster(scale);
-    resources(scale);
 }
 
 fn bytes_per_value(scale: u64) {
@@ -90,23 +92,21 @@ fn silence() {
 
 /// Cuts the nodes in two halves for ten seconds, in which they get 500 values.
 fn after_a_partition(scale: u64) {
-    let bytes = [1_000, 10_000].map(|state| {
-        let cut = seconds(state / scale / u64::from(RATE));
-
-        let simulation = only_broadcasts(25, state / scale + 500).journal().scenario(async move |cluster| {
+    let bytes = [1_000 / scale, 10_000 / scale].map(|state| {
+        let report = valid(cluster(25).journal().scenario(async move |cluster| {
             let nodes: Vec<&str> = cluster.nodes().iter().map(NodeId::as_str).collect();
             let (first, second) = nodes.split_at(12);
 
-            cluster.sleep(cut).await;
+            broadcast(&cluster, 0..state).await?;
             cluster.partition([first, second]).await;
-            cluster.sleep(seconds(10).saturating_sub(LATENCY)).await;
+            broadcast(&cluster, state..state + 500).await?;
             cluster.heal().await;
             Ok(())
-        });
+        }));
 
-        let report = valid(simulation);
-        let since_cut = sent(&report.runs()[0]).filter(|event| event.time >= cut && is_gossip(event));
-        since_cut.map(|event| event.line.len()).sum::<usize>()
+        let first_request = format!(r#""message":{state},"#);
+        let since_cut = sent(&report.runs()[0]).skip_while(|event| !event.line.contains(&first_request));
+        since_cut.filter(|event| is_gossip(event)).map(|event| event.line.len()).sum::<usize>()
     });
 
     let ratio = float(bytes[1]) / float(bytes[0]);
@@ -156,12 +156,8 @@ fn delays(nodes: usize) -> Vec<Duration> {
 fn resources(scale: u64) {
     let counts = [1, 10_000 / scale, 100_000 / scale];
     let [empty, small, large] = counts.map(|values| {
-        let mut command = Command::new(env::current_exe().expect("this program has a path"));
-        let output = command.args([ONE_RUN, &values.to_string()]).output().expect("it starts");
-
-        let text = String::from_utf8_lossy(&output.stdout);
-        let numbers = text.split_whitespace().map(|number| number.parse().expect("it prints numbers"));
-        <[f64; 2]>::try_from(numbers.collect::<Vec<_>>()).expect("the run is valid")
+        let runs = [(); 3].map(|()| resources_of(values));
+        [0, 1].map(|index| runs.iter().map(|run| run[index]).fold(f64::INFINITY, f64::min))
     });
 
     let [cpu, memory] = [0, 1].map(|index| (large[index] - empty[index]) / (small[index] - empty[index]));
@@ -169,6 +165,15 @@ fn resources(scale: u64) {
         "{} values take {cpu:.1} times the CPU time and {memory:.1} times the memory of {}",
         counts[2], counts[1]
     );
+}
+
+fn resources_of(values: u64) -> [f64; 2] {
+    let mut command = Command::new(env::current_exe().expect("this program has a path"));
+    let output = command.args([ONE_RUN, &values.to_string()]).output().expect("it starts");
+
+    let text = String::from_utf8_lossy(&output.stdout);
+    let numbers = text.split_whitespace().map(|number| number.parse().expect("it prints numbers"));
+    numbers.collect::<Vec<_>>().try_into().expect("the run is valid")
 }
 
 /// Prints the CPU time and the peak memory of a run.
@@ -179,14 +184,22 @@ fn print_resources(values: u64) {
     println!("{} {}", cpu.as_secs_f64(), usage.max_rss());
 }
 
-/// Returns a test with about this many values. It has no reads, whose replies would grow with the state.
+/// Returns a test without reads, whose replies would grow with the state.
 fn only_broadcasts(nodes: usize, values: u64) -> Simulation<Annotated> {
-    Simulation::<Annotated>::without_model()
-        .nodes(nodes)
-        .load(|node, random| node.broadcast(random.below(1 << 30)).into())
-        .rate(RATE.into())
-        .time_limit(seconds(values.div_ceil(RATE.into())))
-        .falls_silent(seconds(5))
+    cluster(nodes).scenario(async move |cluster| broadcast(&cluster, 0..values).await)
+}
+
+fn cluster(nodes: usize) -> Simulation<Annotated> {
+    Simulation::<Annotated>::without_model().nodes(nodes).time_limit(seconds(10_000)).falls_silent(seconds(5))
+}
+
+/// Gives these values to the nodes in turn.
+async fn broadcast(cluster: &TestCluster<Annotated>, values: Range<u64>) -> Result<(), ScenarioError> {
+    for (value, node) in values.zip(cluster.nodes().iter().cycle()) {
+        cluster.client(node).broadcast(value).await?;
+        cluster.sleep(seconds(1) / RATE).await;
+    }
+    Ok(())
 }
 
 fn valid<N: Node>(simulation: Simulation<N>) -> Report {

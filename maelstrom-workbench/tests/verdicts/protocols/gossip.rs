@@ -52,6 +52,8 @@ pub(super) const PLANTED: &[Planted] = &[
 
 /// A node sends with its next timer, and with one more if it has learnt something meanwhile. That has to be confirmed.
 const SILENT_WITHIN: Duration = Duration::from_millis(750);
+/// One that joins may need a timer before these, to introduce itself.
+const SILENT_WITHIN_AFTER_JOIN: Duration = Duration::from_secs(1);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 enum Mistake {
@@ -168,6 +170,7 @@ fn protocol(mistake: Mistake, shown_by: &'static [&'static str], draw: &mut Draw
     let loses_elements = matches!(mistake, Mistake::SendsOnce | Mistake::IgnoresJoins);
     let has_ready_properties = !loses_elements || draw.one_in(2);
     let is_across = draw.one_in(2);
+    let silent_within = if spares > 0 { SILENT_WITHIN_AFTER_JOIN } else { SILENT_WITHIN };
 
     let mut facts = Facts {
         tolerates: Tolerated::all(&[DELAYS, LOSSES, &["duplicate", "kill", "pause", "upgrade", "downgrade"]]),
@@ -192,7 +195,7 @@ fn protocol(mistake: Mistake, shown_by: &'static [&'static str], draw: &mut Draw
             using!(simulation.config(move |_| config).upgrade_with::<Gossip, Gossip>(move |_| config));
 
         if has_ready_properties {
-            simulation = with_ready_properties(simulation, is_across);
+            simulation = with_ready_properties(simulation, silent_within, is_across);
         }
         if !has_properties {
             return simulation;
@@ -207,9 +210,13 @@ fn protocol(mistake: Mistake, shown_by: &'static [&'static str], draw: &mut Draw
     })
 }
 
-fn with_ready_properties(mut simulation: Simulation<Gossip>, is_across: bool) -> Simulation<Gossip> {
+fn with_ready_properties(
+    mut simulation: Simulation<Gossip>,
+    silent_within: Duration,
+    is_across: bool,
+) -> Simulation<Gossip> {
     let replica = |node: &Gossip| (node.elements.clone(), node.count);
-    simulation = using!(simulation.falls_silent(SILENT_WITHIN));
+    simulation = using!(simulation.falls_silent(silent_within));
 
     if is_across {
         using!(simulation.converges_across(move |node| node.state().map(replica)))

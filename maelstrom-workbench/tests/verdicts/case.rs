@@ -264,7 +264,7 @@ impl Case {
         let is_alone =
             |shrunk: &&Shrunk| shrunk.run.schedule.nodes.len() == 1 && self.facts.roles[0].founders > 1;
         let timed = shrunk.filter(|shrunk| self.test.by_hand.is_none() && !is_alone(shrunk));
-        let around_timed = timed.and_then(|shrunk| known.around(&shrunk.run.schedule));
+        let around_timed = timed.and_then(|shrunk| known.around(&shrunk.run.schedule, &self.facts));
         if around_timed.is_some() {
             note(coverage::WITHIN_BOUNDS);
         } else if self.turn != Turn::Wrong {

@@ -91,14 +91,14 @@ impl Limits {
 
     /// Returns these bounds with the operations and faults of a timed run, if it is small, and has only faults that the
     /// model checker claims to cover.
-    pub(crate) fn around(&self, schedule: &Schedule) -> Option<Self> {
+    pub(crate) fn around(&self, schedule: &Schedule, facts: &Facts) -> Option<Self> {
         let mut operations = 0;
         let mut faults = Vec::new();
 
         for step in &schedule.steps {
             match &step.action {
                 Scheduled::Op { .. } => operations += 1,
-                Scheduled::Fault(fault) => faults.extend(bounds_used_by(fault)?),
+                Scheduled::Fault(fault) => faults.extend(bounds_used_by(fault, facts)?),
             }
         }
 
@@ -134,7 +134,7 @@ impl Limits {
 }
 
 /// Returns the kinds of bounds that a step uses up, once for each time, or `None` if no bounds cover it.
-fn bounds_used_by(fault: &Fault) -> Option<Vec<&'static str>> {
+fn bounds_used_by(fault: &Fault, facts: &Facts) -> Option<Vec<&'static str>> {
     if let Some((change, _)) = fault.node_change() {
         return Some(vec![FaultKind::Node(change).name()]);
     }
@@ -144,6 +144,7 @@ fn bounds_used_by(fault: &Fault) -> Option<Vec<&'static str>> {
         (Some(Fate::Copy(_)), _) => Some(vec!["duplicate"]),
         (_, Fault::Kill { nodes }) => Some(vec!["kill"; nodes.len()]),
         (_, Fault::End(_)) => Some(Vec::new()),
+        _ if facts.detects_failures => None,
         // A delay is only another order.
         _ => ["hold", "pause", "reorder", "slow"].contains(&fault.kind().name()).then(Vec::new),
     }

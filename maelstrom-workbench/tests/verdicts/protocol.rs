@@ -42,6 +42,8 @@ pub(crate) struct Facts {
     pub(crate) shown_within: Option<Limits>,
     /// The word with which the model checker may list what the mistake needs as sampled, or as not checked.
     pub(crate) excuse: Option<&'static str>,
+    /// Whether a long delay makes timers fire that change what it does. Then a delay is more than another order.
+    pub(crate) detects_failures: bool,
     /// Whether the mistake is only that nothing is served. A verdict of unknown then finds it.
     pub(crate) is_hollow: bool,
     /// Returns whether a history shows the mistake.
@@ -99,6 +101,7 @@ impl Facts {
             shown_by: &[],
             shown_within: None,
             excuse: None,
+            detects_failures: false,
             is_hollow: false,
             is_evident: |_| false,
         }

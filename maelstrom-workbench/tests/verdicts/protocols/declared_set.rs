@@ -67,8 +67,8 @@ fn protocol(draw: &mut Draw) -> Protocol {
         shown_by: &["kill"],
         // The first change leaves at once, and the second waits for the interval.
         shown_within: Some(Limits::new(2, &["kill"])),
-        // So does the first, if a hold has outlasted the timers after which a peer is away.
-        excuse: Some("timers"),
+        // A peer that has not answered for a while is away, and gets no new deltas.
+        detects_failures: true,
         is_evident: evidence::has_lost_element,
         ..Facts::new(nodes, Clients::Workload)
     };

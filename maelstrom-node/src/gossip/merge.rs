@@ -4,7 +4,8 @@ use serde::{Serialize, de::DeserializeOwned};
 
 /// State that replicas change independently, and that is equal once they have merged the same deltas.
 ///
-/// The empty state is `default()`. An implementation has to obey three laws:
+/// The empty state is `default()`. [`check_laws`](super::check_laws) tests each [`Law`](super::Law) that an implementation has to
+/// obey. The main ones are:
 ///
 /// - Neither the order of deltas matters, nor how often one is merged.
 /// - [`merge`](Self::merge) tells whether the state has changed. Only then gossip passes the delta on.

@@ -145,3 +145,30 @@ fn the_number_of_peers_has_a_limit() {
 
     assert!(node.logs().concat().contains("gossip has 4098 peers, and takes no more"));
 }
+
+#[derive(Default)]
+struct Choosing {
+    seen: Gossip<BTreeSet<u64>>,
+}
+
+#[maelstrom::node(gossip(seen(peers = Peers::Topology)))]
+impl Choosing {}
+
+#[test]
+fn a_link_ends_only_when_neither_end_wants_it() {
+    let mut node = TestNode::<Choosing>::new("n1", ["n0", "n1"]);
+    let hear = |flags| json!({"type": "seen.gossip", "link": [7, null, 0, 0, flags]});
+    let still_probes = |node: &mut TestNode<Choosing>| {
+        node.advance(Duration::from_secs(30));
+        node.sent();
+        node.advance(Duration::from_secs(30));
+        !node.sent().is_empty()
+    };
+
+    node.send("n0", hear(""));
+    node.state_mut().seen.set_peers([""; 0]);
+    assert!(still_probes(&mut node));
+
+    node.send("n0", hear("g"));
+    assert!(!still_probes(&mut node));
+}

@@ -30,16 +30,11 @@ mod witness;
 
 use std::{
     collections::BTreeMap,
-    env,
-    num::NonZero,
-    ops::Range,
     panic::{AssertUnwindSafe, catch_unwind},
-    sync::{
-        Mutex,
-        atomic::{AtomicU64, Ordering},
-    },
-    thread,
+    sync::Mutex,
 };
+
+use test_support::soak::{check_on_all_cores, variable};
 
 use crate::{comparison::Case, coverage::Coverage};
 
@@ -62,7 +57,7 @@ fn the_model_checker_agrees_with_a_naive_enumeration_and_with_simulations() {
     let first = variable("FIRST_PROTOCOL", 0);
     println!("checking {count} protocols");
 
-    let Results { coverage, disagreements } = check_on_all_cores(first..first + count);
+    let Results { coverage, disagreements } = check_on_all_cores(first..first + count, check);
     println!("{coverage}");
 
     for (index, description) in disagreements.values().enumerate() {
@@ -78,30 +73,6 @@ fn the_model_checker_agrees_with_a_naive_enumeration_and_with_simulations() {
         let missing = coverage.missing();
         assert!(missing.is_empty(), "no protocol covers {missing:?}");
     }
-}
-
-fn check_on_all_cores(seeds: Range<u64>) -> Results {
-    let next_seed = AtomicU64::new(seeds.start);
-    let results = Mutex::new(Results::default());
-
-    let work = || {
-        loop {
-            let seed = next_seed.fetch_add(1, Ordering::Relaxed);
-            if seed >= seeds.end {
-                break;
-            }
-            check(seed, &results);
-        }
-    };
-
-    let cores = thread::available_parallelism().map_or(1, NonZero::get);
-    thread::scope(|scope| {
-        for _ in 0..cores {
-            scope.spawn(work);
-        }
-    });
-
-    results.into_inner().expect("no worker panics with the lock")
 }
 
 fn check(seed: u64, results: &Mutex<Results>) {
@@ -122,9 +93,4 @@ fn check(seed: u64, results: &Mutex<Results>) {
         );
         results.disagreements.insert(seed, description);
     }
-}
-
-fn variable(name: &str, default: u64) -> u64 {
-    let Ok(text) = env::var(name) else { return default };
-    text.parse().unwrap_or_else(|_| panic!("{name} must be a number, but is {text:?}"))
 }

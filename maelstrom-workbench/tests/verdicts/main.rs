@@ -24,17 +24,9 @@ mod rule;
 mod subject;
 mod test;
 
-use std::{
-    collections::BTreeMap,
-    env,
-    num::NonZero,
-    ops::Range,
-    sync::{
-        Mutex,
-        atomic::{AtomicU64, Ordering},
-    },
-    thread,
-};
+use std::{collections::BTreeMap, sync::Mutex};
+
+use test_support::soak::{check_on_all_cores, variable};
 
 use crate::{
     case::Case,
@@ -61,7 +53,7 @@ fn verdicts_agree_with_the_known_answers() {
     let first = variable("FIRST_CASE", 0);
     println!("checking {count} cases");
 
-    let Results { coverage, disagreements } = check_on_all_cores(first..first + count);
+    let Results { coverage, disagreements } = check_on_all_cores(first..first + count, check);
     println!("{coverage}");
 
     for descriptions in disagreements.values() {
@@ -83,30 +75,6 @@ fn verdicts_agree_with_the_known_answers() {
     }
 }
 
-fn check_on_all_cores(seeds: Range<u64>) -> Results {
-    let next_seed = AtomicU64::new(seeds.start);
-    let results = Mutex::new(Results::default());
-
-    let work = || {
-        loop {
-            let seed = next_seed.fetch_add(1, Ordering::Relaxed);
-            if seed >= seeds.end {
-                break;
-            }
-            check(seed, &results);
-        }
-    };
-
-    let cores = thread::available_parallelism().map_or(1, NonZero::get);
-    thread::scope(|scope| {
-        for _ in 0..cores {
-            scope.spawn(work);
-        }
-    });
-
-    results.into_inner().expect("no worker panics with the lock")
-}
-
 fn check(seed: u64, results: &Mutex<Results>) {
     let case = Case::generate(seed);
     let disagreements = case.check();
@@ -123,9 +91,4 @@ fn check(seed: u64, results: &Mutex<Results>) {
         };
         results.disagreements.entry(rule).or_default().entry(seed).or_insert_with(describe);
     }
-}
-
-fn variable(name: &str, default: u64) -> u64 {
-    let Ok(text) = env::var(name) else { return default };
-    text.parse().unwrap_or_else(|_| panic!("{name} must be a number, but is {text:?}"))
 }

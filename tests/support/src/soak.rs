@@ -32,6 +32,23 @@ pub fn some_seeds(all: u64) -> Range<u64> {
     0..all
 }
 
+/// Returns the number in an environment variable, or the default.
+pub fn variable(name: &str, default: u64) -> u64 {
+    let Ok(text) = std::env::var(name) else { return default };
+    text.parse().unwrap_or_else(|_| panic!("{name} must be a number, but is {text:?}"))
+}
+
+/// Calls `check` with each seed, and returns the results that the calls have gathered.
+pub fn check_on_all_cores<R: Default + Send>(seeds: Range<u64>, check: impl Fn(u64, &Mutex<R>) + Sync) -> R {
+    let results = Mutex::default();
+    let _: ControlFlow<()> = for_each(seeds, |seed| {
+        check(seed, &results);
+        ControlFlow::Continue(())
+    });
+
+    results.into_inner().unwrap()
+}
+
 /// Runs of a test with random short durations, low rates, and some of the faults that its node tolerates. They lack evidence
 /// in many ways, and none of these may count as a bug.
 #[must_use]
@@ -75,16 +92,10 @@ impl<N: Node> Soak<N> {
     /// Fails if a run is invalid, or if none is valid. Prints the counts for `.ci/soak`.
     #[track_caller]
     pub fn assert_never_invalid(&self) {
-        let runs = std::env::var("SHORT_RUNS")
-            .map_or(DEFAULT_RUNS, |runs| runs.parse().expect("SHORT_RUNS is a number"));
+        let runs = variable("SHORT_RUNS", DEFAULT_RUNS);
+        let Tally { valid, unknown, mut invalid } =
+            check_on_all_cores(0..runs, |seed, tally| self.run(seed, tally));
 
-        let tally = Mutex::new(Tally::default());
-        let _: ControlFlow<()> = for_each(0..runs, |seed| {
-            self.run(seed, &tally);
-            ControlFlow::Continue(())
-        });
-
-        let Tally { valid, unknown, mut invalid } = tally.into_inner().unwrap();
         let node = std::any::type_name::<N>();
         println!("{runs} short runs of {node}: {valid} valid, {unknown} unknown, {} invalid", invalid.len());
 

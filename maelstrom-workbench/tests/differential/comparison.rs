@@ -25,8 +25,8 @@ use crate::{
 /// Some outlines have hardly any suitable protocol.
 const MAX_ATTEMPTS_PER_OUTLINE: usize = 16;
 
-/// One of this many protocols has reliable messages.
-const SEEDS_PER_RELIABLE: u64 = 12;
+/// One of this many protocols has reliable messages, and another one gossips.
+const SEEDS_PER_CYCLE: u64 = 12;
 
 const TIMED_RUNS: usize = 3;
 
@@ -47,9 +47,11 @@ impl Case {
         let mut random = Streams::new(seed).stream("protocol");
 
         loop {
-            let is_reliable = seed % SEEDS_PER_RELIABLE == SEEDS_PER_RELIABLE - 1;
-            let outline =
-                if is_reliable { Outline::draw_reliable(&mut random) } else { Outline::draw(&mut random) };
+            let outline = match seed % SEEDS_PER_CYCLE {
+                0 => Outline::draw_reliable(&mut random),
+                1 => Outline::draw_gossiping(&mut random),
+                _ => Outline::draw(&mut random),
+            };
 
             for _ in 0..MAX_ATTEMPTS_PER_OUTLINE {
                 let protocol = Arc::new(outline.protocol(&mut random));

@@ -31,6 +31,7 @@ features! {
     ContendedLock,
     Message,
     ReliableMessage,
+    Gossip,
     Call,
     CallTimeout,
     DeferredReply,

@@ -25,11 +25,12 @@ const LONG_INTERVAL: Grains = 23;
 const AGES: [Grains; 5] = [2, 2, 5, 10, 50];
 
 /// The idioms, with what they need.
-const IDIOMS: [Idiom; 15] = [
+const IDIOMS: [Idiom; 16] = [
     Idiom { theme: None, waits: false, triggers: false, draw: update },
     Idiom { theme: None, waits: false, triggers: false, draw: read },
     Idiom { theme: None, waits: false, triggers: false, draw: guard },
     Idiom { theme: Some(Theme::Messages), waits: false, triggers: true, draw: send },
+    Idiom { theme: Some(Theme::Gossip), waits: false, triggers: false, draw: use_gossip },
     Idiom { theme: Some(Theme::Timers), waits: false, triggers: true, draw: set_timer },
     Idiom { theme: Some(Theme::Deferral), waits: false, triggers: false, draw: release },
     Idiom { theme: Some(Theme::Clocks), waits: false, triggers: false, draw: keep_time },
@@ -63,6 +64,7 @@ enum Theme {
     Messages,
     /// With `Messages`, most of which it makes reliable.
     Reliability,
+    Gossip,
     Calls,
     Sleeps,
     LinKv,
@@ -90,7 +92,7 @@ struct Generator<'g> {
 
 impl Outline {
     pub(crate) fn draw(random: &mut Stream) -> Self {
-        let node_type = SUBJECTS[random.index(SUBJECTS.len())].node_type();
+        let node_type = draw_node_type(random, |node_type| !node_type.gossips);
         let nodes = [1, 1, 2, 2, 2, 3][random.index(6)];
 
         let mut themes = vec![Theme::Timers, Theme::Deferral];
@@ -143,19 +145,31 @@ impl Outline {
     /// Draws two nodes that send reliable messages. They have no other timers, since the witness would not see a tie with
     /// those of the runtime.
     pub(crate) fn draw_reliable(random: &mut Stream) -> Self {
-        let node_types = SUBJECTS.iter().map(|subject| subject.node_type());
-        let node_types: Vec<NodeType> = node_types.filter(|node_type| !node_type.ticks).collect();
-
         let mut themes = vec![Theme::Messages, Theme::Reliability];
         themes.extend(random.coin().then_some(Theme::Storage));
 
         Self {
-            node_type: node_types[random.index(node_types.len())],
+            node_type: draw_node_type(random, |node_type| !node_type.ticks && !node_type.gossips),
             nodes: 2,
             themes,
             recovers: random.below(3) == 0,
             has_ordered_links: random.below(4) == 0,
             goal: Some(Feature::ReliableMessage),
+        }
+    }
+
+    /// Draws two nodes with a set that gossips. They too have no other timers.
+    pub(crate) fn draw_gossiping(random: &mut Stream) -> Self {
+        let mut themes = vec![Theme::Gossip];
+        themes.extend(random.coin().then_some(Theme::Storage));
+
+        Self {
+            node_type: draw_node_type(random, |node_type| node_type.gossips),
+            nodes: 2,
+            themes,
+            recovers: random.below(3) == 0,
+            has_ordered_links: random.below(4) == 0,
+            goal: Some(Feature::Gossip),
         }
     }
 
@@ -173,6 +187,8 @@ impl Generator<'_> {
         let on_tick = if node_type.ticks { self.handler(last, node_type.is_async) } else { Vec::new() };
         let on_defer = if self.has(Theme::Deferral) { self.handler(last, false) } else { Vec::new() };
 
+        let on_change = if node_type.gossips { update(&mut self) } else { Vec::new() };
+
         let mut protocol = Protocol {
             node_type,
             nodes,
@@ -181,6 +197,8 @@ impl Generator<'_> {
             interval: if recovers { LONG_INTERVAL } else { self.pick(&[SHORT_INTERVAL, LONG_INTERVAL]) },
             on_tick,
             on_defer,
+            on_change,
+            is_gossip_durable: self.has(Theme::Storage),
             handlers,
             clients: (0..self.pick(&[1, 2, 2])).map(|client| self.client(client == 0)).collect(),
             budget: self.budget(),
@@ -211,6 +229,12 @@ impl Generator<'_> {
             Some(Feature::UnixTimeAcrossKill) => {
                 protocol.clock = Clock::Unix;
                 protocol.budget = Budget { timers: self.pick(&[1, 2]), kills: 1, ..Budget::default() };
+            }
+            Some(Feature::Gossip) => {
+                protocol.handlers[0].insert(0, Spread);
+
+                // A field can't be changed before its node has started.
+                protocol.on_init.retain(|instruction| !matches!(instruction, Spread));
             }
             _ => {}
         }
@@ -297,7 +321,7 @@ impl Generator<'_> {
         let kills: &[u8] = if self.has(Theme::Storage) { &[0, 0, 1, 1, 2] } else { &[0, 0, 0, 1] };
         budget.kills = self.pick(kills);
 
-        if self.has(Theme::Messages) || self.has(Theme::Calls) {
+        if self.has(Theme::Messages) || self.has(Theme::Calls) || self.has(Theme::Gossip) {
             budget.losses = self.pick(&[0, 0, 1]);
             budget.duplicates = self.pick(&[0, 0, 1, 1, 2]);
         }
@@ -364,6 +388,13 @@ impl Generator<'_> {
     }
 }
 
+fn draw_node_type(random: &mut Stream, is_suitable: fn(&NodeType) -> bool) -> NodeType {
+    let node_types = SUBJECTS.iter().map(|subject| subject.node_type());
+    let node_types: Vec<NodeType> = node_types.filter(is_suitable).collect();
+
+    node_types[random.index(node_types.len())]
+}
+
 fn update(generator: &mut Generator<'_>) -> Handler {
     let place = generator.place();
     match generator.random.below(4) {
@@ -393,6 +424,10 @@ fn send(generator: &mut Generator<'_>) -> Handler {
     let is_broadcast = generator.random.below(4) == 0;
     let instruction = if is_broadcast { Broadcast(target) } else { Send(generator.peer(), target) };
     generator.stamped(instruction)
+}
+
+fn use_gossip(generator: &mut Generator<'_>) -> Handler {
+    vec![generator.pick(&[Spread, CountSpread])]
 }
 
 fn set_timer(generator: &mut Generator<'_>) -> Handler {

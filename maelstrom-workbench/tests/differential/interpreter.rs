@@ -2,7 +2,7 @@
 
 use std::{
     cell::{Cell, RefCell},
-    collections::VecDeque,
+    collections::{BTreeSet, VecDeque},
     fmt,
     hash::{Hash, Hasher},
     sync::Arc,
@@ -10,7 +10,7 @@ use std::{
 };
 
 use maelstrom::{
-    Context, ErrorCode, Later, Node, NodeId, Reply, Result,
+    Context, ErrorCode, Gossip, Later, Node, NodeId, Reply, Result,
     future::FutureExt,
     lock::{Mutex, MutexGuard},
 };
@@ -31,11 +31,18 @@ pub(crate) const EPOCH: Duration = Duration::from_secs(1_704_067_200);
 
 const CALL_TIMEOUT: Grains = 11;
 
+/// The field that gossips.
+pub(crate) type Spread = RefCell<Gossip<BTreeSet<u8>>>;
+
 /// A node type that interprets protocols.
 pub(crate) trait Interpreter: Node<Config = Config> {
     type Hidden: Register;
 
     fn state(&self) -> &State<Self::Hidden>;
+
+    fn spread(&self) -> &Spread {
+        unreachable!("only the protocols of nodes that gossip use it")
+    }
 
     /// Returns the event of a one-shot timer.
     fn alarm_event(delay: Grains, handler: HandlerId, locals: Locals) -> Self::Event;
@@ -76,10 +83,13 @@ struct Program {
     protocol: Arc<Protocol>,
     node: usize,
     witness: Witness,
+    /// Whether this node has changed the gossiping set. Until then, each change comes from a peer or from the disk.
+    has_spread: Cell<bool>,
 }
 
 /// A handler that is running.
 struct Frame<'f, N: Interpreter> {
+    node: &'f N,
     state: &'f State<N::Hidden>,
     ctx: &'f Context<N>,
     locals: Locals,
@@ -94,7 +104,12 @@ impl<H: Register> State<H> {
     pub(crate) fn new(Config { protocol, node, findings }: Config) -> Self {
         Self {
             lock: (protocol.node_type.visibility == Visibility::Locked).then(Mutex::default),
-            program: Program { protocol, node, witness: Witness::new(findings) },
+            program: Program {
+                protocol,
+                node,
+                witness: Witness::new(findings),
+                has_spread: Cell::new(false),
+            },
             field: Cell::default(),
             hidden: H::default(),
             stamp: Cell::default(),
@@ -113,6 +128,10 @@ impl<H: Register> State<H> {
 
     pub(crate) fn interval(&self) -> Grains {
         self.program.protocol.interval_of(self.program.node)
+    }
+
+    pub(crate) fn is_gossip_durable(&self) -> bool {
+        self.program.protocol.is_gossip_durable
     }
 }
 
@@ -135,6 +154,9 @@ pub(crate) fn init<N: Interpreter>(node: &N, ctx: &Context<N>) {
 
     if protocol.node_type.ticks {
         witness.event_set(|| ctx.now(), state.interval());
+    }
+    if protocol.node_type.gossips {
+        witness.gossip_started();
     }
     without_waiting(run(node, ctx, &protocol.on_init, Locals::default()));
 }
@@ -178,6 +200,17 @@ pub(crate) async fn alarm<N: Interpreter>(
     handle(node, ctx, handler, locals).await;
 }
 
+pub(crate) fn changed<N: Interpreter>(node: &N, ctx: &Context<N>, elements: &[u8]) {
+    let state = node.state();
+    let Program { protocol, witness, .. } = &state.program;
+    let value = *elements.iter().max().expect("something has changed");
+
+    if !state.program.has_spread.get() {
+        witness.note(Feature::Gossip);
+    }
+    without_waiting(run(node, ctx, &protocol.on_change, Locals { value, stamp: Duration::ZERO }));
+}
+
 pub(crate) async fn tick<N: Interpreter>(node: &N, ctx: &Context<N>) {
     let state = node.state();
     let Program { protocol, witness, .. } = &state.program;
@@ -195,7 +228,8 @@ pub(crate) fn without_waiting<T>(handler: impl Future<Output = T>) -> T {
 }
 
 async fn run<N: Interpreter>(node: &N, ctx: &Context<N>, handler: &[Instruction], locals: Locals) -> u8 {
-    let mut frame = Frame { state: node.state(), ctx, locals, origin: None, lifetime: None, guard: None };
+    let mut frame =
+        Frame { node, state: node.state(), ctx, locals, origin: None, lifetime: None, guard: None };
 
     for instruction in handler {
         if matches!(instruction, Instruction::ReturnIf(value) if *value == frame.locals.value) {
@@ -237,6 +271,14 @@ impl<'f, N: Interpreter> Frame<'f, N> {
                 for other in ctx.others() {
                     ctx.peer_as::<AnyNode>(other.clone()).tell(handler, value, stamp);
                 }
+            }
+            Instruction::Spread => {
+                self.state.program.has_spread.set(true);
+                self.node.spread().borrow_mut().insert(value);
+            }
+            Instruction::CountSpread => {
+                let count = self.node.spread().borrow().len();
+                self.locals.value = u8::try_from(count).expect("there are few values") % VALUES;
             }
             Instruction::After(delay, handler) => {
                 self.witness().event_set(|| ctx.now(), delay);

@@ -5,13 +5,17 @@ use std::{cell::Cell, fmt, marker::PhantomData, time::Duration};
 use maelstrom::{Context, Later, lock::Mutex};
 
 use crate::{
-    interpreter::{self, Config, Interpreter, Locals, Register, State, without_waiting},
+    interpreter::{self, Config, Interpreter, Locals, Register, Spread, State, without_waiting},
     protocol::{Grains, HandlerId, NodeType, Visibility, duration},
     subject::{Subject, SubjectOf},
 };
 
 /// All types have the same messages, so the client of this one serves for all.
 pub(crate) type AnyNode = sync_shown::Generated;
+
+/// With these, no two kinds of timers have the same duration.
+const GOSSIP_INTERVAL: Grains = 3;
+const GOSSIP_TIMEOUT: Grains = 2 * 17;
 
 /// A value that `Debug` does not show.
 #[derive(Default)]
@@ -37,13 +41,14 @@ macro_rules! is_async {
 }
 
 macro_rules! node_types {
-    ($($module:ident: $visibility:ident, $hidden:ty, [$($derive:ident),*], [$($async:tt)?], $ticks:tt;)*) => {
+    ($($module:ident: $visibility:ident, $hidden:ty, [$($derive:ident),*], [$($async:tt)?], $ticks:tt, $gossips:tt;)*) => {
         pub(crate) const SUBJECTS: &[&dyn Subject] = &[$(
             &SubjectOf::<$module::Generated> {
                 node_type: NodeType {
                     visibility: Visibility::$visibility,
                     is_async: is_async!($($async)?),
                     ticks: $ticks,
+                    gossips: $gossips,
                 },
                 node: PhantomData,
             },
@@ -53,13 +58,27 @@ macro_rules! node_types {
             use super::*;
 
             #[derive($($derive),*)]
-            pub(crate) struct Generated(State<$hidden>);
+            pub(crate) struct Generated {
+                state: State<$hidden>,
+                #[cfg($gossips)]
+                spread: Spread,
+            }
 
-            #[maelstrom::node]
+            #[cfg_attr(not($gossips), maelstrom::node)]
+            #[cfg_attr($gossips, maelstrom::node(gossip(spread(
+                interval = duration(GOSSIP_INTERVAL),
+                timeout = duration(GOSSIP_TIMEOUT),
+                durable = self.state.is_gossip_durable(),
+                on_change = changed,
+            ))))]
             impl Generated {
                 #[init]
                 fn new(ctx: &Context<Self>, config: Config) -> Self {
-                    let node = Self(State::new(config));
+                    let node = Self {
+                        state: State::new(config),
+                        #[cfg($gossips)]
+                        spread: Spread::default(),
+                    };
                     interpreter::init(&node, ctx);
                     node
                 }
@@ -101,8 +120,14 @@ macro_rules! node_types {
                     complete!($($async)? interpreter::alarm(self, ctx, delay, handler, locals));
                 }
 
+                #[cfg($gossips)]
+                #[event]
+                fn changed(&self, ctx: &Context<Self>, elements: Vec<u8>) {
+                    interpreter::changed(self, ctx, &elements);
+                }
+
                 #[cfg($ticks)]
-                #[every(duration(self.0.interval()))]
+                #[every(duration(self.state.interval()))]
                 $($async)? fn tick(&self, ctx: &Context<Self>) {
                     complete!($($async)? interpreter::tick(self, ctx));
                 }
@@ -112,7 +137,12 @@ macro_rules! node_types {
                 type Hidden = $hidden;
 
                 fn state(&self) -> &State<$hidden> {
-                    &self.0
+                    &self.state
+                }
+
+                #[cfg($gossips)]
+                fn spread(&self) -> &Spread {
+                    &self.spread
                 }
 
                 fn alarm_event(delay: Grains, handler: HandlerId, locals: Locals) -> GeneratedEvent {
@@ -123,20 +153,22 @@ macro_rules! node_types {
     };
 }
 
-// Each type costs compile time, so not every combination has a recurring timer.
+// Each type costs compile time, so not every combination has a recurring timer, or gossips.
 node_types! {
-    sync_shown: Shown, Cell<u8>, [Debug], [], false;
-    sync_shown_ticking: Shown, Cell<u8>, [Debug], [], true;
-    sync_omitted: Omitted, Omitted, [Debug], [], false;
-    sync_omitted_ticking: Omitted, Omitted, [Debug], [], true;
-    sync_opaque_ticking: Opaque, Cell<u8>, [], [], true;
-    sync_hashed_ticking: Hashed, Omitted, [Debug, Hash], [], true;
-    async_shown: Shown, Cell<u8>, [Debug], [async], false;
-    async_shown_ticking: Shown, Cell<u8>, [Debug], [async], true;
-    async_omitted: Omitted, Omitted, [Debug], [async], false;
-    async_locked: Locked, Mutex<u8>, [Debug], [async], false;
-    async_opaque: Opaque, Cell<u8>, [], [async], false;
-    async_hashed: Hashed, Omitted, [Debug, Hash], [async], false;
+    sync_shown: Shown, Cell<u8>, [Debug], [], false, false;
+    sync_shown_ticking: Shown, Cell<u8>, [Debug], [], true, false;
+    sync_omitted: Omitted, Omitted, [Debug], [], false, false;
+    sync_omitted_ticking: Omitted, Omitted, [Debug], [], true, false;
+    sync_opaque_ticking: Opaque, Cell<u8>, [], [], true, false;
+    sync_hashed_ticking: Hashed, Omitted, [Debug, Hash], [], true, false;
+    async_shown: Shown, Cell<u8>, [Debug], [async], false, false;
+    async_shown_ticking: Shown, Cell<u8>, [Debug], [async], true, false;
+    async_omitted: Omitted, Omitted, [Debug], [async], false, false;
+    async_locked: Locked, Mutex<u8>, [Debug], [async], false, false;
+    async_opaque: Opaque, Cell<u8>, [], [async], false, false;
+    async_hashed: Hashed, Omitted, [Debug, Hash], [async], false, false;
+    sync_shown_gossiping: Shown, Cell<u8>, [Debug], [], false, true;
+    async_omitted_gossiping: Omitted, Omitted, [Debug], [async], false, true;
 }
 
 pub(crate) fn subject(node_type: NodeType) -> &'static dyn Subject {

@@ -37,6 +37,10 @@ pub(crate) struct Protocol {
     pub(crate) on_tick: Handler,
     /// Runs when the reply to a request has been deferred.
     pub(crate) on_defer: Handler,
+    /// Runs when the gossiping field has changed, with the largest new element.
+    pub(crate) on_change: Handler,
+    /// Whether that field is stored.
+    pub(crate) is_gossip_durable: bool,
     /// A handler triggers only later ones, so that messages cannot circulate.
     pub(crate) handlers: Vec<Handler>,
     pub(crate) clients: Vec<Vec<ClientCall>>,
@@ -54,6 +58,8 @@ pub(crate) struct NodeType {
     pub(crate) visibility: Visibility,
     pub(crate) is_async: bool,
     pub(crate) ticks: bool,
+    /// Whether it has a set that gossips.
+    pub(crate) gossips: bool,
 }
 
 /// What the model checker can see of [`Place::Hidden`].
@@ -117,6 +123,10 @@ pub(crate) enum Instruction {
     Send(Peer, HandlerId),
     SendReliably(HandlerId),
     Broadcast(HandlerId),
+    /// Inserts the value into the set that gossips.
+    Spread,
+    /// Sets the value to the size of that set.
+    CountSpread,
     After(Grains, HandlerId),
     /// Completes the oldest deferred reply with the value.
     Release,
@@ -203,6 +213,9 @@ impl fmt::Display for Protocol {
 
         writeln!(f, "  on init: {:?}", self.on_init)?;
         writeln!(f, "  on defer: {:?}", self.on_defer)?;
+        if self.node_type.gossips {
+            writeln!(f, "  on change: {:?}, durable: {}", self.on_change, self.is_gossip_durable)?;
+        }
         if self.node_type.ticks {
             let intervals: Vec<Grains> = (0..self.nodes).map(|node| self.interval_of(node)).collect();
             writeln!(f, "  every {intervals:?}: {:?}", self.on_tick)?;

@@ -96,6 +96,11 @@ impl Witness {
         self.update(|findings| findings.has_unmodelled_time = true);
     }
 
+    /// So are those of gossip, which run from a node's start.
+    pub(crate) fn gossip_started(&self) {
+        self.update(|findings| findings.has_unmodelled_time = true);
+    }
+
     pub(crate) fn stamp_replaced(&self, old: Duration, new: Duration) {
         let is_reading = !(old.is_zero() && new.is_zero());
         self.update(|findings| {

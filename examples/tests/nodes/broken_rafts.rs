@@ -57,7 +57,7 @@ fn a_deposed_leader_that_answers_reads_is_found_by_partitions() {
     let (run, explanation) = find_bug(20, run::<Paper>, run::<ReadsUnasked>);
     // A leader in a minority has answered the stale read.
     assert!(
-        explanation.contains("; the history would be linearizable without the read of "),
+        explanation.contains("; up to there, the history would be linearizable without the read of "),
         "{explanation}"
     );
     let is_told =

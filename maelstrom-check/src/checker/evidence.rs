@@ -181,7 +181,7 @@ pub struct Interval {
 pub struct Suspect {
     /// The index of its completion in the history.
     pub index: usize,
-    /// Whether it failed. Then the history would be linearizable had it taken effect; otherwise, without it.
+    /// Whether it failed. Then the history up to the failure would be linearizable had it taken effect; otherwise, without it.
     pub failed: bool,
 }
 

@@ -144,7 +144,7 @@ fn the_wrong_operation_is_a_suspect_even_if_another_one_can_not_be_linearized() 
         3 invoke read [0, null]
         3 ok read [0, 1]";
     let (evidence, text) = evidence("lin-kv", lines);
-    expect!["process 3 read 1 from key 0 between 70 ms and 80 ms, but with all that was acknowledged before, its value could only be 3; the history would be linearizable without the read of 3 by process 2 that ended at 60 ms"].assert_eq(&text);
+    expect!["process 3 read 1 from key 0 between 70 ms and 80 ms, but given the operations before and during it, its value could only be 3; up to there, the history would be linearizable without the read of 3 by process 2 that ended at 60 ms"].assert_eq(&text);
     assert_eq!(evidence.operations, [6, 8]);
     let failure = evidence.linearization_failure.unwrap();
     assert_eq!(failure.suspects, [Suspect { index: 6, failed: false }]);
@@ -160,7 +160,7 @@ fn a_failed_operation_that_took_effect_is_a_suspect() {
         2 invoke read [0, null]
         2 ok read [0, 2]";
     let (evidence, text) = evidence("lin-kv", lines);
-    let said = "; the history would be linearizable if a failed operation had taken effect: the write of 2 by process 1 that failed at 30 ms";
+    let said = "; up to there, the history would be linearizable if a failed operation had taken effect: the write of 2 by process 1 that failed at 30 ms";
     assert!(text.ends_with(said), "{text}");
     assert_eq!(evidence.operations, [3, 5]);
     assert_eq!(evidence.linearization_failure.unwrap().suspects, [Suspect { index: 3, failed: true }]);

@@ -238,7 +238,7 @@ fn an_invalid_key_is_explained_by_the_possible_values() {
     let read = Op { invoked: 3, completed: 4, f: "read", a: 2.into(), ..write.clone() };
     let history = history(&[write, read], |process| process, Clone::clone, 1_000_000);
     let check_result = check("lin-kv", &history, &Options::default()).unwrap();
-    expect!["process 1 read 2 from key 0 between 3 ms and 4 ms, but with all that was acknowledged before, its value could only be 1"].assert_eq(check_result.explanation().unwrap());
+    expect!["process 1 read 2 from key 0 between 3 ms and 4 ms, but given the operations before and during it, its value could only be 1"].assert_eq(check_result.explanation().unwrap());
     assert_eq!(
         check_result.result()["counterexamples"].to_string(),
         r#"{"0":{"configs":[{"next":[{"op":2,"why":"it has read 2, and the value is 1"}],"value":1}],"op":3,"previous-ok":1}}"#

@@ -42,13 +42,13 @@ fn a_register_is_described_without_a_key() {
     let impossible_cas = log_of(&[":write 1", ":cas [2 3]"]);
 
     expect![[r#"
-        process 0 read null from the register between line 3 and line 4, but with all that was acknowledged before, its value could only be 1; the history would be linearizable without the write of 1 by process 0 that ended at line 2
+        process 0 read null from the register between line 3 and line 4, but given the operations before and during it, its value could only be 1; up to there, the history would be linearizable without the write of 1 by process 0 that ended at line 2
         stale read of the register
         Maelstrom would say valid: it accepts a read of null whatever was written, and so finds nothing wrong with the register (quirk Q-23)
         the register: write 1, read null
     "#]].assert_eq(&texts_of(&stale_read));
     expect![[r#"
-        process 0 changed the register from 2 to 3 between line 3 and line 4, but with all that was acknowledged before, its value could only be 1
+        process 0 changed the register from 2 to 3 between line 3 and line 4, but given the operations before and during it, its value could only be 1
         the register is not linearizable
         the register: write 1, cas 2 → 3
     "#]].assert_eq(&texts_of(&impossible_cas));
@@ -60,12 +60,12 @@ fn a_lock_is_described_by_its_own_operations_and_states() {
     let released_twice = log_of(&[":acquire nil", ":release nil", ":release nil"]);
 
     expect![[r#"
-        process 0 acquired the lock between line 3 and line 4, but with all that was acknowledged before, it was held; the history would be linearizable without the acquire by process 0 that ended at line 2
+        process 0 acquired the lock between line 3 and line 4, but given the operations before and during it, it was held; up to there, the history would be linearizable without the acquire by process 0 that ended at line 2
         the lock is not linearizable
         the lock: acquire, acquire
     "#]].assert_eq(&texts_of(&acquired_twice));
     expect![[r#"
-        process 0 released the lock between line 5 and line 6, but with all that was acknowledged before, it was free; the history would be linearizable without the release by process 0 that ended at line 4
+        process 0 released the lock between line 5 and line 6, but given the operations before and during it, it was free; up to there, the history would be linearizable without the release by process 0 that ended at line 4
         the lock is not linearizable
         the lock: acquire, release, release
     "#]].assert_eq(&texts_of(&released_twice));
@@ -76,7 +76,7 @@ fn a_register_with_the_values_of_a_lock_is_described_as_a_register() {
     let log = log_of(&[r#":cas [nil "held"]"#, r#":cas [nil "held"]"#]);
 
     expect![[r#"
-        process 0 changed the register from null to "held" between line 3 and line 4, but with all that was acknowledged before, its value could only be "held"; the history would be linearizable without the cas from null to "held" by process 0 that ended at line 2
+        process 0 changed the register from null to "held" between line 3 and line 4, but given the operations before and during it, its value could only be "held"; up to there, the history would be linearizable without the cas from null to "held" by process 0 that ended at line 2
         the register is not linearizable
         the register: cas null → "held", cas null → "held"
     "#]].assert_eq(&texts_of(&log));

@@ -81,7 +81,7 @@ fn a_wrong_reply_is_explained_with_those_of_the_model() {
         ("read", r#"{"key":"x"}"#, Kind::Ok, r#"{"value":1}"#),
     ]);
     let result = check_model::<Store>(&history, None, &Options::default());
-    expect![[r#"process 0 got {"value":1} from `read {"key":"x"}` between 4 ms and 5 ms, but with all that was acknowledged before, the reply could only be {"value":2}; the history would be linearizable without the `write {"key":"x","value":2}` by process 0 that ended at 3 ms"#]]
+    expect![[r#"process 0 got {"value":1} from `read {"key":"x"}` between 4 ms and 5 ms, but given the operations before and during it, the reply could only be {"value":2}; up to there, the history would be linearizable without the `write {"key":"x","value":2}` by process 0 that ended at 3 ms"#]]
     .assert_eq(result.explanation().unwrap());
     let failure = result.evidence().linearization_failure.clone().unwrap();
     assert_eq!(failure.states[0].value, r#"Store { values: {"x": 2} }"#.into());

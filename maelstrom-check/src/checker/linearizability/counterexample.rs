@@ -37,7 +37,7 @@ impl<S: Specification> Counterexample<'_, S> {
         let call = self.calls.ok[frontier.prefix];
         let [began, ended] = [call.invoked, call.completed].map(|at| self.operation(at).time);
         format!(
-            "{} {} {}, but with all that was acknowledged before, {}",
+            "{} {} {}, but given the operations before and during it, {}",
             self.process(call),
             self.specification.action(call.effect),
             format::between(began, ended),
@@ -106,11 +106,11 @@ impl<S: Specification> Counterexample<'_, S> {
         if earlier > 0 {
             named.push(format::count(earlier, "earlier one"));
         }
-        format!("; the history would be linearizable {condition} {}", format::list(&named, "or"))
+        format!("; up to there, the history would be linearizable {condition} {}", format::list(&named, "or"))
     }
 
     /// Returns the suspects among the calls before the one after `prefix`, by completion: without any one of them the history
-    /// would be linearizable. If there are none, returns `true` with those failed calls that would make it so, had one taken
+    /// would be linearizable up to that one. If there are none, returns `true` with those failed calls that would make it so, had one taken
     /// effect. A call that takes too long to try is no suspect.
     ///
     /// The call that can't be linearized need not be one of them: often an earlier call is wrong, which could be linearized

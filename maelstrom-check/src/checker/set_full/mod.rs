@@ -81,7 +81,7 @@ fn check(history: &History, elements: Elements<'_>, errors: Vec<Finding>, option
             let text = if sorted.is_empty() {
                 "no value was added".to_owned()
             } else if not_yet_read.is_empty() {
-                format!("{} added, but none was read", format::count(sorted.len(), "value"))
+                format!("clients tried to add {}, but none was read", format::count(sorted.len(), "value"))
             } else {
                 let missing = format::count(not_yet_read.len(), "value");
                 format!("{missing} missing from the last read, which came before the final ones")

@@ -95,15 +95,16 @@ impl fmt::Display for Reduction {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { runs, left, original } = self;
 
-        // One fault of all links, or none, can become several of single messages.
-        let faults = if left.faults > original.faults {
-            format::count(left.faults, "fault")
-        } else {
-            format!("{} of {} faults", left.faults, original.faults)
+        let faults = match (left.faults, original.faults) {
+            // There may still be those of a scenario, which are not in its schedule.
+            (0, 0) => String::new(),
+            // One fault of all links, or none, can become several of single messages.
+            (left, original) if left > original => format!(", {}", format::count(left, "fault")),
+            (left, original) => format!(", {left} of {original} faults"),
         };
         write!(
             f,
-            "the same failure with {} of {} operations, {faults}, {} of {} nodes and {} of {} clients (found in {})",
+            "the same failure with {} of {} operations{faults}, {} of {} nodes and {} of {} clients (found in {})",
             left.operations,
             original.operations,
             left.nodes,

@@ -99,11 +99,11 @@ fn a_failing_assertion_has_the_errors_that_clients_got() {
     let report = Simulation::<MisnamedField>::new(Broadcast).time_limit(Duration::from_secs(10)).run();
     expect![[r#"
         the broadcast test is invalid with seed 0 (1 of 1 seeds failed)
-          the same failure with 1 of 56 operations, 0 of 0 faults, 1 of 5 nodes and 1 of 5 clients (found in 5 runs)
+          the same failure with 1 of 56 operations, 1 of 5 nodes and 1 of 5 clients (found in 5 runs)
             10.00 s  process 0 (at n4): read → info after 1.1 ms: malformed reply: it has the field `values` instead of `messages`
             so no `read` succeeded: 0 failed, 1 indeterminate
           in the whole run
-            29 values added, but none was read
+            clients tried to add 29 values, but none was read
             no `broadcast` succeeded: 29 failed, 0 indeterminate and no `read` succeeded: 0 failed, 27 indeterminate
             29 of 29 `broadcast` did not succeed: 29 × error 12 (malformed-request): `broadcast`: the field `value` is missing
             27 of 27 `read` did not succeed: 27 × malformed reply: it has the field `values` instead of `messages`"#]]

@@ -78,6 +78,7 @@ fn operation(history: &History, invocation: &Operation, completion: Option<&Oper
     };
     let result = match completion {
         None => "not completed".to_owned(),
+        Some(completion) if completion.is_one_way() => "sent, one-way".to_owned(),
         Some(completion) => {
             let took = format::time(completion.time.saturating_sub(invocation.time));
             match completion.kind {

@@ -7,13 +7,13 @@ use serde_json::value::RawValue;
 
 use super::{
     Backoff, Call, Request,
-    reply::{Empty, Expected, Field},
+    reply::{Empty, Expected, Field, Shape},
     timeout,
 };
 use crate::{
     engine::Runtime,
     error::{Error, ErrorCode, Result},
-    wire::{NodeId, PayloadSerializer, to_json},
+    wire::{NodeId, PayloadSerializer, RawPayload, to_json},
 };
 
 /// The default time-out of an update, with all its attempts.
@@ -21,6 +21,9 @@ const UPDATE_TIMEOUT: Duration = Duration::from_secs(3);
 /// The average pause after the first conflict. It doubles with each further one.
 const MIN_CONFLICT_PAUSE: Duration = Duration::from_millis(5);
 const MAX_CONFLICT_PAUSE: Duration = Duration::from_millis(250);
+
+/// The field of the reply to a read.
+const VALUE: &str = "value";
 
 /// A client of a key-value store, made by [`lin_kv`](crate::Context::lin_kv), [`seq_kv`](crate::Context::seq_kv) or
 /// [`lww_kv`](crate::Context::lww_kv), which describe their consistency. Keys and values are any serializable types.
@@ -64,7 +67,7 @@ impl KeyValue {
 
     /// Returns the value of a key, or error 20 if the key does not exist.
     pub fn read<V>(&self, key: impl Serialize) -> Call<V, Field> {
-        self.call("read", &[("key", to_json(&key))], "read_ok", Field("value")).read_only()
+        self.read_as(key, Field(VALUE))
     }
 
     /// Returns the value of a key, or `default` if the key does not exist.
@@ -92,6 +95,9 @@ impl KeyValue {
 
     /// Changes the value of a key from `from` to `to`. Returns error 22 if it has another value, and error 20 if the
     /// key does not exist.
+    ///
+    /// The store compares JSON. A value that was read and is serialized again may differ from it: a `HashSet` has another order, and
+    /// a struct may have gained a field. Use [`update`](Self::update), or read a `serde_json::Value` and pass that as `from`.
     pub fn cas(&self, key: impl Serialize, from: impl Serialize, to: impl Serialize) -> Call<(), Empty> {
         self.call(
             "cas",
@@ -115,6 +121,8 @@ impl KeyValue {
 
     /// Reads a key, or takes `default`, changes the value with `change`, and writes it with a `cas`. Starts again if
     /// another client has changed the key in the meantime. Returns the new value.
+    ///
+    /// The `cas` compares with the JSON as it was read, however a `V` would be written.
     ///
     /// ```
     /// # use maelstrom::{Context, Node, Result};
@@ -147,9 +155,15 @@ impl KeyValue {
                 let mut backoff = store.backoff.unwrap_or(default_backoff);
 
                 loop {
-                    let old = idempotent.read_or(key.clone(), default.clone()).await?;
-                    let new = change(old.clone());
-                    match store.cas_or_create(key.clone(), &old, &new).await {
+                    let (old, json) = match idempotent.read_as(&key, WithJson).await {
+                        Err(error) if error.code() == ErrorCode::KeyDoesNotExist => {
+                            (default.clone(), to_json(&default)?)
+                        }
+                        read => read?,
+                    };
+
+                    let new = change(old);
+                    match store.cas_or_create(&key, json, &new).await {
                         Err(error) if is_conflict(&error) => {}
                         result => return result.map(|()| new),
                     }
@@ -165,6 +179,10 @@ impl KeyValue {
             )
             .await
         }
+    }
+
+    fn read_as<T, S>(&self, key: impl Serialize, shape: S) -> Call<T, S> {
+        self.call("read", &[("key", to_json(&key))], "read_ok", shape).read_only()
     }
 
     fn call<T, S>(
@@ -186,6 +204,15 @@ impl KeyValue {
 /// Returns whether another client has changed the key since it was read.
 fn is_conflict(error: &Error) -> bool {
     matches!(error.code(), ErrorCode::PreconditionFailed | ErrorCode::KeyDoesNotExist)
+}
+
+/// The shape of the reply to a read, which gives the value together with its JSON.
+struct WithJson;
+
+impl<V: DeserializeOwned> Shape<(V, Box<RawValue>)> for WithJson {
+    fn read(&self, reply: &RawPayload<'_>) -> Result<(V, Box<RawValue>)> {
+        Ok((reply.field(VALUE)?, reply.get(VALUE).unwrap_or(RawValue::NULL).to_owned()))
+    }
 }
 
 /// The payload of a request to a service.

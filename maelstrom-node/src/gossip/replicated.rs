@@ -4,11 +4,13 @@
 
 use std::{
     any::{Any, type_name},
+    error::Error as _,
     fmt,
     hash::{Hash, Hasher},
     rc::Rc,
 };
 
+use maelstrom::storage::Json;
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de::DeserializeOwned};
 use serde_json::value::{RawValue, to_raw_value};
 
@@ -50,7 +52,7 @@ impl Delta {
     /// # Panics
     /// If it is no JSON, such as a map with tuples as keys. That is a mistake in its type.
     pub(super) fn of<D: Serialize>(delta: &D) -> Self {
-        match to_raw_value(delta) {
+        match write_delta(delta) {
             Ok(json) => Self(json.into()),
             Err(error) => panic!("a delta of type `{}` can't be written as JSON: {error}", type_name::<D>()),
         }
@@ -69,6 +71,15 @@ impl Delta {
     pub(super) fn bytes(&self) -> usize {
         self.0.get().len() + 1
     }
+}
+
+/// Returns the JSON of a delta, or why it has none.
+pub(super) fn write_delta<D: Serialize>(delta: &D) -> Result<Box<RawValue>, String> {
+    to_raw_value(delta).map_err(|error| {
+        // The runtime's serializer names the remedy. It also refuses more, so it only explains.
+        let explained = Json::of(delta).err();
+        explained.as_ref().and_then(|explained| explained.source()).unwrap_or(&error).to_string()
+    })
 }
 
 pub(super) fn bytes_of(deltas: &[Delta]) -> usize {

@@ -1,4 +1,4 @@
-//! Serialization that refuses the values which `serde_json` would silently turn into `null`.
+//! Serialization that refuses the values which `serde_json` would silently turn into `null`, and names the remedy for a key that it refuses.
 
 #![allow(clippy::inline_always, reason = "the names of fields have to reach the writer as constants")]
 
@@ -220,7 +220,40 @@ compounds! {
     SerializeTuple: serialize_element();
     SerializeTupleStruct: serialize_field();
     SerializeTupleVariant: serialize_field();
-    SerializeMap: serialize_key(), serialize_value();
     SerializeStruct: serialize_field(key);
     SerializeStructVariant: serialize_field(key);
+}
+
+impl<S: ser::SerializeMap> ser::SerializeMap for LosslessSerializer<S> {
+    type Ok = S::Ok;
+    type Error = S::Error;
+
+    #[inline(always)]
+    fn serialize_key<T: Serialize + ?Sized>(&mut self, value: &T) -> Result<(), S::Error> {
+        let key = Lossless { value, null: self.null };
+        self.inner.serialize_key(&key).map_err(|error| with_remedy(error, type_name::<T>()))
+    }
+
+    #[inline(always)]
+    fn serialize_value<T: Serialize + ?Sized>(&mut self, value: &T) -> Result<(), S::Error> {
+        self.inner.serialize_value(&Lossless { value, null: self.null })
+    }
+
+    #[inline(always)]
+    fn end(self) -> Result<S::Ok, S::Error> {
+        self.inner.end()
+    }
+}
+
+/// Adds what to do to the error of a key that JSON can't have. Only its text tells it from an error of the key's own.
+#[cold]
+fn with_remedy<E: ser::Error>(error: E, key_type: &str) -> E {
+    if error.to_string() != "key must be a string" {
+        return error;
+    }
+
+    E::custom(format_args!(
+        "{error}, not a `{}`: wrap the map in `maelstrom::Pairs`, or give its field `#[serde(with = \"maelstrom::pairs\")]`",
+        key_type.trim_start_matches('&')
+    ))
 }

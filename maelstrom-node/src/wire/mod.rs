@@ -13,6 +13,8 @@ mod lossless;
 mod maybe_borrowed;
 mod message;
 mod node_id;
+pub mod pairs;
+mod pairs_wrapper;
 mod raw_payload;
 mod scanner;
 #[cfg(test)]
@@ -28,6 +30,7 @@ pub use self::{
     maybe_borrowed::MaybeBorrowed,
     message::{Body, Message, RawMessage},
     node_id::NodeId,
+    pairs_wrapper::Pairs,
     raw_payload::RawPayload,
 };
 pub(crate) use self::{

@@ -2,7 +2,10 @@
 
 use std::fmt::{self, Debug};
 
-use super::{super::Merge, merged};
+use super::{
+    super::{Merge, replicated::write_delta},
+    merged,
+};
 
 /// What gossip relies on in an implementation of [`Merge`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
@@ -67,10 +70,9 @@ fn check_json<T: Merge + PartialEq + Debug>(state: &T, deltas: &[T::Delta]) -> V
     let mut received = T::default();
 
     for (number, delta) in (1..).zip(deltas) {
-        let json = serde_json::to_string(delta)
-            .map_err(|error| format!("delta {number} can't be written: {error}"))?;
-        let read =
-            serde_json::from_str(&json).map_err(|error| format!("delta {number} can't be read: {error}"))?;
+        let json = write_delta(delta).map_err(|error| format!("delta {number} can't be written: {error}"))?;
+        let read = serde_json::from_str(json.get())
+            .map_err(|error| format!("delta {number} can't be read: {error}"))?;
         received.merge(read);
     }
     same(state, "after JSON", &received)

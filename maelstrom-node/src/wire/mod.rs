@@ -3,6 +3,8 @@
 //! There are three fast paths: `scanner.rs` splits a compact line, `field_reader.rs` reads integers and raw values, and
 //! `writer.rs` serializes.
 
+mod base64;
+mod bytes;
 mod decode;
 mod encode;
 mod field_delta;
@@ -23,6 +25,7 @@ mod text;
 mod writer;
 
 pub use self::{
+    bytes::Bytes,
     decode::Decode,
     encode::{Encode, PayloadSerializer},
     field_delta::{FieldDelta, read_field_delta},

@@ -1,6 +1,6 @@
 //! Durable storage of nodes.
 //!
-//! Nodes use [`Storage`], as the [guide](crate::guide::storage) explains. The other types are for hosts of an
+//! Nodes use [`Storage`] and [`Map`], as the [guide](crate::guide::storage) explains. The other types are for hosts of an
 //! [`Engine`](crate::engine::Engine).
 //!
 //! # For hosts
@@ -66,7 +66,10 @@
 //! ```
 
 mod directory;
+mod map;
+mod map_index;
 mod owner;
+mod range;
 mod record;
 mod snapshot;
 #[cfg(test)]
@@ -75,19 +78,22 @@ mod wal_format;
 mod write_ahead_log;
 
 use std::{
-    cell::{Ref, RefCell},
+    cell::{Ref, RefCell, RefMut},
     fmt,
     ops::{Bound, RangeBounds},
 };
 
 use serde::{Serialize, de::DeserializeOwned};
 
+use self::map_index::Indexes;
 pub(crate) use self::{
     directory::{Directory, SystemDirectory},
     owner::Owner,
     write_ahead_log::{Recovered, WriteAheadLog},
 };
 pub use self::{
+    map::{Key, Map},
+    range::Range,
     record::{Batch, Json, Record},
     snapshot::Snapshot,
 };
@@ -97,7 +103,7 @@ use crate::{
     limits::{MAX_WARNINGS_PER_S, shortened},
 };
 
-/// The durable storage of a node: a map and a log. Made by [`Context::storage`](crate::Context::storage).
+/// The durable storage of a node: a map with strings as keys, [typed maps](Self::map), and a log. Made by [`Context::storage`](crate::Context::storage).
 ///
 /// Reads return what was written before, also by the same handler. The [guide](crate::guide::storage) lists the
 /// guarantees.
@@ -162,9 +168,15 @@ impl<'c> Storage<'c> {
         self.snapshot().get(key).is_some()
     }
 
-    /// Returns the keys of the map, in order.
+    /// Returns the keys of the map, in order. Those of [typed maps](Self::map) are not among them.
     pub fn keys(&self) -> Vec<String> {
         self.snapshot().keys().map(str::to_owned).collect()
+    }
+
+    /// Returns the typed map of this name, which starts empty. It shares no keys with other maps or with [`put`](Self::put), and each
+    /// part has its own.
+    pub fn map<K: Key, V>(&self, name: &str) -> Map<'c, K, V> {
+        Map::new(*self, name)
     }
 
     /// Appends an entry to the log, and returns its index. The first entry has index 0.
@@ -246,6 +258,10 @@ impl<'c> Storage<'c> {
 
     pub(crate) fn snapshot(&self) -> Ref<'c, Snapshot> {
         Ref::map(self.snapshot.borrow(), |snapshot| snapshot.part(self.part))
+    }
+
+    fn indexes(&self) -> Option<RefMut<'c, Indexes>> {
+        RefMut::filter_map(self.snapshot.borrow_mut(), |snapshot| snapshot.indexes_of(self.part)).ok()
     }
 
     fn write(&self, record: Record) {

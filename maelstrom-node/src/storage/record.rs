@@ -24,7 +24,7 @@ impl Json {
         Ok(Self::from_text(&to_text(value)?))
     }
 
-    fn from_text(text: &str) -> Self {
+    pub(super) fn from_text(text: &str) -> Self {
         // Only a raw value can contain a newline, as white space between its tokens.
         Self(if text.contains('\n') { text.replace('\n', " ").into() } else { text.into() })
     }

@@ -1,8 +1,14 @@
 //! [`Snapshot`], all data that a node has stored.
 
-use std::{collections::BTreeMap, fmt, sync::Arc};
+use std::{collections::BTreeMap, fmt, ops::Bound, sync::Arc};
 
-use super::record::{Batch, Json, Record};
+use serde::de::DeserializeOwned;
+
+use super::{
+    map_index::{Entry, Index, Indexes, Prefix, is_place},
+    record::{Batch, Json, Record},
+};
+use crate::error::{Error, Result};
 
 /// All data that a node has stored: the map and the log, and those of its parts. A host builds it from batches, in their
 /// order, and passes it to the restarted node with [`EngineOptions::stored`](crate::engine::EngineOptions::stored).
@@ -25,19 +31,26 @@ pub struct Snapshot {
     log: Vec<Json>,
     /// The data of the node's parts. None of these snapshots is empty, or has parts itself.
     parts: BTreeMap<Arc<str>, Snapshot>,
+    /// Those of the typed maps, whose entries are in `map`.
+    indexes: Indexes,
 }
 
 /// The length of a record without its key and value: `["append",]` or `["put","",]`.
 const RECORD_SYNTAX_BYTES: usize = 11;
 
-static EMPTY: Snapshot =
-    Snapshot { map: BTreeMap::new(), first_index: 0, log: Vec::new(), parts: BTreeMap::new() };
+static EMPTY: Snapshot = Snapshot {
+    map: BTreeMap::new(),
+    first_index: 0,
+    log: Vec::new(),
+    parts: BTreeMap::new(),
+    indexes: Indexes::new(),
+};
 
 /// This text is part of a node's fingerprint, on which saved traces depend. So a new field appears only when it is
 /// in use.
 impl fmt::Debug for Snapshot {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { map, first_index, log, parts } = self;
+        let Self { map, first_index, log, parts, indexes: _ } = self;
         let mut fields = f.debug_struct("Snapshot");
 
         fields.field("map", map);
@@ -59,9 +72,11 @@ impl Snapshot {
     pub(super) fn apply_record(&mut self, record: &Record) {
         match record {
             Record::Put { key, value } => {
+                self.indexes.outdate(key);
                 self.map.insert(Arc::clone(key), value.clone());
             }
             Record::Remove { key } => {
+                self.indexes.outdate(key);
                 self.map.remove(key);
             }
             Record::Append { entry } => self.log.push(entry.clone()),
@@ -92,9 +107,39 @@ impl Snapshot {
         self.map.get(key)
     }
 
-    /// Returns the keys of the map, in order.
+    /// Returns the keys of the map, in order. Those of [typed maps](Self::map) are not among them.
     pub fn keys(&self) -> impl Iterator<Item = &str> {
-        self.map.keys().map(|key| &**key)
+        self.map.keys().map(|key| &**key).filter(|key| !is_place(key))
+    }
+
+    /// Returns all entries of a [typed map](super::Storage::map).
+    ///
+    /// # Errors
+    /// If a key is no `K`, a value is no `V`, or two keys are equal as `K`s.
+    pub fn map<K: Ord + DeserializeOwned, V: DeserializeOwned>(&self, name: &str) -> Result<BTreeMap<K, V>> {
+        let prefix = &Prefix::of(name);
+        let unreadable =
+            |error: Error, place: &str| error.context(format_args!("reading {}", Entry { prefix, place }));
+
+        let mut index = Index::new();
+        for (place, _) in self.places(prefix) {
+            prefix.add_stored(&mut index, place).map_err(|error| unreadable(error, place))?;
+        }
+
+        let value_at = |place: &str| self.map[place].read().map_err(|error| unreadable(error, place));
+        index.into_iter().map(|(key, place)| Ok((key, value_at(&place)?))).collect()
+    }
+
+    /// Returns the places and the values of a typed map.
+    pub(super) fn places<'s>(&'s self, prefix: &'s Prefix) -> impl Iterator<Item = (&'s Arc<str>, &'s Json)> {
+        let rest = self.map.range::<str, _>((Bound::Included(prefix.as_str()), Bound::Unbounded));
+        rest.take_while(|(place, _)| place.starts_with(prefix.as_str()))
+    }
+
+    /// Returns the indexes of a part, unless it has stored nothing.
+    pub(super) fn indexes_of(&mut self, part: &str) -> Option<&mut Indexes> {
+        let snapshot = if part.is_empty() { self } else { self.parts.get_mut(part)? };
+        Some(&mut snapshot.indexes)
     }
 
     /// Returns the entries of the log, from [`first_index`](Self::first_index) on.

@@ -7,9 +7,8 @@ use std::{collections::BTreeSet, fmt};
 use automerge::{
     ActorId, Automerge, Change, ChangeHash, ObjId, ObjType, ROOT, ReadDoc, transaction::Transactable,
 };
-use base64::{Engine as _, engine::general_purpose::STANDARD};
 use maelstrom::{
-    Gossip,
+    Bytes, Gossip,
     gossip::{Edit, Merge},
 };
 use serde::{Deserialize, Serialize};
@@ -54,9 +53,9 @@ pub struct Splice {
     pub insert: Vec<i64>,
 }
 
-/// A change in the library's binary format, as Base64. Bytes that are no change make the delta malformed.
+/// A change in the library's binary format. Bytes that are no change make the delta malformed.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-#[serde(into = "String", try_from = "String")]
+#[serde(into = "Bytes", try_from = "Bytes")]
 pub struct Delta(Change);
 
 impl Merge for List {
@@ -125,16 +124,16 @@ impl fmt::Debug for List {
     }
 }
 
-impl From<Delta> for String {
+impl From<Delta> for Bytes {
     fn from(Delta(change): Delta) -> Self {
-        STANDARD.encode(change.raw_bytes())
+        Self::new(change.raw_bytes())
     }
 }
 
-impl TryFrom<String> for Delta {
+impl TryFrom<Bytes> for Delta {
     type Error = Box<dyn std::error::Error>;
 
-    fn try_from(text: String) -> Result<Self, Self::Error> {
-        Ok(Self(Change::from_bytes(STANDARD.decode(text)?)?))
+    fn try_from(bytes: Bytes) -> Result<Self, Self::Error> {
+        Ok(Self(Change::from_bytes(bytes.into_vec())?))
     }
 }

@@ -1,7 +1,7 @@
 //! The crate `raft` as a `lin-kv` node, with snapshots and changes of membership.
 //!
 //! Each handler passes one input to the library's `RawNode`, and then does the work that results (`ready.rs`). `disk.rs`
-//! is the library's storage, and `encoding.rs` puts its types into JSON.
+//! is the library's storage, and `encoding.rs` puts its types there.
 //!
 //! Any node takes requests: the library forwards them to the leader. Without a leader, the reply is error 11.
 
@@ -11,15 +11,15 @@ mod ready;
 
 use std::fmt;
 
-use maelstrom::{Context, Error, Later, NodeId, Result};
+use maelstrom::{Bytes, Context, Error, Later, NodeId, Result};
+use protobuf::Message as _;
 use raft::{
     Config, INVALID_ID, RawNode, ReadState, SnapshotStatus, StateRole,
-    eraftpb::{ConfChange, ConfChangeType},
+    eraftpb::{ConfChange, ConfChangeType, Message},
 };
 use serde_json::Value;
 
 use self::disk::Disk;
-pub use self::encoding::Packet;
 use crate::{
     clients::{Client, Clients},
     names::{name_of, number_of},
@@ -86,10 +86,13 @@ impl RaftKv {
         self.work(ctx)
     }
 
+    /// Reports and traces call the message by its `kind`, such as `MsgAppend`.
     #[message]
-    fn raft(&mut self, ctx: &Context<Self>, packet: Packet) -> Result<()> {
+    fn raft(&mut self, ctx: &Context<Self>, _kind: &str, packet: Bytes) -> Result<()> {
+        let message = Message::parse_from_bytes(&packet).map_err(Error::malformed_request)?;
+
         // Such as a proposal while there is no leader, or a response of a removed node. That is like a lost message.
-        if let Err(refusal) = self.raw.step(packet.into()) {
+        if let Err(refusal) = self.raw.step(message) {
             ctx.log(refusal);
         }
         self.work(ctx)

@@ -5,7 +5,7 @@
 
 use std::time::Duration;
 
-use maelstrom::{Context, Error, Result};
+use maelstrom::{Bytes, Context, Error, Result};
 use protobuf::Message as _;
 use raft::{
     INVALID_ID, StateRole,
@@ -40,7 +40,7 @@ impl RaftKv {
 
     fn handle_ready(&mut self, ctx: &Context<Self>) -> Result<()> {
         let mut ready = self.raw.ready();
-        send(ctx, ready.take_messages());
+        send(ctx, ready.take_messages())?;
 
         if !ready.snapshot().is_empty() {
             self.raw.mut_store().install(ready.snapshot().clone())?;
@@ -54,13 +54,13 @@ impl RaftKv {
         if let Some(hard_state) = ready.hs() {
             self.raw.mut_store().set_hard_state(hard_state.clone())?;
         }
-        send(ctx, ready.take_persisted_messages());
+        send(ctx, ready.take_persisted_messages())?;
 
         let mut rest = self.raw.advance(ready);
         if let Some(commit) = rest.commit_index() {
             self.raw.mut_store().set_commit(commit)?;
         }
-        send(ctx, rest.take_messages());
+        send(ctx, rest.take_messages())?;
         self.apply(rest.take_committed_entries())?;
 
         self.raw.advance_apply();
@@ -129,11 +129,16 @@ impl RaftKv {
     }
 }
 
-fn send(ctx: &Context<RaftKv>, messages: Vec<Message>) {
+fn send(ctx: &Context<RaftKv>, messages: Vec<Message>) -> Result<()> {
     for message in messages {
         if message.msg_type == MessageType::MsgSnapshot {
             ctx.after(SNAPSHOT_TIMEOUT, RaftKvEvent::SnapshotOverdue { follower: message.to });
         }
-        ctx.peer(name_of(message.to)).raft(message.into());
+
+        let Message { msg_type, term, index, commit, .. } = message;
+        let bytes = Bytes::new(message.write_to_bytes().map_err(Error::crash)?);
+        let packet = bytes.described(format_args!("term {term}, index {index}, commit {commit}"));
+        ctx.peer(name_of(message.to)).raft(&format!("{msg_type:?}"), packet);
     }
+    Ok(())
 }

@@ -79,8 +79,7 @@ impl Network<RaftKv> {
 
     /// Returns a copy of a message in flight.
     pub(crate) fn find(&mut self, sender: &str, kind: &str) -> Packet {
-        let matches =
-            |packet: &&Packet| packet.src == sender && packet.body.payload["packet"]["kind"] == kind;
+        let matches = |packet: &&Packet| packet.src == sender && packet.body.payload["kind"] == kind;
         self.in_flight().iter().find(matches).unwrap().clone()
     }
 }

@@ -49,7 +49,8 @@ pub use node::{MaybeFuture, Node};
 pub use part::{NodeState, Part};
 pub use task::Sleep;
 pub use wire::{
-    Body, Decode, Encode, MaybeBorrowed, Message, NodeId, PayloadSerializer, RawMessage, RawPayload,
+    Body, Bytes, Decode, Encode, MaybeBorrowed, Message, NodeId, Pairs, PayloadSerializer, RawMessage,
+    RawPayload, pairs,
 };
 
 /// Channels for one value, with which handlers wait for each other. From the crate `futures-channel`.

@@ -6,6 +6,7 @@ use std::{
     sync::{Arc, OnceLock},
 };
 
+use futures_channel::oneshot::Canceled;
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de, ser::SerializeMap};
 use serde_json::{Map, Value};
 
@@ -277,6 +278,13 @@ impl From<std::io::Error> for Error {
 impl From<serde_json::Error> for Error {
     fn from(source: serde_json::Error) -> Self {
         Self::with_source("JSON error", source)
+    }
+}
+
+/// The code is 13, because whoever dropped the sender may have done its work before.
+impl From<Canceled> for Error {
+    fn from(_: Canceled) -> Self {
+        Self::crash("the sender of a `oneshot` channel was dropped without a value")
     }
 }
 

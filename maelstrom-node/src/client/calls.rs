@@ -229,6 +229,25 @@ impl<T, S: Shape<T> + Unpin, E: From<Error>> Stream for Replies<T, S, E> {
     }
 }
 
+/// No type implements this, so `Calls` is no future. It makes rustc say what to await instead.
+#[diagnostic::on_unimplemented(
+    message = "a request to several nodes cannot be awaited itself",
+    label = "which replies does it wait for?",
+    note = "add `.all()` or `.quorum(n)` before the `.await`, or take each reply from `.replies()`"
+)]
+pub trait AwaitedCalls {
+    /// What awaiting would yield.
+    type Output;
+}
+
+impl<T: ?Sized, S: AwaitedCalls, E> Future for Calls<T, S, E> {
+    type Output = S::Output;
+
+    fn poll(self: Pin<&mut Self>, _: &mut Context<'_>) -> Poll<S::Output> {
+        unreachable!("no type implements `AwaitedCalls`")
+    }
+}
+
 impl<T: ?Sized, S, E> fmt::Debug for Calls<T, S, E> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_tuple("Calls").field(&self.to).finish()

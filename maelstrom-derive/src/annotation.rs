@@ -80,6 +80,11 @@ pub(crate) fn name(attr: &Attribute) -> Option<&'static str> {
     })
 }
 
+/// Returns whether an attribute may make lints less strict.
+pub(crate) fn relaxes_lints(attr: &Attribute) -> bool {
+    ["allow", "expect", "warn"].iter().any(|level| attr.path().is_ident(level))
+}
+
 /// Reports a misspelt annotation. It is then treated as the intended one, to avoid further errors.
 pub(crate) fn check_spelling(attr: &Attribute, name: &str, errors: &mut Errors) {
     if exact_name(attr).is_none() {

@@ -2,10 +2,12 @@
 //!
 //! Each phase is a module: `syntax` splits the impl block into methods without parsing their bodies, `parse` reads the
 //! annotations and builds the `model`, `check` finds conflicts between handlers, and `expand` generates the code. All
-//! errors are collected and reported together. `merge` is all of `#[derive(Merge)]`.
+//! errors are collected and reported together. `merge` is all of `#[derive(Merge)]`. Before `parse`, `conditions` resolves
+//! `cfg_attr`. `stray` reports annotations outside of a block.
 
 mod annotation;
 mod check;
+mod conditions;
 mod errors;
 mod expand;
 mod field_options;
@@ -14,6 +16,7 @@ mod model;
 mod names;
 mod owned_type;
 mod parse;
+mod stray;
 mod syntax;
 mod types;
 
@@ -41,6 +44,19 @@ pub fn handlers(arguments: TokenStream, item: TokenStream) -> TokenStream {
 pub fn merge(item: TokenStream) -> TokenStream {
     with_errors(merge::derive(item.into()))
 }
+
+/// Defines each annotation as a macro, which rustc expands only if no block has removed it.
+macro_rules! stray_annotations {
+    ($($name:ident),+) => {$(
+        /// Only for generated code: reports an annotation outside a block with `#[maelstrom::node]`.
+        #[proc_macro_attribute]
+        pub fn $name(_: TokenStream, item: TokenStream) -> TokenStream {
+            with_errors(stray::annotation(stringify!($name), item.into()))
+        }
+    )+};
+}
+
+stray_annotations!(rpc, message, every, init, shutdown, fallback);
 
 fn expand(block: Block, arguments: TokenStream, item: TokenStream) -> TokenStream {
     with_errors(expand::block(block, arguments.into(), item.into()))

@@ -13,8 +13,10 @@ pub(crate) struct Model {
     /// The name of the node, from which those of the generated items are made.
     pub(crate) name: Ident,
     pub(crate) self_ty: Type,
-    /// Whether any handler is `async`, whatever its `cfg` and its block. Then all handlers share the node.
-    pub(crate) is_async: bool,
+    /// Whether an `async` handler takes `&self`, whatever its `cfg` and its block. Then all handlers share the node.
+    pub(crate) is_shared: bool,
+    pub(crate) chosen_names: ChosenNames,
+    pub(crate) relaxed_lints: RelaxedLints,
     /// Type and const parameters, and the `where` clause.
     pub(crate) generics: Generics,
     pub(crate) handlers: Vec<Handler>,
@@ -26,6 +28,21 @@ pub(crate) struct Model {
     pub(crate) shutdown: Option<Callee>,
     pub(crate) fallback: Option<Callee>,
     pub(crate) status: Option<Status>,
+}
+
+/// The names of generated items in `names(…)`.
+#[derive(Default)]
+pub(crate) struct ChosenNames {
+    pub(crate) payload: Option<Ident>,
+    pub(crate) event: Option<Ident>,
+    pub(crate) client: Option<Ident>,
+    pub(crate) handlers: Option<Ident>,
+}
+
+/// The lints that the user allows, expects, or only wants warnings of. rustc reports them in the user's own code, if at all.
+pub(crate) struct RelaxedLints {
+    pub(crate) of_block: Vec<Path>,
+    pub(crate) of_handlers: Vec<Path>,
 }
 
 /// The method with `#[status]`.
@@ -91,7 +108,9 @@ pub(crate) struct Cfg(pub(crate) TokenStream);
 pub(crate) enum Arg {
     /// `self`
     Receiver,
-    Context(Span),
+    Handle(Span),
+    /// With the path of its type if that is only `Context`, which could be a type of the user's.
+    Context(Span, Option<Path>),
     /// The field with this index, the configuration of `#[init]`, or the message of `#[fallback]`.
     Input(usize, Span),
 }
@@ -184,6 +203,8 @@ pub(crate) enum Passing {
     Str,
     /// `&T` or `&[T]`: by reference to a `MaybeBorrowed`, which deserializes the `owned` type.
     Reference { owned: TokenStream },
+    /// `Option<&T>`: the same in an `Option`. `owned` is that, too.
+    OptionalReference { owned: TokenStream },
 }
 
 /// A handler of events: `#[every]` or `#[event]`.
@@ -251,13 +272,17 @@ impl Passing {
     pub(crate) fn is_str(&self) -> bool {
         matches!(self, Self::Str | Self::CowStr)
     }
-
-    pub(crate) fn is_by_reference(&self) -> bool {
-        matches!(self, Self::Str | Self::Reference { .. })
-    }
 }
 
 impl Callee {
+    pub(crate) fn takes_self(&self) -> bool {
+        matches!(self.args.first(), Some(Arg::Receiver))
+    }
+
+    pub(crate) fn takes_handle(&self) -> bool {
+        matches!(self.args.first(), Some(Arg::Handle(_)))
+    }
+
     /// Returns whether two methods may never exist together, so that they can share a name.
     pub(crate) fn excludes(&self, other: &Self) -> bool {
         self.cfg.is_some() && other.cfg.is_some() && !self.has_same_cfg(other)

@@ -5,17 +5,19 @@
 use proc_macro2::{Delimiter, Group, TokenStream, TokenTree};
 use quote::{ToTokens, quote};
 use syn::{
-    Attribute, ImplItem, ItemImpl, Signature, Token, Visibility, braced,
+    Attribute, FnArg, ImplItem, ItemImpl, Signature, Token, Visibility, braced,
     parse::{Parse, ParseStream, Parser, Result, discouraged::Speculative},
     token,
 };
 
+#[derive(Clone)]
 pub(crate) struct Impl {
     /// The block without its items.
     pub(crate) header: ItemImpl,
     pub(crate) items: Vec<Item>,
 }
 
+#[derive(Clone)]
 pub(crate) enum Item {
     Method(Box<Method>),
     /// The attributes, and the remaining tokens.
@@ -24,6 +26,7 @@ pub(crate) enum Item {
     Unfinished(TokenStream, syn::Error),
 }
 
+#[derive(Clone)]
 pub(crate) struct Method {
     pub(crate) attrs: Vec<Attribute>,
     pub(crate) vis: Visibility,
@@ -54,6 +57,13 @@ impl Impl {
         Ok(Self { header, items })
     }
 
+    pub(crate) fn methods(&self) -> impl Iterator<Item = &Method> + Clone {
+        self.items.iter().filter_map(|item| match item {
+            Item::Method(method) => Some(&**method),
+            Item::Other(..) | Item::Unfinished(..) => None,
+        })
+    }
+
     pub(crate) fn into_tokens(mut self) -> TokenStream {
         let tokens = |item: Item| match item {
             Item::Method(method) => {
@@ -65,6 +75,17 @@ impl Impl {
         };
         self.header.items = self.items.into_iter().map(tokens).map(ImplItem::Verbatim).collect();
         self.header.into_token_stream()
+    }
+}
+
+impl Method {
+    /// Returns its attributes, and those of its parameters.
+    pub(crate) fn all_attrs(&self) -> impl Iterator<Item = &Attribute> {
+        let of_parameters = self.sig.inputs.iter().flat_map(|argument| match argument {
+            FnArg::Receiver(receiver) => &receiver.attrs,
+            FnArg::Typed(parameter) => &parameter.attrs,
+        });
+        self.attrs.iter().chain(of_parameters)
     }
 }
 

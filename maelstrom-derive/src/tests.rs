@@ -33,6 +33,12 @@ fn snapshot_of_a_node_with_async_handlers() {
 }
 
 #[test]
+fn snapshot_of_a_node_with_handles() {
+    let source = include_str!("../tests/snapshots/handles.in.rs");
+    expect_file!["../tests/snapshots/handles.out.rs"].assert_eq(&expand(source));
+}
+
+#[test]
 fn snapshot_of_a_node_with_parts() {
     let source = include_str!("../tests/snapshots/parts.in.rs");
     let parts = r#"parts(raft: Raft<Accounts> as "raft.", detector: Detector)"#;

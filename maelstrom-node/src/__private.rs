@@ -6,13 +6,14 @@
 use std::{
     fmt,
     hash::{Hash, Hasher},
+    marker::PhantomData,
 };
 
 pub use serde::{Deserialize, Deserializer, Serialize, Serializer, de::VariantAccess};
 
 use crate::{
     client::with_detail,
-    context::Context,
+    context::{Context, Handle},
     error::Error,
     node::Node,
     part::{NodeState, Part},
@@ -33,6 +34,7 @@ pub use crate::{
 };
 // For generated code, like all that is defined below.
 pub use crate::{
+    context::{ForTasks, Work, run_with_handle},
     engine::event_fields::EventField,
     part::{BoundPart, Handlers, Messages, PartMessages, SameState},
     returned::{Fallible, Otherwise, Outcome, Probe, require_plain_value},
@@ -41,6 +43,50 @@ pub use crate::{
 
 pub mod gossip {
     pub use crate::gossip::generated::*;
+}
+
+/// The module of a node imports these, so that an annotation in another block gets an error with the fix. They would be
+/// ambiguous beside macros of other `*` imports, so `event`, which `tracing` has, and `status` are left out.
+pub mod stray_annotations {
+    pub use maelstrom_derive::{every, fallback, init, message, rpc, shutdown};
+}
+
+/// Implemented with `Node`. Its name is all that rustc lets us say about a second impl.
+#[allow(non_camel_case_types, reason = "it is a sentence")]
+pub trait only_one_block_is_the_node__mark_the_others_with_maelstrom_handlers {}
+
+/// Names a type whose arguments are inferred, which only the path of an expression allows.
+pub trait Inferred {
+    const TYPE: PhantomData<Self> = PhantomData;
+}
+
+impl<T: ?Sized> Inferred for T {}
+
+/// What a handler of `N` means by `&Context`.
+#[diagnostic::on_unimplemented(
+    message = "a parameter of type `&Context` is the node's context, but `{Self}` is another type",
+    label = "not `maelstrom::Context`",
+    note = "for a field of the message, give the type another name: `type Other = Context;`",
+    note = "for the node's context, write `&maelstrom::Context<Self>`"
+)]
+pub trait ContextOf<N: Node> {
+    fn of(ctx: &Context<N>) -> &Self;
+}
+
+#[diagnostic::do_not_recommend]
+impl<N: Node> ContextOf<N> for Context<N> {
+    fn of(ctx: &Self) -> &Self {
+        ctx
+    }
+}
+
+pub fn context_as<N: Node, C: ContextOf<N> + ?Sized>(ctx: &Context<N>, _: PhantomData<C>) -> &C {
+    C::of(ctx)
+}
+
+/// Returns the handle for an `async` handler.
+pub fn handle<N: Node>(ctx: &Context<N>) -> Handle<N> {
+    Handle::new(ctx)
 }
 
 /// A node without an `#[init]` handler.

@@ -33,7 +33,7 @@ mod wire;
 pub use client::{
     Backoff, Call, CallError, CallTarget, Calls, KeyValue, PeerHandle, Recipients, Replies, Timestamps, reply,
 };
-pub use context::{Context, Every, InjectError, Injector, Later, Reply, Rng, Timer};
+pub use context::{Context, Every, Handle, InjectError, Injector, Later, Reply, Rng, Timer};
 #[doc(hidden)]
 pub use deprecated::*;
 #[doc(hidden)]
@@ -47,7 +47,7 @@ pub use maelstrom_derive::handlers;
 pub use maelstrom_derive::node;
 pub use node::{MaybeFuture, Node};
 pub use part::{NodeState, Part};
-pub use task::Sleep;
+pub use task::{Sleep, Task};
 pub use wire::{
     Body, Bytes, Decode, Encode, MaybeBorrowed, Message, NodeId, Pairs, PayloadSerializer, RawMessage,
     RawPayload, pairs,

@@ -24,7 +24,7 @@ use crate::{
     note = "add `#[maelstrom::node]` to an `impl` block of it that has at least one handler"
 )]
 pub trait Node: Sized + 'static {
-    /// What the engine passes to handlers: `Self`, or `Rc<Self>` for a node with `async` handlers.
+    /// What the engine passes to handlers: `Self`, or `Rc<Self>` if `async` handlers take `&self`.
     type State: NodeState<Self>;
 
     /// The argument of [`run_with`](crate::run_with), which [`init`](Self::init) receives. `()` if there is none.

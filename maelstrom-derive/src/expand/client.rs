@@ -13,7 +13,7 @@ use crate::{
 pub(super) fn expand(model: &Model, names: &Names) -> TokenStream {
     let Model { krate, name, self_ty, .. } = model;
     let Names { client, recipients, .. } = names;
-    let allow_lints = allow_lints();
+    let allow_lints = allow_lints(model);
     let mut generics = model.generics.clone();
     generics.params.insert(0, parse_quote!('c));
     generics.params.push(parse_quote!(#recipients: #krate::Recipients));
@@ -128,6 +128,7 @@ fn payload_of(message: &Message, model: &Model, names: &Names) -> TokenStream {
             Passing::Value | Passing::CowStr => quote!(#ident),
             Passing::Str => quote!(#ident: ::std::borrow::Cow::Borrowed(#ident)),
             Passing::Reference { .. } => quote!(#ident: #krate::MaybeBorrowed::Borrowed(#ident)),
+            Passing::OptionalReference { .. } => quote!(#ident: #ident.map(#krate::MaybeBorrowed::Borrowed)),
         }
     });
     let fields = (!fields.is_empty()).then(|| quote!({ #(#values),* }));

@@ -3,12 +3,12 @@
 use proc_macro2::{Span, TokenStream};
 use quote::{format_ident, quote};
 
-use super::{Names, allow_lints, doc, docs_or, parts};
+use super::{Names, allow_lints, doc, docs_or, parts, relaxed_lints};
 use crate::model::{EventField, EventHandler, Model};
 
 pub(super) fn expand(model: &Model, names: &Names) -> TokenStream {
     let event = &names.event;
-    let allow_lints = allow_lints();
+    let (allow_lints, relaxed_lints) = (allow_lints(model), relaxed_lints(model));
     let (impl_generics, ty_generics, where_clause) = model.generics.split_for_impl();
     let declarations = model.events.iter().map(declaration);
     let arms = model.events.iter().map(|event| debug_arms(event, model, names));
@@ -33,6 +33,7 @@ pub(super) fn expand(model: &Model, names: &Names) -> TokenStream {
         }
 
         #[automatically_derived]
+        #relaxed_lints
         impl #impl_generics ::core::fmt::Debug for #event #ty_generics #where_clause {
             fn fmt(&self, f: &mut ::core::fmt::Formatter<'_>) -> ::core::fmt::Result {
                 match self {

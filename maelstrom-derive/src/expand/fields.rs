@@ -17,7 +17,11 @@ pub(super) fn serialize(field: &Field, message: &Message, names: &Names, krate: 
     let ty = &ty.value_ty;
 
     // The user's functions get the type of the parameter, not that of its wrapper in the payload enum.
-    let value = if passing.is_by_reference() { quote!(&**#ident) } else { quote!(#ident) };
+    let value = match passing {
+        Passing::Value | Passing::CowStr => quote!(#ident),
+        Passing::Str | Passing::Reference { .. } => quote!(&**#ident),
+        Passing::OptionalReference { .. } => quote!(&#ident.as_deref()),
+    };
 
     let add = if options.flatten.is_some() {
         let place = place(field, message, krate);
@@ -26,6 +30,8 @@ pub(super) fn serialize(field: &Field, message: &Message, names: &Names, krate: 
         let function = options.serialize_with.clone();
         let function = function.unwrap_or_else(|| quote!(#krate::__private::Serialize::serialize));
         quote!(.field_with(#wire, |#serializer| #function(#value, #serializer)))
+    } else if let Passing::OptionalReference { .. } = passing {
+        quote!(.field::<#ty>(#wire, #value))
     } else {
         // There rustc shows a missing trait.
         let argument = (!passing.is_str()).then(|| quote!(::<#ty>));
@@ -67,6 +73,7 @@ pub(super) fn deserialize(field: &Field, message: &Message, names: &Names, krate
     let value = quote!(#incoming.#read?);
     match passing {
         Passing::Reference { .. } => quote!(#ident: #krate::MaybeBorrowed::Owned(#value),),
+        Passing::OptionalReference { .. } => quote!(#ident: #value.map(#krate::MaybeBorrowed::Owned),),
         Passing::Str if options.deserialize_with.is_some() => {
             quote!(#ident: ::std::borrow::Cow::Owned(#value),)
         }
@@ -76,7 +83,7 @@ pub(super) fn deserialize(field: &Field, message: &Message, names: &Names, krate
 
 fn decoded_type(field: &Field) -> TokenStream {
     match &field.passing {
-        Passing::Reference { owned } => owned.clone(),
+        Passing::Reference { owned } | Passing::OptionalReference { owned } => owned.clone(),
         Passing::Str => quote!(::std::string::String),
         Passing::Value | Passing::CowStr => field.ty.payload_ty.clone(),
     }

@@ -35,21 +35,33 @@ pub(super) fn has_fields(model: &Model) -> bool {
 /// Generates the part of a field of `self`.
 pub(super) fn part(part: &Part, model: &Model) -> TokenStream {
     let (module, field) = (module(part, model), &part.field);
-    let this = quote!(self);
+    let field = place(&quote!((*self)), field);
 
-    quote_spanned!(field.span()=> &#module::Field::part(&#this.#field))
+    quote!(&*{
+        use #module::NoField as _;
+        #module::Named(&#field).part()
+    })
 }
 
 /// Generates the part of a field of the local state, to which that field has lent its value.
 pub(super) fn lent_part(part: &Part, model: &Model, names: &Names) -> TokenStream {
-    let (module, field, state) =
-        (module(part, model), &part.field, super::located(&names.state, part.field.span()));
+    let (module, state, span) = (module(part, model), &names.state, part.field.span());
 
-    if model.is_async {
-        quote_spanned!(field.span()=> &#module::SharedField::lend(&#state.#field))
-    } else {
-        quote_spanned!(field.span()=> &#module::lend(&mut #state.#field))
+    if model.is_shared {
+        let field = place(&quote_spanned!(span=> (**#state)), &part.field);
+        return quote_spanned!(span=> &#module::SharedField::lend(&#field));
     }
+
+    let field = place(&quote!((*#state)), &part.field);
+    quote!(&*{
+        use #module::NoField as _;
+        #module::Named(&mut #field).lend()
+    })
+}
+
+/// Generates a field of a node that is no reference. So all errors about a wrong name are equal, and rustc shows one.
+fn place(node: &TokenStream, field: &Ident) -> TokenStream {
+    quote_spanned!(field.span()=> #node.#field)
 }
 
 fn fields(model: &Model) -> impl Iterator<Item = (&Part, &Gossip)> {

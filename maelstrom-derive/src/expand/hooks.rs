@@ -38,7 +38,8 @@ fn init_body(callee: &Callee, model: &Model, names: &Names) -> TokenStream {
     let config = |_, _| quote!(config);
     if callee.is_async {
         let node = gossip::prepared(tried(callee, model, names, true, config), model, names);
-        return future(model, names, &quote!(::core::result::Result::Ok(::std::rc::Rc::new(#node))));
+        let state = if model.is_shared { quote!(::std::rc::Rc::new(#node)) } else { node };
+        return future(model, names, &quote!(::core::result::Result::Ok(#state)));
     }
     let mut result = call(callee, model, names, false, config);
     if callee.error.is_none() {
@@ -49,7 +50,7 @@ fn init_body(callee: &Callee, model: &Model, names: &Names) -> TokenStream {
         let prepared = gossip::prepared(quote!(#node), model, names);
         result = quote!(#result.map(|#node| #prepared));
     }
-    let share = model.is_async.then(|| quote!(.map(::std::rc::Rc::new)));
+    let share = model.is_shared.then(|| quote!(.map(::std::rc::Rc::new)));
     quote!(#krate::MaybeFuture::Ready(#result #share))
 }
 
@@ -68,7 +69,7 @@ fn default_init(model: &Model, names: &Names, cfg: Option<&Cfg>) -> TokenStream 
     let ctx = &names.ctx;
     let ctx = if gossip::has_fields(model) { quote!(#ctx) } else { quote!(_) };
     let node = gossip::prepared(quote!(<#this as #krate::__private::Init>::init()), model, names);
-    let node = if model.is_async { quote!(::std::rc::Rc::new(#node)) } else { node };
+    let node = if model.is_shared { quote!(::std::rc::Rc::new(#node)) } else { node };
     let state_ty = state_ty(model);
     quote! {
         #cfg
@@ -86,7 +87,7 @@ pub(super) fn shutdown(callee: &Callee, model: &Model, names: &Names) -> TokenSt
     let (state_ty, done) = (state_ty(model), quote!(::core::result::Result::Ok(())));
     let no_input = |_, _| TokenStream::new();
     let body = if callee.is_async {
-        let (clone_state, call) = (clone_state(names), tried(callee, model, names, true, no_input));
+        let (clone_state, call) = (clone_state(callee, names), tried(callee, model, names, true, no_input));
         let future = future(model, names, &quote!(#call; #done));
         quote!(#clone_state #future)
     } else {

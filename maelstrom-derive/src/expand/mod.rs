@@ -5,6 +5,7 @@ mod coverage;
 mod events;
 mod fields;
 mod gossip;
+mod guards;
 mod hooks;
 mod node;
 mod parts;
@@ -16,8 +17,9 @@ use quote::{format_ident, quote, quote_spanned};
 use syn::Attribute;
 
 use crate::{
+    conditions,
     errors::Errors,
-    model::{Arg, Block, Callee, Model},
+    model::{Arg, Block, Callee, ChosenNames, Model, RelaxedLints},
     parse,
     syntax::Impl,
     types,
@@ -30,7 +32,8 @@ pub(crate) fn block(
     item: TokenStream,
 ) -> (TokenStream, Vec<syn::Error>) {
     let mut errors = Errors::default();
-    let arguments = parse::arguments(kind, arguments, &mut errors);
+    let written = arguments;
+    let arguments = parse::arguments(kind, written.clone(), &mut errors);
     let mut block = match Impl::parse(item.clone()) {
         Ok(block) => block,
         Err(error) => {
@@ -38,6 +41,14 @@ pub(crate) fn block(
             return (item, errors.into_vec());
         }
     };
+
+    let krate = &arguments.krate;
+    let name = if kind == Block::Node { quote!(node) } else { quote!(handlers) };
+    if let Some(blocks) = conditions::split(&block, &quote!(#[#krate::#name(#written)])) {
+        // The next expansion reports the errors.
+        return (blocks, Vec::new());
+    }
+
     let model = parse::model(&block, arguments, &mut errors);
     parse::clean(&mut block);
     let mut tokens = block.into_tokens();
@@ -47,6 +58,7 @@ pub(crate) fn block(
         tokens.extend(events::expand(&model, &names));
         tokens.extend(client::expand(&model, &names));
         tokens.extend(node::expand(&model, &names));
+        tokens.extend(guards::expand(&model, &names));
     }
     (tokens, errors.into_vec())
 }
@@ -82,13 +94,18 @@ struct Names {
 
 impl Names {
     fn new(model: &Model, block: &TokenStream) -> Self {
-        let generated = |suffix| format_ident!("{}{suffix}", model.name, span = Span::call_site());
+        let ChosenNames { payload, event, client, handlers } = &model.chosen_names;
+        let generated = |chosen: &Option<Ident>, suffix| {
+            chosen
+                .clone()
+                .unwrap_or_else(|| format_ident!("{}{suffix}", model.name, span = Span::call_site()))
+        };
         let local = |name| Ident::new(name, Span::mixed_site());
         Self {
-            payload: generated("Payload"),
-            event: generated("Event"),
-            client: generated("Client"),
-            handlers: generated("Handlers"),
+            payload: generated(payload, "Payload"),
+            event: generated(event, "Event"),
+            client: generated(client, "Client"),
+            handlers: generated(handlers, "Handlers"),
             state: local("state"),
             node: local("node"),
             ctx: local("ctx"),
@@ -114,11 +131,21 @@ fn unused_name(name: &str, block: &TokenStream) -> Ident {
 }
 
 /// Returns the attributes of generated items, which are public whatever the visibility of the node.
-fn allow_lints() -> TokenStream {
+fn allow_lints(model: &Model) -> TokenStream {
+    let relaxed = relaxed_lints(model);
     quote! {
         #[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
         #[allow(clippy::all, clippy::pedantic)]
+        #relaxed
     }
+}
+
+/// Returns an attribute that allows what the user does, since generated items repeat the user's names and types.
+fn relaxed_lints(model: &Model) -> Option<TokenStream> {
+    let RelaxedLints { of_block, of_handlers } = &model.relaxed_lints;
+    let lints: Vec<_> = of_block.iter().chain(of_handlers).collect();
+
+    (!lints.is_empty()).then(|| quote!(#[allow(#(#lints),*)]))
 }
 
 fn doc(text: &str) -> TokenStream {
@@ -131,15 +158,15 @@ fn docs_or(docs: &[Attribute], text: &str) -> TokenStream {
     if docs.is_empty() { doc(text) } else { quote!(#(#docs)*) }
 }
 
-/// Returns the type of the node's state, which handlers share if one is `async`.
+/// Returns the type of the node's state, which handlers share if an `async` one takes `&self`.
 fn state_ty(model: &Model) -> TokenStream {
-    if model.is_async { quote!(::std::rc::Rc<Self>) } else { quote!(Self) }
+    if model.is_shared { quote!(::std::rc::Rc<Self>) } else { quote!(Self) }
 }
 
-/// Generates the clone of the state that an `async` method takes.
-fn clone_state(names: &Names) -> TokenStream {
+/// Generates the clone of the state for an `async` method that takes `&self`.
+fn clone_state(callee: &Callee, names: &Names) -> Option<TokenStream> {
     let Names { state, node, .. } = names;
-    quote!(let #node = ::std::rc::Rc::clone(#state);)
+    callee.takes_self().then(|| quote!(let #node = ::std::rc::Rc::clone(#state);))
 }
 
 /// Generates the call of a method, awaited if it is `async`. The local context is a reference, or owned. `input` returns
@@ -152,12 +179,18 @@ fn call(
     input: impl Fn(usize, Span) -> TokenStream,
 ) -> TokenStream {
     let Names { state, node, ctx, .. } = names;
+    let krate = &model.krate;
     let arguments = callee.args.iter().map(|arg| match arg {
         Arg::Receiver if callee.is_async => quote!(&#node),
         Arg::Receiver => quote!(#state),
-        Arg::Context(span) => {
+        Arg::Handle(span) => {
+            let span = Span::call_site().located_at(*span);
+            quote_spanned!(span=> &#krate::__private::handle(&#ctx))
+        }
+        Arg::Context(span, bare) => {
             let (reference, ctx) = (owns_context.then(|| quote_spanned!(*span=> &)), located(ctx, *span));
-            quote!(#reference #ctx)
+            let ctx = quote!(#reference #ctx);
+            bare.as_ref().map_or_else(|| ctx.clone(), |path| guards::checked_context(&ctx, path, model))
         }
         Arg::Input(index, span) => input(*index, *span),
     });

@@ -9,14 +9,14 @@ use super::{
     tried,
 };
 use crate::{
-    model::{Block, Callee, Cfg, EventHandler, Field, Handler, Model},
+    model::{Block, Callee, Cfg, EventHandler, Field, Handler, Model, Passing},
     types,
 };
 
 pub(super) fn expand(model: &Model, names: &Names) -> TokenStream {
     let Model { krate, generics, self_ty, .. } = model;
     let Names { event, client, handlers, recipients, state, ctx, message, hasher, .. } = names;
-    let (state_ty, allow_lints) = (state_ty(model), allow_lints());
+    let (state_ty, allow_lints) = (state_ty(model), allow_lints(model));
     let (impl_generics, ty_generics, where_clause) = generics.split_for_impl();
     let arguments = types::parameters(generics);
     let (trait_, declaration, init) = if model.block == Block::Node {
@@ -141,7 +141,11 @@ fn message_arm(handler: &Handler, model: &Model, names: &Names) -> TokenStream {
     let Handler { callee, message, reply, .. } = handler;
     let call = tried(callee, model, names, false, |index, _| {
         let Field { ident, passing, .. } = &message.fields[index];
-        if passing.is_by_reference() { quote!(&#ident) } else { quote!(#ident) }
+        match passing {
+            Passing::Value | Passing::CowStr => quote!(#ident),
+            Passing::Str | Passing::Reference { .. } => quote!(&#ident),
+            Passing::OptionalReference { .. } => quote!(#ident.as_deref()),
+        }
     });
 
     let body = match reply {
@@ -160,20 +164,25 @@ fn message_arm(handler: &Handler, model: &Model, names: &Names) -> TokenStream {
     }
 }
 
-/// Generates the execution of a handler's body: directly, or by `run_async`.
+/// Generates the execution of a handler's body: directly, or as a future.
 fn run(callee: &Callee, name: &str, model: &Model, names: &Names, body: TokenStream) -> TokenStream {
     let mark = coverage::mark(callee, model, names);
     let body = quote!(#mark #body);
     if !callee.is_async {
         return body;
     }
-    let (krate, ctx, clone_state) = (&model.krate, &names.ctx, clone_state(names));
-    quote! {
-        #clone_state
-        #ctx.run_async(#name, async move |#ctx: &#krate::Context<Self>| {
+    let (krate, ctx, clone_state) = (&model.krate, &names.ctx, clone_state(callee, names));
+    let body = quote! {
+        async move |#ctx: &#krate::Context<Self>| {
             #body
             ::core::result::Result::Ok(())
-        });
+        }
+    };
+
+    if callee.takes_handle() {
+        quote!(#krate::__private::run_with_handle(#ctx, #name, #body);)
+    } else {
+        quote!(#clone_state #ctx.run_async(#name, #body);)
     }
 }
 

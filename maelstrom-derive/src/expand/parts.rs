@@ -4,7 +4,7 @@ use proc_macro2::{Ident, Literal, Span, TokenStream, TokenTree};
 use quote::{ToTokens, format_ident, quote, quote_spanned};
 use syn::{ext::IdentExt, spanned::Spanned};
 
-use super::{Names, coverage, doc, gossip, state_ty};
+use super::{Names, coverage, doc, gossip, relaxed_lints, state_ty};
 use crate::model::{Block, Callee, Cfg, Model, Part};
 
 /// Generates a function for each part that returns its field, or the state for another block of handlers. Only there rustc
@@ -12,7 +12,7 @@ use crate::model::{Block, Callee, Cfg, Model, Part};
 pub(super) fn accessors(model: &Model, names: &Names) -> Option<TokenStream> {
     let Model { krate, self_ty, .. } = model;
     let (impl_generics, _, where_clause) = model.generics.split_for_impl();
-    let preparation = gossip::preparation(model, names);
+    let (preparation, relaxed_lints) = (gossip::preparation(model, names), relaxed_lints(model));
     let accessors = declared(model).map(|part| {
         let (accessor, Part { field, ty, .. }) = (accessor(part), part);
         let krate = at_type(part, krate);
@@ -33,6 +33,7 @@ pub(super) fn accessors(model: &Model, names: &Names) -> Option<TokenStream> {
     (!model.parts.is_empty()).then(|| {
         quote! {
             #[doc(hidden)]
+            #relaxed_lints
             impl #impl_generics #self_ty #where_clause {
                 #(#accessors)*
                 #preparation
@@ -60,7 +61,7 @@ fn item(part: &Part, model: &Model, names: &Names, item: &str) -> TokenStream {
 }
 
 /// Generates the path of the type by which another block of handlers is found.
-fn block_ty(part: &Part, names: &Names) -> TokenStream {
+pub(super) fn block_ty(part: &Part, names: &Names) -> TokenStream {
     let (module, name) = (&part.ty, at_type(part, &names.handlers));
     quote!(#module::#name)
 }

@@ -4,7 +4,7 @@ use proc_macro2::{Ident, TokenStream};
 use quote::quote;
 use syn::{Path, parse_quote};
 
-use super::{Names, allow_lints, doc, docs_or, fields};
+use super::{Names, allow_lints, doc, docs_or, fields, relaxed_lints};
 use crate::{
     model::{Callee, Cfg, Field, FieldType, Handler, Message, Model, OPTIONAL_FIELD},
     types,
@@ -141,7 +141,7 @@ fn needs_marker(model: &Model) -> bool {
 pub(super) fn expand(model: &Model, names: &Names) -> TokenStream {
     let Model { krate, generics, name, .. } = model;
     let Names { payload, incoming, serializer, format, .. } = names;
-    let allow_lints = allow_lints();
+    let (allow_lints, relaxed_lints) = (allow_lints(model), relaxed_lints(model));
     let variants = variants(model);
     let declarations = variants.iter().map(Variant::declaration);
     let serialize_arms = variants.iter().map(|variant| variant.serialize_arm(names, krate));
@@ -187,6 +187,7 @@ pub(super) fn expand(model: &Model, names: &Names) -> TokenStream {
         }
 
         #[automatically_derived]
+        #relaxed_lints
         impl #impl_generics #krate::__private::Serialize for #payload #ty_generics #where_clause {
             fn serialize<#format: #krate::__private::Serializer>(
                 &self,

@@ -10,22 +10,28 @@ use syn::{
 
 use super::gossip;
 use crate::{
-    annotation::Options,
+    annotation::{Options, set},
     errors::Errors,
-    model::{Block, Part},
+    model::{Block, ChosenNames, Part},
     names,
 };
 
 const NODE: Options = Options {
-    names: &["gossip", "parts", "handlers", "async", "crate"],
+    names: &["gossip", "parts", "handlers", "names", "async", "crate"],
     syntax: "`gossip(field)` for state that converges, `parts(field: Type)` for nodes that are parts of this one, \
-             `handlers(module)` for handlers in other modules, `async` if only those are `async`, and `crate = path` for the path of the maelstrom crate",
+             `handlers(module)` for handlers in other modules, `names(event = Name)` for the names of generated types, \
+             `async` if only handlers in other modules are `async` and take `&self`, and `crate = path` for the path of the maelstrom crate",
 };
 
 const HANDLERS: Options = Options {
-    names: &["async", "crate"],
-    syntax: "`async` if the node has `async` handlers in other blocks only, and `crate = path` for the path of the \
-             maelstrom crate",
+    names: &["names", "async", "crate"],
+    syntax: "`names(event = Name)` for the names of generated types, `async` if only handlers in other blocks are `async` \
+             and take `&self`, and `crate = path` for the path of the maelstrom crate",
+};
+
+const NAMES: Options = Options {
+    names: &["payload", "event", "client", "handlers"],
+    syntax: "`payload = Name`, `event = Name`, `client = Name` and `handlers = Name`",
 };
 
 pub(crate) struct Arguments {
@@ -34,6 +40,7 @@ pub(crate) struct Arguments {
     pub(crate) krate: Path,
     /// The option `async`.
     pub(crate) is_async: Option<Ident>,
+    pub(crate) names: ChosenNames,
     /// The fields that gossip, the parts, and then the other blocks of handlers.
     pub(crate) parts: Vec<Part>,
 }
@@ -42,7 +49,7 @@ pub(crate) struct Arguments {
 pub(crate) fn arguments(block: Block, arguments: TokenStream, errors: &mut Errors) -> Arguments {
     let mut krate: Path = syn::parse_quote!(::maelstrom);
     let (mut parts, mut blocks, mut is_async) = (Vec::new(), Vec::new(), None);
-    let mut gossiping = Vec::new();
+    let (mut gossiping, mut names) = (Vec::new(), ChosenNames::default());
     let options = if block == Block::Node { NODE } else { HANDLERS };
     options.parse(arguments, errors, |word, input, errors| {
         match &*word.to_string() {
@@ -50,6 +57,7 @@ pub(crate) fn arguments(block: Block, arguments: TokenStream, errors: &mut Error
             "gossip" => list(word, input, errors, gossip::field, &mut gossiping)?,
             "parts" => list(word, input, errors, |input, _| part(input), &mut parts)?,
             "handlers" => list(word, input, errors, |input, _| handlers(input), &mut blocks)?,
+            "names" => chosen_names(word, input, errors, &mut names)?,
             "async" => is_async = Some(word.clone()),
             _ => {
                 input.parse::<Token![=]>()?;
@@ -64,7 +72,37 @@ pub(crate) fn arguments(block: Block, arguments: TokenStream, errors: &mut Error
     }
 
     let parts = gossiping.into_iter().chain(parts).chain(blocks).collect();
-    Arguments { block, krate, is_async, parts }
+    Arguments { block, krate, is_async, names, parts }
+}
+
+/// Parses `(event = Name, …)`.
+fn chosen_names(
+    word: &Ident,
+    input: ParseStream<'_>,
+    errors: &mut Errors,
+    names: &mut ChosenNames,
+) -> Result<()> {
+    if !input.peek(Paren) {
+        return Err(syn::Error::new(word.span(), format_args!("expected `names(…)`, with {}", NAMES.syntax)));
+    }
+    let content;
+    syn::parenthesized!(content in input);
+
+    NAMES.parse(content.parse()?, errors, |word, input, errors| {
+        let slot = match &*word.to_string() {
+            "payload" => &mut names.payload,
+            "event" => &mut names.event,
+            "client" => &mut names.client,
+            "handlers" => &mut names.handlers,
+            _ => return Err(NAMES.unknown(word)),
+        };
+
+        let name = input.parse::<Token![=]>().and_then(|_| input.parse());
+        let help = |error: syn::Error| syn::Error::new(word.span(), format_args!("{error}: `{word} = Name`"));
+        set(slot, word, name.map_err(help)?, errors);
+        Ok(())
+    });
+    Ok(())
 }
 
 /// Parses items in parentheses. After an error, the next one is parsed.

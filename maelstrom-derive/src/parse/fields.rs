@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use proc_macro2::{Ident, Span};
 use quote::{quote, quote_spanned};
-use syn::{LitStr, Type, ext::IdentExt, spanned::Spanned};
+use syn::{LitStr, Type, TypeReference, ext::IdentExt, spanned::Spanned};
 
 use super::{
     method::MethodParser,
@@ -12,7 +12,7 @@ use super::{
 };
 use crate::{
     errors::Errors,
-    field_options::FieldDefault,
+    field_options::{FieldDefault, FieldOptions},
     model::{Field, FieldType, Passing},
     names,
     owned_type::{find_borrowed, format_type, owned},
@@ -46,7 +46,13 @@ impl MethodParser<'_> {
         let name = parameter.name(errors)?;
         let ident = names::ident(&field_name(name), name.span());
         let ty = types::peel(parameter.ty);
-        let (passing, payload) = self.passing(ty, errors)?;
+        let (passing, payload) = match self.optional_reference(ty, &parameter.options) {
+            Some(passing) => passing,
+            None => self.passing(ty, errors)?,
+        };
+        // It is serialized from a temporary, which does not live as long as the message.
+        let value_lifetime =
+            if matches!(passing, Passing::OptionalReference { .. }) { ELIDED } else { MESSAGE };
 
         let mut options = parameter.options.clone();
         let prefix = if options.flatten.is_some() { "$" } else { "" };
@@ -59,6 +65,8 @@ impl MethodParser<'_> {
         }
         if options.flatten.is_some() && types::has_no_named_fields(ty) {
             errors.add(ty, "only a struct, a map or an enum can be flattened");
+        } else if options.flatten.is_some() && matches!(passing, Passing::OptionalReference { .. }) {
+            errors.add(ty, format_args!("a flattened `Option` is owned: use `{}`", format_type(owned(ty))));
         }
 
         Some(Field {
@@ -67,7 +75,7 @@ impl MethodParser<'_> {
             ty: FieldType {
                 spelling: payload.tokens.to_string(),
                 payload_ty: payload.tokens,
-                value_ty: translate(types::behind_references(ty), self.self_ty, MESSAGE).tokens,
+                value_ty: translate(types::behind_references(ty), self.self_ty, value_lifetime).tokens,
                 client_ty: translate(ty, self.self_ty, ELIDED).tokens,
                 borrows: payload.borrows,
             },
@@ -75,6 +83,34 @@ impl MethodParser<'_> {
             options,
             docs: parameter.docs.clone(),
         })
+    }
+
+    /// Like [`passing`](Self::passing), for an `Option<&T>` that serde cannot read as it is.
+    fn optional_reference(&self, ty: &Type, options: &FieldOptions) -> Option<(Passing, Translated)> {
+        let reference = types::peel(types::first_argument(ty, "Option")?);
+        let Type::Reference(TypeReference { elem, .. }) = reference else { return None };
+
+        // serde borrows these from the message, and a function of the user's returns the parameter's own type.
+        let is_bytes = matches!(types::peel(elem), Type::Slice(slice) if types::is_named(&slice.elem, "u8"));
+        let is_borrowed = is_bytes || types::is_named(elem, "RawValue") || types::is_named(elem, "Path");
+        if is_borrowed || options.deserialize_with.is_some() {
+            return None;
+        }
+
+        // What is wrong with the reference is reported for the whole type.
+        let (passing, payload) = self.passing(reference, &mut Errors::default())?;
+        let (owned, payload) = match passing {
+            Passing::Reference { owned } => (owned, payload.tokens),
+            Passing::Str => {
+                let (krate, string) = (self.krate, quote!(::std::string::String));
+                (string.clone(), quote!(#krate::MaybeBorrowed<'m, #string, str>))
+            }
+            Passing::Value | Passing::CowStr | Passing::OptionalReference { .. } => return None,
+        };
+
+        let optional = |inner| quote_spanned!(ty.span()=> ::core::option::Option<#inner>);
+        let payload = Translated { tokens: optional(payload), borrows: true };
+        Some((Passing::OptionalReference { owned: optional(owned) }, payload))
     }
 
     /// Returns how a parameter of this type gets its value, and the type of that in the payload enum.

@@ -25,8 +25,8 @@ pub(super) struct MethodParser<'m> {
     pub(super) generics: &'m Generics,
     /// The path of the `maelstrom` crate.
     pub(super) krate: &'m Path,
-    /// The first `async` handler of the node.
-    pub(super) first_async: Option<&'m Ident>,
+    /// The `async` handler, or the option, because of which handlers share the node.
+    pub(super) first_sharing: Option<&'m Ident>,
 }
 
 impl<'m> MethodParser<'m> {
@@ -228,16 +228,9 @@ impl<'m> MethodParser<'m> {
 
     pub(super) fn fallback(&self, errors: &mut Errors) -> Callee {
         if let Some(token) = &self.method.sig.asyncness {
-            // `spawn` is available in nodes with `async` handlers.
-            let instead = match self.first_async {
-                Some(_) => "`ctx.spawn(…)`",
-                None => "an `async` `#[event]` with `ctx.after(…)`",
-            };
             errors.add(
                 token,
-                format_args!(
-                    "`#[fallback]` cannot be `async`, because it borrows the message: use {instead}"
-                ),
+                "`#[fallback]` cannot be `async`, because it borrows the message: use `ctx.spawn(…)`",
             );
         }
         let (callee, returned, parameters) = self.callee(Expected::Nothing, errors);
@@ -281,7 +274,7 @@ impl<'m> MethodParser<'m> {
         expected: Expected,
         errors: &mut Errors,
     ) -> (Callee, Option<&'m Type>, Vec<Parameter<'m>>) {
-        let (args, parameters) = self.parameters(errors);
+        let (args, parameters) = self.parameters(expected, errors);
         let returned = self.returned(expected);
 
         let callee = Callee {

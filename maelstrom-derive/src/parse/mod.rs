@@ -1,20 +1,24 @@
 //! Builds the model from the syntax, and finds errors within one method.
 //!
 //! This file handles the impl block as a whole, and `arguments` those of the attribute. `method` converts an annotated
-//! method to a handler, with `signature` for its receiver and parameters, `fields` for the fields of its message, and
-//! `returned` and `reply` for its return value.
+//! method to a handler, with `receiver` for its way to the node, `signature` for its parameters, `fields` for the fields of
+//! its message, and `returned` and `reply` for its return value.
 
 mod arguments;
 mod fields;
 mod gossip;
 mod method;
+mod receiver;
 mod reply;
 mod returned;
 mod signature;
 
 use proc_macro2::Ident;
 use quote::quote;
-use syn::{Attribute, FnArg, GenericParam, Generics, ItemImpl, PathArguments, Type, TypeParamBound};
+use syn::{
+    Attribute, FnArg, GenericParam, Generics, ItemImpl, Meta, Path, PathArguments, Token, Type,
+    TypeParamBound, punctuated::Punctuated,
+};
 
 pub(crate) use self::arguments::{Arguments, arguments};
 use self::method::MethodParser;
@@ -22,12 +26,12 @@ use crate::{
     annotation::{self, Annotation, FIELD, STATUS},
     check,
     errors::Errors,
-    model::{Block, EventHandler, Init, Model},
+    model::{Block, EventHandler, Init, Model, RelaxedLints},
     syntax::{Impl, Item, Method},
     types::{self, translate},
 };
 
-/// Removes the annotations, and replaces `&Context` by `&Context<Self>` in the signatures of handlers.
+/// Removes the annotations, and completes `&Context` and `&Handle` with `<Self>` in the signatures of handlers.
 pub(crate) fn clean(block: &mut Impl) {
     fn strip(attrs: &mut Vec<Attribute>) {
         attrs.retain(|attr| annotation::name(attr).is_none());
@@ -36,8 +40,11 @@ pub(crate) fn clean(block: &mut Impl) {
         match item {
             Item::Method(method) => {
                 let is_handler = method.attrs.iter().any(|attr| annotation::name(attr).is_some());
+                let is_init = method.attrs.iter().any(|attr| annotation::name(attr) == Some("init"));
+                let takes_handle = !is_init && receiver::handle(&method.sig).is_some();
                 strip(&mut method.attrs);
-                for argument in &mut method.sig.inputs {
+
+                for (index, argument) in method.sig.inputs.iter_mut().enumerate() {
                     let FnArg::Typed(parameter) = argument else { continue };
                     strip(&mut parameter.attrs);
                     if is_handler {
@@ -45,7 +52,10 @@ pub(crate) fn clean(block: &mut Impl) {
                         parameter
                             .attrs
                             .retain(|attr| !attr.path().is_ident("serde") && !attr.path().is_ident("doc"));
-                        complete_context(&mut parameter.ty);
+                        complete(
+                            &mut parameter.ty,
+                            if takes_handle && index == 0 { "Handle" } else { "Context" },
+                        );
                     }
                 }
             }
@@ -55,16 +65,17 @@ pub(crate) fn clean(block: &mut Impl) {
     }
 }
 
-fn complete_context(ty: &mut Type) {
+/// Adds `<Self>` to a reference to a type with this name.
+fn complete(ty: &mut Type, name: &str) {
     if let Type::Reference(reference) = ty
         && reference.mutability.is_none()
         && let Type::Path(path) = &mut *reference.elem
-        && let Some(context) = path.path.segments.last_mut()
-        && context.ident == "Context"
-        && context.arguments.is_none()
+        && let Some(last) = path.path.segments.last_mut()
+        && last.ident == name
+        && last.arguments.is_none()
     {
-        let node = syn::parse_quote_spanned!(context.ident.span()=> <Self>);
-        context.arguments = PathArguments::AngleBracketed(node);
+        let node = syn::parse_quote_spanned!(last.ident.span()=> <Self>);
+        last.arguments = PathArguments::AngleBracketed(node);
     }
 }
 
@@ -74,13 +85,15 @@ pub(crate) fn model(block: &Impl, arguments: Arguments, errors: &mut Errors) -> 
     let errors_before = errors.len();
     let name = node_name(block, errors)?;
     let is_valid = errors.len() == errors_before;
-    let first_async = first_async(block).or(arguments.is_async.as_ref());
+    let first_sharing = receiver::first_sharing(block).or(arguments.is_async.as_ref());
     let mut model = Model {
         block: arguments.block,
         krate: arguments.krate,
         name,
         self_ty: (*block.header.self_ty).clone(),
-        is_async: first_async.is_some(),
+        is_shared: first_sharing.is_some(),
+        chosen_names: arguments.names,
+        relaxed_lints: relaxed_lints(block),
         generics: block.header.generics.clone(),
         handlers: Vec::new(),
         events: Vec::new(),
@@ -109,7 +122,7 @@ pub(crate) fn model(block: &Impl, arguments: Arguments, errors: &mut Errors) -> 
                 Some(annotation) => {
                     let generics = &block.header.generics;
                     let parser =
-                        MethodParser { method, generics, self_ty: &self_ty, krate: &krate, first_async };
+                        MethodParser { method, generics, self_ty: &self_ty, krate: &krate, first_sharing };
                     add_method(&mut model, &parser, annotation, is_valid, errors);
                 }
                 None => {
@@ -172,16 +185,20 @@ fn remove_lifetimes(model: &mut Model) {
     }
 }
 
-/// Returns the first `async` handler. Its `cfg` is ignored, because the receivers of other handlers cannot depend on
-/// it.
-fn first_async(block: &Impl) -> Option<&Ident> {
-    block.items.iter().find_map(|item| {
-        let Item::Method(method) = item else { return None };
-        let annotation = method.attrs.iter().find_map(annotation::name)?;
-        // For these two, `async` is reported as an error.
-        let may_be_async = !["fallback", STATUS].contains(&annotation);
-        (method.sig.asyncness.is_some() && may_be_async).then_some(&method.sig.ident)
-    })
+fn relaxed_lints(block: &Impl) -> RelaxedLints {
+    let is_handler = |method: &&Method| method.attrs.iter().any(|attr| annotation::name(attr).is_some());
+    let of_handlers = block.methods().filter(is_handler).flat_map(Method::all_attrs);
+
+    RelaxedLints { of_block: relaxed_by(&block.header.attrs), of_handlers: relaxed_by(of_handlers) }
+}
+
+fn relaxed_by<'a>(attrs: impl IntoIterator<Item = &'a Attribute>) -> Vec<Path> {
+    // rustc reports an invalid list.
+    let list = |attr: &Attribute| attr.parse_args_with(Punctuated::<Meta, Token![,]>::parse_terminated).ok();
+    let entries = attrs.into_iter().filter(|attr| annotation::relaxes_lints(attr)).filter_map(list).flatten();
+
+    // The others are reasons.
+    entries.filter_map(|entry| entry.require_path_only().ok().cloned()).collect()
 }
 
 /// Returns the annotation of a method, and its name; of several, the first.

@@ -1,19 +1,22 @@
-//! The receiver and the parameters of annotated methods.
+//! The parameters of annotated methods.
 
 use proc_macro2::{Ident, TokenStream};
 use quote::quote;
-use syn::{Attribute, FnArg, Pat, PatType, ReceiverKind, Safety, Type, spanned::Spanned};
+use syn::{Attribute, FnArg, Pat, PatType, Safety, Type, spanned::Spanned};
 
-use super::method::MethodParser;
+use super::{method::MethodParser, returned::Expected};
 use crate::{
-    annotation::{self, FIELD, STATUS},
+    annotation::{self, FIELD},
     errors::Errors,
     field_options::FieldOptions,
     model::{Arg, Cfg},
     types,
 };
 
-/// A parameter other than `self` and the context.
+/// The macro knows types only by their names.
+const OWN_CONTEXT: &str = ". If this is a type of your own, for a field of the message, give it another name: `type Other = Context;`";
+
+/// A parameter other than `self`, the handle and the context.
 pub(super) struct Parameter<'m> {
     pub(super) pat: &'m Pat,
     pub(super) ty: &'m Type,
@@ -53,7 +56,7 @@ impl<'m> MethodParser<'m> {
             errors.add(name, format_args!("a handler cannot be generic: move `{name}` to the `impl`"));
         }
         if annotation != "init" {
-            self.check_receiver(annotation == STATUS, errors);
+            self.check_receiver(annotation, errors);
         } else if let Some(receiver) = sig.receiver() {
             errors.add(receiver, "`#[init]` returns the node, and cannot take `self`");
         }
@@ -63,43 +66,6 @@ impl<'m> MethodParser<'m> {
         self.method.sig.asyncness.is_some()
     }
 
-    /// Reports a receiver other than `&self`, or for a handler `&mut self` if none is `async`.
-    fn check_receiver(&self, is_status: bool, errors: &mut Errors) {
-        let sig = &self.method.sig;
-        let expected = match (is_status, self.first_async) {
-            (true, _) => "`#[status]` must take `&self`",
-            (false, Some(_)) => "a handler must take `&self`",
-            (false, None) => "a handler must take `&self` or `&mut self`",
-        };
-        let Some(receiver) = sig.receiver() else {
-            errors.add(&sig.ident, expected);
-            return;
-        };
-        let mutability = match &receiver.kind {
-            ReceiverKind::Reference(_, _, mutability) => Some(mutability.as_ref()),
-            ReceiverKind::Typed(_, ty) => match types::peel(ty) {
-                // `&Self`, or the same with the node's name.
-                Type::Reference(ty) if self.is_node(&ty.elem) => Some(ty.mutability.as_ref()),
-                _ => None,
-            },
-            _ => None,
-        };
-        let Some(mutability) = mutability.filter(|token| token.is_none() || !is_status) else {
-            errors.add(receiver, expected);
-            return;
-        };
-        if let (Some(token), Some(first)) = (mutability, self.first_async) {
-            let reason = if first == "async" { "others are".to_owned() } else { format!("`{first}` is") };
-            errors.add(
-                token,
-                format_args!(
-                    "handlers share the node, because {reason} `async`: take `&self`, and use a `Cell` or a `RefCell` for \
-                     mutable state"
-                ),
-            );
-        }
-    }
-
     /// Returns whether a type is `Self` or ends in the node's name.
     pub(super) fn is_node(&self, ty: &Type) -> bool {
         types::is_named(ty, "Self")
@@ -107,8 +73,12 @@ impl<'m> MethodParser<'m> {
                 .is_some_and(|node| types::last_segment(ty).is_some_and(|other| other.ident == node.ident))
     }
 
-    /// Returns the arguments, and the parameters except `self` and the context.
-    pub(super) fn parameters(&self, errors: &mut Errors) -> (Vec<Arg>, Vec<Parameter<'m>>) {
+    /// Returns the arguments, and the parameters except `self`, the handle and the context.
+    pub(super) fn parameters(
+        &self,
+        expected: Expected,
+        errors: &mut Errors,
+    ) -> (Vec<Arg>, Vec<Parameter<'m>>) {
         let (mut args, mut parameters) = (Vec::new(), Vec::new());
         for argument in &self.method.sig.inputs {
             let FnArg::Typed(PatType { attrs, pat, ty, .. }) = argument else {
@@ -117,6 +87,14 @@ impl<'m> MethodParser<'m> {
             };
             let field_attrs = field_attrs(attrs, errors);
             let field_attr = field_attrs.first().copied();
+            if !matches!(expected, Expected::Node) && self.is_handle(ty, args.is_empty(), errors) {
+                if let Some(attr) = field_attr {
+                    errors.add(attr, "the `Handle` is not a field of the message");
+                }
+                args.push(Arg::Handle(ty.span()));
+                continue;
+            }
+
             let (behind, is_shared) = match types::peel(ty) {
                 Type::Reference(reference) => (&*reference.elem, reference.mutability.is_none()),
                 ty => (ty, false),
@@ -127,16 +105,24 @@ impl<'m> MethodParser<'m> {
                 parameters.push(Parameter { pat, ty, options, field_attr, docs: docs(attrs) });
                 continue;
             }
+
+            let bare = match types::peel(behind) {
+                Type::Path(path) if path.qself.is_none() && types::arguments(behind).is_empty() => {
+                    Some(&path.path)
+                }
+                _ => None,
+            };
+            let is_of_node = types::first_type_argument(behind).is_some_and(|node| self.is_node(node));
+            let hint = if is_of_node { "" } else { OWN_CONTEXT };
             if !is_shared {
-                errors.add(ty, "expected `ctx: &Context<Self>`");
-            }
-            if args.iter().any(|arg| matches!(arg, Arg::Context(_))) {
-                errors.add(ty, "duplicate context");
+                errors.add(ty, format_args!("expected `ctx: &Context<Self>`{hint}"));
+            } else if args.iter().any(|arg| matches!(arg, Arg::Context(..))) {
+                errors.add(ty, format_args!("duplicate context{hint}"));
             }
             if let Some(attr) = field_attr {
                 errors.add(attr, "the context is not a field of the message");
             }
-            args.push(Arg::Context(ty.span()));
+            args.push(Arg::Context(ty.span(), bare.cloned()));
         }
         (args, parameters)
     }

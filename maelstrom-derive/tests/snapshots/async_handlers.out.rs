@@ -387,3 +387,9 @@ impl ::maelstrom::Node for Counter {
         )
     }
 }
+#[allow(unused_imports, clippy::wildcard_imports)]
+use ::maelstrom::__private::stray_annotations::*;
+#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
+#[allow(clippy::all, clippy::pedantic)]
+impl ::maelstrom::__private::only_one_block_is_the_node__mark_the_others_with_maelstrom_handlers
+for Counter {}

@@ -1,9 +1,11 @@
 //! [`Context`], through which handlers use their node.
 
 mod deferred_reply;
+mod handle;
 mod injector;
 mod messages;
 mod part;
+mod spawn;
 mod tasks;
 mod timer_queue;
 mod timers;
@@ -19,12 +21,15 @@ use std::{
 use rand::{Rng as _, TryRng};
 use ulid::Ulid;
 
-use self::timers::SetTimer;
 pub use self::{
     deferred_reply::{Later, Reply},
+    handle::Handle,
     injector::{InjectError, Injector},
+    spawn::{ForTasks, Work},
+    tasks::run_with_handle,
     timers::{Every, Timer},
 };
+use self::{handle::Place, timers::SetTimer};
 pub(crate) use self::{
     part::InjectedEvents,
     timers::{Timers, micros_until, nanos_until},
@@ -58,6 +63,8 @@ pub(crate) struct Shared<N: Node> {
     /// The state for spawned tasks, if handlers share it. That of the node itself is set only while tasks run, since a test may
     /// change or replace it in between.
     state: RefCell<Option<Weak<N>>>,
+    /// The state for handles.
+    pub(crate) place: Place<N>,
 }
 
 impl<N: Node> Shared<N> {
@@ -66,7 +73,8 @@ impl<N: Node> Shared<N> {
         let (storage, prefix, state) = (String::new(), String::new(), RefCell::default());
         let inbox = Injector::new(&runtime.waker);
         let set_timer: SetTimer<N::Event> = Rc::new(move |delay, event| timers.after(delay, event));
-        Rc::new(Self { runtime, set_timer, inbox, storage, prefix, state })
+        let place = Place::Lent(RefCell::default());
+        Rc::new(Self { runtime, set_timer, inbox, storage, prefix, state, place })
     }
 
     pub(crate) fn injector(&self) -> Injector<N::Event> {

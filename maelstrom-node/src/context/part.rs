@@ -7,8 +7,8 @@ use std::{
     time::Duration,
 };
 
-use super::{Context, Injector, Shared};
-use crate::node::Node;
+use super::{Context, Injector, Place, Shared};
+use crate::{node::Node, part::NodeState};
 
 /// The injected events of a part. The engine knows only the type of the node's own events.
 pub(crate) trait InjectedEvents {
@@ -61,6 +61,7 @@ impl<N: Node> Context<N> {
             storage: format!("{storage}{slash}{name}"),
             prefix: format!("{outer}{prefix}"),
             state: RefCell::default(),
+            place: Place::Part(RefCell::default()),
         });
         let events: Rc<dyn InjectedEvents> = Rc::clone(&shared) as Rc<dyn InjectedEvents>;
         runtime.part_events.borrow_mut().push(Rc::downgrade(&events));
@@ -75,9 +76,14 @@ impl<N: Node> Context<N> {
         }
     }
 
-    /// Sets the state that the tasks of this part get.
-    pub(crate) fn set_state(&self, state: &N::State) {
-        self.shared.set_state(Some(state));
+    /// Puts the state of this part into its cell, where its tasks find it.
+    pub(crate) fn keep_state(&self, state: N::State) -> Rc<<N::State as NodeState<N>>::Cell> {
+        let Place::Part(place) = &self.shared.place else { unreachable!("it is the context of a part") };
+        self.shared.set_state(Some(&state));
+
+        let cell = Rc::new(state.into_cell());
+        place.replace(Rc::downgrade(&cell));
+        cell
     }
 
     /// Handles a message or an event of the owner in this part. If the part has not replied, the owner gets the request

@@ -1,11 +1,6 @@
-//! Waiting, and tasks.
+//! Waiting, and running `async` handlers.
 
-use std::{
-    panic::AssertUnwindSafe,
-    pin::pin,
-    rc::{Rc, Weak},
-    time::Duration,
-};
+use std::{panic::AssertUnwindSafe, pin::pin, rc::Rc, time::Duration};
 
 use futures_util::FutureExt;
 
@@ -16,6 +11,13 @@ use crate::{
     node::Node,
     task::{BoxFuture, HandlerTask, Sleep},
 };
+
+/// An `async` handler that has not been polled.
+struct Admitted {
+    task: BoxFuture,
+    /// The length of its message, if it has one.
+    message_bytes: Option<usize>,
+}
 
 impl<N: Node> Context<N> {
     /// Waits for `time` to pass. Even a time of zero lets other ready tasks run first.
@@ -64,22 +66,34 @@ impl<N: Node> Context<N> {
     where
         W: AsyncFnOnce(&Self) -> Result<(), Error> + 'static,
     {
+        let Some(Admitted { mut task, message_bytes }) = self.admit(name, body) else { return };
+
+        if (&mut task).now_or_never().is_none() {
+            let task = HandlerTask::new(self.runtime(), name, task).holding(message_bytes);
+            self.runtime().spawned.borrow_mut().push(task);
+        }
+    }
+
+    /// Makes the future of a handler, which takes over the request, or refuses its message.
+    #[inline]
+    fn admit<W>(&self, name: &'static str, body: W) -> Option<Admitted>
+    where
+        W: AsyncFnOnce(&Self) -> Result<(), Error> + 'static,
+    {
         let runtime = self.runtime();
         // Timers and events have no message.
         let message_bytes = runtime.handled.get().map(|_| runtime.handled_bytes.get());
         if message_bytes.is_some_and(|bytes| !runtime.backlog.has_room(bytes)) {
-            return self.refuse(name);
+            self.refuse(name);
+            return None;
         }
 
         let ctx = Self::new(&self.shared, self.sender.clone(), self.request.take());
-        let mut task: BoxFuture = Box::pin(async move {
+        let task = Box::pin(async move {
             let result = AssertUnwindSafe(body(&ctx)).catch_unwind().await;
             ctx.finish(result, &|| format!("handling `{name}` from {}", ctx.sender));
         });
-        if (&mut task).now_or_never().is_none() {
-            let task = HandlerTask::new(runtime, name, task).holding(message_bytes);
-            runtime.spawned.borrow_mut().push(task);
-        }
+        Some(Admitted { task, message_bytes })
     }
 
     #[cold]
@@ -91,59 +105,14 @@ impl<N: Node> Context<N> {
     }
 }
 
-impl<N: Node<State = Rc<N>>> Context<N> {
-    /// Starts a task that runs independently of the handler, until it completes or the node ends. It gets the node's
-    /// state and a context. An error is logged. Available in nodes with `async` handlers.
-    ///
-    /// ```
-    /// use std::{cell::Cell, time::Duration};
-    /// use maelstrom::{Context, testing::{TestNode, json}};
-    ///
-    /// #[derive(Default)]
-    /// struct Countdown { left: Cell<u64> }
-    ///
-    /// #[maelstrom::node]
-    /// impl Countdown {
-    ///     /// Replies at once, while the countdown goes on.
-    ///     #[rpc]
-    ///     async fn start(&self, ctx: &Context<Self>, from: u64) {
-    ///         self.left.set(from);
-    ///         ctx.spawn(async |node, ctx| {
-    ///             while node.left.get() > 0 {
-    ///                 ctx.sleep(Duration::from_secs(1)).await;
-    ///                 node.left.set(node.left.get() - 1);
-    ///             }
-    ///             Ok(())
-    ///         });
-    ///     }
-    /// }
-    ///
-    /// let mut node = TestNode::<Countdown>::new("n1", ["n1"]);
-    /// node.request(json!({"type": "start", "from": 3})).unwrap();
-    /// node.advance(Duration::from_secs(2));
-    /// assert_eq!(node.state().left.get(), 1);
-    /// ```
-    #[expect(clippy::missing_panics_doc, reason = "the engine runs tasks only while the node exists")]
-    pub fn spawn<W>(&self, work: W)
-    where
-        W: AsyncFnOnce(Rc<N>, Self) -> Result<(), Error> + 'static,
-    {
-        let (ctx, runtime) = (self.detached(), Rc::clone(self.runtime()));
-        let task = async move {
-            let node = ctx
-                .shared
-                .state
-                .borrow()
-                .as_ref()
-                .and_then(Weak::upgrade)
-                .expect("tasks run while the node exists");
-            match AssertUnwindSafe(work(node, ctx)).catch_unwind().await {
-                Ok(Ok(())) => {}
-                Ok(Err(error)) => runtime.log(format_args!("a spawned task failed: {error}")),
-                Err(panic) => drop(runtime.report_panic("running a spawned task", panic)),
-            }
-        };
-        let task = HandlerTask::new(self.runtime(), "ctx.spawn", Box::pin(task));
-        self.runtime().spawned.borrow_mut().push(task);
-    }
+/// Like [`Context::run_async`], for a handler that takes a [`Handle`](super::Handle). The caller borrows the node, so the engine polls the
+/// body as soon as that has returned.
+pub fn run_with_handle<N: Node, W>(ctx: &Context<N>, name: &'static str, body: W)
+where
+    W: AsyncFnOnce(&Context<N>) -> Result<(), Error> + 'static,
+{
+    let Some(Admitted { task, message_bytes }) = ctx.admit(name, body) else { return };
+
+    let task = HandlerTask::new(ctx.runtime(), name, task).holding(message_bytes);
+    ctx.runtime().unbegun.borrow_mut().push_back(task);
 }

@@ -34,7 +34,7 @@ pub(crate) struct Fingerprints {
     pub(crate) step: Cell<u64>,
     /// The number of tasks that were created in it.
     created: Cell<u64>,
-    /// The names of pending tasks.
+    /// The names of pending tasks, and of the results that ended ones have left.
     tasks: RefCell<BTreeMap<u64, u64>>,
     next_task: Cell<u64>,
     /// The ids of requests to which a reply can still arrive.
@@ -45,6 +45,20 @@ pub(crate) struct Fingerprints {
     /// The times that the node has read from its clock, in order.
     times: RefCell<Vec<Duration>>,
     pub(crate) observation: Observation,
+}
+
+/// A value that no `Debug` shows. It distinguishes states until it is dropped.
+pub(crate) struct KeptValue {
+    fingerprints: Rc<Fingerprints>,
+    id: u64,
+    /// Covers all that the value can depend on.
+    pub(crate) name: u64,
+}
+
+impl Drop for KeptValue {
+    fn drop(&mut self) {
+        self.fingerprints.tasks.borrow_mut().remove(&self.id);
+    }
 }
 
 impl Fingerprints {
@@ -158,6 +172,15 @@ impl Fingerprints {
     pub(crate) fn ulid_drawn(&self) -> Duration {
         self.ulids.set(self.ulids.get() + 1);
         Duration::from_millis(self.ulids.get())
+    }
+
+    /// Names a value that is made now, by the step so far and the place where it is kept.
+    pub(crate) fn keep(self: &Rc<Self>, place: u64) -> KeptValue {
+        let id = self.next_task.replace(self.next_task.get() + 1);
+        let name = hash(&(place, self.step.get()));
+
+        self.tasks.borrow_mut().insert(id, name);
+        KeptValue { fingerprints: Rc::clone(self), id, name }
     }
 
     /// Wraps a new task, so that it is named by the steps in which it is polled.

@@ -37,7 +37,7 @@ impl<N: Node> Engine<N> {
         }
 
         let timers = Rc::clone(&self.timers);
-        let state = self.run_hook("init", "handling `init`", || {
+        let state = self.run_hook("init", "handling `init`", |_| {
             let state = part::init(&ctx, config);
             Box::pin(async move {
                 let state = state.await?;
@@ -56,7 +56,8 @@ impl<N: Node> Engine<N> {
             None => {}
             Some(Ok(state)) => {
                 ctx.reply(&json!({"type": "init_ok"}));
-                self.phase = Phase::Running(state);
+                self.phase = Phase::Running;
+                self.state = Some(Box::new(state));
                 for (number, line) in std::mem::take(&mut self.queue) {
                     self.runtime().backlog.remove(line.len());
                     self.handle_line(number, line.as_bytes(), Ok(&line));
@@ -73,6 +74,7 @@ impl<N: Node> Engine<N> {
     /// Ends the node's input. Pending calls fail, because no reply can arrive, and other pending tasks have one more
     /// second of the engine's time. Then the [`outcome`](Self::outcome) is set: immediately if no task is pending,
     /// otherwise in a later [`advance`](Self::advance).
+    #[expect(clippy::missing_panics_doc, reason = "a running node has a state")]
     pub fn shutdown(&mut self, now: Duration) {
         let _logging = Scope::enter(&self.shared.runtime);
         self.runtime().set_now(now);
@@ -82,11 +84,12 @@ impl<N: Node> Engine<N> {
         self.runtime().finish_startup();
         self.runtime().calls.close();
         match std::mem::replace(&mut self.phase, Phase::Stopped) {
-            Phase::Running(mut state) => {
+            Phase::Running => {
                 let ctx = self.context(self.runtime().identity().id.clone(), None);
-                let result =
-                    self.run_hook("#[shutdown]", "shutting down", || part::shutdown(&mut state, &ctx));
-                self.phase = Phase::ShuttingDown { state, result, deadline: now + SHUTDOWN_GRACE_PERIOD };
+                let result = self.run_hook("#[shutdown]", "shutting down", |state| {
+                    part::shutdown(state.expect("a running node has a state"), &ctx)
+                });
+                self.phase = Phase::ShuttingDown { result, deadline: now + SHUTDOWN_GRACE_PERIOD };
                 self.run_tasks();
             }
             Phase::AwaitingInit(_) => {
@@ -122,10 +125,8 @@ impl<N: Node> Engine<N> {
             ));
         }
         self.stop(result);
-        if let Phase::ShuttingDown { state, .. } = std::mem::replace(&mut self.phase, Phase::Stopped) {
-            // Tests look at the final state.
-            self.phase = Phase::Running(state);
-        }
+        // Tests look at the final state.
+        self.phase = Phase::Running;
     }
 
     /// Runs `#[init]` or `#[shutdown]`, which becomes a task if it is pending.
@@ -133,9 +134,9 @@ impl<N: Node> Engine<N> {
         &mut self,
         name: &'static str,
         doing: &'static str,
-        hook: impl FnOnce() -> BoxFuture<Result<T>>,
+        hook: impl FnOnce(Option<&mut N::State>) -> BoxFuture<Result<T>>,
     ) -> TaskResult<T> {
-        let hook = catch_unwind(AssertUnwindSafe(hook));
+        let hook = catch_unwind(AssertUnwindSafe(|| hook(self.state.as_deref_mut())));
         let (runtime, result) = (Rc::clone(&self.shared.runtime), TaskResult::<T>::default());
         let returned = Rc::clone(&result);
         let mut task: BoxFuture = Box::pin(async move {
@@ -146,7 +147,7 @@ impl<N: Node> Engine<N> {
             let completed = completed.unwrap_or_else(|panic| Err(runtime.report_panic(doing, panic)));
             *returned.borrow_mut() = Some(completed);
         });
-        if (&mut task).now_or_never().is_none() {
+        if self.shared.place.lend(&mut self.state, || (&mut task).now_or_never()).is_none() {
             let task = HandlerTask::new(&self.shared.runtime, name, task);
             self.executor.spawn(task.left_future());
         }

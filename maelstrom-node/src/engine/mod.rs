@@ -47,13 +47,13 @@ use self::links::Links;
 pub use self::observation::{RuntimeHashes, StateHash, StepUses};
 #[doc(hidden)]
 pub use self::status::StatusWatch;
+pub(crate) use self::{fingerprint::KeptValue, options::Waker, runtime::Runtime};
 pub use self::{
     interception::Interceptor,
     options::EngineOptions,
     output::{Failure, LogLine, Output, OutputLine},
     stopwatch::{BlockingHandler, Stopwatch},
 };
-pub(crate) use self::{options::Waker, runtime::Runtime};
 use crate::{
     context::{Context, InjectedEvents, Injector, Shared, Timers},
     error::Result,
@@ -101,6 +101,8 @@ pub struct Engine<N: Node> {
     shared: Rc<Shared<N>>,
     timers: Rc<Timers<N::Event>>,
     phase: Phase<N>,
+    /// `None` until `init` has been handled, and while it is lent to tasks. The box makes lending cheap.
+    state: Option<Box<N::State>>,
     storage_owner: Option<Owner>,
     /// The input lines that arrived before `init` was handled, with their numbers.
     queue: Vec<(u64, Box<str>)>,
@@ -120,10 +122,9 @@ enum Phase<N: Node> {
         state: TaskResult<N::State>,
         ctx: Context<N>,
     },
-    Running(N::State),
+    Running,
     /// The input has ended, and tasks may finish.
     ShuttingDown {
-        state: N::State,
         result: TaskResult<()>,
         deadline: Duration,
     },
@@ -145,6 +146,7 @@ impl<N: Node> Engine<N> {
             timers,
             lines_received: 0,
             phase: Phase::AwaitingInit(config),
+            state: None,
             storage_owner,
             queue: Vec::new(),
             outcome: None,
@@ -187,6 +189,7 @@ impl<N: Node> Engine<N> {
         let mut message = RawMessage::empty();
         if let Some(text) = self.runtime().read_line(line, text, &mut message) {
             self.handle_message(&mut message, number, text);
+            self.begin_handlers();
         }
         self.run_tasks();
         self.runtime().handled.set(previous);
@@ -204,7 +207,7 @@ impl<N: Node> Engine<N> {
             return;
         }
 
-        if let Phase::Running(_) = self.phase {
+        if let Phase::Running = self.phase {
             if self.runtime().uses_injectors.get() {
                 self.handle_injected_events();
             }
@@ -276,8 +279,8 @@ impl<N: Node> Engine<N> {
         let pending = self.runtime().sleepers.deadline().into_iter().chain(self.runtime().startup.deadline());
         let pending = pending.chain(self.runtime().links.deadline(self.runtime().now()));
         match &self.phase {
-            Phase::Running(_) if self.has_injected_events() => Some(self.runtime().now()),
-            Phase::Running(_) => pending.chain(self.timers.deadline()).min(),
+            Phase::Running if self.has_injected_events() => Some(self.runtime().now()),
+            Phase::Running => pending.chain(self.timers.deadline()).min(),
             Phase::ShuttingDown { deadline, .. } => pending.chain([*deadline]).min(),
             Phase::Initializing { .. } => pending.min(),
             Phase::AwaitingInit(_) | Phase::Stopped => None,
@@ -297,10 +300,7 @@ impl<N: Node> Engine<N> {
 
     /// Returns the node's state, or `None` before `init` has been handled.
     pub fn state(&self) -> Option<&N::State> {
-        match &self.phase {
-            Phase::Running(state) | Phase::ShuttingDown { state, .. } => Some(state),
-            _ => None,
-        }
+        self.state.as_deref()
     }
 
     /// Returns the node's state as text, if it implements [`Debug`](fmt::Debug) and `init` has been handled.
@@ -310,10 +310,7 @@ impl<N: Node> Engine<N> {
 
     /// Like [`state`](Self::state), mutable.
     pub fn state_mut(&mut self) -> Option<&mut N::State> {
-        match &mut self.phase {
-            Phase::Running(state) | Phase::ShuttingDown { state, .. } => Some(state),
-            _ => None,
-        }
+        self.state.as_deref_mut()
     }
 
     /// Returns the node's storage. Writes count as the node's own.
@@ -360,16 +357,16 @@ impl<N: Node> Engine<N> {
             return;
         }
         self.runtime().finish_startup();
-        match &mut self.phase {
-            Phase::Running(state) if Links::handles(message.kind()) => {
+        match (&self.phase, self.state.as_deref_mut()) {
+            (Phase::Running, Some(state)) if Links::handles(message.kind()) => {
                 let shared = &self.shared;
                 let mut handle =
                     |message: &mut RawMessage<'_>, bytes| Self::dispatch(shared, state, message, bytes);
                 shared.runtime.receive_on_link(message, &mut handle);
             }
-            Phase::Running(state) => Self::dispatch(&self.shared, state, message, line.len()),
-            Phase::AwaitingInit(_) | Phase::Initializing { .. } => self.enqueue(message, number, line),
-            Phase::ShuttingDown { .. } | Phase::Stopped => {}
+            (Phase::Running, Some(state)) => Self::dispatch(&self.shared, state, message, line.len()),
+            (Phase::AwaitingInit(_) | Phase::Initializing { .. }, _) => self.enqueue(message, number, line),
+            (Phase::Running | Phase::ShuttingDown { .. } | Phase::Stopped, _) => {}
         }
     }
 
@@ -391,7 +388,7 @@ impl<N: Node> Engine<N> {
     }
 
     fn handle_event(&mut self, event: N::Event) {
-        let Phase::Running(state) = &mut self.phase else { return };
+        let (Phase::Running, Some(state)) = (&self.phase, self.state.as_deref_mut()) else { return };
         // The handler takes the event.
         let name = format_smolstr!("{event:?}");
         self.shared.runtime.mix(&name);
@@ -399,11 +396,15 @@ impl<N: Node> Engine<N> {
         let result = catch_unwind(AssertUnwindSafe(|| N::event(state, &ctx, event)));
         ctx.finish(result, &|| format!("handling the event {name}"));
         self.runtime().handler_returned(EventName(&name));
+        self.begin_handlers();
     }
 
     fn stop(&mut self, outcome: Result<()>) {
-        self.executor.tasks.clear();
-        self.runtime().clear_tasks();
+        // The locals of a task may use its handle when they are dropped.
+        self.shared.place.lend(&mut self.state, || {
+            self.executor.tasks.clear();
+            self.shared.runtime.clear_tasks();
+        });
         self.shared.inbox.close();
         self.runtime().part_events().iter().for_each(|events| events.close());
         self.outcome = Some(outcome);
@@ -415,6 +416,7 @@ impl<N: Node> Engine<N> {
         // Contexts, timers and injectors that outlive the engine must not keep anything of the node alive.
         self.stop(Ok(()));
         self.phase = Phase::Stopped;
+        self.state = None;
         self.timers.clear();
     }
 }

@@ -3,6 +3,7 @@
 use std::{
     any::Any,
     cell::{Cell, OnceCell, Ref, RefCell},
+    collections::VecDeque,
     fmt,
     hash::Hash,
     rc::{Rc, Weak},
@@ -61,6 +62,8 @@ pub(crate) struct Runtime {
     pub(super) links: Links,
     /// New tasks for the engine's next step.
     pub(crate) spawned: RefCell<Vec<HandlerTask>>,
+    /// Handlers that take a handle, and begin when the node is no longer borrowed. Only a batch of messages leaves several.
+    pub(crate) unbegun: RefCell<VecDeque<HandlerTask>>,
     /// The number of the input line that is being handled.
     pub(crate) handled: Cell<Option<u64>>,
     /// The length of the last line that was passed to a handler.
@@ -115,6 +118,7 @@ impl Runtime {
             calls: PendingCalls::default(),
             links: Links::new(options.seed),
             spawned: RefCell::default(),
+            unbegun: RefCell::default(),
             handled: Cell::default(),
             handled_bytes: Cell::default(),
             backlog: Backlog::default(),
@@ -197,6 +201,7 @@ impl Runtime {
     pub(super) fn clear_tasks(&self) {
         // Not dropped while borrowed: a task may spawn, sleep or call in its `Drop`.
         drop(self.spawned.take());
+        drop(self.unbegun.take());
         self.sleepers.clear();
         self.calls.clear();
     }

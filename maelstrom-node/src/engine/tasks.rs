@@ -1,5 +1,7 @@
 //! Running the tasks of `async` handlers.
 
+use futures_util::FutureExt;
+
 use super::{Engine, Phase};
 use crate::node::Node;
 
@@ -8,6 +10,27 @@ use crate::node::Node;
 const MAX_POLLS_PER_STEP: usize = 1_000;
 
 impl<N: Node> Engine<N> {
+    /// Runs the handlers that take a handle up to their first `.await`, so that no later message or event overtakes them.
+    #[inline]
+    pub(super) fn begin_handlers(&mut self) {
+        if !self.runtime().unbegun.borrow().is_empty() {
+            self.poll_unbegun();
+        }
+    }
+
+    fn poll_unbegun(&mut self) {
+        let runtime = &self.shared.runtime;
+        let next = || runtime.unbegun.borrow_mut().pop_front();
+
+        self.shared.place.lend(&mut self.state, || {
+            while let Some(mut task) = next() {
+                if (&mut task).now_or_never().is_none() {
+                    runtime.spawned.borrow_mut().push(task);
+                }
+            }
+        });
+    }
+
     #[inline]
     pub(super) fn run_tasks(&mut self) {
         if self.executor.is_woken() || !self.runtime().spawned.borrow().is_empty() {
@@ -23,13 +46,18 @@ impl<N: Node> Engine<N> {
         self.runtime().polls.set(0);
         loop {
             self.start_spawned();
-            if self.runtime().polls.get() >= MAX_POLLS_PER_STEP || !self.executor.run() {
+            if self.runtime().polls.get() >= MAX_POLLS_PER_STEP || !self.run_round() {
                 break;
             }
             self.runtime().count_poll();
             self.finish_init();
         }
         self.shared.set_state(None);
+    }
+
+    /// Polls the ready tasks. Returns false if there were none.
+    fn run_round(&mut self) -> bool {
+        self.shared.place.lend(&mut self.state, || self.executor.run())
     }
 
     /// Passes new tasks to the executor. Those of `#[init]` wait until there is a state.

@@ -25,7 +25,7 @@ use super::{
 /// `#[maelstrom::node(gossip(field))]`.
 ///
 /// It dereferences to the state. Changes go through [`edit`](Self::edit), or a shorthand such as `insert`, and reach all replicas.
-/// A node with `async` handlers keeps it in a `RefCell`.
+/// A node whose `async` handlers take `&self` keeps it in a `RefCell`.
 ///
 /// ```
 /// use std::collections::BTreeSet;

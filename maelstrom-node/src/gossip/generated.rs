@@ -13,7 +13,7 @@ pub use super::{gossiper::Gossiper, options::Options};
 #[diagnostic::on_unimplemented(
     message = "a field of type `{Self}` can't gossip",
     label = "not a `Gossip`",
-    note = "give it the type `maelstrom::Gossip<{Self}>`, within a `RefCell` if the node has `async` handlers"
+    note = "give it the type `maelstrom::Gossip<{Self}>`, within a `RefCell` if `async` handlers take `&self`"
 )]
 pub trait Field {
     type State: Merge;
@@ -25,9 +25,9 @@ pub trait Field {
 
 /// A field that `gossip(…)` can name in a node whose handlers take `&self`.
 #[diagnostic::on_unimplemented(
-    message = "a field of type `{Self}` can't gossip in a node with `async` handlers",
+    message = "a field of type `{Self}` can't gossip in a node whose `async` handlers take `&self`",
     label = "these share the node, so a change needs a `RefCell`",
-    note = "give it the type `RefCell<Gossip<…>>`"
+    note = "let them take `node: &Handle<Self>`, or give the field the type `RefCell<Gossip<…>>`"
 )]
 pub trait SharedField {
     fn lend(&self) -> Rc<Part<Gossiper>>;
@@ -81,7 +81,32 @@ pub fn prepare<N: Node, F: Field>(
     field.get_mut().prepare(options, on_change.map(callback));
 }
 
-/// Returns the part of a field, ready for a step.
-pub fn lend(field: &mut impl Field) -> Rc<Part<Gossiper>> {
-    Rc::clone(field.get_mut().lend())
+/// A reference to what `gossip(…)` names. If that is no [`Field`], rustc takes the methods of [`NoField`], so that only
+/// [`prepare`] reports the mistake.
+#[expect(missing_debug_implementations, reason = "it is never kept")]
+pub struct Named<R>(pub R);
+
+impl<F: Field> Named<&F> {
+    pub fn part(self) -> Rc<Part<Gossiper>> {
+        self.0.part()
+    }
 }
+
+impl<F: Field> Named<&mut F> {
+    /// Returns the part, ready for a step.
+    pub fn lend(self) -> Rc<Part<Gossiper>> {
+        Rc::clone(self.0.get_mut().lend())
+    }
+}
+
+pub trait NoField: Sized {
+    fn part(self) -> Rc<Part<Gossiper>> {
+        unreachable!("`prepare` does not compile")
+    }
+
+    fn lend(self) -> Rc<Part<Gossiper>> {
+        self.part()
+    }
+}
+
+impl<R> NoField for Named<R> {}

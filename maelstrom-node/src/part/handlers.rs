@@ -12,7 +12,7 @@ use crate::{
 /// The handlers of a node in the block `B`. Like [`Node`], without what a node has only once.
 #[allow(missing_docs, clippy::missing_errors_doc, reason = "only generated code calls it")]
 pub trait Handlers<B>: Node {
-    /// [`Node::State`], or another type if only this or only the other block has `async` handlers.
+    /// [`Node::State`], or another type if only this or only the other block has `async` handlers with `&self`.
     type State: NodeState<Self>;
     type Event: 'static;
     type Client<'c, To: Recipients>: From<PeerHandle<'c, Self, To>>;
@@ -37,10 +37,12 @@ pub trait Handlers<B>: Node {
 
 /// The state of a node, which is the same for all its blocks of handlers.
 #[diagnostic::on_unimplemented(
-    message = "some of the node's `impl` blocks have `async` handlers, and others do not",
+    message = "some of the node's `impl` blocks have `async` handlers that take `&self`, and others do not",
     label = "not like the other block",
-    note = "add `async` to the block without: `#[maelstrom::node(async, …)]` or `#[maelstrom::handlers(async)]`. \
-            All handlers then take `&self`"
+    note = "let the `async` handlers take `node: &Handle<Self>` in place of `&self`",
+    note = "or add `async` to the block without: `#[maelstrom::node(async, …)]` or `#[maelstrom::handlers(async)]`. \
+            All handlers then take `&self`",
+    note = "an `async` `#[init]` counts as such a handler, unless one in its block takes `&mut self` or a `Handle`"
 )]
 pub trait SameState<S> {
     /// Returns the state.

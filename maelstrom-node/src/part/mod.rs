@@ -4,6 +4,7 @@ mod handlers;
 mod messages;
 mod owner;
 mod state;
+mod unlisted;
 
 use std::{
     any::type_name,
@@ -14,13 +15,19 @@ use std::{
 };
 
 pub(crate) use self::owner::{init, receive, shutdown, status, timers};
+use self::unlisted::MadeParts;
 pub use self::{
     handlers::{Handlers, SameState},
     messages::{Messages, PartMessages},
     owner::BoundPart,
     state::NodeState,
 };
-use crate::{context::Context, error::Result, node::Node, wire::RawMessage};
+use crate::{
+    context::{Context, ForTasks},
+    error::Result,
+    node::Node,
+    wire::RawMessage,
+};
 
 /// A node as a part of another one, its owner: a field, which the owner declares as
 /// `#[maelstrom::node(parts(field: P))]`.
@@ -28,7 +35,7 @@ use crate::{context::Context, error::Result, node::Node, wire::RawMessage};
 /// It has messages, timers, events and storage of its own, and starts when the owner's `#[init]` has returned. The owner
 /// calls its methods with its own context, [`ctx`](Self::ctx). If the handlers of the part take `&self` because one of
 /// them is `async`, it dereferences to the part; otherwise [`borrow`](Part::borrow) and
-/// [`borrow_mut`](Part::borrow_mut) return it.
+/// [`borrow_mut`](Part::borrow_mut) return it. [`Part::detached`] is for its `async` methods.
 ///
 /// ```
 /// use maelstrom::{Context, Part, testing::{TestNode, json}};
@@ -70,7 +77,7 @@ struct Inner<P: Node> {
 }
 
 struct Running<P: Node> {
-    state: <P::State as NodeState<P>>::Cell,
+    state: Rc<<P::State as NodeState<P>>::Cell>,
     ctx: Context<P>,
     /// What the types of its messages begin with when the owner receives them.
     prefix: &'static str,
@@ -79,7 +86,10 @@ struct Running<P: Node> {
 impl<P: Node> Part<P> {
     /// Returns a part that is started with this configuration for its `#[init]`.
     pub fn new(config: P::Config) -> Self {
-        Self(Rc::new(Inner { config: Cell::new(Some(config)), running: OnceCell::new() }))
+        let part = Rc::new(Inner { config: Cell::new(Some(config)), running: OnceCell::new() });
+
+        MadeParts::note(Rc::<Inner<P>>::downgrade(&part));
+        Self(part)
     }
 
     /// Returns the part's own context, with which its owner calls its methods. It has no request to reply to.
@@ -88,6 +98,20 @@ impl<P: Node> Part<P> {
     /// Before the owner's `#[init]` has returned.
     pub fn ctx(&self) -> &Context<P> {
         &self.running().ctx
+    }
+
+    /// Returns what a task of the part gets: its [`Handle`](crate::Handle), or an `Rc` if its `async` handlers take `&self`, and
+    /// its context. They borrow nothing, so the owner can await the part's `async` methods with them.
+    ///
+    /// Call it as `Part::detached(&self.field)`. As a method, it would hide one of the part.
+    ///
+    /// # Panics
+    /// Before the owner's `#[init]` has returned.
+    pub fn detached(part: &Self) -> (<P::State as ForTasks<P>>::Node, Context<P>)
+    where
+        P::State: ForTasks<P>,
+    {
+        (<P::State as ForTasks<P>>::node(part.ctx()), part.ctx().detached())
     }
 
     fn running(&self) -> &Running<P> {

@@ -1,8 +1,14 @@
 //! What a node does with its parts: it starts them after itself, passes messages to them, and shuts them down.
 
-use std::{borrow::Borrow, future::ready, rc::Rc};
+use std::{
+    any::type_name,
+    borrow::Borrow,
+    future::{poll_fn, ready},
+    pin::pin,
+    rc::Rc,
+};
 
-use super::{Handlers, NodeState, Part, PartMessages, Running};
+use super::{Handlers, NodeState, Part, PartMessages, Running, unlisted::MadeParts};
 use crate::{
     context::{Context, Every},
     error::Result,
@@ -13,13 +19,19 @@ use crate::{
 
 /// Makes a node, and then starts its parts, one after another.
 pub(crate) fn init<N: Node>(ctx: &Context<N>, config: N::Config) -> BoxFuture<Result<N::State>> {
-    let (state, ctx) = (N::init(ctx, config), ctx.detached());
+    let mut made = MadeParts::default();
+    let (state, ctx) = (made.collect(|| N::init(ctx, config)), ctx.detached());
+
     Box::pin(async move {
-        let state = state.result().await?;
+        let mut state = pin!(state.result());
+        let state = poll_fn(|cx| made.collect(|| state.as_mut().poll(cx))).await?;
+
         let parts = Borrow::<N>::borrow(&state).parts();
         for (part, messages) in parts.iter().zip(N::MESSAGES.parts) {
             part.0.start(&ctx, messages).await?;
         }
+
+        made.warn_of_unstarted(type_name::<N>(), ctx.runtime());
         Ok(state)
     })
 }
@@ -126,8 +138,7 @@ impl<N: Node, P: Node> PartOf<N> for Binding<P, N::Event> {
             let config = part.config.take().expect("a part is started once");
             let state = init(&ctx, config).await;
             let state = state.map_err(|error| error.context(format_args!("starting the part `{name}`")))?;
-            ctx.set_state(&state);
-            let running = Running { state: state.into_cell(), ctx, prefix };
+            let running = Running { state: ctx.keep_state(state), ctx, prefix };
             assert!(part.running.set(running).is_ok(), "a part is started once");
             Ok(())
         })

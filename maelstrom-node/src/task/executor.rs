@@ -19,7 +19,7 @@ use crate::engine::{Runtime, Waker};
 pub(crate) type BoxFuture<T = ()> = Pin<Box<dyn Future<Output = T>>>;
 
 /// The task of a handler: itself, or within one that observes it for fingerprints.
-type Task = Either<HandlerTask, BoxFuture>;
+type AnyTask = Either<HandlerTask, BoxFuture>;
 
 thread_local! {
     /// `thread::current` changes a reference count, atomically.
@@ -28,7 +28,7 @@ thread_local! {
 
 /// The tasks of one node. Dropping it drops them.
 pub(crate) struct Executor {
-    pub(crate) tasks: FuturesUnordered<Task>,
+    pub(crate) tasks: FuturesUnordered<AnyTask>,
     ready: Arc<Ready>,
     /// `ready`, as a waker.
     waker: std::task::Waker,
@@ -64,7 +64,7 @@ impl Executor {
     }
 
     /// Adds a task, which is polled in its turn.
-    pub(crate) fn spawn(&mut self, task: Task) {
+    pub(crate) fn spawn(&mut self, task: AnyTask) {
         self.tasks.push(task);
         self.ready.is_set.store(true, Ordering::Release);
     }

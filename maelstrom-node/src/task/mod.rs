@@ -2,9 +2,11 @@
 
 mod executor;
 mod sleep;
+mod spawned;
 
-pub use self::sleep::Sleep;
 pub(crate) use self::{
     executor::{BoxFuture, Executor, HandlerTask},
     sleep::Sleepers,
+    spawned::{log_error, queue, report_panic},
 };
+pub use self::{sleep::Sleep, spawned::Task};

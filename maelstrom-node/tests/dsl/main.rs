@@ -1,8 +1,10 @@
 //! What handlers and generated clients promise each other.
 
+mod attributes;
 mod calls_to_many;
 mod errors;
 mod field_options;
+mod optional_references;
 mod retries;
 mod round_trip;
 mod versions;

@@ -107,3 +107,19 @@ fn main() -> Result<()> {
     maelstrom::run::<Counter>()?;
     Ok(())
 }
+
+/// The import for stray annotations does not get in the way of other macros.
+pub mod with_a_glob_import {
+    use tracing::*;
+
+    #[derive(Default)]
+    pub struct Traced;
+
+    #[maelstrom::node]
+    impl Traced {
+        #[event]
+        fn tick(&self) {
+            event!(Level::INFO, "tick");
+        }
+    }
+}

@@ -25,6 +25,7 @@ pub mod async_generic_node;
 pub mod async_node;
 pub mod attributes_and_other_items;
 pub mod cfg_handlers;
+pub mod chosen_names;
 pub mod context_without_self;
 pub mod defaults;
 pub mod derived_merge;

@@ -1,4 +1,4 @@
-//! `async` handlers that do not take `&self`.
+//! `async` handlers that take `self` in another way than by reference. One needs no `self` at all.
 
 use std::rc::Rc;
 

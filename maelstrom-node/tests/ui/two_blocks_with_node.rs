@@ -1,4 +1,4 @@
-//! Two blocks of a node with the same attribute, which rustc reports as conflicting impls.
+//! Two blocks of a node with the same attribute. rustc reports conflicting impls, of which one has the fix as its name.
 
 #[derive(Default)]
 pub struct Register {

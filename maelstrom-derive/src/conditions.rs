@@ -1,0 +1,111 @@
+//! Annotations within `cfg_attr`.
+//!
+//! A macro cannot evaluate a condition. So a block with one becomes two blocks, with `cfg(condition)` and its opposite, each with
+//! the macro's attribute again. rustc drops one of them before it expands the other.
+
+use proc_macro2::TokenStream;
+use quote::{ToTokens, quote};
+use syn::{
+    Attribute, FnArg, Meta, Token,
+    parse::{ParseStream, Result},
+    punctuated::Punctuated,
+};
+
+use crate::{
+    annotation,
+    syntax::{Impl, Item},
+};
+
+/// `#[cfg_attr(condition, attrs…)]`
+struct Conditional {
+    condition: TokenStream,
+    attrs: Vec<Attribute>,
+}
+
+/// Returns the two blocks for the first condition that matters to the macro, or `None` if there is none. `attribute` is the macro's.
+pub(crate) fn split(block: &Impl, attribute: &TokenStream) -> Option<TokenStream> {
+    let condition = first_condition(block)?;
+    let (met, unmet) = (assuming(block, &condition, true), assuming(block, &condition, false));
+
+    Some(quote! {
+        #[cfg(#condition)]
+        #attribute
+        #met
+
+        #[cfg(not(#condition))]
+        #attribute
+        #unmet
+    })
+}
+
+fn first_condition(block: &Impl) -> Option<TokenStream> {
+    block.methods().find_map(|method| {
+        // Those of other methods are left to rustc.
+        if !method.attrs.iter().any(has_annotation) {
+            return None;
+        }
+
+        let mut conditionals = method.all_attrs().filter_map(Conditional::parse);
+        Some(conditionals.find(|conditional| conditional.attrs.iter().any(is_read))?.condition)
+    })
+}
+
+fn has_annotation(attr: &Attribute) -> bool {
+    annotation::exact_name(attr).is_some()
+        || Conditional::parse(attr).is_some_and(|conditional| conditional.attrs.iter().any(has_annotation))
+}
+
+/// Returns whether what is generated depends on an attribute, apart from its documentation.
+fn is_read(attr: &Attribute) -> bool {
+    annotation::exact_name(attr).is_some()
+        || annotation::relaxes_lints(attr)
+        || attr.path().is_ident("serde")
+        || attr.path().is_ident("cfg")
+        || Conditional::parse(attr).is_some_and(|conditional| conditional.attrs.iter().any(is_read))
+}
+
+/// Returns the block as it is if the condition is met, or if it is not.
+fn assuming(block: &Impl, condition: &TokenStream, is_met: bool) -> TokenStream {
+    let condition = condition.to_string();
+    let resolve = |attrs: &mut Vec<Attribute>| {
+        let resolved = attrs.drain(..).flat_map(|attr| match Conditional::parse(&attr) {
+            Some(conditional) if conditional.condition.to_string() != condition => vec![attr],
+            Some(conditional) if is_met => conditional.attrs,
+            Some(_) => Vec::new(),
+            None => vec![attr],
+        });
+        *attrs = resolved.collect();
+    };
+
+    let mut block = block.clone();
+    for item in &mut block.items {
+        let Item::Method(method) = item else { continue };
+
+        resolve(&mut method.attrs);
+        for argument in &mut method.sig.inputs {
+            if let FnArg::Typed(parameter) = argument {
+                resolve(&mut parameter.attrs);
+            }
+        }
+    }
+    block.into_tokens()
+}
+
+impl Conditional {
+    /// Returns `None` for another attribute, and for an invalid one, which rustc reports.
+    fn parse(attr: &Attribute) -> Option<Self> {
+        let arguments = |input: ParseStream<'_>| -> Result<Self> {
+            let condition = match input.parse::<Option<syn::LitBool>>()? {
+                Some(literal) => literal.into_token_stream(),
+                None => input.parse::<Meta>()?.into_token_stream(),
+            };
+            input.parse::<Token![,]>()?;
+
+            let metas = Punctuated::<Meta, Token![,]>::parse_terminated(input)?;
+            let attrs = metas.into_iter().map(|meta| Attribute { meta, ..attr.clone() }).collect();
+            Ok(Self { condition, attrs })
+        };
+
+        attr.path().is_ident("cfg_attr").then(|| attr.parse_args_with(arguments).ok())?
+    }
+}

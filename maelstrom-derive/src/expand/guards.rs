@@ -1,0 +1,88 @@
+//! Code that does nothing, but lets rustc report mistakes that the macro cannot see.
+
+use proc_macro2::{Ident, Span, TokenStream};
+use quote::{quote, quote_spanned};
+use syn::{Path, spanned::Spanned};
+
+use super::{Names, allow_lints, parts};
+use crate::model::{Block, Model};
+
+pub(super) fn expand(model: &Model, names: &Names) -> TokenStream {
+    let krate = &model.krate;
+    let of_block = match model.block {
+        Block::Node => [only_block(model), listed_blocks(model, names)].into_iter().collect(),
+        Block::Handlers => unless_listed(model, names),
+    };
+
+    quote! {
+        #[allow(unused_imports, clippy::wildcard_imports)]
+        use #krate::__private::stray_annotations::*;
+
+        #of_block
+    }
+}
+
+/// Generates the argument for `&Context`, which does not compile if that path leads to another type.
+pub(super) fn checked_context(ctx: &TokenStream, path: &Path, model: &Model) -> TokenStream {
+    let krate = &model.krate;
+    let ty = quote_spanned!(path.span()=> _);
+
+    quote!({
+        use #krate::__private::Inferred as _;
+        #krate::__private::context_as::<Self, #ty>(#ctx, #path::TYPE)
+    })
+}
+
+/// Generates an impl that conflicts with that of a second `#[maelstrom::node]`.
+fn only_block(model: &Model) -> TokenStream {
+    let Model { krate, self_ty, .. } = model;
+    let (impl_generics, _, where_clause) = model.generics.split_for_impl();
+    let allow_lints = allow_lints(model);
+
+    quote! {
+        #allow_lints
+        impl #impl_generics #krate::__private::only_one_block_is_the_node__mark_the_others_with_maelstrom_handlers
+            for #self_ty #where_clause {}
+    }
+}
+
+/// Generates a constant that is dead code unless the node lists this block.
+fn unless_listed(model: &Model, names: &Names) -> TokenStream {
+    let (handlers, relaxed) = (&names.handlers, &model.relaxed_lints.of_block);
+    let relaxed = (!relaxed.is_empty()).then(|| quote!(#[allow(#(#relaxed),*)]));
+    let reason = format!(
+        "these handlers never run: add their module to the node, as in `#[maelstrom::node(handlers(module))] impl {}`",
+        model.name
+    );
+
+    // rustc shows no lint at the tokens of a macro.
+    let span = model.name.span();
+    let listed = listed(span);
+    let constant = quote_spanned!(span=> pub(crate) const #listed: () = (););
+
+    quote! {
+        #[warn(dead_code, reason = #reason)]
+        impl #handlers {
+            #relaxed
+            #constant
+        }
+    }
+}
+
+/// Generates a use of the constant of each block that the node lists.
+fn listed_blocks(model: &Model, names: &Names) -> TokenStream {
+    let blocks = model.parts.iter().filter(|part| part.block == Block::Handlers);
+
+    let uses = blocks.map(|part| {
+        let (block, listed) = (parts::block_ty(part, names), listed(Span::call_site()));
+        quote! {
+            #[allow(dead_code)]
+            const _: () = <#block>::#listed;
+        }
+    });
+    uses.collect()
+}
+
+fn listed(span: Span) -> Ident {
+    Ident::new("ADD_THIS_MODULE_TO_HANDLERS_OF_THE_NODE", span)
+}

@@ -1,0 +1,231 @@
+/// The messages that `Counter` receives or sends.
+#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
+#[allow(clippy::all, clippy::pedantic)]
+pub enum CounterPayload {
+    /// The message `take`.
+    Take,
+    /// The reply to `take`.
+    TakeOk {
+        /// The field `total`.
+        total: u64,
+    },
+    /// The message `collect`.
+    Collect {
+        /// The field `from`.
+        from: NodeId,
+    },
+    /// The reply to `collect`.
+    CollectOk,
+}
+#[automatically_derived]
+#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
+#[allow(clippy::all, clippy::pedantic)]
+impl CounterPayload {
+    /// Deserializes a message. Returns `None` if the node has no handler for its type.
+    pub fn decode(
+        incoming: &::maelstrom::RawPayload<'_>,
+    ) -> ::maelstrom::Result<::core::option::Option<Self>> {
+        ::core::result::Result::Ok(
+            match incoming.kind() {
+                "take" => ::core::option::Option::Some(Self::Take),
+                "collect" => {
+                    ::core::option::Option::Some(Self::Collect {
+                        from: incoming.field::<NodeId>("from")?,
+                    })
+                }
+                _ => ::core::option::Option::None,
+            },
+        )
+    }
+}
+#[automatically_derived]
+impl ::maelstrom::__private::Serialize for CounterPayload {
+    fn serialize<S: ::maelstrom::__private::Serializer>(
+        &self,
+        serializer: S,
+    ) -> ::core::result::Result<S::Ok, S::Error> {
+        match self {
+            Self::Take => ::maelstrom::PayloadSerializer::new(serializer, "take").end(),
+            Self::TakeOk { total } => {
+                ::maelstrom::PayloadSerializer::new(serializer, "take_ok")
+                    .field::<u64>("total", total)
+                    .end()
+            }
+            Self::Collect { from } => {
+                ::maelstrom::PayloadSerializer::new(serializer, "collect")
+                    .field::<NodeId>("from", from)
+                    .end()
+            }
+            Self::CollectOk => {
+                ::maelstrom::PayloadSerializer::new(serializer, "collect_ok").end()
+            }
+        }
+    }
+}
+#[automatically_derived]
+impl ::core::fmt::Debug for CounterPayload {
+    fn fmt(&self, f: &mut ::core::fmt::Formatter<'_>) -> ::core::fmt::Result {
+        ::maelstrom::__private::debug_payload(self, f)
+    }
+}
+/// The events of timers and injectors for `Counter`.
+#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
+#[allow(clippy::all, clippy::pedantic)]
+pub enum CounterEvent {
+    #[doc(hidden)]
+    __Parameters(::core::convert::Infallible, ::core::marker::PhantomData<fn() -> ()>),
+}
+#[automatically_derived]
+impl ::core::fmt::Debug for CounterEvent {
+    fn fmt(&self, f: &mut ::core::fmt::Formatter<'_>) -> ::core::fmt::Result {
+        match self {
+            Self::__Parameters(never, _) => match *never {}
+        }
+    }
+}
+/// Sends messages and requests to other `Counter` nodes. Made by `ctx.peers` and `ctx.peer`.
+#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
+#[allow(clippy::all, clippy::pedantic)]
+pub struct CounterClient<'c, To: ::maelstrom::Recipients>(
+    ::maelstrom::PeerHandle<'c, Counter, To>,
+);
+#[automatically_derived]
+#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
+#[allow(clippy::all, clippy::pedantic)]
+impl<'c, To: ::maelstrom::Recipients> CounterClient<'c, To> {}
+#[automatically_derived]
+impl<
+    'c,
+    To: ::maelstrom::Recipients,
+> ::core::convert::From<::maelstrom::PeerHandle<'c, Counter, To>>
+for CounterClient<'c, To> {
+    fn from(handle: ::maelstrom::PeerHandle<'c, Counter, To>) -> Self {
+        Self(handle)
+    }
+}
+#[automatically_derived]
+impl<'c, To: ::maelstrom::Recipients> ::core::fmt::Debug for CounterClient<'c, To> {
+    fn fmt(&self, f: &mut ::core::fmt::Formatter<'_>) -> ::core::fmt::Result {
+        ::core::fmt::Debug::fmt(&self.0, f)
+    }
+}
+#[automatically_derived]
+#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
+#[allow(clippy::all, clippy::pedantic)]
+impl<To: ::maelstrom::CallTarget> CounterClient<'_, To> {
+    /// Requests `take`.
+    pub fn take(&self) -> To::Call<u64, ::maelstrom::reply::Field, ::maelstrom::Error> {
+        To::call(
+            &self.0,
+            &CounterPayload::Take,
+            "take_ok",
+            ::maelstrom::reply::Field("total"),
+        )
+    }
+    /// Requests `collect`.
+    pub fn collect(
+        &self,
+        from: NodeId,
+    ) -> To::Call<(), ::maelstrom::reply::Empty, ::maelstrom::Error> {
+        To::call(
+            &self.0,
+            &CounterPayload::Collect { from },
+            "collect_ok",
+            ::maelstrom::reply::Empty,
+        )
+    }
+}
+#[automatically_derived]
+#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
+#[allow(clippy::all, clippy::pedantic)]
+impl ::maelstrom::Node for Counter {
+    type State = Self;
+    type Event = CounterEvent;
+    type Client<'c, To: ::maelstrom::Recipients> = CounterClient<'c, To>;
+    const MESSAGES: &'static ::maelstrom::__private::Messages = &::maelstrom::__private::Messages {
+        types: &["take", "collect"],
+        has_fallback: false,
+        parts: &[],
+        handlers: ::core::option::Option::Some(&["take", "collect"]),
+    };
+    type Config = ();
+    fn init(_: &::maelstrom::Context<Self>, (): ()) -> ::maelstrom::MaybeFuture<Self> {
+        ::maelstrom::MaybeFuture::Ready(
+            ::core::result::Result::Ok(<Self as ::maelstrom::__private::Init>::init()),
+        )
+    }
+    fn debug(state: &Self) -> ::core::option::Option<&dyn ::core::fmt::Debug> {
+        use ::maelstrom::__private::WithoutDebug as _;
+        ::maelstrom::__private::DebugIfPossible::<
+            Self,
+        >(::core::borrow::Borrow::borrow(state))
+            .get()
+    }
+    fn hash_state(
+        state: &Self,
+        hasher: &mut dyn ::core::hash::Hasher,
+    ) -> ::core::primitive::bool {
+        use ::maelstrom::__private::WithoutHash as _;
+        ::maelstrom::__private::HashIfPossible::<
+            Self,
+        >(::core::borrow::Borrow::borrow(state))
+            .write_to(hasher)
+    }
+    fn receive(
+        state: &mut Self,
+        ctx: &::maelstrom::Context<Self>,
+        message: &::maelstrom::RawMessage<'_>,
+    ) -> ::maelstrom::Result<()> {
+        let ::core::option::Option::Some(incoming) = CounterPayload::decode(
+            &message.body.payload,
+        )? else {
+            return ::core::result::Result::Err(message.body.payload.not_supported());
+        };
+        match incoming {
+            CounterPayload::Take => {
+                ::maelstrom::__private::handler_runs(ctx, "take");
+                let total = Self::take(state);
+                ctx.send_reply(&CounterPayload::TakeOk { total });
+            }
+            CounterPayload::Collect { from } => {
+                ::maelstrom::__private::run_with_handle(
+                    ctx,
+                    "collect",
+                    async move |ctx: &::maelstrom::Context<Self>| {
+                        ::maelstrom::__private::handler_runs(ctx, "collect");
+                        ::maelstrom::__private::fallible::<
+                            (),
+                            _,
+                        >(
+                            Self::collect(
+                                    &::maelstrom::__private::handle(&ctx),
+                                    ctx,
+                                    from,
+                                )
+                                .await,
+                        )?;
+                        ctx.send_reply(&CounterPayload::CollectOk);
+                        ::core::result::Result::Ok(())
+                    },
+                );
+            }
+            _ => {}
+        }
+        ::core::result::Result::Ok(())
+    }
+    fn event(
+        state: &mut Self,
+        ctx: &::maelstrom::Context<Self>,
+        event: CounterEvent,
+    ) -> ::maelstrom::Result<()> {
+        match event {
+            CounterEvent::__Parameters(never, _) => match never {}
+        }
+    }
+}
+#[allow(unused_imports, clippy::wildcard_imports)]
+use ::maelstrom::__private::stray_annotations::*;
+#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
+#[allow(clippy::all, clippy::pedantic)]
+impl ::maelstrom::__private::only_one_block_is_the_node__mark_the_others_with_maelstrom_handlers
+for Counter {}

@@ -1,0 +1,114 @@
+//! [`Handle`], through which `async` code reaches its node between two `.await`s.
+
+use std::{
+    any::type_name,
+    cell::RefCell,
+    fmt,
+    rc::{Rc, Weak},
+};
+
+use super::{Context, Shared};
+use crate::{node::Node, part::NodeState};
+
+/// What an `async` handler takes in place of `self`: `node: &Handle<Self>`, or `&Handle` for short.
+///
+/// Its only way to the node is [`with`](Self::with), whose closure cannot wait. So nothing is borrowed while the handler
+/// waits, and the node's other handlers can take `&mut self`.
+///
+/// ```
+/// use maelstrom::{Context, Handle, NodeId, Result};
+///
+/// #[derive(Default)]
+/// struct Counter { total: u64 }
+///
+/// #[maelstrom::node]
+/// impl Counter {
+///     #[rpc(reply(total))]
+///     fn take(&mut self) -> u64 { std::mem::take(&mut self.total) }
+///
+///     #[rpc]
+///     async fn collect(node: &Handle<Self>, ctx: &Context<Self>, from: NodeId) -> Result<()> {
+///         let amount = ctx.peer(from).take().await?;
+///         node.with(|counter| counter.total += amount);
+///         Ok(())
+///     }
+/// }
+/// ```
+///
+/// See the [guide](crate::guide::async_handlers).
+pub struct Handle<N: Node>(Rc<Shared<N>>);
+
+/// Where handles find the state.
+pub(crate) enum Place<N: Node> {
+    /// The engine owns the state, and puts it here while it polls tasks.
+    Lent(RefCell<Option<Box<N::State>>>),
+    /// The cell of a part, once that has started.
+    Part(RefCell<Weak<<N::State as NodeState<N>>::Cell>>),
+}
+
+impl<N: Node> Handle<N> {
+    pub(crate) fn new(ctx: &Context<N>) -> Self {
+        Self(Rc::clone(&ctx.shared))
+    }
+}
+
+impl<N: Node<State = N>> Handle<N> {
+    /// Passes the node to `work`, and returns its result. No other handler runs meanwhile, or before the next `.await`.
+    ///
+    /// # Panics
+    /// If the node is in use: within another `with`, or within a method that has it as `self`.
+    #[track_caller]
+    pub fn with<R>(&self, work: impl FnOnce(&mut N) -> R) -> R {
+        let Some(result) = self.0.place.access(work) else { in_use(type_name::<N>()) };
+        result
+    }
+}
+
+impl<N: Node> Place<N> {
+    /// Passes the state to `work`, unless it is in use.
+    fn access<R>(&self, work: impl FnOnce(&mut N::State) -> R) -> Option<R> {
+        match self {
+            Self::Lent(state) => Some(work(state.try_borrow_mut().ok()?.as_mut()?)),
+            Self::Part(cell) => {
+                let cell = cell.borrow().upgrade()?;
+                <N::State as NodeState<N>>::access(&cell, work)
+            }
+        }
+    }
+
+    /// Lets handles reach the engine's state while `work` runs.
+    pub(crate) fn lend<R>(&self, state: &mut Option<Box<N::State>>, work: impl FnOnce() -> R) -> R {
+        let Self::Lent(slot) = self else { unreachable!("an engine runs no part") };
+
+        slot.replace(state.take());
+        let _loan = Loan { slot, owner: state };
+        work()
+    }
+}
+
+/// Returns a value to its owner, also after a panic.
+struct Loan<'l, T> {
+    slot: &'l RefCell<Option<T>>,
+    owner: &'l mut Option<T>,
+}
+
+impl<T> Drop for Loan<'_, T> {
+    fn drop(&mut self) {
+        *self.owner = self.slot.take();
+    }
+}
+
+impl<N: Node> fmt::Debug for Handle<N> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("Handle")
+    }
+}
+
+#[cold]
+#[track_caller]
+fn in_use(node: &str) -> ! {
+    panic!(
+        "`with` cannot reach the `{node}`, which is in use or has ended: within another `with` or a method with `self`, use the \
+         reference that you have"
+    )
+}

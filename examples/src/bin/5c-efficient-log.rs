@@ -5,45 +5,44 @@
 //!
 //! Without the leader, nothing works. `hardened/kafka` has a leader for each log, and copies of all logs on all nodes.
 
-use std::{cell::RefCell, collections::BTreeMap};
+use std::collections::BTreeMap;
 
-use maelstrom::{Context, NodeId, Result, future::try_join_all};
+use maelstrom::{Context, Handle, NodeId, Result, future::try_join_all};
 
 type Log = Vec<(usize, u64)>;
 type Offsets = BTreeMap<String, usize>;
 
 #[derive(Debug, Default)]
 struct Logs {
-    logs: RefCell<BTreeMap<String, Log>>,
+    logs: BTreeMap<String, Log>,
 }
 
 #[maelstrom::node]
 impl Logs {
     /// `ctx.peer(…)` has a method for each `#[rpc]` of this node, too: it sends the request and waits for the reply.
+    /// A handler that waits reaches the state through `node.with`, in place of `self`.
     #[rpc(reply(offset))]
-    async fn send(&self, ctx: &Context<Self>, key: String, msg: u64) -> Result<usize> {
+    async fn send(node: &Handle<Self>, ctx: &Context<Self>, key: String, msg: u64) -> Result<usize> {
         if ctx.id() != leader(ctx) {
             return ctx.peer(leader(ctx)).send(key, msg).await;
         }
-        let mut logs = self.logs.borrow_mut();
-        let log = logs.entry(key).or_default();
-        log.push((log.len(), msg));
-        Ok(log.len() - 1)
+        Ok(node.with(|logs| logs.append(key, msg)))
     }
 
     #[rpc(reply(msgs))]
-    async fn poll(&self, ctx: &Context<Self>, offsets: Offsets) -> Result<BTreeMap<String, Log>> {
+    async fn poll(
+        node: &Handle<Self>,
+        ctx: &Context<Self>,
+        offsets: Offsets,
+    ) -> Result<BTreeMap<String, Log>> {
         if ctx.id() != leader(ctx) {
             return ctx.peer(leader(ctx)).poll(offsets).await;
         }
-        let logs = self.logs.borrow();
-        let new =
-            |(key, offset): (&String, &usize)| Some((key.clone(), logs.get(key)?.get(*offset..)?.to_vec()));
-        Ok(offsets.iter().filter_map(new).collect())
+        Ok(node.with(|logs| logs.since(offsets)))
     }
 
     #[rpc]
-    async fn commit_offsets(&self, ctx: &Context<Self>, offsets: Offsets) -> Result<()> {
+    async fn commit_offsets(ctx: &Context<Self>, offsets: Offsets) -> Result<()> {
         for (key, offset) in offsets {
             ctx.lin_kv().write(("committed", key), offset).await?;
         }
@@ -51,10 +50,24 @@ impl Logs {
     }
 
     #[rpc(reply(offsets))]
-    async fn list_committed_offsets(&self, ctx: &Context<Self>, keys: Vec<String>) -> Result<Offsets> {
+    async fn list_committed_offsets(ctx: &Context<Self>, keys: Vec<String>) -> Result<Offsets> {
         let committed = keys.iter().map(|key| ctx.lin_kv().read_or(("committed", key), 0));
         let offsets = try_join_all(committed).await?;
         Ok(keys.into_iter().zip(offsets).collect())
+    }
+
+    fn append(&mut self, key: String, msg: u64) -> usize {
+        let log = self.logs.entry(key).or_default();
+        log.push((log.len(), msg));
+        log.len() - 1
+    }
+
+    fn since(&self, offsets: Offsets) -> BTreeMap<String, Log> {
+        let new = |(key, offset): (String, usize)| {
+            let messages = self.logs.get(&key)?.get(offset..)?.to_vec();
+            Some((key, messages))
+        };
+        offsets.into_iter().filter_map(new).collect()
     }
 }
 

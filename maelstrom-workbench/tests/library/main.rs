@@ -15,6 +15,7 @@ mod explanation_times;
 mod explanations;
 mod faults;
 mod handler_coverage;
+mod handles;
 mod kafka;
 mod kafka_nodes;
 mod lazy_nodes;

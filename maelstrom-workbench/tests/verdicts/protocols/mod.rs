@@ -15,6 +15,7 @@ mod quorum;
 mod seats;
 mod stamps;
 mod store;
+mod tally;
 mod versions;
 
 use crate::protocol::Planted;
@@ -36,6 +37,7 @@ pub(crate) fn all() -> impl Iterator<Item = &'static Planted> {
         seats::PLANTED,
         stamps::PLANTED,
         store::PLANTED,
+        tally::PLANTED,
         versions::PLANTED,
     ];
     of_each_protocol.into_iter().flatten()

@@ -32,7 +32,7 @@ use crate::{
 ///
 /// ```
 /// use std::time::Duration;
-/// use maelstrom::{Context, Result};
+/// use maelstrom::{Context, Handle, Result};
 ///
 /// #[derive(Default)]
 /// struct Replica { version: u64 }
@@ -44,11 +44,12 @@ use crate::{
 ///
 ///     /// Returns the latest version in a majority that includes this node.
 ///     #[rpc(reply(version))]
-///     async fn latest(&self, ctx: &Context<Self>) -> Result<u64> {
+///     async fn latest(node: &Handle<Self>, ctx: &Context<Self>) -> Result<u64> {
 ///         let calls = ctx.peers(ctx.others()).version().timeout(Duration::from_millis(200));
 ///         let replies = calls.quorum(ctx.node_ids().len() / 2).await?;
 ///
-///         Ok(replies.into_iter().map(|(_, version)| version).fold(self.version, u64::max))
+///         let own = node.with(|replica| replica.version);
+///         Ok(replies.into_iter().map(|(_, version)| version).fold(own, u64::max))
 ///     }
 /// }
 /// ```

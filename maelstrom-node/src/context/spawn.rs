@@ -14,7 +14,7 @@ use crate::{
     task::{self, Task},
 };
 
-impl<N: Node<State: ForTasks<N>>> Context<N> {
+impl<N: Node> Context<N> {
     /// Starts a task that runs independently of the handler, until it completes, is cancelled, or the node ends. It gets a
     /// [`Handle`] of the node and a context, and begins after the handler has returned or waits.
     ///
@@ -57,6 +57,7 @@ impl<N: Node<State: ForTasks<N>>> Context<N> {
     // The type of the task's value is no parameter, because `spawn::<W>` was released.
     pub fn spawn<W>(&self, work: W) -> W::Task
     where
+        N::State: ForTasks<N>,
         W: Work<N, N::State> + 'static,
         W: AsyncFnOnce(<N::State as ForTasks<N>>::Node, Self) -> Result<W::Value>,
     {

@@ -5,9 +5,14 @@
 use std::{cell::Cell, collections::BTreeSet, fmt::Debug, time::Duration};
 
 use maelstrom::{
-    Context, ErrorCode, Gossip, Handle, Node, Part, Result, oneshot,
+    __private::{RuntimeHashes, StateHash},
+    Context, ErrorCode, Gossip, Handle, Node, Part, Result,
+    engine::EngineOptions,
+    oneshot,
     testing::{TestNode, Value, json},
 };
+
+use crate::support::{Host, INIT};
 
 #[derive(Debug, Default)]
 struct Diary {
@@ -290,4 +295,24 @@ fn a_part_that_is_not_listed_is_logged_at_the_start() {
     let expected = "a part never starts: `engine::handles::Forgetful` has a `Part<engine::handles::Diary>` that is not listed in \
                     `#[maelstrom::node(parts(field: Type))]`";
     assert_eq!(node.logs(), [expected]);
+}
+
+/// Returns the hashes of a node in which `wait` has begun in a step with this name.
+fn hashes_while_waiting(step: u64) -> (StateHash, Option<RuntimeHashes>) {
+    let mut host = Host::<Diary>::with_options(EngineOptions::new(0).fingerprints(false));
+    host.line(INIT);
+
+    host.engine.begin_observed_step(step, 0);
+    host.body(r#"{"type":"wait","msg_id":2}"#);
+    (host.engine.hash_state(), host.engine.hash_runtime(host.now))
+}
+
+/// The model checker names a step by the state before it, which is what the handler can have read.
+#[test]
+fn states_differ_by_what_a_waiting_handler_can_have_read() {
+    let [first, second] = [1, 2].map(hashes_while_waiting);
+
+    assert_eq!(first, hashes_while_waiting(1));
+    assert_eq!(first.0, second.0);
+    assert_ne!(first.1, second.1);
 }

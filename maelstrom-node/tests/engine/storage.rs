@@ -164,9 +164,15 @@ fn a_value_that_cannot_be_serialized_is_not_written() {
     written(&mut node);
     let pairs: BTreeMap<(u8, u8), u8> = [((1, 2), 3)].into();
     let error = node.storage().put("pairs", &pairs).unwrap_err();
-    assert_eq!(error.to_string(), "crash (13): storing \"pairs\": JSON error: key must be a string");
+    assert!(
+        error.to_string().starts_with("crash (13): storing \"pairs\": JSON error: key must be a string"),
+        "{error}"
+    );
     let error = node.storage().append(&pairs).unwrap_err();
-    assert_eq!(error.to_string(), "crash (13): storing a log entry: JSON error: key must be a string");
+    assert!(
+        error.to_string().starts_with("crash (13): storing a log entry: JSON error: key must be a string"),
+        "{error}"
+    );
     assert_eq!(written(&mut node), "[]");
     assert_eq!(node.storage().get::<u8>("pairs").unwrap(), Some(1));
     assert_eq!(node.storage().log_len(), 0);

@@ -18,13 +18,14 @@ use crate::{
 };
 
 /// How the runtime's log lines about such errors begin.
-const BEGINNINGS: [&str; 6] = [
+const BEGINNINGS: [&str; 7] = [
     "failed while handling ",
     "a spawned task failed: ",
     "could not send a request to ",
     "invalid reply from ",
     "ignored a line that ",
     "refused `",
+    "a part never starts: ",
 ];
 /// The number of different errors that are named. Their texts can contain data, so there may be any number.
 const MAX_KINDS: usize = 10;

@@ -42,7 +42,7 @@ use crate::{
 ///
 ///     /// Requests `term` from another node, and returns it.
 ///     #[rpc(reply(term))]
-///     async fn term_of(&self, ctx: &Context<Self>, node: NodeId) -> Result<u64> {
+///     async fn term_of(ctx: &Context<Self>, node: NodeId) -> Result<u64> {
 ///         ctx.peer(node).term().timeout(Duration::from_millis(500)).await
 ///     }
 /// }

@@ -38,6 +38,8 @@ pub(crate) struct MessageOptions {
     pub(crate) optional: Option<Ident>,
     /// The word `reliable`.
     pub(crate) reliable: Option<Ident>,
+    /// `overrides = part`
+    pub(crate) overrides: Option<Ident>,
     /// `None` for `#[message]`.
     pub(crate) reply: Option<ReplyOptions>,
 }
@@ -113,13 +115,13 @@ pub(crate) fn parse_method(attr: &Attribute, name: &str, errors: &mut Errors) ->
 
 fn message(attr: &Attribute, is_rpc: bool, errors: &mut Errors) -> Annotation {
     const RPC: Options = Options {
-        names: &["name", "alias", "reply", "typed_error"],
+        names: &["name", "alias", "reply", "typed_error", "overrides"],
         syntax: "`name = \"…\"`, `alias = \"…\"`, `reply = \"…\"` for the type of the reply, `reply(a, b)` \
-                 for the names of its fields, and `typed_error`",
+                 for the names of its fields, `typed_error`, and `overrides = part`",
     };
     const MESSAGE: Options = Options {
-        names: &["name", "alias", "optional", "reliable"],
-        syntax: "`name = \"…\"`, `alias = \"…\"`, `optional`, and `reliable`",
+        names: &["name", "alias", "optional", "reliable", "overrides"],
+        syntax: "`name = \"…\"`, `alias = \"…\"`, `optional`, `reliable`, and `overrides = part`",
     };
     let options = if is_rpc { RPC } else { MESSAGE };
     let mut given = MessageOptions { reply: is_rpc.then(ReplyOptions::default), ..MessageOptions::default() };
@@ -127,6 +129,7 @@ fn message(attr: &Attribute, is_rpc: bool, errors: &mut Errors) -> Annotation {
         match (&*word.to_string(), &mut given.reply) {
             ("name", _) => set(&mut given.name, word, wire_name(word, input)?, errors),
             ("alias", _) => given.aliases.push(wire_name(word, input)?),
+            ("overrides", _) => set(&mut given.overrides, word, overridden_part(word, input)?, errors),
             ("optional", None) => set(&mut given.optional, word, word.clone(), errors),
             ("optional", Some(_)) => {
                 let message = "a request can't be ignored: handle the error `not-supported` of a node that \
@@ -157,6 +160,11 @@ fn message(attr: &Attribute, is_rpc: bool, errors: &mut Errors) -> Annotation {
         Ok(())
     });
     Annotation::Message(given)
+}
+
+fn overridden_part(word: &Ident, input: ParseStream<'_>) -> Result<Ident> {
+    let part = input.parse::<Token![=]>().and_then(|_| input.parse());
+    part.map_err(|_| syn::Error::new(word.span(), "expected the field of a part: `overrides = part`"))
 }
 
 fn reply_fields(word: &Ident, input: ParseStream<'_>) -> Result<ReplyFields> {

@@ -4,7 +4,7 @@ use proc_macro2::Ident;
 
 use crate::{
     errors::Errors,
-    model::{EventHandler, Handler, Message, Model, Part, Stub},
+    model::{EventHandler, Handler, ListedProtocol, Message, Model, Part, Stub},
 };
 
 /// Adds a handler to the model, unless it conflicts with another. Returns whether it was added.
@@ -110,6 +110,23 @@ pub(crate) fn push_part(model: &mut Model, part: Part, errors: &mut Errors) {
     };
     let kind = if has_client { "part" } else { "field" };
     errors.add(field, format_args!("the {kind} `{field}` {message}"));
+}
+
+/// Adds a protocol, unless the client has a method of its name.
+pub(crate) fn push_protocol(model: &mut Model, protocol: ListedProtocol, errors: &mut Errors) {
+    let name = &protocol.name;
+    let of_handlers = model.handlers.iter().map(|handler| &handler.callee.method);
+    let of_parts = model.parts.iter().map(|part| &part.field);
+    let mut taken = of_handlers.chain(of_parts).chain(model.protocols.iter().map(|other| &other.name));
+
+    if taken.any(|other| other == name) {
+        let message = format_args!(
+            "the client would have two methods `{name}`: name this one, as in `protocols(other: …)`"
+        );
+        errors.add(name, message);
+    } else {
+        model.protocols.push(protocol);
+    }
 }
 
 /// Returns whether `method` is the only one with its annotation. `first` is the previous one.

@@ -38,7 +38,7 @@ pub(crate) fn split(block: &Impl, attribute: &TokenStream) -> Option<TokenStream
     })
 }
 
-fn first_condition(block: &Impl) -> Option<TokenStream> {
+pub(crate) fn first_condition(block: &Impl) -> Option<TokenStream> {
     block.methods().find_map(|method| {
         // Those of other methods are left to rustc.
         if !method.attrs.iter().any(has_annotation) {

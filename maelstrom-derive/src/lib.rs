@@ -3,7 +3,7 @@
 //! Each phase is a module: `syntax` splits the impl block into methods without parsing their bodies, `parse` reads the
 //! annotations and builds the `model`, `check` finds conflicts between handlers, and `expand` generates the code. All
 //! errors are collected and reported together. `merge` is all of `#[derive(Merge)]`. Before `parse`, `conditions` resolves
-//! `cfg_attr`. `stray` reports annotations outside of a block.
+//! `cfg_attr`. `stray` reports annotations outside of a block. `#[maelstrom::protocol]` takes the same way as a block.
 
 mod annotation;
 mod check;
@@ -37,6 +37,12 @@ pub fn node(arguments: TokenStream, item: TokenStream) -> TokenStream {
 #[proc_macro_attribute]
 pub fn handlers(arguments: TokenStream, item: TokenStream) -> TokenStream {
     expand(Block::Handlers, arguments, item)
+}
+
+#[doc = include_str!("../docs/protocol.md")]
+#[proc_macro_attribute]
+pub fn protocol(arguments: TokenStream, item: TokenStream) -> TokenStream {
+    with_errors(expand::protocol(arguments.into(), item.into()))
 }
 
 /// Use it as `maelstrom::gossip::Merge`.

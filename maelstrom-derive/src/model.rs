@@ -12,6 +12,8 @@ pub(crate) struct Model {
     pub(crate) krate: Path,
     /// The name of the node, from which those of the generated items are made.
     pub(crate) name: Ident,
+    /// The doc comment of the block.
+    pub(crate) docs: Vec<Attribute>,
     pub(crate) self_ty: Type,
     /// Whether an `async` handler takes `&self`, whatever its `cfg` and its block. Then all handlers share the node.
     pub(crate) is_shared: bool,
@@ -22,6 +24,7 @@ pub(crate) struct Model {
     pub(crate) handlers: Vec<Handler>,
     pub(crate) events: Vec<EventHandler>,
     pub(crate) parts: Vec<Part>,
+    pub(crate) protocols: Vec<ListedProtocol>,
     /// Invalid message handlers, which the client still has methods for.
     pub(crate) stubs: Vec<Stub>,
     pub(crate) init: Option<Init>,
@@ -31,7 +34,7 @@ pub(crate) struct Model {
 }
 
 /// The names of generated items in `names(…)`.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct ChosenNames {
     pub(crate) payload: Option<Ident>,
     pub(crate) event: Option<Ident>,
@@ -59,11 +62,36 @@ pub(crate) enum Block {
     Node,
     /// Another one of the node, with `#[maelstrom::handlers]`.
     Handlers,
+    /// The trait with `#[maelstrom::protocol]`, whose methods are read like those of a node.
+    Protocol,
+}
+
+/// A protocol in `protocols(…)`.
+pub(crate) struct ListedProtocol {
+    /// The client's method for it.
+    pub(crate) name: Ident,
+    pub(crate) path: Path,
+}
+
+/// A block `impl Protocol for Node`. The macro does not see the protocol, so rustc compares the two.
+pub(crate) struct Implementation {
+    pub(crate) protocol: Path,
+    pub(crate) methods: Vec<Implemented>,
+}
+
+pub(crate) struct Implemented {
+    /// It returns its result as it is.
+    pub(crate) callee: Callee,
+    /// Whether generated code can call it.
+    pub(crate) is_valid: bool,
+    pub(crate) parameters: Vec<Type>,
+    /// Whether the method returns a `Later` of what the protocol declares.
+    pub(crate) is_later: bool,
 }
 
 /// What handles some of the messages and events: a node that is a part of this one, or another block of handlers.
 pub(crate) struct Part {
-    pub(crate) block: Block,
+    pub(crate) kind: PartKind,
     /// The field of type `Part<ty>`, or the name of the block's module.
     pub(crate) field: Ident,
     /// The type of the part, or the path of the module.
@@ -74,6 +102,13 @@ pub(crate) struct Part {
     pub(crate) variant: Ident,
     /// If the field is a `Gossip`, which has the part inside.
     pub(crate) gossip: Option<Gossip>,
+}
+
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) enum PartKind {
+    Node,
+    /// A module with `#[maelstrom::handlers]`.
+    Module,
 }
 
 /// The options of a field in `gossip(…)`.
@@ -89,16 +124,24 @@ pub(crate) struct Gossip {
 pub(crate) struct Callee {
     pub(crate) method: Ident,
     pub(crate) args: Vec<Arg>,
+    /// Its whole return type, or the one within a `Later`.
+    pub(crate) returned: TokenStream,
     /// The position of the error type, if the method returns a `Result`.
     pub(crate) error: Option<Span>,
     /// The error type, if it is sent to callers.
-    pub(crate) typed_error: Option<TokenStream>,
+    pub(crate) typed_error: Option<TypedError>,
     /// Whether the method returns `()`, or a `Result` of it.
     pub(crate) returns_nothing: bool,
     pub(crate) is_async: bool,
     pub(crate) cfg: Option<Cfg>,
     /// Its doc comment.
     pub(crate) docs: Vec<Attribute>,
+}
+
+pub(crate) struct TypedError {
+    pub(crate) ty: TokenStream,
+    /// As a description shows it.
+    pub(crate) shown: String,
 }
 
 /// The condition under which a method exists, and with it the items generated from it.
@@ -139,6 +182,8 @@ pub(crate) struct Handler {
     pub(crate) is_alias: bool,
     /// Whether the client resends its message until it is acknowledged.
     pub(crate) is_reliable: bool,
+    /// The part that would otherwise get its message.
+    pub(crate) overrides: Option<Ident>,
 }
 
 /// Whether what a handler replies with, at once or in a `Later`, may still be an error.
@@ -184,6 +229,8 @@ pub(crate) struct Field {
 pub(crate) struct FieldType {
     /// The type as text, by which messages are compared.
     pub(crate) spelling: String,
+    /// Its owned form, as a description shows it.
+    pub(crate) shown: String,
     /// The type in the payload enum, with the lifetime of the message.
     pub(crate) payload_ty: TokenStream,
     /// The type behind all references and guards, which is serialized.

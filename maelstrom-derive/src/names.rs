@@ -20,6 +20,21 @@ pub(crate) fn variant(wire: &str, span: Span) -> Ident {
     syn::parse_str::<Ident>(&name).map_or_else(|_| Ident::new("Unnamed", span), |_| Ident::new(&name, span))
 }
 
+/// Converts the name of a type to that of a method: `KeyValue` to `key_value`, and `HTTPStore` to `http_store`.
+pub(crate) fn method(ty: &str, span: Span) -> Ident {
+    let letters: Vec<char> = ty.chars().collect();
+    let is_lower =
+        |index: usize| letters.get(index).is_some_and(|letter| letter.is_lowercase() || letter.is_numeric());
+
+    let mut name = String::new();
+    for (index, letter) in letters.iter().enumerate() {
+        let begins_word = index > 0 && letter.is_uppercase() && (is_lower(index - 1) || is_lower(index + 1));
+        name.extend(begins_word.then_some('_'));
+        name.extend(letter.to_lowercase());
+    }
+    ident(&name, span)
+}
+
 /// Returns an identifier, which is raw if the name is a keyword.
 pub(crate) fn ident(name: &str, span: Span) -> Ident {
     match name {
@@ -77,6 +92,19 @@ mod tests {
         check_variant("requestVote", "RequestVote");
         check_variant("raft/append entries", "RaftAppendEntries");
         check_variant("größe", "Größe");
+    }
+
+    #[test]
+    fn methods_are_in_snake_case() {
+        for (ty, expected) in [
+            ("Kv", "kv"),
+            ("KV", "kv"),
+            ("KeyValue", "key_value"),
+            ("HTTPStore", "http_store"),
+            ("Type", "r#type"),
+        ] {
+            assert_eq!(method(ty, Span::call_site()).to_string(), expected);
+        }
     }
 
     #[test]

@@ -10,6 +10,8 @@ use syn::{
     token,
 };
 
+use crate::annotation;
+
 #[derive(Clone)]
 pub(crate) struct Impl {
     /// The block without its items.
@@ -62,6 +64,11 @@ impl Impl {
             Item::Method(method) => Some(&**method),
             Item::Other(..) | Item::Unfinished(..) => None,
         })
+    }
+
+    /// Returns the name of a method's annotation. In an implementation of a protocol, each method handles a message.
+    pub(crate) fn annotation_of(&self, method: &Method) -> Option<&'static str> {
+        method.attrs.iter().find_map(annotation::name).or(self.header.trait_.as_ref().map(|_| "rpc"))
     }
 
     pub(crate) fn into_tokens(mut self) -> TokenStream {

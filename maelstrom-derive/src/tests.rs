@@ -2,6 +2,7 @@
 
 use expect_test::expect_file;
 use proc_macro2::TokenStream;
+use quote::ToTokens;
 
 use crate::model::Block;
 
@@ -43,6 +44,21 @@ fn snapshot_of_a_node_with_parts() {
     let source = include_str!("../tests/snapshots/parts.in.rs");
     let parts = r#"parts(raft: Raft<Accounts> as "raft.", detector: Detector)"#;
     expect_file!["../tests/snapshots/parts.out.rs"].assert_eq(&expand_with(parts, source));
+}
+
+#[test]
+fn snapshot_of_a_protocol_and_its_implementation() {
+    let source: syn::File = syn::parse_str(include_str!("../tests/snapshots/protocol.in.rs")).unwrap();
+    let [declared, implemented] = [0, 1].map(|index| source.items[index].to_token_stream());
+
+    let (mut tokens, errors) = crate::expand::protocol(TokenStream::new(), declared);
+    let (implementation, further_errors) =
+        crate::expand::block(Block::Handlers, TokenStream::new(), implemented);
+    assert!(errors.is_empty() && further_errors.is_empty());
+
+    tokens.extend(implementation);
+    expect_file!["../tests/snapshots/protocol.out.rs"]
+        .assert_eq(&prettyplease::unparse(&syn::parse2(tokens).unwrap()));
 }
 
 #[test]

@@ -36,10 +36,18 @@ pub use crate::{
 pub use crate::{
     context::{ForTasks, Work, run_with_handle},
     engine::event_fields::EventField,
-    part::{BoundPart, Handlers, Messages, PartMessages, SameState},
+    part::{BoundPart, Handlers, Messages, PartKind, PartMessages, SameState},
     returned::{Fallible, Otherwise, Outcome, Probe, require_plain_value},
     wire::{FieldDelta, Place, Written, declared_names, read_field_delta},
 };
+
+pub mod declared {
+    pub use crate::description::declared::*;
+}
+
+pub mod protocol {
+    pub use crate::protocol::generated::*;
+}
 
 pub mod gossip {
     pub use crate::gossip::generated::*;

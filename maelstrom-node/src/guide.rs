@@ -20,6 +20,9 @@ pub mod storage {}
 /// Composing nodes, and handlers in several files: see `docs/guide/parts.md` in the repository.
 pub mod parts {}
 
+/// Protocols apart from their nodes, and their descriptions: see `docs/guide/sharing.md` in the repository.
+pub mod sharing {}
+
 /// Logging, also with `log` and `tracing`: see `docs/guide/logging.md` in the repository.
 pub mod logging {}
 

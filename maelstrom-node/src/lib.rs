@@ -2,7 +2,8 @@
 #![warn(clippy::missing_errors_doc, clippy::missing_panics_doc)]
 
 // `engine` is the state machine, and `context` what handlers see of it. `client` has typed calls, `task` runs `async` handlers,
-// and `part` makes a node of other nodes. `driver` makes a program of a node, and `testing` a subject of unit tests.
+// and `part` makes a node of other nodes. `protocol` has messages apart from a node, and `description` prints them.
+// `driver` makes a program of a node, and `testing` a subject of unit tests.
 
 // Generated code uses the path `::maelstrom`, also in this crate.
 extern crate self as maelstrom;
@@ -13,6 +14,7 @@ pub mod __private;
 mod client;
 mod context;
 mod deprecated;
+mod description;
 mod driver;
 pub mod engine;
 mod error;
@@ -22,6 +24,7 @@ mod limits;
 pub mod logging;
 mod node;
 mod part;
+mod protocol;
 mod reliable;
 #[allow(missing_docs, clippy::missing_errors_doc)]
 mod returned;
@@ -36,6 +39,7 @@ pub use client::{
 pub use context::{Context, Every, Handle, InjectError, Injector, Later, Reply, Rng, Timer};
 #[doc(hidden)]
 pub use deprecated::*;
+pub use description::{Description, describe};
 #[doc(hidden)]
 pub use driver::run_intercepted;
 pub use driver::{run, run_with};
@@ -45,8 +49,11 @@ pub use gossip::Gossip;
 pub use maelstrom_derive::handlers;
 #[doc = include_str!("../docs/node.md")]
 pub use maelstrom_derive::node;
+#[doc = include_str!("../docs/protocol.md")]
+pub use maelstrom_derive::protocol;
 pub use node::{MaybeFuture, Node};
 pub use part::{NodeState, Part};
+pub use protocol::Protocol;
 pub use task::{Sleep, Task};
 pub use wire::{
     Body, Bytes, Decode, Encode, MaybeBorrowed, Message, NodeId, Pairs, PayloadSerializer, RawMessage,

@@ -39,8 +39,7 @@ pub trait Node: Sized + 'static {
 
     /// The types of messages that it handles, for the node that it is a part of: by default all.
     #[doc(hidden)]
-    const MESSAGES: &'static Messages =
-        &Messages { types: &[], has_fallback: true, parts: &[], handlers: None };
+    const MESSAGES: &'static Messages = &Messages::UNDECLARED;
 
     /// Returns the parts of the node, in the order of [`MESSAGES`](Self::MESSAGES).
     #[doc(hidden)]

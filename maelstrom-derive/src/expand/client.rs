@@ -4,9 +4,9 @@ use proc_macro2::{Literal, TokenStream};
 use quote::quote;
 use syn::parse_quote;
 
-use super::{Names, allow_lints, doc, docs_or, parts, payload};
+use super::{Names, allow_lints, doc, docs_or, parts, payload, protocols};
 use crate::{
-    model::{Callee, Field, Handler, Message, Model, Passing, Stub},
+    model::{Callee, Field, Handler, Message, Model, Passing, Stub, TypedError},
     types,
 };
 
@@ -22,7 +22,7 @@ pub(super) fn expand(model: &Model, names: &Names) -> TokenStream {
         "Sends messages and requests to other `{name}` nodes. Made by `ctx.peers` and `ctx.peer`."
     ));
     let (messages, requests) = (methods(model, names, false), methods(model, names, true));
-    let parts = parts::clients(model, names);
+    let parts = parts::clients(model, names).chain(protocols::clients(model, names));
     let requests = (!requests.is_empty()).then(|| {
         let mut generics = model.generics.clone();
         generics.params.push(parse_quote!(#recipients: #krate::CallTarget));
@@ -110,8 +110,11 @@ fn method(handler: &Handler, model: &Model, names: &Names) -> TokenStream {
     };
 
     let recipients = &names.recipients;
-    let error =
-        handler.callee.typed_error.as_ref().map_or_else(|| quote!(Error), |own| quote!(CallError<#own>));
+    let error = handler
+        .callee
+        .typed_error
+        .as_ref()
+        .map_or_else(|| quote!(Error), |TypedError { ty, .. }| quote!(CallError<#ty>));
     quote! {
         #signature -> #recipients::Call<#result, #krate::reply::#shape_ty, #krate::#error> {
             #recipients::call #argument (&self.0, &#message, #reply_wire, #krate::reply::#shape)

@@ -5,13 +5,14 @@ use quote::{quote, quote_spanned};
 use syn::{Path, spanned::Spanned};
 
 use super::{Names, allow_lints, parts};
-use crate::model::{Block, Model};
+use crate::model::{Block, Model, PartKind};
 
 pub(super) fn expand(model: &Model, names: &Names) -> TokenStream {
     let krate = &model.krate;
     let of_block = match model.block {
         Block::Node => [only_block(model), listed_blocks(model, names)].into_iter().collect(),
         Block::Handlers => unless_listed(model, names),
+        Block::Protocol => TokenStream::new(),
     };
 
     quote! {
@@ -71,7 +72,7 @@ fn unless_listed(model: &Model, names: &Names) -> TokenStream {
 
 /// Generates a use of the constant of each block that the node lists.
 fn listed_blocks(model: &Model, names: &Names) -> TokenStream {
-    let blocks = model.parts.iter().filter(|part| part.block == Block::Handlers);
+    let blocks = model.parts.iter().filter(|part| part.kind == PartKind::Module);
 
     let uses = blocks.map(|part| {
         let (block, listed) = (parts::block_ty(part, names), listed(Span::call_site()));

@@ -2,18 +2,22 @@
 
 mod client;
 mod coverage;
+mod declared;
 mod events;
 mod fields;
 mod gossip;
 mod guards;
 mod hooks;
+mod implementation;
 mod node;
 mod parts;
 mod payload;
+mod protocol_trait;
+mod protocols;
 mod reply;
 
-use proc_macro2::{Ident, Span, TokenStream};
-use quote::{format_ident, quote, quote_spanned};
+use proc_macro2::{Ident, Span, TokenStream, TokenTree};
+use quote::{ToTokens, format_ident, quote, quote_spanned};
 use syn::Attribute;
 
 use crate::{
@@ -49,6 +53,11 @@ pub(crate) fn block(
         return (blocks, Vec::new());
     }
 
+    if kind == Block::Handlers && block.header.trait_.is_some() {
+        let tokens = implemented_protocol(block, arguments, &item, &mut errors);
+        return (tokens, errors.into_vec());
+    }
+
     let model = parse::model(&block, arguments, &mut errors);
     parse::clean(&mut block);
     let mut tokens = block.into_tokens();
@@ -61,6 +70,39 @@ pub(crate) fn block(
         tokens.extend(guards::expand(&model, &names));
     }
     (tokens, errors.into_vec())
+}
+
+/// Expands `#[maelstrom::protocol]`. Returns the trait with other signatures, followed by the generated items, and the errors.
+pub(crate) fn protocol(arguments: TokenStream, item: TokenStream) -> (TokenStream, Vec<syn::Error>) {
+    let mut errors = Errors::default();
+    let arguments = parse::arguments(Block::Protocol, arguments, &mut errors);
+    let Some((declared, model)) = parse::protocol(&item, arguments, &mut errors) else {
+        return (item, errors.into_vec());
+    };
+
+    let names = Names::new(&model, &item);
+    let mut tokens = protocol_trait::expand(&declared, &model, &names);
+    tokens.extend(payload::expand(&model, &names));
+    tokens.extend(client::expand(&model, &names));
+    (tokens, errors.into_vec())
+}
+
+/// Expands `impl Protocol for Node` to an inherent impl with the user's methods, and one of the trait.
+fn implemented_protocol(
+    mut block: Impl,
+    arguments: parse::Arguments,
+    item: &TokenStream,
+    errors: &mut Errors,
+) -> TokenStream {
+    let parsed = parse::implementation(&block, arguments, errors);
+    parse::clean(&mut block);
+    parse::make_inherent(&mut block);
+
+    let mut tokens = block.into_tokens();
+    if let Some((implementation, model)) = parsed {
+        tokens.extend(implementation::expand(&implementation, &model, &Names::new(&model, item)));
+    }
+    tokens
 }
 
 /// Returns the error for an item of another kind, or `None` for an invalid impl.
@@ -87,6 +129,9 @@ struct Names {
     serializer: Ident,
     written: Ident,
     hasher: Ident,
+    request: Ident,
+    respond: Ident,
+    returned: Ident,
     /// Type parameters of the client, and of the function that serializes a payload.
     recipients: Ident,
     format: Ident,
@@ -115,6 +160,9 @@ impl Names {
             serializer: local("serializer"),
             written: local("written"),
             hasher: local("hasher"),
+            request: local("request"),
+            respond: local("respond"),
+            returned: local("returned"),
             recipients: unused_name("To", block),
             format: unused_name("S", block),
         }
@@ -227,6 +275,18 @@ fn tried(
     let call = call(callee, model, names, owns_context, input);
     let question_mark = callee.error.map(|_| quote!(?));
     quote!(#call #question_mark)
+}
+
+/// Returns tokens as if the user had written them at this position.
+fn relocated(tokens: impl ToTokens, span: Span) -> TokenStream {
+    let locate = |mut token: TokenTree| {
+        // That one depends on where it stands.
+        if token.to_string() != "$crate" {
+            token.set_span(span);
+        }
+        token
+    };
+    tokens.into_token_stream().into_iter().map(locate).collect()
 }
 
 /// Returns a local variable with the position of a parameter's type, where rustc then shows a mismatch.

@@ -5,8 +5,8 @@ use quote::{ToTokens, quote};
 use syn::ext::IdentExt;
 
 use super::{
-    Names, allow_lints, clone_state, coverage, doc, events, hooks, located, parts, payload, reply, state_ty,
-    tried,
+    Names, allow_lints, clone_state, coverage, declared, doc, events, hooks, located, parts, payload,
+    protocols, reply, state_ty, tried,
 };
 use crate::{
     model::{Block, Callee, Cfg, EventHandler, Field, Handler, Model, Passing},
@@ -40,7 +40,8 @@ pub(super) fn expand(model: &Model, names: &Names) -> TokenStream {
         }
     });
     let (accessors, check) = (parts::accessors(model, names), parts::check(model));
-    let (messages, parts) = (parts::messages(model, names), parts::methods(model, names));
+    let (messages, parts) = (declared::messages(model, names), parts::methods(model, names));
+    let listed = protocols::listed(model);
     let (timers, receive) = (timers(model, names), receive(model, names));
     let handle_event = handle_event(model, names);
     let shutdown = model.shutdown.as_ref().map(|callee| hooks::shutdown(callee, model, names));
@@ -49,6 +50,7 @@ pub(super) fn expand(model: &Model, names: &Names) -> TokenStream {
         #declaration
         #accessors
         #check
+        #listed
 
         #[automatically_derived]
         #allow_lints
@@ -57,7 +59,8 @@ pub(super) fn expand(model: &Model, names: &Names) -> TokenStream {
             type Event = #event #ty_generics;
             type Client<'c, #recipients: #krate::Recipients> = #client<'c, #(#arguments,)* #recipients>;
 
-            #messages
+            const MESSAGES: &'static #krate::__private::Messages = #messages;
+
             #parts
             #init
             #debug
@@ -165,7 +168,13 @@ fn message_arm(handler: &Handler, model: &Model, names: &Names) -> TokenStream {
 }
 
 /// Generates the execution of a handler's body: directly, or as a future.
-fn run(callee: &Callee, name: &str, model: &Model, names: &Names, body: TokenStream) -> TokenStream {
+pub(super) fn run(
+    callee: &Callee,
+    name: &str,
+    model: &Model,
+    names: &Names,
+    body: TokenStream,
+) -> TokenStream {
     let mark = coverage::mark(callee, model, names);
     let body = quote!(#mark #body);
     if !callee.is_async {

@@ -1,11 +1,11 @@
 //! What is generated for the parts of a node, and for its other blocks of handlers.
 
-use proc_macro2::{Ident, Literal, Span, TokenStream, TokenTree};
+use proc_macro2::{Ident, Literal, Span, TokenStream};
 use quote::{ToTokens, format_ident, quote, quote_spanned};
 use syn::{ext::IdentExt, spanned::Spanned};
 
-use super::{Names, coverage, doc, gossip, relaxed_lints, state_ty};
-use crate::model::{Block, Callee, Cfg, Model, Part};
+use super::{Names, declared, doc, gossip, protocols, relaxed_lints, relocated, state_ty};
+use crate::model::{Model, Part, PartKind};
 
 /// Generates a function for each part that returns its field, or the state for another block of handlers. Only there rustc
 /// reports a wrong name or type.
@@ -13,10 +13,10 @@ pub(super) fn accessors(model: &Model, names: &Names) -> Option<TokenStream> {
     let Model { krate, self_ty, .. } = model;
     let (impl_generics, _, where_clause) = model.generics.split_for_impl();
     let (preparation, relaxed_lints) = (gossip::preparation(model, names), relaxed_lints(model));
-    let accessors = declared(model).map(|part| {
+    let accessors = written(model).map(|part| {
         let (accessor, Part { field, ty, .. }) = (accessor(part), part);
         let krate = at_type(part, krate);
-        if part.block == Block::Handlers {
+        if part.kind == PartKind::Module {
             let (own, other) = (state_ty(model), item(part, model, names, "State"));
             return quote_spanned! {ty.span()=>
                 fn #accessor(state: &mut #own) -> &mut #other {
@@ -43,7 +43,7 @@ pub(super) fn accessors(model: &Model, names: &Names) -> Option<TokenStream> {
 }
 
 /// Returns the parts that the user has written, unlike those within fields that gossip.
-fn declared(model: &Model) -> impl Iterator<Item = &Part> {
+fn written(model: &Model) -> impl Iterator<Item = &Part> {
     model.parts.iter().filter(|part| part.gossip.is_none())
 }
 
@@ -51,9 +51,9 @@ fn declared(model: &Model) -> impl Iterator<Item = &Part> {
 fn item(part: &Part, model: &Model, names: &Names, item: &str) -> TokenStream {
     let (Model { krate, self_ty, .. }, ty) = (model, &part.ty);
     let item = Ident::new(item, ty.span());
-    match part.block {
-        Block::Node => quote_spanned!(ty.span()=> <#ty as #krate::Node>::#item),
-        Block::Handlers => {
+    match part.kind {
+        PartKind::Node => quote_spanned!(ty.span()=> <#ty as #krate::Node>::#item),
+        PartKind::Module => {
             let block = block_ty(part, names);
             quote_spanned!(ty.span()=> <#self_ty as #krate::__private::Handlers<#block>>::#item)
         }
@@ -69,14 +69,7 @@ pub(super) fn block_ty(part: &Part, names: &Names) -> TokenStream {
 /// Returns tokens as if they stood where the part's type is. If all that depends on its `Node` impl does, rustc reports
 /// only once that there is none.
 pub(super) fn at_type(part: &Part, tokens: impl ToTokens) -> TokenStream {
-    let locate = |mut token: TokenTree| {
-        // That one depends on where it stands.
-        if token.to_string() != "$crate" {
-            token.set_span(part.ty.span());
-        }
-        token
-    };
-    tokens.into_token_stream().into_iter().map(locate).collect()
+    relocated(tokens, part.ty.span())
 }
 
 fn event_variant(part: &Part, names: &Names) -> TokenStream {
@@ -98,40 +91,14 @@ fn accessor(part: &Part) -> Ident {
     format_ident!("__{}", part.field.unraw(), span = part.field.span())
 }
 
-/// Generates the types of messages that the node handles.
-pub(super) fn messages(model: &Model, names: &Names) -> TokenStream {
-    let krate = &model.krate;
-    let types = model.handlers.iter().map(|handler| {
-        let (cfg, wire) = (&handler.callee.cfg, handler.message.wire.value());
-        quote!(#cfg #wire)
-    });
-    let has_fallback = match &model.fallback {
-        None => quote!(false),
-        Some(Callee { cfg: None, .. }) => quote!(true),
-        Some(Callee { cfg: Some(Cfg(condition)), .. }) => quote!(::core::cfg!(#condition)),
-    };
-    let parts = model.parts.iter().map(|part| {
-        let (name, prefix) = (part.field.unraw().to_string(), &part.prefix);
+/// Generates the `PartMessages` of each part.
+pub(super) fn messages(model: &Model, names: &Names) -> impl Iterator<Item = TokenStream> {
+    model.parts.iter().map(|part| {
+        let kind = if part.kind == PartKind::Node { quote!(Node) } else { quote!(Module) };
         let messages = item(part, model, names, "MESSAGES");
-        let is_module = part.block == Block::Handlers;
-        quote! {
-            #krate::__private::PartMessages {
-                name: #name,
-                prefix: #prefix,
-                messages: #messages,
-                is_module: #is_module,
-            }
-        }
-    });
-    let handlers = coverage::declared(model);
-    quote! {
-        const MESSAGES: &'static #krate::__private::Messages = &#krate::__private::Messages {
-            types: &[#(#types),*],
-            has_fallback: #has_fallback,
-            parts: &[#(#parts),*],
-            handlers: #handlers,
-        };
-    }
+
+        declared::part(model, &part.field, &part.prefix, &kind, &messages)
+    })
 }
 
 /// Generates the methods that return all parts, and pass a message to one.
@@ -139,8 +106,8 @@ pub(super) fn methods(model: &Model, names: &Names) -> Option<TokenStream> {
     let krate = &model.krate;
     let parts = model.parts.iter().map(|part| {
         let event = event_variant(part, names);
-        match part.block {
-            Block::Node => {
+        match part.kind {
+            PartKind::Node => {
                 let field = if part.gossip.is_some() {
                     gossip::part(part, model)
                 } else {
@@ -148,7 +115,7 @@ pub(super) fn methods(model: &Model, names: &Names) -> Option<TokenStream> {
                 };
                 quote!(#krate::Part::bind::<Self>(#field, #event))
             }
-            Block::Handlers => {
+            PartKind::Module => {
                 let block = block_ty(part, names);
                 quote!(#krate::__private::BoundPart::handlers::<#block>(#event))
             }
@@ -160,7 +127,7 @@ pub(super) fn methods(model: &Model, names: &Names) -> Option<TokenStream> {
         quote!(const { #checks };)
     });
     let receive = receive(model, names);
-    (!model.parts.is_empty()).then(|| {
+    has_others(model).then(|| {
         quote! {
             fn parts(&self) -> ::std::vec::Vec<#krate::__private::BoundPart<Self>> {
                 #checks
@@ -172,9 +139,14 @@ pub(super) fn methods(model: &Model, names: &Names) -> Option<TokenStream> {
     })
 }
 
+/// Returns whether anything but the node's own block handles messages. In `MESSAGES`, the protocols follow the parts.
+fn has_others(model: &Model) -> bool {
+    !model.parts.is_empty() || !model.protocols.is_empty()
+}
+
 /// Generates the check that no two parts handle messages of one type.
 pub(super) fn check(model: &Model) -> Option<TokenStream> {
-    let is_checked_here = !model.parts.is_empty() && model.generics.params.is_empty();
+    let is_checked_here = has_others(model) && model.generics.params.is_empty();
     is_checked_here.then(|| {
         let (self_ty, span) = (&model.self_ty, Span::call_site());
         let checks = checks(model, &quote!(#self_ty));
@@ -184,9 +156,12 @@ pub(super) fn check(model: &Model) -> Option<TokenStream> {
 
 fn checks(model: &Model, node: &TokenStream) -> TokenStream {
     let krate = &model.krate;
-    let checks = model.parts.iter().enumerate().map(|(index, part)| {
+    let of_protocols = model.protocols.iter().map(|protocol| &protocol.name);
+    let names = model.parts.iter().map(|part| &part.field).chain(of_protocols);
+
+    let checks = names.enumerate().map(|(index, name)| {
         let index = Literal::usize_unsuffixed(index);
-        quote_spanned!(part.field.span()=> <#node as #krate::Node>::MESSAGES.check_part(#index);)
+        quote_spanned!(name.span()=> <#node as #krate::Node>::MESSAGES.check_part(#index);)
     });
     checks.collect()
 }
@@ -199,12 +174,12 @@ fn call(part: &Part, model: &Model, names: &Names, method: &str, argument: &Iden
     } else {
         access(part, &names.state)
     };
-    let method = match part.block {
-        Block::Node => {
+    let method = match part.kind {
+        PartKind::Node => {
             let method = Ident::new(method, Span::call_site());
             quote!(#krate::Part::#method)
         }
-        Block::Handlers => item(part, model, names, method),
+        PartKind::Module => item(part, model, names, method),
     };
     quote!(#method(#state, #ctx, #argument))
 }
@@ -212,8 +187,9 @@ fn call(part: &Part, model: &Model, names: &Names, method: &str, argument: &Iden
 /// Generates the method that passes a message to a part.
 fn receive(model: &Model, names: &Names) -> TokenStream {
     let (krate, Names { state, ctx, message, .. }) = (&model.krate, names);
-    let arms = model.parts.iter().enumerate().map(|(index, part)| {
-        let (index, call) = (Literal::usize_unsuffixed(index), call(part, model, names, "receive", message));
+    let of_parts = model.parts.iter().map(|part| call(part, model, names, "receive", message));
+    let arms = of_parts.chain(protocols::calls(model, names)).enumerate().map(|(index, call)| {
+        let index = Literal::usize_unsuffixed(index);
         quote!(#index => #call,)
     });
     let state_ty = state_ty(model);
@@ -261,11 +237,11 @@ pub(super) fn event_variants(model: &Model, names: &Names) -> impl Iterator<Item
 /// Generates the client's methods that return the clients of parts.
 pub(super) fn clients(model: &Model, names: &Names) -> impl Iterator<Item = TokenStream> {
     let recipients = &names.recipients;
-    declared(model).map(move |part| {
+    written(model).map(move |part| {
         let (client, Part { field, ty, prefix, .. }) = (item(part, model, names, "Client"), part);
         let doc = doc(&format!("Returns the client of the part `{field}`."));
         let client = quote_spanned!(ty.span()=> #client<'c, #recipients>);
-        let node = if part.block == Block::Node { ty } else { &model.self_ty };
+        let node = if part.kind == PartKind::Node { ty } else { &model.self_ty };
         quote! {
             #doc
             pub fn #field(&self) -> #client { ::core::convert::From::from(self.0.part::<#node>(#prefix)) }

@@ -138,6 +138,11 @@ fn needs_marker(model: &Model) -> bool {
     model.generics.type_params().next().is_some() || !always.flat_map(Handler::messages).any(uses_lifetime)
 }
 
+/// Generates the arm for that variant, in a match on `&self`.
+pub(super) fn marker_arm(model: &Model) -> Option<TokenStream> {
+    needs_marker(model).then(|| quote!(Self::__Parameters(never, _) => match *never {},))
+}
+
 pub(super) fn expand(model: &Model, names: &Names) -> TokenStream {
     let Model { krate, generics, name, .. } = model;
     let Names { payload, incoming, serializer, format, .. } = names;
@@ -161,7 +166,7 @@ pub(super) fn expand(model: &Model, names: &Names) -> TokenStream {
             __Parameters(::core::convert::Infallible, ::core::marker::PhantomData<(#reference #(#types,)*)>),
         }
     });
-    let marker_arm = marker.is_some().then(|| quote!(Self::__Parameters(never, _) => match *never {},));
+    let marker_arm = marker_arm(model);
     let about = doc(&format!("The messages that `{name}` receives or sends."));
 
     quote! {

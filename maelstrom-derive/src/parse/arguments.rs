@@ -12,14 +12,14 @@ use super::gossip;
 use crate::{
     annotation::{Options, set},
     errors::Errors,
-    model::{Block, ChosenNames, Part},
+    model::{Block, ChosenNames, ListedProtocol, Part, PartKind},
     names,
 };
 
 const NODE: Options = Options {
-    names: &["gossip", "parts", "handlers", "names", "async", "crate"],
+    names: &["gossip", "parts", "protocols", "handlers", "names", "async", "crate"],
     syntax: "`gossip(field)` for state that converges, `parts(field: Type)` for nodes that are parts of this one, \
-             `handlers(module)` for handlers in other modules, `names(event = Name)` for the names of generated types, \
+             `protocols(Trait)` for those that it implements, `handlers(module)` for handlers in other modules, `names(event = Name)` for the names of generated types, \
              `async` if only handlers in other modules are `async` and take `&self`, and `crate = path` for the path of the maelstrom crate",
 };
 
@@ -27,6 +27,11 @@ const HANDLERS: Options = Options {
     names: &["names", "async", "crate"],
     syntax: "`names(event = Name)` for the names of generated types, `async` if only handlers in other blocks are `async` \
              and take `&self`, and `crate = path` for the path of the maelstrom crate",
+};
+
+const PROTOCOL: Options = Options {
+    names: &["names", "crate"],
+    syntax: "`names(client = Name)` for the names of generated types, and `crate = path` for the path of the maelstrom crate",
 };
 
 const NAMES: Options = Options {
@@ -43,6 +48,7 @@ pub(crate) struct Arguments {
     pub(crate) names: ChosenNames,
     /// The fields that gossip, the parts, and then the other blocks of handlers.
     pub(crate) parts: Vec<Part>,
+    pub(crate) protocols: Vec<ListedProtocol>,
 }
 
 /// Parses the arguments. Invalid ones are reported and ignored.
@@ -50,13 +56,20 @@ pub(crate) fn arguments(block: Block, arguments: TokenStream, errors: &mut Error
     let mut krate: Path = syn::parse_quote!(::maelstrom);
     let (mut parts, mut blocks, mut is_async) = (Vec::new(), Vec::new(), None);
     let (mut gossiping, mut names) = (Vec::new(), ChosenNames::default());
-    let options = if block == Block::Node { NODE } else { HANDLERS };
+    let mut protocols = Vec::new();
+
+    let options = match block {
+        Block::Node => NODE,
+        Block::Handlers => HANDLERS,
+        Block::Protocol => PROTOCOL,
+    };
     options.parse(arguments, errors, |word, input, errors| {
         match &*word.to_string() {
             name if !options.names.contains(&name) => return Err(options.unknown(word)),
             "gossip" => list(word, input, errors, gossip::field, &mut gossiping)?,
             "parts" => list(word, input, errors, |input, _| part(input), &mut parts)?,
             "handlers" => list(word, input, errors, |input, _| handlers(input), &mut blocks)?,
+            "protocols" => list(word, input, errors, |input, _| protocol(input), &mut protocols)?,
             "names" => chosen_names(word, input, errors, &mut names)?,
             "async" => is_async = Some(word.clone()),
             _ => {
@@ -72,7 +85,7 @@ pub(crate) fn arguments(block: Block, arguments: TokenStream, errors: &mut Error
     }
 
     let parts = gossiping.into_iter().chain(parts).chain(blocks).collect();
-    Arguments { block, krate, is_async, names, parts }
+    Arguments { block, krate, is_async, names, parts, protocols }
 }
 
 /// Parses `(event = Name, …)`.
@@ -106,12 +119,12 @@ fn chosen_names(
 }
 
 /// Parses items in parentheses. After an error, the next one is parsed.
-fn list(
+fn list<T>(
     word: &Ident,
     input: ParseStream<'_>,
     errors: &mut Errors,
-    item: fn(ParseStream<'_>, &mut Errors) -> Result<Part>,
-    items: &mut Vec<Part>,
+    item: fn(ParseStream<'_>, &mut Errors) -> Result<T>,
+    items: &mut Vec<T>,
 ) -> Result<()> {
     if !input.peek(Paren) {
         return Err(syn::Error::new(word.span(), format_args!("expected `{word}(…)`")));
@@ -151,7 +164,25 @@ fn part(input: ParseStream<'_>) -> Result<Part> {
         return Err(input.error(HELP));
     }
     let variant = names::variant(&field.unraw().to_string(), field.span());
-    Ok(Part { block: Block::Node, field, ty, prefix, variant, gossip: None })
+    Ok(Part { kind: PartKind::Node, field, ty, prefix, variant, gossip: None })
+}
+
+/// Parses `Trait` or `name: Trait`.
+fn protocol(input: ParseStream<'_>) -> Result<ListedProtocol> {
+    let mut name = None;
+    if input.peek2(Token![:]) && !input.peek2(Token![::]) && !input.peek(Token![::]) {
+        name = Some(input.parse()?);
+        input.parse::<Token![:]>()?;
+    }
+
+    let path: Path = input.parse()?;
+    if !input.is_empty() && !input.peek(Token![,]) {
+        return Err(input.error("expected a protocol: `Trait`, or `name: Trait`"));
+    }
+
+    let last = &path.segments.last().expect("a path is not empty").ident;
+    let name = name.unwrap_or_else(|| names::method(&last.unraw().to_string(), last.span()));
+    Ok(ListedProtocol { name, path })
 }
 
 /// Parses the path of a module that has another block of handlers.
@@ -161,5 +192,5 @@ fn handlers(input: ParseStream<'_>) -> Result<Part> {
         module.segments.last().map_or_else(|| Ident::new("_", input.span()), |last| last.ident.clone());
     let variant = names::variant(&name.unraw().to_string(), name.span());
     let ty = syn::parse_quote!(#module);
-    Ok(Part { block: Block::Handlers, field: name, ty, prefix: String::new(), variant, gossip: None })
+    Ok(Part { kind: PartKind::Module, field: name, ty, prefix: String::new(), variant, gossip: None })
 }

@@ -12,7 +12,7 @@ use syn::{
 use crate::{
     annotation::{Options, duration, set},
     errors::Errors,
-    model::{Block, Gossip, Model, Part},
+    model::{Gossip, Model, Part, PartKind},
     names,
 };
 
@@ -52,7 +52,7 @@ pub(super) fn field(input: ParseStream<'_>, errors: &mut Errors) -> Result<Part>
     let variant = names::variant(&name, field.span());
     // It gets the path of the crate once all arguments are known.
     let ty = syn::parse_quote!(());
-    Ok(Part { block: Block::Node, field, ty, prefix: format!("{name}."), variant, gossip: Some(gossip) })
+    Ok(Part { kind: PartKind::Node, field, ty, prefix: format!("{name}."), variant, gossip: Some(gossip) })
 }
 
 /// Reports an `on_change` that names no event with one parameter, and forgets it.

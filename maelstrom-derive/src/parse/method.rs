@@ -12,7 +12,10 @@ use super::{
 use crate::{
     annotation::{MessageOptions, ReplyOptions},
     errors::Errors,
-    model::{Callee, EventField, EventHandler, Every, Handler, Init, Message, Outcome, Status, Stub},
+    model::{
+        Callee, EventField, EventHandler, Every, Handler, Init, Message, Outcome, Part, PartKind, Status,
+        Stub,
+    },
     names,
     owned_type::{format_type, owned},
     syntax::Method,
@@ -27,13 +30,15 @@ pub(super) struct MethodParser<'m> {
     pub(super) krate: &'m Path,
     /// The `async` handler, or the option, because of which handlers share the node.
     pub(super) first_sharing: Option<&'m Ident>,
+    /// Those that the block declares.
+    pub(super) parts: &'m [Part],
 }
 
 impl<'m> MethodParser<'m> {
     /// Returns the handler of an `#[rpc]`, or of a `#[message]` if it has no reply.
     pub(super) fn message(
         &self,
-        MessageOptions { name, optional, reliable, reply, .. }: MessageOptions,
+        MessageOptions { name, optional, reliable, overrides, reply, .. }: MessageOptions,
         errors: &mut Errors,
     ) -> Option<Handler> {
         let expected = reply.as_ref().map_or(Expected::Nothing, Expected::reply);
@@ -62,6 +67,10 @@ impl<'m> MethodParser<'m> {
             (None, Outcome::Value)
         };
 
+        // The reply has no prefix.
+        let prefix = overrides.as_ref().map_or("", |part| self.prefix_of(part, errors));
+        let wire = LitStr::new(&format!("{prefix}{}", wire.value()), wire.span());
+
         let variant = names::variant(&wire.value(), wire.span());
         let message = Message { wire, variant, fields: fields?, flat: None, is_optional: optional.is_some() };
         let is_later = returned.later().is_some();
@@ -73,7 +82,21 @@ impl<'m> MethodParser<'m> {
             outcome,
             is_alias: false,
             is_reliable: reliable.is_some(),
+            overrides,
         })
+    }
+
+    /// Returns the prefix of the part in `overrides = part`.
+    fn prefix_of(&self, name: &Ident, errors: &mut Errors) -> &'m str {
+        let mut parts = self.parts.iter().filter(|part| part.kind == PartKind::Node && part.gossip.is_none());
+        let Some(part) = parts.find(|part| part.field == *name) else {
+            let message = format_args!(
+                "this block has no part `{name}`: write the handler in `#[maelstrom::node(parts({name}: Type))]`"
+            );
+            errors.add(name, message);
+            return "";
+        };
+        &part.prefix
     }
 
     /// Returns the handler of a valid method under one of its aliases. Its reply is named as if that were its name.
@@ -269,7 +292,7 @@ impl<'m> MethodParser<'m> {
     }
 
     /// Returns the method as generated code calls it, its return value, and its parameters except the context.
-    fn callee(
+    pub(super) fn callee(
         &self,
         expected: Expected,
         errors: &mut Errors,
@@ -280,6 +303,7 @@ impl<'m> MethodParser<'m> {
         let callee = Callee {
             method: self.method.sig.ident.clone(),
             args,
+            returned: self.declared_return_type(),
             error: returned.error(),
             typed_error: None,
             returns_nothing: returned.value.is_none(),

@@ -2,12 +2,15 @@
 //!
 //! This file handles the impl block as a whole, and `arguments` those of the attribute. `method` converts an annotated
 //! method to a handler, with `receiver` for its way to the node, `signature` for its parameters, `fields` for the fields of
-//! its message, and `returned` and `reply` for its return value.
+//! its message, and `returned` and `reply` for its return value. `protocol` and `implementation` read a protocol's trait, and
+//! an `impl` of it.
 
 mod arguments;
 mod fields;
 mod gossip;
+mod implementation;
 mod method;
+mod protocol;
 mod receiver;
 mod reply;
 mod returned;
@@ -20,8 +23,12 @@ use syn::{
     TypeParamBound, punctuated::Punctuated,
 };
 
-pub(crate) use self::arguments::{Arguments, arguments};
 use self::method::MethodParser;
+pub(crate) use self::{
+    arguments::{Arguments, arguments},
+    implementation::{implementation, make_inherent},
+    protocol::protocol,
+};
 use crate::{
     annotation::{self, Annotation, FIELD, STATUS},
     check,
@@ -36,10 +43,13 @@ pub(crate) fn clean(block: &mut Impl) {
     fn strip(attrs: &mut Vec<Attribute>) {
         attrs.retain(|attr| annotation::name(attr).is_none());
     }
+    let is_of_protocol = block.header.trait_.is_some();
+
     for item in &mut block.items {
         match item {
             Item::Method(method) => {
-                let is_handler = method.attrs.iter().any(|attr| annotation::name(attr).is_some());
+                let is_handler =
+                    is_of_protocol || method.attrs.iter().any(|attr| annotation::name(attr).is_some());
                 let is_init = method.attrs.iter().any(|attr| annotation::name(attr) == Some("init"));
                 let takes_handle = !is_init && receiver::handle(&method.sig).is_some();
                 strip(&mut method.attrs);
@@ -83,46 +93,30 @@ fn complete(ty: &mut Type, name: &str) {
 /// be that of a node.
 pub(crate) fn model(block: &Impl, arguments: Arguments, errors: &mut Errors) -> Option<Model> {
     let errors_before = errors.len();
-    let name = node_name(block, errors)?;
+    if let Some((trait_, _)) = &block.header.trait_ {
+        let message = "expected an inherent `impl` block, not that of a trait: `impl MyNode { … }`. For a protocol, use \
+                       `#[maelstrom::handlers]`";
+        errors.add(trait_, message);
+    }
+
+    let mut model = empty_model(block, &arguments, errors)?;
     let is_valid = errors.len() == errors_before;
-    let first_sharing = receiver::first_sharing(block).or(arguments.is_async.as_ref());
-    let mut model = Model {
-        block: arguments.block,
-        krate: arguments.krate,
-        name,
-        self_ty: (*block.header.self_ty).clone(),
-        is_shared: first_sharing.is_some(),
-        chosen_names: arguments.names,
-        relaxed_lints: relaxed_lints(block),
-        generics: block.header.generics.clone(),
-        handlers: Vec::new(),
-        events: Vec::new(),
-        parts: Vec::new(),
-        stubs: Vec::new(),
-        init: None,
-        shutdown: None,
-        fallback: None,
-        status: None,
-    };
-    if !is_valid {
-        remove_lifetimes(&mut model);
-    }
-    // If the impl has no `'static` bound, rustc reports that once, at the first `Context<Self>`, and not for generated
-    // code.
-    for parameter in model.generics.type_params_mut() {
-        let is_static = |bound: &TypeParamBound| matches!(bound, TypeParamBound::Lifetime(name) if name.ident == "static");
-        if !parameter.bounds.iter().any(is_static) {
-            parameter.bounds.push(syn::parse_quote!('static));
-        }
-    }
+    let first_sharing = first_sharing(block, &arguments);
+
     let (self_ty, krate) = (model.self_ty.clone(), model.krate.clone());
     for item in &block.items {
         match item {
             Item::Method(method) => match find_annotation(method, errors) {
                 Some(annotation) => {
                     let generics = &block.header.generics;
-                    let parser =
-                        MethodParser { method, generics, self_ty: &self_ty, krate: &krate, first_sharing };
+                    let parser = MethodParser {
+                        method,
+                        generics,
+                        self_ty: &self_ty,
+                        krate: &krate,
+                        first_sharing,
+                        parts: &arguments.parts,
+                    };
                     add_method(&mut model, &parser, annotation, is_valid, errors);
                 }
                 None => {
@@ -141,7 +135,13 @@ pub(crate) fn model(block: &Impl, arguments: Arguments, errors: &mut Errors) -> 
         gossip::check_on_change(&model, &mut part, errors);
         check::push_part(&mut model, part, errors);
     }
-    let is_empty = model.handlers.is_empty()
+    for protocol in arguments.protocols {
+        check::push_protocol(&mut model, protocol, errors);
+    }
+
+    let is_empty = model.block != Block::Protocol
+        && model.handlers.is_empty()
+        && model.protocols.is_empty()
         && model.events.is_empty()
         && model.fallback.is_none()
         && model.parts.is_empty();
@@ -155,11 +155,52 @@ pub(crate) fn model(block: &Impl, arguments: Arguments, errors: &mut Errors) -> 
     Some(model)
 }
 
-fn node_name(block: &Impl, errors: &mut Errors) -> Option<Ident> {
-    let ItemImpl { generics, trait_, self_ty, .. } = &block.header;
-    if let Some((trait_, _)) = trait_ {
-        errors.add(trait_, "expected an inherent `impl` block, not that of a trait: `impl MyNode { … }`");
+/// Returns the model of a block's header and options, without handlers.
+fn empty_model(block: &Impl, arguments: &Arguments, errors: &mut Errors) -> Option<Model> {
+    let errors_before = errors.len();
+    let name = node_name(block, errors)?;
+
+    let mut model = Model {
+        block: arguments.block,
+        krate: arguments.krate.clone(),
+        name,
+        docs: signature::docs(&block.header.attrs),
+        self_ty: (*block.header.self_ty).clone(),
+        is_shared: first_sharing(block, arguments).is_some(),
+        chosen_names: arguments.names.clone(),
+        relaxed_lints: relaxed_lints(block),
+        generics: block.header.generics.clone(),
+        handlers: Vec::new(),
+        events: Vec::new(),
+        parts: Vec::new(),
+        protocols: Vec::new(),
+        stubs: Vec::new(),
+        init: None,
+        shutdown: None,
+        fallback: None,
+        status: None,
+    };
+    if errors.len() > errors_before {
+        remove_lifetimes(&mut model);
     }
+    // If the impl has no `'static` bound, rustc reports that once, at the first `Context<Self>`, and not for generated
+    // code.
+    for parameter in model.generics.type_params_mut() {
+        let is_static = |bound: &TypeParamBound| matches!(bound, TypeParamBound::Lifetime(name) if name.ident == "static");
+        if !parameter.bounds.iter().any(is_static) {
+            parameter.bounds.push(syn::parse_quote!('static));
+        }
+    }
+    Some(model)
+}
+
+/// Returns the `async` handler, or the option, because of which handlers share the node.
+fn first_sharing<'b>(block: &'b Impl, arguments: &'b Arguments) -> Option<&'b Ident> {
+    receiver::first_sharing(block).or(arguments.is_async.as_ref())
+}
+
+fn node_name(block: &Impl, errors: &mut Errors) -> Option<Ident> {
+    let ItemImpl { generics, self_ty, .. } = &block.header;
     let lifetimes = generics.lifetimes();
     if let Some(lifetime) = types::find_lifetime(&quote!(#(#lifetimes)* #self_ty)) {
         errors.add(lifetime, "a node cannot borrow: use owned data, such as `String` or `Arc<T>`");
@@ -186,7 +227,7 @@ fn remove_lifetimes(model: &mut Model) {
 }
 
 fn relaxed_lints(block: &Impl) -> RelaxedLints {
-    let is_handler = |method: &&Method| method.attrs.iter().any(|attr| annotation::name(attr).is_some());
+    let is_handler = |method: &&Method| block.annotation_of(method).is_some();
     let of_handlers = block.methods().filter(is_handler).flat_map(Method::all_attrs);
 
     RelaxedLints { of_block: relaxed_by(&block.header.attrs), of_handlers: relaxed_by(of_handlers) }

@@ -4,21 +4,12 @@ use proc_macro2::Ident;
 use syn::{FnArg, Receiver, ReceiverKind, Signature, Token, Type};
 
 use super::method::MethodParser;
-use crate::{
-    annotation::{self, STATUS},
-    errors::Errors,
-    syntax::Impl,
-    types,
-};
+use crate::{annotation::STATUS, errors::Errors, syntax::Impl, types};
 
 /// Returns the `async` handler because of which all handlers share the node. Its `cfg` is ignored, because the receivers of other
 /// handlers cannot depend on it.
 pub(super) fn first_sharing(block: &Impl) -> Option<&Ident> {
-    let handlers = || {
-        block
-            .methods()
-            .filter_map(|method| Some((method.attrs.iter().find_map(annotation::name)?, &method.sig)))
-    };
+    let handlers = || block.methods().filter_map(|method| Some((block.annotation_of(method)?, &method.sig)));
     let mutability = |sig: &Signature| Some(reference(sig.receiver()?, |_| true)?.is_some());
 
     // For these two, `async` is reported as an error.

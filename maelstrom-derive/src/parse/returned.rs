@@ -1,15 +1,15 @@
 //! Whether a method returns a `Result`. An alias may hide that, so where the spelling does not tell, rustc is asked.
 
 use proc_macro2::{Ident, Span, TokenStream};
-use quote::quote;
+use quote::{ToTokens, quote, quote_spanned};
 use syn::{GenericArgument, ReturnType, Type, spanned::Spanned};
 
 use super::method::MethodParser;
 use crate::{
     annotation::ReplyOptions,
     errors::Errors,
-    model::Outcome,
-    owned_type::owned,
+    model::{Outcome, TypedError},
+    owned_type::{format_type, owned},
     types::{self, ELIDED, translate},
 };
 
@@ -59,6 +59,20 @@ impl<'m> MethodParser<'m> {
         match &self.method.sig.output {
             ReturnType::Default => Returned::default(),
             ReturnType::Type(_, ty) => self.take_apart(ty, expected),
+        }
+    }
+
+    /// Returns the `T` of a return type `Later<T>`.
+    pub(super) fn later(&self) -> Option<&'m Type> {
+        let ReturnType::Type(_, ty) = &self.method.sig.output else { return None };
+        types::first_argument(ty, "Later")
+    }
+
+    /// Returns the return type as a protocol would declare it.
+    pub(super) fn declared_return_type(&self) -> TokenStream {
+        match &self.method.sig.output {
+            ReturnType::Default => quote_spanned!(self.method.sig.ident.span()=> ()),
+            ReturnType::Type(_, ty) => self.later().unwrap_or(ty).to_token_stream(),
         }
     }
 
@@ -117,14 +131,19 @@ impl<'m> MethodParser<'m> {
         word: &Ident,
         result: Option<&Type>,
         errors: &mut Errors,
-    ) -> Option<TokenStream> {
+    ) -> Option<TypedError> {
         let Some(result) = result.filter(|ty| types::may_be_result(ty)) else {
             errors.add(word, "`typed_error` needs a handler that returns a `Result`");
             return None;
         };
 
+        let shown = match types::arguments(result).get(1) {
+            Some(error) => format_type(error),
+            None => format!("the error of {}", format_type(result)),
+        };
+
         let krate = self.krate;
         let result = translate(&owned(result), self.self_ty, "static").tokens;
-        Some(quote!(<#result as #krate::__private::Fallible>::Error))
+        Some(TypedError { ty: quote!(<#result as #krate::__private::Fallible>::Error), shown })
     }
 }

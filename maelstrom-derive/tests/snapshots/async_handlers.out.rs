@@ -213,21 +213,130 @@ impl ::maelstrom::Node for Counter {
     type State = ::std::rc::Rc<Self>;
     type Event = CounterEvent;
     type Client<'c, To: ::maelstrom::Recipients> = CounterClient<'c, To>;
-    const MESSAGES: &'static ::maelstrom::__private::Messages = &::maelstrom::__private::Messages {
-        types: &["add", "read", "cached", #[cfg(feature = "gossip")] "gossip"],
-        has_fallback: false,
-        parts: &[],
-        handlers: ::core::option::Option::Some(
-            &[
-                "add",
-                "read",
-                "cached",
+    const MESSAGES: &'static ::maelstrom::__private::Messages = {
+        #[allow(unused_imports)]
+        use ::maelstrom::__private::declared::WithoutSchema as _;
+        &::maelstrom::__private::Messages {
+            name: "Counter",
+            docs: &[],
+            handled: &[
+                ::maelstrom::__private::declared::Handled {
+                    method: "add",
+                    docs: &[" Adds to the total, which a service keeps."],
+                    message: ::maelstrom::__private::declared::Shape {
+                        kind: "add",
+                        fields: &[
+                            ::maelstrom::__private::declared::Field {
+                                name: "delta",
+                                aliases: &[],
+                                docs: &[],
+                                presence: ::maelstrom::__private::declared::Presence::Required,
+                                ty: "u64",
+                                schema: ::maelstrom::__private::declared::SchemaOf::<
+                                    u64,
+                                >::SOURCE,
+                            },
+                        ],
+                    },
+                    reply: ::core::option::Option::Some(::maelstrom::__private::declared::Shape {
+                        kind: "add_ok",
+                        fields: &[],
+                    }),
+                    detail: ::core::option::Option::None,
+                    is_reliable: false,
+                    overrides: ::core::option::Option::None,
+                },
+                ::maelstrom::__private::declared::Handled {
+                    method: "read",
+                    docs: &[],
+                    message: ::maelstrom::__private::declared::Shape {
+                        kind: "read",
+                        fields: &[],
+                    },
+                    reply: ::core::option::Option::Some(::maelstrom::__private::declared::Shape {
+                        kind: "read_ok",
+                        fields: &[
+                            ::maelstrom::__private::declared::Field {
+                                name: "value",
+                                aliases: &[],
+                                docs: &[],
+                                presence: ::maelstrom::__private::declared::Presence::Required,
+                                ty: "u64",
+                                schema: ::maelstrom::__private::declared::SchemaOf::<
+                                    u64,
+                                >::SOURCE,
+                            },
+                        ],
+                    }),
+                    detail: ::core::option::Option::None,
+                    is_reliable: false,
+                    overrides: ::core::option::Option::None,
+                },
+                ::maelstrom::__private::declared::Handled {
+                    method: "cached",
+                    docs: &[" Not `async`: no clone, no task."],
+                    message: ::maelstrom::__private::declared::Shape {
+                        kind: "cached",
+                        fields: &[],
+                    },
+                    reply: ::core::option::Option::Some(::maelstrom::__private::declared::Shape {
+                        kind: "cached_ok",
+                        fields: &[
+                            ::maelstrom::__private::declared::Field {
+                                name: "values",
+                                aliases: &[],
+                                docs: &[],
+                                presence: ::maelstrom::__private::declared::Presence::Required,
+                                ty: "BTreeMap<NodeId, u64>",
+                                schema: ::maelstrom::__private::declared::SchemaOf::<
+                                    BTreeMap<NodeId, u64>,
+                                >::SOURCE,
+                            },
+                        ],
+                    }),
+                    detail: ::core::option::Option::None,
+                    is_reliable: false,
+                    overrides: ::core::option::Option::None,
+                },
                 #[cfg(feature = "gossip")]
-                "gossip",
-                "refresh",
-                "arrived",
+                ::maelstrom::__private::declared::Handled {
+                    method: "gossip",
+                    docs: &[],
+                    message: ::maelstrom::__private::declared::Shape {
+                        kind: "gossip",
+                        fields: &[
+                            ::maelstrom::__private::declared::Field {
+                                name: "totals",
+                                aliases: &[],
+                                docs: &[],
+                                presence: ::maelstrom::__private::declared::Presence::Required,
+                                ty: "Vec<u64>",
+                                schema: ::maelstrom::__private::declared::SchemaOf::<
+                                    Vec<u64>,
+                                >::SOURCE,
+                            },
+                        ],
+                    },
+                    reply: ::core::option::Option::None,
+                    detail: ::core::option::Option::None,
+                    is_reliable: false,
+                    overrides: ::core::option::Option::None,
+                },
             ],
-        ),
+            has_fallback: false,
+            parts: &[],
+            handlers: ::core::option::Option::Some(
+                &[
+                    "add",
+                    "read",
+                    "cached",
+                    #[cfg(feature = "gossip")]
+                    "gossip",
+                    "refresh",
+                    "arrived",
+                ],
+            ),
+        }
     };
     type Config = Config;
     fn init(

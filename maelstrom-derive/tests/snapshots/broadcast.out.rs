@@ -208,13 +208,125 @@ impl ::maelstrom::Node for Broadcast {
     type State = Self;
     type Event = BroadcastEvent;
     type Client<'c, To: ::maelstrom::Recipients> = BroadcastClient<'c, To>;
-    const MESSAGES: &'static ::maelstrom::__private::Messages = &::maelstrom::__private::Messages {
-        types: &["broadcast", "read", "topology", "gossip"],
-        has_fallback: false,
-        parts: &[],
-        handlers: ::core::option::Option::Some(
-            &["broadcast", "read", "topology", "gossip", "spread"],
-        ),
+    const MESSAGES: &'static ::maelstrom::__private::Messages = {
+        #[allow(unused_imports)]
+        use ::maelstrom::__private::declared::WithoutSchema as _;
+        &::maelstrom::__private::Messages {
+            name: "Broadcast",
+            docs: &[],
+            handled: &[
+                ::maelstrom::__private::declared::Handled {
+                    method: "broadcast",
+                    docs: &[
+                        " `{\"type\": \"broadcast\", \"message\": 7}` → `{\"type\": \"broadcast_ok\"}`",
+                    ],
+                    message: ::maelstrom::__private::declared::Shape {
+                        kind: "broadcast",
+                        fields: &[
+                            ::maelstrom::__private::declared::Field {
+                                name: "message",
+                                aliases: &[],
+                                docs: &[],
+                                presence: ::maelstrom::__private::declared::Presence::Required,
+                                ty: "u64",
+                                schema: ::maelstrom::__private::declared::SchemaOf::<
+                                    u64,
+                                >::SOURCE,
+                            },
+                        ],
+                    },
+                    reply: ::core::option::Option::Some(::maelstrom::__private::declared::Shape {
+                        kind: "broadcast_ok",
+                        fields: &[],
+                    }),
+                    detail: ::core::option::Option::None,
+                    is_reliable: false,
+                    overrides: ::core::option::Option::None,
+                },
+                ::maelstrom::__private::declared::Handled {
+                    method: "read",
+                    docs: &[
+                        " The value goes under `messages`; a reference is serialised where it lies, nothing is cloned.",
+                    ],
+                    message: ::maelstrom::__private::declared::Shape {
+                        kind: "read",
+                        fields: &[],
+                    },
+                    reply: ::core::option::Option::Some(::maelstrom::__private::declared::Shape {
+                        kind: "read_ok",
+                        fields: &[
+                            ::maelstrom::__private::declared::Field {
+                                name: "messages",
+                                aliases: &[],
+                                docs: &[],
+                                presence: ::maelstrom::__private::declared::Presence::Required,
+                                ty: "BTreeSet<u64>",
+                                schema: ::maelstrom::__private::declared::SchemaOf::<
+                                    BTreeSet<u64>,
+                                >::SOURCE,
+                            },
+                        ],
+                    }),
+                    detail: ::core::option::Option::None,
+                    is_reliable: false,
+                    overrides: ::core::option::Option::None,
+                },
+                ::maelstrom::__private::declared::Handled {
+                    method: "topology",
+                    docs: &[],
+                    message: ::maelstrom::__private::declared::Shape {
+                        kind: "topology",
+                        fields: &[
+                            ::maelstrom::__private::declared::Field {
+                                name: "topology",
+                                aliases: &[],
+                                docs: &[],
+                                presence: ::maelstrom::__private::declared::Presence::Required,
+                                ty: "HashMap<NodeId, Vec<NodeId>>",
+                                schema: ::maelstrom::__private::declared::SchemaOf::<
+                                    HashMap<NodeId, Vec<NodeId>>,
+                                >::SOURCE,
+                            },
+                        ],
+                    },
+                    reply: ::core::option::Option::Some(::maelstrom::__private::declared::Shape {
+                        kind: "topology_ok",
+                        fields: &[],
+                    }),
+                    detail: ::core::option::Option::None,
+                    is_reliable: false,
+                    overrides: ::core::option::Option::None,
+                },
+                ::maelstrom::__private::declared::Handled {
+                    method: "gossip",
+                    docs: &[" Node to node, no reply."],
+                    message: ::maelstrom::__private::declared::Shape {
+                        kind: "gossip",
+                        fields: &[
+                            ::maelstrom::__private::declared::Field {
+                                name: "seen",
+                                aliases: &[],
+                                docs: &[],
+                                presence: ::maelstrom::__private::declared::Presence::Required,
+                                ty: "Vec<u64>",
+                                schema: ::maelstrom::__private::declared::SchemaOf::<
+                                    [u64],
+                                >::SOURCE,
+                            },
+                        ],
+                    },
+                    reply: ::core::option::Option::None,
+                    detail: ::core::option::Option::None,
+                    is_reliable: false,
+                    overrides: ::core::option::Option::None,
+                },
+            ],
+            has_fallback: false,
+            parts: &[],
+            handlers: ::core::option::Option::Some(
+                &["broadcast", "read", "topology", "gossip", "spread"],
+            ),
+        }
     };
     type Config = ();
     fn init(_: &::maelstrom::Context<Self>, (): ()) -> ::maelstrom::MaybeFuture<Self> {

@@ -409,23 +409,231 @@ where
     type State = Self;
     type Event = EverythingEvent<K, N>;
     type Client<'c, To: ::maelstrom::Recipients> = EverythingClient<'c, K, N, To>;
-    const MESSAGES: &'static ::maelstrom::__private::Messages = &::maelstrom::__private::Messages {
-        types: &["get-all", "status", "get", "echo", #[cfg(feature = "merge")] "merge"],
-        has_fallback: true,
-        parts: &[],
-        handlers: ::core::option::Option::Some(
-            &[
-                "get_all",
-                "status",
-                "get",
-                "echo",
+    const MESSAGES: &'static ::maelstrom::__private::Messages = {
+        #[allow(unused_imports)]
+        use ::maelstrom::__private::declared::WithoutSchema as _;
+        &::maelstrom::__private::Messages {
+            name: "Everything",
+            docs: &[],
+            handled: &[
+                ::maelstrom::__private::declared::Handled {
+                    method: "get_all",
+                    docs: &[" Two fields from a tuple; the second is a guard."],
+                    message: ::maelstrom::__private::declared::Shape {
+                        kind: "get-all",
+                        fields: &[],
+                    },
+                    reply: ::core::option::Option::Some(::maelstrom::__private::declared::Shape {
+                        kind: "all",
+                        fields: &[
+                            ::maelstrom::__private::declared::Field {
+                                name: "version",
+                                aliases: &[],
+                                docs: &[],
+                                presence: ::maelstrom::__private::declared::Presence::Required,
+                                ty: "u64",
+                                schema: ::maelstrom::__private::declared::SchemaOf::<
+                                    u64,
+                                >::SOURCE,
+                            },
+                            ::maelstrom::__private::declared::Field {
+                                name: "entries",
+                                aliases: &[],
+                                docs: &[],
+                                presence: ::maelstrom::__private::declared::Presence::Required,
+                                ty: "BTreeMap<K, u64>",
+                                schema: ::maelstrom::__private::declared::SchemaOf::<
+                                    BTreeMap<K, u64>,
+                                >::SOURCE,
+                            },
+                        ],
+                    }),
+                    detail: ::core::option::Option::None,
+                    is_reliable: false,
+                    overrides: ::core::option::Option::None,
+                },
+                ::maelstrom::__private::declared::Handled {
+                    method: "status",
+                    docs: &[],
+                    message: ::maelstrom::__private::declared::Shape {
+                        kind: "status",
+                        fields: &[
+                            ::maelstrom::__private::declared::Field {
+                                name: "how-much",
+                                aliases: &[],
+                                docs: &[],
+                                presence: ::maelstrom::__private::declared::Presence::Optional,
+                                ty: "u8",
+                                schema: ::maelstrom::__private::declared::SchemaOf::<
+                                    u8,
+                                >::SOURCE,
+                            },
+                        ],
+                    },
+                    reply: ::core::option::Option::Some(::maelstrom::__private::declared::Shape {
+                        kind: "status_ok",
+                        fields: &[
+                            ::maelstrom::__private::declared::Field {
+                                name: "$value",
+                                aliases: &[],
+                                docs: &[],
+                                presence: ::maelstrom::__private::declared::Presence::Flattened,
+                                ty: "Status<'_>",
+                                schema: ::maelstrom::__private::declared::SchemaOf::<
+                                    Status<'static>,
+                                >::SOURCE,
+                            },
+                        ],
+                    }),
+                    detail: ::core::option::Option::None,
+                    is_reliable: false,
+                    overrides: ::core::option::Option::None,
+                },
+                ::maelstrom::__private::declared::Handled {
+                    method: "get",
+                    docs: &[],
+                    message: ::maelstrom::__private::declared::Shape {
+                        kind: "get",
+                        fields: &[
+                            ::maelstrom::__private::declared::Field {
+                                name: "key",
+                                aliases: &[],
+                                docs: &[],
+                                presence: ::maelstrom::__private::declared::Presence::Required,
+                                ty: "K",
+                                schema: ::maelstrom::__private::declared::SchemaOf::<
+                                    K,
+                                >::SOURCE,
+                            },
+                        ],
+                    },
+                    reply: ::core::option::Option::Some(::maelstrom::__private::declared::Shape {
+                        kind: "get_ok",
+                        fields: &[
+                            ::maelstrom::__private::declared::Field {
+                                name: "value",
+                                aliases: &[],
+                                docs: &[],
+                                presence: ::maelstrom::__private::declared::Presence::Required,
+                                ty: "Self::Value",
+                                schema: ::maelstrom::__private::declared::SchemaOf::<
+                                    <Everything<K, N>>::Value,
+                                >::SOURCE,
+                            },
+                        ],
+                    }),
+                    detail: ::core::option::Option::None,
+                    is_reliable: false,
+                    overrides: ::core::option::Option::None,
+                },
+                ::maelstrom::__private::declared::Handled {
+                    method: "echo",
+                    docs: &[],
+                    message: ::maelstrom::__private::declared::Shape {
+                        kind: "echo",
+                        fields: &[
+                            ::maelstrom::__private::declared::Field {
+                                name: "echo",
+                                aliases: &[],
+                                docs: &[],
+                                presence: ::maelstrom::__private::declared::Presence::Required,
+                                ty: "Box<RawValue>",
+                                schema: ::maelstrom::__private::declared::SchemaOf::<
+                                    RawValue,
+                                >::SOURCE,
+                            },
+                            ::maelstrom::__private::declared::Field {
+                                name: "prefix",
+                                aliases: &[],
+                                docs: &[],
+                                presence: ::maelstrom::__private::declared::Presence::Required,
+                                ty: "String",
+                                schema: ::maelstrom::__private::declared::SchemaOf::<
+                                    Cow<'static, str>,
+                                >::SOURCE,
+                            },
+                            ::maelstrom::__private::declared::Field {
+                                name: "in",
+                                aliases: &[],
+                                docs: &[],
+                                presence: ::maelstrom::__private::declared::Presence::Optional,
+                                ty: "String",
+                                schema: ::maelstrom::__private::declared::SchemaOf::<
+                                    str,
+                                >::SOURCE,
+                            },
+                        ],
+                    },
+                    reply: ::core::option::Option::Some(::maelstrom::__private::declared::Shape {
+                        kind: "echo_ok",
+                        fields: &[
+                            ::maelstrom::__private::declared::Field {
+                                name: "echo",
+                                aliases: &[],
+                                docs: &[],
+                                presence: ::maelstrom::__private::declared::Presence::Required,
+                                ty: "Box<RawValue>",
+                                schema: ::maelstrom::__private::declared::SchemaOf::<
+                                    ::std::boxed::Box<RawValue>,
+                                >::SOURCE,
+                            },
+                        ],
+                    }),
+                    detail: ::core::option::Option::None,
+                    is_reliable: false,
+                    overrides: ::core::option::Option::None,
+                },
                 #[cfg(feature = "merge")]
-                "merge",
-                "tick",
-                "timeout",
-                "other",
+                ::maelstrom::__private::declared::Handled {
+                    method: "merge",
+                    docs: &[],
+                    message: ::maelstrom::__private::declared::Shape {
+                        kind: "merge",
+                        fields: &[
+                            ::maelstrom::__private::declared::Field {
+                                name: "entries",
+                                aliases: &[],
+                                docs: &[],
+                                presence: ::maelstrom::__private::declared::Presence::Required,
+                                ty: "Vec<(K, u64)>",
+                                schema: ::maelstrom::__private::declared::SchemaOf::<
+                                    [(K, u64)],
+                                >::SOURCE,
+                            },
+                            ::maelstrom::__private::declared::Field {
+                                name: "state",
+                                aliases: &[],
+                                docs: &[],
+                                presence: ::maelstrom::__private::declared::Presence::Required,
+                                ty: "Clock",
+                                schema: ::maelstrom::__private::declared::SchemaOf::<
+                                    Clock,
+                                >::SOURCE,
+                            },
+                        ],
+                    },
+                    reply: ::core::option::Option::None,
+                    detail: ::core::option::Option::None,
+                    is_reliable: false,
+                    overrides: ::core::option::Option::None,
+                },
             ],
-        ),
+            has_fallback: true,
+            parts: &[],
+            handlers: ::core::option::Option::Some(
+                &[
+                    "get_all",
+                    "status",
+                    "get",
+                    "echo",
+                    #[cfg(feature = "merge")]
+                    "merge",
+                    "tick",
+                    "timeout",
+                    "other",
+                ],
+            ),
+        }
     };
     type Config = Config;
     fn init(

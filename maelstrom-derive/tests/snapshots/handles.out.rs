@@ -142,11 +142,70 @@ impl ::maelstrom::Node for Counter {
     type State = Self;
     type Event = CounterEvent;
     type Client<'c, To: ::maelstrom::Recipients> = CounterClient<'c, To>;
-    const MESSAGES: &'static ::maelstrom::__private::Messages = &::maelstrom::__private::Messages {
-        types: &["take", "collect"],
-        has_fallback: false,
-        parts: &[],
-        handlers: ::core::option::Option::Some(&["take", "collect"]),
+    const MESSAGES: &'static ::maelstrom::__private::Messages = {
+        #[allow(unused_imports)]
+        use ::maelstrom::__private::declared::WithoutSchema as _;
+        &::maelstrom::__private::Messages {
+            name: "Counter",
+            docs: &[],
+            handled: &[
+                ::maelstrom::__private::declared::Handled {
+                    method: "take",
+                    docs: &[],
+                    message: ::maelstrom::__private::declared::Shape {
+                        kind: "take",
+                        fields: &[],
+                    },
+                    reply: ::core::option::Option::Some(::maelstrom::__private::declared::Shape {
+                        kind: "take_ok",
+                        fields: &[
+                            ::maelstrom::__private::declared::Field {
+                                name: "total",
+                                aliases: &[],
+                                docs: &[],
+                                presence: ::maelstrom::__private::declared::Presence::Required,
+                                ty: "u64",
+                                schema: ::maelstrom::__private::declared::SchemaOf::<
+                                    u64,
+                                >::SOURCE,
+                            },
+                        ],
+                    }),
+                    detail: ::core::option::Option::None,
+                    is_reliable: false,
+                    overrides: ::core::option::Option::None,
+                },
+                ::maelstrom::__private::declared::Handled {
+                    method: "collect",
+                    docs: &[],
+                    message: ::maelstrom::__private::declared::Shape {
+                        kind: "collect",
+                        fields: &[
+                            ::maelstrom::__private::declared::Field {
+                                name: "from",
+                                aliases: &[],
+                                docs: &[],
+                                presence: ::maelstrom::__private::declared::Presence::Required,
+                                ty: "NodeId",
+                                schema: ::maelstrom::__private::declared::SchemaOf::<
+                                    NodeId,
+                                >::SOURCE,
+                            },
+                        ],
+                    },
+                    reply: ::core::option::Option::Some(::maelstrom::__private::declared::Shape {
+                        kind: "collect_ok",
+                        fields: &[],
+                    }),
+                    detail: ::core::option::Option::None,
+                    is_reliable: false,
+                    overrides: ::core::option::Option::None,
+                },
+            ],
+            has_fallback: false,
+            parts: &[],
+            handlers: ::core::option::Option::Some(&["take", "collect"]),
+        }
     };
     type Config = ();
     fn init(_: &::maelstrom::Context<Self>, (): ()) -> ::maelstrom::MaybeFuture<Self> {

@@ -159,24 +159,77 @@ impl ::maelstrom::Node for Bank {
     type State = ::std::rc::Rc<Self>;
     type Event = BankEvent;
     type Client<'c, To: ::maelstrom::Recipients> = BankClient<'c, To>;
-    const MESSAGES: &'static ::maelstrom::__private::Messages = &::maelstrom::__private::Messages {
-        types: &["transfer"],
-        has_fallback: false,
-        parts: &[
-            ::maelstrom::__private::PartMessages {
-                name: "raft",
-                prefix: "raft.",
-                messages: <Raft<Accounts> as ::maelstrom::Node>::MESSAGES,
-                is_module: false,
-            },
-            ::maelstrom::__private::PartMessages {
-                name: "detector",
-                prefix: "",
-                messages: <Detector as ::maelstrom::Node>::MESSAGES,
-                is_module: false,
-            },
-        ],
-        handlers: ::core::option::Option::Some(&["transfer"]),
+    const MESSAGES: &'static ::maelstrom::__private::Messages = {
+        #[allow(unused_imports)]
+        use ::maelstrom::__private::declared::WithoutSchema as _;
+        &::maelstrom::__private::Messages {
+            name: "Bank",
+            docs: &[],
+            handled: &[
+                ::maelstrom::__private::declared::Handled {
+                    method: "transfer",
+                    docs: &[],
+                    message: ::maelstrom::__private::declared::Shape {
+                        kind: "transfer",
+                        fields: &[
+                            ::maelstrom::__private::declared::Field {
+                                name: "from",
+                                aliases: &[],
+                                docs: &[],
+                                presence: ::maelstrom::__private::declared::Presence::Required,
+                                ty: "String",
+                                schema: ::maelstrom::__private::declared::SchemaOf::<
+                                    String,
+                                >::SOURCE,
+                            },
+                            ::maelstrom::__private::declared::Field {
+                                name: "to",
+                                aliases: &[],
+                                docs: &[],
+                                presence: ::maelstrom::__private::declared::Presence::Required,
+                                ty: "String",
+                                schema: ::maelstrom::__private::declared::SchemaOf::<
+                                    String,
+                                >::SOURCE,
+                            },
+                            ::maelstrom::__private::declared::Field {
+                                name: "amount",
+                                aliases: &[],
+                                docs: &[],
+                                presence: ::maelstrom::__private::declared::Presence::Required,
+                                ty: "u64",
+                                schema: ::maelstrom::__private::declared::SchemaOf::<
+                                    u64,
+                                >::SOURCE,
+                            },
+                        ],
+                    },
+                    reply: ::core::option::Option::Some(::maelstrom::__private::declared::Shape {
+                        kind: "transfer_ok",
+                        fields: &[],
+                    }),
+                    detail: ::core::option::Option::None,
+                    is_reliable: false,
+                    overrides: ::core::option::Option::None,
+                },
+            ],
+            has_fallback: false,
+            parts: &[
+                ::maelstrom::__private::PartMessages {
+                    name: "raft",
+                    prefix: "raft.",
+                    messages: <Raft<Accounts> as ::maelstrom::Node>::MESSAGES,
+                    kind: ::maelstrom::__private::PartKind::Node,
+                },
+                ::maelstrom::__private::PartMessages {
+                    name: "detector",
+                    prefix: "",
+                    messages: <Detector as ::maelstrom::Node>::MESSAGES,
+                    kind: ::maelstrom::__private::PartKind::Node,
+                },
+            ],
+            handlers: ::core::option::Option::Some(&["transfer"]),
+        }
     };
     fn parts(&self) -> ::std::vec::Vec<::maelstrom::__private::BoundPart<Self>> {
         ::core::convert::From::from([

@@ -12,6 +12,7 @@ use crate::{
     client::{Call, KeyValue, PeerHandle, Request, Timestamps, reply},
     error::Error,
     node::Node,
+    protocol::Protocol,
     wire::{NodeId, WithoutIds},
 };
 
@@ -22,7 +23,8 @@ impl<N: Node> Context<N> {
         PeerHandle::new(self.runtime(), &self.shared.prefix, id.into()).into()
     }
 
-    /// Like [`peer`](Self::peer), for a node of another type, such as one with another [role](Self::nodes_of).
+    /// Like [`peer`](Self::peer), for a node of another type, such as one with another [role](Self::nodes_of), or for any node
+    /// with a [protocol](macro@crate::protocol): `ctx.peer_as::<dyn Kv>(id)`.
     ///
     /// ```
     /// # use maelstrom::{Context, Node, Result};
@@ -39,7 +41,7 @@ impl<N: Node> Context<N> {
     ///     counter.add(1).await
     /// }
     /// ```
-    pub fn peer_as<M: Node>(&self, id: impl Into<NodeId>) -> M::Client<'_, NodeId> {
+    pub fn peer_as<M: Protocol + ?Sized>(&self, id: impl Into<NodeId>) -> M::Client<'_, NodeId> {
         PeerHandle::new(self.runtime(), "", id.into()).into()
     }
 
@@ -55,7 +57,7 @@ impl<N: Node> Context<N> {
     }
 
     /// Like [`peers`](Self::peers), for nodes of another type: `ctx.peers_as::<Store>(ctx.nodes_of("store"))`.
-    pub fn peers_as<M: Node>(
+    pub fn peers_as<M: Protocol + ?Sized>(
         &self,
         ids: impl IntoIterator<Item: Into<NodeId>>,
     ) -> M::Client<'_, Vec<NodeId>> {
@@ -206,13 +208,21 @@ impl<N: Node> Context<N> {
         T: 'static,
         P: Serialize,
     {
+        self.respond_later(later, |ctx, value| payload(value).map(|payload| ctx.send_reply(&payload)));
+    }
+
+    /// Passes the request on to `respond`, which runs when `later` is completed. Its error becomes the reply.
+    pub(crate) fn respond_later<T: 'static>(
+        &self,
+        later: Later<T>,
+        respond: impl FnOnce(&Self, T) -> Result<(), Error> + 'static,
+    ) {
         let ctx = Self::new(&self.shared, self.sender.clone(), self.request.take());
-        later.attach(
-            self.runtime().step_name(),
-            Box::new(move |result| match result.and_then(payload) {
-                Ok(payload) => ctx.send_reply(&payload),
-                Err(error) => ctx.send_reply(&error),
-            }),
-        );
+        let complete = move |result: Result<T, Error>| {
+            if let Err(error) = result.and_then(|value| respond(&ctx, value)) {
+                ctx.send_reply(&error);
+            }
+        };
+        later.attach(self.runtime().step_name(), Box::new(complete));
     }
 }

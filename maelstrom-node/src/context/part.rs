@@ -86,6 +86,10 @@ impl<N: Node> Context<N> {
         cell
     }
 
+    pub(crate) fn with_sender_of<O: Node>(&self, owner: &Context<O>) -> Self {
+        Self::new(&self.shared, owner.sender.clone(), None)
+    }
+
     /// Handles a message or an event of the owner in this part. If the part has not replied, the owner gets the request
     /// back, and replies to errors and panics.
     pub(crate) fn handle_for<O: Node, R>(&self, owner: &Context<O>, handle: impl FnOnce(&Self) -> R) -> R {

@@ -2,7 +2,10 @@
 
 use std::{borrow::Cow, cell::RefCell, rc::Rc};
 
-use crate::{node::Node, part::Messages};
+use crate::{
+    node::Node,
+    part::{Messages, PartKind},
+};
 
 /// A handler of messages, events or a timer, as the user has named it.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -22,7 +25,7 @@ impl UnrunHandlers {
     /// Returns all handlers of a node, its modules and its parts.
     pub fn of<N: Node>() -> Self {
         let mut handlers = Vec::new();
-        add_declared(N::MESSAGES, "", &mut handlers);
+        add_declared(N::MESSAGES, "", &[], &mut handlers);
 
         Self(Rc::new(RefCell::new(handlers)))
     }
@@ -50,23 +53,33 @@ impl UnrunHandlers {
     }
 }
 
-fn add_declared(messages: &Messages, part: &str, handlers: &mut Vec<DeclaredHandler>) {
+/// `overridden` are the types that an owner handles instead. Their methods run only as ordinary calls, which nobody sees.
+fn add_declared(messages: &Messages, part: &str, overridden: &[&str], handlers: &mut Vec<DeclaredHandler>) {
     let handler = |method: Option<&'static str>| DeclaredHandler {
         part: part.to_owned(),
         method: method.map(Cow::from),
     };
+    let replaced: Vec<&str> = overridden.iter().filter_map(|kind| Some(messages.own(kind)?.method)).collect();
+
     match messages.handlers {
-        Some(methods) => handlers.extend(methods.iter().map(|method| handler(Some(method)))),
+        Some(methods) => {
+            let reachable = methods.iter().filter(|method| !replaced.contains(method));
+            handlers.extend(reachable.map(|method| handler(Some(method))));
+        }
         None => handlers.push(handler(None)),
     }
 
     for inner in messages.parts {
-        // The handlers in a module are methods of the node itself.
+        // The handlers in a module or of a protocol are methods of the node itself.
         let path = match part {
-            _ if inner.is_module => part.to_owned(),
+            _ if inner.kind != PartKind::Node => part.to_owned(),
             "" => inner.name.to_owned(),
             _ => format!("{part}/{}", inner.name),
         };
-        add_declared(inner.messages, &path, handlers);
+
+        let taken =
+            messages.handled.iter().map(|handled| handled.message.kind).chain(overridden.iter().copied());
+        let overridden: Vec<&str> = taken.filter_map(|kind| kind.strip_prefix(inner.prefix)).collect();
+        add_declared(inner.messages, &path, &overridden, handlers);
     }
 }

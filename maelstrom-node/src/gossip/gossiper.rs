@@ -102,6 +102,7 @@ impl Gossiper {
         Ok(gossiper)
     }
 
+    /// Deltas of the field with this prefix, and their acknowledgements. Only nodes send it.
     #[message]
     fn gossip(
         &mut self,

@@ -1,11 +1,21 @@
 //! The types of messages that nodes handle. They find the part that handles a message, and, while the node is compiled,
 //! two parts that handle the same.
 
+use super::{
+    overrides,
+    text::{Text, is_equal},
+};
+use crate::description::declared::{Docs, Handled};
+
 /// The types of messages that a node and its parts handle.
 #[derive(Debug)]
 pub struct Messages {
+    /// The name of the node or the protocol.
+    pub name: &'static str,
+    /// The doc comment of its block.
+    pub docs: Docs,
     /// Those that have a handler in the node itself.
-    pub types: &'static [&'static str],
+    pub handled: &'static [Handled],
     /// Whether the node itself handles all other types.
     pub has_fallback: bool,
     /// Those of its parts.
@@ -23,18 +33,39 @@ pub struct PartMessages {
     pub prefix: &'static str,
     /// The types without the prefix.
     pub messages: &'static Messages,
-    /// Whether it is a module with handlers of the node itself.
-    pub is_module: bool,
+    /// What it is to its owner.
+    pub kind: PartKind,
+}
+
+/// What handles some of a node's messages.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum PartKind {
+    /// Another node.
+    Node,
+    /// A module with handlers of the node itself.
+    Module,
+    /// A protocol that the node itself implements.
+    Protocol,
 }
 
 impl Messages {
+    /// Those of a node without the macro.
+    pub(crate) const UNDECLARED: Self =
+        Self { name: "a node", docs: &[], handled: &[], has_fallback: true, parts: &[], handlers: None };
+
     /// Returns the index of the part that handles messages of this type: one that has a handler, or else a `#[fallback]`,
     /// that with the longest prefix.
     pub fn part_for(&self, kind: &str) -> Option<usize> {
+        // A part has it too if the node overrides it.
+        if self.handled.iter().any(|handled| handled.message.kind == kind) {
+            return None;
+        }
+
         let with_handler = self.parts.iter().position(|part| part.has_handler(kind));
-        if with_handler.is_some() || self.types.contains(&kind) {
+        if with_handler.is_some() {
             return with_handler;
         }
+
         let with_fallback = self.parts.iter().enumerate().filter(|(_, part)| part.has_fallback(kind));
         with_fallback.max_by_key(|(_, part)| part.prefix.len()).map(|(index, _)| index)
     }
@@ -69,23 +100,60 @@ impl Messages {
     pub const fn check_part(&self, index: usize) {
         let part = &self.parts[index];
         let own = Self { parts: &[], ..*self };
-        check_pair("this node", "", &own, part);
+        overrides::check(&own, part);
+        check_pair(None, &own, part);
+
         let mut i = 0;
         while i < index {
-            let PartMessages { prefix, messages, .. } = self.parts[i];
-            check_pair(self.parts[i].describe().as_str(), prefix, messages, part);
+            check_pair(Some(&self.parts[i]), self.parts[i].messages, part);
             i += 1;
         }
+    }
+
+    /// Fails if this protocol does not allow a method to be `async`.
+    #[track_caller]
+    pub const fn check_async(&self, method: &str) {
+        let mut i = 0;
+        while i < self.handled.len() {
+            if self.handled[i].is_reliable && is_equal(self.handled[i].method, method) {
+                let text = Text::new("`")
+                    .push(method)
+                    .push("` is reliable, and its message is acknowledged in the same step: ");
+                text.push("remove `async`, store what is left to do, and do that in `ctx.spawn(…)`").fail()
+            }
+            i += 1;
+        }
+    }
+
+    /// Returns the handler that the node itself has for a type.
+    pub(crate) const fn own(&self, kind: &str) -> Option<&'static Handled> {
+        let mut i = 0;
+        while i < self.handled.len() {
+            if is_equal(self.handled[i].message.kind, kind) {
+                return Some(&self.handled[i]);
+            }
+            i += 1;
+        }
+        None
     }
 }
 
 impl PartMessages {
     const fn describe(&self) -> Text {
-        Text::new(if self.is_module { "the module `" } else { "the part `" }).push(self.name).push("`")
+        let (kind, name) = match self.kind {
+            PartKind::Node => ("the part `", self.name),
+            PartKind::Module => ("the module `", self.name),
+            PartKind::Protocol => ("the protocol `", self.messages.name),
+        };
+        Text::new(kind).push(name).push("`")
+    }
+
+    pub(super) const fn is_overridden_by(&self, handled: &Handled) -> bool {
+        matches!(handled.overrides, Some(part) if is_equal(part, self.name))
     }
 
     /// Removes the prefix of the part from a type that has it.
-    const fn strip_prefix<'k>(&self, kind: &'k str) -> Option<&'k str> {
+    pub(super) const fn strip_prefix<'k>(&self, kind: &'k str) -> Option<&'k str> {
         match kind.split_at_checked(self.prefix.len()) {
             Some((prefix, kind)) if is_equal(prefix, self.prefix) => Some(kind),
             _ => None,
@@ -94,14 +162,11 @@ impl PartMessages {
 
     const fn has_handler(&self, kind: &str) -> bool {
         let Some(kind) = self.strip_prefix(kind) else { return false };
-        let Messages { types, parts, .. } = self.messages;
-        let mut i = 0;
-        while i < types.len() {
-            if is_equal(types[i], kind) {
-                return true;
-            }
-            i += 1;
+        if self.messages.own(kind).is_some() {
+            return true;
         }
+
+        let parts = self.messages.parts;
         let mut i = 0;
         while i < parts.len() {
             if parts[i].has_handler(kind) {
@@ -118,10 +183,16 @@ impl PartMessages {
     }
 }
 
-/// Fails if a node and a part handle the same type. `prefix` is that of the node.
+/// Fails if `part` handles one of `messages`, which are those of an earlier part, or else of the owner.
 #[track_caller]
-const fn check_pair(node: &str, prefix: &str, messages: &Messages, part: &PartMessages) {
-    let what = match common_type(&Text::new(prefix), messages, part) {
+const fn check_pair(earlier: Option<&PartMessages>, messages: &Messages, part: &PartMessages) {
+    let (other, prefix) = match earlier {
+        Some(earlier) => (earlier.describe(), earlier.prefix),
+        None => (Text::new("this node"), ""),
+    };
+
+    let common = common_type(&Text::new(prefix), messages, part);
+    let what = match &common {
         Some(kind) => Text::new("`").push(kind.as_str()).push("`"),
         None if has_fallback(messages, "")
             && has_fallback(part.messages, "")
@@ -131,23 +202,29 @@ const fn check_pair(node: &str, prefix: &str, messages: &Messages, part: &PartMe
         }
         None => return,
     };
-    let text = Text::new("both ").push(node).push(" and ").push(part.describe().as_str());
+
+    let text = Text::new("both ").push(other.as_str()).push(" and ").push(part.describe().as_str());
     let text = text.push(" handle ").push(what.as_str());
-    let text = if part.is_module {
-        text.push(": remove one of the handlers")
-    } else {
-        let text = text.push(": give the part a prefix, as in `").push(part.name);
-        text.push(": … as \"").push(part.name).push(".\"`")
+    let prefixable = match (part.kind, earlier) {
+        (PartKind::Node, _) => part.name,
+        (_, Some(PartMessages { kind: PartKind::Node, name, .. })) => name,
+        _ => text.push(": remove one of the handlers").fail(),
     };
-    panic!("{}", text.as_str())
+
+    let text = text.push(": give the part a prefix, as in `").push(prefixable);
+    let text = text.push(": … as \"").push(prefixable).push(".\"`");
+    if earlier.is_none() && common.is_some() {
+        text.push(", or replace its handler with the option `overrides = ").push(prefixable).push("`").fail()
+    }
+    text.fail()
 }
 
 /// Returns a type that a node and a part handle. The types of the node begin with `prefix`.
 const fn common_type(prefix: &Text, messages: &Messages, part: &PartMessages) -> Option<Text> {
     let mut i = 0;
-    while i < messages.types.len() {
-        let kind = prefix.push(messages.types[i]);
-        if part.has_handler(kind.as_str()) {
+    while i < messages.handled.len() {
+        let kind = prefix.push(messages.handled[i].message.kind);
+        if part.has_handler(kind.as_str()) && !part.is_overridden_by(&messages.handled[i]) {
             return Some(kind);
         }
         i += 1;
@@ -173,43 +250,4 @@ const fn has_fallback(messages: &Messages, kind: &str) -> bool {
         i += 1;
     }
     messages.has_fallback
-}
-
-const fn is_equal(a: &str, b: &str) -> bool {
-    let (a, b) = (a.as_bytes(), b.as_bytes());
-    let mut i = 0;
-    while i < a.len() && i < b.len() && a[i] == b[i] {
-        i += 1;
-    }
-    i == a.len() && i == b.len()
-}
-
-/// A text that is built while compiling. A longer one than its buffer is an error.
-#[derive(Clone, Copy)]
-struct Text {
-    bytes: [u8; 512],
-    len: usize,
-}
-
-impl Text {
-    const fn new(text: &str) -> Self {
-        Self { bytes: [0; 512], len: 0 }.push(text)
-    }
-
-    const fn push(mut self, text: &str) -> Self {
-        let mut i = 0;
-        while i < text.len() {
-            self.bytes[self.len] = text.as_bytes()[i];
-            self.len += 1;
-            i += 1;
-        }
-        self
-    }
-
-    const fn as_str(&self) -> &str {
-        match str::from_utf8(self.bytes.split_at(self.len).0) {
-            Ok(text) => text,
-            Err(_) => panic!("it consists of strings"),
-        }
-    }
 }

@@ -2,8 +2,10 @@
 
 mod handlers;
 mod messages;
+mod overrides;
 mod owner;
 mod state;
+mod text;
 mod unlisted;
 
 use std::{
@@ -18,7 +20,7 @@ pub(crate) use self::owner::{init, receive, shutdown, status, timers};
 use self::unlisted::MadeParts;
 pub use self::{
     handlers::{Handlers, SameState},
-    messages::{Messages, PartMessages},
+    messages::{Messages, PartKind, PartMessages},
     owner::BoundPart,
     state::NodeState,
 };
@@ -98,6 +100,17 @@ impl<P: Node> Part<P> {
     /// Before the owner's `#[init]` has returned.
     pub fn ctx(&self) -> &Context<P> {
         &self.running().ctx
+    }
+
+    /// Returns a context of the part whose [`sender`](Context::sender) is that of the owner's message. With it, a handler that
+    /// [overrides](macro@crate::node#annotations) one of the part passes its message on. The reply remains the owner's.
+    ///
+    /// Call it as `Part::ctx_for(&self.field, ctx)`. As a method, it would hide one of the part.
+    ///
+    /// # Panics
+    /// Before the owner's `#[init]` has returned.
+    pub fn ctx_for<N: Node>(part: &Self, owner: &Context<N>) -> Context<P> {
+        part.ctx().with_sender_of(owner)
     }
 
     /// Returns what a task of the part gets: its [`Handle`](crate::Handle), or an `Rc` if its `async` handlers take `&self`, and

@@ -5,6 +5,8 @@ mod calls_to_many;
 mod errors;
 mod field_options;
 mod optional_references;
+mod overrides;
+mod protocols;
 mod retries;
 mod round_trip;
 mod versions;

@@ -40,6 +40,7 @@ pub mod parameters_named_like_ours;
 pub mod parts;
 pub mod patterns_in_hooks;
 pub mod places_of_nodes;
+pub mod protocol_hygiene;
 pub mod raft_as_an_enum;
 pub mod raw_names;
 pub mod reliable_messages;

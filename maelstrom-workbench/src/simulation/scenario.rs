@@ -2,7 +2,7 @@
 
 use std::{cell::RefCell, fmt, marker::PhantomData, rc::Rc, time::Duration};
 
-use maelstrom::{Context, Node, NodeId, Rng, testing::Participant};
+use maelstrom::{Context, Node, NodeId, Protocol, Rng, testing::Participant};
 
 use crate::{
     harness::nemesis::{BlockedLinks, Fault, FaultKind, FaultStep, NodeChange},
@@ -34,10 +34,10 @@ impl<N: Node> TestCluster<N> {
         self.client_as::<N>(node)
     }
 
-    /// Like [`client`](Self::client), with the requests of another type of node: for another role or version, or for
-    /// nodes that handle those in a `#[fallback]`.
+    /// Like [`client`](Self::client), with the requests of another type of node: for another role or version, for a
+    /// protocol such as `dyn Kv`, or for nodes that handle those in a `#[fallback]`.
     #[track_caller]
-    pub fn client_as<M: Node>(&self, node: &str) -> M::Client<'_, NodeId> {
+    pub fn client_as<M: Protocol + ?Sized>(&self, node: &str) -> M::Client<'_, NodeId> {
         self.ctx.peer_as::<M>(self.nodes()[self.index(node)].clone())
     }
 

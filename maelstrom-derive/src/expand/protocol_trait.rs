@@ -1,0 +1,228 @@
+//! The trait of a protocol, and what its payload enum has beyond a node's.
+//!
+//! No one signature fits all handlers, which differ in their receivers and in `async`. So each method of the trait takes a
+//! `Request`, and `implementation` generates it from the user's method.
+
+use proc_macro2::TokenStream;
+use quote::{quote, quote_spanned};
+use syn::{ItemTrait, parse_quote, spanned::Spanned};
+
+use super::{Names, allow_lints, declared, fallible, payload, relaxed_lints, relocated, reply};
+use crate::{
+    model::{Callee, Field, Handler, Message, Model},
+    types,
+};
+
+pub(super) fn expand(item: &ItemTrait, model: &Model, names: &Names) -> TokenStream {
+    [declaration(item, model, names), protocol_impl(model, names), payload_impls(model, names)]
+        .into_iter()
+        .collect()
+}
+
+/// Generates the signature of a method, in the trait or in an implementation.
+pub(super) fn signature(
+    callee: &Callee,
+    parameters: impl Iterator<Item = TokenStream>,
+    model: &Model,
+    names: &Names,
+) -> TokenStream {
+    let Callee { method, returned, cfg, .. } = callee;
+    let request = &names.request;
+
+    // rustc shows a wrong return type at the whole `Request`.
+    let krate = relocated(&model.krate, returned.span());
+    let request =
+        quote_spanned!(returned.span()=> #request: #krate::__private::protocol::Request<'_, Self, #returned>);
+
+    let krate = relocated(&model.krate, method.span());
+    quote_spanned!(method.span()=> #cfg fn #method(#request, #(#parameters),*) -> #krate::Result<()>)
+}
+
+fn declaration(item: &ItemTrait, model: &Model, names: &Names) -> TokenStream {
+    let ItemTrait { attrs, vis, trait_token, ident, generics, .. } = item;
+    let (krate, where_clause) = (&model.krate, &model.generics.where_clause);
+    let Names { state, ctx, message, .. } = names;
+    let (allow_lints, receive) = (allow_lints(model), receive(model, names));
+
+    let methods = model.handlers.iter().filter(|handler| !handler.is_alias).map(|handler| {
+        let parameters = handler.message.fields.iter().map(|Field { ident, ty, .. }| {
+            let ty = &ty.payload_ty;
+            quote!(#ident: #ty)
+        });
+        let (docs, signature) = (&handler.callee.docs, signature(&handler.callee, parameters, model, names));
+
+        quote_spanned!(handler.callee.method.span()=> #(#docs)* #signature where Self: #krate::Node;)
+    });
+
+    let parameters = (!generics.params.is_empty()).then_some(&model.generics);
+    let problem = format!("`{{Self}}` does not implement the protocol `{ident}`");
+    let fix = format!("write `#[maelstrom::handlers] impl {ident} for {{Self}} {{{{ … }}}}`");
+
+    quote! {
+        #(#attrs)*
+        #allow_lints
+        #[diagnostic::on_unimplemented(message = #problem, label = "not implemented", note = #fix)]
+        #vis #trait_token #ident #parameters #where_clause {
+            #(#methods)*
+
+            #[doc(hidden)]
+            fn __receive(
+                #state: &mut <Self as #krate::Node>::State,
+                #ctx: &#krate::Context<Self>,
+                #message: &#krate::RawMessage<'_>,
+            ) -> #krate::Result<()>
+            where
+                Self: #krate::Node,
+            {
+                #receive
+            }
+        }
+    }
+}
+
+fn receive(model: &Model, names: &Names) -> TokenStream {
+    let Names { payload, message, .. } = names;
+    let (_, ty_generics, _) = model.generics.split_for_impl();
+    let turbofish = ty_generics.as_turbofish();
+    let arms = model.handlers.iter().map(|handler| message_arm(handler, model, names));
+
+    quote! {
+        match #payload #turbofish::decode(&#message.body.payload)? {
+            #(#arms)*
+            _ => ::core::result::Result::Err(#message.body.payload.not_supported()),
+        }
+    }
+}
+
+fn message_arm(handler: &Handler, model: &Model, names: &Names) -> TokenStream {
+    let Handler { callee, message, .. } = handler;
+    let (krate, name, Callee { cfg, method, .. }) = (&model.krate, &model.name, callee);
+    let Names { payload, state, ctx, request, returned, .. } = names;
+    let (_, ty_generics, _) = model.generics.split_for_impl();
+
+    let mut value = quote!(#returned);
+    if let Some(error) = callee.error {
+        let result = fallible(&value, error, callee, model);
+        value = quote!(#result?);
+    }
+    let respond = match &handler.reply {
+        Some(reply) => reply::send(&value, reply, handler, model, names),
+        None => quote!(#value;),
+    };
+
+    let (variant, pattern) = (&message.variant, payload::contents(message, &names.reply));
+    let fields = message.fields.iter().map(|field| &field.ident);
+
+    quote! {
+        #cfg
+        ::core::option::Option::Some(#payload::#variant #pattern) => {
+            let #request = #krate::__private::protocol::Request {
+                state: #state,
+                ctx: #ctx,
+                respond: |#ctx, #returned| {
+                    #respond
+                    ::core::result::Result::Ok(())
+                },
+            };
+            <Self as #name #ty_generics>::#method(#request, #(#fields),*)
+        }
+    }
+}
+
+fn protocol_impl(model: &Model, names: &Names) -> TokenStream {
+    let Model { krate, name, self_ty, .. } = model;
+    let Names { client, recipients, .. } = names;
+    let (impl_generics, ty_generics, where_clause) = model.generics.split_for_impl();
+    let (allow_lints, messages) = (allow_lints(model), declared::messages(model, names));
+    let arguments = types::parameters(&model.generics);
+
+    quote! {
+        #[automatically_derived]
+        #allow_lints
+        impl #impl_generics #krate::Protocol for dyn #name #ty_generics #where_clause {
+            type Client<'c, #recipients: #krate::Recipients> = #client<'c, #(#arguments,)* #recipients>;
+        }
+
+        #[automatically_derived]
+        #allow_lints
+        impl #impl_generics #krate::__private::protocol::Declares for dyn #name #ty_generics #where_clause {
+            type Receiver = #self_ty;
+
+            const DECLARED: &'static #krate::__private::Messages = #messages;
+        }
+    }
+}
+
+fn payload_impls(model: &Model, names: &Names) -> TokenStream {
+    let krate = &model.krate;
+    let Names { payload, incoming, format, serializer, .. } = names;
+    let (impl_generics, ty_generics, where_clause) = model.generics.split_for_impl();
+    let (allow_lints, relaxed_lints) = (allow_lints(model), relaxed_lints(model));
+
+    let mut with_input = model.generics.clone();
+    with_input.params.insert(0, parse_quote!('de));
+    let (with_input, ..) = with_input.split_for_impl();
+
+    let kinds = model.handlers.iter().flat_map(|handler| {
+        let cfg = &handler.callee.cfg;
+        handler
+            .messages()
+            .map(move |Message { variant, wire, .. }| quote!(#cfg Self::#variant { .. } => #wire,))
+    });
+    let marker = payload::marker_arm(model);
+    let replies = model.handlers.iter().filter_map(|handler| reply_arm(handler, model, names));
+
+    quote! {
+        #[automatically_derived]
+        #allow_lints
+        #[allow(unreachable_code, unreachable_patterns)]
+        impl #impl_generics #payload #ty_generics #where_clause {
+            /// Returns its `type` on the wire.
+            pub fn kind(&self) -> &'static ::core::primitive::str {
+                match self {
+                    #(#kinds)*
+                    #marker
+                }
+            }
+
+            /// Reads the body of a reply. An error reply is the `Err`, and what can't be read is error 13.
+            pub fn from_reply(#incoming: &[::core::primitive::u8]) -> #krate::Result<Self> {
+                #krate::__private::protocol::from_reply(#incoming, Self::read)
+            }
+
+            fn read(#incoming: &#krate::RawPayload<'_>) -> #krate::Result<::core::option::Option<Self>> {
+                ::core::result::Result::Ok(::core::option::Option::Some(match #incoming.kind() {
+                    #(#replies)*
+                    _ => return Self::decode(#incoming),
+                }))
+            }
+        }
+
+        #[automatically_derived]
+        #relaxed_lints
+        impl #with_input #krate::__private::Deserialize<'de> for #payload #ty_generics #where_clause {
+            fn deserialize<#format: #krate::__private::Deserializer<'de>>(
+                #serializer: #format,
+            ) -> ::core::result::Result<Self, #format::Error> {
+                #krate::__private::protocol::deserialize(#serializer, Self::read)
+            }
+        }
+    }
+}
+
+fn reply_arm(handler: &Handler, model: &Model, names: &Names) -> Option<TokenStream> {
+    let Message { wire, variant, fields, flat, .. } = handler.reply.as_ref()?;
+    let (krate, cfg, incoming) = (&model.krate, &handler.callee.cfg, &names.incoming);
+
+    if let Some(ty) = flat.as_ref().map(|flat| &flat.payload_ty) {
+        return Some(
+            quote!(#cfg #wire => Self::#variant(#krate::__private::protocol::flat_reply::<#ty>(#incoming)?),),
+        );
+    }
+
+    let fields = fields.iter().map(|Field { ident, wire, ty, .. }| {
+        let ty = &ty.payload_ty;
+        quote!(#ident: #incoming.field::<#ty>(#wire)?)
+    });
+    Some(quote!(#cfg #wire => Self::#variant { #(#fields),* },))
+}

@@ -1,0 +1,60 @@
+//! What is generated in a node for its `protocols(…)`.
+
+use proc_macro2::TokenStream;
+use quote::{quote, quote_spanned};
+use syn::spanned::Spanned;
+
+use super::{Names, allow_lints, declared, doc};
+use crate::model::{ListedProtocol, Model};
+
+/// Generates what lets an implementation of each protocol compile.
+pub(super) fn listed(model: &Model) -> TokenStream {
+    let Model { krate, self_ty, .. } = model;
+    let (impl_generics, _, where_clause) = model.generics.split_for_impl();
+    let allow_lints = allow_lints(model);
+
+    let impls = model.protocols.iter().map(|ListedProtocol { path, .. }| {
+        quote!(#allow_lints impl #impl_generics #krate::__private::protocol::Lists<dyn #path> for #self_ty #where_clause {})
+    });
+    impls.collect()
+}
+
+/// Generates the `PartMessages` of each protocol.
+pub(super) fn messages(model: &Model) -> impl Iterator<Item = TokenStream> {
+    model.protocols.iter().map(|protocol| {
+        let messages = declares(protocol, model, &quote!(DECLARED));
+        declared::part(model, &protocol.name, "", &quote!(Protocol), &messages)
+    })
+}
+
+/// Generates the calls that pass a message to each protocol.
+pub(super) fn calls(model: &Model, names: &Names) -> impl Iterator<Item = TokenStream> {
+    let Names { state, ctx, message, .. } = names;
+
+    model.protocols.iter().map(move |ListedProtocol { path, .. }| {
+        quote_spanned!(path.span()=> <Self as #path>::__receive(#state, #ctx, #message))
+    })
+}
+
+/// Generates the client's methods that return the clients of protocols.
+pub(super) fn clients(model: &Model, names: &Names) -> impl Iterator<Item = TokenStream> {
+    let (krate, recipients) = (&model.krate, &names.recipients);
+
+    model.protocols.iter().map(move |protocol| {
+        let ListedProtocol { name, path } = protocol;
+        let doc = doc(&format!("Returns the client of the protocol `{name}`."));
+        let receiver = declares(protocol, model, &quote!(Receiver));
+
+        quote! {
+            #doc
+            pub fn #name(&self) -> <dyn #path as #krate::Protocol>::Client<'c, #recipients> {
+                ::core::convert::From::from(self.0.part::<#receiver>(""))
+            }
+        }
+    })
+}
+
+fn declares(ListedProtocol { path, .. }: &ListedProtocol, model: &Model, item: &TokenStream) -> TokenStream {
+    let krate = &model.krate;
+    quote!(<dyn #path as #krate::__private::protocol::Declares>::#item)
+}

@@ -1,0 +1,95 @@
+//! A block `impl Protocol for Node`.
+
+use syn::parse_quote;
+
+use super::{Arguments, empty_model, first_sharing, method::MethodParser, returned::Expected};
+use crate::{
+    annotation,
+    errors::Errors,
+    model::{Callee, Implementation, Implemented, Model},
+    owned_type::format_type,
+    syntax::{Impl, Item},
+};
+
+/// Returns the methods of the block, and the model of its node, without handlers.
+pub(crate) fn implementation(
+    block: &Impl,
+    arguments: Arguments,
+    errors: &mut Errors,
+) -> Option<(Implementation, Model)> {
+    let (protocol, _) = block.header.trait_.clone()?;
+    let model = empty_model(block, &arguments, errors)?;
+
+    let mut methods = Vec::new();
+    for item in &block.items {
+        match item {
+            Item::Method(method) => {
+                let parser = MethodParser {
+                    method,
+                    self_ty: &model.self_ty,
+                    generics: &block.header.generics,
+                    krate: &model.krate,
+                    first_sharing: first_sharing(block, &arguments),
+                    parts: &[],
+                };
+                methods.push(parser.implemented(errors));
+            }
+            Item::Other(_, tokens) => {
+                errors.add(tokens, "a protocol has only methods: move this to another block")
+            }
+            Item::Unfinished(_, error) => errors.add_result(Err(error.clone())),
+        }
+    }
+    Some((Implementation { protocol, methods }, model))
+}
+
+/// Makes the methods those of the node itself. They are as public as in a trait, and as free of lints about their signatures.
+pub(crate) fn make_inherent(block: &mut Impl) {
+    block.header.trait_ = None;
+    block.header.attrs.push(parse_quote! {
+        #[allow(
+            missing_docs,
+            private_interfaces,
+            unreachable_pub,
+            clippy::missing_errors_doc,
+            clippy::missing_panics_doc,
+            clippy::must_use_candidate,
+            clippy::needless_pass_by_value,
+            clippy::unnecessary_wraps,
+            clippy::unused_self
+        )]
+    });
+
+    for item in &mut block.items {
+        if let Item::Method(method) = item {
+            method.vis = parse_quote!(pub);
+        }
+    }
+}
+
+impl MethodParser<'_> {
+    fn implemented(&self, errors: &mut Errors) -> Implemented {
+        let errors_before = errors.len();
+        self.check_signature("rpc", errors);
+
+        let is_annotation =
+            |attr: &&syn::Attribute| annotation::name(attr).is_some() || attr.path().is_ident("serde");
+        for attr in self.method.all_attrs().filter(is_annotation) {
+            errors.add(attr, "the protocol has the annotations: remove this one, or move the method to the node's own block");
+        }
+
+        let (callee, _, parameters) = self.callee(Expected::Nothing, errors);
+        let is_later = self.later().is_some();
+        if is_later && self.is_async() {
+            let instead = format_type(&callee.returned);
+            errors.add(
+                &self.method.sig.output,
+                format_args!("an `async` handler cannot return a `Later`: return `{instead}`"),
+            );
+        }
+
+        let is_valid = errors.len() == errors_before;
+        let parameters = parameters.iter().map(|parameter| parameter.ty.clone()).collect();
+        Implemented { callee: Callee { error: None, ..callee }, is_valid, parameters, is_later }
+    }
+}

@@ -1,0 +1,388 @@
+/// A store of numbers.
+#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
+#[allow(clippy::all, clippy::pedantic)]
+#[diagnostic::on_unimplemented(
+    message = "`{Self}` does not implement the protocol `Kv`",
+    label = "not implemented",
+    note = "write `#[maelstrom::handlers] impl Kv for {Self} {{ … }}`"
+)]
+pub trait Kv {
+    fn get(
+        request: ::maelstrom::__private::protocol::Request<'_, Self, Result<u64>>,
+        key: String,
+    ) -> ::maelstrom::Result<()>
+    where
+        Self: ::maelstrom::Node;
+    fn put(
+        request: ::maelstrom::__private::protocol::Request<'_, Self, ()>,
+        key: String,
+        value: u64,
+    ) -> ::maelstrom::Result<()>
+    where
+        Self: ::maelstrom::Node;
+    #[doc(hidden)]
+    fn __receive(
+        state: &mut <Self as ::maelstrom::Node>::State,
+        ctx: &::maelstrom::Context<Self>,
+        message: &::maelstrom::RawMessage<'_>,
+    ) -> ::maelstrom::Result<()>
+    where
+        Self: ::maelstrom::Node,
+    {
+        match KvPayload::decode(&message.body.payload)? {
+            ::core::option::Option::Some(KvPayload::Get { key }) => {
+                let request = ::maelstrom::__private::protocol::Request {
+                    state: state,
+                    ctx: ctx,
+                    respond: |ctx, returned| {
+                        let value = ::maelstrom::__private::fallible::<_, _>(returned)?;
+                        ctx.send_reply(&KvPayload::GetOk { value });
+                        ::core::result::Result::Ok(())
+                    },
+                };
+                <Self as Kv>::get(request, key)
+            }
+            ::core::option::Option::Some(KvPayload::Put { key, value }) => {
+                let request = ::maelstrom::__private::protocol::Request {
+                    state: state,
+                    ctx: ctx,
+                    respond: |ctx, returned| {
+                        returned;
+                        ::core::result::Result::Ok(())
+                    },
+                };
+                <Self as Kv>::put(request, key, value)
+            }
+            _ => ::core::result::Result::Err(message.body.payload.not_supported()),
+        }
+    }
+}
+#[automatically_derived]
+#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
+#[allow(clippy::all, clippy::pedantic)]
+impl ::maelstrom::Protocol for dyn Kv {
+    type Client<'c, To: ::maelstrom::Recipients> = KvClient<'c, To>;
+}
+#[automatically_derived]
+#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
+#[allow(clippy::all, clippy::pedantic)]
+impl ::maelstrom::__private::protocol::Declares for dyn Kv {
+    type Receiver = ::core::marker::PhantomData<dyn Kv>;
+    const DECLARED: &'static ::maelstrom::__private::Messages = {
+        #[allow(unused_imports)]
+        use ::maelstrom::__private::declared::WithoutSchema as _;
+        &::maelstrom::__private::Messages {
+            name: "Kv",
+            docs: &[" A store of numbers."],
+            handled: &[
+                ::maelstrom::__private::declared::Handled {
+                    method: "get",
+                    docs: &[],
+                    message: ::maelstrom::__private::declared::Shape {
+                        kind: "get",
+                        fields: &[
+                            ::maelstrom::__private::declared::Field {
+                                name: "key",
+                                aliases: &[],
+                                docs: &[],
+                                presence: ::maelstrom::__private::declared::Presence::Required,
+                                ty: "String",
+                                schema: ::maelstrom::__private::declared::SchemaOf::<
+                                    String,
+                                >::SOURCE,
+                            },
+                        ],
+                    },
+                    reply: ::core::option::Option::Some(::maelstrom::__private::declared::Shape {
+                        kind: "get_ok",
+                        fields: &[
+                            ::maelstrom::__private::declared::Field {
+                                name: "value",
+                                aliases: &[],
+                                docs: &[],
+                                presence: ::maelstrom::__private::declared::Presence::Required,
+                                ty: "u64",
+                                schema: ::maelstrom::__private::declared::SchemaOf::<
+                                    u64,
+                                >::SOURCE,
+                            },
+                        ],
+                    }),
+                    detail: ::core::option::Option::None,
+                    is_reliable: false,
+                    overrides: ::core::option::Option::None,
+                },
+                ::maelstrom::__private::declared::Handled {
+                    method: "put",
+                    docs: &[],
+                    message: ::maelstrom::__private::declared::Shape {
+                        kind: "put",
+                        fields: &[
+                            ::maelstrom::__private::declared::Field {
+                                name: "key",
+                                aliases: &[],
+                                docs: &[],
+                                presence: ::maelstrom::__private::declared::Presence::Required,
+                                ty: "String",
+                                schema: ::maelstrom::__private::declared::SchemaOf::<
+                                    String,
+                                >::SOURCE,
+                            },
+                            ::maelstrom::__private::declared::Field {
+                                name: "value",
+                                aliases: &[],
+                                docs: &[],
+                                presence: ::maelstrom::__private::declared::Presence::Required,
+                                ty: "u64",
+                                schema: ::maelstrom::__private::declared::SchemaOf::<
+                                    u64,
+                                >::SOURCE,
+                            },
+                        ],
+                    },
+                    reply: ::core::option::Option::None,
+                    detail: ::core::option::Option::None,
+                    is_reliable: false,
+                    overrides: ::core::option::Option::None,
+                },
+            ],
+            has_fallback: false,
+            parts: &[],
+            handlers: ::core::option::Option::Some(&["get", "put"]),
+        }
+    };
+}
+#[automatically_derived]
+#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
+#[allow(clippy::all, clippy::pedantic)]
+#[allow(unreachable_code, unreachable_patterns)]
+impl KvPayload {
+    /// Returns its `type` on the wire.
+    pub fn kind(&self) -> &'static ::core::primitive::str {
+        match self {
+            Self::Get { .. } => "get",
+            Self::GetOk { .. } => "get_ok",
+            Self::Put { .. } => "put",
+        }
+    }
+    /// Reads the body of a reply. An error reply is the `Err`, and what can't be read is error 13.
+    pub fn from_reply(incoming: &[::core::primitive::u8]) -> ::maelstrom::Result<Self> {
+        ::maelstrom::__private::protocol::from_reply(incoming, Self::read)
+    }
+    fn read(
+        incoming: &::maelstrom::RawPayload<'_>,
+    ) -> ::maelstrom::Result<::core::option::Option<Self>> {
+        ::core::result::Result::Ok(
+            ::core::option::Option::Some(
+                match incoming.kind() {
+                    "get_ok" => {
+                        Self::GetOk {
+                            value: incoming.field::<u64>("value")?,
+                        }
+                    }
+                    _ => return Self::decode(incoming),
+                },
+            ),
+        )
+    }
+}
+#[automatically_derived]
+impl<'de> ::maelstrom::__private::Deserialize<'de> for KvPayload {
+    fn deserialize<S: ::maelstrom::__private::Deserializer<'de>>(
+        serializer: S,
+    ) -> ::core::result::Result<Self, S::Error> {
+        ::maelstrom::__private::protocol::deserialize(serializer, Self::read)
+    }
+}
+/// The messages that `Kv` receives or sends.
+#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
+#[allow(clippy::all, clippy::pedantic)]
+pub enum KvPayload {
+    /// The message `get`.
+    Get {
+        /// The field `key`.
+        key: String,
+    },
+    /// The reply to `get`.
+    GetOk {
+        /// The field `value`.
+        value: u64,
+    },
+    /// The message `put`.
+    Put {
+        /// The field `key`.
+        key: String,
+        /// The field `value`.
+        value: u64,
+    },
+}
+#[automatically_derived]
+#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
+#[allow(clippy::all, clippy::pedantic)]
+impl KvPayload {
+    /// Deserializes a message. Returns `None` if the node has no handler for its type.
+    pub fn decode(
+        incoming: &::maelstrom::RawPayload<'_>,
+    ) -> ::maelstrom::Result<::core::option::Option<Self>> {
+        ::core::result::Result::Ok(
+            match incoming.kind() {
+                "get" => {
+                    ::core::option::Option::Some(Self::Get {
+                        key: incoming.field::<String>("key")?,
+                    })
+                }
+                "put" => {
+                    ::core::option::Option::Some(Self::Put {
+                        key: incoming.field::<String>("key")?,
+                        value: incoming.field::<u64>("value")?,
+                    })
+                }
+                _ => ::core::option::Option::None,
+            },
+        )
+    }
+}
+#[automatically_derived]
+impl ::maelstrom::__private::Serialize for KvPayload {
+    fn serialize<S: ::maelstrom::__private::Serializer>(
+        &self,
+        serializer: S,
+    ) -> ::core::result::Result<S::Ok, S::Error> {
+        match self {
+            Self::Get { key } => {
+                ::maelstrom::PayloadSerializer::new(serializer, "get")
+                    .field::<String>("key", key)
+                    .end()
+            }
+            Self::GetOk { value } => {
+                ::maelstrom::PayloadSerializer::new(serializer, "get_ok")
+                    .field::<u64>("value", value)
+                    .end()
+            }
+            Self::Put { key, value } => {
+                ::maelstrom::PayloadSerializer::new(serializer, "put")
+                    .field::<String>("key", key)
+                    .field::<u64>("value", value)
+                    .end()
+            }
+        }
+    }
+}
+#[automatically_derived]
+impl ::core::fmt::Debug for KvPayload {
+    fn fmt(&self, f: &mut ::core::fmt::Formatter<'_>) -> ::core::fmt::Result {
+        ::maelstrom::__private::debug_payload(self, f)
+    }
+}
+/// Sends messages and requests to other `Kv` nodes. Made by `ctx.peers` and `ctx.peer`.
+#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
+#[allow(clippy::all, clippy::pedantic)]
+pub struct KvClient<'c, To: ::maelstrom::Recipients>(
+    ::maelstrom::PeerHandle<'c, ::core::marker::PhantomData<dyn Kv>, To>,
+);
+#[automatically_derived]
+#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
+#[allow(clippy::all, clippy::pedantic)]
+impl<'c, To: ::maelstrom::Recipients> KvClient<'c, To> {
+    /// Sends `put`.
+    pub fn put(&self, key: String, value: u64) {
+        self.0.send(&KvPayload::Put { key, value });
+    }
+}
+#[automatically_derived]
+impl<
+    'c,
+    To: ::maelstrom::Recipients,
+> ::core::convert::From<
+    ::maelstrom::PeerHandle<'c, ::core::marker::PhantomData<dyn Kv>, To>,
+> for KvClient<'c, To> {
+    fn from(
+        handle: ::maelstrom::PeerHandle<'c, ::core::marker::PhantomData<dyn Kv>, To>,
+    ) -> Self {
+        Self(handle)
+    }
+}
+#[automatically_derived]
+impl<'c, To: ::maelstrom::Recipients> ::core::fmt::Debug for KvClient<'c, To> {
+    fn fmt(&self, f: &mut ::core::fmt::Formatter<'_>) -> ::core::fmt::Result {
+        ::core::fmt::Debug::fmt(&self.0, f)
+    }
+}
+#[automatically_derived]
+#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
+#[allow(clippy::all, clippy::pedantic)]
+impl<To: ::maelstrom::CallTarget> KvClient<'_, To> {
+    /// Requests `get`.
+    pub fn get(
+        &self,
+        key: String,
+    ) -> To::Call<u64, ::maelstrom::reply::Field, ::maelstrom::Error> {
+        To::call(
+            &self.0,
+            &KvPayload::Get { key },
+            "get_ok",
+            ::maelstrom::reply::Field("value"),
+        )
+    }
+}
+#[allow(
+    missing_docs,
+    private_interfaces,
+    unreachable_pub,
+    clippy::missing_errors_doc,
+    clippy::missing_panics_doc,
+    clippy::must_use_candidate,
+    clippy::needless_pass_by_value,
+    clippy::unnecessary_wraps,
+    clippy::unused_self
+)]
+impl Store {
+    pub async fn get(ctx: &Context<Self>, key: String) -> Result<u64> {
+        ctx.lin_kv().read(key).await
+    }
+    pub fn put(&mut self, key: String, value: u64) {
+        self.values.insert(key, value);
+    }
+}
+#[automatically_derived]
+#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
+#[allow(clippy::all, clippy::pedantic)]
+impl Kv for Store {
+    fn get(
+        request: ::maelstrom::__private::protocol::Request<'_, Self, Result<u64>>,
+        argument_0: String,
+    ) -> ::maelstrom::Result<()> {
+        let (ctx, respond) = (request.ctx, request.respond);
+        #[allow(unused_variables)]
+        let state = ::maelstrom::__private::SameState::<Self>::same(request.state);
+        ctx.run_async(
+            "get",
+            async move |ctx: &::maelstrom::Context<Self>| {
+                ::maelstrom::__private::handler_runs(ctx, "get");
+                respond(ctx, Self::get(ctx, argument_0).await)?;
+                ::core::result::Result::Ok(())
+            },
+        );
+        ::core::result::Result::Ok(())
+    }
+    fn put(
+        request: ::maelstrom::__private::protocol::Request<'_, Self, ()>,
+        argument_0: String,
+        argument_1: u64,
+    ) -> ::maelstrom::Result<()> {
+        let (ctx, respond) = (request.ctx, request.respond);
+        #[allow(unused_variables)]
+        let state = ::maelstrom::__private::SameState::<Self>::same(request.state);
+        ::maelstrom::__private::handler_runs(ctx, "put");
+        respond(ctx, Self::put(state, argument_0, argument_1))?;
+        ::core::result::Result::Ok(())
+    }
+}
+#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
+#[allow(clippy::all, clippy::pedantic)]
+const _: () = {
+    fn check() {
+        ::maelstrom::__private::protocol::require_listed::<Store, dyn Kv>();
+    }
+    <dyn Kv as ::maelstrom::__private::protocol::Declares>::DECLARED.check_async("get");
+};

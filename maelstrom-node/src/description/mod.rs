@@ -1,0 +1,76 @@
+//! [`describe`]: the wire protocol of a node, from its annotations and doc comments.
+
+pub(crate) mod declared;
+#[cfg(feature = "schemars")]
+mod schema;
+mod text;
+#[cfg(feature = "schemars")]
+mod wire_types;
+
+use self::declared::{Docs, Handled};
+use crate::{part::Messages, protocol::Protocol};
+
+/// Describes the messages of a node, with those of its parts and protocols, or of a [protocol](macro@crate::protocol) alone.
+///
+/// ```
+/// /// A store of numbers.
+/// #[maelstrom::protocol]
+/// pub trait Kv {
+///     /// Returns the value of a key.
+///     #[rpc(reply(value))]
+///     fn get(&self, key: String) -> maelstrom::Result<u64>;
+/// }
+///
+/// let text = maelstrom::describe::<dyn Kv>().to_string();
+/// assert!(text.contains(r#"reply:   {"type": "get_ok", "value": u64}"#));
+/// ```
+pub fn describe<P: Protocol + ?Sized>() -> Description {
+    let Messages { name, docs, .. } = P::DECLARED;
+    let mut description = Description { name, docs, entries: Vec::new(), has_fallback: false };
+
+    description.add(P::DECLARED, "");
+    description
+}
+
+/// A wire protocol, for someone who writes the other end. `Display` prints it as text, and with the feature `schemars`,
+/// `json_schema` returns it for tools.
+#[derive(Debug)]
+pub struct Description {
+    name: &'static str,
+    docs: Docs,
+    entries: Vec<Entry>,
+    /// Whether messages of other types are handled, too.
+    has_fallback: bool,
+}
+
+#[derive(Debug)]
+struct Entry {
+    /// The type on the wire, with the prefixes of parts.
+    kind: String,
+    handled: &'static Handled,
+}
+
+impl Description {
+    fn add(&mut self, messages: &'static Messages, prefix: &str) {
+        self.has_fallback |= messages.has_fallback;
+
+        for handled in messages.handled {
+            let kind = format!("{prefix}{}", handled.message.kind);
+
+            // An owner comes before the part whose message it overrides.
+            if self.entries.iter().all(|entry| entry.kind != kind) {
+                self.entries.push(Entry { kind, handled });
+            }
+        }
+
+        for part in messages.parts {
+            self.add(part.messages, &format!("{prefix}{}", part.prefix));
+        }
+    }
+}
+
+/// Returns the lines of a doc comment, without the space that follows `///`.
+fn lines(docs: Docs) -> impl Iterator<Item = &'static str> {
+    let lines = docs.iter().flat_map(|attribute| attribute.split('\n'));
+    lines.map(|line| line.strip_prefix(' ').unwrap_or(line).trim_end())
+}

@@ -1,0 +1,248 @@
+//! A description as JSON Schema.
+
+use std::collections::BTreeSet;
+
+use schemars::{SchemaGenerator, generate::SchemaSettings};
+use serde_json::{Map, Value, json};
+
+use super::{
+    Description, Entry,
+    declared::{Docs, Field, Presence},
+    lines,
+};
+use crate::reliable::{ACKNOWLEDGEMENT, BATCH};
+
+/// The definition within which the types of replies are defined.
+const REPLIES: &str = "in-replies";
+
+/// The fields that any body may have.
+const RESERVED: [&str; 4] = ["type", "msg_id", "in_reply_to", "$optional"];
+
+/// A type may be written with other fields than it needs to be read, so each direction has its own definitions.
+struct Generators {
+    of_messages: SchemaGenerator,
+    of_replies: SchemaGenerator,
+}
+
+/// The other fields of a message, which the schema of a flattened value has to allow.
+struct Neighbours<'n> {
+    names: Vec<&'n str>,
+    /// Whether there are more, of another flattened value.
+    is_open: bool,
+}
+
+impl Description {
+    /// Returns a JSON Schema (draft 2020-12) of the `body` of every message that the node receives, and of every reply.
+    ///
+    /// A field allows any value, and says so in its `$comment`, if its type does not implement `schemars::JsonSchema` or it has an
+    /// encoding of its own.
+    pub fn json_schema(&self) -> Value {
+        let mut generators = Generators::new();
+
+        let mut bodies: Vec<Value> = Vec::new();
+        for entry in &self.entries {
+            bodies.extend(entry.bodies(&mut generators));
+        }
+        bodies.extend(self.bodies_of_runtime());
+
+        if self.has_fallback {
+            bodies.push(undeclared_body(&bodies));
+        }
+
+        let mut schema = json!({
+            "$schema": generators.of_messages.settings().meta_schema,
+            "title": self.name,
+            "anyOf": bodies,
+            "$defs": generators.into_definitions(),
+        });
+        add_docs(&mut schema, self.docs);
+        schema
+    }
+
+    fn bodies_of_runtime(&self) -> Vec<Value> {
+        let (number, text) = (json!({"type": "integer", "minimum": 0}), json!({"type": "string"}));
+        let list = |items| json!({"type": "array", "items": items});
+
+        let mut bodies = vec![
+            body("error", json!({"code": {"type": "integer"}, "text": text}), &["code"]),
+            body("init", json!({"node_id": text, "node_ids": list(&text)}), &["node_id", "node_ids"]),
+            body("init_ok", json!({}), &[]),
+        ];
+
+        if self.entries.iter().any(|entry| entry.handled.is_reliable) {
+            let messages = list(&json!({"$ref": "#"}));
+            let batch = json!({"stream": number, "replaces": number, "first": number, "messages": messages});
+
+            bodies.push(body(BATCH, batch, &["stream", "first", "messages"]));
+            bodies.push(body(
+                ACKNOWLEDGEMENT,
+                json!({"stream": number, "next": number}),
+                &["stream", "next"],
+            ));
+        }
+        bodies
+    }
+}
+
+impl Generators {
+    fn new() -> Self {
+        let mut of_replies = SchemaSettings::draft2020_12().for_serialize();
+        of_replies.definitions_path = format!("/$defs/{REPLIES}/$defs").into();
+
+        Self {
+            of_messages: SchemaSettings::draft2020_12().for_deserialize().into_generator(),
+            of_replies: of_replies.into_generator(),
+        }
+    }
+
+    fn into_definitions(mut self) -> Map<String, Value> {
+        let mut definitions = self.of_messages.take_definitions(true);
+        let of_replies = self.of_replies.take_definitions(true);
+
+        if !of_replies.is_empty() {
+            definitions.insert(REPLIES.to_owned(), json!({"$defs": of_replies}));
+        }
+        definitions
+    }
+}
+
+impl Entry {
+    fn bodies(&self, generators: &mut Generators) -> Vec<Value> {
+        let handled = self.handled;
+
+        let mut message = declared_body(&self.kind, handled.message.fields, &mut generators.of_messages);
+        add_docs(&mut message, handled.docs);
+
+        let generator = &mut generators.of_replies;
+        let reply = handled.reply.as_ref().map(|reply| {
+            let mut reply = declared_body(reply.kind, reply.fields, generator);
+            reply["description"] = format!("The reply to `{}`.", self.kind).into();
+            reply
+        });
+        let error = handled.detail.as_ref().map(|detail| {
+            let fields = json!({"code": {"type": "integer"}, detail.name: field_schema(detail, generator)});
+            let mut error = body("error", fields, &["code", detail.name]);
+            error["description"] = format!("An error of `{}`.", self.kind).into();
+            error
+        });
+
+        [message].into_iter().chain(reply).chain(error).collect()
+    }
+}
+
+/// Returns the schema of a body with these properties. Others are allowed, since nodes ignore them.
+fn body(kind: &str, mut properties: Value, required: &[&str]) -> Value {
+    let id = json!({"type": ["integer", "null"], "minimum": 0});
+    properties["type"] = json!({"const": kind});
+    properties["msg_id"] = id.clone();
+    properties["in_reply_to"] = id;
+
+    json!({"title": kind, "type": "object", "properties": properties, "required": ([&["type"], required].concat())})
+}
+
+/// Returns the schema of a body whose type none of these has.
+fn undeclared_body(others: &[Value]) -> Value {
+    let kinds: BTreeSet<&str> = others.iter().filter_map(|body| body["title"].as_str()).collect();
+    let kind = json!({"type": "string", "not": {"enum": kinds}});
+
+    json!({"title": "undeclared", "type": "object", "properties": {"type": kind}, "required": ["type"]})
+}
+
+fn declared_body(kind: &str, fields: &[Field], generator: &mut SchemaGenerator) -> Value {
+    let (flattened, named): (Vec<&Field>, Vec<&Field>) =
+        fields.iter().partition(|field| field.presence == Presence::Flattened);
+
+    let mut properties = json!({});
+    let mut required = Vec::new();
+    let mut conditions = Vec::new();
+
+    for field in &named {
+        let schema = field_schema(field, generator);
+        for name in names(field) {
+            properties[name] = schema.clone();
+        }
+
+        match (field.presence, field.aliases) {
+            (Presence::Required, []) => required.push(field.name),
+            (Presence::Required, _) => {
+                let choices: Vec<Value> = names(field).map(|name| json!({"required": [name]})).collect();
+                conditions.push(json!({"oneOf": choices}));
+            }
+            _ => {}
+        }
+    }
+
+    let taken = named.iter().flat_map(|field| names(field)).chain(RESERVED);
+    let neighbours = Neighbours { names: taken.collect(), is_open: flattened.len() > 1 };
+    conditions.extend(flattened.iter().map(|field| flattened_schema(field, &neighbours, generator)));
+
+    let mut body = body(kind, properties, &required);
+    if !conditions.is_empty() {
+        body["allOf"] = conditions.into();
+    }
+    body
+}
+
+fn names(field: &Field) -> impl Iterator<Item = &'static str> {
+    [field.name].into_iter().chain(field.aliases.iter().copied())
+}
+
+fn field_schema(field: &Field, generator: &mut SchemaGenerator) -> Value {
+    let mut schema = match field.schema.0 {
+        Some(make) => Value::Object(make(generator).ensure_object().clone()),
+        None => {
+            json!({"$comment": format!("Any value is allowed: the schema of `{}` is not known.", field.ty)})
+        }
+    };
+
+    add_docs(&mut schema, field.docs);
+    schema
+}
+
+/// A value that fields can't express travels whole, in the spare field that has its name.
+fn flattened_schema(field: &Field, neighbours: &Neighbours<'_>, generator: &mut SchemaGenerator) -> Value {
+    let whole = field_schema(field, generator);
+    let as_fields = as_fields(&whole, neighbours, generator.definitions());
+
+    json!({"anyOf": [as_fields, {"properties": {field.name: whole}, "required": [field.name]}]})
+}
+
+/// Returns the schema of a body that has the fields of a value among its own.
+fn as_fields(schema: &Value, neighbours: &Neighbours<'_>, definitions: &Map<String, Value>) -> Value {
+    let Value::Object(object) = schema else { return schema.clone() };
+
+    let reference = object.get("$ref").and_then(Value::as_str).and_then(|path| path.rsplit('/').next());
+    if let Some(definition) = reference.and_then(|name| definitions.get(name)) {
+        return as_fields(definition, neighbours, definitions);
+    }
+
+    let mut object = object.clone();
+    for keyword in ["oneOf", "anyOf", "allOf"] {
+        for branch in object.get_mut(keyword).and_then(Value::as_array_mut).into_iter().flatten() {
+            *branch = as_fields(branch, neighbours, definitions);
+        }
+    }
+
+    // `None` has no fields.
+    if object.get("type") == Some(&json!("null")) {
+        object = Map::from_iter([("additionalProperties".to_owned(), false.into())]);
+    }
+
+    for keyword in ["additionalProperties", "unevaluatedProperties"] {
+        if neighbours.is_open {
+            object.remove(keyword);
+        } else if object.contains_key(keyword) {
+            let properties = object.entry("properties").or_insert_with(|| json!({}));
+            for name in &neighbours.names {
+                properties[name] = true.into();
+            }
+        }
+    }
+    object.into()
+}
+
+fn add_docs(schema: &mut Value, docs: Docs) {
+    if !docs.is_empty() {
+        schema["description"] = lines(docs).collect::<Vec<_>>().join("\n").into();
+    }
+}

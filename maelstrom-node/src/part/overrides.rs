@@ -1,0 +1,98 @@
+//! The check, while a node is compiled, that a handler with `overrides` serves the callers of the part's own.
+
+use super::{
+    Messages, PartMessages,
+    text::{Text, is_equal},
+};
+use crate::description::declared::{Handled, Presence};
+
+/// A handler of a part, at any depth.
+struct Original {
+    handled: &'static Handled,
+    /// The node or block that has it.
+    messages: &'static Messages,
+    /// The length of the prefixes that its type has at the owner.
+    prefix_len: usize,
+}
+
+/// Fails unless each handler of `owner` that overrides one of `part` can stand in for it.
+#[track_caller]
+pub(super) const fn check(owner: &Messages, part: &PartMessages) {
+    let mut i = 0;
+    while i < owner.handled.len() {
+        if part.is_overridden_by(&owner.handled[i]) {
+            check_handler(owner, &owner.handled[i], part);
+        }
+        i += 1;
+    }
+}
+
+#[track_caller]
+const fn check_handler(owner: &Messages, handled: &Handled, part: &PartMessages) {
+    let kind = handled.message.kind;
+    let about = Text::new("`").push(kind).push("` overrides nothing in the part `").push(part.name);
+    let Some(original) = find(part, kind) else {
+        about.push("`: use the name of one of its messages, or remove `overrides`").fail()
+    };
+
+    let about =
+        Text::new("the callers of `").push(kind).push("` in the part `").push(part.name).push("` expect ");
+    let expected = annotation(original.handled);
+    if !is_equal(expected.as_str(), annotation(handled).as_str()) {
+        about.push(expected.as_str()).push(": annotate this handler in the same way").fail()
+    }
+
+    // Otherwise a caller could get around the owner.
+    let prefix = kind.split_at(original.prefix_len).0;
+    let mut i = 0;
+    while i < original.messages.handled.len() {
+        let other = &original.messages.handled[i];
+        let alias = Text::new(prefix).push(other.message.kind);
+
+        if is_equal(other.method, original.handled.method) && owner.own(alias.as_str()).is_none() {
+            let about = Text::new("the part `").push(part.name).push("` also takes `").push(kind);
+            about.push("` under another name: add `alias = \"").push(other.message.kind).push("\"`").fail()
+        }
+        i += 1;
+    }
+}
+
+const fn find(part: &PartMessages, kind: &str) -> Option<Original> {
+    let Some(kind) = part.strip_prefix(kind) else { return None };
+    let (messages, prefix_len) = (part.messages, part.prefix.len());
+
+    if let Some(handled) = messages.own(kind) {
+        return Some(Original { handled, messages, prefix_len });
+    }
+
+    let mut i = 0;
+    while i < messages.parts.len() {
+        if let Some(inner) = find(&messages.parts[i], kind) {
+            return Some(Original { prefix_len: prefix_len + inner.prefix_len, ..inner });
+        }
+        i += 1;
+    }
+    None
+}
+
+/// Returns all that callers rely on, as the annotation that gives it.
+const fn annotation(handled: &Handled) -> Text {
+    let Some(reply) = &handled.reply else {
+        return Text::new(if handled.is_reliable { "`#[message(reliable)]`" } else { "`#[message]`" });
+    };
+    let mut text = Text::new("`#[rpc(reply = \"").push(reply.kind).push("\"");
+    let mut value = "";
+
+    let mut i = 0;
+    while i < reply.fields.len() {
+        if matches!(reply.fields[i].presence, Presence::Flattened) {
+            value = " with a returned struct";
+        } else {
+            text = text.push(if i == 0 { ", reply(" } else { ", " }).push(reply.fields[i].name);
+            text = text.push(if i + 1 == reply.fields.len() { ")" } else { "" });
+        }
+        i += 1;
+    }
+
+    text.push(if handled.detail.is_some() { ", typed_error" } else { "" }).push(")]`").push(value)
+}

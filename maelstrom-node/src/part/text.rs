@@ -1,0 +1,46 @@
+//! Texts in constants, for the errors of checks that run while a node is compiled.
+
+/// A longer one than its buffer is an error.
+#[derive(Clone, Copy)]
+pub(super) struct Text {
+    bytes: [u8; 512],
+    len: usize,
+}
+
+impl Text {
+    pub(super) const fn new(text: &str) -> Self {
+        Self { bytes: [0; 512], len: 0 }.push(text)
+    }
+
+    pub(super) const fn push(mut self, text: &str) -> Self {
+        let mut i = 0;
+        while i < text.len() {
+            self.bytes[self.len] = text.as_bytes()[i];
+            self.len += 1;
+            i += 1;
+        }
+        self
+    }
+
+    pub(super) const fn as_str(&self) -> &str {
+        match str::from_utf8(self.bytes.split_at(self.len).0) {
+            Ok(text) => text,
+            Err(_) => panic!("it consists of strings"),
+        }
+    }
+
+    /// Ends the compilation with this error.
+    #[track_caller]
+    pub(super) const fn fail(&self) -> ! {
+        panic!("{}", self.as_str())
+    }
+}
+
+pub(super) const fn is_equal(a: &str, b: &str) -> bool {
+    let (a, b) = (a.as_bytes(), b.as_bytes());
+    let mut i = 0;
+    while i < a.len() && i < b.len() && a[i] == b[i] {
+        i += 1;
+    }
+    i == a.len() && i == b.len()
+}

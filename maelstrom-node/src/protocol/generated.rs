@@ -1,0 +1,88 @@
+//! What the code for `#[maelstrom::protocol]` and its implementations calls. It is exported from `__private`.
+
+#![allow(missing_docs, reason = "only generated code uses it")]
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Deserializer, de};
+use serde_json::value::RawValue;
+
+use crate::{
+    context::{Context, Later},
+    error::{Error, Result},
+    node::Node,
+    part::Messages,
+    wire::RawPayload,
+};
+
+/// The part of a [`Protocol`](super::Protocol) that users do not need.
+pub trait Declares {
+    /// What the handle within its client is for. Unlike `dyn Kv`, it has a size.
+    type Receiver;
+
+    const DECLARED: &'static Messages;
+}
+
+/// A message for a method of a protocol that returns `R`, without its fields.
+///
+/// The protocol decodes the message and encodes the reply. The implementation runs the user's method in between, so only it
+/// knows whether that is `async`, and rustc compares the types.
+#[expect(missing_debug_implementations, reason = "it is never kept")]
+pub struct Request<'r, N: Node, R> {
+    pub state: &'r mut N::State,
+    pub ctx: &'r Context<N>,
+    pub respond: Respond<N, R>,
+}
+
+/// Replies with what a method has returned, or returns its error.
+pub type Respond<N, R> = fn(&Context<N>, R) -> Result<()>;
+
+/// Reads a message or a reply of a protocol. `None` if it has none of this type.
+type Read<P> = fn(&RawPayload<'_>) -> Result<Option<P>>;
+
+/// A node whose `protocols(…)` names `P`.
+#[diagnostic::on_unimplemented(
+    message = "`{Self}` implements this protocol, but would not get its messages",
+    label = "not listed",
+    note = "list it on the node: `#[maelstrom::node(protocols(…))] impl {Self} {{ … }}`"
+)]
+pub trait Lists<P: ?Sized> {}
+
+pub const fn require_listed<N: Lists<P>, P: ?Sized>() {}
+
+pub fn respond_later<N: Node, R: 'static>(ctx: &Context<N>, later: Later<R>, respond: Respond<N, R>) {
+    ctx.respond_later(later, respond);
+}
+
+pub fn flat_reply<T: de::DeserializeOwned>(payload: &RawPayload<'_>) -> Result<T> {
+    payload.returned()
+}
+
+pub fn deserialize<'de, D: Deserializer<'de>, P>(deserializer: D, read: Read<P>) -> Result<P, D::Error> {
+    // Fields are read from their text, which a `Value` or a reader does not have.
+    let fields = BTreeMap::<String, Box<RawValue>>::deserialize(deserializer)?;
+    let body = serde_json::to_vec(&fields).map_err(de::Error::custom)?;
+
+    match read_body(&body, read) {
+        Ok(Ok(payload)) => Ok(payload),
+        Ok(Err(error)) => Err(de::Error::custom(format_args!("it is the error reply \"{error}\""))),
+        Err(error) => Err(de::Error::custom(error.text())),
+    }
+}
+
+pub fn from_reply<P>(body: &[u8], read: Read<P>) -> Result<P> {
+    // Not a definite error: the request may have been served.
+    read_body(body, read).map_err(|error| Error::crash(format_args!("invalid reply: {}", error.text())))?
+}
+
+/// The inner error is a valid error reply.
+fn read_body<P>(body: &[u8], read: Read<P>) -> Result<Result<P>> {
+    let payload: RawPayload<'_> = serde_json::from_slice(body)?;
+
+    match (read(&payload)?, payload.kind()) {
+        (Some(known), _) => Ok(Ok(known)),
+        (None, "error") => Ok(Err(payload.parse()?)),
+        (None, "") => Err(payload.not_supported()),
+        (None, kind) => Err(Error::not_supported(format_args!("the protocol has no message `{kind}`"))),
+    }
+}

@@ -1,0 +1,6 @@
+//! Protocols apart from their nodes: in simulations, and as descriptions.
+
+#![allow(clippy::unwrap_used)]
+
+mod descriptions;
+mod simulations;

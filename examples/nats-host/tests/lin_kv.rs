@@ -110,6 +110,23 @@ fn build_programs() -> PathBuf {
 }
 
 #[tokio::test]
+async fn a_typed_client_gets_values_and_errors() {
+    let node = build_programs().join("lin-kv");
+    let server = Server::start("typed-client");
+    let _hosts = ["n1", "n2", "n3"].map(|id| Program::start(&mut server.host(id, &node)));
+    let client = client_options().connect(&server.url).await.unwrap();
+    request_until_ok(&client, "write", json!({"key": "visits", "value": 41})).await;
+
+    let increment = |key| {
+        let mut program = Command::new(env!("CARGO_BIN_EXE_kv-client"));
+        program.arg(key).env("NATS_URL", &server.url).env("NATS_PASSWORD", "of-clients").output().unwrap()
+    };
+
+    assert_eq!(increment("visits").stdout, b"42\n");
+    assert!(String::from_utf8(increment("other").stderr).unwrap().contains("key-does-not-exist (20)"));
+}
+
+#[tokio::test]
 async fn a_follower_that_missed_ten_megabytes_catches_up() {
     let node = build_programs().join("lin-kv");
     let server = Server::start("catch-up");

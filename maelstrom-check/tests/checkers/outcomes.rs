@@ -69,7 +69,10 @@ fn a_set_without_adds_or_reads_is_unknown() {
     let nothing = judge("g-set", "");
     assert_eq!((nothing.verdict(), nothing.explanation()), (Unknown, Some("no value was added")));
     let unread = judge("g-set", "0 invoke add 1\n0 ok add 1");
-    assert_eq!((unread.verdict(), unread.explanation()), (Unknown, Some("clients tried to add 1 value, but none was read")));
+    assert_eq!(
+        (unread.verdict(), unread.explanation()),
+        (Unknown, Some("clients tried to add 1 value, but none was read"))
+    );
     let odd = judge("g-set", "0 invoke read\n0 ok read \"abc\"");
     assert_eq!(
         (odd.verdict(), odd.explanation()),

@@ -305,7 +305,8 @@ fn the_text_has_each_message_with_its_comments() {
 
         A request also has a number `msg_id`, which its reply repeats as `in_reply_to`.
         Any request can be answered with {"type": "error", "code": i64, "text": String}.
-        Types are Rust's. A field with `?` may be absent, and `...` stands for the fields of a type."#]]
+        Types are Rust's. A field with `?` may be absent, and `...` stands for the fields of a value.
+        A value without fields, such as a unit variant, is in one field instead: `$value` in a reply, or `$` and its parameter's name."#]]
     .assert_eq(&describe::<dyn Catalogue>().to_string());
     expect![[r#"
         Stock
@@ -332,10 +333,11 @@ fn the_text_has_each_message_with_its_comments() {
           reply:   {"type": "scan_ok", "photo": Bytes, "shelves": Pairs<BTreeMap<(u8, u8), bool>>}
 
         whisper
-          one-way: {"type": "whisper", "secret": Secret, "seen": BTreeMap<u8, u8>}
+          one-way: {"type": "whisper", "secret": Secret, "seen": BTreeMap<u8, u8> in its own encoding}
 
         A request also has a number `msg_id`, which its reply repeats as `in_reply_to`.
         Any request can be answered with {"type": "error", "code": i64, "text": String}.
-        Types are Rust's. A field with `?` may be absent, and `...` stands for the fields of a type."#]]
+        Types are Rust's. A field with `?` may be absent, and `...` stands for the fields of a value.
+        A value without fields, such as a unit variant, is in one field instead: `$value` in a reply, or `$` and its parameter's name."#]]
     .assert_eq(&describe::<Stock>().to_string());
 }

@@ -39,6 +39,8 @@ features! {
     OneShotTimer,
     RecurringTimer,
     Sleep,
+    AwaitedTask,
+    CancelledTask,
     ZeroDelay,
     LinKv,
     SeqKv,

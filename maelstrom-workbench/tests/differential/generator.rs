@@ -25,7 +25,7 @@ const LONG_INTERVAL: Grains = 23;
 const AGES: [Grains; 5] = [2, 2, 5, 10, 50];
 
 /// The idioms, with what they need.
-const IDIOMS: [Idiom; 16] = [
+const IDIOMS: [Idiom; 19] = [
     Idiom { theme: None, waits: false, triggers: false, draw: update },
     Idiom { theme: None, waits: false, triggers: false, draw: read },
     Idiom { theme: None, waits: false, triggers: false, draw: guard },
@@ -38,6 +38,9 @@ const IDIOMS: [Idiom; 16] = [
     Idiom { theme: Some(Theme::Clocks), waits: false, triggers: false, draw: check_received_time },
     Idiom { theme: Some(Theme::Calls), waits: true, triggers: true, draw: call },
     Idiom { theme: Some(Theme::Sleeps), waits: true, triggers: false, draw: sleep },
+    Idiom { theme: Some(Theme::Tasks), waits: false, triggers: true, draw: spawn },
+    Idiom { theme: Some(Theme::Tasks), waits: true, triggers: false, draw: join },
+    Idiom { theme: Some(Theme::Tasks), waits: false, triggers: false, draw: cancel },
     Idiom { theme: Some(Theme::LinKv), waits: true, triggers: false, draw: use_lin_kv },
     Idiom { theme: Some(Theme::SeqKv), waits: true, triggers: false, draw: use_seq_kv },
     Idiom { theme: Some(Theme::SeqKv), waits: true, triggers: false, draw: use_seq_kv },
@@ -67,6 +70,7 @@ enum Theme {
     Gossip,
     Calls,
     Sleeps,
+    Tasks,
     LinKv,
     SeqKv,
     LinTso,
@@ -102,6 +106,8 @@ impl Outline {
         random.shuffle(&mut themes);
         themes.truncate(1 + random.index(2));
 
+        themes.extend(node_type.has_tasks.then_some(Theme::Tasks));
+
         // These two only add to what the others do.
         for theme in [Theme::Storage, Theme::Clocks] {
             if random.below(5) < 2 {
@@ -126,6 +132,8 @@ impl Outline {
             Some(Feature::StaleAnswer)
         } else if node_type.visibility == Visibility::Locked {
             Some(Feature::ContendedLock)
+        } else if node_type.has_tasks {
+            Some(Feature::AwaitedTask)
         } else if has_timers && themes.contains(&Theme::Clocks) && random.coin() {
             Some(Feature::UnixTimeAcrossKill)
         } else {
@@ -149,7 +157,9 @@ impl Outline {
         themes.extend(random.coin().then_some(Theme::Storage));
 
         Self {
-            node_type: draw_node_type(random, |node_type| !node_type.ticks && !node_type.gossips),
+            node_type: draw_node_type(random, |node_type| {
+                !node_type.ticks && !node_type.gossips && !node_type.has_tasks
+            }),
             nodes: 2,
             themes,
             recovers: random.below(3) == 0,
@@ -229,6 +239,11 @@ impl Generator<'_> {
             Some(Feature::UnixTimeAcrossKill) => {
                 protocol.clock = Clock::Unix;
                 protocol.budget = Budget { timers: self.pick(&[1, 2]), kills: 1, ..Budget::default() };
+            }
+            Some(Feature::AwaitedTask) => {
+                // The result waits in the node until a later request takes it.
+                protocol.handlers[0].push(Spawn(HANDLERS - 1));
+                protocol.handlers[1].splice(..0, join(self));
             }
             Some(Feature::Gossip) => {
                 protocol.handlers[0].insert(0, Spread);
@@ -467,6 +482,18 @@ fn call(generator: &mut Generator<'_>) -> Handler {
 fn sleep(generator: &mut Generator<'_>) -> Handler {
     let instruction = Sleep(generator.pick(&SLEEPS));
     generator.across(instruction)
+}
+
+fn spawn(generator: &mut Generator<'_>) -> Handler {
+    vec![Spawn(generator.target())]
+}
+
+fn join(generator: &mut Generator<'_>) -> Handler {
+    generator.across(Join)
+}
+
+fn cancel(_: &mut Generator<'_>) -> Handler {
+    vec![Cancel]
 }
 
 fn use_lin_kv(generator: &mut Generator<'_>) -> Handler {

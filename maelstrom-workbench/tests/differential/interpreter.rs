@@ -10,7 +10,7 @@ use std::{
 };
 
 use maelstrom::{
-    Context, ErrorCode, Gossip, Later, Node, NodeId, Reply, Result,
+    Context, ErrorCode, Gossip, Later, Node, NodeId, Reply, Result, Task,
     future::FutureExt,
     lock::{Mutex, MutexGuard},
 };
@@ -44,6 +44,10 @@ pub(crate) trait Interpreter: Node<Config = Config> {
         unreachable!("only the protocols of nodes that gossip use it")
     }
 
+    fn spawn(_: &Context<Self>, _: HandlerId, _: Locals) -> Task<u8> {
+        unreachable!("only the protocols of nodes with tasks use it")
+    }
+
     /// Returns the event of a one-shot timer.
     fn alarm_event(delay: Grains, handler: HandlerId, locals: Locals) -> Self::Event;
 }
@@ -68,6 +72,7 @@ pub(crate) struct State<H> {
     hidden: H,
     stamp: Cell<Duration>,
     deferred: RefCell<VecDeque<Reply<u8>>>,
+    task: RefCell<Option<Task<u8>>>,
     /// Only in nodes that have a mutex anyway, since it hides the order of its waiters.
     lock: Option<Mutex<()>>,
 }
@@ -114,6 +119,7 @@ impl<H: Register> State<H> {
             hidden: H::default(),
             stamp: Cell::default(),
             deferred: RefCell::default(),
+            task: RefCell::default(),
         }
     }
 
@@ -297,6 +303,11 @@ impl<'f, N: Interpreter> Frame<'f, N> {
             }
             Instruction::Call(peer, request) => self.call(peer, request).await,
             Instruction::Sleep(time) => self.sleep(time).await,
+            Instruction::Spawn(handler) => {
+                drop(self.state.task.replace(Some(N::spawn(ctx, handler, self.locals))))
+            }
+            Instruction::Join => self.join().await,
+            Instruction::Cancel => self.cancel(),
             Instruction::Lock => self.lock().await,
             Instruction::KeyValue(store, operation, key) => self.use_store(store, operation, key).await,
             Instruction::Timestamp => {
@@ -395,6 +406,22 @@ impl<'f, N: Interpreter> Frame<'f, N> {
 
         self.witness().timer_fired(timer);
         self.witness().note(Feature::Sleep);
+    }
+
+    async fn join(&mut self) {
+        let Some(task) = self.state.task.take() else { return };
+        self.note_wait();
+
+        let result = task.await.unwrap_or(VALUES - 1);
+        self.witness().note(Feature::AwaitedTask);
+        self.locals.value = (self.locals.value + result) % VALUES;
+    }
+
+    fn cancel(&self) {
+        if let Some(task) = &*self.state.task.borrow() {
+            self.witness().note(Feature::CancelledTask);
+            task.cancel();
+        }
     }
 
     async fn lock(&mut self) {

@@ -7,7 +7,7 @@
 //!
 //! | Job | Files |
 //! | --- | --- |
-//! | protocols | `protocol` is their language, `generator` draws them, `interpreter` and `nodes` run them |
+//! | protocols | `protocol` is their language, `generator` draws them, `interpreter`, `nodes` and `with_handles` run them |
 //! | the oracle | `enumeration` schedules the steps of `histories`, `replica` and `services` |
 //! | the comparison | `comparison` and `timed` run a `subject`, and compare `observation`s |
 //! | the test's own evidence | `witness` watches the nodes, and `coverage` lists what has to occur |
@@ -26,6 +26,7 @@ mod replica;
 mod services;
 mod subject;
 mod timed;
+mod with_handles;
 mod witness;
 
 use std::{

@@ -8,6 +8,7 @@ use crate::{
     interpreter::{self, Config, Interpreter, Locals, Register, Spread, State, without_waiting},
     protocol::{Grains, HandlerId, NodeType, Visibility, duration},
     subject::{Subject, SubjectOf},
+    with_handles,
 };
 
 /// All types have the same messages, so the client of this one serves for all.
@@ -49,10 +50,11 @@ macro_rules! node_types {
                     is_async: is_async!($($async)?),
                     ticks: $ticks,
                     gossips: $gossips,
+                    has_tasks: false,
                 },
                 node: PhantomData,
             },
-        )*];
+        )* &with_handles::SUBJECT];
 
         $(pub(crate) mod $module {
             use super::*;

@@ -60,6 +60,8 @@ pub(crate) struct NodeType {
     pub(crate) ticks: bool,
     /// Whether it has a set that gossips.
     pub(crate) gossips: bool,
+    /// Whether its async handlers take a `Handle`, so that it can keep a task.
+    pub(crate) has_tasks: bool,
 }
 
 /// What the model checker can see of [`Place::Hidden`].
@@ -138,6 +140,11 @@ pub(crate) enum Instruction {
     HasElapsed(Grains),
     Call(Peer, Request),
     Sleep(Grains),
+    /// Runs a handler as the node's task, in place of the last one.
+    Spawn(HandlerId),
+    /// Awaits the node's task, and adds its result to the value.
+    Join,
+    Cancel,
     /// Takes the node's lock until the handler ends.
     Lock,
     KeyValue(Store, KeyOperation, usize),

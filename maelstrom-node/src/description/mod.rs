@@ -48,6 +48,7 @@ struct Entry {
     /// The type on the wire, with the prefixes of parts.
     kind: String,
     handled: &'static Handled,
+    docs: Docs,
 }
 
 impl Description {
@@ -58,8 +59,10 @@ impl Description {
             let kind = format!("{prefix}{}", handled.message.kind);
 
             // An owner comes before the part whose message it overrides.
-            if self.entries.iter().all(|entry| entry.kind != kind) {
-                self.entries.push(Entry { kind, handled });
+            match self.entries.iter_mut().find(|entry| entry.kind == kind) {
+                Some(of_owner) if of_owner.docs.is_empty() => of_owner.docs = handled.docs,
+                Some(_) => {}
+                None => self.entries.push(Entry { kind, handled, docs: handled.docs }),
             }
         }
 

@@ -111,7 +111,7 @@ impl Entry {
         let handled = self.handled;
 
         let mut message = declared_body(&self.kind, handled.message.fields, &mut generators.of_messages);
-        add_docs(&mut message, handled.docs);
+        add_docs(&mut message, self.docs);
 
         let generator = &mut generators.of_replies;
         let reply = handled.reply.as_ref().map(|reply| {

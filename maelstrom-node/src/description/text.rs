@@ -39,11 +39,11 @@ impl Display for Description {
 
 impl Display for Entry {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
-        let Self { kind, handled } = self;
+        let Self { kind, handled, docs } = self;
         let message = Body { kind, fields: handled.message.fields };
 
         writeln!(f, "{kind}")?;
-        write_indented(f, "  ", lines(handled.docs))?;
+        write_indented(f, "  ", lines(docs))?;
 
         match &handled.reply {
             Some(reply) => {

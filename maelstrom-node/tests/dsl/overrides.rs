@@ -34,6 +34,7 @@ impl Counter {
         node.with(|counter| counter.total)
     }
 
+    /// Begins again.
     #[message]
     fn reset(&mut self) {
         self.total = 0;
@@ -135,4 +136,5 @@ fn a_description_has_each_message_once() {
 
     assert_eq!(text.matches(r#"{"type": "add", "#).count(), 1);
     assert_eq!(text.matches(r#"{"type": "no.reset"}"#).count(), 1);
+    assert!(text.contains("no.reset\n  Begins again.\n"), "{text}");
 }

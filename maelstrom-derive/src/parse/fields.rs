@@ -74,7 +74,6 @@ impl MethodParser<'_> {
             wire,
             ty: FieldType {
                 spelling: payload.tokens.to_string(),
-                shown: format_type(owned(ty)),
                 payload_ty: payload.tokens,
                 value_ty: translate(types::behind_references(ty), self.self_ty, value_lifetime).tokens,
                 client_ty: translate(ty, self.self_ty, ELIDED).tokens,

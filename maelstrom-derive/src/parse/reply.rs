@@ -14,7 +14,7 @@ use crate::{
     field_options::FieldOptions,
     model::{Field, FieldType, Outcome, Passing},
     names,
-    owned_type::{format_type, owned},
+    owned_type::owned,
     types::{self, MESSAGE, translate},
 };
 
@@ -119,7 +119,6 @@ impl MethodParser<'_> {
         let translated = translate(ty, self.self_ty, MESSAGE);
         FieldType {
             spelling: translated.tokens.to_string(),
-            shown: format_type(owned(ty)),
             payload_ty: value_of(translated.tokens),
             value_ty: value_of(translate(types::behind_references(ty), self.self_ty, MESSAGE).tokens),
             client_ty: value_of(translate(&owned(ty), self.self_ty, "static").tokens),

@@ -54,8 +54,8 @@ impl Bytes {
         Self { data: data.into(), description: None }
     }
 
-    /// Says what the bytes mean. The text travels ahead of them, so reports, traces and journals show it. Comparisons and hashes
-    /// ignore it.
+    /// Says what the bytes mean. The text travels ahead of them, so reports, traces and journals show it. `==`, `Ord` and `Hash`
+    /// ignore it, but a model and a service compare JSON, of which it is a part.
     ///
     /// ```
     /// let vote = maelstrom::Bytes::new([8, 3]).described("a vote in term 3");

@@ -83,6 +83,7 @@ fn prepare(part: &Part, gossip: &Gossip, model: &Model, names: &Names) -> TokenS
     let call = quote_spanned!(field.span()=> #module::prepare(&mut #this.#field, #ctx, #local, #on_change));
 
     quote! {
+        #[allow(clippy::needless_update)]
         let #local = #krate::__private::gossip::Options { #(#options)* ..::core::default::Default::default() };
         #call;
     }

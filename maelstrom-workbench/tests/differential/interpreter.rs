@@ -304,7 +304,7 @@ impl<'f, N: Interpreter> Frame<'f, N> {
             Instruction::Call(peer, request) => self.call(peer, request).await,
             Instruction::Sleep(time) => self.sleep(time).await,
             Instruction::Spawn(handler) => {
-                drop(self.state.task.replace(Some(N::spawn(ctx, handler, self.locals))))
+                drop(self.state.task.replace(Some(N::spawn(ctx, handler, self.locals))));
             }
             Instruction::Join => self.join().await,
             Instruction::Cancel => self.cancel(),

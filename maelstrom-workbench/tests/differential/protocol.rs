@@ -54,6 +54,7 @@ pub(crate) struct Protocol {
 
 /// What has to be decided at compile time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 pub(crate) struct NodeType {
     pub(crate) visibility: Visibility,
     pub(crate) is_async: bool,

@@ -51,8 +51,11 @@ pub(crate) fn first_condition(block: &Impl) -> Option<TokenStream> {
 }
 
 fn has_annotation(attr: &Attribute) -> bool {
-    annotation::exact_name(attr).is_some()
-        || Conditional::parse(attr).is_some_and(|conditional| conditional.attrs.iter().any(has_annotation))
+    annotation::exact_name(attr).is_some() || is_conditional_annotation(attr)
+}
+
+pub(crate) fn is_conditional_annotation(attr: &Attribute) -> bool {
+    Conditional::parse(attr).is_some_and(|conditional| conditional.attrs.iter().any(has_annotation))
 }
 
 /// Returns whether what is generated depends on an attribute, apart from its documentation.

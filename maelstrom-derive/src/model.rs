@@ -85,6 +85,8 @@ pub(crate) struct Implemented {
     /// Whether generated code can call it.
     pub(crate) is_valid: bool,
     pub(crate) parameters: Vec<Type>,
+    /// The names of the parameters. That of a pattern is empty.
+    pub(crate) names: Vec<String>,
     /// Whether the method returns a `Later` of what the protocol declares.
     pub(crate) is_later: bool,
 }
@@ -129,19 +131,13 @@ pub(crate) struct Callee {
     /// The position of the error type, if the method returns a `Result`.
     pub(crate) error: Option<Span>,
     /// The error type, if it is sent to callers.
-    pub(crate) typed_error: Option<TypedError>,
+    pub(crate) typed_error: Option<TokenStream>,
     /// Whether the method returns `()`, or a `Result` of it.
     pub(crate) returns_nothing: bool,
     pub(crate) is_async: bool,
     pub(crate) cfg: Option<Cfg>,
     /// Its doc comment.
     pub(crate) docs: Vec<Attribute>,
-}
-
-pub(crate) struct TypedError {
-    pub(crate) ty: TokenStream,
-    /// As a description shows it.
-    pub(crate) shown: String,
 }
 
 /// The condition under which a method exists, and with it the items generated from it.
@@ -229,8 +225,6 @@ pub(crate) struct Field {
 pub(crate) struct FieldType {
     /// The type as text, by which messages are compared.
     pub(crate) spelling: String,
-    /// Its owned form, as a description shows it.
-    pub(crate) shown: String,
     /// The type in the payload enum, with the lifetime of the message.
     pub(crate) payload_ty: TokenStream,
     /// The type behind all references and guards, which is serialized.

@@ -6,7 +6,7 @@ use syn::parse_quote;
 
 use super::{Names, allow_lints, doc, docs_or, parts, payload, protocols};
 use crate::{
-    model::{Callee, Field, Handler, Message, Model, Passing, Stub, TypedError},
+    model::{Callee, Field, Handler, Message, Model, Passing, Stub},
     types,
 };
 
@@ -110,11 +110,8 @@ fn method(handler: &Handler, model: &Model, names: &Names) -> TokenStream {
     };
 
     let recipients = &names.recipients;
-    let error = handler
-        .callee
-        .typed_error
-        .as_ref()
-        .map_or_else(|| quote!(Error), |TypedError { ty, .. }| quote!(CallError<#ty>));
+    let error =
+        handler.callee.typed_error.as_ref().map_or_else(|| quote!(Error), |own| quote!(CallError<#own>));
     quote! {
         #signature -> #recipients::Call<#result, #krate::reply::#shape_ty, #krate::#error> {
             #recipients::call #argument (&self.0, &#message, #reply_wire, #krate::reply::#shape)

@@ -6,19 +6,19 @@ use syn::{Attribute, LitStr, ext::IdentExt};
 
 use super::{Names, coverage, parts, protocols};
 use crate::{
-    model::{Callee, Cfg, Field, Handler, Message, Model, TypedError},
-    types::{self, translate},
+    model::{Callee, Cfg, Field, Handler, Message, Model},
+    types::translate,
 };
 
 /// A field, as the runtime declares it.
 struct Declared<'m> {
     name: String,
+    ident: String,
     aliases: &'m [LitStr],
     docs: &'m [Attribute],
     presence: TokenStream,
-    shown: String,
-    /// The type whose schema it has, unless it has an encoding of its own.
-    ty: Option<TokenStream>,
+    ty: TokenStream,
+    has_own_encoding: bool,
 }
 
 /// Generates a reference to the `Messages`.
@@ -37,7 +37,7 @@ pub(super) fn messages(model: &Model, names: &Names) -> TokenStream {
 
     quote!({
         #[allow(unused_imports)]
-        use #krate::__private::declared::WithoutSchema as _;
+        use #krate::__private::declared::AnyType as _;
 
         &#krate::__private::Messages {
             name: #name,
@@ -78,7 +78,7 @@ fn handled(handler: &Handler, model: &Model) -> TokenStream {
     let parameters = message.fields.iter().map(|field| parameter(field, model));
     let message = shape(message, parameters, model);
     let reply = option(reply.as_ref().map(|reply| shape(reply, returned(reply), model)));
-    let detail = option(callee.typed_error.as_ref().map(|error| detail(error).expand(model)));
+    let detail = option(callee.typed_error.as_ref().map(|ty| Declared::new("detail", ty).expand(model)));
     let overrides = option(overrides.as_ref().map(|part| part.unraw().to_string()));
 
     quote! {
@@ -103,78 +103,65 @@ fn shape<'m>(message: &Message, fields: impl Iterator<Item = Declared<'m>>, mode
 }
 
 fn parameter<'m>(field: &'m Field, model: &Model) -> Declared<'m> {
-    let Field { wire, ty, options, docs, .. } = field;
-    let is_option = syn::parse2(ty.value_ty.clone()).is_ok_and(|ty| types::is_named(&ty, "Option"));
+    let Field { ident, wire, ty, options, docs, .. } = field;
+    let ty = translate(&ty.value_ty, &model.self_ty, "static").tokens;
 
     let presence = if options.flatten.is_some() {
-        quote!(Flattened)
-    } else if is_option || options.default.is_some() || options.skip_serializing_if.is_some() {
-        quote!(Optional)
+        quote!(Presence::Flattened)
+    } else if options.default.is_some() || options.skip_serializing_if.is_some() {
+        quote!(Presence::Optional)
     } else {
-        quote!(Required)
+        quote!(TypeOf::<#ty>::PRESENCE)
     };
 
     Declared {
         name: wire.value(),
+        ident: ident.unraw().to_string(),
         aliases: &options.aliases,
         docs,
         presence,
-        shown: if options.has_own_encoding() {
-            format!("{} in its own encoding", ty.shown)
-        } else {
-            ty.shown.clone()
-        },
-        ty: (!options.has_own_encoding()).then(|| translate(&ty.value_ty, &model.self_ty, "static").tokens),
+        ty,
+        has_own_encoding: options.has_own_encoding(),
     }
 }
 
 fn returned(reply: &Message) -> impl Iterator<Item = Declared<'_>> {
-    let named = reply
-        .fields
-        .iter()
-        .map(|Field { wire, ty, .. }| Declared::new(&wire.value(), &ty.shown, &ty.client_ty));
+    let named = reply.fields.iter().map(|field| Declared::new(&field.wire.value(), &field.ty.client_ty));
     let flat = reply.flat.iter().map(|ty| Declared {
-        presence: quote!(Flattened),
-        ..Declared::new("$value", &ty.shown, &ty.client_ty)
+        presence: quote!(Presence::Flattened),
+        ..Declared::new("$value", &ty.client_ty)
     });
     named.chain(flat)
 }
 
-fn detail(error: &TypedError) -> Declared<'_> {
-    Declared::new("detail", &error.shown, &error.ty)
-}
-
 impl Declared<'_> {
-    fn new(name: &str, shown: &str, ty: &TokenStream) -> Self {
+    fn new(name: &str, ty: &TokenStream) -> Self {
         Self {
             name: name.to_owned(),
+            ident: name.to_owned(),
             aliases: &[],
             docs: &[],
-            presence: quote!(Required),
-            shown: shown.to_owned(),
-            ty: Some(ty.clone()),
+            presence: quote!(Presence::Required),
+            ty: ty.clone(),
+            has_own_encoding: false,
         }
     }
 
     fn expand(&self, model: &Model) -> TokenStream {
-        let Self { name, aliases, presence, shown, .. } = self;
-        let krate = &model.krate;
+        let Self { name, ident, aliases, docs, presence, ty, has_own_encoding } = self;
+        let (krate, docs) = (&model.krate, lines(docs));
         let module = quote!(#krate::__private::declared);
-
-        let docs = lines(self.docs);
-        let schema = match &self.ty {
-            Some(ty) => quote!(#module::SchemaOf::<#ty>::SOURCE),
-            None => quote!(#module::SchemaSource::NONE),
-        };
 
         quote! {
             #module::Field {
                 name: #name,
+                ident: #ident,
                 aliases: &[#(#aliases),*],
                 docs: #docs,
-                presence: #module::Presence::#presence,
-                ty: #shown,
-                schema: #schema,
+                presence: #module::#presence,
+                type_name: ::core::any::type_name::<#ty>,
+                has_own_encoding: #has_own_encoding,
+                schema: #module::TypeOf::<#ty>::SCHEMA,
             }
         }
     }
@@ -187,8 +174,6 @@ fn lines(docs: &[Attribute]) -> TokenStream {
 }
 
 fn option(value: Option<impl quote::ToTokens>) -> TokenStream {
-    match value {
-        Some(value) => quote!(::core::option::Option::Some(#value)),
-        None => quote!(::core::option::Option::None),
-    }
+    let variant = value.map_or_else(|| quote!(None), |value| quote!(Some(#value)));
+    quote!(::core::option::Option::#variant)
 }

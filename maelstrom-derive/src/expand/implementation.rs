@@ -4,8 +4,8 @@ use proc_macro2::{Span, TokenStream};
 use quote::{format_ident, quote, quote_spanned};
 use syn::{Path, ext::IdentExt, spanned::Spanned};
 
-use super::{Names, allow_lints, call, node, protocol_trait, state_ty};
-use crate::model::{Implementation, Implemented, Model};
+use super::{Names, allow_lints, call, node, protocol_trait, relocated, state_ty};
+use crate::model::{Callee, Implementation, Implemented, Model};
 
 pub(super) fn expand(implementation: &Implementation, model: &Model, names: &Names) -> TokenStream {
     let Model { krate, self_ty, .. } = model;
@@ -19,44 +19,42 @@ pub(super) fn expand(implementation: &Implementation, model: &Model, names: &Nam
     let is_listed = quote!(#krate::__private::protocol::require_listed::<#self_ty, dyn #protocol>(););
 
     let is_generic = !model.generics.params.is_empty();
-    let checks = implementation
-        .methods
-        .iter()
-        .filter(|_| !is_generic)
-        .map(|method| check_async(method, protocol, model));
+    let checks =
+        implementation.methods.iter().filter(|_| !is_generic).map(|method| check(method, protocol, model));
 
     quote! {
         #[automatically_derived]
         #allow_lints
         #block
 
+        #[automatically_derived]
+        #allow_lints
+        impl #impl_generics #krate::__private::protocol::Implements<dyn #protocol> for #self_ty #where_clause {
+            const RECEIVE: #krate::__private::protocol::Receive<Self> = <Self as #protocol>::__receive;
+        }
+
         #allow_lints
         const _: () = {
-            fn check #impl_generics () #where_clause {
+            fn is_listed #impl_generics () #where_clause {
                 #is_listed
             }
-            #(#checks)*
         };
+        #(const _: () = { #checks };)*
     }
 }
 
-/// Generates a constant statement that fails if the method waits, and its protocol does not allow that.
-fn check_async(
-    Implemented { callee, .. }: &Implemented,
-    protocol: &Path,
-    model: &Model,
-) -> Option<TokenStream> {
-    let (krate, cfg, method) = (&model.krate, &callee.cfg, callee.method.unraw().to_string());
+/// Generates a constant statement that compares with the protocol what the types do not say.
+fn check(Implemented { callee, names, .. }: &Implemented, protocol: &Path, model: &Model) -> TokenStream {
+    let Callee { method, cfg, is_async, .. } = callee;
+    let (krate, name) = (relocated(&model.krate, method.span()), method.unraw().to_string());
 
-    callee.is_async.then(|| {
-        quote_spanned! {callee.method.span()=>
-            #cfg <dyn #protocol as #krate::__private::protocol::Declares>::DECLARED.check_async(#method);
-        }
-    })
+    quote_spanned! {method.span()=>
+        #cfg #krate::__private::protocol::check_method::<dyn #protocol>(#name, #is_async, &[#(#names),*]);
+    }
 }
 
 fn trait_method(method: &Implemented, protocol: &Path, model: &Model, names: &Names) -> TokenStream {
-    let Implemented { callee, is_valid, parameters, is_later } = method;
+    let Implemented { callee, is_valid, parameters, is_later, .. } = method;
     let krate = &model.krate;
     let Names { state, ctx, request, respond, .. } = names;
 
@@ -82,7 +80,7 @@ fn trait_method(method: &Implemented, protocol: &Path, model: &Model, names: &Na
     let body = node::run(callee, &callee.method.unraw().to_string(), model, names, body);
 
     // With type parameters, the protocol is known only where the node is used.
-    let check = check_async(method, protocol, model).filter(|_| !model.generics.params.is_empty());
+    let check = (!model.generics.params.is_empty()).then(|| check(method, protocol, model));
     let check = check.map(|check| quote!(const { #check };));
 
     let state_ty = state_ty(model);

@@ -55,13 +55,10 @@ fn declaration(item: &ItemTrait, model: &Model, names: &Names) -> TokenStream {
     });
 
     let parameters = (!generics.params.is_empty()).then_some(&model.generics);
-    let problem = format!("`{{Self}}` does not implement the protocol `{ident}`");
-    let fix = format!("write `#[maelstrom::handlers] impl {ident} for {{Self}} {{{{ … }}}}`");
 
     quote! {
         #(#attrs)*
         #allow_lints
-        #[diagnostic::on_unimplemented(message = #problem, label = "not implemented", note = #fix)]
         #vis #trait_token #ident #parameters #where_clause {
             #(#methods)*
 
@@ -105,10 +102,8 @@ fn message_arm(handler: &Handler, model: &Model, names: &Names) -> TokenStream {
         let result = fallible(&value, error, callee, model);
         value = quote!(#result?);
     }
-    let respond = match &handler.reply {
-        Some(reply) => reply::send(&value, reply, handler, model, names),
-        None => quote!(#value;),
-    };
+    let reply = handler.reply.as_ref().map(|reply| reply::send(&value, reply, handler, model, names));
+    let respond = reply.unwrap_or_else(|| quote!(let () = #value;));
 
     let (variant, pattern) = (&message.variant, payload::contents(message, &names.reply));
     let fields = message.fields.iter().map(|field| &field.ident);

@@ -4,7 +4,7 @@ use proc_macro2::TokenStream;
 use quote::{quote, quote_spanned};
 use syn::spanned::Spanned;
 
-use super::{Names, allow_lints, declared, doc};
+use super::{Names, allow_lints, declared, doc, relocated};
 use crate::model::{ListedProtocol, Model};
 
 /// Generates what lets an implementation of each protocol compile.
@@ -32,7 +32,8 @@ pub(super) fn calls(model: &Model, names: &Names) -> impl Iterator<Item = TokenS
     let Names { state, ctx, message, .. } = names;
 
     model.protocols.iter().map(move |ListedProtocol { path, .. }| {
-        quote_spanned!(path.span()=> <Self as #path>::__receive(#state, #ctx, #message))
+        let krate = relocated(&model.krate, path.span());
+        quote_spanned!(path.span()=> <Self as #krate::__private::protocol::Implements<dyn #path>>::RECEIVE(#state, #ctx, #message))
     })
 }
 

@@ -2,7 +2,10 @@
 
 use syn::parse_quote;
 
-use super::{Arguments, empty_model, first_sharing, method::MethodParser, returned::Expected};
+use super::{
+    Arguments, empty_model, fields::field_name, first_sharing, method::MethodParser, returned::Expected,
+    signature::Parameter,
+};
 use crate::{
     annotation,
     errors::Errors,
@@ -35,7 +38,7 @@ pub(crate) fn implementation(
                 methods.push(parser.implemented(errors));
             }
             Item::Other(_, tokens) => {
-                errors.add(tokens, "a protocol has only methods: move this to another block")
+                errors.add(tokens, "a protocol has only methods: move this to another block");
             }
             Item::Unfinished(_, error) => errors.add_result(Err(error.clone())),
         }
@@ -89,7 +92,11 @@ impl MethodParser<'_> {
         }
 
         let is_valid = errors.len() == errors_before;
+        let name = |parameter: &Parameter<'_>| {
+            parameter.name(&mut Errors::default()).map(field_name).unwrap_or_default()
+        };
+        let names = parameters.iter().map(name).collect();
         let parameters = parameters.iter().map(|parameter| parameter.ty.clone()).collect();
-        Implemented { callee: Callee { error: None, ..callee }, is_valid, parameters, is_later }
+        Implemented { callee: Callee { error: None, ..callee }, is_valid, parameters, names, is_later }
     }
 }

@@ -66,7 +66,8 @@ fn method(item: &TraitItem, errors: &mut Errors) -> Option<Item> {
     };
     let errors_before = errors.len();
 
-    if !matches!(attrs.iter().find_map(annotation::name), Some("rpc" | "message" | FIELD)) {
+    let is_annotated = matches!(attrs.iter().find_map(annotation::name), Some("rpc" | "message" | FIELD));
+    if !is_annotated && !attrs.iter().any(conditions::is_conditional_annotation) {
         errors.add(&sig.ident, "a method of a protocol is a message: annotate it with `#[rpc]` or `#[message]`, or move it to the node");
     }
     if let Some(body) = default {

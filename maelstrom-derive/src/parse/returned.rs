@@ -8,8 +8,8 @@ use super::method::MethodParser;
 use crate::{
     annotation::ReplyOptions,
     errors::Errors,
-    model::{Outcome, TypedError},
-    owned_type::{format_type, owned},
+    model::Outcome,
+    owned_type::owned,
     types::{self, ELIDED, translate},
 };
 
@@ -131,19 +131,14 @@ impl<'m> MethodParser<'m> {
         word: &Ident,
         result: Option<&Type>,
         errors: &mut Errors,
-    ) -> Option<TypedError> {
+    ) -> Option<TokenStream> {
         let Some(result) = result.filter(|ty| types::may_be_result(ty)) else {
             errors.add(word, "`typed_error` needs a handler that returns a `Result`");
             return None;
         };
 
-        let shown = match types::arguments(result).get(1) {
-            Some(error) => format_type(error),
-            None => format!("the error of {}", format_type(result)),
-        };
-
         let krate = self.krate;
         let result = translate(&owned(result), self.self_ty, "static").tokens;
-        Some(TypedError { ty: quote!(<#result as #krate::__private::Fallible>::Error), shown })
+        Some(quote!(<#result as #krate::__private::Fallible>::Error))
     }
 }

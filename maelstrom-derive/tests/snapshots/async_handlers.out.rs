@@ -215,7 +215,7 @@ impl ::maelstrom::Node for Counter {
     type Client<'c, To: ::maelstrom::Recipients> = CounterClient<'c, To>;
     const MESSAGES: &'static ::maelstrom::__private::Messages = {
         #[allow(unused_imports)]
-        use ::maelstrom::__private::declared::WithoutSchema as _;
+        use ::maelstrom::__private::declared::AnyType as _;
         &::maelstrom::__private::Messages {
             name: "Counter",
             docs: &[],
@@ -228,13 +228,17 @@ impl ::maelstrom::Node for Counter {
                         fields: &[
                             ::maelstrom::__private::declared::Field {
                                 name: "delta",
+                                ident: "delta",
                                 aliases: &[],
                                 docs: &[],
-                                presence: ::maelstrom::__private::declared::Presence::Required,
-                                ty: "u64",
-                                schema: ::maelstrom::__private::declared::SchemaOf::<
+                                presence: ::maelstrom::__private::declared::TypeOf::<
                                     u64,
-                                >::SOURCE,
+                                >::PRESENCE,
+                                type_name: ::core::any::type_name::<u64>,
+                                has_own_encoding: false,
+                                schema: ::maelstrom::__private::declared::TypeOf::<
+                                    u64,
+                                >::SCHEMA,
                             },
                         ],
                     },
@@ -258,13 +262,15 @@ impl ::maelstrom::Node for Counter {
                         fields: &[
                             ::maelstrom::__private::declared::Field {
                                 name: "value",
+                                ident: "value",
                                 aliases: &[],
                                 docs: &[],
                                 presence: ::maelstrom::__private::declared::Presence::Required,
-                                ty: "u64",
-                                schema: ::maelstrom::__private::declared::SchemaOf::<
+                                type_name: ::core::any::type_name::<u64>,
+                                has_own_encoding: false,
+                                schema: ::maelstrom::__private::declared::TypeOf::<
                                     u64,
-                                >::SOURCE,
+                                >::SCHEMA,
                             },
                         ],
                     }),
@@ -284,13 +290,15 @@ impl ::maelstrom::Node for Counter {
                         fields: &[
                             ::maelstrom::__private::declared::Field {
                                 name: "values",
+                                ident: "values",
                                 aliases: &[],
                                 docs: &[],
                                 presence: ::maelstrom::__private::declared::Presence::Required,
-                                ty: "BTreeMap<NodeId, u64>",
-                                schema: ::maelstrom::__private::declared::SchemaOf::<
+                                type_name: ::core::any::type_name::<BTreeMap<NodeId, u64>>,
+                                has_own_encoding: false,
+                                schema: ::maelstrom::__private::declared::TypeOf::<
                                     BTreeMap<NodeId, u64>,
-                                >::SOURCE,
+                                >::SCHEMA,
                             },
                         ],
                     }),
@@ -307,13 +315,17 @@ impl ::maelstrom::Node for Counter {
                         fields: &[
                             ::maelstrom::__private::declared::Field {
                                 name: "totals",
+                                ident: "totals",
                                 aliases: &[],
                                 docs: &[],
-                                presence: ::maelstrom::__private::declared::Presence::Required,
-                                ty: "Vec<u64>",
-                                schema: ::maelstrom::__private::declared::SchemaOf::<
+                                presence: ::maelstrom::__private::declared::TypeOf::<
                                     Vec<u64>,
-                                >::SOURCE,
+                                >::PRESENCE,
+                                type_name: ::core::any::type_name::<Vec<u64>>,
+                                has_own_encoding: false,
+                                schema: ::maelstrom::__private::declared::TypeOf::<
+                                    Vec<u64>,
+                                >::SCHEMA,
                             },
                         ],
                     },

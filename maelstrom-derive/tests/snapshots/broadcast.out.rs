@@ -210,7 +210,7 @@ impl ::maelstrom::Node for Broadcast {
     type Client<'c, To: ::maelstrom::Recipients> = BroadcastClient<'c, To>;
     const MESSAGES: &'static ::maelstrom::__private::Messages = {
         #[allow(unused_imports)]
-        use ::maelstrom::__private::declared::WithoutSchema as _;
+        use ::maelstrom::__private::declared::AnyType as _;
         &::maelstrom::__private::Messages {
             name: "Broadcast",
             docs: &[],
@@ -225,13 +225,17 @@ impl ::maelstrom::Node for Broadcast {
                         fields: &[
                             ::maelstrom::__private::declared::Field {
                                 name: "message",
+                                ident: "message",
                                 aliases: &[],
                                 docs: &[],
-                                presence: ::maelstrom::__private::declared::Presence::Required,
-                                ty: "u64",
-                                schema: ::maelstrom::__private::declared::SchemaOf::<
+                                presence: ::maelstrom::__private::declared::TypeOf::<
                                     u64,
-                                >::SOURCE,
+                                >::PRESENCE,
+                                type_name: ::core::any::type_name::<u64>,
+                                has_own_encoding: false,
+                                schema: ::maelstrom::__private::declared::TypeOf::<
+                                    u64,
+                                >::SCHEMA,
                             },
                         ],
                     },
@@ -257,13 +261,15 @@ impl ::maelstrom::Node for Broadcast {
                         fields: &[
                             ::maelstrom::__private::declared::Field {
                                 name: "messages",
+                                ident: "messages",
                                 aliases: &[],
                                 docs: &[],
                                 presence: ::maelstrom::__private::declared::Presence::Required,
-                                ty: "BTreeSet<u64>",
-                                schema: ::maelstrom::__private::declared::SchemaOf::<
+                                type_name: ::core::any::type_name::<BTreeSet<u64>>,
+                                has_own_encoding: false,
+                                schema: ::maelstrom::__private::declared::TypeOf::<
                                     BTreeSet<u64>,
-                                >::SOURCE,
+                                >::SCHEMA,
                             },
                         ],
                     }),
@@ -279,13 +285,19 @@ impl ::maelstrom::Node for Broadcast {
                         fields: &[
                             ::maelstrom::__private::declared::Field {
                                 name: "topology",
+                                ident: "topology",
                                 aliases: &[],
                                 docs: &[],
-                                presence: ::maelstrom::__private::declared::Presence::Required,
-                                ty: "HashMap<NodeId, Vec<NodeId>>",
-                                schema: ::maelstrom::__private::declared::SchemaOf::<
+                                presence: ::maelstrom::__private::declared::TypeOf::<
                                     HashMap<NodeId, Vec<NodeId>>,
-                                >::SOURCE,
+                                >::PRESENCE,
+                                type_name: ::core::any::type_name::<
+                                    HashMap<NodeId, Vec<NodeId>>,
+                                >,
+                                has_own_encoding: false,
+                                schema: ::maelstrom::__private::declared::TypeOf::<
+                                    HashMap<NodeId, Vec<NodeId>>,
+                                >::SCHEMA,
                             },
                         ],
                     },
@@ -305,13 +317,17 @@ impl ::maelstrom::Node for Broadcast {
                         fields: &[
                             ::maelstrom::__private::declared::Field {
                                 name: "seen",
+                                ident: "seen",
                                 aliases: &[],
                                 docs: &[],
-                                presence: ::maelstrom::__private::declared::Presence::Required,
-                                ty: "Vec<u64>",
-                                schema: ::maelstrom::__private::declared::SchemaOf::<
+                                presence: ::maelstrom::__private::declared::TypeOf::<
                                     [u64],
-                                >::SOURCE,
+                                >::PRESENCE,
+                                type_name: ::core::any::type_name::<[u64]>,
+                                has_own_encoding: false,
+                                schema: ::maelstrom::__private::declared::TypeOf::<
+                                    [u64],
+                                >::SCHEMA,
                             },
                         ],
                     },

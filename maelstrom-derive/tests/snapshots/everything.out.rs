@@ -411,7 +411,7 @@ where
     type Client<'c, To: ::maelstrom::Recipients> = EverythingClient<'c, K, N, To>;
     const MESSAGES: &'static ::maelstrom::__private::Messages = {
         #[allow(unused_imports)]
-        use ::maelstrom::__private::declared::WithoutSchema as _;
+        use ::maelstrom::__private::declared::AnyType as _;
         &::maelstrom::__private::Messages {
             name: "Everything",
             docs: &[],
@@ -428,23 +428,27 @@ where
                         fields: &[
                             ::maelstrom::__private::declared::Field {
                                 name: "version",
+                                ident: "version",
                                 aliases: &[],
                                 docs: &[],
                                 presence: ::maelstrom::__private::declared::Presence::Required,
-                                ty: "u64",
-                                schema: ::maelstrom::__private::declared::SchemaOf::<
+                                type_name: ::core::any::type_name::<u64>,
+                                has_own_encoding: false,
+                                schema: ::maelstrom::__private::declared::TypeOf::<
                                     u64,
-                                >::SOURCE,
+                                >::SCHEMA,
                             },
                             ::maelstrom::__private::declared::Field {
                                 name: "entries",
+                                ident: "entries",
                                 aliases: &[],
                                 docs: &[],
                                 presence: ::maelstrom::__private::declared::Presence::Required,
-                                ty: "BTreeMap<K, u64>",
-                                schema: ::maelstrom::__private::declared::SchemaOf::<
+                                type_name: ::core::any::type_name::<BTreeMap<K, u64>>,
+                                has_own_encoding: false,
+                                schema: ::maelstrom::__private::declared::TypeOf::<
                                     BTreeMap<K, u64>,
-                                >::SOURCE,
+                                >::SCHEMA,
                             },
                         ],
                     }),
@@ -460,13 +464,15 @@ where
                         fields: &[
                             ::maelstrom::__private::declared::Field {
                                 name: "how-much",
+                                ident: "depth",
                                 aliases: &[],
                                 docs: &[],
                                 presence: ::maelstrom::__private::declared::Presence::Optional,
-                                ty: "u8",
-                                schema: ::maelstrom::__private::declared::SchemaOf::<
+                                type_name: ::core::any::type_name::<u8>,
+                                has_own_encoding: false,
+                                schema: ::maelstrom::__private::declared::TypeOf::<
                                     u8,
-                                >::SOURCE,
+                                >::SCHEMA,
                             },
                         ],
                     },
@@ -475,13 +481,15 @@ where
                         fields: &[
                             ::maelstrom::__private::declared::Field {
                                 name: "$value",
+                                ident: "$value",
                                 aliases: &[],
                                 docs: &[],
                                 presence: ::maelstrom::__private::declared::Presence::Flattened,
-                                ty: "Status<'_>",
-                                schema: ::maelstrom::__private::declared::SchemaOf::<
+                                type_name: ::core::any::type_name::<Status<'static>>,
+                                has_own_encoding: false,
+                                schema: ::maelstrom::__private::declared::TypeOf::<
                                     Status<'static>,
-                                >::SOURCE,
+                                >::SCHEMA,
                             },
                         ],
                     }),
@@ -497,13 +505,17 @@ where
                         fields: &[
                             ::maelstrom::__private::declared::Field {
                                 name: "key",
+                                ident: "key",
                                 aliases: &[],
                                 docs: &[],
-                                presence: ::maelstrom::__private::declared::Presence::Required,
-                                ty: "K",
-                                schema: ::maelstrom::__private::declared::SchemaOf::<
+                                presence: ::maelstrom::__private::declared::TypeOf::<
                                     K,
-                                >::SOURCE,
+                                >::PRESENCE,
+                                type_name: ::core::any::type_name::<K>,
+                                has_own_encoding: false,
+                                schema: ::maelstrom::__private::declared::TypeOf::<
+                                    K,
+                                >::SCHEMA,
                             },
                         ],
                     },
@@ -512,13 +524,17 @@ where
                         fields: &[
                             ::maelstrom::__private::declared::Field {
                                 name: "value",
+                                ident: "value",
                                 aliases: &[],
                                 docs: &[],
                                 presence: ::maelstrom::__private::declared::Presence::Required,
-                                ty: "Self::Value",
-                                schema: ::maelstrom::__private::declared::SchemaOf::<
+                                type_name: ::core::any::type_name::<
                                     <Everything<K, N>>::Value,
-                                >::SOURCE,
+                                >,
+                                has_own_encoding: false,
+                                schema: ::maelstrom::__private::declared::TypeOf::<
+                                    <Everything<K, N>>::Value,
+                                >::SCHEMA,
                             },
                         ],
                     }),
@@ -534,33 +550,43 @@ where
                         fields: &[
                             ::maelstrom::__private::declared::Field {
                                 name: "echo",
+                                ident: "echo",
                                 aliases: &[],
                                 docs: &[],
-                                presence: ::maelstrom::__private::declared::Presence::Required,
-                                ty: "Box<RawValue>",
-                                schema: ::maelstrom::__private::declared::SchemaOf::<
+                                presence: ::maelstrom::__private::declared::TypeOf::<
                                     RawValue,
-                                >::SOURCE,
+                                >::PRESENCE,
+                                type_name: ::core::any::type_name::<RawValue>,
+                                has_own_encoding: false,
+                                schema: ::maelstrom::__private::declared::TypeOf::<
+                                    RawValue,
+                                >::SCHEMA,
                             },
                             ::maelstrom::__private::declared::Field {
                                 name: "prefix",
+                                ident: "prefix",
                                 aliases: &[],
                                 docs: &[],
-                                presence: ::maelstrom::__private::declared::Presence::Required,
-                                ty: "String",
-                                schema: ::maelstrom::__private::declared::SchemaOf::<
+                                presence: ::maelstrom::__private::declared::TypeOf::<
                                     Cow<'static, str>,
-                                >::SOURCE,
+                                >::PRESENCE,
+                                type_name: ::core::any::type_name::<Cow<'static, str>>,
+                                has_own_encoding: false,
+                                schema: ::maelstrom::__private::declared::TypeOf::<
+                                    Cow<'static, str>,
+                                >::SCHEMA,
                             },
                             ::maelstrom::__private::declared::Field {
                                 name: "in",
+                                ident: "in",
                                 aliases: &[],
                                 docs: &[],
                                 presence: ::maelstrom::__private::declared::Presence::Optional,
-                                ty: "String",
-                                schema: ::maelstrom::__private::declared::SchemaOf::<
+                                type_name: ::core::any::type_name::<str>,
+                                has_own_encoding: false,
+                                schema: ::maelstrom::__private::declared::TypeOf::<
                                     str,
-                                >::SOURCE,
+                                >::SCHEMA,
                             },
                         ],
                     },
@@ -569,13 +595,17 @@ where
                         fields: &[
                             ::maelstrom::__private::declared::Field {
                                 name: "echo",
+                                ident: "echo",
                                 aliases: &[],
                                 docs: &[],
                                 presence: ::maelstrom::__private::declared::Presence::Required,
-                                ty: "Box<RawValue>",
-                                schema: ::maelstrom::__private::declared::SchemaOf::<
+                                type_name: ::core::any::type_name::<
                                     ::std::boxed::Box<RawValue>,
-                                >::SOURCE,
+                                >,
+                                has_own_encoding: false,
+                                schema: ::maelstrom::__private::declared::TypeOf::<
+                                    ::std::boxed::Box<RawValue>,
+                                >::SCHEMA,
                             },
                         ],
                     }),
@@ -592,23 +622,31 @@ where
                         fields: &[
                             ::maelstrom::__private::declared::Field {
                                 name: "entries",
+                                ident: "entries",
                                 aliases: &[],
                                 docs: &[],
-                                presence: ::maelstrom::__private::declared::Presence::Required,
-                                ty: "Vec<(K, u64)>",
-                                schema: ::maelstrom::__private::declared::SchemaOf::<
+                                presence: ::maelstrom::__private::declared::TypeOf::<
                                     [(K, u64)],
-                                >::SOURCE,
+                                >::PRESENCE,
+                                type_name: ::core::any::type_name::<[(K, u64)]>,
+                                has_own_encoding: false,
+                                schema: ::maelstrom::__private::declared::TypeOf::<
+                                    [(K, u64)],
+                                >::SCHEMA,
                             },
                             ::maelstrom::__private::declared::Field {
                                 name: "state",
+                                ident: "state",
                                 aliases: &[],
                                 docs: &[],
-                                presence: ::maelstrom::__private::declared::Presence::Required,
-                                ty: "Clock",
-                                schema: ::maelstrom::__private::declared::SchemaOf::<
+                                presence: ::maelstrom::__private::declared::TypeOf::<
                                     Clock,
-                                >::SOURCE,
+                                >::PRESENCE,
+                                type_name: ::core::any::type_name::<Clock>,
+                                has_own_encoding: false,
+                                schema: ::maelstrom::__private::declared::TypeOf::<
+                                    Clock,
+                                >::SCHEMA,
                             },
                         ],
                     },

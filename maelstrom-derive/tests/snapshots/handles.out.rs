@@ -144,7 +144,7 @@ impl ::maelstrom::Node for Counter {
     type Client<'c, To: ::maelstrom::Recipients> = CounterClient<'c, To>;
     const MESSAGES: &'static ::maelstrom::__private::Messages = {
         #[allow(unused_imports)]
-        use ::maelstrom::__private::declared::WithoutSchema as _;
+        use ::maelstrom::__private::declared::AnyType as _;
         &::maelstrom::__private::Messages {
             name: "Counter",
             docs: &[],
@@ -161,13 +161,15 @@ impl ::maelstrom::Node for Counter {
                         fields: &[
                             ::maelstrom::__private::declared::Field {
                                 name: "total",
+                                ident: "total",
                                 aliases: &[],
                                 docs: &[],
                                 presence: ::maelstrom::__private::declared::Presence::Required,
-                                ty: "u64",
-                                schema: ::maelstrom::__private::declared::SchemaOf::<
+                                type_name: ::core::any::type_name::<u64>,
+                                has_own_encoding: false,
+                                schema: ::maelstrom::__private::declared::TypeOf::<
                                     u64,
-                                >::SOURCE,
+                                >::SCHEMA,
                             },
                         ],
                     }),
@@ -183,13 +185,17 @@ impl ::maelstrom::Node for Counter {
                         fields: &[
                             ::maelstrom::__private::declared::Field {
                                 name: "from",
+                                ident: "from",
                                 aliases: &[],
                                 docs: &[],
-                                presence: ::maelstrom::__private::declared::Presence::Required,
-                                ty: "NodeId",
-                                schema: ::maelstrom::__private::declared::SchemaOf::<
+                                presence: ::maelstrom::__private::declared::TypeOf::<
                                     NodeId,
-                                >::SOURCE,
+                                >::PRESENCE,
+                                type_name: ::core::any::type_name::<NodeId>,
+                                has_own_encoding: false,
+                                schema: ::maelstrom::__private::declared::TypeOf::<
+                                    NodeId,
+                                >::SCHEMA,
                             },
                         ],
                     },

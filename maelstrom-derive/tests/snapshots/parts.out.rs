@@ -161,7 +161,7 @@ impl ::maelstrom::Node for Bank {
     type Client<'c, To: ::maelstrom::Recipients> = BankClient<'c, To>;
     const MESSAGES: &'static ::maelstrom::__private::Messages = {
         #[allow(unused_imports)]
-        use ::maelstrom::__private::declared::WithoutSchema as _;
+        use ::maelstrom::__private::declared::AnyType as _;
         &::maelstrom::__private::Messages {
             name: "Bank",
             docs: &[],
@@ -174,33 +174,45 @@ impl ::maelstrom::Node for Bank {
                         fields: &[
                             ::maelstrom::__private::declared::Field {
                                 name: "from",
+                                ident: "from",
                                 aliases: &[],
                                 docs: &[],
-                                presence: ::maelstrom::__private::declared::Presence::Required,
-                                ty: "String",
-                                schema: ::maelstrom::__private::declared::SchemaOf::<
+                                presence: ::maelstrom::__private::declared::TypeOf::<
                                     String,
-                                >::SOURCE,
+                                >::PRESENCE,
+                                type_name: ::core::any::type_name::<String>,
+                                has_own_encoding: false,
+                                schema: ::maelstrom::__private::declared::TypeOf::<
+                                    String,
+                                >::SCHEMA,
                             },
                             ::maelstrom::__private::declared::Field {
                                 name: "to",
+                                ident: "to",
                                 aliases: &[],
                                 docs: &[],
-                                presence: ::maelstrom::__private::declared::Presence::Required,
-                                ty: "String",
-                                schema: ::maelstrom::__private::declared::SchemaOf::<
+                                presence: ::maelstrom::__private::declared::TypeOf::<
                                     String,
-                                >::SOURCE,
+                                >::PRESENCE,
+                                type_name: ::core::any::type_name::<String>,
+                                has_own_encoding: false,
+                                schema: ::maelstrom::__private::declared::TypeOf::<
+                                    String,
+                                >::SCHEMA,
                             },
                             ::maelstrom::__private::declared::Field {
                                 name: "amount",
+                                ident: "amount",
                                 aliases: &[],
                                 docs: &[],
-                                presence: ::maelstrom::__private::declared::Presence::Required,
-                                ty: "u64",
-                                schema: ::maelstrom::__private::declared::SchemaOf::<
+                                presence: ::maelstrom::__private::declared::TypeOf::<
                                     u64,
-                                >::SOURCE,
+                                >::PRESENCE,
+                                type_name: ::core::any::type_name::<u64>,
+                                has_own_encoding: false,
+                                schema: ::maelstrom::__private::declared::TypeOf::<
+                                    u64,
+                                >::SCHEMA,
                             },
                         ],
                     },

@@ -1,11 +1,6 @@
 /// A store of numbers.
 #[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
 #[allow(clippy::all, clippy::pedantic)]
-#[diagnostic::on_unimplemented(
-    message = "`{Self}` does not implement the protocol `Kv`",
-    label = "not implemented",
-    note = "write `#[maelstrom::handlers] impl Kv for {Self} {{ … }}`"
-)]
 pub trait Kv {
     fn get(
         request: ::maelstrom::__private::protocol::Request<'_, Self, Result<u64>>,
@@ -47,7 +42,7 @@ pub trait Kv {
                     state: state,
                     ctx: ctx,
                     respond: |ctx, returned| {
-                        returned;
+                        let () = returned;
                         ::core::result::Result::Ok(())
                     },
                 };
@@ -70,7 +65,7 @@ impl ::maelstrom::__private::protocol::Declares for dyn Kv {
     type Receiver = ::core::marker::PhantomData<dyn Kv>;
     const DECLARED: &'static ::maelstrom::__private::Messages = {
         #[allow(unused_imports)]
-        use ::maelstrom::__private::declared::WithoutSchema as _;
+        use ::maelstrom::__private::declared::AnyType as _;
         &::maelstrom::__private::Messages {
             name: "Kv",
             docs: &[" A store of numbers."],
@@ -83,13 +78,17 @@ impl ::maelstrom::__private::protocol::Declares for dyn Kv {
                         fields: &[
                             ::maelstrom::__private::declared::Field {
                                 name: "key",
+                                ident: "key",
                                 aliases: &[],
                                 docs: &[],
-                                presence: ::maelstrom::__private::declared::Presence::Required,
-                                ty: "String",
-                                schema: ::maelstrom::__private::declared::SchemaOf::<
+                                presence: ::maelstrom::__private::declared::TypeOf::<
                                     String,
-                                >::SOURCE,
+                                >::PRESENCE,
+                                type_name: ::core::any::type_name::<String>,
+                                has_own_encoding: false,
+                                schema: ::maelstrom::__private::declared::TypeOf::<
+                                    String,
+                                >::SCHEMA,
                             },
                         ],
                     },
@@ -98,13 +97,15 @@ impl ::maelstrom::__private::protocol::Declares for dyn Kv {
                         fields: &[
                             ::maelstrom::__private::declared::Field {
                                 name: "value",
+                                ident: "value",
                                 aliases: &[],
                                 docs: &[],
                                 presence: ::maelstrom::__private::declared::Presence::Required,
-                                ty: "u64",
-                                schema: ::maelstrom::__private::declared::SchemaOf::<
+                                type_name: ::core::any::type_name::<u64>,
+                                has_own_encoding: false,
+                                schema: ::maelstrom::__private::declared::TypeOf::<
                                     u64,
-                                >::SOURCE,
+                                >::SCHEMA,
                             },
                         ],
                     }),
@@ -120,23 +121,31 @@ impl ::maelstrom::__private::protocol::Declares for dyn Kv {
                         fields: &[
                             ::maelstrom::__private::declared::Field {
                                 name: "key",
+                                ident: "key",
                                 aliases: &[],
                                 docs: &[],
-                                presence: ::maelstrom::__private::declared::Presence::Required,
-                                ty: "String",
-                                schema: ::maelstrom::__private::declared::SchemaOf::<
+                                presence: ::maelstrom::__private::declared::TypeOf::<
                                     String,
-                                >::SOURCE,
+                                >::PRESENCE,
+                                type_name: ::core::any::type_name::<String>,
+                                has_own_encoding: false,
+                                schema: ::maelstrom::__private::declared::TypeOf::<
+                                    String,
+                                >::SCHEMA,
                             },
                             ::maelstrom::__private::declared::Field {
                                 name: "value",
+                                ident: "value",
                                 aliases: &[],
                                 docs: &[],
-                                presence: ::maelstrom::__private::declared::Presence::Required,
-                                ty: "u64",
-                                schema: ::maelstrom::__private::declared::SchemaOf::<
+                                presence: ::maelstrom::__private::declared::TypeOf::<
                                     u64,
-                                >::SOURCE,
+                                >::PRESENCE,
+                                type_name: ::core::any::type_name::<u64>,
+                                has_own_encoding: false,
+                                schema: ::maelstrom::__private::declared::TypeOf::<
+                                    u64,
+                                >::SCHEMA,
                             },
                         ],
                     },
@@ -378,11 +387,24 @@ impl Kv for Store {
         ::core::result::Result::Ok(())
     }
 }
+#[automatically_derived]
+#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
+#[allow(clippy::all, clippy::pedantic)]
+impl ::maelstrom::__private::protocol::Implements<dyn Kv> for Store {
+    const RECEIVE: ::maelstrom::__private::protocol::Receive<Self> = <Self as Kv>::__receive;
+}
 #[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
 #[allow(clippy::all, clippy::pedantic)]
 const _: () = {
-    fn check() {
+    fn is_listed() {
         ::maelstrom::__private::protocol::require_listed::<Store, dyn Kv>();
     }
-    <dyn Kv as ::maelstrom::__private::protocol::Declares>::DECLARED.check_async("get");
+};
+const _: () = {
+    ::maelstrom::__private::protocol::check_method::<dyn Kv>("get", true, &["key"]);
+};
+const _: () = {
+    ::maelstrom::__private::protocol::check_method::<
+        dyn Kv,
+    >("put", false, &["key", "value"]);
 };

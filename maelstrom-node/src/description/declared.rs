@@ -33,11 +33,14 @@ pub struct Shape {
 pub struct Field {
     /// A flattened value uses it only if it has no fields of its own.
     pub name: &'static str,
+    /// Its name in Rust.
+    pub ident: &'static str,
     pub aliases: &'static [&'static str],
     pub docs: Docs,
     pub presence: Presence,
-    /// The type as a person would write it in Rust.
-    pub ty: &'static str,
+    /// Unlike the macro, it sees through aliases and type parameters.
+    pub type_name: fn() -> &'static str,
+    pub has_own_encoding: bool,
     pub schema: SchemaSource,
 }
 
@@ -49,31 +52,44 @@ pub enum Presence {
     Flattened,
 }
 
-/// Makes the schema of a field, if its type has one and is what decides its encoding.
+/// Makes the schema of a field, if its type has one.
 #[derive(Debug)]
 pub struct SchemaSource(
     #[cfg(feature = "schemars")] pub(super) Option<fn(&mut schemars::SchemaGenerator) -> schemars::Schema>,
 );
 
-/// Finds the [`SchemaSource`] of `T`. rustc takes the inherent constant if its impl applies, and otherwise that of
-/// [`WithoutSchema`].
+/// Facts about `T`. rustc takes an inherent constant if its impl applies, and otherwise that of [`AnyType`].
 #[expect(missing_debug_implementations, reason = "it has no values")]
-pub struct SchemaOf<T: ?Sized>(PhantomData<T>);
+pub struct TypeOf<T: ?Sized>(PhantomData<T>);
 
-pub trait WithoutSchema {
-    const SOURCE: SchemaSource = SchemaSource::NONE;
+pub trait AnyType {
+    const PRESENCE: Presence = Presence::Required;
+
+    #[cfg(feature = "schemars")]
+    const SCHEMA: SchemaSource = SchemaSource(None);
+    #[cfg(not(feature = "schemars"))]
+    const SCHEMA: SchemaSource = SchemaSource();
 }
 
-impl<T: ?Sized> WithoutSchema for SchemaOf<T> {}
+impl<T: ?Sized> AnyType for TypeOf<T> {}
+
+impl<T> TypeOf<Option<T>> {
+    pub const PRESENCE: Presence = Presence::Optional;
+}
 
 #[cfg(feature = "schemars")]
-impl<T: schemars::JsonSchema + ?Sized> SchemaOf<T> {
-    pub const SOURCE: SchemaSource = SchemaSource(Some(schemars::SchemaGenerator::subschema_for::<T>));
+impl<T: schemars::JsonSchema + ?Sized> TypeOf<T> {
+    pub const SCHEMA: SchemaSource = SchemaSource(Some(schemars::SchemaGenerator::subschema_for::<T>));
 }
 
-impl SchemaSource {
-    #[cfg(feature = "schemars")]
-    pub const NONE: Self = Self(None);
-    #[cfg(not(feature = "schemars"))]
-    pub const NONE: Self = Self();
+impl Field {
+    /// Returns its type without paths and references, as in `Option<Entry>`.
+    pub(super) fn shown_type(&self) -> String {
+        let is_in_path = |c: char| c.is_alphanumeric() || c == '_' || c == ':';
+        let pieces = (self.type_name)().split_inclusive(|c| !is_in_path(c));
+        let name: String =
+            pieces.filter_map(|piece| piece.rsplit("::").next()).filter(|piece| *piece != "&").collect();
+
+        if self.has_own_encoding { format!("{name} in its own encoding") } else { name }
+    }
 }

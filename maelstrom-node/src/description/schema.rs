@@ -188,10 +188,10 @@ fn names(field: &Field) -> impl Iterator<Item = &'static str> {
 }
 
 fn field_schema(field: &Field, generator: &mut SchemaGenerator) -> Value {
-    let mut schema = match field.schema.0 {
+    let mut schema = match field.schema.0.filter(|_| !field.has_own_encoding) {
         Some(make) => Value::Object(make(generator).ensure_object().clone()),
         None => {
-            json!({"$comment": format!("Any value is allowed: the schema of `{}` is not known.", field.ty)})
+            json!({"$comment": format!("Any value is allowed: the schema of `{}` is not known.", field.shown_type())})
         }
     };
 

@@ -64,7 +64,10 @@ impl Display for Entry {
 impl Display for Body<'_> {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         write!(f, r#"{{"type": {}"#, Value::from(self.kind))?;
-        for field in self.fields {
+
+        // An alias can hide that a handler returns nothing.
+        let is_empty = |field: &Field| field.presence == Presence::Flattened && field.shown_type() == "()";
+        for field in self.fields.iter().filter(|field| !is_empty(field)) {
             write!(f, ", {field}")?;
         }
         f.write_str("}")
@@ -73,12 +76,12 @@ impl Display for Body<'_> {
 
 impl Display for Field {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
-        let name = Value::from(self.name);
+        let (name, ty) = (Value::from(self.name), self.shown_type());
 
         match self.presence {
-            Presence::Required => write!(f, "{name}: {}", self.ty),
-            Presence::Optional => write!(f, "{name}?: {}", self.ty),
-            Presence::Flattened => write!(f, "...{}", self.ty),
+            Presence::Required => write!(f, "{name}: {ty}"),
+            Presence::Optional => write!(f, "{name}?: {ty}"),
+            Presence::Flattened => write!(f, "...{ty}"),
         }
     }
 }
@@ -88,7 +91,7 @@ fn write_notes(f: &mut Formatter<'_>, field: &Field) -> fmt::Result {
         return Ok(());
     }
 
-    let name = if field.presence == Presence::Flattened { field.ty } else { field.name };
+    let name = if field.presence == Presence::Flattened { field.shown_type() } else { field.name.to_owned() };
     writeln!(f, "  {name}:")?;
     write_indented(f, "    ", lines(field.docs))?;
 

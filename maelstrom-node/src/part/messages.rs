@@ -110,21 +110,6 @@ impl Messages {
         }
     }
 
-    /// Fails if this protocol does not allow a method to be `async`.
-    #[track_caller]
-    pub const fn check_async(&self, method: &str) {
-        let mut i = 0;
-        while i < self.handled.len() {
-            if self.handled[i].is_reliable && is_equal(self.handled[i].method, method) {
-                let text = Text::new("`")
-                    .push(method)
-                    .push("` is reliable, and its message is acknowledged in the same step: ");
-                text.push("remove `async`, store what is left to do, and do that in `ctx.spawn(…)`").fail()
-            }
-            i += 1;
-        }
-    }
-
     /// Returns the handler that the node itself has for a type.
     pub(crate) const fn own(&self, kind: &str) -> Option<&'static Handled> {
         let mut i = 0;

@@ -5,7 +5,7 @@ mod messages;
 mod overrides;
 mod owner;
 mod state;
-mod text;
+pub(crate) mod text;
 mod unlisted;
 
 use std::{

@@ -4,7 +4,7 @@ use super::{
     Messages, PartMessages,
     text::{Text, is_equal},
 };
-use crate::description::declared::{Handled, Presence};
+use crate::description::declared::{Field, Handled, Presence, Shape};
 
 /// A handler of a part, at any depth.
 struct Original {
@@ -35,11 +35,20 @@ const fn check_handler(owner: &Messages, handled: &Handled, part: &PartMessages)
         about.push("`: use the name of one of its messages, or remove `overrides`").fail()
     };
 
-    let about =
-        Text::new("the callers of `").push(kind).push("` in the part `").push(part.name).push("` expect ");
+    let callers = Text::new("the callers of `").push(kind).push("` in the part `").push(part.name).push("` ");
     let expected = annotation(original.handled);
     if !is_equal(expected.as_str(), annotation(handled).as_str()) {
-        about.push(expected.as_str()).push(": annotate this handler in the same way").fail()
+        callers.push("expect ").push(expected.as_str()).push(": annotate this handler in the same way").fail()
+    }
+
+    let mut i = 0;
+    while i < handled.message.fields.len() {
+        let field = &handled.message.fields[i];
+        if matches!(field.presence, Presence::Required) && !always_has(&original.handled.message, field) {
+            let about = callers.push("do not always send `").push(field.name);
+            about.push("`: use the part's name for it, or give it a default").fail()
+        }
+        i += 1;
     }
 
     // Otherwise a caller could get around the owner.
@@ -55,6 +64,27 @@ const fn check_handler(owner: &Messages, handled: &Handled, part: &PartMessages)
         }
         i += 1;
     }
+}
+
+/// Returns whether each message of this shape has a field, as far as that is known.
+const fn always_has(message: &Shape, wanted: &Field) -> bool {
+    let mut i = 0;
+    while i < message.fields.len() {
+        match message.fields[i].presence {
+            Presence::Flattened => return true,
+            Presence::Required if is_read_as(message.fields[i].name, wanted) => return true,
+            Presence::Required | Presence::Optional => i += 1,
+        }
+    }
+    false
+}
+
+const fn is_read_as(name: &str, field: &Field) -> bool {
+    let mut i = 0;
+    while i < field.aliases.len() && !is_equal(field.aliases[i], name) {
+        i += 1;
+    }
+    i < field.aliases.len() || is_equal(field.name, name)
 }
 
 const fn find(part: &PartMessages, kind: &str) -> Option<Original> {

@@ -2,17 +2,17 @@
 
 /// A longer one than its buffer is an error.
 #[derive(Clone, Copy)]
-pub(super) struct Text {
+pub(crate) struct Text {
     bytes: [u8; 512],
     len: usize,
 }
 
 impl Text {
-    pub(super) const fn new(text: &str) -> Self {
+    pub(crate) const fn new(text: &str) -> Self {
         Self { bytes: [0; 512], len: 0 }.push(text)
     }
 
-    pub(super) const fn push(mut self, text: &str) -> Self {
+    pub(crate) const fn push(mut self, text: &str) -> Self {
         let mut i = 0;
         while i < text.len() {
             self.bytes[self.len] = text.as_bytes()[i];
@@ -22,7 +22,7 @@ impl Text {
         self
     }
 
-    pub(super) const fn as_str(&self) -> &str {
+    pub(crate) const fn as_str(&self) -> &str {
         match str::from_utf8(self.bytes.split_at(self.len).0) {
             Ok(text) => text,
             Err(_) => panic!("it consists of strings"),
@@ -31,12 +31,12 @@ impl Text {
 
     /// Ends the compilation with this error.
     #[track_caller]
-    pub(super) const fn fail(&self) -> ! {
+    pub(crate) const fn fail(&self) -> ! {
         panic!("{}", self.as_str())
     }
 }
 
-pub(super) const fn is_equal(a: &str, b: &str) -> bool {
+pub(crate) const fn is_equal(a: &str, b: &str) -> bool {
     let (a, b) = (a.as_bytes(), b.as_bytes());
     let mut i = 0;
     while i < a.len() && i < b.len() && a[i] == b[i] {

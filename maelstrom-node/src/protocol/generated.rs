@@ -1,18 +1,19 @@
 //! What the code for `#[maelstrom::protocol]` and its implementations calls. It is exported from `__private`.
 
-#![allow(missing_docs, reason = "only generated code uses it")]
+#![allow(missing_docs, clippy::missing_errors_doc, reason = "only generated code uses it")]
 
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Deserializer, de};
 use serde_json::value::RawValue;
 
+pub use super::implementation::check_method;
 use crate::{
     context::{Context, Later},
     error::{Error, Result},
     node::Node,
     part::Messages,
-    wire::RawPayload,
+    wire::{RawMessage, RawPayload},
 };
 
 /// The part of a [`Protocol`](super::Protocol) that users do not need.
@@ -39,6 +40,18 @@ pub type Respond<N, R> = fn(&Context<N>, R) -> Result<()>;
 
 /// Reads a message or a reply of a protocol. `None` if it has none of this type.
 type Read<P> = fn(&RawPayload<'_>) -> Result<Option<P>>;
+
+pub type Receive<N> = fn(&mut <N as Node>::State, &Context<N>, &RawMessage<'_>) -> Result<()>;
+
+/// A node whose `impl` of the protocol `P` has the attribute.
+#[diagnostic::on_unimplemented(
+    message = "`{Self}` has no handlers for this protocol",
+    label = "not implemented",
+    note = "implement it, with the attribute: `#[maelstrom::handlers] impl … for {Self} {{ … }}`"
+)]
+pub trait Implements<P: ?Sized>: Node {
+    const RECEIVE: Receive<Self>;
+}
 
 /// A node whose `protocols(…)` names `P`.
 #[diagnostic::on_unimplemented(

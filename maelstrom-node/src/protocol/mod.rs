@@ -1,6 +1,7 @@
 //! [`Protocol`]: a set of messages, apart from who handles them.
 
 pub(crate) mod generated;
+mod implementation;
 
 use self::generated::Declares;
 use crate::{

@@ -54,4 +54,17 @@ impl WithoutAlias {
     }
 }
 
+#[derive(Default)]
+struct OtherField {
+    counter: Part<Counter>,
+}
+
+#[maelstrom::node(parts(counter: Counter))]
+impl OtherField {
+    #[rpc(overrides = counter, reply(total), alias = "increase")]
+    fn add(&self, _reason: Option<String>, amount: u64) -> u64 {
+        amount
+    }
+}
+
 fn main() {}

@@ -2,6 +2,9 @@
 trait Bell {
     #[message(reliable)]
     fn ring(&self);
+
+    #[message]
+    fn chime(&self, #[field(rename = "h")] hours: u8, quarters: u8);
 }
 
 #[derive(Default)]
@@ -16,6 +19,8 @@ impl Door {
 #[maelstrom::handlers]
 impl Bell for Door {
     async fn ring(_node: &maelstrom::Handle<Self>) {}
+
+    fn chime(&self, _quarters: u8, _other: u8) {}
 }
 
 #[derive(Default)]

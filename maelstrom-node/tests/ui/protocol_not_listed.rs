@@ -31,6 +31,20 @@ struct Unimplemented;
 #[maelstrom::node(protocols(Kv))]
 impl Unimplemented {}
 
+#[derive(Default)]
+struct WithoutAttribute;
+
+#[maelstrom::node(protocols(Kv))]
+impl WithoutAttribute {}
+
+impl Kv for WithoutAttribute {
+    fn get(&self, _key: String) -> u64 {
+        0
+    }
+
+    fn put(&mut self, _key: String, _value: u64) {}
+}
+
 fn main() {
     maelstrom::describe::<String>();
 }

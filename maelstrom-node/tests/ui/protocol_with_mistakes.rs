@@ -29,6 +29,12 @@ trait Kv: Clone {
 trait Empty {}
 
 #[maelstrom::protocol]
+trait Conditional {
+    #[cfg_attr(test, rpc)]
+    fn ping(&self);
+}
+
+#[maelstrom::protocol]
 struct NoTrait;
 
 fn main() {

@@ -7,7 +7,7 @@ use jsonschema::Validator;
 use maelstrom::{Bytes, Context, Error, Gossip, NodeId, Pairs, Part, RawMessage, Result, describe};
 use maelstrom_workbench::{AnyCall, Simulation, random::Stream};
 use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use serde_json::{Value, json};
 
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
@@ -39,6 +39,11 @@ struct SoldOut {
 #[derive(Debug, Serialize, Deserialize)]
 struct Secret(u8);
 
+// A description sees through these.
+type Shelves = Pairs<BTreeMap<(u8, u8), bool>>;
+type Depth = Option<u8>;
+type Done = Result<()>;
+
 impl From<SoldOut> for Error {
     fn from(_: SoldOut) -> Self {
         Self::precondition_failed("sold out")
@@ -57,7 +62,7 @@ trait Catalogue {
         /// In English.
         #[field(alias = "title")]
         name: String,
-        depth: Option<u8>,
+        depth: Depth,
     ) -> (Option<Item>, NodeId);
 
     #[rpc(typed_error)]
@@ -102,11 +107,7 @@ impl Stock {
     }
 
     #[rpc(reply(photo, shelves))]
-    fn scan<'m>(
-        &self,
-        photo: &'m Bytes,
-        shelves: &[(u8, u8)],
-    ) -> (&'m Bytes, Pairs<BTreeMap<(u8, u8), bool>>) {
+    fn scan<'m>(&self, photo: &'m Bytes, shelves: &[(u8, u8)]) -> (&'m Bytes, Shelves) {
         (photo, shelves.iter().map(|shelf| (*shelf, true)).collect())
     }
 
@@ -245,6 +246,26 @@ fn the_schema_says_which_fields_it_does_not_know() {
         whisper["properties"]["secret"],
         json!({"$comment": "Any value is allowed: the schema of `Secret` is not known."})
     );
+}
+
+#[maelstrom::protocol]
+trait Slot<V: Serialize + DeserializeOwned + JsonSchema> {
+    #[rpc]
+    fn fill(&mut self, value: Vec<V>) -> Done;
+}
+
+#[test]
+fn type_arguments_are_described() {
+    let description = describe::<dyn Slot<u8>>();
+    let validator = validator(&description.json_schema());
+
+    let fill = r#"request: {"type": "fill", "value": Vec<u8>}
+  reply:   {"type": "fill_ok"}"#;
+    assert!(description.to_string().contains(fill), "{description}");
+
+    assert!(validator.is_valid(&json!({"type": "fill", "value": [255]})));
+    assert!(!validator.is_valid(&json!({"type": "fill", "value": [256]})));
+    assert!(validator.is_valid(&json!({"type": "fill_ok", "in_reply_to": 1})));
 }
 
 #[derive(Default)]

@@ -9,13 +9,11 @@ use std::collections::BTreeMap;
 
 use maelstrom::{Context, Handle, NodeId, Result, future::try_join_all};
 
-type Log = Vec<(usize, u64)>;
+type Entries = BTreeMap<String, Vec<(usize, u64)>>;
 type Offsets = BTreeMap<String, usize>;
 
 #[derive(Debug, Default)]
-struct Logs {
-    logs: BTreeMap<String, Log>,
-}
+struct Logs(Entries);
 
 #[maelstrom::node]
 impl Logs {
@@ -26,19 +24,20 @@ impl Logs {
         if ctx.id() != leader(ctx) {
             return ctx.peer(leader(ctx)).send(key, msg).await;
         }
-        Ok(node.with(|logs| logs.append(key, msg)))
+        node.with(|Logs(logs)| {
+            let log = logs.entry(key).or_default();
+            log.push((log.len(), msg));
+            Ok(log.len() - 1)
+        })
     }
 
     #[rpc(reply(msgs))]
-    async fn poll(
-        node: &Handle<Self>,
-        ctx: &Context<Self>,
-        offsets: Offsets,
-    ) -> Result<BTreeMap<String, Log>> {
+    async fn poll(node: &Handle<Self>, ctx: &Context<Self>, offsets: Offsets) -> Result<Entries> {
         if ctx.id() != leader(ctx) {
             return ctx.peer(leader(ctx)).poll(offsets).await;
         }
-        Ok(node.with(|logs| logs.since(offsets)))
+        let since = |key: &str, offset| node.with(|Logs(logs)| Some(logs.get(key)?.get(offset..)?.to_vec()));
+        Ok(offsets.iter().filter_map(|(key, offset)| Some((key.clone(), since(key, *offset)?))).collect())
     }
 
     #[rpc]
@@ -54,20 +53,6 @@ impl Logs {
         let committed = keys.iter().map(|key| ctx.lin_kv().read_or(("committed", key), 0));
         let offsets = try_join_all(committed).await?;
         Ok(keys.into_iter().zip(offsets).collect())
-    }
-
-    fn append(&mut self, key: String, msg: u64) -> usize {
-        let log = self.logs.entry(key).or_default();
-        log.push((log.len(), msg));
-        log.len() - 1
-    }
-
-    fn since(&self, offsets: Offsets) -> BTreeMap<String, Log> {
-        let new = |(key, offset): (String, usize)| {
-            let messages = self.logs.get(&key)?.get(offset..)?.to_vec();
-            Some((key, messages))
-        };
-        offsets.into_iter().filter_map(new).collect()
     }
 }
 

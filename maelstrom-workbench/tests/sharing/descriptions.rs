@@ -350,7 +350,7 @@ fn the_text_has_each_message_with_its_comments() {
           reply:   {"type": "label_ok", ...BTreeMap<String, bool>}
 
         scan
-          request: {"type": "scan", "photo": Bytes, "shelves": Vec<(u8, u8)>}
+          request: {"type": "scan", "photo": Bytes, "shelves": [(u8, u8)]}
           reply:   {"type": "scan_ok", "photo": Bytes, "shelves": Pairs<BTreeMap<(u8, u8), bool>>}
 
         whisper

@@ -192,6 +192,11 @@ mod storage {
     }
 }
 
+#[allow(unreachable_pub, reason = "the page shows the items of a library")]
+mod sharing {
+    page!("docs/guide/sharing.md");
+}
+
 mod parts {
     use maelstrom::testing::{TestNode, json};
 

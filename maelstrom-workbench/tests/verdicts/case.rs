@@ -6,6 +6,7 @@ use std::{
     panic::{AssertUnwindSafe, catch_unwind},
 };
 
+use maelstrom::NodeId;
 use maelstrom_workbench::{
     Exploration, Run, Schedule, Scheduled,
     checker::Verdict,
@@ -260,9 +261,12 @@ impl Case {
     fn check_wrong_in_every_order(&self, shrunk: Option<&Shrunk>) {
         let Some(known) = self.facts.shown_within.as_ref().filter(|_| !self.is_compat()) else { return };
 
-        // No schedule has the faults of a scenario. And if one node is left of several, one kill does what would take more.
-        let is_alone =
-            |shrunk: &&Shrunk| shrunk.run.schedule.nodes.len() == 1 && self.facts.roles[0].founders > 1;
+        // No schedule has the faults of a scenario. And if one node is left of several in its role, one kill does what
+        // would take more.
+        let role = &self.facts.roles[0];
+        let has_role = |node: &&String| NodeId::from(node.as_str()).role() == role.name;
+        let left_in = |shrunk: &Shrunk| shrunk.run.schedule.nodes.iter().filter(has_role).count();
+        let is_alone = |shrunk: &Shrunk| left_in(shrunk) == 1 && role.founders > 1;
         let timed = shrunk.filter(|shrunk| self.test.by_hand.is_none() && !is_alone(shrunk));
         let around_timed = timed.and_then(|shrunk| known.around(&shrunk.run.schedule, &self.facts));
         if around_timed.is_some() {

@@ -1,0 +1,1 @@
+//! The crate `foca`, unmodified, as a node.

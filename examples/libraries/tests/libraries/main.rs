@@ -6,6 +6,7 @@ mod automerge;
 mod network;
 mod omnipaxos;
 mod omnipaxos_late_sync;
+mod omnipaxos_search;
 mod omnipaxos_stuck_node;
 mod programs;
 mod raft;

@@ -195,6 +195,29 @@ fn traffic_that_goes_on_is_named_shown_and_shrunk() {
 }
 
 #[test]
+fn traffic_of_one_type_is_counted_by_its_kinds() {
+    #[derive(Debug, Default)]
+    struct Wrapper;
+
+    #[maelstrom::node]
+    impl Wrapper {
+        #[every(1s)]
+        fn tick(&self, ctx: &Context<Self>) {
+            for kind in ["Ack", "Ping", "Ping"] {
+                ctx.peers(ctx.others()).library(kind);
+            }
+        }
+
+        #[message]
+        fn library(&self, _kind: &str) {}
+    }
+
+    let simulation = Simulation::<Wrapper>::without_model().nodes(2).time_limit(ms(500));
+    let problems = problems(&simulation.falls_silent(Duration::from_secs(5)).run());
+    assert!(problems.contains("types: 20 `library/Ping`, 10 `library/Ack`"), "{problems}");
+}
+
+#[test]
 fn the_model_checker_counts_each_message_that_goes_on_and_replays_them() {
     let simulation = with_both(adding(Manner::Chatty));
     let failure = simulation.every_order(Bounds::default()).failure.unwrap();

@@ -8,12 +8,15 @@ use std::{cmp::Reverse, collections::BTreeMap, time::Duration};
 use maelstrom_check::__private::CompactSort;
 
 use super::violation::{PropertyViolation, ViolationKind};
-use crate::harness::{
-    checker::format::{count, truncated},
-    record::{ByteCounter, TRAFFIC_STOPS},
+use crate::{
+    base::journal::message_kind,
+    harness::{
+        checker::format::{count, truncated},
+        record::TRAFFIC_STOPS,
+    },
 };
 
-/// The number of types and of links that a failure names, and the length of its example in characters.
+/// The number of kinds and of links that a failure names, and the length of its example in characters.
 const MAX_SHOWN: usize = 4;
 const MAX_EXAMPLE: usize = 300;
 
@@ -41,7 +44,8 @@ pub(crate) struct TrafficWatch {
     /// The beginning of the recovery.
     calm_since: Duration,
     messages: usize,
-    types: ByteCounter,
+    /// The messages of each [kind](message_kind). All traffic of a library is often of one type.
+    kinds: BTreeMap<String, usize>,
     /// The messages from each sender to each receiver.
     links: BTreeMap<(String, String), usize>,
     /// The time and the text of the first.
@@ -70,7 +74,7 @@ impl TrafficWatch {
             quiet,
             calm_since,
             messages: 0,
-            types: ByteCounter::default(),
+            kinds: BTreeMap::new(),
             links: BTreeMap::new(),
             example: None,
             outsider: None,
@@ -105,7 +109,7 @@ impl TrafficWatch {
         }
 
         self.messages += 1;
-        self.types.count(line);
+        *self.kinds.entry(message_kind(line).into_owned()).or_default() += 1;
         *self.links.entry((src.to_owned(), dest.to_owned())).or_default() += 1;
         self.example.get_or_insert_with(|| (time, truncated(line, MAX_EXAMPLE)));
     }
@@ -124,7 +128,7 @@ impl TrafficWatch {
             format!(
                 "{messages} from {from:?} to {until:?} after the last operation and fault, {rate:.1} per second"
             ),
-            format!("types: {}", self.describe_types()),
+            format!("types: {}", self.describe_kinds()),
             format!("links: {}", self.describe_links()),
             format!("the first, after {delay:.3}s: {example}"),
         ];
@@ -140,14 +144,11 @@ impl TrafficWatch {
         ))
     }
 
-    fn describe_types(&self) -> String {
-        let bytes = self.types.clone().into_bytes(0);
-        first_of(
-            bytes
-                .by_type()
-                .iter()
-                .map(|of_type| format!("{} `{}`", of_type.messages, of_type.name.escape_debug())),
-        )
+    fn describe_kinds(&self) -> String {
+        let mut kinds: Vec<_> = self.kinds.iter().collect();
+        kinds.compact_sort_by_key(|(_, messages)| Reverse(**messages));
+
+        first_of(kinds.iter().map(|(kind, messages)| format!("{messages} `{}`", kind.escape_debug())))
     }
 
     fn describe_links(&self) -> String {

@@ -24,9 +24,20 @@ struct Seen {
     /// The nodes that were ever up.
     met: BTreeSet<NodeId>,
     declared_down: BTreeSet<Id>,
-    is_defunct: bool,
+    standing: Standing,
     /// How many `TurnUndead` it has sent in this second.
     turn_undead: u32,
+}
+
+/// What the library knows of the node's own identity.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+enum Standing {
+    /// No active member is known to have accepted it.
+    #[default]
+    Joining,
+    Active,
+    /// It was declared down, and can't be renewed.
+    Defunct,
 }
 
 #[maelstrom::node]
@@ -44,15 +55,15 @@ impl Member {
         Ok(Self { foca, seen: Seen::default(), turn_undead_per_s: 0 })
     }
 
-    /// Joining is up to the application: the library only talks to members that it knows, and to none while it is alone.
+    /// Joining is up to the application. The library talks only to members that it knows, and only while it is active.
     #[every(1s, jitter = 200ms)]
     fn join(&mut self, ctx: &Context<Self>) -> Result<()> {
-        if self.seen.is_defunct {
+        if self.is_defunct() {
             return Ok(());
         }
 
         for other in ctx.others() {
-            if self.foca.num_members() == 0 || !self.seen.met.contains(other) {
+            if self.seen.standing == Standing::Joining || !self.seen.met.contains(other) {
                 let host = Host { ctx, seen: &mut self.seen };
                 self.foca.announce(Id::any_of(other)?, host).map_err(Error::crash)?;
             }
@@ -77,8 +88,7 @@ impl Member {
 
     #[status]
     fn status(&self) -> String {
-        let state = if self.seen.is_defunct { "defunct" } else { "member" };
-        format!("{state} {:?}, sees {}", self.id(), self.foca.num_members())
+        format!("{:?} as {:?}, sees {}", self.seen.standing, self.id(), self.foca.num_members())
     }
 }
 
@@ -91,7 +101,7 @@ impl Member {
 
     /// Whether it believes that it was declared down, and can't rejoin.
     pub fn is_defunct(&self) -> bool {
-        self.seen.is_defunct
+        self.seen.standing == Standing::Defunct
     }
 
     /// Returns the identities that it takes for active, with its own.
@@ -141,7 +151,10 @@ impl Runtime<Id> for Host<'_> {
         match notification {
             Notification::MemberUp(id) => _ = self.seen.met.insert(id.node()),
             Notification::MemberDown(id) => _ = self.seen.declared_down.insert(*Borrow::<Id>::borrow(&id)),
-            Notification::Defunct => self.seen.is_defunct = true,
+            Notification::Idle | Notification::Rejoin(_) => self.seen.standing = Standing::Joining,
+            Notification::Active => self.seen.standing = Standing::Active,
+            Notification::Defunct => self.seen.standing = Standing::Defunct,
+            #[allow(unreachable_patterns, reason = "only new versions have more")]
             _ => {}
         }
     }
@@ -154,7 +167,7 @@ impl fmt::Debug for Member {
             .field("id", &self.id())
             .field("view", &self.view())
             .field("declared_down", &self.seen.declared_down)
-            .field("is_defunct", &self.seen.is_defunct)
+            .field("standing", &self.seen.standing)
             .field("turn_undead_per_s", &self.turn_undead_per_s)
             .finish_non_exhaustive()
     }

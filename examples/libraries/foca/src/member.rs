@@ -144,7 +144,8 @@ impl Runtime<Id> for Host<'_> {
         self.ctx.peer(to.node()).swim(&kind, packet);
     }
 
-    /// Old versions pass identities by value, and new ones by reference.
+    /// Old versions pass identities by value, and new ones by reference. They also have fewer notifications.
+    #[allow(unreachable_patterns, clippy::match_wildcard_for_single_variants)]
     fn notify(&mut self, notification: Notification<'_>) {
         maelstrom::log!(self.ctx, "{notification:?}");
 
@@ -154,7 +155,6 @@ impl Runtime<Id> for Host<'_> {
             Notification::Idle | Notification::Rejoin(_) => self.seen.standing = Standing::Joining,
             Notification::Active => self.seen.standing = Standing::Active,
             Notification::Defunct => self.seen.standing = Standing::Defunct,
-            #[allow(unreachable_patterns, reason = "only new versions have more")]
             _ => {}
         }
     }

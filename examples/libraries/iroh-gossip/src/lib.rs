@@ -1,4 +1,4 @@
-//! The crate `iroh-gossip`, unmodified, as a node. Its sans-I/O module `proto` finds neighbours by HyParView, and broadcasts
+//! The crate `iroh-gossip`, unmodified, as a node. Its sans-I/O module `proto` finds neighbours by `HyParView`, and broadcasts
 //! to them by Plumtree.
 //!
 //! `peer.rs` is the node, and `searches.rs` has its tests. Both are compiled once for each version of the library, and take

@@ -13,7 +13,7 @@ pub const NEIGHBOURS_GET_IT: &str = "a value reaches all that stay neighbours of
 /// The eager and the lazy peers "are subsets of the `active` view".
 pub const ONLY_TO_NEIGHBOURS: &str = "a peer pushes only to its neighbours";
 
-/// "The HyParView protocol ensures that active connections are always bidirectional".
+/// The protocol "ensures that active connections are always bidirectional".
 pub const MUTUAL: &str = "neighbours are mutual";
 
 /// More than fit into a view of five, so a peer that joins displaces another.

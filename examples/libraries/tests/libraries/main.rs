@@ -1,4 +1,4 @@
-//! The libraries under test. `SEEDS` is the number of runs of each random test.
+//! `raft`, `omnipaxos` and `automerge` under test. `SEEDS` is the number of runs of each random test.
 
 #![allow(clippy::unwrap_used)]
 

@@ -17,6 +17,8 @@ pub(crate) struct Model {
     pub(crate) self_ty: Type,
     /// Whether an `async` handler takes `&self`, whatever its `cfg` and its block. Then all handlers share the node.
     pub(crate) is_shared: bool,
+    /// The option `tokio`.
+    pub(crate) tokio: Option<Ident>,
     pub(crate) chosen_names: ChosenNames,
     pub(crate) relaxed_lints: RelaxedLints,
     /// Type and const parameters, and the `where` clause.

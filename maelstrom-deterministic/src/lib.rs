@@ -16,6 +16,12 @@ mod program;
 
 use maelstrom::{__private::NoConfig, Node, Result, engine::Interception};
 
+/// Items for `maelstrom-tokio`. **Not part of the public interface.**
+#[doc(hidden)]
+pub mod __private {
+    pub use crate::platform::SuspendedStep;
+}
+
 /// Intercepts the system's clocks and entropy. Pass it to `Simulation::intercept`.
 #[derive(Clone, Copy, Debug)]
 pub struct ClocksAndEntropy;

@@ -7,6 +7,22 @@ use crate::ClocksAndEntropy;
 const REFUSAL: &str = "`maelstrom-deterministic` does not support this platform: it needs Linux with a dynamically \
     linked glibc, on x86-64 or ARM64. Skip the test here with `#[cfg_attr(not(target_os = \"linux\"), ignore)]`";
 
+/// No thread is ever in a step here.
+#[derive(Debug)]
+pub enum SuspendedStep {}
+
+impl SuspendedStep {
+    /// Returns `None`.
+    pub fn take() -> Option<Self> {
+        None
+    }
+
+    /// Can't be called.
+    pub fn resume(self) {
+        match self {}
+    }
+}
+
 impl Interceptor for ClocksAndEntropy {
     fn check(&self) -> Result<(), String> {
         Err(REFUSAL.to_owned())

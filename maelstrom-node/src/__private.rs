@@ -32,6 +32,11 @@ pub use crate::{
     },
     logging::is_silenced,
 };
+// For `maelstrom-tokio`, and for the hosts that refuse its nodes.
+pub use crate::{
+    context::{is_same_node, own_context},
+    engine::embedded::{Embedded, EmbeddedRuntime},
+};
 // For generated code, like all that is defined below.
 pub use crate::{
     context::{ForTasks, Work, run_with_handle},
@@ -40,6 +45,10 @@ pub use crate::{
     returned::{Fallible, Otherwise, Outcome, Probe, require_plain_value},
     wire::{FieldDelta, Place, Written, declared_names, read_field_delta},
 };
+
+pub mod first_panic {
+    pub use crate::first_panic::*;
+}
 
 pub mod declared {
     pub use crate::description::declared::*;

@@ -18,6 +18,7 @@ mod description;
 mod driver;
 pub mod engine;
 mod error;
+mod first_panic;
 pub mod gossip;
 pub mod guide;
 mod limits;

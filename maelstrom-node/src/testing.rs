@@ -44,6 +44,7 @@ pub use serde_json::{Value, json};
 
 pub use self::participant::Participant;
 use crate::{
+    __private::Embedded,
     context::{Context, Injector},
     engine::{Engine, EngineOptions, Failure, LogLine, Output},
     error::{Error, Result},
@@ -172,6 +173,11 @@ impl<N: Node> TestNode<N> {
 
     /// Returns a node before `init`, with this seed for its random generator.
     pub fn before_handshake(config: N::Config, seed: u64) -> Self {
+        if let Some(embedded) = Embedded::of::<N>() {
+            let remedy = "a `TestNode` can't do that, so use a `Simulation` with a `scenario`";
+            panic!("{}", embedded.without_interception(remedy));
+        }
+
         Self {
             engine: Engine::new(config, EngineOptions::new(seed)),
             seed,

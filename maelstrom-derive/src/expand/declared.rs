@@ -1,7 +1,7 @@
 //! The constant that says which messages a node or a protocol has. It routes them, finds conflicts, and is what `describe` prints.
 
 use proc_macro2::{Ident, TokenStream};
-use quote::quote;
+use quote::{quote, quote_spanned};
 use syn::{Attribute, LitStr, ext::IdentExt};
 
 use super::{Names, coverage, parts, protocols};
@@ -35,6 +35,14 @@ pub(super) fn messages(model: &Model, names: &Names) -> TokenStream {
         Some(Callee { cfg: Some(Cfg(condition)), .. }) => quote!(::core::cfg!(#condition)),
     };
 
+    // Without the dependency, rustc names the missing crate at the option.
+    let embedded = match &model.tokio {
+        Some(option) => {
+            quote_spanned!(option.span()=> ::core::option::Option::Some(&::maelstrom_tokio::__private::TOKIO))
+        }
+        None => quote!(::core::option::Option::None),
+    };
+
     quote!({
         #[allow(unused_imports)]
         use #krate::__private::declared::AnyType as _;
@@ -46,6 +54,7 @@ pub(super) fn messages(model: &Model, names: &Names) -> TokenStream {
             has_fallback: #has_fallback,
             parts: &[#(#parts),*],
             handlers: #handlers,
+            embedded: #embedded,
         }
     })
 }

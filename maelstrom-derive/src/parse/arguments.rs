@@ -17,10 +17,10 @@ use crate::{
 };
 
 const NODE: Options = Options {
-    names: &["gossip", "parts", "protocols", "handlers", "names", "async", "crate"],
+    names: &["gossip", "parts", "protocols", "handlers", "names", "tokio", "async", "crate"],
     syntax: "`gossip(field)` for state that converges, `parts(field: Type)` for nodes that are parts of this one, \
              `protocols(Trait)` for those that it implements, `handlers(module)` for handlers in other modules, `names(event = Name)` for the names of generated types, \
-             `async` if only handlers in other modules are `async` and take `&self`, and `crate = path` for the path of the maelstrom crate",
+             `tokio` for a node that runs tokio, `async` if only handlers in other modules are `async` and take `&self`, and `crate = path` for the path of the maelstrom crate",
 };
 
 const HANDLERS: Options = Options {
@@ -45,6 +45,8 @@ pub(crate) struct Arguments {
     pub(crate) krate: Path,
     /// The option `async`.
     pub(crate) is_async: Option<Ident>,
+    /// The option `tokio`.
+    pub(crate) tokio: Option<Ident>,
     pub(crate) names: ChosenNames,
     /// The fields that gossip, the parts, and then the other blocks of handlers.
     pub(crate) parts: Vec<Part>,
@@ -56,7 +58,7 @@ pub(crate) fn arguments(block: Block, arguments: TokenStream, errors: &mut Error
     let mut krate: Path = syn::parse_quote!(::maelstrom);
     let (mut parts, mut blocks, mut is_async) = (Vec::new(), Vec::new(), None);
     let (mut gossiping, mut names) = (Vec::new(), ChosenNames::default());
-    let mut protocols = Vec::new();
+    let (mut protocols, mut tokio) = (Vec::new(), None);
 
     let options = match block {
         Block::Node => NODE,
@@ -71,6 +73,7 @@ pub(crate) fn arguments(block: Block, arguments: TokenStream, errors: &mut Error
             "handlers" => list(word, input, errors, |input, _| handlers(input), &mut blocks)?,
             "protocols" => list(word, input, errors, |input, _| protocol(input), &mut protocols)?,
             "names" => chosen_names(word, input, errors, &mut names)?,
+            "tokio" => tokio = Some(word.clone()),
             "async" => is_async = Some(word.clone()),
             _ => {
                 input.parse::<Token![=]>()?;
@@ -85,7 +88,7 @@ pub(crate) fn arguments(block: Block, arguments: TokenStream, errors: &mut Error
     }
 
     let parts = gossiping.into_iter().chain(parts).chain(blocks).collect();
-    Arguments { block, krate, is_async, names, parts, protocols }
+    Arguments { block, krate, is_async, tokio, names, parts, protocols }
 }
 
 /// Parses `(event = Name, …)`.

@@ -167,6 +167,7 @@ fn empty_model(block: &Impl, arguments: &Arguments, errors: &mut Errors) -> Opti
         docs: signature::docs(&block.header.attrs),
         self_ty: (*block.header.self_ty).clone(),
         is_shared: first_sharing(block, arguments).is_some(),
+        tokio: arguments.tokio.clone(),
         chosen_names: arguments.names.clone(),
         relaxed_lints: relaxed_lints(block),
         generics: block.header.generics.clone(),

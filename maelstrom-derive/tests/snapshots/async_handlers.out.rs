@@ -348,6 +348,7 @@ impl ::maelstrom::Node for Counter {
                     "arrived",
                 ],
             ),
+            embedded: ::core::option::Option::None,
         }
     };
     type Config = Config;

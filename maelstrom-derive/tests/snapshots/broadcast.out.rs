@@ -342,6 +342,7 @@ impl ::maelstrom::Node for Broadcast {
             handlers: ::core::option::Option::Some(
                 &["broadcast", "read", "topology", "gossip", "spread"],
             ),
+            embedded: ::core::option::Option::None,
         }
     };
     type Config = ();

@@ -671,6 +671,7 @@ where
                     "other",
                 ],
             ),
+            embedded: ::core::option::Option::None,
         }
     };
     type Config = Config;

@@ -211,6 +211,7 @@ impl ::maelstrom::Node for Counter {
             has_fallback: false,
             parts: &[],
             handlers: ::core::option::Option::Some(&["take", "collect"]),
+            embedded: ::core::option::Option::None,
         }
     };
     type Config = ();

@@ -241,6 +241,7 @@ impl ::maelstrom::Node for Bank {
                 },
             ],
             handlers: ::core::option::Option::Some(&["transfer"]),
+            embedded: ::core::option::Option::None,
         }
     };
     fn parts(&self) -> ::std::vec::Vec<::maelstrom::__private::BoundPart<Self>> {

@@ -158,6 +158,7 @@ impl ::maelstrom::__private::protocol::Declares for dyn Kv {
             has_fallback: false,
             parts: &[],
             handlers: ::core::option::Option::Some(&["get", "put"]),
+            embedded: ::core::option::Option::None,
         }
     };
 }

@@ -18,6 +18,7 @@ use maelstrom::{
     engine::Interceptor,
 };
 
+pub use self::step::SuspendedStep;
 use self::thread::BorrowedThreads;
 use crate::ClocksAndEntropy;
 

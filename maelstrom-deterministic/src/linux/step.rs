@@ -42,6 +42,13 @@ pub(super) struct Step {
     requests: [u32; LONG_REQUEST + 1],
 }
 
+/// A step between two threads. The closures of tokio's `spawn_blocking` continue it on theirs, while the node's thread waits.
+#[expect(missing_debug_implementations, reason = "it is only passed on")]
+pub struct SuspendedStep {
+    step: Step,
+    fastrand_state: u64,
+}
+
 /// Restores the thread's earlier step, also after a panic.
 struct Restore(Option<Step>);
 
@@ -68,6 +75,19 @@ pub(super) fn with<T>(access: impl FnOnce(&mut Step) -> T) -> Option<T> {
 
     CURRENT.set(Some(step));
     Some(result)
+}
+
+impl SuspendedStep {
+    /// Takes this thread's step, if it is in one. The thread has the system's clocks and entropy until it resumes one.
+    pub fn take() -> Option<Self> {
+        Some(Self { step: CURRENT.take()?, fastrand_state: fastrand::get_seed() })
+    }
+
+    /// Continues the step on this thread.
+    pub fn resume(self) {
+        fastrand::seed(self.fastrand_state);
+        CURRENT.set(Some(self.step));
+    }
 }
 
 impl Step {

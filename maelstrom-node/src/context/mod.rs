@@ -289,6 +289,16 @@ impl<N: Node> Context<N> {
     }
 }
 
+/// Returns a context that belongs to no message, like that of a timer.
+pub fn own_context<N: Node>(ctx: &Context<N>) -> Context<N> {
+    Context::new(&ctx.shared, ctx.id().clone(), None)
+}
+
+/// Whether two contexts are those of one node, or of one part.
+pub fn is_same_node<N: Node>(one: &Context<N>, other: &Context<N>) -> bool {
+    Rc::ptr_eq(&one.shared, &other.shared)
+}
+
 impl<N: Node> fmt::Debug for Context<N> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Context")

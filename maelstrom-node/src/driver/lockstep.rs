@@ -73,7 +73,7 @@ use std::{
 
 use super::{output_writer::exit_without_stdout, unrun_answers::UnrunAnswers};
 use crate::{
-    __private::has_drawn_jitter,
+    __private::{Embedded, has_drawn_jitter},
     engine::{Engine, EngineOptions, Interception, Output, RuntimeHashes, StateHash, StatusWatch, Stopwatch},
     error::{Error, Result},
     limits::{MAX_LINE_BYTES, shortened},
@@ -133,6 +133,11 @@ pub(super) fn drive<N: Node>(
     stdout: OwnedFd,
 ) -> Result<()> {
     interception.map_or(Ok(()), Interception::check).map_err(Error::not_supported)?;
+    if let (Some(embedded), None) = (Embedded::of::<N>(), interception) {
+        let remedy =
+            "add the dependency `maelstrom-deterministic`, and call its `run` in place of `maelstrom::run`";
+        return Err(Error::not_supported(embedded.without_interception(remedy)));
+    }
 
     let mut input = io::stdin().lock();
     let mut responses = BufWriter::with_capacity(PIPE_BYTES, Stdout(File::from(stdout)));
@@ -161,7 +166,12 @@ pub(super) fn drive<N: Node>(
         let mut handled = None;
         match (name, &mut engine) {
             ("stored", None) => stored.apply(&rest.parse::<Batch>()?),
-            ("fingerprints", None) => are_replies_duplicated = Some(parse_number(rest)? > 0),
+            ("fingerprints", None) => {
+                if let Some(embedded) = Embedded::of::<N>() {
+                    return Err(Error::not_supported(embedded.in_model_checker()));
+                }
+                are_replies_duplicated = Some(parse_number(rest)? > 0);
+            }
             ("start", None) => {
                 let (seed, epoch) = split_word(rest);
                 let options = EngineOptions::new(parse_number(seed)?)

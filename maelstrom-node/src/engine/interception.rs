@@ -204,6 +204,9 @@ impl<N: Node> Engine<N> {
 
         let mut engine = Self::new(sandbox.run(config), options);
         engine.sandbox = Some(Box::new(sandbox));
+        if let Some(embedding) = &mut engine.embedding {
+            embedding.is_simulated = true;
+        }
         engine
     }
 
@@ -234,7 +237,7 @@ impl<N: Node> Engine<N> {
             sandbox.is_reseeded = false;
             sandbox.renews_each_step = false;
         }
-        self.in_sandbox(self.runtime().now(), Self::release);
+        self.in_sandbox(self.runtime().now(), Self::release_in_embedded);
     }
 
     /// Begins a step of the model checker, whose entropy follows from this seed.

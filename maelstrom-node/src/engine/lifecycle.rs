@@ -76,6 +76,9 @@ impl<N: Node> Engine<N> {
     /// otherwise in a later [`advance`](Self::advance).
     #[expect(clippy::missing_panics_doc, reason = "a running node has a state")]
     pub fn shutdown(&mut self, now: Duration) {
+        if self.is_outside_embedded() {
+            return self.in_embedded(None, |engine| engine.shutdown(now));
+        }
         let _logging = Scope::enter(&self.shared.runtime);
         self.runtime().set_now(now);
         if self.outcome.is_some() {

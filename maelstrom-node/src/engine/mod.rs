@@ -5,12 +5,13 @@
 
 // `interception.rs` runs the steps of a node through an `Interceptor`, and `observation.rs` tells the model checker what they
 // have used. `status.rs` asks a node for its status. `coverage.rs` lists the handlers that a node declares.
-// `links.rs` sends and receives reliable messages.
+// `links.rs` sends and receives reliable messages. `embedded.rs` drives tokio within a node.
 
 mod backlog;
 pub(crate) mod cluster_startup;
 mod coverage;
 mod debug_text;
+pub(crate) mod embedded;
 pub(crate) mod event_fields;
 mod fingerprint;
 mod input;
@@ -42,11 +43,11 @@ use smol_str::format_smolstr;
 pub use self::coverage::{DeclaredHandler, UnrunHandlers};
 #[doc(hidden)]
 pub use self::interception::{Interception, NodeThread, Surroundings};
-use self::links::Links;
 #[doc(hidden)]
 pub use self::observation::{RuntimeHashes, StateHash, StepUses};
 #[doc(hidden)]
 pub use self::status::StatusWatch;
+use self::{embedded::Embedding, links::Links};
 pub(crate) use self::{fingerprint::KeptValue, options::Waker, runtime::Runtime};
 pub use self::{
     interception::Interceptor,
@@ -110,6 +111,8 @@ pub struct Engine<N: Node> {
     executor: Executor,
     pub(crate) lines_received: u64,
     outcome: Option<Result<()>>,
+    /// Only a node that runs tokio has one.
+    embedding: Option<Box<Embedding>>,
     /// Only a node whose calls to the system are intercepted has one. It is the last field, so that its threads outlive
     /// all that may point into their locals.
     sandbox: Option<Box<interception::Sandbox>>,
@@ -138,6 +141,7 @@ impl<N: Node> Engine<N> {
     /// Returns an engine that waits for `init`.
     pub fn new(config: N::Config, mut options: EngineOptions) -> Self {
         let storage_owner = options.storage_owner.take();
+        let embedding = Embedding::of::<N>(options.seed);
         let timers = Rc::new(Timers::new(Rc::new(Runtime::new(options))));
         let shared = Shared::new(&timers);
         Self {
@@ -150,6 +154,7 @@ impl<N: Node> Engine<N> {
             storage_owner,
             queue: Vec::new(),
             outcome: None,
+            embedding,
             sandbox: None,
         }
     }
@@ -168,6 +173,10 @@ impl<N: Node> Engine<N> {
     fn receive_line(&mut self, now: Duration, line: &[u8], text: Result<&str, Utf8Error>) {
         if self.sandbox.is_some() {
             return self.in_sandbox(now, |engine| engine.receive_line(now, line, text));
+        }
+        if self.is_outside_embedded() {
+            return self
+                .in_embedded(Some(self.lines_received), |engine| engine.receive_line(now, line, text));
         }
         let _logging = Scope::enter(&self.shared.runtime);
         self.runtime().set_now(now);
@@ -201,6 +210,9 @@ impl<N: Node> Engine<N> {
         if self.sandbox.is_some() {
             return self.in_sandbox(now, |engine| engine.advance(now));
         }
+        if self.is_outside_embedded() {
+            return self.in_embedded(None, |engine| engine.advance(now));
+        }
         let _logging = Scope::enter(&self.shared.runtime);
         self.runtime().set_now(now);
         if self.outcome.is_some() {
@@ -232,6 +244,9 @@ impl<N: Node> Engine<N> {
 
     /// Handles an event immediately.
     pub fn inject(&mut self, now: Duration, event: N::Event) {
+        if self.is_outside_embedded() {
+            return self.in_embedded(None, |engine| engine.inject(now, event));
+        }
         let _logging = Scope::enter(&self.shared.runtime);
         self.runtime().set_now(now);
         self.handle_event(event);
@@ -278,6 +293,8 @@ impl<N: Node> Engine<N> {
         }
         let pending = self.runtime().sleepers.deadline().into_iter().chain(self.runtime().startup.deadline());
         let pending = pending.chain(self.runtime().links.deadline(self.runtime().now()));
+        let embedding = self.embedding.as_ref().filter(|_| self.is_outside_embedded());
+        let pending = pending.chain(embedding.and_then(|embedding| embedding.deadline(self.runtime().now())));
         match &self.phase {
             Phase::Running if self.has_injected_events() => Some(self.runtime().now()),
             Phase::Running => pending.chain(self.timers.deadline()).min(),
@@ -328,6 +345,7 @@ impl<N: Node> Engine<N> {
         self.shared.has_injectors()
             || self.runtime().part_events().iter().any(|events| events.has_injectors())
             || !self.executor.tasks.is_empty()
+            || self.is_outside_embedded()
     }
 
     fn has_injected_events(&self) -> bool {

@@ -435,7 +435,7 @@ impl Runtime {
         self.report(Failure { doing: doing.to_owned(), text, panic: Some(panic) })
     }
 
-    fn report(&self, failure: Failure) -> Error {
+    pub(super) fn report(&self, failure: Failure) -> Error {
         self.log(&failure);
         let error = Error::crash(&failure);
         self.output.borrow_mut().failures.push(failure);

@@ -5,7 +5,10 @@ use super::{
     overrides,
     text::{Text, is_equal},
 };
-use crate::description::declared::{Docs, Handled};
+use crate::{
+    description::declared::{Docs, Handled},
+    engine::embedded::Embedded,
+};
 
 /// The types of messages that a node and its parts handle.
 #[derive(Debug)]
@@ -22,6 +25,8 @@ pub struct Messages {
     pub parts: &'static [PartMessages],
     /// The methods of the node itself that handle messages, events and timers. `None` if it is written by hand.
     pub handlers: Option<&'static [&'static str]>,
+    /// The async runtime that these methods need.
+    pub embedded: Option<&'static Embedded>,
 }
 
 /// The types of messages that a part handles.
@@ -50,8 +55,27 @@ pub enum PartKind {
 
 impl Messages {
     /// Those of a node without the macro.
-    pub(crate) const UNDECLARED: Self =
-        Self { name: "a node", docs: &[], handled: &[], has_fallback: true, parts: &[], handlers: None };
+    pub(crate) const UNDECLARED: Self = Self {
+        name: "a node",
+        docs: &[],
+        handled: &[],
+        has_fallback: true,
+        parts: &[],
+        handlers: None,
+        embedded: None,
+    };
+
+    /// Returns the async runtime that the node itself or one of its parts needs.
+    pub(crate) const fn embedded_anywhere(&self) -> Option<&'static Embedded> {
+        let mut embedded = self.embedded;
+
+        let mut i = 0;
+        while embedded.is_none() && i < self.parts.len() {
+            embedded = self.parts[i].messages.embedded_anywhere();
+            i += 1;
+        }
+        embedded
+    }
 
     /// Returns the index of the part that handles messages of this type: one that has a handler, or else a `#[fallback]`,
     /// that with the longest prefix.

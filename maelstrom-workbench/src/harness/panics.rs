@@ -25,6 +25,7 @@ fn without_panic_messages<T>(work: impl FnOnce() -> T) -> T {
         panic::set_hook(Box::new(move |info| {
             let location = info.location().map(ToString::to_string).unwrap_or_default();
             LAST_LOCATION.replace(location);
+            maelstrom::__private::first_panic::note(info);
             // An intercepted node runs on a thread of its own, which inherits only the latter.
             if !IS_QUIET.get() && !maelstrom::__private::is_silenced() {
                 print(info);

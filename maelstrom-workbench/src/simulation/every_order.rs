@@ -139,6 +139,7 @@ Simulation::<Register>::model::<Model>()
 impl TestDefinition {
     #[track_caller]
     fn every_order(&self, bounds: Bounds) -> Exploration {
+        self.check_nodes_are_supported();
         if let Err(mistake) = self.test_spec().check_role(bounds) {
             panic!("{mistake}");
         }
@@ -176,7 +177,17 @@ impl TestDefinition {
         result
     }
 
+    #[track_caller]
+    fn check_nodes_are_supported(&self) {
+        if let Some(embedded) = self.roles.embedded() {
+            panic!("{}", embedded.in_model_checker());
+        }
+    }
+
+    #[track_caller]
     fn in_order(&self, order: &str) -> Exploration {
+        self.check_nodes_are_supported();
+
         match order.parse() {
             Ok(trace) => self.replay(&trace),
             Err(error) => Exploration::unsupported(self.workload().name(), error),

@@ -6,7 +6,7 @@ use std::{
 };
 
 use maelstrom::{
-    __private::{Interception, UnrunHandlers},
+    __private::{Embedded, Interception, UnrunHandlers},
     Node,
     engine::{Engine, EngineOptions},
 };
@@ -45,6 +45,7 @@ pub(super) struct NodeType {
     pub(super) name: &'static str,
     pub(super) path: &'static str,
     pub(super) handlers: fn() -> UnrunHandlers,
+    embedded: Option<&'static Embedded>,
     create: CreateNode,
 }
 
@@ -115,6 +116,21 @@ impl Roles {
         (self.type_of(&names[node], version).create)(index, options.unix_epoch(epoch).stored(stored))
     }
 
+    /// Returns the async runtime that some type of node has in it.
+    pub(super) fn embedded(&self) -> Option<&'static Embedded> {
+        self.iter().flat_map(|role| &role.versions).find_map(|version| version.embedded)
+    }
+
+    /// Panics if a type needs interception, and has none.
+    #[track_caller]
+    pub(super) fn check_interception(&self) {
+        if let (Some(embedded), None) = (self.embedded(), &self.interception) {
+            let remedy = "add the dependency `maelstrom-deterministic`, and call \
+                          `.intercept(maelstrom_deterministic::ClocksAndEntropy)` on the simulation";
+            panic!("{}", embedded.without_interception(remedy));
+        }
+    }
+
     /// Panics if a type needs a configuration, and has none.
     pub(super) fn check_configurations(&self) {
         for version in self.iter().flat_map(|role| &role.versions) {
@@ -141,6 +157,7 @@ impl NodeType {
             name: short_type_name::<N>(),
             path: type_name::<N>(),
             handlers: UnrunHandlers::of::<N>,
+            embedded: Embedded::of::<N>(),
             create: Arc::new(move |index, options| {
                 Box::new(Engine::<N>::configured_by(|| config(index), options))
             }),

@@ -197,6 +197,7 @@ impl TestDefinition {
     pub(super) fn check_setup(&self) {
         // It panics here, and not in a thread of `run`.
         self.roles.check_configurations();
+        self.roles.check_interception();
         self.check_properties_see_all_versions();
         assert!(
             !self.config.has_no_time_for_silence(),

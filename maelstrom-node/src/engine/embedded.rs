@@ -1,0 +1,175 @@
+//! Engines whose node has another async runtime in it. The crate `maelstrom-tokio` has the only one.
+//!
+//! Each step of such an engine is a *turn* of that runtime: handlers run in its context, and then its tasks run. The two
+//! executors alternate until both wait.
+
+use std::{
+    panic::{AssertUnwindSafe, catch_unwind, resume_unwind},
+    rc::Rc,
+    sync::Arc,
+    time::Duration,
+};
+
+use super::{Engine, Failure, Runtime, Waker, stable_hasher::hash};
+use crate::{logging::Scope, node::Node};
+
+/// If there is still work after this many turns of a step, the next [`deadline`](Engine::deadline) is now. So tasks that never
+/// wait do not block input.
+const MAX_TURNS_PER_STEP: usize = 16;
+
+/// An async runtime that the engine drives.
+pub trait EmbeddedRuntime {
+    /// Calls `work` in the runtime's context, and then polls a bounded number of tasks.
+    ///
+    /// # Errors
+    /// The first panic of a task.
+    fn turn(&mut self, work: &mut dyn FnMut()) -> Result<(), Failure>;
+
+    /// Calls `work` in the runtime's context, and then drops all tasks.
+    fn end(self: Box<Self>, work: &mut dyn FnMut());
+
+    /// Returns the time until a task has work. It reads the system's clock, so it is for the node's steps only.
+    fn idle_time(&self) -> Option<Duration>;
+
+    /// Whether something outside the runtime has woken a task since the last turn.
+    fn is_woken(&self) -> bool;
+}
+
+/// What a node says of the runtime that it needs.
+#[derive(Debug)]
+pub struct Embedded {
+    /// The name of the runtime.
+    pub name: &'static str,
+    /// Starts it, with a seed and the host's waker.
+    pub start: fn(u64, Waker) -> Box<dyn EmbeddedRuntime>,
+}
+
+/// The embedded runtime of an engine.
+pub(super) struct Embedding {
+    kind: &'static Embedded,
+    seed: u64,
+    /// `None` before the first step, since its clock has to start on the node's.
+    runtime: Option<Box<dyn EmbeddedRuntime>>,
+    /// The engine's time at which a task has work.
+    due: Option<Duration>,
+    pub(super) is_simulated: bool,
+}
+
+impl Embedded {
+    /// Returns the runtime that a node or one of its parts needs.
+    pub const fn of<N: Node>() -> Option<&'static Self> {
+        N::MESSAGES.embedded_anywhere()
+    }
+
+    /// Says why virtual time needs interception. `remedy` tells how to get it in this host.
+    pub fn without_interception(&self, remedy: &str) -> String {
+        format!(
+            "the node runs {}, whose timers follow virtual time only if clocks are intercepted: {remedy}",
+            self.name
+        )
+    }
+
+    /// Says why the model checker refuses the node.
+    pub fn in_model_checker(&self) -> String {
+        format!(
+            "the model checker does not take a node that runs {}, since it can neither see nor reorder its tasks: search \
+             it with `find`",
+            self.name
+        )
+    }
+}
+
+impl Embedding {
+    pub(super) fn of<N: Node>(seed: u64) -> Option<Box<Self>> {
+        let kind = Embedded::of::<N>()?;
+        let seed = hash(&(seed, kind.name));
+
+        Some(Box::new(Self { kind, seed, runtime: None, due: None, is_simulated: false }))
+    }
+
+    pub(super) fn deadline(&self, now: Duration) -> Option<Duration> {
+        let is_woken = self.runtime.as_ref().is_some_and(|runtime| runtime.is_woken());
+        if is_woken { Some(now) } else { self.due }
+    }
+
+    fn turn(&mut self, engine: &Runtime, work: &mut dyn FnMut()) -> Result<(), Failure> {
+        let start = || (self.kind.start)(self.seed, Arc::clone(&engine.waker));
+        let runtime = self.runtime.get_or_insert_with(start);
+
+        let result = runtime.turn(work);
+        engine.handler_returned(format_args!("a task of {}", self.kind.name));
+
+        self.due = runtime.idle_time().map(|time| engine.now().saturating_add(time));
+        result
+    }
+}
+
+impl<N: Node> Engine<N> {
+    /// Whether a step has yet to enter an embedded runtime. For other nodes it is constant, and costs nothing.
+    #[inline]
+    pub(super) fn is_outside_embedded(&self) -> bool {
+        let has_embedded = const { Embedded::of::<N>().is_some() };
+        has_embedded && self.embedding.is_some() && self.outcome.is_none()
+    }
+
+    /// Performs a step in the embedded runtime. Meanwhile the engine has none, so `step` can be the method that calls this.
+    /// What tasks send belongs to the input line with the number `line`.
+    pub(super) fn in_embedded(&mut self, line: Option<u64>, step: impl FnOnce(&mut Self)) {
+        let Some(mut embedding) = self.embedding.take() else { return step(self) };
+        let _logging = Scope::enter(&self.shared.runtime);
+        let previous = self.runtime().handled.replace(line);
+
+        // Unwinding must not drop the runtime, since the node outlives this call.
+        let result = catch_unwind(AssertUnwindSafe(|| self.take_turns(&mut embedding, step)));
+        self.embedding = Some(embedding);
+        self.runtime().handled.set(previous);
+
+        if let Err(panic) = result {
+            resume_unwind(panic);
+        }
+    }
+
+    fn take_turns(&mut self, embedding: &mut Embedding, step: impl FnOnce(&mut Self)) {
+        let runtime = Rc::clone(&self.shared.runtime);
+        let mut step = Some(step);
+
+        for _ in 0..MAX_TURNS_PER_STEP {
+            let turn = embedding.turn(&runtime, &mut || match step.take() {
+                Some(step) => step(self),
+                None => self.run_tasks(),
+            });
+
+            if let Err(failure) = turn {
+                runtime.report(failure);
+
+                // The run is invalid now. What would follow is further panics, and errors with the id of the task, which
+                // differs in each rerun.
+                if embedding.is_simulated {
+                    return self.stop(Ok(()));
+                }
+            }
+
+            let has_new_tasks = self.state.is_some() && !runtime.spawned.borrow().is_empty();
+            if has_new_tasks {
+                // No deadline stands for tasks that the executor has not taken yet.
+                embedding.due = Some(runtime.now());
+            }
+
+            let has_work =
+                self.executor.is_ready() || embedding.deadline(runtime.now()) == Some(runtime.now());
+            if !has_work || self.outcome.is_some() {
+                break;
+            }
+        }
+    }
+
+    /// Drops the node in the context of its embedded runtime, and then that runtime.
+    pub(super) fn release_in_embedded(&mut self) {
+        let _logging = Scope::enter(&self.shared.runtime);
+
+        match self.embedding.take().and_then(|embedding| embedding.runtime) {
+            Some(runtime) => runtime.end(&mut || self.release()),
+            None => self.release(),
+        }
+    }
+}

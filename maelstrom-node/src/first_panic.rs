@@ -1,0 +1,40 @@
+//! The first panic of a thread since somebody has last asked, for panics that tokio catches.
+//!
+//! Each panic hook of our crates has to [`note`] its panic, since that of the workbench calls no other hook in reruns.
+
+use std::{cell::RefCell, panic::PanicHookInfo};
+
+thread_local! {
+    static FIRST: RefCell<Option<NotedPanic>> = const { RefCell::new(None) };
+}
+
+/// What a hook has seen of a panic.
+#[derive(Debug)]
+pub struct NotedPanic {
+    /// Its payload, if that is a text.
+    pub message: String,
+    /// As `file:line:column`.
+    pub location: Option<String>,
+}
+
+/// Keeps a panic, unless an earlier one is kept.
+pub fn note(panic: &PanicHookInfo<'_>) {
+    let payload = panic.payload();
+    let message = payload.downcast_ref::<&str>().copied();
+    let message = message.or_else(|| payload.downcast_ref::<String>().map(String::as_str));
+
+    let noted = || NotedPanic {
+        message: message.unwrap_or("unknown panic").to_owned(),
+        location: panic.location().map(ToString::to_string),
+    };
+
+    // A thread can panic after its locals were destroyed.
+    let _ = FIRST.try_with(|first| {
+        first.borrow_mut().get_or_insert_with(noted);
+    });
+}
+
+/// Returns the panic that is kept, and forgets it.
+pub fn take() -> Option<NotedPanic> {
+    FIRST.take()
+}

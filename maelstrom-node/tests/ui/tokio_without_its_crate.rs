@@ -1,0 +1,10 @@
+#[derive(Default)]
+struct Echo;
+
+#[maelstrom::node(tokio)]
+impl Echo {
+    #[rpc]
+    fn ping(&self) {}
+}
+
+fn main() {}

@@ -1,0 +1,73 @@
+//! Kills and pauses.
+
+use std::time::Duration;
+
+use maelstrom_workbench::nemesis::Nemesis;
+
+use crate::job::{Job, UNIT, workers};
+
+pub(crate) fn trials() -> Vec<test_support::Trial> {
+    test_support::trials![
+        a_kill_drops_tasks_and_keeps_what_they_stored,
+        a_pause_stops_timers_until_it_ends,
+        a_search_with_all_faults_repeats,
+    ]
+}
+
+fn store_twice() -> Job {
+    Job::Sequence(vec![Job::Store, Job::Sleep(2), Job::Store])
+}
+
+fn a_kill_drops_tasks_and_keeps_what_they_stored() {
+    let simulation = workers().scenario(async |cluster| {
+        cluster.client("n0").detach(store_twice()).await?;
+        cluster.sleep(UNIT).await;
+
+        cluster.kill("n0").await;
+        cluster.restart().await;
+        cluster.sleep(5 * UNIT).await;
+        assert_eq!(cluster.client("n0").stored().await?, 1);
+
+        cluster.client("n0").in_task(store_twice()).await?;
+        assert_eq!(cluster.client("n0").stored().await?, 3);
+        Ok(())
+    });
+
+    simulation.run().assert_valid();
+}
+
+fn a_pause_stops_timers_until_it_ends() {
+    let simulation = workers().scenario(async |cluster| {
+        let job = Job::Sequence(vec![Job::Sleep(2), Job::AtPeer(Box::new(Job::Store))]);
+        cluster.client("n0").detach(job).await?;
+
+        cluster.pause("n0").await;
+        cluster.sleep(5 * UNIT).await;
+        assert_eq!(cluster.client("n1").stored().await?, 0);
+
+        cluster.resume().await;
+        cluster.sleep(UNIT / 2).await;
+        assert_eq!(cluster.client("n1").stored().await?, 1);
+        Ok(())
+    });
+
+    simulation.run().assert_valid();
+}
+
+fn a_search_with_all_faults_repeats() {
+    let faults =
+        [Nemesis::kills(), Nemesis::pauses(), Nemesis::partitions(), Nemesis::loss(), Nemesis::duplication()];
+
+    workers()
+        .load(|node, random| {
+            node.in_task(Job::draw(&mut fastrand::Rng::with_seed(random.below(1_000)), 2)).into()
+        })
+        .client_timeout(20 * UNIT)
+        .rate(10.0)
+        .time_limit(Duration::from_secs(3))
+        .nemeses(faults.map(|fault| fault.interval(2 * UNIT)))
+        .always("the cluster is as it was set up", |nodes| nodes.len() <= 2)
+        .check_determinism()
+        .find(30)
+        .assert_valid();
+}

@@ -70,6 +70,7 @@ pub(super) fn run(step: &Step) -> Result<Status, Failure> {
 
     let workload = workload.expect("there was no error").create(TxnOptions::default());
     let program = Program::new(programs, RunConfig::new(roles.nodes), workload.into(), Options::default())?;
+    program.check_untimed()?;
 
     // Steps are saved to the file, so it can't be a pipe.
     let steps = match read_regular(&step.steps, MAX_STEPS_FILE_MIB) {

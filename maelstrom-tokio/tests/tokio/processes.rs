@@ -5,11 +5,17 @@ use std::{
     fmt::Write as _,
     io::{BufRead, BufReader, Write as _},
     process::{Child, Command, Stdio},
+    sync::Arc,
     time::Duration,
 };
 
 use maelstrom_workbench::{
-    Run, checker::Options, cluster::ClusterOptions, lockstep, network::SIMULATED_HOP, workload::Echo,
+    Bounds, Program, Run,
+    checker::{Options, Verdict},
+    cluster::ClusterOptions,
+    lockstep,
+    network::SIMULATED_HOP,
+    workload::Echo,
 };
 
 use crate::{
@@ -26,6 +32,7 @@ pub(crate) fn trials() -> Vec<test_support::Trial> {
         a_panic_is_seen_after_the_program_has_set_a_hook,
         a_program_in_lock_step_reports_a_panic_once,
         a_program_in_lock_step_needs_interception,
+        the_model_checker_gives_no_verdict_on_a_program,
         a_program_in_real_time_runs_timers_and_closures,
         a_closure_may_wait_for_a_task_in_real_time,
         a_program_in_real_time_logs_a_panic_and_goes_on,
@@ -142,6 +149,15 @@ fn a_program_in_lock_step_needs_interception() {
     let stderr = String::from_utf8(output.stderr).unwrap();
     assert!(stderr.contains("call its `run` in place of `maelstrom::run`"), "{stderr}");
     assert!(in_lock_step("not-intercepted").is_err());
+}
+
+fn the_model_checker_gives_no_verdict_on_a_program() {
+    let (path, args) = (env::current_exe().unwrap(), vec!["--role=worker".to_owned()]);
+    let options = ClusterOptions::new(["n0".to_owned()]);
+    let program = Program::new(path, args, options, Arc::new(Echo), Options::default()).unwrap();
+
+    assert!(program.every_order(Bounds::default()).is_err());
+    assert_eq!(program.in_order("").verdict(), Verdict::Unknown);
 }
 
 fn a_program_in_real_time_runs_timers_and_closures() {

@@ -41,18 +41,27 @@ impl Program {
     ) -> io::Result<Self> {
         // A search has the faults of its bounds.
         programs.check(&RunConfig { nemeses: Vec::new(), steering: None, ..config.clone() })?;
-        try_each(&programs, Stdio::inherit, &config)?;
+        try_each(&programs, Stdio::inherit, &config, Mode::Timed(Timed::default()))?;
 
         let config = RunConfig { layout: programs.layout(), ..config };
         Ok(Self { programs, test: TestSpec { workload, config, checks } })
+    }
+
+    /// Checks that the programs take steps without a common clock, as in a search, a replay or the step debugger.
+    ///
+    /// # Errors
+    /// If one refuses, as a node that runs tokio does.
+    pub fn check_untimed(&self) -> io::Result<()> {
+        try_each(&self.programs, Stdio::inherit, &self.test.config, Mode::Untimed(Bounds::default()))
     }
 
     /// Like [`Simulation::every_order`](crate::Simulation::every_order), but slower: most new steps of a node
     /// need a new process.
     ///
     /// # Errors
-    /// If the bounds allow no operations, or name a role that no node has.
+    /// If the bounds allow no operations, or name a role that no node has, or if a program refuses.
     pub fn every_order(&self, bounds: Bounds) -> io::Result<Exploration> {
+        self.check_untimed()?;
         let origins = self.test.origins(Oracle::EveryHistory, bounds).map_err(io::Error::other)?;
 
         let create_setup =
@@ -67,6 +76,10 @@ impl Program {
 
     /// Like [`Simulation::in_order`](crate::Simulation::in_order).
     pub fn in_order(&self, order: &str) -> Exploration {
+        if let Err(refusal) = self.check_untimed() {
+            return Exploration::unsupported(self.test.workload.name(), refusal);
+        }
+
         match order.parse() {
             Ok(trace) => self.replay(&trace),
             Err(error) => Exploration::unsupported(self.test.workload.name(), error),

@@ -50,7 +50,7 @@ impl Program {
     /// need a new process.
     ///
     /// # Errors
-    /// If the bounds allow no operations, or name a role that no node has.
+    /// If the bounds allow no operations, or name a role that no node has, or if a program refuses.
     #[doc(alias = "model_check")]
     pub fn every_order(&self, bounds: Bounds) -> io::Result<Exploration> {
         self.0.every_order(bounds).map(Exploration::from)

@@ -54,7 +54,11 @@ pub(crate) fn check(programs: &Programs, stderr: fn() -> Stdio, config: &RunConf
     programs.check(config)?;
 
     // A single program shows that when the run begins.
-    if programs.are_several() { try_each(programs, stderr, config) } else { Ok(()) }
+    if programs.are_several() {
+        try_each(programs, stderr, config, Mode::Timed(Timed::default()))
+    } else {
+        Ok(())
+    }
 }
 
 /// Simulates a run of a test that was checked, with any of its nodes and faults.
@@ -122,8 +126,13 @@ pub(super) fn start_node(
 }
 
 /// Starts each program once. Otherwise one that can't be started would be a node that has failed.
-pub(super) fn try_each(programs: &Programs, stderr: fn() -> Stdio, config: &RunConfig) -> io::Result<()> {
-    let start = start_node(programs, stderr, config, Mode::Timed(Timed::default()), None);
+pub(super) fn try_each(
+    programs: &Programs,
+    stderr: fn() -> Stdio,
+    config: &RunConfig,
+    mode: Mode,
+) -> io::Result<()> {
+    let start = start_node(programs, stderr, config, mode, None);
     let mut roles = BTreeSet::new();
 
     for (node, name) in config.nodes.iter().enumerate().filter(|(_, name)| roles.insert(role_of(name))) {

@@ -60,7 +60,7 @@ async fn play(node: Remote<Scripted>, script: Script) {
     }
 }
 
-fn scripted(script: Script) -> Simulation<Scripted> {
+pub(crate) fn scripted(script: Script) -> Simulation<Scripted> {
     let simulation = Simulation::<Scripted>::new(Echo).config(move |_| script).intercept(ClocksAndEntropy);
     simulation.nodes(1).rate(10.0).time_limit(Duration::from_secs(2))
 }

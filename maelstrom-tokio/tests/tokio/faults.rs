@@ -1,16 +1,20 @@
-//! Kills and pauses.
+//! Kills, pauses, and steps by hand.
 
 use std::time::Duration;
 
 use maelstrom_workbench::nemesis::Nemesis;
 
-use crate::job::{Job, UNIT, workers};
+use crate::{
+    failures::{Script, scripted},
+    job::{Job, UNIT, workers},
+};
 
 pub(crate) fn trials() -> Vec<test_support::Trial> {
     test_support::trials![
         a_kill_drops_tasks_and_keeps_what_they_stored,
         a_pause_stops_timers_until_it_ends,
         a_search_with_all_faults_repeats,
+        steps_after_a_timed_run_fire_the_timers_of_tasks,
     ]
 }
 
@@ -70,4 +74,14 @@ fn a_search_with_all_faults_repeats() {
         .check_determinism()
         .find(30)
         .assert_valid();
+}
+
+/// The step debugger saves such steps.
+fn steps_after_a_timed_run_fire_the_timers_of_tasks() {
+    let simulation = scripted(Script::Panic);
+    let start = "# format-version: 2\nthe run of seed 0 is left after 99500000 ns\n";
+    assert!(simulation.in_order(start).failure.is_none());
+
+    let replay = simulation.in_order(&format!("{start}a timer of n0 fires\n"));
+    assert!(replay.to_string().contains("a task of tokio: out of luck"), "{replay}");
 }

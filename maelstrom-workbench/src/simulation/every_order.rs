@@ -184,10 +184,7 @@ impl TestDefinition {
         }
     }
 
-    #[track_caller]
     fn in_order(&self, order: &str) -> Exploration {
-        self.check_nodes_are_supported();
-
         match order.parse() {
             Ok(trace) => self.replay(&trace),
             Err(error) => Exploration::unsupported(self.workload().name(), error),
@@ -246,7 +243,11 @@ impl TestDefinition {
 
     fn setup_of_trace(&self, trace: &Trace, bounds: Bounds, transcriber: &mut Transcriber) -> Setup {
         let setup_of = |test: &Self| test.setup(bounds, trace.origin_of_scripts().as_slice());
-        let Some(Origin::TimedRun { seed, strategy, until }) = trace.origin else { return setup_of(self) };
+        let Some(Origin::TimedRun { seed, strategy, until }) = trace.origin else {
+            // The steps after a timed run merge no states, so they suit any node.
+            self.check_nodes_are_supported();
+            return setup_of(self);
+        };
 
         let mut test = Self { strategy, ..self.clone() };
         let config = test.config_of(seed, true);

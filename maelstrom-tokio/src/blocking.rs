@@ -55,19 +55,11 @@ impl Gate {
         Arc::clone(&self.entrance)
     }
 
-    pub(crate) fn has_queued(runtime: &Handle) -> bool {
-        runtime.metrics().blocking_queue_depth() > 0
-    }
-
     /// Runs the closures that are queued, in their order.
     ///
     /// # Panics
     /// If they do not return. That is no failure of the node, so it ends the test.
     pub(crate) fn run_queued(&self, runtime: &Handle) {
-        if !Self::has_queued(runtime) {
-            return;
-        }
-
         let entrance = Arc::clone(&self.entrance);
         runtime.spawn_blocking(move || entrance.wait());
 

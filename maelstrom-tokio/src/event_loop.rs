@@ -64,19 +64,29 @@ pub(crate) fn start(seed: u64, wake_host: Arc<dyn Fn() + Send + Sync>) -> Box<dy
     Box::new(Tokio { gate, tasks, scope: Rc::default(), panics, is_woken })
 }
 
+impl Tokio {
+    /// Returns the gate, if closures of `spawn_blocking` wait behind it.
+    fn gate_with_closures(&self) -> Option<&Gate> {
+        self.gate.as_ref().filter(|_| self.tasks.handle().metrics().blocking_queue_depth() > 0)
+    }
+}
+
 impl EmbeddedRuntime for Tokio {
-    fn turn(&mut self, work: &mut dyn FnMut()) -> Result<(), Failure> {
+    fn turn(&mut self, work: &mut dyn FnMut()) -> Result<bool, Failure> {
         let _current = Scope::enter(&self.scope);
         self.is_woken.store(false, Ordering::Release);
         panics::ensure_hook();
 
         // Only within a tick does `select!` draw from the runtime's seed, so entering the runtime would not do for `work`.
-        self.tasks.tick_with(TASKS_PER_TURN, work);
+        let (polls, ()) = self.tasks.tick_with(TASKS_PER_TURN, work);
 
-        if let Some(gate) = &self.gate {
+        let gate = self.gate_with_closures();
+        if let Some(gate) = gate {
             gate.run_queued(self.tasks.handle());
         }
-        self.panics.take_first()
+
+        self.panics.take_first()?;
+        Ok(polls > 0 || gate.is_some())
     }
 
     fn end(mut self: Box<Self>, work: &mut dyn FnMut()) {
@@ -89,8 +99,7 @@ impl EmbeddedRuntime for Tokio {
     }
 
     fn idle_time(&self) -> Option<Duration> {
-        let has_closures = self.gate.is_some() && Gate::has_queued(self.tasks.handle());
-        if has_closures { Some(Duration::ZERO) } else { self.tasks.next_sleep() }
+        if self.gate_with_closures().is_some() { Some(Duration::ZERO) } else { self.tasks.next_sleep() }
     }
 
     fn is_woken(&self) -> bool {

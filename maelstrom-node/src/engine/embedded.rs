@@ -19,11 +19,11 @@ const MAX_TURNS_PER_STEP: usize = 16;
 
 /// An async runtime that the engine drives.
 pub trait EmbeddedRuntime {
-    /// Calls `work` in the runtime's context, and then polls a bounded number of tasks.
+    /// Calls `work` in the runtime's context, and then polls a bounded number of tasks. Returns whether any has run.
     ///
     /// # Errors
     /// The first panic of a task.
-    fn turn(&mut self, work: &mut dyn FnMut()) -> Result<(), Failure>;
+    fn turn(&mut self, work: &mut dyn FnMut()) -> Result<bool, Failure>;
 
     /// Calls `work` in the runtime's context, and then drops all tasks.
     fn end(self: Box<Self>, work: &mut dyn FnMut());
@@ -97,10 +97,12 @@ impl Embedding {
         let runtime = self.runtime.get_or_insert_with(start);
 
         let result = runtime.turn(work);
-        engine.handler_returned(format_args!("a task of {}", self.kind.name));
+        if !matches!(result, Ok(false)) {
+            engine.handler_returned(format_args!("a task of {}", self.kind.name));
+        }
 
         self.due = runtime.idle_time().map(|time| engine.now().saturating_add(time));
-        result
+        result.map(drop)
     }
 }
 

@@ -1,0 +1,72 @@
+//! The library's transport: each of its requests is a call of a handler in `node.rs`.
+
+use maelstrom::{Error, NodeId};
+use maelstrom_tokio::Remote;
+use openraft::{
+    EmptyNode, RaftNetworkFactory, RaftNetworkV2,
+    errors::{RPCError, ReplicationClosed, StreamingError, Unreachable},
+    network::RPCOption,
+};
+
+use crate::{
+    OpenraftKv,
+    names::name_of,
+    replica::Replica,
+    types::{
+        AppendRequest, AppendResponse, Snapshot, SnapshotResponse, Types, Vote, VoteRequest, VoteResponse,
+    },
+};
+
+pub(crate) struct Network(pub(crate) Remote<OpenraftKv>);
+
+pub(crate) struct Connection {
+    node: Remote<OpenraftKv>,
+    peer: NodeId,
+}
+
+impl RaftNetworkFactory<Types> for Network {
+    type Network = Connection;
+
+    async fn new_client(&mut self, peer: u64, _: &EmptyNode) -> Connection {
+        Connection { node: self.0.clone(), peer: name_of(peer) }
+    }
+}
+
+impl RaftNetworkV2<Types> for Connection {
+    type SnapshotData = Replica;
+
+    async fn append_entries(
+        &mut self,
+        request: AppendRequest,
+        option: RPCOption,
+    ) -> Result<AppendResponse, RPCError<Types>> {
+        let call = self.node.call(|ctx| ctx.peer(&self.peer).append(request).timeout(option.hard_ttl()));
+        Ok(call.await.map_err(unreachable)?)
+    }
+
+    async fn vote(
+        &mut self,
+        request: VoteRequest,
+        option: RPCOption,
+    ) -> Result<VoteResponse, RPCError<Types>> {
+        let call = self.node.call(|ctx| ctx.peer(&self.peer).vote(request).timeout(option.hard_ttl()));
+        Ok(call.await.map_err(unreachable)?)
+    }
+
+    async fn full_snapshot(
+        &mut self,
+        vote: Vote,
+        Snapshot { snapshot, .. }: Snapshot,
+        _cancel: impl Future<Output = ReplicationClosed>,
+        option: RPCOption,
+    ) -> Result<SnapshotResponse, StreamingError<Types>> {
+        let call =
+            self.node.call(|ctx| ctx.peer(&self.peer).install(vote, snapshot).timeout(option.hard_ttl()));
+        Ok(call.await.map_err(unreachable)?)
+    }
+}
+
+/// The library pauses before it tries such a peer again.
+fn unreachable(error: Error) -> Unreachable<Types> {
+    Unreachable::new(&error)
+}

@@ -4,5 +4,5 @@ use maelstrom::Result;
 use openraft_kv::OpenraftKv;
 
 fn main() -> Result<()> {
-    maelstrom_deterministic::run::<OpenraftKv>()
+    maelstrom_deterministic::run_with::<OpenraftKv>(openraft::Config::default())
 }

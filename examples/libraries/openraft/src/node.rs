@@ -4,7 +4,7 @@ use std::{cell::Cell, collections::BTreeSet, fmt, sync::Arc, time::Duration};
 
 use maelstrom::{Context, Error, NodeId, Result};
 use maelstrom_tokio::Remote;
-use openraft::{Config, EmptyNode, SnapshotPolicy};
+use openraft::{Config, EmptyNode};
 use serde_json::Value;
 
 use crate::{
@@ -35,15 +35,16 @@ pub struct OpenraftKv {
 #[maelstrom::node(tokio)]
 impl OpenraftKv {
     #[init]
-    async fn new(ctx: &Context<Self>) -> Result<Self> {
+    async fn new(ctx: &Context<Self>, config: Config) -> Result<Self> {
         let id = number_of(ctx.id())?;
         let start = ctx.storage().get("starts")?.unwrap_or(0) + 1;
         ctx.storage().put("starts", &start)?;
 
+        let config = Arc::new(config.validate().map_err(Error::crash)?);
         let node = Remote::new(ctx);
         let replica = SharedReplica::new(ctx.storage().get(SNAPSHOT)?.unwrap_or_default());
         let machine = StateMachine { node: node.clone(), replica: replica.clone() };
-        let raft = Raft::new(id, config()?, Network(node.clone()), Log(node), machine);
+        let raft = Raft::new(id, config, Network(node.clone()), Log(node), machine);
         let raft = raft.await.map_err(Error::crash)?;
 
         // All founders may do this, since they name the same members.
@@ -159,14 +160,4 @@ impl fmt::Debug for OpenraftKv {
                 .finish_non_exhaustive()
         })
     }
-}
-
-/// The library's own timeouts. Snapshots are frequent and replace all their entries, so that short tests need them.
-fn config() -> Result<Arc<Config>> {
-    let config = Config {
-        snapshot_policy: SnapshotPolicy::LogsSinceLast(10),
-        max_in_snapshot_log_to_keep: 0,
-        ..Config::default()
-    };
-    config.validate().map(Arc::new).map_err(Error::crash)
 }

@@ -9,6 +9,7 @@ use maelstrom_workbench::{
     network::Distribution,
     workload::LinKv,
 };
+use openraft::{Config, SnapshotPolicy};
 
 use crate::{
     OpenraftKv,
@@ -22,16 +23,29 @@ pub const ON_A_QUORUM: &str = "a committed entry is on a quorum of disks";
 pub const CAUGHT_UP: &str = "the leader's voters have caught up";
 
 /// Nodes without faults, for two seconds. Latencies vary, so messages overtake each other.
+///
+/// The library gives a round trip 50 ms, and makes no progress on slower links. So a search must not add latency.
 pub fn cluster(nodes: usize) -> Simulation<OpenraftKv> {
     Simulation::new(LinKv)
+        .config(|_| snapshots_every(10))
         .intercept(ClocksAndEntropy)
         .nodes(nodes)
         .clients_per_node(4)
         .latency(Duration::from_millis(5))
         .distribution(Distribution::Exponential)
-        .rate(30.0)
+        .max_delay(Duration::from_secs(2))
+        .rate(20.0)
         .time_limit(Duration::from_secs(2))
         .recovery_time(Duration::from_secs(2))
+}
+
+/// The library's defaults, but with snapshots that a short test reaches. Each replaces all of its entries.
+pub fn snapshots_every(entries: u64) -> Config {
+    Config {
+        snapshot_policy: SnapshotPolicy::LogsSinceLast(entries),
+        max_in_snapshot_log_to_keep: 0,
+        ..Config::default()
+    }
 }
 
 /// Partitions that outlast an election.

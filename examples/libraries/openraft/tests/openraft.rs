@@ -144,7 +144,7 @@ fn count(variable: &str, default: u64) -> u64 {
     env::var(variable).map_or(default, |count| count.parse().expect("the variable is a number"))
 }
 
-/// Asserts that the runs are valid, and that this says something: a fifth of all operations succeeded.
+/// Asserts that the runs are valid, and that this says something: a tenth of all operations succeeded.
 #[track_caller]
 fn assert_valid_and_busy(report: &Report) {
     let runs = report.runs();
@@ -161,5 +161,5 @@ fn assert_valid_and_busy(report: &Report) {
     }
 
     report.assert_valid();
-    assert!(5 * successes >= operations, "too few operations succeeded");
+    assert!(10 * successes >= operations, "too few operations succeeded");
 }

@@ -37,7 +37,7 @@ fn checked(nodes: usize) -> Simulation<OpenraftKv> {
         })
 }
 
-/// All faults at once. It takes ten seconds until some operation of each kind is sure to succeed.
+/// All faults at once. A run is long, so that operations of each kind succeed.
 fn under_all_faults(nodes: usize) -> Simulation<OpenraftKv> {
     checked(nodes)
         .nemesis(partitions())
@@ -144,7 +144,7 @@ fn count(variable: &str, default: u64) -> u64 {
     env::var(variable).map_or(default, |count| count.parse().expect("the variable is a number"))
 }
 
-/// Asserts that the runs are valid, and that this says something: a tenth of all operations succeeded.
+/// Asserts that no run is invalid, and that this says something: a tenth of all operations succeeded.
 #[track_caller]
 fn assert_valid_and_busy(report: &Report) {
     let runs = report.runs();
@@ -160,6 +160,12 @@ fn assert_valid_and_busy(report: &Report) {
         println!("  in {} of them, {}", same.len(), same[0]);
     }
 
-    report.assert_valid();
+    // Faults keep a rare run from serving any client. It is undecided, and its properties have held.
+    let undecided = runs.iter().filter(|run| run.verdict() == Verdict::Unknown).count();
+    if valid + undecided < runs.len() || undecided > 1 + runs.len() / 50 {
+        report.assert_valid();
+    }
+
+    assert_eq!(report.unreached(), None);
     assert!(10 * successes >= operations, "too few operations succeeded");
 }

@@ -78,6 +78,11 @@ impl OpenraftKv {
     /// Makes these nodes the voters. Only the leader agrees, and it is safe to ask again.
     #[rpc]
     async fn set_voters(&self, voters: Vec<NodeId>) -> Result<()> {
+        // A leader that has removed itself goes on for a moment. Another change would trip a debug assertion.
+        if !self.voters().contains(&self.number()) {
+            return Err(Error::temporarily_unavailable("this node is not a voter"));
+        }
+
         let voters = BTreeSet::from_iter(numbers_of(&voters)?);
         for &voter in &voters {
             if with_metrics(&self.raft, |now| now.membership_config.membership().get_node(&voter).is_none()) {
@@ -130,6 +135,16 @@ impl OpenraftKv {
 }
 
 impl OpenraftKv {
+    /// Its id in the library: 1 for `n0`, and so on.
+    pub fn number(&self) -> u64 {
+        with_metrics(&self.raft, |now| now.id)
+    }
+
+    /// The numbers of the voters in its latest membership.
+    pub fn voters(&self) -> Vec<u64> {
+        with_metrics(&self.raft, |now| now.membership_config.membership().voter_ids().collect())
+    }
+
     /// Gives a request the id by which the store knows its copies, and takes it to the leader.
     async fn submit(&self, ctx: &Context<Self>, key: Value, operation: Operation) -> Result<()> {
         let last = self.last_request.get();

@@ -115,16 +115,6 @@ impl OpenraftKv {
         self.has_installed_snapshot.get()
     }
 
-    /// Its id in the library: 1 for `n0`, and so on.
-    pub fn number(&self) -> u64 {
-        with_metrics(&self.raft, |now| now.id)
-    }
-
-    /// The numbers of the voters in its latest membership.
-    pub fn voters(&self) -> Vec<u64> {
-        with_metrics(&self.raft, |now| now.membership_config.membership().voter_ids().collect())
-    }
-
     fn applied(&self) -> Option<LogId> {
         self.replica.lock().applied
     }

@@ -13,7 +13,7 @@ use crate::{
 const CAUSES: &str = "the order of a `HashMap` or `HashSet`, `Instant` and `SystemTime`, random generators such as \
      `rand::rng()`, addresses, threads, and statics or thread-locals that outlive a run";
 const CRATE: &str = "the crate `maelstrom-deterministic`, which makes hash orders, clocks and `rand` follow the seed, also in \
-     dependencies (docs/guide/determinism.md)";
+     dependencies, but not statics such as the generator of `futures::select!` (docs/guide/determinism.md)";
 
 /// The maximum length of a quotation, in characters.
 const MAX_CHARS: usize = 200;

@@ -1,25 +1,27 @@
 //! How much faster `find` finds planted bugs than plain seeds, and that it finds none in the same nodes without them.
 //!
-//! `cargo bench --bench find`, with `-- --tries 50` for more exact figures, `-- --only NAME` for some of the bugs, and
-//! `-- --turning-points` to look for those, too.
+//! `cargo bench --bench find`, with `-- --tries 50` for more exact figures, `-- --only NAME` for some of the bugs,
+//! `-- --plain-ms 500` to give up sooner on plain seeds, and `-- --turning-points` to look for those, too.
 
 #![allow(clippy::unwrap_used)]
 
 mod bug;
 mod gossip;
-mod held_out;
+
 #[allow(
     dead_code,
     reason = "it shares the command line with the other benchmarks, and measures in its own way"
 )]
 #[path = "../measure/mod.rs"]
 mod measure;
+mod papers;
 mod protocols;
 #[allow(dead_code, reason = "other bugs are for `every_order`")]
 #[path = "../../tests/nodes/raft_bugs.rs"]
 mod raft_bugs;
+mod reported;
+mod small;
 mod stores;
-mod tuned;
 
 use std::time::Duration;
 
@@ -34,6 +36,8 @@ const MAX_PLAIN: Duration = Duration::from_secs(30);
 const MAX_GAIN: u32 = 10;
 /// The time after which a search gives up.
 const MAX_SEARCH: Duration = Duration::from_secs(20);
+/// The CPU time within which a search should find each bug.
+const GOAL: Duration = Duration::from_secs(10);
 /// Bugs that cost plain seeds more than this are hard. For the others it matters little how long a search takes.
 const HARD: Duration = Duration::from_millis(500);
 
@@ -43,6 +47,7 @@ struct Cost {
     time: Duration,
     slowest: Duration,
     finds: u32,
+    finds_within_goal: u32,
 }
 
 impl Cost {
@@ -50,6 +55,7 @@ impl Cost {
         self.time += time;
         self.slowest = self.slowest.max(time);
         self.finds += u32::from(is_found);
+        self.finds_within_goal += u32::from(is_found && time <= GOAL);
     }
 
     /// The time per find, which includes the tries that gave up. Without a find it is a lower bound.
@@ -76,6 +82,7 @@ impl Measurement {
         self.search.add(search_time, shows_bug(&report.runs()[0]));
 
         let limit = (MAX_GAIN * search_time).clamp(MIN_PLAIN, MAX_PLAIN);
+        let limit = limit.min(Duration::from_millis(measure::option("--plain-ms", usize::MAX) as u64));
         let mut time = Duration::ZERO;
         for seed in start.. {
             let (run_time, run) = own_cpu(|| (bug.run_seed)(seed));
@@ -101,9 +108,9 @@ fn shows_bug(run: &Run) -> bool {
 fn compare(title: &str, bugs: &[Bug], tries: u64) -> Vec<Measurement> {
     println!("\n{title}\n");
     println!(
-        "| bug | CPU time of plain seeds | their finds | CPU time of `find` | its finds | its slowest | ratio |"
+        "| bug | CPU time of plain seeds | their finds | CPU time of `find` | its finds | within {GOAL:?} | its slowest | ratio |"
     );
-    println!("| --- | ---: | ---: | ---: | ---: | ---: | ---: |");
+    println!("| --- | ---: | ---: | ---: | ---: | ---: | ---: | ---: |");
 
     let mut all = Vec::new();
     for bug in bugs {
@@ -112,12 +119,13 @@ fn compare(title: &str, bugs: &[Bug], tries: u64) -> Vec<Measurement> {
 
         let Measurement { plain, search, .. } = &measurement;
         println!(
-            "| {} | {} | {} | {} | {} | {:.1?} | {:.3} |",
+            "| {} | {} | {} | {} | {} | {} | {:.1?} | {:.3} |",
             bug.name,
             plain.describe(),
             plain.finds,
             search.describe(),
             search.finds,
+            search.finds_within_goal,
             search.slowest,
             measurement.ratio(),
         );
@@ -175,8 +183,9 @@ fn main() {
     let mut false_alarms = 0;
 
     for (title, mut bugs) in [
-        ("Bugs on which the search was tuned", tuned::bugs()),
-        ("Bugs written after tuning", held_out::bugs()),
+        ("Bugs in small nodes", small::bugs()),
+        ("Bugs from public reports", reported::bugs()),
+        ("Bugs in protocols from papers", papers::bugs()),
     ] {
         bugs.retain(|bug| bug.name.contains(&only));
 

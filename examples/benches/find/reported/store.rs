@@ -2,8 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use maelstrom::{Error, Result};
+use maelstrom::{Error, Result, oneshot};
 use serde::{Deserialize, Serialize};
+
+/// Who waits for the result of a command.
+pub(crate) type Client = oneshot::Sender<Result<u64>>;
 
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub(crate) enum Command {

@@ -1,10 +1,8 @@
-//! Bugs from public reports of real systems, written after the search was tuned and without running it on them.
-//!
-//! The nodes model the mistake of a report, and not its system. Do not tune the search on them, or their tests on the search.
+//! Bugs from public reports of real systems. The nodes model the mistake of a report, and not its system.
 
 mod in_sync;
 mod raft;
-mod store;
+pub(crate) mod store;
 mod zab;
 
 use std::time::Duration;
@@ -39,7 +37,7 @@ fn of_in_sync(name: &'static str, mistake: in_sync::Mistake) -> Bug {
 }
 
 /// Three nodes, and forty operations per second for ten seconds.
-fn test<N: Node<Config: Copy + Send + Sync>>(config: N::Config) -> Simulation<N> {
+pub(crate) fn test<N: Node<Config: Copy + Send + Sync>>(config: N::Config) -> Simulation<N> {
     Simulation::new(LinKv)
         .config(move |_| config)
         .nodes(3)
@@ -49,12 +47,12 @@ fn test<N: Node<Config: Copy + Send + Sync>>(config: N::Config) -> Simulation<N>
         .time_limit(Duration::from_secs(10))
 }
 
-fn faults() -> [Nemesis; 2] {
+pub(crate) fn faults() -> [Nemesis; 2] {
     [Nemesis::partitions(), Nemesis::kills()]
 }
 
 /// The other faults that all the right nodes tolerate.
-fn harmless() -> Vec<Nemesis> {
+pub(crate) fn harmless() -> Vec<Nemesis> {
     vec![
         Nemesis::one_way_partitions(),
         Nemesis::holds(),

@@ -1,4 +1,4 @@
-//! The bugs on which the search was tuned.
+//! Bugs in small nodes for each workload, and in the Raft of the examples.
 
 use std::time::Duration;
 

@@ -14,6 +14,7 @@ use maelstrom_workbench::{
     Bounds, Run, Simulation,
     checker::Verdict,
     nemesis::{Nemesis, Targets},
+    search::RUNS_PER_ROUND,
     workload::LinKv,
 };
 
@@ -101,13 +102,13 @@ fn searched<R: Rules>() -> Simulation<KvNode<R>> {
 
 /// Searches a node with a bug. Checks that the run repeats by its seed, and that the paper's rules pass the same search.
 fn search<R: Rules>() -> Run {
-    let report = searched::<R>().find(600);
+    let report = searched::<R>().find(1_300);
     let run = report.first_failure().expect("the search finds a failure");
     assert_eq!(run.verdict(), Verdict::Invalid);
 
     let seeds = run.seed..run.seed + 1;
-    assert_eq!(searched::<R>().seeds(seeds.clone()).find(6).runs()[0].history, run.history);
-    searched::<Paper>().seeds(seeds).find(6).assert_valid();
+    assert_eq!(searched::<R>().seeds(seeds.clone()).find(RUNS_PER_ROUND).runs()[0].history, run.history);
+    searched::<Paper>().seeds(seeds).find(RUNS_PER_ROUND).assert_valid();
     run.clone()
 }
 

@@ -344,9 +344,10 @@ fn a_search_stops_at_the_first_failure_and_stores_it() {
         outcome.stdout.lines().collect::<Vec<_>>(),
         [
             "no failure in 5 runs",
-            "  runs by strategy: 3 plain, 1 swarm, 1 after-ack",
+            "  runs by strategy: 2 plain, 1 swarm, 1 after-ack, 1 lost-message, 0 late-message, 0 lone-writes, 0 rivals, 0 mixed",
             "  not used: late-copies, for lack of nodes that survive duplication",
             "  not used: new-leader, for lack of three nodes",
+            "  not used: amnesia, for lack of nodes that survive kills",
             "  the handlers of 'node' are not known",
         ]
     );

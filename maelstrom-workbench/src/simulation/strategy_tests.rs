@@ -6,16 +6,19 @@ use std::{collections::BTreeSet, time::Duration};
 use maelstrom::Context;
 
 use crate::{
-    base::journal::{EventKind, summary},
+    base::{
+        history::Kind,
+        journal::{EventKind, summary},
+    },
     harness::{
-        nemesis::{Effect, Fate, Fault, FaultKind, FaultLog, FaultStep, Nemesis, Targets},
+        nemesis::{Effect, Fate, Fault, FaultKind, FaultLog, FaultStep, Nemesis, Targets, windows},
         record::RunRecord,
         workload::Broadcast,
     },
     simulation::Simulation,
     timed::{
         config::RunConfig,
-        strategy::{AFTER_ACK, LATE_COPIES, NEW_LEADER, Named},
+        strategy::{ALL, AMNESIA, LONE_WRITES, LOST_MESSAGE, MIXED, Named, PLAIN, SWARM},
     },
 };
 
@@ -67,12 +70,20 @@ fn cluster() -> Simulation<Gossip> {
 
 /// Returns some runs of each strategy that reacts, each with its test.
 fn runs(simulation: &Simulation<Gossip>) -> Vec<(Simulation<Gossip>, RunRecord)> {
+    let reacting: Vec<_> = ALL.into_iter().filter(|strategy| ![PLAIN, SWARM].contains(strategy)).collect();
+    runs_of(simulation, &reacting)
+}
+
+fn runs_of(
+    simulation: &Simulation<Gossip>,
+    strategies: &[&'static Named],
+) -> Vec<(Simulation<Gossip>, RunRecord)> {
     let of = |strategy: &'static Named| {
         let mut simulation = simulation.clone();
         simulation.test.strategy = strategy;
         (0..12).map(move |seed| (simulation.clone(), simulation.test.run_seed(seed)))
     };
-    [AFTER_ACK, LATE_COPIES, NEW_LEADER].into_iter().flat_map(of).collect()
+    strategies.iter().copied().flat_map(of).collect()
 }
 
 fn fault_names(simulation: &Simulation<Gossip>) -> Vec<&'static str> {
@@ -83,7 +94,14 @@ fn fault_names(simulation: &Simulation<Gossip>) -> Vec<&'static str> {
 
 #[test]
 fn the_schedule_of_a_run_replays_it_to_the_byte() {
-    let survives = [Nemesis::partitions(), Nemesis::kills(), Nemesis::duplication(), Nemesis::loss()];
+    let survives = [
+        Nemesis::partitions(),
+        Nemesis::kills(),
+        Nemesis::duplication(),
+        Nemesis::loss(),
+        Nemesis::one_way_partitions(),
+        Nemesis::pauses(),
+    ];
     let mut copies = 0;
 
     for (simulation, run) in runs(&cluster().survives(survives).journal()) {
@@ -229,4 +247,59 @@ fn the_released_options_of_a_strategy_make_the_same_run() {
 
         assert_eq!(simulation.test.run_checked(converted).0.history, run.history);
     }
+}
+
+#[test]
+fn operations_that_a_workload_needs_are_put_off_but_never_left_out() {
+    let mut overtaken = 0;
+
+    for (_, run) in runs_of(&cluster(), &[LONE_WRITES, MIXED]) {
+        // The generator counts its values up.
+        let invocations = run.history.operations().iter().filter(|entry| entry.kind == Kind::Invoke);
+        let values: Vec<i64> = invocations.filter_map(|entry| entry.value.as_i64()).collect();
+
+        let distinct: BTreeSet<i64> = values.iter().copied().collect();
+        assert!(distinct.into_iter().eq((0..).take(values.len())), "seed {}: {values:?}", run.seed);
+        overtaken += usize::from(!values.is_sorted());
+    }
+    assert!(overtaken > 12, "{overtaken}");
+}
+
+#[test]
+fn a_lost_message_takes_one_link_for_less_than_a_round_trip() {
+    let simulation = cluster().survives([Nemesis::one_way_partitions()]).journal();
+    let (mut blocks, mut lost) = (0, 0);
+
+    for (_, run) in runs_of(&simulation, &[LOST_MESSAGE]) {
+        for (step, start, end) in windows(run.schedule.faults()) {
+            if let FaultStep::Begin(Fault::OneWay(links)) = step {
+                assert!(matches!(&links[..], [(_, senders)] if senders.len() == 1), "{links:?}");
+                assert!(end.unwrap() < start + ms(20));
+                blocks += 1;
+            }
+        }
+        lost += run.journal.iter().filter(|event| event.kind == EventKind::Partitioned).count();
+    }
+    assert!(blocks > 12 && lost >= blocks, "{lost} messages in {blocks} faults");
+}
+
+#[test]
+fn no_more_nodes_are_paused_than_the_targets() {
+    let mut pauses = 0;
+
+    for (_, run) in
+        runs_of(&cluster().nodes(7).survives([Nemesis::pauses(), Nemesis::kills()]), &[MIXED, AMNESIA])
+    {
+        let mut paused = 0;
+
+        for (_, fault) in run.schedule.faults() {
+            match fault {
+                FaultStep::Begin(Fault::Pause(nodes)) => paused += nodes.len(),
+                FaultStep::End(FaultKind::Pause) => pauses += std::mem::take(&mut paused),
+                _ => {}
+            }
+            assert!(paused <= 1, "seed {}", run.seed);
+        }
+    }
+    assert!(pauses > 0);
 }

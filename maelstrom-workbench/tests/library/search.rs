@@ -36,14 +36,16 @@ fn a_failing_search_says_how_to_reproduce_the_run() {
 
 #[test]
 fn a_search_that_finds_nothing_says_what_it_has_covered() {
-    let report = simulation().sometimes("a node is up", |_| true).sometimes("pigs fly", |_| false).find(12);
+    let report = simulation().sometimes("a node is up", |_| true).sometimes("pigs fly", |_| false).find(22);
     let coverage = report.coverage().unwrap();
 
     assert_eq!(
         coverage.to_string().lines().collect::<Vec<_>>(),
         [
-            "runs by strategy: 6 plain, 2 swarm, 2 after-ack, 2 new-leader",
+            "runs by strategy: 6 plain, 2 swarm, 2 after-ack, 2 new-leader, 2 lost-message, 2 late-message, \
+             2 lone-writes, 2 rivals, 2 mixed",
             "not used: late-copies, for lack of nodes that survive duplication",
+            "not used: amnesia, for lack of nodes that survive kills",
             "every handler ran",
             "properties that never held: \"pigs fly\"",
         ]

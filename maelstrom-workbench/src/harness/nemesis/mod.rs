@@ -24,7 +24,7 @@ use std::{fmt, str::FromStr, time::Duration};
 pub(crate) use self::{
     details::links_to_json,
     fault_generator::FaultGenerator,
-    partition::{isolation, links_among_members},
+    partition::{isolation, links_among_members, separation},
     windows::windows,
 };
 pub use self::{

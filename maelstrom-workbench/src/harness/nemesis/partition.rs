@@ -49,7 +49,7 @@ pub fn blocked_links(kind: PartitionKind, n: usize, random: &mut Stream) -> Bloc
 }
 
 /// Returns the links between these nodes and all others, in a cluster of `n` nodes.
-pub(super) fn separation(separated: &[usize], n: usize) -> BlockedLinks {
+pub(crate) fn separation(separated: &[usize], n: usize) -> BlockedLinks {
     let mut is_separated = vec![false; n];
     for node in separated {
         is_separated[*node] = true;

@@ -205,8 +205,9 @@ pub trait Workload {
         false
     }
 
-    /// Whether a [search](crate::Simulation::find) may leave out operations that the generator has returned. It leaves out
-    /// writes at some nodes, which are all that are not [idempotent](Self::is_idempotent).
+    /// Whether a [search](crate::Simulation::find) may leave out operations that the generator has returned. It picks reads and
+    /// writes by their nodes and times, where all are writes that are not [idempotent](Self::is_idempotent). Without this it can only
+    /// put an operation off until its client's next turn.
     fn has_optional_operations(&self) -> bool {
         false
     }

@@ -202,7 +202,7 @@ impl Cluster<'_> {
                     inboxes.add(self.now, &message);
                 }
                 if self.main_phase.reactor.is_some() {
-                    self.react_to_arrival([message.src, message.dest]);
+                    self.react_to_arrival([message.src, message.dest], &message.line);
                 }
                 self.deliver(message, actions);
             }

@@ -12,8 +12,9 @@ use crate::{
         properties::TrafficWatch,
         recovery::{FinalOperation, FinalOperations, has_final_operations},
         schedule::{Scheduled, Step},
-        workload::GeneratorContext,
+        workload::{GeneratorContext, Op},
     },
+    timed::strategy::Admission,
 };
 
 pub(super) enum Phase {
@@ -150,10 +151,15 @@ impl Cluster<'_> {
             compat: self.config.compat,
         };
         if let Some((worker, op)) = self.main_phase.take_op(time, context) {
-            if !self.is_left_out(worker, &op) {
-                self.run.schedule.steps.push(Step { time, action: Scheduled::Op { worker, op: op.clone() } });
-                self.invoke(worker, op);
+            match self.admission(worker, &op) {
+                Admission::Now => self.begin_operation(time, worker, op),
+                Admission::Later => self.main_phase.put_off(worker, op),
+                Admission::Never => {}
             }
+            return true;
+        }
+        if let Some((worker, op)) = self.main_phase.take_overdue_op() {
+            self.begin_operation(time, worker, op);
             return true;
         }
         let is_over = self.main_phase.is_over(time) && !self.waits_for_scenario(time);
@@ -161,6 +167,11 @@ impl Cluster<'_> {
             self.begin_draining();
         }
         is_over
+    }
+
+    fn begin_operation(&mut self, time: Duration, worker: usize, op: Op) {
+        self.run.schedule.steps.push(Step { time, action: Scheduled::Op { worker, op: op.clone() } });
+        self.invoke(worker, op);
     }
 
     /// Returns the kinds of faults that can be active, also by a schedule or a scenario.

@@ -3,8 +3,13 @@
 use super::{Cluster, phases::Phase, state::Requester};
 use crate::{
     base::journal::message_kind,
-    harness::{nemesis::FaultStep, network::Address, workload::Op},
-    timed::strategy::{Reactor, Stimulus, Surroundings},
+    harness::{
+        nemesis::FaultStep,
+        network::Address,
+        reply::{ErrorClass, ErrorReply, body_of},
+        workload::Op,
+    },
+    timed::strategy::{Admission, Reactor, Stimulus, Surroundings},
 };
 
 impl Cluster<'_> {
@@ -14,8 +19,9 @@ impl Cluster<'_> {
         let event = match (network.is_node(src), network.is_node(dest)) {
             (true, true) => Stimulus::Message { node: src.0, peer: dest.0, line },
             (false, true) if network.is_client(src) => Stimulus::Request { node: dest.0 },
-            (true, false) if network.is_client(dest) && self.is_success(dest, line) => {
-                Stimulus::Success { node: src.0 }
+            (true, false) if network.is_client(dest) => {
+                let Some(outcome) = self.outcome(src.0, dest, line) else { return };
+                outcome
             }
             _ => return,
         };
@@ -24,9 +30,9 @@ impl Cluster<'_> {
     }
 
     /// Tells the strategy of a message that has arrived.
-    pub(super) fn react_to_arrival(&mut self, [src, dest]: [Address; 2]) {
+    pub(super) fn react_to_arrival(&mut self, [src, dest]: [Address; 2], line: &str) {
         if self.network.is_node(src) && self.network.is_node(dest) {
-            self.react(Stimulus::Arrival { node: dest.0 });
+            self.react(Stimulus::Arrival { node: dest.0, peer: src.0, line });
         }
     }
 
@@ -36,13 +42,17 @@ impl Cluster<'_> {
         }
     }
 
-    fn is_success(&self, client: Address, reply: &str) -> bool {
-        let is_for_worker = self
-            .requests
-            .by_client
-            .get(&client)
-            .is_some_and(|(_, requester)| matches!(requester, Requester::Worker(_)));
-        is_for_worker && message_kind(reply) != "error"
+    /// Returns what a node's reply to a client means for a strategy, if anything.
+    fn outcome(&self, node: usize, client: Address, reply: &str) -> Option<Stimulus<'static>> {
+        let (_, Requester::Worker(worker)) = self.requests.by_client.get(&client)? else { return None };
+
+        if message_kind(reply) != "error" {
+            let is_read = self.workers[*worker].function().is_some_and(|f| self.workload.is_idempotent(f));
+            return Some(Stimulus::Success { node, is_write: !is_read });
+        }
+
+        let class = ErrorReply::of(&body_of(reply)?)?.class();
+        (class == ErrorClass::Result).then_some(Stimulus::Denial { node })
     }
 
     /// Removes the strategy's next fault, if it is due.
@@ -51,12 +61,17 @@ impl Cluster<'_> {
         reactor.take_fault(run)
     }
 
-    /// Draws whether the strategy leaves out an operation of a worker.
-    pub(super) fn is_left_out(&mut self, worker: usize, op: &Op) -> bool {
-        let Some(reactor) = &mut self.main_phase.reactor else { return false };
+    /// Draws when the strategy lets a worker make an operation.
+    pub(super) fn admission(&mut self, worker: usize, op: &Op) -> Admission {
+        if self.main_phase.reactor.is_none() {
+            return Admission::Now;
+        }
 
-        let is_optional = self.workload.has_optional_operations() && !self.workload.is_idempotent(&op.f);
-        is_optional && !reactor.allows_write(worker % self.roster.len())
+        let node = worker % self.roster.len();
+        let is_write = !self.workload.is_idempotent(&op.f);
+        let is_optional = self.workload.has_optional_operations();
+        self.reactor()
+            .map_or(Admission::Now, |(reactor, run)| reactor.admission(node, is_write, is_optional, run))
     }
 
     fn reactor(&mut self) -> Option<(&mut Reactor, Surroundings<'_>)> {
@@ -64,6 +79,7 @@ impl Cluster<'_> {
             now: self.main_elapsed(),
             start: self.main_phase.start,
             all_up_since: self.main_phase.all_up_since(),
+            latency: self.config.latency,
             names: &self.config.nodes,
             roster: &self.roster,
             inboxes: self.inboxes.as_ref(),

@@ -5,17 +5,33 @@ use crate::{
     harness::{nemesis::Nemesis, network::Latency, tolerance::Tolerance},
     timed::{
         config::RunConfig,
-        strategy::{self, AFTER_ACK, Conditions, LATE_COPIES, NEW_LEADER, Named, PLAIN, SWARM, Test},
+        strategy::{
+            self, AFTER_ACK, AMNESIA, Conditions, LATE_COPIES, LATE_MESSAGE, LONE_WRITES, LOST_MESSAGE,
+            MIXED, NEW_LEADER, Named, PLAIN, RIVALS, SWARM, Test,
+        },
     },
 };
 
 /// The runs of a round, each with its strategy and the offset of its seed. Those that don't suit a test are left out.
 ///
-/// At least a third are plain, which limits the loss on a bug that only these show. All strategies have the first seed, so
+/// Two are plain, which limits the loss on a bug that only these show. All strategies have the first seed, so
 /// that a search which begins with a run's seed repeats that run in its first round. Tests name runs in this way, so new
 /// places belong at the end.
-const PLACES: [(&Named, u64); 6] =
-    [(PLAIN, 0), (PLAIN, 1), (SWARM, 0), (AFTER_ACK, 0), (LATE_COPIES, 0), (NEW_LEADER, 0)];
+const PLACES: [(&Named, u64); 13] = [
+    (PLAIN, 0),
+    (PLAIN, 1),
+    (SWARM, 0),
+    (AFTER_ACK, 0),
+    (LATE_COPIES, 0),
+    (NEW_LEADER, 0),
+    (LOST_MESSAGE, 0),
+    (LATE_MESSAGE, 0),
+    (LONE_WRITES, 0),
+    (RIVALS, 0),
+    (MIXED, 0),
+    (AMNESIA, 0),
+    (AMNESIA, 1),
+];
 const SEEDS_PER_ROUND: u64 = 2;
 
 /// The maximum number of runs in a round, in which each strategy has its turn.
@@ -121,11 +137,12 @@ mod tests {
     use super::*;
     use crate::base::layout::Layout;
 
+    /// Returns the runs of the first round, and the one after it.
     fn first_runs(given: &RunConfig, layout: &Layout, survives: &[Nemesis]) -> String {
         let given = RunConfig { layout: layout.clone(), ..given.clone() };
         let rounds = Rounds::new(&given, survives);
         let run = |number| format!("{} {}", rounds.strategy_of(number).name, rounds.seed_of(number));
-        (0..7).map(run).collect::<Vec<_>>().join(", ")
+        (0..=rounds.places.len() as u64).map(run).collect::<Vec<_>>().join(", ")
     }
 
     #[test]
@@ -135,17 +152,19 @@ mod tests {
         let ordered = Layout { ordered_links: true, ..Layout::default() };
 
         assert_eq!(
-            first_runs(&three, &bare, &copies),
-            "plain 10, plain 11, swarm 10, after-ack 10, late-copies 10, new-leader 10, plain 12"
+            first_runs(&three, &bare, &[Nemesis::duplication(), Nemesis::kills()]),
+            "plain 10, plain 11, swarm 10, after-ack 10, late-copies 10, new-leader 10, lost-message 10, \
+             late-message 10, lone-writes 10, rivals 10, mixed 10, amnesia 10, amnesia 11, plain 12"
         );
 
-        let without_copies = "plain 10, plain 11, swarm 10, after-ack 10, new-leader 10, plain 12, plain 13";
+        let without_copies = "plain 10, plain 11, swarm 10, after-ack 10, new-leader 10, lost-message 10, \
+                              late-message 10, lone-writes 10, rivals 10, mixed 10, plain 12";
         assert_eq!(first_runs(&three, &bare, &[]), without_copies);
         assert_eq!(first_runs(&three, &ordered, &copies), without_copies);
 
         assert_eq!(
             first_runs(&RunConfig { scenario: true, ..three }, &bare, &copies),
-            "plain 10, plain 11, swarm 10, plain 12, plain 13, swarm 12, plain 14"
+            "plain 10, plain 11, swarm 10, plain 12"
         );
     }
 

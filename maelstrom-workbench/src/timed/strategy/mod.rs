@@ -1,12 +1,14 @@
 //! The strategies of a [search](crate::Simulation::find): ways to choose the load and the faults of a run.
 //!
-//! Each is a [`Strategy`] in a file of its own. None knows the messages of a protocol. Those that react to a run act through
+//! Each is a [`Strategy`] in a file of its own, but for those of [`handover`], which differ only in their settings.
+//! None knows the messages of a protocol. Those that react to a run act through
 //! [`Controls`], which allow only what the nodes [tolerate](crate::harness::tolerance), and turn it into ordinary faults. So their runs are
 //! replayed, shrunk and drawn like any other.
 
 mod after_ack;
 mod conditions;
 mod controls;
+mod handover;
 mod late_copies;
 mod new_leader;
 mod plain;
@@ -17,10 +19,11 @@ use self::controls::Controls;
 pub(crate) use self::{
     after_ack::AFTER_ACK,
     conditions::{Conditions, Test},
+    handover::{AMNESIA, LATE_MESSAGE, LONE_WRITES, LOST_MESSAGE, MIXED, RIVALS},
     late_copies::LATE_COPIES,
     new_leader::NEW_LEADER,
     plain::PLAIN,
-    reactor::{Reactor, Surroundings},
+    reactor::{Admission, Reactor, Surroundings},
     swarm::SWARM,
 };
 use crate::{base::random::Stream, harness::nemesis::Nemesis};
@@ -39,6 +42,12 @@ trait Strategy {
     /// Returns the share of the writes that are made at nodes which are not cut off. The others are left out.
     fn share_of_writes(&self) -> f64 {
         1.0
+    }
+
+    /// Returns whether a client makes an operation now. Otherwise it is put off, or left out if it is optional.
+    fn admits(&mut self, offer: Offer, controls: &mut Controls<'_>) -> bool {
+        let _ = (offer, controls);
+        true
     }
 }
 
@@ -59,11 +68,24 @@ pub(crate) enum Stimulus<'m> {
     /// A client has sent a request to a node.
     Request { node: usize },
     /// A node has sent a client a reply that is no error.
-    Success { node: usize },
+    Success { node: usize, is_write: bool },
+    /// A node has sent a client an error that depends on the data, such as that a key does not exist.
+    Denial { node: usize },
     /// A node has sent a message to another.
     Message { node: usize, peer: usize, line: &'m str },
     /// A message of another node has reached a node.
-    Arrival { node: usize },
+    Arrival { node: usize, peer: usize, line: &'m str },
+}
+
+/// An operation that is due.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Offer {
+    pub(crate) node: usize,
+    pub(crate) is_write: bool,
+    /// Whether the run has had an operation that is no write. In a load of a test's own, all count as writes.
+    pub(crate) has_reads: bool,
+    /// Whether the workload can do without it.
+    pub(crate) is_optional: bool,
 }
 
 /// A strategy by its name.
@@ -92,7 +114,19 @@ impl PartialEq for Named {
 impl Eq for Named {}
 
 /// All strategies.
-pub(crate) const ALL: [&Named; 5] = [PLAIN, SWARM, AFTER_ACK, LATE_COPIES, NEW_LEADER];
+pub(crate) const ALL: [&Named; 11] = [
+    PLAIN,
+    SWARM,
+    AFTER_ACK,
+    LATE_COPIES,
+    NEW_LEADER,
+    LOST_MESSAGE,
+    LATE_MESSAGE,
+    LONE_WRITES,
+    RIVALS,
+    MIXED,
+    AMNESIA,
+];
 
 /// Returns the strategy with this name.
 pub(crate) fn named(name: &str) -> Option<&'static Named> {

@@ -71,7 +71,7 @@ impl Strategy for NewLeader {
                 }
                 controls.set_alarm(MAX_QUIET);
             }
-            Stimulus::Arrival { node } => {
+            Stimulus::Arrival { node, .. } => {
                 self.heard.insert(node, now);
             }
             Stimulus::Message { node, peer, line } => {
@@ -84,11 +84,11 @@ impl Strategy for NewLeader {
                     }
                 }
             }
-            Stimulus::Success { node } if self.awaits_success => {
+            Stimulus::Success { node, .. } if self.awaits_success => {
                 self.awaits_success = false;
                 controls.cut(node, MAX_CUT, FaultKind::Partition);
             }
-            Stimulus::Success { .. } | Stimulus::Request { .. } => {}
+            Stimulus::Success { .. } | Stimulus::Denial { .. } | Stimulus::Request { .. } => {}
         }
     }
 

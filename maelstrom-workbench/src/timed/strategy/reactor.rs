@@ -3,12 +3,16 @@
 use std::time::Duration;
 
 use super::{
-    Steering, Stimulus, Strategy,
+    Offer, Steering, Stimulus, Strategy,
     controls::{Controls, Order, State},
 };
 use crate::{
     base::{layout::Roster, random::Streams},
-    harness::{nemesis::FaultStep, network::Inboxes, tolerance::Tolerance},
+    harness::{
+        nemesis::FaultStep,
+        network::{Inboxes, Latency},
+        tolerance::Tolerance,
+    },
 };
 
 /// A strategy that reacts to a run.
@@ -16,6 +20,7 @@ pub(crate) struct Reactor {
     strategy: Box<dyn Strategy>,
     state: State,
     has_started: bool,
+    has_reads: bool,
 }
 
 /// What a strategy's faults depend on.
@@ -27,10 +32,20 @@ pub(crate) struct Surroundings<'r> {
     pub(crate) start: Duration,
     /// The time of the main phase since which all nodes are up; `None` while one is not.
     pub(crate) all_up_since: Option<Duration>,
+    pub(crate) latency: Latency,
     pub(crate) names: &'r [String],
     pub(crate) roster: &'r Roster,
     /// They are missing unless copies may arrive late.
     pub(crate) inboxes: Option<&'r Inboxes>,
+}
+
+/// When a client makes an operation that is due.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Admission {
+    Now,
+    /// It is offered again at the client's next turn.
+    Later,
+    Never,
 }
 
 impl Reactor {
@@ -44,7 +59,7 @@ impl Reactor {
         let strategy = (steering.strategy.draw)(&mut random);
         let state = State::new(tolerance, time_limit, random);
 
-        Self { strategy, state, has_started: false }
+        Self { strategy, state, has_started: false, has_reads: false }
     }
 
     pub(crate) fn may_copy(&self) -> bool {
@@ -87,9 +102,26 @@ impl Reactor {
         }
     }
 
-    /// Draws whether a client makes a write at a node.
-    pub(crate) fn allows_write(&mut self, node: usize) -> bool {
-        let share = self.strategy.share_of_writes();
-        self.state.victim() == Some(node) || self.state.random.fraction() < share
+    /// Draws when a client makes an operation.
+    pub(crate) fn admission(
+        &mut self,
+        node: usize,
+        is_write: bool,
+        is_optional: bool,
+        run: Surroundings<'_>,
+    ) -> Admission {
+        self.has_reads |= !is_write;
+        let offer = Offer { node, is_write, has_reads: self.has_reads, is_optional };
+
+        let is_rationed = is_optional && is_write && self.state.victim() != Some(node);
+        if is_rationed && self.state.random.fraction() >= self.strategy.share_of_writes() {
+            return Admission::Never;
+        }
+
+        match self.strategy.admits(offer, &mut Controls::new(&mut self.state, run)) {
+            true => Admission::Now,
+            false if is_optional => Admission::Never,
+            false => Admission::Later,
+        }
     }
 }

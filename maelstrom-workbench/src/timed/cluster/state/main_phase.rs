@@ -1,6 +1,9 @@
 //! The operations and faults of the main phase, with their times: drawn from the seed, or given by a schedule.
 
-use std::{collections::VecDeque, time::Duration};
+use std::{
+    collections::{BTreeMap, VecDeque},
+    time::Duration,
+};
 
 use maelstrom_check::__private::CompactSort;
 
@@ -55,6 +58,8 @@ struct DrawnOps {
     latest: Duration,
     /// Whether an operation was due while no worker was free.
     is_late: bool,
+    /// The operations that a strategy has put off, by their workers. Each is offered again when its worker has its turn.
+    put_off: BTreeMap<usize, Op>,
 }
 
 impl MainPhase {
@@ -74,6 +79,7 @@ impl MainPhase {
                 next_due: Duration::ZERO,
                 latest: Duration::ZERO,
                 is_late: false,
+                put_off: BTreeMap::new(),
             };
             (Ops::Drawn(Box::new(ops)), VecDeque::new())
         };
@@ -214,7 +220,17 @@ impl MainPhase {
                 let twice_the_mean = Duration::try_from_secs_f64(2.0 / self.rate).unwrap_or(Duration::MAX);
                 ops.latest = ops.next_due.saturating_add(twice_the_mean);
                 ops.next_due += ops.due.uniform(twice_the_mean);
-                Some((worker, ops.generator.next(&mut ops.content, &context(worker), elapsed)))
+
+                let put_off = ops.put_off.remove(&worker);
+                let op = put_off
+                    .unwrap_or_else(|| ops.generator.next(&mut ops.content, &context(worker), elapsed));
+
+                // The last ones all begin at once, and in the order of their workers, as they would in a replay.
+                if ops.next_due >= self.time_limit && !ops.put_off.is_empty() {
+                    ops.put_off.insert(worker, op);
+                    return None;
+                }
+                Some((worker, op))
             }
             Ops::Scheduled(ops) => {
                 let due = |worker: &usize| Some((ops[*worker].front()?.0, *worker));
@@ -222,6 +238,22 @@ impl MainPhase {
                 (at <= elapsed).then(|| ops[worker].pop_front())?.map(|(_, op)| (worker, op))
             }
         }
+    }
+
+    /// Keeps an operation that was [taken](Self::take_op) for the next turn of its worker.
+    pub(crate) fn put_off(&mut self, worker: usize, op: Op) {
+        if let Ops::Drawn(ops) = &mut self.ops {
+            ops.put_off.insert(worker, op);
+        }
+    }
+
+    /// Removes an operation that was put off, once no worker has another turn.
+    pub(crate) fn take_overdue_op(&mut self) -> Option<(usize, Op)> {
+        let Ops::Drawn(ops) = &mut self.ops else { return None };
+        if ops.next_due < self.time_limit {
+            return None;
+        }
+        std::iter::from_fn(|| ops.put_off.pop_first()).find(|(worker, _)| !self.workers.is_idle(*worker))
     }
 
     pub(crate) fn completed(&mut self, operation: &Operation) {

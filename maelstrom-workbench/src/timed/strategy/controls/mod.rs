@@ -1,5 +1,7 @@
 //! What a strategy can do to a run. This is the one place that keeps it within what the nodes tolerate.
 
+mod lasting;
+
 use std::{
     collections::{BTreeMap, VecDeque, btree_map::OccupiedEntry},
     time::Duration,
@@ -7,11 +9,14 @@ use std::{
 
 use maelstrom_check::__private::CompactSort;
 
+use self::lasting::Lasting;
 use super::Surroundings;
 use crate::{
     base::random::Stream,
     harness::{
-        nemesis::{Fate, Fault, FaultKind, FaultStep, MessageFault, PartitionKind, Targets, isolation},
+        nemesis::{
+            Fate, Fault, FaultKind, FaultStep, MessageFault, Nemesis, PartitionKind, Targets, isolation,
+        },
         network::Address,
         tolerance::Tolerance,
     },
@@ -20,7 +25,7 @@ use crate::{
 /// A fault follows its reason by this much. At the same instant, a replay of the schedule could order them differently.
 const INSTANT: Duration = Duration::from_nanos(1);
 /// How long a killed node is down: its peers are not to notice.
-const DOWNTIME: Duration = Duration::from_millis(1);
+pub(super) const DOWNTIME: Duration = Duration::from_millis(1);
 /// The number of last messages, per node, that tell which node is the busiest.
 const RECENT_MESSAGES: usize = 4;
 
@@ -34,6 +39,7 @@ pub(super) struct State {
     /// The time of the last step of the main phase.
     end: Duration,
     cut: Option<Cut>,
+    lasting: Lasting,
     /// Nodes that each cut isolates as well.
     bystanders: Vec<usize>,
     /// The senders of the last messages between nodes.
@@ -58,6 +64,8 @@ pub(super) enum Order {
     Fault(FaultStep),
     /// The end of the cut, unless another has replaced it.
     Heal,
+    /// A step towards the [lasting] faults that are wanted.
+    Adjust,
     /// The end of the main phase, and of the cut.
     End,
 }
@@ -75,6 +83,7 @@ impl State {
             order_count: 0,
             end,
             cut: None,
+            lasting: Lasting::default(),
             bystanders: Vec::new(),
             senders: VecDeque::new(),
             killed_at: None,
@@ -147,7 +156,17 @@ impl<'c> Controls<'c> {
     /// Asks for [`Stimulus::Alarm`](super::Stimulus::Alarm) after a random time of less than this.
     pub(super) fn set_alarm(&mut self, max_wait: Duration) {
         let wait = self.state.random.uniform(max_wait);
+        self.set_alarm_after(wait);
+    }
+
+    /// Asks for [`Stimulus::Alarm`](super::Stimulus::Alarm) after this time.
+    pub(super) fn set_alarm_after(&mut self, wait: Duration) {
         self.order(INSTANT + wait, Order::Alarm);
+    }
+
+    /// The time that a message and its reply take on average.
+    pub(super) fn round_trip(&self) -> Duration {
+        2 * (self.run.latency.mean + self.run.latency.hop)
     }
 
     /// Lets each further cut isolate other nodes too, always the same ones, so that a bare majority is left. Then every node
@@ -196,26 +215,34 @@ impl<'c> Controls<'c> {
     /// Kills as many of these nodes as may be killed at once, the first ones first, and restarts them at once. Does nothing
     /// while the cluster recovers from a restart.
     pub(super) fn crash(&mut self, nodes: &[usize]) {
-        let Surroundings { now, roster, all_up_since, .. } = self.run;
-        let first = nodes.iter().find_map(|node| self.state.tolerance.at(FaultKind::Kill, *node, roster));
-        let Some(kills) = first.copied() else { return };
-
+        let now = self.run.now;
         let is_planned = self.state.killed_at.is_some_and(|at| now <= at + DOWNTIME);
         let is_too_late = now + DOWNTIME >= self.state.end;
-        if is_planned || is_too_late || kills.ready_at(all_up_since).is_none_or(|ready| now < ready) {
-            return;
-        }
+        let Some((_, nodes)) = self.killable(nodes).filter(|_| !is_planned && !is_too_late) else { return };
+
+        self.state.killed_at = Some(now + 2 * INSTANT);
+        self.order(2 * INSTANT, Order::Fault(FaultStep::Begin(Fault::Kill(nodes))));
+        self.order(DOWNTIME, Order::Fault(FaultStep::End(FaultKind::Kill)));
+    }
+
+    /// Returns the first of these nodes that may be killed together now, if any may, with the fault that allows it.
+    fn killable(&self, nodes: &[usize]) -> Option<(Nemesis, Vec<usize>)> {
+        let Surroundings { now, roster, all_up_since, .. } = self.run;
+        let kills = *nodes.iter().find_map(|node| self.state.tolerance.at(FaultKind::Kill, *node, roster))?;
+        kills.ready_at(all_up_since).filter(|ready| *ready <= now)?;
 
         let is_aimed_at = |node: &usize| roster.is_member(*node) && roster.has_role(*node, kills.aimed_at());
-        let limit = kills.target_count(roster.members().filter(is_aimed_at).count());
+        let limit = self.max_targets(&kills);
         let mut nodes: Vec<usize> = nodes.iter().copied().filter(is_aimed_at).take(limit).collect();
         nodes.compact_sort();
 
-        if !nodes.is_empty() {
-            self.state.killed_at = Some(now + 2 * INSTANT);
-            self.order(2 * INSTANT, Order::Fault(FaultStep::Begin(Fault::Kill(nodes))));
-            self.order(DOWNTIME, Order::Fault(FaultStep::End(FaultKind::Kill)));
-        }
+        (!nodes.is_empty()).then_some((kills, nodes))
+    }
+
+    /// Returns the number of nodes that a fault may hit at once.
+    fn max_targets(&self, fault: &Nemesis) -> usize {
+        let roster = self.run.roster;
+        fault.target_count(roster.members().filter(|node| roster.has_role(*node, fault.aimed_at())).count())
     }
 
     /// Returns the messages from other nodes of which a node may get a copy now, oldest first: their places in its inbox, and
@@ -231,6 +258,20 @@ impl<'c> Controls<'c> {
         let messages = inboxes.of(Address(node)).iter().map(|received| &received.message).enumerate();
         let usable = messages.filter(|(_, message)| message.at > oldest && message.src.0 < roster.len());
         usable.map(|(place, message)| (place, message.src.0)).collect()
+    }
+
+    /// Delivers again what has reached a node at a time.
+    pub(super) fn copy_arrival(&mut self, node: usize, time: Duration) {
+        let Some(inboxes) = self.run.inboxes else { return };
+        let at = self.run.start + time;
+
+        let inbox = inboxes.of(Address(node));
+        let place = inbox.partition_point(|received| received.message.at < at);
+        let is_from_node = |src: Address| src.0 < self.run.roster.len();
+
+        if inbox.get(place).is_some_and(|found| found.message.at == at && is_from_node(found.message.src)) {
+            self.copy(node, place, INSTANT);
+        }
     }
 
     /// Delivers the message at a place of a node's [inbox](Self::inbox) again, after a wait, and also through a cut.
@@ -272,6 +313,9 @@ impl<'c> Controls<'c> {
             Order::Alarm => None,
             Order::Fault(fault) => Some(fault),
             Order::Heal => self.state.cut.take_if(|cut| cut.until <= now).map(|cut| FaultStep::End(cut.kind)),
+            Order::Adjust => {
+                self.state.lasting.next_step(now).inspect(|_| self.order(INSTANT, Order::Adjust))
+            }
             Order::End => self.state.cut.take().map(|cut| FaultStep::End(cut.kind)),
         }
     }

@@ -1,0 +1,63 @@
+//! The messages that stand out from a cluster's routine, such as those of an election.
+
+use std::{collections::HashMap, time::Duration};
+
+use foldhash::fast::FixedState;
+
+use crate::base::{journal::message_kind, random::hash};
+
+/// The time without a message of some kind on a link after which the next one is news.
+const PAUSE: Duration = Duration::from_millis(250);
+
+/// A message between two nodes, when it is sent or when it arrives.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Sighting {
+    pub(super) time: Duration,
+    /// The node at which it was seen, and the one at the other end.
+    pub(super) node: usize,
+    pub(super) peer: usize,
+    kind: u64,
+}
+
+/// Tells news from routine, either among the messages that are sent, or among those that arrive.
+#[derive(Default)]
+pub(super) struct News {
+    /// The last time of each link and kind.
+    last: HashMap<(usize, usize, u64), Duration, FixedState>,
+    /// The news of each node, oldest first.
+    by_node: HashMap<usize, Vec<Sighting>, FixedState>,
+}
+
+impl Sighting {
+    pub(super) fn new(time: Duration, node: usize, peer: usize, line: &str) -> Self {
+        Self { time, node, peer, kind: hash(message_kind(line).as_bytes()) }
+    }
+
+    /// Whether a node has sent both at once, to different peers.
+    pub(super) fn is_broadcast_with(&self, other: &Self) -> bool {
+        (self.time, self.node, self.kind) == (other.time, other.node, other.kind) && self.peer != other.peer
+    }
+}
+
+impl News {
+    /// Notes a message. Returns whether it is news.
+    pub(super) fn add(&mut self, message: Sighting) -> bool {
+        let previous = self.last.insert((message.node, message.peer, message.kind), message.time);
+        let is_news = previous.is_none_or(|previous| message.time > previous + PAUSE);
+
+        if is_news {
+            self.by_node.entry(message.node).or_default().push(message);
+        }
+        is_news
+    }
+
+    /// Returns the earlier times at which this kind was news at the same node.
+    pub(super) fn earlier_times(&self, message: &Sighting) -> Vec<Duration> {
+        let same = self.at(message.node).filter(|other| other.kind == message.kind);
+        same.map(|other| other.time).filter(|time| *time < message.time).collect()
+    }
+
+    pub(super) fn at(&self, node: usize) -> impl Iterator<Item = &Sighting> {
+        self.by_node.get(&node).into_iter().flatten()
+    }
+}

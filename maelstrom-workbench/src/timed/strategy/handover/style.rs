@@ -1,0 +1,197 @@
+//! The strategies that hand over, and what sets each apart.
+//!
+//! A deep bug needs three or four faults that fit together, and most other faults spoil it. Settings that are drawn independently
+//! seldom all fit. So each strategy keeps to one theme, and only `mixed` combines all.
+
+use super::{
+    super::{Named, Strategy, Test, one_of},
+    Handover,
+};
+use crate::{
+    base::random::Stream,
+    harness::nemesis::FaultKind::{self, Hold, Kill, Partition, Pause},
+};
+
+pub(crate) const LOST_MESSAGE: &Named =
+    &Named { name: "lost-message", lack: Test::lack_for_cuts, draw: lost_message };
+pub(crate) const LATE_MESSAGE: &Named =
+    &Named { name: "late-message", lack: lack_for_holds, draw: late_message };
+pub(crate) const LONE_WRITES: &Named =
+    &Named { name: "lone-writes", lack: Test::lack_for_cuts, draw: lone_writes };
+pub(crate) const RIVALS: &Named = &Named { name: "rivals", lack: Test::lack_for_cuts, draw: rivals };
+pub(crate) const MIXED: &Named = &Named { name: "mixed", lack: Test::lack_for_cuts, draw: mixed };
+pub(crate) const AMNESIA: &Named = &Named { name: "amnesia", lack: lack_for_kills, draw: amnesia };
+
+/// The settings of a run.
+pub(super) struct Style {
+    pub(super) strategy: &'static Named,
+    /// The faults that take a victim away. Each handover draws one.
+    pub(super) cuts: &'static [FaultKind],
+    pub(super) victims: Victims,
+    /// The probability that a handover has no victim.
+    pub(super) reunions: f64,
+    /// The probability that the turn after a complete one is interrupted.
+    pub(super) interruptions: f64,
+    /// The probability that a complete turn ends with a write.
+    pub(super) writes: f64,
+    /// The number of writes that a victim gets.
+    pub(super) lone_writes: u32,
+    /// Whether the nodes that stay get reads and writes in any order.
+    pub(super) is_eager: bool,
+    pub(super) restart: Option<Restart>,
+    /// What happens to one piece of news in a turn.
+    pub(super) glitch: Option<Glitch>,
+    /// Whether news arrives again: at once, and when its receiver repeats what it had sent before.
+    pub(super) copies: bool,
+    /// Whether the nodes that are away reach each other.
+    pub(super) has_minority: bool,
+    /// The probability that other nodes are away with the next victim.
+    pub(super) shifts: f64,
+}
+
+/// How a handover chooses its victim among the majority.
+#[derive(Clone, Copy)]
+pub(super) enum Victims {
+    /// The leader with this probability, and otherwise another node.
+    Leaders(f64),
+    /// The node that has stayed longest.
+    InRotation,
+}
+
+/// The restart that comes with a handover.
+#[derive(Clone, Copy)]
+pub(super) struct Restart {
+    pub(super) of: Party,
+    /// Whether it follows the interrupted turns, or the others. Nodes need time to recover, so it can't follow all.
+    pub(super) interrupts: bool,
+}
+
+/// A node, by its part in a handover.
+#[derive(Clone, Copy)]
+pub(super) enum Party {
+    Victim,
+    /// A node that stays. It is all that the two majorities have in common.
+    Witness,
+    /// The previous victim.
+    Returner,
+}
+
+/// A fault of one link.
+#[derive(Clone, Copy)]
+pub(super) enum Glitch {
+    Drop,
+    /// Its messages are held for this many round trips.
+    Hold(u32),
+}
+
+impl Style {
+    /// Cuts off one leader after the other, and does nothing else.
+    fn basic(strategy: &'static Named, random: &mut Stream) -> Self {
+        Self {
+            strategy,
+            cuts: &[Partition],
+            victims: Victims::Leaders(1.0),
+            reunions: 0.0,
+            interruptions: one_of(random, &[0.5, 0.8]),
+            writes: 0.9,
+            lone_writes: 0,
+            is_eager: false,
+            restart: None,
+            glitch: None,
+            copies: false,
+            has_minority: random.coin(),
+            shifts: one_of(random, &[0.0, 0.7]),
+        }
+    }
+
+    fn into_strategy(self, random: &mut Stream) -> Box<dyn Strategy> {
+        Box::new(Handover::new(self, random))
+    }
+}
+
+fn lack_for_holds(test: &Test) -> Option<&'static str> {
+    test.lack_for_cuts().or((!test.tolerance.has(Hold)).then_some("nodes that survive delays"))
+}
+
+fn lack_for_kills(test: &Test) -> Option<&'static str> {
+    test.lack_for_cuts().or((!test.tolerance.has(Kill)).then_some("nodes that survive kills"))
+}
+
+/// A node misses one step of a change, and takes part in the next.
+fn lost_message(random: &mut Stream) -> Box<dyn Strategy> {
+    let style = Style {
+        glitch: Some(Glitch::Drop),
+        victims: one_of(random, &[Victims::Leaders(1.0), Victims::Leaders(1.0), Victims::Leaders(0.5)]),
+        ..Style::basic(LOST_MESSAGE, random)
+    };
+    style.into_strategy(random)
+}
+
+/// What was meant for one attempt arrives during a later one.
+fn late_message(random: &mut Stream) -> Box<dyn Strategy> {
+    let style = Style {
+        cuts: one_of(random, &[&[Hold][..], &[Hold], &[Hold, Partition]]),
+        glitch: one_of(random, &[None, None, Some(Glitch::Hold(2)), Some(Glitch::Hold(8))]),
+        copies: true,
+        lone_writes: one_of(random, &[0, 0, 1]),
+        ..Style::basic(LATE_MESSAGE, random)
+    };
+    style.into_strategy(random)
+}
+
+/// Leaders have writes that nobody else has, and few others cover these up. The restart ends the retries of a returner.
+fn lone_writes(random: &mut Stream) -> Box<dyn Strategy> {
+    let style = Style {
+        cuts: one_of(random, &[&[Partition][..], &[Hold]]),
+        interruptions: 0.45,
+        writes: one_of(random, &[0.0, 0.0, 0.3]),
+        lone_writes: one_of(random, &[1, 1, 2]),
+        restart: Some(Restart { of: Party::Returner, interrupts: random.coin() }),
+        ..Style::basic(LONE_WRITES, random)
+    };
+    style.into_strategy(random)
+}
+
+/// A returner that has campaigned on its own meets a leader that is still alive.
+fn rivals(random: &mut Stream) -> Box<dyn Strategy> {
+    let style = Style {
+        victims: Victims::InRotation,
+        interruptions: 0.8,
+        is_eager: random.coin(),
+        ..Style::basic(RIVALS, random)
+    };
+    style.into_strategy(random)
+}
+
+/// A node restarts when it alone knows something.
+fn amnesia(random: &mut Stream) -> Box<dyn Strategy> {
+    let (of, interrupts, cuts): (_, _, &[_]) = match random.below(8) {
+        0..=3 => (Party::Witness, true, &[Partition]),
+        4 => (Party::Witness, true, &[Hold]),
+        5 => (Party::Witness, false, &[Pause, Pause, Partition]),
+        _ => (Party::Victim, random.below(4) == 0, &[Partition]),
+    };
+
+    let style = Style { cuts, restart: Some(Restart { of, interrupts }), ..Style::basic(AMNESIA, random) };
+    style.into_strategy(random)
+}
+
+/// For the bugs that fit no theme.
+fn mixed(random: &mut Stream) -> Box<dyn Strategy> {
+    let of = one_of(random, &[Party::Victim, Party::Witness, Party::Returner]);
+    let restart = Restart { of, interrupts: random.coin() };
+
+    let style = Style {
+        cuts: one_of(random, &[&[Partition][..], &[Partition, Hold], &[Partition, Hold, Pause, Kill]]),
+        victims: one_of(random, &[Victims::Leaders(0.4), Victims::Leaders(0.8), Victims::InRotation]),
+        reunions: one_of(random, &[0.0, 0.25]),
+        writes: one_of(random, &[0.5, 1.0]),
+        lone_writes: one_of(random, &[0, 1, 3]),
+        is_eager: random.below(3) == 0,
+        restart: random.coin().then_some(restart),
+        glitch: one_of(random, &[None, None, Some(Glitch::Drop), Some(Glitch::Hold(4))]),
+        copies: random.coin(),
+        ..Style::basic(MIXED, random)
+    };
+    style.into_strategy(random)
+}

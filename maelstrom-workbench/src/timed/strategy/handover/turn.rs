@@ -1,0 +1,134 @@
+//! The time between two handovers: what happens in it, and when it is over.
+
+use std::time::Duration;
+
+use super::{
+    super::{Controls, Offer, one_of},
+    style::Style,
+};
+
+/// The share of the reads that are made while no node is known to serve them.
+const PROBES: f64 = 0.15;
+/// The number of results after which a turn can't be interrupted any more: the change is over.
+const SETTLED: u32 = 2;
+/// The number of operations in a row that the leader's clients put off. They may have no others.
+const MAX_PUT_OFF: u32 = 4;
+
+/// A complete turn has some reads, which show what earlier faults have broken before anything covers it up, and may end with a
+/// write. An interrupted one ends at a piece of news, in the middle of the change.
+#[derive(Default)]
+pub(super) struct Turn {
+    pub(super) start: Duration,
+    /// When it ends even if nothing happens.
+    pub(super) deadline: Duration,
+    /// The number of pieces of news that have arrived, and of results that clients have got.
+    pub(super) news: u32,
+    pub(super) results: u32,
+    /// The news that passes before the interruption, and before the glitch.
+    interruption: Option<u32>,
+    glitch: Option<u32>,
+    reads: u32,
+    awaits_write: bool,
+    lone_writes: u32,
+    put_off: u32,
+    /// Whether it is complete, and lasts until the victim tries again.
+    pub(super) awaits_retry: bool,
+}
+
+impl Turn {
+    /// Draws the turn after this one. `span` is the amount of news that a change has.
+    pub(super) fn next(&self, style: &Style, span: u32, controls: &mut Controls<'_>) -> Self {
+        // Complete turns make the progress that an interruption can then spoil.
+        let odds = if self.is_interrupted() { style.interruptions / 3.0 } else { style.interruptions };
+        let is_interrupted = controls.chance(odds);
+        let awaits_write = controls.chance(style.writes);
+
+        let random = controls.random();
+        let mut below = |bound: u32| u32::try_from(random.below(bound.into())).expect("it is below a `u32`");
+        let step = below(span);
+        let glitch = style.glitch.map(|_| step);
+        let interruption = is_interrupted.then(|| step + glitch.map_or(0, |_| below(3)));
+
+        // A returning leader may have only a moment before it learns of its successor.
+        let reads: &[u32] = match (awaits_write, self.is_interrupted()) {
+            (true, true) => &[0, 3],
+            (true, false) => &[1, 3],
+            (false, _) => &[1, 2],
+        };
+        let reads = one_of(random, reads);
+        Self { interruption, glitch, reads, awaits_write, lone_writes: style.lone_writes, ..Self::default() }
+    }
+
+    /// The first turn is complete, and has nothing to read.
+    pub(super) fn first() -> Self {
+        Self { awaits_write: true, ..Self::default() }
+    }
+
+    pub(super) fn is_interrupted(&self) -> bool {
+        self.interruption.is_some()
+    }
+
+    /// Returns whether the news that is being sent has the glitch.
+    pub(super) fn take_glitch(&mut self) -> bool {
+        self.glitch.take_if(|step| *step <= self.news).is_some()
+    }
+
+    /// Counts news that has arrived. Returns whether that interrupts the turn.
+    pub(super) fn add_news(&mut self) -> bool {
+        self.news += 1;
+        self.interruption.is_some_and(|step| self.news > step)
+    }
+
+    /// Counts a result that a client has got. Returns whether that completes the turn.
+    pub(super) fn add_result(&mut self, is_write: bool) -> bool {
+        self.results += 1;
+        if self.results >= SETTLED {
+            self.interruption = None;
+        }
+        if self.is_interrupted() || self.awaits_retry {
+            return false;
+        }
+
+        self.awaits_write &= !(is_write && self.results > self.reads);
+        self.results >= self.reads && !self.awaits_write
+    }
+
+    pub(super) fn admits_at_victim(&mut self, offer: Offer) -> bool {
+        let is_admitted = offer.is_write && self.lone_writes > 0;
+        self.lone_writes -= u32::from(is_admitted);
+        is_admitted
+    }
+
+    /// Returns whether a node of the majority gets an operation.
+    pub(super) fn admits(
+        &mut self,
+        offer: Offer,
+        style: &Style,
+        leader: Option<usize>,
+        controls: &mut Controls<'_>,
+    ) -> bool {
+        if self.awaits_retry {
+            return false;
+        }
+
+        let wants_write = self.results >= self.reads && !self.is_interrupted();
+        let fits = style.is_eager || !offer.has_reads || offer.is_write == wants_write;
+
+        let is_leader = leader == Some(offer.node);
+        if self.is_interrupted() || self.results == 0 && !is_leader {
+            return fits && controls.chance(PROBES) || self.is_starved(offer, controls);
+        }
+
+        if !offer.is_optional && (is_leader || leader.is_none()) {
+            self.put_off = if fits || self.put_off > MAX_PUT_OFF { 0 } else { self.put_off + 1 };
+            return self.put_off == 0;
+        }
+        fits
+    }
+
+    /// Whether an operation of the wrong kind has to do, since the clients seem to have no other.
+    fn is_starved(&self, offer: Offer, controls: &mut Controls<'_>) -> bool {
+        let half_time = self.start + self.deadline.saturating_sub(self.start) / 2;
+        !offer.is_optional && controls.now() > half_time && controls.chance(PROBES)
+    }
+}

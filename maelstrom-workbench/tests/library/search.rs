@@ -94,7 +94,7 @@ fn a_search_with_only_undecided_runs_is_unknown_and_not_shrunk() {
     assert_eq!(report.verdict(), Verdict::Unknown);
     assert_eq!(
         report.runs()[0].warnings.last().unwrap(),
-        "the search skipped 18 undecided runs, the first with seed 0"
+        "the search skipped 9 undecided runs, the first with seed 0"
     );
 
     let text = std::panic::catch_unwind(|| report.assert_valid()).unwrap_err().downcast::<String>().unwrap();

@@ -11,7 +11,10 @@ mod news;
 mod style;
 mod turn;
 
-use std::{collections::BTreeMap, time::Duration};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    time::Duration,
+};
 
 use maelstrom_check::__private::CompactSort;
 
@@ -47,6 +50,8 @@ struct Handover {
     is_victim_held: bool,
     /// The nodes outside the majority: the victim, and in a large cluster some others.
     away: Vec<usize>,
+    /// The nodes that have had an operation.
+    called: BTreeSet<usize>,
     /// When each node has last returned.
     last_away: BTreeMap<usize, Duration>,
     /// The amount of news in a change, as far as this run has shown it.
@@ -89,7 +94,10 @@ impl Strategy for Handover {
     }
 
     fn admits(&mut self, offer: Offer, controls: &mut Controls<'_>) -> bool {
-        if self.victim == Some(offer.node) {
+        // Until its first request a node may hold its messages back, which would add to the delay that a test allows.
+        if self.called.insert(offer.node) {
+            true
+        } else if self.victim == Some(offer.node) {
             self.turn.admits_at_victim(offer)
         } else if self.away.contains(&offer.node) {
             self.style.has_minority && controls.chance(0.2)
@@ -111,6 +119,7 @@ impl Handover {
             victim: None,
             is_victim_held: false,
             away: Vec::new(),
+            called: BTreeSet::new(),
             last_away: BTreeMap::new(),
             span: 5,
             turn: Turn::default(),

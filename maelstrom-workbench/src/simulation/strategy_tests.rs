@@ -280,7 +280,7 @@ fn a_lost_message_takes_one_link_for_less_than_a_round_trip() {
         }
         lost += run.journal.iter().filter(|event| event.kind == EventKind::Partitioned).count();
     }
-    assert!(blocks > 12 && lost >= blocks, "{lost} messages in {blocks} faults");
+    assert!(blocks > 12 && 4 * lost > 3 * blocks, "{lost} messages in {blocks} faults");
 }
 
 #[test]

@@ -82,7 +82,7 @@ impl Strategy for Handover {
             }
             Stimulus::Alarm if now >= self.turn.deadline => self.hand_over(controls),
             Stimulus::Message { node, peer, line } => {
-                self.send(Sighting::new(now, node, peer, line), controls)
+                self.send(Sighting::new(now, node, peer, line), controls);
             }
             Stimulus::Arrival { node, peer, line } => {
                 self.arrive(Sighting::new(now, node, peer, line), controls);

@@ -39,25 +39,37 @@ impl Scope {
     pub(crate) fn of(
         original: &RunRecord,
         config: &RunConfig,
-        rerun: impl FnOnce(RunConfig) -> Option<RunRecord>,
+        mut rerun: impl FnMut(RunConfig) -> Option<RunRecord>,
     ) -> Self {
         let mut kinds = original.problems.iter().map(|problem| &problem.kind);
         let is_of_property =
             |kind: &ProblemKind| matches!(kind, ProblemKind::Property(_) | ProblemKind::Liveness(_));
         let lacks_progress = kinds.clone().any(ProblemKind::is_lack_of_progress);
 
-        let at_rest = |end| {
-            let control = config.control(&original.schedule, Vec::new(), Some(end));
+        let mut without_faults = |operations, end| {
+            let control = config.control(&original.schedule, operations, Some(end));
             rerun(control).map(|control| control.problems)
         };
 
         let keeps_load = match original.problems.first() {
             None => original.check_results.iter().any(|(_, result)| needs_all_operations(result)),
             // What happens in a run with nothing in it needs no operation, and no time.
-            Some(_) if lacks_progress => at_rest(Duration::ZERO).is_none_or(|problems| !problems.is_empty()),
-            // If an invariant fails sooner without the load, it is the load that upholds it.
-            Some(first) if is_of_property(&first.kind) => at_rest(original.schedule.length())
-                .is_some_and(|problems| problems.iter().any(|problem| problem.time + MARGIN < first.time)),
+            Some(_) if lacks_progress => {
+                without_faults(Vec::new(), Duration::ZERO).is_none_or(|problems| !problems.is_empty())
+            }
+            // If an invariant fails sooner without the load, it is the load that upholds it. A fault at the very beginning can
+            // break it just as soon; then it does not fail with the load alone.
+            Some(first) if is_of_property(&first.kind) => {
+                let schedule = &original.schedule;
+                let at_rest = without_faults(Vec::new(), schedule.length()).unwrap_or_default();
+                let load: Vec<Step> = operations(schedule).cloned().collect();
+                let has_both = !load.is_empty() && load.len() < schedule.steps.len();
+
+                at_rest.iter().any(|problem| problem.time + MARGIN < first.time)
+                    || !at_rest.is_empty()
+                        && has_both
+                        && without_faults(load, schedule.length()).is_some_and(|problems| problems.is_empty())
+            }
             Some(_) => false,
         };
 

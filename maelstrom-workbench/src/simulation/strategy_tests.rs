@@ -285,7 +285,7 @@ fn a_lost_message_takes_one_link_for_less_than_a_round_trip() {
 
 #[test]
 fn no_more_nodes_are_paused_than_the_targets() {
-    let mut pauses = 0;
+    let mut ended = 0;
 
     for (_, run) in
         runs_of(&cluster().nodes(7).survives([Nemesis::pauses(), Nemesis::kills()]), &[MIXED, AMNESIA])
@@ -295,11 +295,11 @@ fn no_more_nodes_are_paused_than_the_targets() {
         for (_, fault) in run.schedule.faults() {
             match fault {
                 FaultStep::Begin(Fault::Pause(nodes)) => paused += nodes.len(),
-                FaultStep::End(FaultKind::Pause) => pauses += std::mem::take(&mut paused),
+                FaultStep::End(FaultKind::Pause) => ended += std::mem::take(&mut paused),
                 _ => {}
             }
             assert!(paused <= 1, "seed {}", run.seed);
         }
     }
-    assert!(pauses > 0);
+    assert!(ended > 0);
 }

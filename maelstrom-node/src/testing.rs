@@ -172,6 +172,9 @@ impl<N: Node> TestNode<N> {
     }
 
     /// Returns a node before `init`, with this seed for its random generator.
+    ///
+    /// # Panics
+    /// If the node runs tokio, which only a simulation can give a virtual clock.
     pub fn before_handshake(config: N::Config, seed: u64) -> Self {
         if let Some(embedded) = Embedded::of::<N>() {
             let remedy = "a `TestNode` can't do that, so use a `Simulation` with a `scenario`";

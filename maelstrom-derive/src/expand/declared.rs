@@ -36,11 +36,10 @@ pub(super) fn messages(model: &Model, names: &Names) -> TokenStream {
     };
 
     // Without the dependency, rustc names the missing crate at the option.
-    let embedded = match &model.tokio {
-        Some(option) => {
-            quote_spanned!(option.span()=> ::core::option::Option::Some(&::maelstrom_tokio::__private::TOKIO))
-        }
-        None => quote!(::core::option::Option::None),
+    let embedded = if let Some(option) = &model.tokio {
+        quote_spanned!(option.span()=> ::core::option::Option::Some(&::maelstrom_tokio::__private::TOKIO))
+    } else {
+        quote!(::core::option::Option::None)
     };
 
     quote!({

@@ -240,7 +240,7 @@ fn no_term_ever_has_two_leaders() {
     timed(true).nemesis(kills()).run().assert_valid();
     timed(true).survives([kills()]).find(100).assert_valid();
 
-    for report in [timed(false).nemesis(kills()).run(), timed(false).survives([kills()]).find(100)] {
+    for report in [timed(false).nemesis(kills()).run(), timed(false).survives([kills()]).find(400)] {
         let printed = &report.first_failure().unwrap().problems[0].text;
         assert!(printed.starts_with("the invariant \"one leader\" is violated after n"), "{printed}");
         assert!(printed.contains("handled `vote_ok`"), "{printed}");

@@ -64,7 +64,7 @@ impl Test {
             matches!(fault.kind, FaultKind::Partition | FaultKind::OneWay | FaultKind::Hold | FaultKind::Kill)
         };
 
-        let mut conditions = self.steered_by(strategy);
+        let mut conditions = self.under_strategy(strategy);
         let share = one_of(random, &[0.0, 0.0, 0.5]);
         let interval = Duration::from_millis(one_of(random, &[150, 600, 2_500]));
         for fault in self.tolerance.faults().iter().filter(|fault| !is_controlled(fault)) {
@@ -82,10 +82,10 @@ impl Test {
     /// Returns the conditions for a strategy that causes all faults itself, and picks few operations. At twice the rate it waits
     /// less for the right one.
     pub(super) fn for_picking(&self, strategy: &'static Named) -> Conditions {
-        Conditions { rate: (2.0 * self.given.rate).min(MAX_RATE), ..self.steered_by(strategy) }
+        Conditions { rate: (2.0 * self.given.rate).min(MAX_RATE), ..self.under_strategy(strategy) }
     }
 
-    fn steered_by(&self, strategy: &'static Named) -> Conditions {
+    fn under_strategy(&self, strategy: &'static Named) -> Conditions {
         let steering = Steering { strategy, faults: self.tolerance.faults().to_vec() };
         Conditions { nemeses: Vec::new(), steering: Some(steering), ..self.given }
     }

@@ -1,7 +1,8 @@
 //! The faults of a history, in their released forms.
 
-use std::{fmt, ops::RangeInclusive};
+use std::{collections::BTreeMap, fmt, ops::RangeInclusive};
 
+use maelstrom_check::__private::CompactSort;
 use serde::{Deserialize, Serialize};
 
 use super::fault::MessageFault;
@@ -70,38 +71,59 @@ impl FaultWindows {
     /// Returns the faults of a history, in the order in which they began. `nodes` are the run's. Faults that are newer
     /// than [`Effect`] are left out.
     pub fn of(history: &History, nodes: &[String]) -> Vec<Self> {
-        FaultLog::read_back(history, nodes).windows(nodes).into_iter().filter_map(Self::of_inner).collect()
+        // Holds of a whole group and of single links can have the same effect on a receiver.
+        let mut by_effect = BTreeMap::<_, Vec<_>>::new();
+        for fault in FaultLog::read_back(history, nodes).windows(nodes).into_iter().flat_map(Self::of_inner) {
+            by_effect.entry(fault.effect).or_default().extend(fault.windows);
+        }
+
+        let mut all: Vec<Self> =
+            by_effect.into_iter().map(|(effect, windows)| Self { effect, windows }).collect();
+        for fault in &mut all {
+            fault.windows.compact_sort_by_key(|(start, _)| *start);
+        }
+        all.compact_sort_by_key(|fault| fault.windows[0].0);
+        all
     }
 
     /// Returns the windows that overlap a time in ns, if there are any.
     pub fn during(&self, time: &RangeInclusive<u64>) -> Option<Self> {
-        self.to_inner().during(time).and_then(Self::of_inner)
+        let windows = self.to_inner().during(time)?.windows;
+        Some(Self { effect: self.effect.clone(), windows })
     }
 
     #[allow(
         unreachable_patterns,
         clippy::match_wildcard_for_single_variants,
-        clippy::unnecessary_wraps,
         reason = "newer faults need no change here"
     )]
-    pub(super) fn of_inner(fault: inner::FaultWindows) -> Option<Self> {
+    pub(super) fn of_inner(fault: inner::FaultWindows) -> Vec<Self> {
+        let with = |effect| Self { effect, windows: fault.windows.clone() };
+
         let effect = match fault.effect {
             inner::Effect::Partition(groups) => Effect::Partition(groups),
             inner::Effect::Blocked { receiver, senders } => Effect::Blocked { receiver, senders },
             inner::Effect::Held { receiver, senders } => Effect::Held { receiver, senders },
+            inner::Effect::HeldBetween([here, there]) => {
+                return held(&here, &there).chain(held(&there, &here)).map(with).collect();
+            }
             inner::Effect::Killed(node) => Effect::Killed(node),
             inner::Effect::Paused(node) => Effect::Paused(node),
             inner::Effect::WrongClock { node, ahead_ms } => Effect::WrongClock { node, ahead_ms },
             inner::Effect::Messages(kind) => Effect::Messages(kind),
-            _ => return None,
+            _ => return Vec::new(),
         };
 
-        Some(Self { effect, windows: fault.windows })
+        vec![with(effect)]
     }
 
     pub(super) fn to_inner(&self) -> inner::FaultWindows {
         inner::FaultWindows { effect: self.effect.to_inner(), windows: self.windows.clone() }
     }
+}
+
+fn held(receivers: &[String], senders: &[String]) -> impl Iterator<Item = Effect> {
+    receivers.iter().map(|receiver| Effect::Held { receiver: receiver.clone(), senders: senders.to_vec() })
 }
 
 impl Effect {

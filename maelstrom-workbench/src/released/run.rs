@@ -105,7 +105,7 @@ impl Run {
 
     /// Returns the reasons why it is not valid; none if it is.
     pub fn reasons(&self) -> Vec<Reason> {
-        self.outline().reasons().into_iter().map(Reason::from).collect()
+        self.outline().reasons().into_iter().flat_map(released_reasons).collect()
     }
 
     /// Returns the [`reasons`](Self::reasons) as text, one sentence each.
@@ -226,21 +226,20 @@ impl Reason {
     }
 }
 
-impl From<inner::Reason> for Reason {
-    fn from(reason: inner::Reason) -> Self {
-        let sentence = Self::Finding(reason.to_string());
+/// A fault can have several released forms. What has none is a sentence.
+fn released_reasons(reason: inner::Reason) -> Vec<Reason> {
+    let sentence = Reason::Finding(reason.to_string());
+    let faults = |fault| FaultWindows::of_inner(fault).into_iter();
 
-        match reason {
-            inner::Reason::Problem(problem) => Self::Problem(problem.into()),
-            inner::Reason::WithoutMajority(activity) => Self::WithoutMajority(activity),
-            inner::Reason::Fault(fault) => FaultWindows::of_inner(fault).map_or(sentence, Self::Fault),
-            inner::Reason::PossibleCause(cause) => Self::PossibleCause(cause),
-            inner::Reason::EarlierFault(fault) => {
-                FaultWindows::of_inner(fault).map_or(sentence, Self::EarlierFault)
-            }
-            _ => sentence,
-        }
-    }
+    let released = match reason {
+        inner::Reason::Problem(problem) => vec![Reason::Problem(problem.into())],
+        inner::Reason::WithoutMajority(activity) => vec![Reason::WithoutMajority(activity)],
+        inner::Reason::Fault(fault) => faults(fault).map(Reason::Fault).collect(),
+        inner::Reason::PossibleCause(cause) => vec![Reason::PossibleCause(cause)],
+        inner::Reason::EarlierFault(fault) => faults(fault).map(Reason::EarlierFault).collect(),
+        _ => Vec::new(),
+    };
+    if released.is_empty() { vec![sentence] } else { released }
 }
 
 impl fmt::Display for Reason {

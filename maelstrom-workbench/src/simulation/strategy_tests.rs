@@ -184,8 +184,7 @@ fn faults_keep_to_their_roles() {
         for fault in run.fault_windows() {
             match fault.effect {
                 Effect::Killed(node) => hit.extend([node]),
-                Effect::Partition([isolated, _]) => hit.extend(isolated),
-                Effect::Held { receiver, senders } if senders.len() > 1 => hit.extend([receiver]),
+                Effect::Partition([isolated, _]) | Effect::HeldBetween([isolated, _]) => hit.extend(isolated),
                 _ => {}
             }
         }

@@ -36,6 +36,8 @@ pub enum Effect {
         /// The senders.
         senders: Vec<String>,
     },
+    /// All messages between two groups of nodes are held. The smaller group comes first.
+    HeldBetween([Vec<String>; 2]),
     /// A node is down.
     Killed(String),
     /// A node does nothing.
@@ -127,10 +129,16 @@ impl Effect {
                     })
                     .collect(),
             },
-            Fault::Hold(held) => held
-                .iter()
-                .map(|(receiver, senders)| Self::Held { receiver: name(receiver), senders: names(senders) })
-                .collect(),
+            Fault::Hold(held) => match groups(held) {
+                Some(groups) => vec![Self::HeldBetween(groups.map(|group| names(&group)))],
+                None => held
+                    .iter()
+                    .map(|(receiver, senders)| Self::Held {
+                        receiver: name(receiver),
+                        senders: names(senders),
+                    })
+                    .collect(),
+            },
             Fault::Kill(nodes) => names(nodes).into_iter().map(Self::Killed).collect(),
             Fault::Pause(nodes) => names(nodes).into_iter().map(Self::Paused).collect(),
             Fault::Clocks(ahead_ms) => ahead_ms
@@ -146,6 +154,9 @@ impl Effect {
         match self {
             Self::Partition([fewer, others]) => {
                 format!("partition: {} from {}", format::list(fewer, "and"), named(others, "other nodes"))
+            }
+            Self::HeldBetween([fewer, others]) => {
+                format!("hold: {} from {}", format::list(fewer, "and"), named(others, "other nodes"))
             }
             Self::Blocked { senders, .. } => format!("nothing from {}", named(senders, "nodes")),
             Self::Killed(_) => "killed".to_owned(),
@@ -173,7 +184,9 @@ impl Effect {
     /// Whether it drops or holds all messages from one node to another.
     pub(crate) fn blocks(&self, src: &String, dest: &String) -> bool {
         match self {
-            Self::Partition(groups) => groups.iter().all(|group| group.contains(src) != group.contains(dest)),
+            Self::Partition(groups) | Self::HeldBetween(groups) => {
+                groups.iter().all(|group| group.contains(src) != group.contains(dest))
+            }
             Self::Blocked { receiver, senders } | Self::Held { receiver, senders } => {
                 receiver == dest && senders.contains(src)
             }
@@ -189,7 +202,7 @@ impl Effect {
             | Self::Killed(node)
             | Self::Paused(node)
             | Self::WrongClock { node, .. } => Some(node),
-            Self::Partition(_) | Self::Messages(_) => None,
+            Self::Partition(_) | Self::HeldBetween(_) | Self::Messages(_) => None,
         }
     }
 }
@@ -233,6 +246,10 @@ impl fmt::Display for Effect {
             }
             Self::Held { receiver, senders } => {
                 write!(f, "messages from {} to {receiver} were held", named(senders, "nodes"))
+            }
+            Self::HeldBetween([fewer, others]) => {
+                let fewer = format::list(fewer, "and");
+                write!(f, "all messages of {fewer} to and from {} were held", named(others, "other nodes"))
             }
             Self::Killed(node) => write!(f, "{node} was killed and stayed down"),
             Self::Paused(node) => write!(f, "{node} was paused"),
@@ -392,6 +409,7 @@ mod tests {
             (7, "start-clock", r#"{"n1": -300}"#),
             (8, "start-hold", r#"{"n1": ["n0", "n2"]}"#),
             (9, "stop-hold", "null"),
+            (10, "start-hold", r#"{"n0": ["n1"], "n1": ["n0", "n2"], "n2": ["n1"]}"#),
         ];
         assert_eq!(
             sentences(&steps),
@@ -401,6 +419,7 @@ mod tests {
                 "messages were dropped from 5.00 s to 6.00 s",
                 "the clock of n1 was 300 ms slow from 7.00 s on",
                 "messages from n0 and n2 to n1 were held from 8.00 s to 9.00 s",
+                "all messages of n1 to and from n0 and n2 were held from 10.00 s on",
             ]
         );
     }

@@ -136,7 +136,7 @@ fn hits(fault: &Effect, nodes: &[&String]) -> bool {
     let has_any = |group: &[String]| group.iter().any(|node| nodes.contains(&node));
 
     match fault {
-        Effect::Partition(groups) => groups.iter().all(|group| has_any(group)),
+        Effect::Partition(groups) | Effect::HeldBetween(groups) => groups.iter().all(|group| has_any(group)),
         Effect::Blocked { receiver, senders } | Effect::Held { receiver, senders } => {
             nodes.contains(&receiver) && has_any(senders)
         }

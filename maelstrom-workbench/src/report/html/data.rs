@@ -346,7 +346,11 @@ fn stops(effect: &Effect) -> Option<StoppedMessages> {
         }
         Effect::Killed(node) => (EventKind::ReceiverDown, vec![(Vec::new(), vec![node.clone()])]),
         Effect::Messages(LinkFaultKind::Loss) => (EventKind::Lost, vec![(Vec::new(), Vec::new())]),
-        Effect::Held { .. } | Effect::Paused(_) | Effect::WrongClock { .. } | Effect::Messages(_) => {
+        Effect::Held { .. }
+        | Effect::HeldBetween(_)
+        | Effect::Paused(_)
+        | Effect::WrongClock { .. }
+        | Effect::Messages(_) => {
             return None;
         }
     };

@@ -45,6 +45,16 @@ fn a_restart_while_the_leader_is_paused_is_found() {
 }
 
 #[test]
+fn a_gap_that_a_new_leader_mishandles_is_found() {
+    assert_found("Multi-Paxos: closes gaps");
+}
+
+#[test]
+fn old_news_at_the_only_witness_is_found() {
+    assert_found("VR: starts a view twice");
+}
+
+#[test]
 fn a_lost_message_of_a_view_change_is_found() {
     assert_found("VR: prepares during a view change");
 }

@@ -348,6 +348,7 @@ fn a_search_stops_at_the_first_failure_and_stores_it() {
             "  not used: late-copies, for lack of nodes that survive duplication",
             "  not used: new-leader, for lack of three nodes",
             "  not used: amnesia, for lack of nodes that survive kills",
+            "  not used: gaps, for lack of nodes that survive partitions",
             "  the handlers of 'node' are not known",
         ]
     );

@@ -18,7 +18,7 @@ use crate::{
     simulation::Simulation,
     timed::{
         config::RunConfig,
-        strategy::{ALL, AMNESIA, LONE_WRITES, LOST_MESSAGE, MIXED, Named, PLAIN, SWARM},
+        strategy::{ALL, AMNESIA, GAPS, LONE_WRITES, LOST_MESSAGE, MIXED, Named, PLAIN, SWARM},
     },
 };
 
@@ -280,6 +280,52 @@ fn a_lost_message_takes_one_link_for_less_than_a_round_trip() {
         lost += run.journal.iter().filter(|event| event.kind == EventKind::Partitioned).count();
     }
     assert!(blocks > 12 && 4 * lost > 3 * blocks, "{lost} messages in {blocks} faults");
+}
+
+#[test]
+fn a_gap_loses_the_messages_of_one_write() {
+    let simulation = cluster().nodes(3).rate(60.0).survives([Nemesis::partitions()]);
+    let mut gaps = 0;
+
+    for (_, run) in runs_of(&simulation, &[GAPS]) {
+        let broadcasts = run.history.operations().iter().filter(|entry| entry.f == "broadcast");
+
+        for (step, start, end) in windows(run.schedule.faults()) {
+            let is_short = end.is_some_and(|end| end < start + ms(20));
+            if is_short && matches!(step, FaultStep::Begin(_)) {
+                let is_at_start = |time| Duration::from_nanos(time).abs_diff(start) < ms(1);
+                gaps += usize::from(broadcasts.clone().any(|entry| is_at_start(entry.time)));
+            }
+        }
+    }
+    assert!(gaps > 24, "{gaps}");
+}
+
+#[test]
+fn the_released_form_of_a_hold_has_each_receiver() {
+    use crate::nemesis::{Effect as Released, FaultWindows};
+
+    for (_, run) in runs(&cluster()) {
+        let mut expected = BTreeSet::new();
+        for (_, step) in &run.faults.lasting {
+            let FaultStep::Begin(Fault::Hold(links)) = step else { continue };
+            let name = |node: &usize| run.schedule.nodes[*node].clone();
+
+            expected.extend(links.iter().map(|(receiver, senders)| Released::Held {
+                receiver: name(receiver),
+                senders: senders.iter().map(name).collect(),
+            }));
+        }
+
+        let released = FaultWindows::of(&run.history, &run.schedule.nodes);
+        assert!(released.is_sorted_by_key(|fault| fault.windows[0].0));
+        assert!(released.iter().all(|fault| fault.windows.is_sorted()));
+
+        let mut effects: Vec<_> = released.into_iter().map(|fault| fault.effect).collect();
+        effects.retain(|effect| matches!(effect, Released::Held { .. }));
+        effects.sort();
+        assert_eq!(effects, Vec::from_iter(expected));
+    }
 }
 
 #[test]

@@ -46,6 +46,7 @@ fn a_search_that_finds_nothing_says_what_it_has_covered() {
              2 lone-writes, 2 rivals, 2 mixed",
             "not used: late-copies, for lack of nodes that survive duplication",
             "not used: amnesia, for lack of nodes that survive kills",
+            "not used: gaps, for lack of nodes that survive partitions",
             "every handler ran",
             "properties that never held: \"pigs fly\"",
         ]

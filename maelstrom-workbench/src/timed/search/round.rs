@@ -6,7 +6,7 @@ use crate::{
     timed::{
         config::RunConfig,
         strategy::{
-            self, AFTER_ACK, AMNESIA, Conditions, LATE_COPIES, LATE_MESSAGE, LONE_WRITES, LOST_MESSAGE,
+            self, AFTER_ACK, AMNESIA, Conditions, GAPS, LATE_COPIES, LATE_MESSAGE, LONE_WRITES, LOST_MESSAGE,
             MIXED, NEW_LEADER, Named, PLAIN, RIVALS, SWARM, Test,
         },
     },
@@ -17,7 +17,7 @@ use crate::{
 /// Two are plain, which limits the loss on a bug that only these show. All strategies have the first seed, so
 /// that a search which begins with a run's seed repeats that run in its first round. Tests name runs in this way, so new
 /// places belong at the end.
-const PLACES: [(&Named, u64); 13] = [
+const PLACES: [(&Named, u64); 14] = [
     (PLAIN, 0),
     (PLAIN, 1),
     (SWARM, 0),
@@ -31,6 +31,7 @@ const PLACES: [(&Named, u64); 13] = [
     (MIXED, 0),
     (AMNESIA, 0),
     (AMNESIA, 1),
+    (GAPS, 0),
 ];
 const SEEDS_PER_ROUND: u64 = 2;
 
@@ -152,9 +153,9 @@ mod tests {
         let ordered = Layout { ordered_links: true, ..Layout::default() };
 
         assert_eq!(
-            first_runs(&three, &bare, &[Nemesis::duplication(), Nemesis::kills()]),
+            first_runs(&three, &bare, &[Nemesis::duplication(), Nemesis::kills(), Nemesis::partitions()]),
             "plain 10, plain 11, swarm 10, after-ack 10, late-copies 10, new-leader 10, lost-message 10, \
-             late-message 10, lone-writes 10, rivals 10, mixed 10, amnesia 10, amnesia 11, plain 12"
+             late-message 10, lone-writes 10, rivals 10, mixed 10, amnesia 10, amnesia 11, gaps 10, plain 12"
         );
 
         let without_copies = "plain 10, plain 11, swarm 10, after-ack 10, new-leader 10, lost-message 10, \

@@ -19,7 +19,7 @@ use self::controls::Controls;
 pub(crate) use self::{
     after_ack::AFTER_ACK,
     conditions::{Conditions, Test},
-    handover::{AMNESIA, LATE_MESSAGE, LONE_WRITES, LOST_MESSAGE, MIXED, RIVALS},
+    handover::{AMNESIA, GAPS, LATE_MESSAGE, LONE_WRITES, LOST_MESSAGE, MIXED, RIVALS},
     late_copies::LATE_COPIES,
     new_leader::NEW_LEADER,
     plain::PLAIN,
@@ -114,7 +114,7 @@ impl PartialEq for Named {
 impl Eq for Named {}
 
 /// All strategies.
-pub(crate) const ALL: [&Named; 11] = [
+pub(crate) const ALL: [&Named; 12] = [
     PLAIN,
     SWARM,
     AFTER_ACK,
@@ -126,6 +126,7 @@ pub(crate) const ALL: [&Named; 11] = [
     RIVALS,
     MIXED,
     AMNESIA,
+    GAPS,
 ];
 
 /// Returns the strategy with this name.

@@ -7,6 +7,7 @@
 //! That faults should be drawn for the rounds of a protocol, and not for times, is from C. Drăgoi et al., "Testing Consensus
 //! Implementations Using Communication Closure", 2020. Here the rounds are guessed from the traffic.
 
+mod gap;
 mod news;
 mod style;
 mod turn;
@@ -18,8 +19,9 @@ use std::{
 
 use maelstrom_check::__private::CompactSort;
 
-pub(crate) use self::style::{AMNESIA, LATE_MESSAGE, LONE_WRITES, LOST_MESSAGE, MIXED, RIVALS};
+pub(crate) use self::style::{AMNESIA, GAPS, LATE_MESSAGE, LONE_WRITES, LOST_MESSAGE, MIXED, RIVALS};
 use self::{
+    gap::Gap,
     news::{News, Sighting},
     style::{Glitch, Party, Style, Victims},
     turn::Turn,
@@ -101,6 +103,8 @@ impl Strategy for Handover {
             self.turn.admits_at_victim(offer)
         } else if self.away.contains(&offer.node) {
             self.style.has_minority && controls.chance(0.2)
+        } else if self.turn.gap.is_some() {
+            self.admits_for_gap(offer, controls)
         } else {
             self.turn.admits(offer, &self.style, self.leader, controls)
         }
@@ -198,8 +202,31 @@ impl Handover {
         if self.is_victim_held && controls.chance(0.7) {
             self.turn.awaits_retry = true;
             self.end_turn_within(MAX_RETRY, controls);
+        } else if self.style.leaves_gaps && controls.random().coin() {
+            self.leader = Some(node);
+            self.turn.gap = Some(Gap::AwaitsWrite);
+            self.end_turn_within(MAX_RETRY, controls);
         } else {
             self.hand_over(controls);
+        }
+    }
+
+    fn admits_for_gap(&mut self, offer: Offer, controls: &mut Controls<'_>) -> bool {
+        let Some(gap) = self.turn.gap.as_mut().filter(|_| self.leader == Some(offer.node)) else {
+            return false;
+        };
+        let is_admitted = gap.admits(offer, controls);
+
+        if is_admitted && matches!(gap, Gap::Made) {
+            self.end_turn_within(controls.round_trip() * 5 / 4, controls);
+        }
+        is_admitted
+    }
+
+    /// Gives a node all news of this turn again, so that it may fall back to an earlier state.
+    fn repeat_news(&self, node: usize, controls: &mut Controls<'_>) {
+        for news in self.arrived.at(node).filter(|news| news.time > self.turn.start) {
+            controls.copy_arrival(node, news.time);
         }
     }
 
@@ -216,6 +243,14 @@ impl Handover {
                 Party::Returner => returner,
             };
             controls.kill(node.as_slice(), DOWNTIME);
+        }
+
+        // Once the victim is away, nobody can correct the witness.
+        if self.style.copies
+            && let Some(witness) = majority.get(1)
+            && controls.random().coin()
+        {
+            self.repeat_news(*witness, controls);
         }
 
         self.away.retain(|node| Some(*node) != returner);

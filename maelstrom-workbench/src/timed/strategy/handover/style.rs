@@ -19,10 +19,12 @@ pub(crate) const LATE_MESSAGE: &Named =
 pub(crate) const LONE_WRITES: &Named =
     &Named { name: "lone-writes", lack: Test::lack_for_cuts, draw: lone_writes };
 pub(crate) const RIVALS: &Named = &Named { name: "rivals", lack: Test::lack_for_cuts, draw: rivals };
+pub(crate) const GAPS: &Named = &Named { name: "gaps", lack: lack_for_gaps, draw: gaps };
 pub(crate) const MIXED: &Named = &Named { name: "mixed", lack: Test::lack_for_cuts, draw: mixed };
 pub(crate) const AMNESIA: &Named = &Named { name: "amnesia", lack: lack_for_kills, draw: amnesia };
 
 /// The settings of a run.
+#[expect(clippy::struct_excessive_bools, reason = "`mixed` draws each of them by itself")]
 pub(super) struct Style {
     pub(super) strategy: &'static Named,
     /// The faults that take a victim away. Each handover draws one.
@@ -41,8 +43,10 @@ pub(super) struct Style {
     pub(super) restart: Option<Restart>,
     /// What happens to one piece of news in a turn.
     pub(super) glitch: Option<Glitch>,
-    /// Whether news arrives again: at once, and when its receiver repeats what it had sent before.
+    /// Whether news arrives again: at once, when its receiver repeats what it had sent before, and at the end of the turn.
     pub(super) copies: bool,
+    /// Whether half of the complete turns end with a [gap](super::gap).
+    pub(super) leaves_gaps: bool,
     /// Whether the nodes that are away reach each other.
     pub(super) has_minority: bool,
     /// The probability that other nodes are away with the next victim.
@@ -99,6 +103,7 @@ impl Style {
             restart: None,
             glitch: None,
             copies: false,
+            leaves_gaps: false,
             has_minority: random.coin(),
             shifts: one_of(random, &[0.0, 0.7]),
         }
@@ -111,6 +116,10 @@ impl Style {
 
 fn lack_for_holds(test: &Test) -> Option<&'static str> {
     test.lack_for_cuts().or((!test.tolerance.has(Hold)).then_some("nodes that survive delays"))
+}
+
+fn lack_for_gaps(test: &Test) -> Option<&'static str> {
+    test.lack_for_cuts().or((!test.tolerance.has(Partition)).then_some("nodes that survive partitions"))
 }
 
 fn lack_for_kills(test: &Test) -> Option<&'static str> {
@@ -163,6 +172,12 @@ fn rivals(random: &mut Stream) -> Box<dyn Strategy> {
     style.into_strategy(random)
 }
 
+/// A leader has finished a later operation before an earlier one. It leads again after others have filled the gap.
+fn gaps(random: &mut Stream) -> Box<dyn Strategy> {
+    let style = Style { interruptions: 0.0, leaves_gaps: true, ..Style::basic(GAPS, random) };
+    style.into_strategy(random)
+}
+
 /// A node restarts when it alone knows something.
 fn amnesia(random: &mut Stream) -> Box<dyn Strategy> {
     let (of, interrupts, cuts): (_, _, &[_]) = match random.below(8) {
@@ -191,6 +206,7 @@ fn mixed(random: &mut Stream) -> Box<dyn Strategy> {
         restart: random.coin().then_some(restart),
         glitch: one_of(random, &[None, None, Some(Glitch::Drop), Some(Glitch::Hold(4))]),
         copies: random.coin(),
+        leaves_gaps: random.below(4) == 0,
         ..Style::basic(MIXED, random)
     };
     style.into_strategy(random)

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use super::{
     super::{Controls, Offer, one_of},
+    gap::Gap,
     style::Style,
 };
 
@@ -33,6 +34,8 @@ pub(super) struct Turn {
     put_off: u32,
     /// Whether it is complete, and lasts until the victim tries again.
     pub(super) awaits_retry: bool,
+    /// If it is complete, and lasts until its leader has a gap.
+    pub(super) gap: Option<Gap>,
 }
 
 impl Turn {
@@ -49,8 +52,8 @@ impl Turn {
         let glitch = style.glitch.map(|_| step);
         let interruption = is_interrupted.then(|| step + glitch.map_or(0, |_| below(3)));
 
-        // A returning leader may have only a moment before it learns of its successor.
-        let reads: &[u32] = match (awaits_write, self.is_interrupted()) {
+        // A returning leader may have only a moment before it learns of its successor. And a read in a gap would do no harm.
+        let reads: &[u32] = match (awaits_write, self.is_interrupted() || self.gap.is_some()) {
             (true, true) => &[0, 3],
             (true, false) => &[1, 3],
             (false, _) => &[1, 2],
@@ -85,7 +88,7 @@ impl Turn {
         if self.results >= SETTLED {
             self.interruption = None;
         }
-        if self.is_interrupted() || self.awaits_retry {
+        if self.is_interrupted() || self.awaits_retry || self.gap.is_some() {
             return false;
         }
 

@@ -1,0 +1,37 @@
+//! The end of a turn that leaves a gap in its leader's log: the messages of one write are lost, and those of the next operation
+//! arrive. The leader is taken away before it tries again.
+
+use std::time::Duration;
+
+use super::super::{Controls, Offer};
+use crate::harness::nemesis::FaultKind;
+
+/// How far the gap is.
+#[derive(Clone, Copy)]
+pub(super) enum Gap {
+    AwaitsWrite,
+    /// What the leader sends from this time on gets through again.
+    AwaitsNext(Duration),
+    /// The reply to the second operation is under way.
+    Made,
+}
+
+impl Gap {
+    /// Returns whether the leader gets this operation.
+    pub(super) fn admits(&mut self, offer: Offer, controls: &mut Controls<'_>) -> bool {
+        let (now, latency) = (controls.now(), controls.round_trip() / 2);
+
+        match *self {
+            Self::AwaitsWrite if offer.is_write => {
+                controls.take_away(offer.node, FaultKind::Partition, latency * 3 / 2);
+                *self = Self::AwaitsNext(now + latency);
+                true
+            }
+            Self::AwaitsNext(time) if now >= time => {
+                *self = Self::Made;
+                true
+            }
+            _ => false,
+        }
+    }
+}

@@ -1,6 +1,7 @@
 //! The runs of a test, and how the test fails.
 
 use std::{
+    cmp::Reverse,
     fmt,
     panic::{AssertUnwindSafe, Location},
     path::PathBuf,
@@ -22,7 +23,7 @@ use crate::{
     },
     harness::{
         checker::Verdict,
-        record::{MessageBytes, RunRecord, UnusedFaults, WarningKind, all_warnings, lines_of},
+        record::{MessageBytes, RunRecord, UnusedFaults, WarningKind, is_lack_of_operations, lines_of},
         unseen_errors::UnseenErrors,
     },
     model_check::{debugger, trace::reproduce::debugger_command},
@@ -40,12 +41,15 @@ const EFFORT_AFTER_SEARCH: Effort = Effort { steps: 5_000_000, ..Effort::BRIEF }
 /// The effort for shrinking then. What takes a search to find is harder to keep.
 const SHRINKING_AFTER_SEARCH: Effort = Effort { steps: 5_000_000, ..Effort::THOROUGH };
 
+/// Of several failures, a test shows the one with the lowest rank.
+pub(super) type FailureRank = (Reverse<Verdict>, u64);
+
 /// The runs of a [`Simulation`](crate::Simulation), one for each seed.
 #[derive(Clone, Debug)]
 pub struct Report {
     runs: Vec<Run>,
     bytes: MessageBytes,
-    /// The first run that is not valid, with its steps.
+    /// The first invalid run, or else the first undecided one, with its steps.
     failure: Option<(RunRecord, Transcript)>,
     /// The warnings of the first run that has any to print, with its seed.
     warnings: Option<(u64, Vec<String>)>,
@@ -66,17 +70,19 @@ pub(super) struct Searched {
 }
 
 impl Report {
-    /// `transcript` belongs to the first run that is not valid.
+    /// `transcript` belongs to the run with the lowest [`failure_rank`].
     pub(super) fn new(
         test: TestDefinition,
         runs: Vec<RunRecord>,
         transcript: Transcript,
         searched: Option<Searched>,
     ) -> Self {
-        let failure = runs.iter().find(|run| run.verdict() != Verdict::Valid);
+        let failure =
+            runs.iter().filter(|run| run.verdict() != Verdict::Valid).min_by_key(|run| failure_rank(run));
 
-        // A run that fails is repeated, too, and then says the same.
-        if let Some(run) = runs.first().filter(|_| failure.is_none())
+        // An invalid run is repeated, too, and then says the same.
+        if let Some(run) =
+            runs.first().filter(|_| failure.is_none_or(|run| run.verdict() != Verdict::Invalid))
             && let Some(warning) = run.warning(WarningKind::DoesNotRepeat)
         {
             warn_visibly(run.seed, warning);
@@ -86,12 +92,14 @@ impl Report {
         for run in &runs {
             unused_faults.add(run);
         }
+        let has_all_operations =
+            runs.iter().any(|run| run.verdict() == Verdict::Valid && !run.lacks_operations());
 
         Self {
             failure: failure.map(|run| (run.clone(), transcript)),
             warnings: runs
                 .iter()
-                .map(|run| (run.seed, other_warnings(run, &unused_faults)))
+                .map(|run| (run.seed, other_warnings(run, &unused_faults, has_all_operations)))
                 .find(|(_, texts)| !texts.is_empty()),
             bytes: MessageBytes::sum(runs.iter().filter_map(RunRecord::bytes)),
             runs: runs.into_iter().map(Run::from).collect(),
@@ -142,7 +150,13 @@ assert_eq!(report.bytes().by_type()[0].name, \"gossip\");
         self.runs.iter().find(|run| run.verdict() != Verdict::Valid)
     }
 
-    /// Shrinks the first run that is not valid, also one of a search: see [`Simulation::shrink`](crate::Simulation::shrink).
+    /// The name of the property that the first invalid run violates, if it violates one.
+    pub fn violated_property(&self) -> Option<&str> {
+        let (run, _) = self.failure.as_ref()?;
+        run.problems.iter().find_map(|problem| problem.kind.property())
+    }
+
+    /// Shrinks the first invalid run, also one of a search: see [`Simulation::shrink`](crate::Simulation::shrink).
     pub fn shrink(&self) -> Option<Shrunk> {
         let (run, transcript) = self.failure.as_ref()?;
         diagnosis::shrink(&self.test.first_run(run, transcript)).map(Shrunk::from)
@@ -154,18 +168,37 @@ assert_eq!(report.bytes().by_type()[0].name, \"gossip\");
     /// If not, with the seed, the event at which failure became inevitable, a smaller run that fails in the same way, if one is found
     /// soon, the reasons, how to reproduce the run, and the path of a report in `tmp` of cargo's target directory. It is the smaller run's report, and links to
     /// that of the whole run. Its folder is a [stored run](crate::results). If the run does not repeat, the message has the first step
-    /// that differs instead of all that takes a rerun.
+    /// that differs instead of all that takes a rerun. An invalid run is shown rather than an undecided one.
     #[track_caller]
     pub fn assert_valid(&self) {
+        self.assert_valid_or_undecided(0);
+    }
+
+    /// Like [`assert_valid`](Self::assert_valid), but accepts up to this many undecided runs, and prints their reasons. Among many
+    /// seeds with faults, a few runs of a right node serve too few clients to be judged. At least one run has to be valid.
+    ///
+    /// # Panics
+    /// Like `assert_valid`.
+    #[track_caller]
+    pub fn assert_valid_or_undecided(&self, max_undecided: usize) {
         let caller = Location::caller();
+        let (valid, others): (Vec<_>, Vec<_>) =
+            self.runs.iter().partition(|run| run.verdict() == Verdict::Valid);
+        let is_accepted =
+            self.verdict() != Verdict::Invalid && others.len() <= max_undecided && !valid.is_empty();
 
         if let Some((seed, warnings)) = &self.warnings {
             for warning in warnings {
                 eprintln!("warning, with seed {seed}: {warning}");
             }
         }
-        if let Some((run, transcript)) = &self.failure {
+        if let Some((run, transcript)) = self.failure.as_ref().filter(|_| !is_accepted) {
             panic!("{}", self.describe_failure(run, transcript, caller));
+        }
+        for run in others {
+            let reasons: Vec<_> =
+                run.check_results.iter().filter_map(|(_, result)| result.explanation()).collect();
+            eprintln!("warning, with seed {}: the run is undecided: {}", run.seed, reasons.join("; "));
         }
         if let Some(Searched { runs, coverage, .. }) = &self.searched {
             println!("no failure in {runs} runs\n  {}", coverage.to_string().replace('\n', "\n  "));
@@ -177,7 +210,7 @@ assert_eq!(report.bytes().by_type()[0].name, \"gossip\");
                 "\"{name}\" sometimes has to hold, but did not in any of {runs} runs: add seeds, faults or operations{errors}"
             );
         }
-        for run in &self.runs {
+        for run in valid {
             if let Some(difference) = self.unaccepted_difference(run) {
                 panic!(
                     "seed {} of the {} test is valid here, but Maelstrom would {difference}; `.allow(…)` accepts that",
@@ -336,13 +369,21 @@ assert_eq!(report.bytes().by_type()[0].name, \"gossip\");
 }
 
 /// Returns the warnings of a run, except that it does not repeat, which is shown at once, and those that its failure names.
-fn other_warnings(run: &RunRecord, unused_faults: &UnusedFaults) -> Vec<String> {
+fn other_warnings(run: &RunRecord, unused_faults: &UnusedFaults, has_all_operations: bool) -> Vec<String> {
     let others = run.warnings.iter().filter(|warning| match warning.kind {
         WarningKind::DoesNotRepeat => false,
         WarningKind::UnseenError => run.verdict() == Verdict::Valid,
         _ => unused_faults.confirm(warning),
     });
-    all_warnings(others.map(ToString::to_string).collect(), &run.check_results)
+
+    let of_checkers = run.check_results.iter().flat_map(|(_, result)| result.warnings());
+    let of_checkers = of_checkers.filter(|warning| !(has_all_operations && is_lack_of_operations(warning)));
+    others.map(ToString::to_string).chain(of_checkers.map(ToString::to_string)).collect()
+}
+
+/// Returns the rank of a run that is not valid. An undecided seed must not hide a later one that shows a bug.
+pub(super) fn failure_rank(run: &RunRecord) -> Option<FailureRank> {
+    (run.verdict() != Verdict::Valid).then(|| (Reverse(run.verdict()), run.seed))
 }
 
 /// Returns the lines that name the errors within nodes.

@@ -17,7 +17,7 @@ use maelstrom_check::__private::CompactSort;
 use super::{
     Operations, Simulation, TestDefinition,
     node_handlers::NodeHandlers,
-    report::{Report, Searched},
+    report::{FailureRank, Report, Searched, failure_rank},
     roles::Roles,
 };
 use crate::{
@@ -57,7 +57,7 @@ impl<N: Node> Simulation<N> {
     }
 
     /// Randomized search for a rare bug: makes up to `runs` runs, and stops at the first that fails. From the first of the
-    /// [seeds](Self::seeds) on, strategies take turns. At least a third of the runs have the options as given. Others draw their load,
+    /// [seeds](Self::seeds) on, strategies take turns. Two runs of each round have the options as given. Others draw their load,
     /// their latency and their faults, or react to what happens: they cut off a node right after it has acknowledged an operation, for
     /// example. `docs/guide/search.md` in the repository describes them.
     ///
@@ -161,7 +161,7 @@ impl TestDefinition {
         }
     }
 
-    /// `transcript` is that of the first run that is not valid.
+    /// `transcript` is that of the run with the lowest [`failure_rank`].
     fn report(&self, runs: Vec<RunRecord>, transcript: Transcript, searched: Option<Searched>) -> Report {
         Report::new(self.clone(), runs, transcript, searched)
     }
@@ -337,15 +337,16 @@ impl TestDefinition {
 #[derive(Default)]
 struct EndedRuns {
     runs: Vec<RunRecord>,
-    /// The lowest seed that is not valid. Only its run is diagnosed.
-    first_failure: Option<(u64, Transcript)>,
+    /// The failure with the lowest rank. Only its run is diagnosed.
+    first_failure: Option<(FailureRank, Transcript)>,
 }
 
 impl EndedRuns {
     fn add(&mut self, run: RunRecord, transcript: Transcript) {
-        let is_first = self.first_failure.as_ref().is_none_or(|(seed, _)| run.seed < *seed);
-        if is_first && run.verdict() != Verdict::Valid {
-            self.first_failure = Some((run.seed, transcript));
+        if let Some(rank) = failure_rank(&run)
+            && self.first_failure.as_ref().is_none_or(|(lowest, _)| rank < *lowest)
+        {
+            self.first_failure = Some((rank, transcript));
         }
         self.runs.push(run);
     }

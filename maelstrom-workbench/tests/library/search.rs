@@ -35,6 +35,20 @@ fn a_failing_search_says_how_to_reproduce_the_run() {
 }
 
 #[test]
+fn a_search_does_not_warn_of_an_operation_that_only_its_first_run_lacks() {
+    // Few operations, so that some runs have no broadcast.
+    let short = || simulation().time_limit(Duration::from_secs(1)).rate(2.0);
+    let warns = |run: &Run| run.all_warnings().iter().any(|warning| warning.contains("add operations"));
+
+    let seeds = short().seeds(0..40).run();
+    let lacking = seeds.runs().iter().find(|run| run.verdict() == Verdict::Valid && warns(run)).unwrap();
+
+    let found = short().seeds(lacking.seed..lacking.seed + 1).find(100);
+    assert_eq!(found.verdict(), Verdict::Valid);
+    assert!(!warns(&found.runs()[0]));
+}
+
+#[test]
 fn a_search_that_finds_nothing_says_what_it_has_covered() {
     let report = simulation().sometimes("a node is up", |_| true).sometimes("pigs fly", |_| false).find(22);
     let coverage = report.coverage().unwrap();

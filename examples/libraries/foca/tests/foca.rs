@@ -7,10 +7,10 @@ use maelstrom_workbench::{Report, nemesis::Nemesis};
 
 #[test]
 fn in_2_0_a_member_is_expelled_although_nobody_has_declared_it_down() {
-    let problem = only_problem(&v2_0::searches::expulsions().find(2_000));
+    let report = v2_0::searches::expulsions().find(2_000);
+    assert_eq!(report.violated_property(), Some(v2_0::searches::EXPELLED_ONLY_IF_DOWN));
 
-    let invariant = format!("the invariant {:?} is violated", v2_0::searches::EXPELLED_ONLY_IF_DOWN);
-    assert!(problem.starts_with(&invariant), "{problem}");
+    let problem = &report.runs()[0].problems[0].text;
     assert!(problem.contains("handled `swim/TurnUndead`"), "{problem}");
 }
 
@@ -44,14 +44,5 @@ fn in_2_0_members_that_can_rejoin_agree_after_any_faults() {
 
 #[track_caller]
 fn assert_floods(report: &Report) {
-    let problem = only_problem(report);
-    let property = format!("the liveness property {:?} does not hold", v2_0::searches::NO_FLOOD);
-    assert!(problem.starts_with(&property), "{problem}");
-}
-
-#[track_caller]
-fn only_problem(report: &Report) -> String {
-    let problems = &report.first_failure().expect("the search finds a failure").problems;
-    assert_eq!(problems.len(), 1, "{problems:?}");
-    problems[0].text.clone()
+    assert_eq!(report.violated_property(), Some(v2_0::searches::NO_FLOOD));
 }

@@ -160,12 +160,7 @@ fn assert_valid_and_busy(report: &Report) {
         println!("  in {} of them, {}", same.len(), same[0]);
     }
 
-    // Faults keep a rare run from serving any client. It is undecided, and its properties have held.
-    let undecided = runs.iter().filter(|run| run.verdict() == Verdict::Unknown).count();
-    if valid + undecided < runs.len() || undecided > 1 + runs.len() / 50 {
-        report.assert_valid();
-    }
-
-    assert_eq!(report.unreached(), None);
+    // Faults keep a rare run from serving any client. Its properties have held.
+    report.assert_valid_or_undecided(1 + runs.len() / 50);
     assert!(10 * successes >= operations, "too few operations succeeded");
 }

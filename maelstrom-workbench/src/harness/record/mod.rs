@@ -23,7 +23,7 @@ pub(crate) use self::{
     reasons::lines_of,
     status::{StatusChange, with_statuses},
     unused_faults::UnusedFaults,
-    verdict::{all_warnings, differences, per_operation, verdict},
+    verdict::{all_warnings, differences, is_lack_of_operations, per_operation, verdict},
 };
 pub use self::{
     bytes::{MessageBytes, TypeBytes},

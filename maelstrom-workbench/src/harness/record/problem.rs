@@ -130,6 +130,15 @@ impl ProblemKind {
         matches!(self, Self::Liveness(_) | Self::ScenarioFailure(_) | Self::Limit(Limit::ScenarioTime))
     }
 
+    /// Returns the name of the property that does not hold, if that is the problem.
+    pub(crate) fn property(&self) -> Option<&str> {
+        match self {
+            Self::Property(name) | Self::Liveness(name) => Some(name),
+            Self::Traffic => Some(TRAFFIC_STOPS),
+            _ => None,
+        }
+    }
+
     /// Whether the test has set this expectation, for its own cluster and its own load.
     pub(crate) fn is_of_test(&self) -> bool {
         let is_limit = matches!(self, Self::Limit(Limit::Messages | Limit::Memory | Limit::Disk));

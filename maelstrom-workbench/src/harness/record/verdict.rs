@@ -4,10 +4,10 @@ use maelstrom_check::__private::rule;
 
 use super::RunRecord;
 use crate::{
-    Difference,
+    Difference, Quirk,
     base::history::History,
     harness::{
-        checker::{CheckResult, Options, Verdict},
+        checker::{self, CheckResult, Options, Verdict},
         workload::Workload,
     },
 };
@@ -31,6 +31,11 @@ impl RunRecord {
         all_warnings(self.warnings.iter().map(ToString::to_string).collect(), &self.check_results)
     }
 
+    /// Whether a checker warns that it lacks some kind of operation. Another run of the same test may have that.
+    pub(crate) fn lacks_operations(&self) -> bool {
+        self.check_results.iter().flat_map(|(_, result)| result.warnings()).any(is_lack_of_operations)
+    }
+
     /// Messages between nodes per operation, as Maelstrom's `net` checker counts them.
     pub fn messages_per_operation(&self) -> Option<f64> {
         per_operation(self.servers.sent, &self.history)
@@ -50,6 +55,10 @@ pub(crate) fn differences(
     // A problem, such as a crash, can fail the run in Maelstrom whatever its checkers say.
     let judged = rule::divergences(results).into_iter().filter(|_| !has_problems);
     during_run.iter().cloned().chain(judged.map(Difference::from)).collect()
+}
+
+pub(crate) fn is_lack_of_operations(warning: &checker::Warning) -> bool {
+    warning.quirk == Quirk::SuccessOfEachKind
 }
 
 pub(crate) fn all_warnings(mut during_run: Vec<String>, results: &CheckResults) -> Vec<String> {

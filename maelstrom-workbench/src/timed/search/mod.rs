@@ -89,6 +89,8 @@ struct Findings {
 enum Rank {
     Failure,
     ValidAsGiven,
+    /// Its warning would be wrong if another run has these operations.
+    LacksOperations,
     ValidVaried,
     Undecided,
 }
@@ -107,6 +109,7 @@ impl Findings {
 
                 match run.verdict() {
                     _ if is_excused => Rank::Undecided,
+                    Verdict::Valid if is_as_given && run.lacks_operations() => Rank::LacksOperations,
                     Verdict::Valid if is_as_given => Rank::ValidAsGiven,
                     Verdict::Valid => Rank::ValidVaried,
                     _ => Rank::Undecided,
@@ -115,7 +118,7 @@ impl Findings {
             _ => Rank::Failure,
         };
 
-        if let (Rank::ValidAsGiven, Ok((run, _))) = (rank, &run) {
+        if let (Rank::ValidAsGiven | Rank::LacksOperations, Ok((run, _))) = (rank, &run) {
             self.unused_faults.add(run);
         }
         if rank == Rank::Undecided && [PLAIN, SWARM].contains(&strategy) && !is_excused {

@@ -58,6 +58,9 @@ impl Cluster<'_> {
         if is_client && self.has_begun() {
             self.silence.replied(node, dest, line);
         }
+        if is_client && !(self.has_begun() && self.network.is_open(dest)) {
+            self.check_for_second_init_ok(node, dest, line);
+        }
         if is_client && !self.network.is_open(dest) {
             // A paused node can't avoid this, and Maelstrom does not pause nodes.
             if !self.nodes.ever_paused.contains(&node) {

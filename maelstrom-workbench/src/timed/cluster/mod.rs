@@ -141,6 +141,8 @@ pub(crate) struct Cluster<'w> {
     mistakes: Vec<Mistake>,
     /// The first reply to a request that had its reply.
     second_reply: Option<Mistake>,
+    /// The nodes that have sent an `init_ok`, each with its receiver.
+    answered_inits: BTreeSet<(usize, Address)>,
     /// The memory that the journal takes, in bytes.
     journal_bytes: u64,
     volume: Volume,
@@ -214,6 +216,7 @@ impl<'w> Cluster<'w> {
             unreadable: Unreadable::new(&config.nodes, &config.layout),
             mistakes: Vec::new(),
             second_reply: None,
+            answered_inits: BTreeSet::new(),
             journal_bytes: 0,
             volume: Volume::default(),
             observations: Observations::default(),

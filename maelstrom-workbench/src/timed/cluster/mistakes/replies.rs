@@ -46,6 +46,23 @@ impl Cluster<'_> {
         self.record_stray(self.now, node, client, flaw, line);
     }
 
+    /// Looks at a message to a client before the run has begun, or to one that is closed. Those never become strays.
+    pub(in crate::timed::cluster) fn check_for_second_init_ok(
+        &mut self,
+        node: usize,
+        client: Address,
+        line: &str,
+    ) {
+        let is_init_ok =
+            line.contains("init_ok") && body_of(line).is_some_and(|body| type_of(&body) == Some("init_ok"));
+
+        if is_init_ok && !self.answered_inits.insert((node, client)) && self.fault_kinds.is_empty() {
+            let deed = "answered its `init` twice, after which Maelstrom may stop reading it".to_owned();
+            let mistake = Mistake::new(node, deed, "send one `init_ok`").shown_by(line);
+            self.second_reply.get_or_insert(mistake);
+        }
+    }
+
     fn record_stray(&mut self, time: Duration, node: usize, client: Address, flaw: Flaw, line: &str) {
         let was_awaited = self.requests.by_client.contains_key(&client);
         self.strays.insert(Stray { node, client, was_awaited, time, flaw, line: as_written(line) });

@@ -17,13 +17,17 @@ pub(super) struct StackTrace {
     length: usize,
     /// The line that says what went wrong.
     cause: Option<String>,
+    /// Whether it has begun with a line that points at code.
+    has_begun_with_pointer: bool,
 }
 
 impl StackTrace {
     /// Reads a line of the log.
     pub(super) fn push(&mut self, line: &[u8]) {
-        if begins_trace(line) {
-            *self = Self::default();
+        // Node.js begins with a pointer, and so does Python for a syntax error. Other traces have pointers among their frames.
+        let is_pointer = is_pointer(line);
+        if begins_trace(line) || is_pointer && (self.lines.is_empty() || self.has_begun_with_pointer) {
+            *self = Self { has_begun_with_pointer: is_pointer, ..Self::default() };
         } else if self.lines.is_empty() {
             return;
         }
@@ -32,7 +36,7 @@ impl StackTrace {
         if self.lines.len() < MAX_LINES {
             self.lines.push(excerpt(line));
         }
-        if self.cause.is_none() && is_cause(line) {
+        if self.cause.is_none() && !is_pointer && is_cause(line) {
             self.cause = Some(excerpt(line).trim().to_owned());
         }
     }
@@ -47,10 +51,18 @@ impl StackTrace {
     }
 }
 
-/// Whether a line is the first of a trace of Go, Python, Java, .NET, Rust or Ruby.
+/// Whether a line is the first of a trace of Go, Python, Java, .NET, Rust or Ruby, or of a fatal error of Rust or Node.js.
 fn begins_trace(line: &[u8]) -> bool {
-    const PREFIXES: [&str; 5] =
-        ["panic: ", "fatal error: ", PYTHON, "Exception in thread \"", "Unhandled exception"];
+    const PREFIXES: [&str; 8] = [
+        "panic: ",
+        "fatal error: ",
+        PYTHON,
+        "Exception in thread \"",
+        "Unhandled exception",
+        "fatal runtime error: ",
+        "memory allocation of ",
+        "FATAL ERROR: ",
+    ];
 
     let starts_with = |prefix: &str| line.starts_with(prefix.as_bytes());
     let contains = |part: &str| memchr::memmem::find(line, part.as_bytes()).is_some();
@@ -58,11 +70,18 @@ fn begins_trace(line: &[u8]) -> bool {
     PREFIXES.into_iter().any(starts_with)
         || starts_with("thread '") && contains(" panicked at ")
         || line.ends_with(b"Error)") && contains(".rb:")
+        || line.ends_with(b")") && is_cause(line) && (contains(":in `") || contains(":in '"))
+}
+
+/// Whether a line only points at a place in the code above it.
+fn is_pointer(line: &[u8]) -> bool {
+    let marks = line.trim_ascii();
+    !marks.is_empty() && marks.iter().all(|mark| *mark == b'^')
 }
 
 /// Whether a line of a trace can be the one that says what went wrong. Python writes it after the frames, which it indents,
 /// and Rust after the place.
-fn is_cause(line: &[u8]) -> bool {
+pub(super) fn is_cause(line: &[u8]) -> bool {
     let is_indented = line.first().is_none_or(u8::is_ascii_whitespace);
     !is_indented && !line.ends_with(b":")
 }
@@ -98,6 +117,24 @@ mod tests {
                 "n.rb:3:in `f': no method (NoMethodError)",
             ),
             ("panic: first\npanic: second", "panic: second"),
+            (
+                "/n.js:6\n  a.b.c;\n      ^\n\nTypeError: no c\n    at f (/n.js:6)\n\nNode.js v20.1.0",
+                "TypeError: no c",
+            ),
+            ("/n.js:1\nthrow 'alas';\n^\nalas\n(Use `node --trace-uncaught ...`)\n\nNode.js v20.1.0", "alas"),
+            (
+                "  File \"n.py\", line 1\n    def (\n        ^\nSyntaxError: invalid syntax",
+                "SyntaxError: invalid syntax",
+            ),
+            (
+                "Traceback (most recent call last):\n  File \"n.py\"\n    f(x)\n      ^\nNameError: x",
+                "NameError: x",
+            ),
+            (
+                "n:3:in 'f': gone (Errno::ENOENT)\n\n  f(x)\n  ^\n\tfrom n:9:in 'g'",
+                "n:3:in 'f': gone (Errno::ENOENT)",
+            ),
+            ("fatal runtime error: stack overflow", "fatal runtime error: stack overflow"),
         ] {
             assert_eq!(trace_of(log).cause(), Some(cause));
         }

@@ -32,10 +32,17 @@ const HISTORY_CUT_OFF: &str = "the last line of the history was cut off, and is 
 pub(super) fn folder(run: &Path, store: &Path) -> Result<PathBuf, String> {
     let is_run =
         |folder: &PathBuf| ["results.json", "run.json"].iter().any(|name| folder.join(name).exists());
-    [run.to_owned(), store.join(run)]
-        .into_iter()
-        .find(is_run)
-        .ok_or_else(|| format!("{}: no such run, neither here nor in {}", run.display(), store.display()))
+    let places = [run.to_owned(), store.join(run)];
+
+    places.iter().find(|place| is_run(place)).cloned().ok_or_else(|| {
+        match places.iter().find(|place| place.is_file() || place.join("history.edn").exists()) {
+            Some(place) => format!(
+                "{0}: this is no run of the workbench; for a history, use `check {0}`",
+                place.display()
+            ),
+            None => format!("{}: no such run, neither here nor in {}", run.display(), store.display()),
+        }
+    })
 }
 
 /// Returns the folders of all runs in a store, without links such as `latest`.

@@ -67,8 +67,11 @@ pub(super) fn check(stored: &Stored, report: Option<&Path>) -> Result<Verdict, S
             members.insert("interrupted".to_owned(), true.into());
         }
     }
-    replace(&stored.folder.join("results.json"), &results)
-        .map_err(|error| format!("{folder}: results can't be written ({error})"))?;
+    if let Err(error) = replace(&stored.folder.join("results.json"), &results) {
+        warn(format_args!(
+            "{folder}: results can't be written ({error}), so they are those of the last check"
+        ));
+    }
     let (before, verdict) = (stored.verdict(), run.verdict());
     if stored.unfinished.is_some() {
         println!("{verdict}, as far as the run went");

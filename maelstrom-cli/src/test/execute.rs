@@ -133,23 +133,24 @@ pub(super) fn execute_with(
     let is_diagnosed = test.simulate
         && run.verdict() != Verdict::Valid
         && (diagnosing.is_requested || known.is_some() || !run.has_hit_slow_limit());
-    let stored = if is_diagnosed {
+    let (diagnosis, written) = if is_diagnosed {
         let budget = diagnosing.budget(plan, status == Status::Judged(Verdict::Invalid));
         diagnose(plan, &first.first_run(plan), known, (&store, source), budget)
     } else if source == Journal::Recorded && journal.is_ok() {
-        run.write_recorded(&store, interrupted, run_info(plan)).map(|()| Diagnosis::default())
+        (Diagnosis::default(), run.write_recorded(&store, interrupted, run_info(plan)))
     } else {
-        run.write(&store, interrupted, run_info(plan)).map(|()| Diagnosis::default())
+        (Diagnosis::default(), run.write(&store, interrupted, run_info(plan)))
     };
-
-    // The first error explains a missing report.
-    journal.map_err(|error| context(&error, "the journal can't be written"))?;
-    let diagnosis = stored
-        .map_err(|error| context(&error, &format!("{}: results can't be written", store.path().display())))?;
 
     let Transcribed { run, transcript, .. } = first;
     let mut run = diagnosis.evidence.as_ref().map_or(run, |evidence| evidence.run.clone());
     run.warnings.extend(diagnosis.warning.clone());
+
+    // The verdict and its seed are worth more than the files. The first error explains the others.
+    if let Err(error) = journal.and(written) {
+        let text = format!("{}: the run can't be stored whole ({error})", store.path().display());
+        run.warnings.insert(0, Warning::remark(text));
+    }
 
     Ok(Outcome { run, status, diagnosis, store, crashes, transcript })
 }
@@ -179,14 +180,14 @@ pub(super) fn create_store(root: &Path, plan: &Plan) -> io::Result<Store> {
         .map_err(|error| context(&error, &format!("{}: no directory for results", root.display())))
 }
 
-/// Diagnoses a failing simulation, unless it is `known` not to repeat. Fails if the run itself can't be stored.
+/// Diagnoses a failing simulation, unless it is `known` not to repeat. Returns also whether the run itself was stored.
 pub(super) fn diagnose(
     plan: &Plan,
     first: &FirstRun<'_>,
     known: Option<Divergence>,
     (store, journal): (&Store, Journal),
     budget: Budget,
-) -> io::Result<Diagnosis> {
+) -> (Diagnosis, io::Result<()>) {
     let destination = Destination {
         store,
         journal,
@@ -197,10 +198,12 @@ pub(super) fn diagnose(
     let verdict =
         format!("the {} test is {} with seed {}", plan.workload.name(), first.run.verdict(), first.run.seed);
 
-    match first.diagnose(known, budget, Some(&destination), Some(&verdict)) {
-        Diagnosis { store_error: Some(StoreError::Run(error)), .. } => Err(error),
-        diagnosis => Ok(diagnosis),
-    }
+    let diagnosis = first.diagnose(known, budget, Some(&destination), Some(&verdict));
+    let written = match &diagnosis.store_error {
+        Some(StoreError::Run(error)) => Err(io::Error::new(error.kind(), error.to_string())),
+        _ => Ok(()),
+    };
+    (diagnosis, written)
 }
 
 pub(super) fn simulate(
@@ -236,7 +239,10 @@ fn host(
 
     let progress = Progress::new(cluster.time_limit, !test.simulate);
     let header = cluster.header(&run_info(plan), workload);
-    let watcher = Arc::new(Watcher::new(store.record(header)?, &test.options, progress));
+    let recorder = store.record(header);
+    let recorder = recorder
+        .map_err(|error| context(&error, &format!("{}: results can't be written", store.path().display())))?;
+    let watcher = Arc::new(Watcher::new(recorder, &test.options, progress));
     cluster.observer = Some(Arc::clone(&watcher) as _);
 
     let outcome = watcher.with_progress(|| -> io::Result<ProcessRecord> {

@@ -55,7 +55,9 @@ impl Repeater {
 
         let store = create_store(&plan.test.store, plan)?;
         let budget = Diagnosing::with(BRIEF).budget(plan, false);
-        let diagnosis = diagnose(plan, &first, Some(divergence), (&store, Journal::Missing), budget)?;
+        let (diagnosis, written) =
+            diagnose(plan, &first, Some(divergence), (&store, Journal::Missing), budget);
+        written?;
 
         record.explanation = diagnosis.evidence.and_then(|it| it.run.explanations().into_iter().next());
         record.stored = Some(store.path().display().to_string());

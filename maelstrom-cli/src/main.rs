@@ -128,6 +128,7 @@ enum Command {
 
 fn main() -> ExitCode {
     let words: Vec<String> = env::args_os().skip(1).map(|word| word.to_string_lossy().into_owned()).collect();
+    maelstrom_workbench::__private::raise_open_file_limit();
     let result = run(&words);
 
     if matches!(result, Ok(Status::Judged(_))) {

@@ -4,10 +4,12 @@
 //! too. So the macros here replace the standard ones in the whole program. They drop what can't be written, and
 //! end a run of processes as a hang-up does. Everything else ends where [`ensure_open`] is called, so that no node
 //! is left behind, and no run is half stored.
+//!
+//! Any text may quote a node, so all are made [harmless] here. Only the program's own colours and [`show_progress`] control a terminal.
 
 use std::{
     fmt,
-    io::{self, ErrorKind, IsTerminal, PipeReader, PipeWriter, Read, Write},
+    io::{self, ErrorKind, PipeReader, PipeWriter, Read, Write},
     process::Stdio,
     sync::{
         Mutex, OnceLock, PoisonError,
@@ -16,8 +18,10 @@ use std::{
     thread,
 };
 
-use maelstrom_workbench::process;
+use maelstrom_workbench::{__private::harmless, process};
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
+
+use crate::style::Style;
 
 macro_rules! print {
     ($($text:tt)*) => { $crate::output::write($crate::output::Stream::Stdout, format_args!($($text)*)) };
@@ -61,11 +65,24 @@ struct Relay {
 }
 
 pub(crate) fn write(stream: Stream, text: fmt::Arguments<'_>) {
+    let style = match stream {
+        Stream::Stdout => Style::of_stdout(),
+        Stream::Stderr => Style::of_stderr(),
+    };
+    write_as_it_is(stream, &style.harmless(&text.to_string()));
+}
+
+/// Replaces the last line of a terminal on standard error.
+pub(crate) fn show_progress(line: &str) {
+    write_as_it_is(Stream::Stderr, &format!("\r\x1b[K{}", harmless(line)));
+}
+
+fn write_as_it_is(stream: Stream, text: &str) {
     relay_pending();
 
     let written = match stream {
-        Stream::Stdout => io::stdout().write_fmt(text),
-        Stream::Stderr => io::stderr().write_fmt(text),
+        Stream::Stdout => io::stdout().write_all(text.as_bytes()),
+        Stream::Stderr => io::stderr().write_all(text.as_bytes()),
     };
     note(stream, written);
 }
@@ -82,10 +99,6 @@ pub(crate) fn ensure_open() -> io::Result<()> {
 
 /// Returns the standard error for a simulated node. If it had ours, a closed pipe would crash it, and fail its run.
 pub(crate) fn for_nodes() -> Stdio {
-    if io::stderr().is_terminal() {
-        return Stdio::inherit();
-    }
-
     let relay = RELAY.get_or_init(|| Relay::start().ok()).as_ref();
     relay.and_then(|relay| relay.writer.try_clone().ok()).map_or_else(Stdio::inherit, Stdio::from)
 }
@@ -158,7 +171,8 @@ impl Relay {
         if self.is_readable(Some(&Timespec::default()))
             && let Ok(length) = (&self.reader).read(&mut buffer)
         {
-            note(Stream::Stderr, io::stderr().write_all(&buffer[..length]));
+            let text = String::from_utf8_lossy(&buffer[..length]);
+            note(Stream::Stderr, io::stderr().write_all(harmless(&text).as_bytes()));
         }
     }
 }

@@ -6,8 +6,9 @@ use std::{
     io::{self, IsTerminal},
 };
 
-use maelstrom_workbench::checker::Verdict;
+use maelstrom_workbench::{__private::harmless, checker::Verdict};
 
+const RESET: &str = "0";
 const BOLD: &str = "1";
 const RED: &str = "1;31";
 const GREEN: &str = "1;32";
@@ -49,7 +50,25 @@ impl Style {
 
     /// Returns sentences with their code in bold, or else in quotes.
     pub(crate) fn prose(self, text: &str) -> String {
-        text.split_inclusive('\n').map(|line| self.line(line)).collect()
+        harmless(text).split_inclusive('\n').map(|line| self.line(line)).collect()
+    }
+
+    /// Returns a text without anything that would control a terminal, but for the colours of this style.
+    pub(crate) fn harmless(self, mut rest: &str) -> String {
+        let codes = [RESET, BOLD, RED, GREEN, YELLOW].map(|attributes| format!("\x1b[{attributes}m"));
+        let next_code = |text: &str| {
+            let mut escapes = text.match_indices('\x1b').filter(|_| self.has_colours);
+            escapes.find_map(|(start, _)| {
+                Some((start, codes.iter().find(|code| text[start..].starts_with(*code))?))
+            })
+        };
+
+        let mut text = String::new();
+        while let Some((start, code)) = next_code(rest) {
+            text.extend([&*harmless(&rest[..start]), code]);
+            rest = &rest[start + code.len()..];
+        }
+        text + &harmless(rest)
     }
 
     /// Like [`prose`](Self::prose), for an error about the command line or a file. Scripts get it as it is.
@@ -88,7 +107,7 @@ impl Style {
     }
 
     fn paint(self, attributes: &str, text: &str) -> String {
-        if self.has_colours { format!("\x1b[{attributes}m{text}\x1b[0m") } else { text.to_owned() }
+        if self.has_colours { format!("\x1b[{attributes}m{text}\x1b[{RESET}m") } else { text.to_owned() }
     }
 }
 
@@ -128,6 +147,18 @@ mod tests {
 
         assert_eq!(PLAIN.prose(text), r#"no 'read {"key":1}' succeeded"#);
         assert_eq!(Style { has_colours: true, ..PLAIN }.prose("a `b`"), "a \x1b[1mb\x1b[0m");
+    }
+
+    #[test]
+    fn only_its_own_colours_reach_a_terminal() {
+        let coloured = Style { has_colours: true, ..PLAIN };
+        let text = format!("\x1b]0;title\x07{}\x1b[5m\x1b[2J\u{9b}\r\tb\r\n", coloured.paint(RED, "a"));
+
+        assert_eq!(
+            coloured.harmless(&text),
+            "\u{fffd}]0;title\u{fffd}\x1b[1;31ma\x1b[0m\u{fffd}[2J\u{fffd}\u{fffd}\tb\n"
+        );
+        assert_eq!(PLAIN.harmless(&text), "\u{fffd}]0;title\u{fffd}a\u{fffd}[2J\u{fffd}\u{fffd}\tb\n");
     }
 
     #[test]

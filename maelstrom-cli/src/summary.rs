@@ -4,7 +4,7 @@ use std::{fmt::Write, fs};
 
 use maelstrom_check::__private::format;
 use maelstrom_workbench::{
-    __private::{WarningKind, results},
+    __private::{WarningKind, harmless, results},
     OperationErrors, Value,
     checker::Verdict,
     run_report::RunInfo,
@@ -198,19 +198,9 @@ pub(super) fn count(count: usize, noun: &str) -> String {
     if count == 1 { format!("1 {noun}") } else { format!("{count} {noun}s") }
 }
 
-/// Returns a line that a node may have written, without colours, and without anything else that would control a terminal.
+/// Returns a line that a node may have written, so that it keeps to its row.
 pub(super) fn printable(line: &str) -> String {
-    let mut pieces = line.split("\x1b[");
-    let mut text = pieces.next().unwrap_or_default().to_owned();
-
-    for piece in pieces {
-        match piece.trim_start_matches(|c: char| c.is_ascii_digit() || c == ';').strip_prefix('m') {
-            Some(coloured) => text.push_str(coloured),
-            None => text.extend(["\x1b[", piece]),
-        }
-    }
-
-    text.replace('\t', "    ").replace(char::is_control, "\u{fffd}")
+    harmless(line).replace('\t', "    ").replace('\n', "\u{fffd}")
 }
 
 #[derive(Default)]

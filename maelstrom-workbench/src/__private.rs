@@ -7,12 +7,12 @@ pub use maelstrom_check::__private::{quantile::quantile, rule};
 #[cfg(feature = "programs")]
 pub use crate::programs::{
     lockstep,
-    process::{Interrupt, ProcessRecord, ProcessRun, ProgramKind, hang_up, probe},
+    process::{Interrupt, ProcessRecord, ProcessRun, ProgramKind, hang_up, probe, raise_open_file_limit},
     program::Program,
     shrink::{Attempt, RealTimeSearch},
 };
 pub use crate::{
-    base::{format_version, input, parallel},
+    base::{format_version, input, parallel, terminal::harmless},
     diagnosis::{
         Budget, Destination, Diagnosis, Evidence, Journal, StoreError, default_diagnosis_time,
         repeat::{Divergence, FirstRun, Simulator},

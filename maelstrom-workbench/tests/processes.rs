@@ -44,6 +44,7 @@ fn main() {
         Some("--host") => return host(),
         _ => {}
     }
+    test_support::processes::heed_keyboard();
     test_support::run(test_support::trials![
         a_correct_node_is_valid_and_ends_with_the_run,
         json_as_other_languages_format_it_is_accepted,
@@ -73,6 +74,7 @@ fn main() {
         a_signal_ends_the_run_and_leaves_no_process,
         a_panic_leaves_no_process,
         a_stalled_host_warns_that_it_fell_behind,
+        the_time_of_a_suspension_is_left_out,
         changes::an_upgraded_node_behind_a_wrapper_gets_the_lock_of_its_data,
         changes::a_disk_loss_deletes_nothing_from_before_the_run,
         changes::programs_that_do_not_fit_the_run_are_an_error,
@@ -548,7 +550,24 @@ fn host() {
     println!("{:?}, {:?}, {:?}", outcome.interrupted, outcome.run.verdict(), outcome.run.warnings);
 }
 
+#[derive(Debug)]
+struct StallsOnce(std::sync::Once);
+
+impl maelstrom_workbench::RunObserver for StallsOnce {
+    fn operation(&self, _: &maelstrom_workbench::history::Operation) {
+        self.0.call_once(|| std::thread::sleep(ms(1_000)));
+    }
+}
+
 fn a_stalled_host_warns_that_it_fell_behind() {
+    let observer = Some(std::sync::Arc::new(StallsOnce(std::sync::Once::new())) as _);
+    let outcome = run("", ClusterOptions { observer, time_limit: ms(2_000), ..options(2) });
+
+    let warning = "the run fell behind, as on an overloaded machine: the workbench was up to ";
+    assert!(outcome.run.warnings.iter().any(|text| text.starts_with(warning)), "{:?}", outcome.run.warnings);
+}
+
+fn the_time_of_a_suspension_is_left_out() {
     let mut command = Command::new(env::current_exe().unwrap());
     let mut host = command.arg("--host").stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
     let pid = Pid::from_child(&host);
@@ -558,15 +577,13 @@ fn a_stalled_host_warns_that_it_fell_behind() {
     stderr.read_line(&mut String::new()).unwrap();
 
     kill_process(pid, Signal::STOP).unwrap();
-    std::thread::sleep(ms(1_000));
+    std::thread::sleep(ms(11_000));
     kill_process(pid, Signal::CONT).unwrap();
     kill_process(pid, Signal::INT).unwrap();
 
     let said = String::from_utf8(host.wait_with_output().unwrap().stdout).unwrap();
-    assert!(
-        said.contains("the run fell behind, as on an overloaded machine: the workbench was up to "),
-        "{said}"
-    );
+    assert!(said.contains("the run was suspended for 1"), "{said}");
+    assert!(!said.contains("Invalid") && !said.contains("(SIGINT) after 1"), "{said}");
 }
 
 fn a_signal_ends_the_run_and_leaves_no_process() {

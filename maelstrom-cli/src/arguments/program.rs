@@ -1,8 +1,7 @@
 //! The program that `--bin` or another option names, with hints for the user if it can't be started.
 
 use std::{
-    fs,
-    io::{self, ErrorKind, Read},
+    io::{self, ErrorKind},
     os::unix::fs::PermissionsExt,
     path::{Path, PathBuf},
     process::Command,
@@ -51,13 +50,7 @@ fn defect(option: &str, program: &Path, path: &Path) -> io::Result<Option<String
     if metadata.permissions().mode() & 0o111 == 0 {
         return Ok(Some(format!("the file is not executable: run `chmod +x {}`", program.display())));
     }
-    // Executable files need not be readable.
-    let Ok(file) = fs::File::open(path) else { return Ok(None) };
-    let mut start = Vec::new();
-    file.take(256).read_to_end(&mut start)?;
-    let is_text = !start.is_empty() && !start.contains(&0);
-    Ok((is_text && !start.starts_with(b"#!"))
-        .then(|| "the script needs a first line such as `#!/usr/bin/env python3`".to_owned()))
+    Ok(None)
 }
 
 /// Metadata of the package or workspace in the current directory.

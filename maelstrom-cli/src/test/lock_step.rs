@@ -2,7 +2,7 @@
 
 use std::io;
 
-use maelstrom_workbench::__private::{ProgramKind, probe};
+use maelstrom_workbench::__private::{ProgramKind, harmless, probe};
 
 use crate::arguments::{NodeCommand, Test};
 
@@ -47,7 +47,7 @@ pub(crate) fn require(command: &NodeCommand, feature: Feature) -> io::Result<()>
         ProgramKind::LockStep | ProgramKind::Broken => return Ok(()),
         ProgramKind::Ordinary => format!("{needs}, which {} is not: {instead}", bin.display()),
         ProgramKind::Unclear(what) => {
-            let what = what.replace(|c: char| c.is_control() && !matches!(c, '\n' | '\t'), "\u{fffd}");
+            let what = harmless(&what);
             format!("{needs} (for any other, {instead}), and {} can't be simulated: {what}", bin.display())
         }
     };

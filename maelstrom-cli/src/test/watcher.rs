@@ -15,7 +15,7 @@ use maelstrom_workbench::{
 };
 
 use super::progress::Progress;
-use crate::arguments::Options;
+use crate::{arguments::Options, output::show_progress};
 
 /// The time between two updates of the progress line on a terminal.
 pub(super) const TERMINAL_INTERVAL: Duration = Duration::from_millis(200);
@@ -58,7 +58,7 @@ impl Watcher {
             let messages = self.progress().messages;
             let line = self.progress().line(rate(messages - before, at.elapsed()));
             (before, at) = (messages, Instant::now());
-            if self.on_terminal { eprint!("\r\x1b[K{line}") } else { eprintln!("{line}") }
+            if self.on_terminal { show_progress(&line) } else { eprintln!("{line}") }
         }
         self.clear_line();
     }
@@ -70,7 +70,7 @@ impl Watcher {
 
     fn clear_line(&self) {
         if self.on_terminal {
-            eprint!("\r\x1b[K");
+            show_progress("");
         }
     }
 }

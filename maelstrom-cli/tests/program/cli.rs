@@ -159,11 +159,8 @@ fn a_program_that_can_not_be_started_gets_a_hint() {
     write("Cargo.toml", "[package]\nname = \"gossip\"\nedition = \"2024\"\n[workspace]\n");
     write("src/main.rs", "fn main() {}\n");
     write("node.py", "import sys\n");
-    sandbox.script("print('{}')\n");
     let mut all: Vec<_> =
-        ["target/release/gossip", "gossip", "src/main.rs", "echo", "src", "node.py", "node"]
-            .map(error)
-            .into();
+        ["target/release/gossip", "gossip", "src/main.rs", "echo", "src", "node.py"].map(error).into();
     write("target/debug/gossip", "");
     all.push(error("gossip"));
     expect![[r#"
@@ -173,7 +170,6 @@ fn a_program_that_can_not_be_started_gets_a_hint() {
         --bin echo: there is no such program: build it with `cargo build --release --bin gossip`, and test `--bin target/release/gossip`
         --bin src: this is a directory: name the program in it
         --bin node.py: the file is not executable: run `chmod +x node.py`
-        --bin node: the script needs a first line such as `#!/usr/bin/env python3`
         --bin gossip: there is no such program: did you mean `--bin target/debug/gossip`?
     "#]].assert_eq(&all.concat());
 }

@@ -2,6 +2,7 @@
 
 #![allow(clippy::unwrap_used)]
 
+mod bad_days;
 mod bounds;
 mod cli;
 mod closed_pipes;
@@ -22,8 +23,10 @@ mod real_time;
 mod released;
 mod repeating;
 mod roles;
+mod scripts;
 mod searching;
 mod serve;
+mod signals;
 mod stored_runs;
 mod terminal;
 mod traffic;

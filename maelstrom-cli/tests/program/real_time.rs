@@ -54,6 +54,7 @@ fn assert_clean(sandbox: &Sandbox) {
 
 /// Runs a command, and sends it Ctrl-C's signal after a line on stderr with `cue` and this many starts of nodes.
 fn interrupt(sandbox: &Sandbox, args: &str, cue: &str, starts: usize) -> Outcome {
+    test_support::processes::heed_keyboard();
     let mut command = sandbox.command(args.split_whitespace());
     let mut child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
     let mut stderr = BufReader::new(child.stderr.take().unwrap());

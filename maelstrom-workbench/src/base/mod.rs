@@ -9,7 +9,7 @@
 //! | [`input`] | files that people write: bounded reading, and JSON whose parts know their lines |
 //! | [`layout`] | roles, versions and spare nodes, and the rules for changing nodes |
 //! | [`parallel`] | the pool of worker threads |
-//! | [`terminal`] | output that passes the capture of `cargo test` |
+//! | [`terminal`] | output that passes the capture of `cargo test`, and texts that can't control a terminal |
 
 pub mod format_version;
 pub mod history;

@@ -1,11 +1,24 @@
-//! Processes that must not outlive a test.
+//! Processes that must not outlive a test, and the signals that end them.
 
 use std::{
-    fs, thread,
+    fs,
+    sync::{Arc, atomic::AtomicBool},
+    thread,
     time::{Duration, Instant},
 };
 
 use rustix::process::{Pid, test_kill_process};
+use signal_hook::{
+    consts::{SIGINT, SIGQUIT},
+    flag,
+};
+
+/// Lets the children of this program heed the signals of a keyboard. Tests in a background job would pass on that these are ignored.
+pub fn heed_keyboard() {
+    for signal in [SIGINT, SIGQUIT] {
+        flag::register_conditional_default(signal, Arc::new(AtomicBool::new(true))).unwrap();
+    }
+}
 
 /// Waits up to 10 s until all of these processes have ended.
 ///

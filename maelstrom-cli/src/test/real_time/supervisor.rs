@@ -13,7 +13,10 @@ use std::{
 
 use maelstrom_workbench::__private::Interrupt;
 
-use crate::test::watcher::{LOG_INTERVAL, TERMINAL_INTERVAL};
+use crate::{
+    output::show_progress,
+    test::watcher::{LOG_INTERVAL, TERMINAL_INTERVAL},
+};
 
 /// While it exists, a signal only stops the runs, so that what they have found can still be stored.
 pub(crate) struct Supervisor {
@@ -51,8 +54,10 @@ impl Supervisor {
 
     /// Prints a line that stays, on a terminal too.
     pub(crate) fn say(&self, text: &str) {
-        let clear = if self.on_terminal { "\r\x1b[K" } else { "" };
-        eprintln!("{clear}{text}");
+        if self.on_terminal {
+            show_progress("");
+        }
+        eprintln!("{text}");
     }
 
     /// Ends the current runs.
@@ -85,7 +90,7 @@ impl Supervisor {
                 if self.is_stopped() { "stopping".to_owned() } else { format!("at most {left} s left") };
 
             if self.on_terminal {
-                eprint!("\r\x1b[K{} · {left}", progress());
+                show_progress(&format!("{} · {left}", progress()));
             } else if logged_at.elapsed() >= LOG_INTERVAL {
                 logged_at = Instant::now();
                 eprintln!("{} · {left}", progress());
@@ -93,7 +98,7 @@ impl Supervisor {
         }
 
         if self.on_terminal {
-            eprint!("\r\x1b[K");
+            show_progress("");
         }
     }
 }

@@ -17,7 +17,7 @@ use std::{
 
 use clap::Args;
 use maelstrom_workbench::{
-    __private::{RunConfig, Transcriber, parallel},
+    __private::{Interrupt, RunConfig, Transcriber, parallel},
     checker::Verdict,
 };
 
@@ -28,6 +28,8 @@ use self::{
 use crate::{
     Failure, Status,
     arguments::{ArgErrors, Plan, Test, command_line},
+    output::show_progress,
+    summary::printable,
     test::{self, lock_step, reruns::Transcribed},
 };
 
@@ -109,7 +111,7 @@ pub(crate) fn run(test: &Test, sweep: &Sweep, time_limit: Option<Duration>) -> R
 
     print!("{}", table::text(&records));
     for gap in &gaps {
-        println!("\nthe table is inconclusive: {}", gap.replace(char::is_control, "\u{fffd}"));
+        println!("\nthe table is inconclusive: {}", printable(gap));
     }
 
     let verdicts = records.iter().map(Record::verdict).chain(gaps.iter().map(|_| Verdict::Unknown));
@@ -257,6 +259,7 @@ fn simulate_all(
     let on_terminal = io::stderr().is_terminal();
 
     let repeater = Repeater::new(jobs.len());
+    let interrupt = Interrupt::new()?;
 
     let workers = workers.map_or_else(parallel::cores, usize::from);
     let flow = parallel::for_each_on(workers, jobs.iter().enumerate(), |(number, job)| {
@@ -264,15 +267,21 @@ fn simulate_all(
             return ControlFlow::Break(Ok(EarlyEnd::TimeLimit(limit)));
         }
 
-        match simulate(job, number == 0, &repeater).and_then(|record| results.add(record)) {
-            Ok(ended) if on_terminal => eprint!("\r\x1b[K{ended} of {} runs", jobs.len()),
+        // A signal cuts the run off, which must not count against its nodes.
+        let record = simulate(job, number == 0, &repeater);
+        if let Some(signal) = interrupt.signal() {
+            return ControlFlow::Break(Ok(EarlyEnd::Signal(signal)));
+        }
+
+        match record.and_then(|record| results.add(record)) {
+            Ok(ended) if on_terminal => show_progress(&format!("{ended} of {} runs", jobs.len())),
             Ok(_) => {}
             Err(error) => return ControlFlow::Break(Err(error)),
         }
         ControlFlow::Continue(())
     });
     if on_terminal {
-        eprint!("\r\x1b[K");
+        show_progress("");
     }
 
     flow.break_value().transpose()

@@ -13,14 +13,19 @@ use std::{
 use rustix::{
     event::{PollFd, PollFlags, Timespec, poll},
     io::{Errno, ioctl_fionbio},
-    process::Pid,
+    process::{Pid, Signal, kill_process_group},
 };
 
 use super::shared_core::SharedCore;
-use crate::{harness::record::Limit, programs::process::MAX_LINE};
+use crate::{
+    harness::record::Limit,
+    programs::process::{MAX_LINE, Mortal, is_interrupted},
+};
 
 /// The time limit for one step of a program, by the wall clock.
 const STEP_TIMEOUT: Duration = Duration::from_secs(10);
+/// The longest single wait. One that takes longer counts as this much, since the workbench was suspended or had no core.
+const MAX_WAIT: Duration = Duration::from_millis(200);
 /// The maximum size of all answers in one step, in bytes.
 const MAX_STEP_BYTES: usize = MAX_LINE;
 /// The maximum number of answers in one step, and of the records that it stores.
@@ -30,9 +35,10 @@ const EXIT_TIMEOUT: Duration = Duration::from_secs(1);
 /// The size of the buffers that are kept between steps, in bytes: the capacity of a pipe.
 pub(super) const BUFFER_BYTES: usize = 64 << 10;
 
-/// A running program. Dropping it kills the process.
+/// A running program. Dropping it kills its process group.
 pub(super) struct Connection {
     child: Child,
+    mortal: Option<Mortal>,
     commands: ChildStdin,
     /// The commands that the next step sends.
     queued: Vec<u8>,
@@ -40,8 +46,8 @@ pub(super) struct Connection {
     /// The core that it shares with its run, and the one to which it was last moved.
     core: Option<Rc<SharedCore>>,
     place: Option<usize>,
-    /// The time limit of the current step, and its answers so far.
-    deadline: Instant,
+    /// The time for which the current step has waited, and its answers so far.
+    waited: Duration,
     bytes: usize,
     lines: usize,
 }
@@ -52,18 +58,20 @@ impl Connection {
         let pipes = child.stdin.take().zip(child.stdout.take());
         let (commands, stdout) = pipes.expect("both are pipes");
 
-        let connection = Self {
+        let mut connection = Self {
             child,
+            mortal: None,
             commands,
             queued: Vec::new(),
             answers: BufReader::with_capacity(BUFFER_BYTES, stdout),
             core: None,
             place: None,
-            deadline: Instant::now(),
+            waited: Duration::ZERO,
             bytes: 0,
             lines: 0,
         };
 
+        connection.mortal = Some(Mortal::new(&connection.child)?);
         // Otherwise a long command would wait for ever for a program that does not read.
         ioctl_fionbio(&connection.commands, true)?;
         Ok(connection)
@@ -87,13 +95,12 @@ impl Connection {
 
     /// Begins a step, with the commands that are queued.
     pub(super) fn send(&mut self) -> io::Result<()> {
-        let now = Instant::now();
-        self.deadline = now + STEP_TIMEOUT;
+        self.waited = Duration::ZERO;
         self.bytes = 0;
         self.lines = 0;
 
         if let Some(core) = &self.core {
-            core.bring(Pid::from_child(&self.child), &mut self.place, now);
+            core.bring(Pid::from_child(&self.child), &mut self.place, Instant::now());
         }
 
         let mut rest = &self.queued[..];
@@ -101,7 +108,7 @@ impl Connection {
             match self.commands.write(rest) {
                 Ok(written) => rest = &rest[written..],
                 Err(error) if matches!(error.kind(), ErrorKind::WouldBlock | ErrorKind::Interrupted) => {
-                    wait_for(&self.commands, PollFlags::OUT, self.deadline)?;
+                    wait_for(&self.commands, PollFlags::OUT, &mut self.waited)?;
                 }
                 Err(error) if error.kind() == ErrorKind::BrokenPipe => return Err(ended()),
                 Err(error) => return Err(error),
@@ -123,7 +130,7 @@ impl Connection {
         line.clear();
         while line.last() != Some(&b'\n') {
             if self.answers.buffer().is_empty() {
-                wait_for(self.answers.get_ref(), PollFlags::IN, self.deadline)?;
+                wait_for(self.answers.get_ref(), PollFlags::IN, &mut self.waited)?;
             }
 
             let chunk = self.answers.fill_buf()?;
@@ -165,7 +172,8 @@ impl Connection {
 impl Drop for Connection {
     fn drop(&mut self) {
         // A program that hangs does not exit at the end of its input.
-        let _ = self.child.kill();
+        let _ = kill_process_group(Pid::from_child(&self.child), Signal::KILL);
+        self.mortal = None;
         let _ = self.child.wait();
     }
 }
@@ -178,20 +186,26 @@ fn ended() -> io::Error {
     io::Error::new(ErrorKind::UnexpectedEof, "the program has ended")
 }
 
-/// Waits until a pipe is ready.
-fn wait_for(pipe: impl AsFd, event: PollFlags, deadline: Instant) -> io::Result<()> {
-    loop {
-        let left = deadline.saturating_duration_since(Instant::now());
-        let timeout = Timespec::try_from(left).expect("it is a few seconds");
+/// Waits until a pipe is ready, and adds to the time for which the step has `waited`.
+fn wait_for(pipe: impl AsFd, event: PollFlags, waited: &mut Duration) -> io::Result<()> {
+    let timeout = Timespec::try_from(MAX_WAIT).expect("it is short");
 
-        match poll(&mut [PollFd::new(&pipe, event)], Some(&timeout)) {
-            Ok(0) => {
-                let text = format!("no answer within {} s, {}", STEP_TIMEOUT.as_secs(), Limit::STEP);
-                return Err(io::Error::new(ErrorKind::TimedOut, text));
-            }
+    while *waited < STEP_TIMEOUT {
+        if is_interrupted() {
+            return Err(io::Error::other("the workbench was interrupted"));
+        }
+
+        let start = Instant::now();
+        let ready = poll(&mut [PollFd::new(&pipe, event)], Some(&timeout));
+        *waited += start.elapsed().min(MAX_WAIT);
+
+        match ready {
+            Ok(0) | Err(Errno::INTR) => {}
             Ok(_) => return Ok(()),
-            Err(Errno::INTR) => {}
             Err(error) => return Err(error.into()),
         }
     }
+
+    let text = format!("no answer within {} s, {}", STEP_TIMEOUT.as_secs(), Limit::STEP);
+    Err(io::Error::new(ErrorKind::TimedOut, text))
 }

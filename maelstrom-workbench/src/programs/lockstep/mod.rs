@@ -29,6 +29,7 @@ use self::{
     handlers::{ProcessHandlers, ProgramHandlers},
     shared_core::SharedCore,
 };
+use super::process::launch;
 use crate::{
     base::{format_version::Format, layout::role_of},
     harness::{
@@ -209,8 +210,11 @@ impl LockstepProcess {
             core.leave();
         }
         let path = program.get_program().display().to_string();
-        let connection = Connection::open(program)
-            .map_err(|error| wrap(&error, format_args!("{path} can't be started")))?;
+        let connection = Connection::open(program).map_err(|error| {
+            let cause =
+                launch::cause_of(program.get_program().as_ref(), &error).map(|cause| format!(" ({cause})"));
+            wrap(&error, format_args!("{path} can't be started{}", cause.unwrap_or_default()))
+        })?;
 
         let mut node = Self {
             name: name.into(),

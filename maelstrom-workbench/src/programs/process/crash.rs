@@ -2,7 +2,7 @@
 
 use std::{fmt, path::PathBuf};
 
-use super::stack_trace::StackTrace;
+use super::stack_trace::{StackTrace, is_cause};
 use crate::timed::cluster::excerpt;
 
 /// The number of last lines of stdout in a description, and of lines of stderr before a stack trace.
@@ -39,24 +39,33 @@ impl Crash {
     pub(super) fn headline(&self, program: Option<&str>, trace: &StackTrace) -> String {
         let Self { node, exit, .. } = self;
         let node = program.map_or_else(|| node.clone(), |program| format!("{node} ({program})"));
-        let last_line =
-            || self.stderr.iter().rev().find(|line| line.starts_with(|c: char| !c.is_whitespace()));
 
-        let cause = match exit {
-            Exit::Status(0) => Some("a node has to keep reading its input until it is killed"),
-            Exit::Status(_) => trace.cause().or_else(|| last_line().map(String::as_str)),
-            Exit::Signal(_) => trace.cause(),
-        };
-        match cause {
+        match self.cause(trace) {
             Some(cause) => format!("Node {node} crashed with {exit}: {}", excerpt(cause, MAX_SHOWN)),
             None => format!("Node {node} crashed with {exit}"),
         }
     }
 
-    /// Returns the headline, and below it what the node wrote last.
-    pub(super) fn describe(&self, program: Option<&str>, trace: &StackTrace) -> String {
+    /// Returns the error that the node has logged, if it has.
+    fn cause<'c>(&'c self, trace: &'c StackTrace) -> Option<&'c str> {
+        let last_line = || self.stderr.iter().rev().find(|line| is_cause(line.as_bytes()));
+
+        match self.exit {
+            Exit::Status(0) => Some("a node has to keep reading its input until it is killed"),
+            Exit::Status(_) => trace.cause().or_else(|| last_line().map(String::as_str)),
+            Exit::Signal(_) => trace.cause(),
+        }
+    }
+
+    /// Returns the headline, and below it what the node wrote last. `defect` is that of its script.
+    pub(super) fn describe(
+        &self,
+        program: Option<&str>,
+        trace: &StackTrace,
+        defect: Option<String>,
+    ) -> String {
         let mut lines = vec![self.headline(program, trace)];
-        lines.extend(self.hint().map(str::to_owned));
+        lines.extend(defect.or_else(|| self.hint().map(str::to_owned)));
 
         // The last lines have the whole trace, unless it is long. What the node logged long before it would only hide it.
         let (beginning, further) = trace.lines();

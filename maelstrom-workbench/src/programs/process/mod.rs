@@ -3,7 +3,8 @@
 //! | module | job |
 //! | --- | --- |
 //! | [`host`] | the event loop, which also kills, restarts and upgrades nodes |
-//! | [`programs`], [`node`], [`data`] | the program of each role and version, its process, and its directory |
+//! | [`programs`], [`launch`], [`node`], [`data`] | the program of each role and version, its start, its process, and its directory |
+//! | [`interrupt`], [`ignored_signals`] | signals |
 //! | [`lines`], [`envelope`], [`input`], [`startup`] | the lines that a node writes, and those that wait for it |
 //! | [`crash`], [`unresponsive`], [`lag`] | a dead node, a silent one, and an overloaded machine |
 //! | [`probe`](mod@probe), [`conformance`] | whether a program supports lock step, and follows the protocol |
@@ -15,9 +16,11 @@ mod crash;
 mod data;
 mod envelope;
 mod host;
+mod ignored_signals;
 mod input;
 mod interrupt;
 mod lag;
+pub(super) mod launch;
 mod lines;
 mod node;
 mod probe;
@@ -32,10 +35,13 @@ use std::{
     sync::{Arc, atomic::AtomicBool},
 };
 
-pub(crate) use self::node::MAX_LINE;
 pub use self::{
     crash::{Crash, Exit},
     programs::{NodeProgram, Programs},
+};
+pub(crate) use self::{
+    interrupt::{Mortal, is_interrupted},
+    node::MAX_LINE,
 };
 use maelstrom_check::__private::CompactSort;
 
@@ -45,6 +51,7 @@ use self::{
 };
 pub use self::{
     interrupt::{Interrupt, hang_up},
+    launch::raise_open_file_limit,
     probe::{ProgramKind, probe},
 };
 use crate::{
@@ -173,6 +180,7 @@ impl<'w> ProcessRun<'w> {
         let log = self.node_logs.as_ref().map(|directory| directory.join(format!("{name}.log")));
         let mut process = NodeProcess::start(
             name,
+            program.path(),
             &mut command,
             log,
             launch.is_restart,

@@ -3,8 +3,7 @@
 use std::{
     fs::File,
     io::{self, Write},
-    os::unix::process::CommandExt,
-    path::PathBuf,
+    path::{Path, PathBuf},
     process::{Child, ChildStderr, ChildStdin, ChildStdout, Command, Stdio},
     thread,
     time::{Duration, Instant},
@@ -17,11 +16,14 @@ use rustix::{
 };
 
 use super::{
-    Exit,
+    Crash, Exit,
     input::{Closed, InputQueue},
+    interrupt::Mortal,
+    launch,
     lines::{Fill, Line, LineReader, Tail, set_non_blocking},
     stack_trace::StackTrace,
 };
+use crate::base::terminal::harmless;
 
 /// Maximum length of a line on stdout, in bytes.
 pub(crate) const MAX_LINE: usize = 64 << 20;
@@ -45,6 +47,8 @@ pub(super) struct NodeProcess {
     pub(super) name: String,
     /// The name of its program, if the cluster has several.
     pub(super) program: Option<String>,
+    path: PathBuf,
+    mortal: Option<Mortal>,
     /// `None` once it has been waited for, so that its id may be reused.
     child: Option<Child>,
     /// The id of the process and of its group, if it was started.
@@ -71,6 +75,8 @@ impl NodeProcess {
         Self {
             name: name.to_owned(),
             program: None,
+            path: PathBuf::new(),
+            mortal: None,
             child: None,
             group: None,
             stdin: None,
@@ -92,6 +98,7 @@ impl NodeProcess {
     /// Starts a node. Its stderr is written to the file `log_path`, or appended to it if this is a restart.
     pub(super) fn start(
         name: &str,
+        program: &Path,
         command: &mut Command,
         log_path: Option<PathBuf>,
         is_restart: bool,
@@ -109,24 +116,42 @@ impl NodeProcess {
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
             .stderr(Stdio::piped())
-            .process_group(0)
             .spawn()
-            .map_err(|error| context(&error, &cannot_start(name, command, &error)))?;
+            .map_err(|error| context(&error, &cannot_start(name, program, &error)))?;
 
         let mut node = Self::absent(name);
         (node.stdin, node.stdout, node.stderr) =
             (child.stdin.take(), child.stdout.take(), child.stderr.take());
         node.group = Some(Pid::from_child(&child));
-        node.child = Some(child);
+        program.clone_into(&mut node.path);
+        let child = node.child.insert(child);
+
+        // An error now drops the node, which kills it.
+        node.mortal = Some(Mortal::new(child)?);
         node.input = InputQueue::new(input_limit);
         (node.log, node.logged, node.log_path) = (log, logged, log_path);
         node.echo_stderr = echo_stderr;
 
-        // An error now drops the node, which kills it.
         node.stdin.as_ref().map(set_non_blocking).transpose()?;
         node.stdout.as_ref().map(set_non_blocking).transpose()?;
         node.stderr.as_ref().map(set_non_blocking).transpose()?;
         Ok(node)
+    }
+
+    /// Returns what it wrote before it ended by itself.
+    pub(super) fn crash(&self, exit: Exit) -> Crash {
+        Crash {
+            node: self.name.clone(),
+            exit,
+            stdout: self.last_output.lines(),
+            stderr: self.last_errors.lines(),
+            log: self.log_path.clone(),
+        }
+    }
+
+    /// Returns what is wrong with its script, unless that has evidently run.
+    pub(super) fn defect(&self) -> Option<String> {
+        launch::defect_of(&self.path).filter(|_| self.last_output.lines().is_empty())
     }
 
     /// Returns the pipes to wait for: those for output, and that for input if there are queued messages.
@@ -208,7 +233,7 @@ impl NodeProcess {
             self.stack_trace.push(line);
             if self.echo_stderr {
                 // Fails only if this program's stderr is closed.
-                let _ = writeln!(io::stderr(), "{}: {}", self.name, String::from_utf8_lossy(line));
+                let _ = writeln!(io::stderr(), "{}: {}", self.name, harmless(&String::from_utf8_lossy(line)));
             }
         };
         while let Some(Line::Whole(line) | Line::TooLong(line)) = self.errors.next_line() {
@@ -285,6 +310,7 @@ impl NodeProcess {
         let mut pause = Duration::from_micros(50);
         while let Some(id) = self.child.as_ref().map(Child::id) {
             if self.exit().is_some() {
+                self.mortal = None;
                 self.child.as_mut().map(Child::wait).transpose()?;
                 self.child = None;
             } else if Instant::now() > deadline {
@@ -308,17 +334,9 @@ impl Drop for NodeProcess {
     }
 }
 
-fn cannot_start(name: &str, command: &Command, error: &io::Error) -> String {
-    let program = command.get_program().display();
-    let hint = match error.raw_os_error().map(Errno::from_raw_os_error) {
-        Some(Errno::ACCESS) => " (is it a file, and executable?)",
-        Some(Errno::NOEXEC) => {
-            " (is it a program for this machine? A script begins with a line such as #!/bin/sh)"
-        }
-        Some(Errno::NOENT) => " (its interpreter, in the first line of a script, may be missing)",
-        _ => "",
-    };
-    format!("starting node {name}, {program}{hint}")
+fn cannot_start(name: &str, program: &Path, error: &io::Error) -> String {
+    let cause = launch::cause_of(program, error).map(|cause| format!(" ({cause})"));
+    format!("starting node {name}, {}{}", program.display(), cause.unwrap_or_default())
 }
 
 pub(super) fn context(error: &io::Error, doing: &str) -> io::Error {

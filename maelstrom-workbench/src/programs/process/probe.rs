@@ -11,11 +11,10 @@ use std::{
     time::{Duration, Instant, SystemTime, UNIX_EPOCH},
 };
 
-use signal_hook::low_level;
-
 use super::{
     DATA, Exit,
     interrupt::Interrupt,
+    launch,
     lines::{Fill, Line},
     node::NodeProcess,
 };
@@ -60,7 +59,7 @@ pub fn probe(program: &Path, arguments: &[String]) -> io::Result<ProgramKind> {
     let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
     let data = env::temp_dir().join(format!("maelstrom-probe-{}-{}", process::id(), now.as_nanos()));
     let command = |copy: &str| {
-        let mut command = Command::new(program);
+        let mut command = launch::command(program);
         command
             .args(arguments)
             .env(VARIABLE, Format::Lockstep.version().to_string())
@@ -68,20 +67,21 @@ pub fn probe(program: &Path, arguments: &[String]) -> io::Result<ProgramKind> {
         command
     };
 
-    let kind = ask(command("1"), command("2"), &interrupt);
+    let kind = ask(program, command("1"), command("2"), &interrupt);
     // Most programs have not created it.
     let _ = fs::remove_dir_all(&data);
 
-    let signal = interrupt.signal();
-    drop(interrupt);
-    if let Some(signal) = signal {
-        low_level::raise(signal)?;
-    }
+    interrupt.pass_on();
     kind
 }
 
-fn ask(mut first: Command, mut second: Command, interrupt: &Interrupt) -> io::Result<ProgramKind> {
-    let mut commanded = Trial::start(&mut first, START, is_lock_step_answer)?;
+fn ask(
+    program: &Path,
+    mut first: Command,
+    mut second: Command,
+    interrupt: &Interrupt,
+) -> io::Result<ProgramKind> {
+    let mut commanded = Trial::start(program, &mut first, START, is_lock_step_answer)?;
     let mut ordinary: Option<Trial> = None;
 
     while interrupt.signal().is_none() {
@@ -95,12 +95,14 @@ fn ask(mut first: Command, mut second: Command, interrupt: &Interrupt) -> io::Re
 
         let is_silent = commanded.state == State::Waiting && commanded.other_lines == 0;
         if ordinary.is_none() && (!is_silent || commanded.age() > HEAD_START) {
-            ordinary = Some(Trial::start(&mut second, INIT, is_message)?);
+            ordinary = Some(Trial::start(program, &mut second, INIT, is_message)?);
         }
         if let Some(ordinary) = &mut ordinary {
             ordinary.advance();
             if let Some(kind) = conclude(&commanded, ordinary) {
-                return Ok(kind);
+                // A defect of its script explains more than what a shell makes of it.
+                let defect = ordinary.process.defect().filter(|_| kind != ProgramKind::Ordinary);
+                return Ok(defect.map_or(kind, ProgramKind::Unclear));
             }
         }
 
@@ -161,8 +163,13 @@ enum State {
 }
 
 impl Trial {
-    fn start(command: &mut Command, line: &str, is_answer: fn(&str) -> bool) -> io::Result<Self> {
-        let mut process = NodeProcess::start("n1", command, None, false, usize::MAX, false)?;
+    fn start(
+        program: &Path,
+        command: &mut Command,
+        line: &str,
+        is_answer: fn(&str) -> bool,
+    ) -> io::Result<Self> {
+        let mut process = NodeProcess::start("n1", program, command, None, false, usize::MAX, false)?;
         process.input.push(line);
         // The pipe has room for it. A program that has closed the pipe is noticed by its exit.
         let _ = process.write();

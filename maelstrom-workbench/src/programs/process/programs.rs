@@ -90,7 +90,7 @@ impl NodeProgram {
     }
 
     pub(crate) fn command(&self) -> Command {
-        let mut command = Command::new(&self.path);
+        let mut command = super::launch::command(&self.path);
         command.args(&self.arguments);
         command
     }

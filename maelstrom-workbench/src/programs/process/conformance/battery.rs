@@ -1,9 +1,9 @@
 //! The state that checks share, and their common steps.
 
-use std::{cell::RefCell, io, path::PathBuf, process::Command, rc::Rc, time::Duration};
+use std::{cell::RefCell, io, path::PathBuf, rc::Rc, time::Duration};
 
 use super::{
-    super::{DATA, MAX_QUEUED_BYTES, interrupt::Interrupt, node::NodeProcess},
+    super::{DATA, MAX_QUEUED_BYTES, interrupt::Interrupt, launch, node::NodeProcess},
     Conformance, Finding, Grade,
     behaviour::{self, Behaviour, Checked, Needs, Observed},
     errors, handshake,
@@ -135,9 +135,10 @@ impl<'c> Battery<'c> {
     /// Starts a new process, before its handshake.
     pub(super) fn start(&mut self, nodes: &[&str]) -> io::Result<Session<'c>> {
         self.session = None;
-        let mut command = Command::new(&self.program);
+        let mut command = launch::command(&self.program);
         command.args(&self.config.arguments).current_dir(std::env::temp_dir()).env_remove(DATA);
-        let process = NodeProcess::start(NODE, &mut command, None, false, MAX_QUEUED_BYTES, false)?;
+        let process =
+            NodeProcess::start(NODE, &self.program, &mut command, None, false, MAX_QUEUED_BYTES, false)?;
         Ok(Session::new(process, nodes, self.interrupt, Rc::clone(&self.output)))
     }
 

@@ -116,10 +116,17 @@ impl<'i> Session<'i> {
         }
         Ok(match self.process.exit() {
             Some(exit) => {
+                let error = self.process.stack_trace.cause().map(|cause| format!(": {}", shown(cause)));
                 let last = self.process.last_errors.lines();
                 let last = last.iter().rev().find(|line| !line.trim().is_empty());
                 let last = last.map(|line| format!("; last on stderr: {}", shown(line)));
-                format!("it ended with {exit}{}", last.unwrap_or_default())
+                let defect = self.process.defect().map(|defect| format!("; {defect}"));
+
+                format!(
+                    "it ended with {exit}{}{}",
+                    error.or(last).unwrap_or_default(),
+                    defect.unwrap_or_default()
+                )
             }
             None if self.process.stdout.is_none() => "it has closed its stdout".to_owned(),
             None => format!("no reply within {} s", timeout.as_secs_f64()),

@@ -1,5 +1,6 @@
 //! The event loop of a run with processes: one thread that polls all pipes.
 
+mod clock;
 mod delivery;
 mod lifecycle;
 mod output;
@@ -12,6 +13,7 @@ use std::{
 
 use rustix::process::Signal;
 
+use self::clock::RunClock;
 pub(super) use self::lifecycle::Launch;
 use super::{
     Crash,
@@ -45,7 +47,7 @@ pub(super) struct Host<'w, 'h> {
     nodes: Vec<HostedNode>,
     start_node: Starter<'h>,
     interrupt: &'h Interrupt,
-    start: Instant,
+    clock: RunClock<'h>,
     /// The time of the next check whether nodes are still running, and the interval to the one after.
     next_exit_check: Duration,
     exit_check_interval: Duration,
@@ -107,7 +109,7 @@ impl<'w, 'h> Host<'w, 'h> {
             cluster,
             start_node,
             interrupt,
-            start: Instant::now(),
+            clock: RunClock::start(interrupt),
             next_exit_check: MAX_EXIT_CHECK_INTERVAL,
             exit_check_interval: MAX_EXIT_CHECK_INTERVAL,
             crashes: Vec::new(),
@@ -138,7 +140,7 @@ impl<'w, 'h> Host<'w, 'h> {
                     Pipe::Output => _ = self.read_output(node),
                 }
             }
-            let now = self.start.elapsed();
+            let now = self.clock.elapsed();
             if self.next_exit_check <= now {
                 // Once this deadline has moved, a stall while the pipes were read would not show.
                 self.measure_lag();
@@ -147,10 +149,11 @@ impl<'w, 'h> Host<'w, 'h> {
                 self.exit_check_interval = (self.exit_check_interval * 2).min(MAX_EXIT_CHECK_INTERVAL);
             }
         };
-        self.cluster.run.duration = self.start.elapsed();
+        self.cluster.run.duration = self.clock.elapsed();
         // Notices nodes that have crashed just before the end.
         self.check_exits();
         self.report_lag();
+        self.report_suspension();
         self.cluster.check_for_flood();
         if signal.is_none() && !stop.load(Ordering::Relaxed) {
             self.examine_unresponsive_node();
@@ -162,11 +165,22 @@ impl<'w, 'h> Host<'w, 'h> {
 
     /// Notes how late the host is for what was due next, leaving out the time that it has already noted.
     fn measure_lag(&mut self) {
-        let now = self.start.elapsed();
+        let now = self.clock.elapsed();
         let due = self.deadline().max(self.lag_measured_at);
 
         self.lag.missed_by(now.saturating_sub(due));
         self.lag_measured_at = now;
+    }
+
+    fn report_suspension(&mut self) {
+        let seconds = self.clock.suspended().as_secs_f64();
+
+        if seconds > 0.0 {
+            let text = format!(
+                "the run was suspended for {seconds:.1} s; that time is left out, but nodes saw it as a delay of all messages"
+            );
+            self.cluster.warn_of(WarningKind::Remark, text);
+        }
     }
 
     fn report_lag(&mut self) {
@@ -202,7 +216,7 @@ impl<'w, 'h> Host<'w, 'h> {
     fn advance(&mut self) {
         let mut actions = Vec::new();
         loop {
-            let now = self.start.elapsed();
+            let now = self.clock.elapsed();
             self.cluster.advance(now, &mut actions);
             for action in actions.drain(..) {
                 self.act(action);
@@ -253,7 +267,7 @@ impl<'w, 'h> Host<'w, 'h> {
                 polled.push(fd);
             }
         }
-        self.interrupt.wait(&mut polled, self.deadline().saturating_sub(self.start.elapsed()))?;
+        self.interrupt.wait(&mut polled, self.deadline().saturating_sub(self.clock.elapsed()))?;
         // Errors and hang-ups show when the pipe is used.
         let mut is_ready = polled.iter().map(|fd| !fd.revents().is_empty());
         pipes.retain(|_| is_ready.next().unwrap_or(false));
@@ -267,7 +281,7 @@ impl<'w, 'h> Host<'w, 'h> {
     }
 
     fn check_exits_soon(&mut self) {
-        (self.next_exit_check, self.exit_check_interval) = (self.start.elapsed(), MIN_EXIT_CHECK_INTERVAL);
+        (self.next_exit_check, self.exit_check_interval) = (self.clock.elapsed(), MIN_EXIT_CHECK_INTERVAL);
     }
 
     fn check_exits(&mut self) {
@@ -288,13 +302,7 @@ impl<'w, 'h> Host<'w, 'h> {
         self.nodes[node].process.close();
         self.advance();
         let process = &self.nodes[node].process;
-        let crash = Crash {
-            node: process.name.clone(),
-            exit,
-            stdout: process.last_output.lines(),
-            stderr: process.last_errors.lines(),
-            log: process.log_path.clone(),
-        };
+        let crash = process.crash(exit);
         let program = process.program.as_deref();
         let text = if !self.crashes.is_empty() {
             // Other nodes mostly crash for the same reason, so only the first problem has the node's output.
@@ -302,7 +310,7 @@ impl<'w, 'h> Host<'w, 'h> {
         } else if self.cluster.config.compat {
             crash.to_string()
         } else {
-            crash.describe(program, &process.stack_trace)
+            crash.describe(program, &process.stack_trace, process.defect())
         };
         self.crashes.push(crash);
         // The crash may be noticed just after the end.

@@ -1,0 +1,99 @@
+//! Machines with few open files or a full disk, and nodes that write escape codes.
+
+use std::process::Command;
+
+use test_support::{
+    sandbox,
+    sandbox::{Outcome, Sandbox, run},
+};
+
+const TEST: &str = "test -w echo --bin node --time-limit 1 --seed 7";
+
+/// Runs the program after some commands of a shell.
+fn run_after(sandbox: &Sandbox, commands: &str, args: &str) -> Outcome {
+    let script = format!("{commands}; exec \"$0\" {args}");
+    let mut shell = Command::new("/bin/sh");
+
+    run(
+        shell.args(["-c", &script, env!("CARGO_BIN_EXE_maelstrom-workbench")]).current_dir(sandbox.path()),
+        "",
+    )
+}
+
+#[test]
+fn the_soft_limit_of_open_files_is_raised_and_the_hard_one_is_named() {
+    let sandbox = sandbox!();
+    sandbox.node("$text");
+
+    for mode in ["", "--simulate"] {
+        let args = format!("{TEST} --node-count 40 --rate 100 {mode}");
+
+        let outcome = run_after(&sandbox, "ulimit -Sn 64", &args);
+        assert_eq!(outcome.status, 0, "{mode}: {}{}", outcome.stdout, outcome.stderr);
+
+        let outcome = run_after(&sandbox, "ulimit -n 64", &args);
+        let said = outcome.stdout + &outcome.stderr;
+        assert!(outcome.status == 255 && said.contains("Too many open files"), "{mode}: {said}");
+    }
+}
+
+#[test]
+fn a_full_disk_costs_no_verdict() {
+    for (echo, status, verdict) in [("$text", 0, "valid"), ("wrong", 1, "invalid")] {
+        for mode in ["", "--simulate"] {
+            let sandbox = sandbox!();
+            sandbox.node(echo);
+
+            let args = format!("{TEST} --node-count 1 --rate 100 {mode}");
+            let Outcome { status: seen, stdout, stderr } =
+                run_after(&sandbox, "trap '' XFSZ; ulimit -f 8", &args);
+
+            assert_eq!(seen, status, "{mode}: {stdout}{stderr}");
+            assert!(stdout.contains(&format!(" {verdict}")) && stdout.contains("seed 7"), "{stdout}");
+
+            let names_folder =
+                |line: &str| line.contains("store/echo/") && line.contains("can't be stored whole");
+            assert!(stdout.lines().any(names_folder), "{stdout}");
+        }
+    }
+}
+
+#[test]
+fn a_check_whose_results_can_not_be_written_has_its_verdict() {
+    let sandbox = sandbox!();
+    sandbox.node("$text");
+    assert_eq!(sandbox.run(&format!("{TEST} --node-count 1 --simulate")).status, 0);
+    let results = sandbox.results();
+
+    let outcome = run_after(&sandbox, "trap '' XFSZ; ulimit -f 0", "check");
+    assert_eq!((outcome.status, outcome.stdout.lines().last()), (0, Some("still valid")));
+    assert!(outcome.stderr.contains("results can't be written"), "{}", outcome.stderr);
+    assert_eq!(sandbox.results(), results);
+}
+
+#[test]
+fn no_command_passes_on_what_would_control_a_terminal() {
+    let sandbox = sandbox!();
+    let noise = r"printf '\033]0;title\007\033[2J\302\233\r\n' >&2";
+    let node = test_support::sandbox::NODE.replace("ECHO", r"\\u001b[2J\\u009b\\u0007");
+    sandbox.script(&node.replace("while read", &format!("{noise}\nwhile read")));
+
+    let test = format!("{TEST} --node-count 1");
+    for args in [
+        &format!("{test} --log-stderr --log-net-send"),
+        &format!("{test} --maelstrom-compat"),
+        &format!("{test} --simulate"),
+        "explain",
+        "explain 0",
+        "check",
+        &format!("{test} --find 2"),
+        "test -w echo --bin node --time-limit 1 --node-count 1 --seeds 0..2",
+        "conformance --bin node --timeout 1",
+    ] {
+        let outcome = sandbox.run(args);
+        let said = outcome.stdout + &outcome.stderr;
+
+        assert_eq!(outcome.status, 1, "{args}: {said}");
+        assert!(!said.contains(|letter: char| letter.is_control() && letter != '\n'), "{args}: {said:?}");
+    }
+}

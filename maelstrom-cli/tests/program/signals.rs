@@ -1,0 +1,112 @@
+//! Signals, in real time and in simulations.
+
+use std::{
+    fs,
+    os::unix::process::ExitStatusExt,
+    process::{Child, Command, Stdio},
+    thread,
+    time::{Duration, Instant},
+};
+
+use rustix::process::{Pid, Signal, kill_process};
+use test_support::{
+    processes::{assert_gone, heed_keyboard},
+    sandbox,
+    sandbox::{NODE, Sandbox},
+};
+
+const TEST: &str = "test -w echo --bin node --node-count 1 --time-limit 1 --rate 20";
+
+/// Returns a sandbox whose node runs these commands before it handles an `echo`. They can write to the file `$mark`.
+fn with_node(echo: &str, commands: &str) -> Sandbox {
+    let sandbox = sandbox!();
+    let mark = sandbox.path().join("mark");
+    let hook = format!(
+        "read -r line; do\nmark='{}'\ncase $line in *'\"echo\"'*) {commands} ;; esac",
+        mark.display()
+    );
+
+    sandbox.script(&NODE.replace("ECHO", echo).replace("read -r line; do", &hook));
+    sandbox
+}
+
+/// Starts the program after some commands of a shell. Returns it with the first line of `$mark`, as soon as there is one.
+fn start(sandbox: &Sandbox, commands: &str, args: &str) -> (Child, String) {
+    heed_keyboard();
+    let script = format!("ulimit -c 0; {commands}; exec \"$0\" {TEST} {args}");
+    let mut shell = Command::new("/bin/sh");
+    shell.args(["-c", &script, env!("CARGO_BIN_EXE_maelstrom-workbench")]).current_dir(sandbox.path());
+    let child = shell.stdout(Stdio::piped()).stderr(Stdio::null()).spawn().unwrap();
+
+    let since = Instant::now();
+    loop {
+        let mark = fs::read_to_string(sandbox.path().join("mark")).unwrap_or_default();
+        if let Some((line, _)) = mark.split_once('\n') {
+            return (child, line.to_owned());
+        }
+        assert!(since.elapsed() < Duration::from_secs(60), "{args}: the node has had no `echo`");
+        thread::sleep(Duration::from_millis(5));
+    }
+}
+
+fn send(child: &Child, signal: Signal) {
+    kill_process(Pid::from_child(child), signal).unwrap();
+}
+
+#[test]
+fn no_child_of_a_hung_node_outlives_the_program() {
+    for mode in ["", "--simulate", "--seeds 0..9", "--find 9", "--every-order"] {
+        for signal in [Signal::INT, Signal::TERM, Signal::QUIT] {
+            let sandbox = with_node("$text", r#"sleep 600 & echo $! >"$mark"; wait"#);
+            let (mut child, sleeper) = start(&sandbox, ":", mode);
+
+            send(&child, signal);
+            let status = child.wait().unwrap();
+            let shown = status.signal().or(status.code().map(|code| code - 128));
+
+            assert_eq!(shown, Some(signal.as_raw()), "{mode}");
+            assert_gone(&[Pid::from_raw(sleeper.parse().unwrap()).unwrap()]);
+        }
+    }
+}
+
+#[test]
+fn a_signal_that_was_ignored_stays_ignored() {
+    for mode in ["", "--simulate", "--seeds 0..2"] {
+        let sandbox = with_node("$text", r#"[ -e "$mark" ] || { echo >"$mark"; sleep 1; }"#);
+        let (mut child, _) = start(&sandbox, "trap '' HUP INT QUIT", mode);
+
+        for signal in [Signal::HUP, Signal::INT, Signal::QUIT] {
+            send(&child, signal);
+        }
+        assert_eq!(child.wait().unwrap().code(), Some(0), "{mode}");
+    }
+}
+
+#[test]
+fn ctrl_c_prints_the_table_of_a_simulated_sweep_without_the_run_that_it_cut_off() {
+    // The first run and its repetition have fewer operations than that.
+    let count =
+        r#"echo >>"$mark.count"; [ "$(wc -l <"$mark.count")" -lt 100 ] || { echo >"$mark"; sleep 600; }"#;
+    let sandbox = with_node("wrong", count);
+    let (child, _) = start(&sandbox, ":", "--seeds 0..1000 --jobs 1");
+
+    send(&child, Signal::INT);
+    let output = child.wait_with_output().unwrap();
+    let table = String::from_utf8(output.stdout).unwrap();
+
+    assert_eq!(output.status.code(), Some(130), "{table}");
+    assert!(table.contains("--seed 0") && table.contains("it was interrupted after "), "{table}");
+    assert!(!table.contains("has failed"), "{table}");
+}
+
+#[test]
+fn a_suspension_does_not_count_for_the_time_of_a_step() {
+    let sandbox = with_node("$text", r#"[ -e "$mark" ] || { echo >"$mark"; sleep 12; }"#);
+    let (mut child, _) = start(&sandbox, ":", "--simulate");
+
+    send(&child, Signal::STOP);
+    thread::sleep(Duration::from_secs(11));
+    send(&child, Signal::CONT);
+    assert_eq!(child.wait().unwrap().code(), Some(0));
+}

@@ -1,0 +1,43 @@
+//! The signals that this program ignores. Asking the system directly would need `unsafe`.
+
+use std::{
+    fs,
+    process::{Command, Stdio},
+};
+
+pub(super) fn is_ignored(signal: i32) -> bool {
+    match ignored_by_proc() {
+        Some(mask) => mask >> (signal - 1) & 1 == 1,
+        None => is_survived_by_a_child(signal),
+    }
+}
+
+/// Returns a bit for each signal, on Linux.
+fn ignored_by_proc() -> Option<u128> {
+    let status = fs::read_to_string("/proc/self/status").ok()?;
+    let mask = status.lines().find_map(|line| line.strip_prefix("SigIgn:"))?;
+    u128::from_str_radix(mask.trim(), 16).ok()
+}
+
+/// A child inherits what is ignored, and a shell then sets no trap for that signal.
+fn is_survived_by_a_child(signal: i32) -> bool {
+    let script = format!("trap 'exit 1' {signal}; kill -{signal} $$");
+    let mut shell = Command::new("/bin/sh");
+
+    shell.args(["-c", &script]).stdin(Stdio::null()).stderr(Stdio::null());
+    shell.status().is_ok_and(|status| status.success())
+}
+
+#[cfg(all(test, target_os = "linux"))]
+mod tests {
+    use signal_hook::consts::{SIGHUP, SIGINT, SIGQUIT, SIGTERM};
+
+    use super::*;
+
+    #[test]
+    fn a_child_tells_the_same_as_linux() {
+        for signal in [SIGHUP, SIGINT, SIGQUIT, SIGTERM] {
+            assert_eq!(is_survived_by_a_child(signal), is_ignored(signal), "{signal}");
+        }
+    }
+}

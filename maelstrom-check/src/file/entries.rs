@@ -2,6 +2,7 @@
 
 use std::{collections::BTreeMap, mem};
 
+use super::edn::{self, Form};
 use crate::{
     Value,
     checker::format,
@@ -13,7 +14,7 @@ use crate::{
 };
 
 /// The fields that a verdict depends on.
-const FIELDS: [&str; 7] = ["index", "time", "process", "type", "f", "value", "final?"];
+pub(super) const FIELDS: [&str; 7] = ["index", "time", "process", "type", "f", "value", "final?"];
 
 type Fields = BTreeMap<String, Value>;
 
@@ -40,6 +41,7 @@ pub(super) struct Entries {
     pub(super) may_be_cut_off: bool,
     /// Whether no entry has a process, as in Elle's examples. Then all are of one.
     lacks_processes: bool,
+    edn: edn::Values,
     budget: Budget,
 }
 
@@ -57,6 +59,12 @@ impl Entries {
         self.try_add(entry).map_err(|text| ReadError::new(line, &text))?;
         self.lines.push(line);
         Ok(())
+    }
+
+    /// Adds the entry in EDN that begins on this line.
+    pub(super) fn add_edn(&mut self, form: Form, line: usize) -> Result<(), ReadError> {
+        let fields = self.edn.entry(form, line)?;
+        self.add(Entry::Fields(fields), line)
     }
 
     fn try_add(&mut self, entry: Entry) -> Result<(), String> {

@@ -2,7 +2,7 @@
 
 use super::{
     edn,
-    entries::{Entries, Entry},
+    entries::Entries,
     input::{Input, is_in_line},
     json, text_log,
 };
@@ -93,7 +93,9 @@ fn read_map(
     let line = input.line();
 
     let entry = match (syntax, input.peek()?) {
-        (Syntax::Edn, Some(b'{' | b'#')) => Entry::Fields(edn::form(input, entries.budget())?),
+        (Syntax::Edn, Some(b'{' | b'#')) => {
+            return entries.add_edn(edn::form(input, entries.budget())?, line);
+        }
         (Syntax::Json, Some(b'{')) => {
             let entry = if may_fill_line { json::line(input, entries.budget())? } else { None };
             entry.map_or_else(|| json::object(input, entries.budget()), Ok)?

@@ -8,11 +8,11 @@
 use std::collections::BTreeMap;
 
 use super::{
-    edn,
-    entries::{Entries, Entry},
+    edn::{self, Form},
+    entries::Entries,
     input::{Input, is_in_line},
 };
-use crate::{Value, history::ReadError, limits::Budget};
+use crate::{history::ReadError, limits::Budget};
 
 /// The namespaces that log operations, in earlier and later releases of Jepsen.
 const LOGGERS: [&str; 2] = ["jepsen.util", "jepsen.print"];
@@ -47,8 +47,8 @@ pub(super) fn read(input: &mut Input<'_>, entries: &mut Entries) -> Result<(), R
         };
 
         let fields = fields(entry, &line, entries.budget())?;
-        is_after_error = fields.contains_key("error");
-        entries.add(Entry::Fields(Value::Object(fields)), line.number)?;
+        is_after_error = fields.contains_key(&key("error"));
+        entries.add_edn(Form::Map(fields), line.number)?;
         entries.may_be_cut_off = !line.has_end && entry.ends_with(|last: char| last.is_ascii_digit());
         input.end_entry();
     }
@@ -118,7 +118,7 @@ fn has_type(text: &str) -> bool {
     text.split_whitespace().nth(1).is_some_and(is_type)
 }
 
-fn fields(entry: &str, line: &Line, budget: &Budget) -> Result<BTreeMap<String, Value>, ReadError> {
+fn fields(entry: &str, line: &Line, budget: &Budget) -> Result<BTreeMap<Form, Form>, ReadError> {
     let is_nemesis = entry.starts_with(":nemesis");
     let mut input = Input::of_line(entry.as_bytes(), line.number);
     let mut fields = BTreeMap::new();
@@ -133,26 +133,30 @@ fn fields(entry: &str, line: &Line, budget: &Budget) -> Result<BTreeMap<String, 
             Err(_) if is_nemesis && name == "value" => return Ok(fields),
             value => value?,
         };
-        fields.insert(name.to_owned(), value);
+        fields.insert(key(name), value);
     }
 
     let error = input.look_ahead(0)?.trim_ascii();
     if error.is_empty() {
         return Ok(fields);
     }
-    if fields["type"].as_str() == Some("invoke") {
+    if fields[&key("type")].name() == Some("invoke") {
         return Err(line.error("text follows the value; several values are written as one vector, `[1 2]`"));
     }
-    fields.insert("error".to_owned(), parse_error(error, budget));
+    fields.insert(key("error"), parse_error(error, budget));
     Ok(fields)
 }
 
+fn key(name: &str) -> Form {
+    Form::Keyword(name.to_owned())
+}
+
 /// An error is a keyword, a vector, or any text.
-fn parse_error(text: &[u8], budget: &Budget) -> Value {
+fn parse_error(text: &[u8], budget: &Budget) -> Form {
     let mut input = Input::of_line(text, 0);
 
     match edn::form(&mut input, budget) {
-        Ok(error) if matches!(input.peek(), Ok(None)) => error,
-        _ => String::from_utf8_lossy(text).into_owned().into(),
+        Ok(error) if error.check().is_ok() && matches!(input.peek(), Ok(None)) => error,
+        _ => Form::String(String::from_utf8_lossy(text).into_owned()),
     }
 }

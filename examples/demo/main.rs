@@ -64,11 +64,13 @@ fn demo() -> Result<ExitCode, Box<dyn Error>> {
 fn challenges() -> Result<Vec<Case>, Box<dyn Error>> {
     let mut cases = Vec::new();
     for file in fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("src/bin"))? {
-        let solution =
-            file?.path().with_extension("").file_name().unwrap_or_default().to_string_lossy().into_owned();
+        // Editors and file managers leave files here, such as `.DS_Store` and `._1-echo.rs`. Cargo ignores them too.
+        let name = file?.file_name().to_string_lossy().into_owned();
+        let Some(solution) = name.strip_suffix(".rs").filter(|name| !name.starts_with('.')) else { continue };
+
         let challenge = solution.split('-').next().unwrap_or_default();
         let args = format!("challenge {challenge} --simulate");
-        cases.push((solution, args));
+        cases.push((solution.to_owned(), args));
     }
     cases.sort();
     Ok(cases)

@@ -19,7 +19,11 @@ fn extract(source: &Path, target: &Path) -> io::Result<()> {
         fs::create_dir_all(target)?;
         for entry in fs::read_dir(source)? {
             let entry = entry?;
-            extract(&entry.path(), &target.join(entry.file_name()))?;
+
+            // Such as `._README.md` of macOS, which is no text.
+            if !entry.file_name().to_string_lossy().starts_with('.') {
+                extract(&entry.path(), &target.join(entry.file_name()))?;
+            }
         }
     } else if source.extension().is_some_and(|extension| extension == "md") {
         fs::write(target, rust_of(&fs::read_to_string(source)?))?;

@@ -10,7 +10,13 @@ fn programs(directory: &str) -> BTreeMap<String, String> {
     let read = |path: &Path| {
         (path.file_stem().unwrap().to_str().unwrap().to_owned(), fs::read_to_string(path).unwrap())
     };
-    fs::read_dir(directory).unwrap().map(|entry| read(&entry.unwrap().path())).collect()
+    let is_source = |entry: &fs::DirEntry| {
+        let is_hidden = entry.file_name().to_string_lossy().starts_with('.');
+        !is_hidden && entry.path().extension().is_some_and(|extension| extension == "rs")
+    };
+
+    let entries = fs::read_dir(directory).unwrap().map(Result::unwrap);
+    entries.filter(is_source).map(|entry| read(&entry.path())).collect()
 }
 
 #[test]

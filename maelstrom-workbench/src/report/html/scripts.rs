@@ -132,7 +132,9 @@ mod tests {
     fn every_script_of_the_viewer_is_in_a_page() {
         let pages = elements("main.js") + &elements("runs.js");
         let files = fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("viewer")).unwrap();
-        let paths = files.map(|file| file.unwrap().path());
+        let files =
+            files.map(Result::unwrap).filter(|file| !file.file_name().to_string_lossy().starts_with('.'));
+        let paths = files.map(|file| file.path());
 
         for script in paths.filter(|path| path.extension().is_some_and(|extension| extension == "js")) {
             let name = script.file_name().unwrap().display();

@@ -74,6 +74,10 @@ fn only_the_page_on_upgrading_names_releases() {
     // Each frozen release has a folder there, named after its commit.
     for entry in fs::read_dir(root().join("tests/compatibility/data")).unwrap() {
         let release = entry.unwrap().file_name().into_string().unwrap();
+        if release.starts_with('.') {
+            continue;
+        }
+
         for page in &pages {
             assert!(!page.text.contains(&release), "{} names {release}", page.path.display());
         }

@@ -11,7 +11,10 @@ mod literal;
 mod tests;
 mod values;
 
-use std::{collections::BTreeMap, fmt::Write};
+use std::{
+    collections::{BTreeMap, btree_map::Entry},
+    fmt::Write,
+};
 
 use self::form::Odd;
 pub(super) use self::{form::Form, values::Values};
@@ -128,12 +131,15 @@ impl<'p, 'r> Parser<'p, 'r> {
                 return odd.map_or_else(|| self.odd("{…}".to_owned(), reason), Ok);
             }
 
-            if fields.contains_key(&key) {
-                let twice = self.odd("{…}".to_owned(), format!("the key `{}` occurs twice", shown(key)))?;
-                odd.get_or_insert(twice);
-                self.form(depth)?;
-            } else {
-                fields.insert(key, self.form(depth)?);
+            match fields.entry(key) {
+                Entry::Vacant(field) => {
+                    field.insert(self.form(depth)?);
+                }
+                Entry::Occupied(field) => {
+                    let reason = format!("the key `{}` occurs twice", shown(field.remove_entry().0));
+                    odd.get_or_insert(self.odd("{…}".to_owned(), reason)?);
+                    self.form(depth)?;
+                }
             }
         }
         Ok(odd.unwrap_or(Form::Map(fields)))

@@ -1,9 +1,11 @@
-//! Maelstrom's workloads by name: the checker and the operations of each.
+//! Maelstrom's and Jepsen's workloads by name: the checker and the operations of each.
 
 #[cfg(feature = "kafka")]
 use crate::checker::check_kafka;
 #[cfg(feature = "lin-kv")]
 use crate::checker::check_lin_kv;
+#[cfg(feature = "edn")]
+use crate::checker::{check_bank, check_queue};
 #[cfg(feature = "txn")]
 use crate::checker::{check_txn_list_append, check_txn_rw_register};
 use crate::{
@@ -15,7 +17,7 @@ use crate::{
     history::History,
 };
 
-/// One of Maelstrom's workloads, as far as verdicts depend on it.
+/// One of Maelstrom's or Jepsen's workloads, as far as verdicts depend on it.
 pub(crate) struct Workload {
     name: &'static str,
     checker: Checker,
@@ -72,6 +74,14 @@ const WORKLOADS: &[Workload] = &[
     Workload::new("unique-ids", check_unique_ids, "generate"),
 ];
 
+/// The workloads that only recorded histories have. A user's own workload may have one of their names.
+const OF_JEPSEN: &[Workload] = &[
+    #[cfg(feature = "edn")]
+    Workload::new("bank", check_bank, "transfer").with(&["read"]),
+    #[cfg(feature = "edn")]
+    Workload::new("queue", check_queue, "enqueue").with(&["dequeue", "drain"]),
+];
+
 /// A lock, which files can have in place of the registers of `lin-kv`.
 #[cfg(feature = "edn")]
 pub(crate) const LOCK: Workload = Workload::new("a lock", check_lin_kv, "acquire").with(&["release"]);
@@ -95,6 +105,8 @@ pub const COMMON_CHECKERS: [(&str, Checker); 3] =
 
 /// Checks a history with the checker of the workload of this name, or with one of the [`COMMON_CHECKERS`].
 ///
+/// With the feature `edn`, the workload may also be Jepsen's `bank` or `queue`.
+///
 /// # Errors
 /// If neither a workload nor a common checker has this name.
 pub fn check(name: &str, history: &History, options: &Options) -> Result<CheckResult, UnknownName> {
@@ -109,7 +121,8 @@ pub type CheckFn = Box<dyn Fn(&History, &Options) -> CheckResult>;
 /// # Errors
 /// See [`check`].
 pub fn checker_of(name: &str) -> Result<CheckFn, UnknownName> {
-    let all = || WORKLOAD_CHECKERS.iter().copied().chain(COMMON_CHECKERS);
+    let all =
+        || Workload::recorded().map(|workload| (workload.name, workload.checker)).chain(COMMON_CHECKERS);
 
     match all().find(|(known, _)| *known == name) {
         Some((_, checker)) => Ok(Box::new(checker)),
@@ -123,6 +136,21 @@ impl Workload {
         WORKLOADS.iter().find(|workload| workload.name == name)
     }
 
+    /// Returns the workloads that a recorded history can have.
+    pub(crate) fn recorded() -> impl Iterator<Item = &'static Self> {
+        WORKLOADS.iter().chain(OF_JEPSEN)
+    }
+
+    /// Like [`find`](Self::find), for a recorded history.
+    pub(crate) fn find_recorded(name: &str) -> Option<&'static Self> {
+        Self::recorded().find(|workload| workload.name == name)
+    }
+
+    /// Whether Maelstrom has no checker for it, and so no verdict to compare with.
+    pub(crate) fn is_only_of_jepsen(&self) -> bool {
+        OF_JEPSEN.iter().any(|workload| workload.name == self.name)
+    }
+
     pub(crate) fn name(&self) -> &'static str {
         self.name
     }
@@ -131,7 +159,7 @@ impl Workload {
     #[cfg(feature = "edn")]
     pub(crate) fn repeats_arguments(&self, f: &str) -> bool {
         let is_own = matches!(self.others, Functions::Only(_)) && self.has_function(f);
-        is_own && ["add", "broadcast", "write", "cas"].contains(&f)
+        is_own && ["add", "broadcast", "write", "cas", "enqueue"].contains(&f)
     }
 
     pub(crate) fn has_function(&self, f: &str) -> bool {

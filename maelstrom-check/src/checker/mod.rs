@@ -1,6 +1,8 @@
 //! A checker for each kind of history, with their options and results.
 
 pub(crate) mod availability;
+#[cfg(feature = "edn")]
+mod bank;
 mod clojure;
 pub(crate) mod compact;
 mod consistency;
@@ -15,14 +17,20 @@ mod linearizability;
 mod numbering;
 #[doc(hidden)]
 pub mod quantile;
+#[cfg(feature = "edn")]
+mod queue;
 mod result;
 mod set_full;
+#[cfg(feature = "edn")]
+mod setup;
 mod stats;
 #[cfg(feature = "txn")]
 mod txn;
 mod unique_ids;
 
 pub use availability::{RequiredAvailability, check_availability};
+#[cfg(feature = "edn")]
+pub(crate) use bank::{check_bank, check_bank_with};
 pub use consistency::{ConsistencyModels, UnknownModel};
 pub use counter::check_counter;
 pub use echo::check_echo;
@@ -40,10 +48,14 @@ pub use linearizability::lin_kv::check_lin_kv;
 pub use linearizability::model;
 pub(crate) use linearizability::receiver;
 #[cfg(feature = "edn")]
-pub(crate) use linearizability::{SingleObject, check_single_object};
+pub(crate) use linearizability::{SingleObject, check_recorded_registers};
+#[cfg(feature = "edn")]
+pub(crate) use queue::check_queue;
 pub(crate) use result::Cause;
 pub use result::{CheckError, CheckResult, Divergence, Verdict, Warning};
 pub use set_full::check_set_full;
+#[cfg(feature = "edn")]
+pub use setup::Setup;
 pub(crate) use stats::EXEMPT;
 pub use stats::{check_exceptions, check_stats};
 #[cfg(feature = "txn")]

@@ -5,6 +5,8 @@ use std::{collections::BTreeMap, fmt};
 use serde::{Serialize, Serializer};
 
 use super::Evidence;
+#[cfg(feature = "edn")]
+use crate::history::Operation;
 use crate::{Difference, Quirk, Value, checker::compact::CompactCollect};
 
 /// Whether a history is correct. The order is that of weight: of several verdicts the greatest counts.
@@ -60,6 +62,7 @@ pub struct CheckResult {
     cause: Option<Cause>,
     evidence: Evidence,
     warnings: Vec<Warning>,
+    assumptions: Vec<String>,
     maelstrom_would: Vec<Divergence>,
 }
 
@@ -85,6 +88,7 @@ impl CheckResult {
             cause: None,
             evidence: Evidence::default(),
             warnings: Vec::new(),
+            assumptions: Vec::new(),
             maelstrom_would: Vec::new(),
         }
     }
@@ -129,6 +133,13 @@ impl CheckResult {
     #[must_use]
     pub fn warn(mut self, warnings: impl IntoIterator<Item = Warning>) -> Self {
         self.warnings.extend(warnings);
+        self
+    }
+
+    /// Adds assumptions.
+    #[must_use]
+    pub(crate) fn assume(mut self, assumptions: impl IntoIterator<Item = String>) -> Self {
+        self.assumptions.extend(assumptions);
         self
     }
 
@@ -187,6 +198,11 @@ impl CheckResult {
         &self.warnings
     }
 
+    /// What the history does not say, and the checker had to assume. Each is a sentence without a full stop.
+    pub fn assumptions(&self) -> &[String] {
+        &self.assumptions
+    }
+
     /// What Maelstrom would answer, where its verdict differs.
     pub fn maelstrom_would(&self) -> &[Divergence] {
         &self.maelstrom_would
@@ -205,6 +221,23 @@ impl CheckError {
     /// Creates the error for an operation that the workload does not have, given by its index in the history.
     pub fn malformed(operation: usize, text: impl Into<String>) -> Self {
         Self { text: text.into(), operation: Some(operation) }
+    }
+
+    /// Creates the error for an entry whose value does not have the `expected` shape.
+    #[cfg(feature = "edn")]
+    pub(super) fn shape(entry: &Operation, expected: &str) -> Self {
+        let verb = if entry.kind == crate::history::Kind::Invoke { "is invoked" } else { "completes" };
+        let value = super::format::value(&entry.value);
+
+        Self::malformed(entry.index, format!("`{}` {verb} with {value}; expected {expected}", entry.f))
+    }
+
+    /// Creates the error for an entry whose function is none of the `expected` ones of a workload.
+    #[cfg(feature = "edn")]
+    pub(super) fn function(entry: &Operation, workload: &str, expected: &str) -> Self {
+        let text =
+            format!("`{}` is not an operation of the workload {workload}; expected {expected}", entry.f);
+        Self::malformed(entry.index, text)
     }
 }
 

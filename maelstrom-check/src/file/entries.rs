@@ -146,9 +146,11 @@ impl Entries {
         Ok(operation)
     }
 
-    /// Fails if a read without a `value` may have its result in a field that its invocation lacks. It would count as null.
+    /// Fails if a read or dequeue without a `value` may have its result in a field that its invocation lacks. It would count
+    /// as null.
     fn check_for_misplaced_result(&self, read: &Operation) -> Result<(), String> {
-        if read.kind != Kind::Ok || read.f != "read" || read.further.is_empty() {
+        if read.kind != Kind::Ok || !matches!(read.f.as_str(), "read" | "dequeue") || read.further.is_empty()
+        {
             return Ok(());
         }
 
@@ -158,7 +160,8 @@ impl Entries {
 
         read.further.keys().find(is_new).map_or(Ok(()), |name| {
             Err(format!(
-                "the read has no `value`; if `{name}` is its result, rename it, or else add a `value` of null"
+                "the {} has no `value`; if `{name}` is its result, rename it, or else add a `value` of null",
+                read.f
             ))
         })
     }

@@ -48,7 +48,7 @@ impl Run {
 
         let of_path = folder.parent().and_then(Path::file_name).and_then(|name| name.to_str());
         let names = [run.option("-w"), run.option("--workload"), of_path];
-        let workload = names.into_iter().flatten().find_map(Workload::find).map(Workload::name);
+        let workload = names.into_iter().flatten().find_map(Workload::find_recorded).map(Workload::name);
         Some(Self { workload, ..run })
     }
 

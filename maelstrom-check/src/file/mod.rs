@@ -6,9 +6,11 @@
 mod edn;
 mod entries;
 mod folder;
+mod initial_value;
 mod input;
 mod json;
 mod layout;
+mod recognition;
 mod single_object;
 mod text_log;
 mod times;
@@ -28,7 +30,7 @@ use self::{
     layout::Syntax,
 };
 use crate::{
-    checker::{format, has_unrecorded_polls},
+    checker::{Setup, format, has_unrecorded_polls},
     history::{History, ReadError},
 };
 
@@ -65,6 +67,7 @@ pub struct HistoryFile {
     syntax: Syntax,
     path: Option<PathBuf>,
     run: Run,
+    setup: Setup,
 }
 
 impl HistoryFile {
@@ -113,6 +116,7 @@ impl HistoryFile {
             syntax,
             path: None,
             run: Run::default(),
+            setup: Setup::default(),
         };
 
         file.check_times_of_processes()?;
@@ -128,6 +132,13 @@ impl HistoryFile {
     #[must_use]
     pub fn named(mut self, name: impl Into<PathBuf>) -> Self {
         self.path = Some(name.into());
+        self
+    }
+
+    /// Sets what the test had set up before the history began.
+    #[must_use]
+    pub fn with_setup(mut self, setup: Setup) -> Self {
+        self.setup = setup;
         self
     }
 

@@ -143,7 +143,7 @@ fn check_lock(history: &History) -> Result<(), CheckError> {
     Ok(())
 }
 
-fn pair(value: &Value) -> Option<(&Value, &Value)> {
+pub(super) fn pair(value: &Value) -> Option<(&Value, &Value)> {
     match value.as_list()? {
         [first, second] => Some((first, second)),
         _ => None,

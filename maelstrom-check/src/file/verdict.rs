@@ -1,9 +1,12 @@
 //! The verdict on a file: validates it for its workload, checks it, and explains the result in the file's terms.
 
-use super::{HistoryFile, layout::Syntax, single_object, times};
+use super::{HistoryFile, initial_value, layout::Syntax, single_object, times};
 use crate::{
-    UnknownName,
-    checker::{Cause, CheckError, CheckResult, Options, SingleObject, Verdict, check_single_object, format},
+    UnknownName, Value,
+    checker::{
+        Cause, CheckError, CheckResult, Options, Setup, SingleObject, Verdict, check_bank_with,
+        check_recorded_registers, format,
+    },
     checker_of,
     history::{History, Kind, Operation},
     registry::{LOCK, Workload},
@@ -13,6 +16,7 @@ use crate::{
 /// The length of an explanation or a warning, which may quote a name of any length.
 const MAX_CHARS: usize = 4000;
 
+const BANK: &str = "bank";
 const LIN_KV: &str = "lin-kv";
 
 impl HistoryFile {
@@ -35,7 +39,7 @@ impl HistoryFile {
             self.use_places_as_times();
         }
 
-        let result = judge(&mut self.history, workload, object, options)?;
+        let result = judge(&mut self.history, workload, object, &self.setup, options)?;
         let result = self.finish(result);
 
         // Maelstrom does not look at times.
@@ -44,7 +48,8 @@ impl HistoryFile {
 
         let (index, place) =
             (self.history.outline().operations()[position].index, self.place_in_file(position));
-        let by_time = judge(&mut times::sorted(self.history), workload, object, options)?.verdict();
+        let by_time =
+            judge(&mut times::sorted(self.history), workload, object, &self.setup, options)?.verdict();
         if by_time == result.verdict() {
             return Ok(result);
         }
@@ -59,7 +64,7 @@ impl HistoryFile {
 
     /// Fails if an entry contradicts others. Gives a single register its key, and returns the object if there is only one.
     fn validate(&mut self, name: &str, options: &Options) -> Result<Option<SingleObject>, CheckError> {
-        if let Some(workload) = Workload::find(name) {
+        if let Some(workload) = Workload::find_recorded(name) {
             self.check_arguments(workload, options)?;
         }
         if name != LIN_KV {
@@ -67,6 +72,11 @@ impl HistoryFile {
         }
 
         let object = SingleObject::of(&self.history, |position| self.place(position))?;
+        if object == Some(SingleObject::Lock) && self.setup.initial_value.is_some() {
+            return Err(
+                "the history is of a lock, which is free at first; `--initial-value` is for registers".into(),
+            );
+        }
         if object == Some(SingleObject::Register) {
             SingleObject::Register.add_key(&mut self.history);
         }
@@ -148,29 +158,42 @@ impl HistoryFile {
 
 fn judge(
     history: &mut History,
-    workload: &str,
+    name: &str,
     object: Option<SingleObject>,
+    setup: &Setup,
     options: &Options,
 ) -> Result<CheckResult, UnknownName> {
-    match object {
-        None => judge_history(workload, history, options),
-        Some(SingleObject::Register) => Ok(judge_register(history, options)),
-        Some(SingleObject::Lock) => Ok(judge_lock(history, options)),
-    }
+    let own = match name {
+        LIN_KV if object == Some(SingleObject::Lock) => return Ok(judge_lock(history, options)),
+        LIN_KV => check_registers(history, object, setup, options),
+        BANK => check_bank_with(setup, history),
+        _ => return judge_history(name, history, options),
+    };
+
+    let workload = Workload::find_recorded(name).expect("the registry has both");
+    Ok(judge_recorded(workload, own, history, options))
 }
 
-/// Judges a single register, which has been given its key.
-fn judge_register(history: &History, options: &Options) -> CheckResult {
-    let workload = Workload::find(LIN_KV).expect("it is one of Maelstrom's workloads");
-    let own = check_single_object(SingleObject::Register, history, options);
+/// Checks registers with keys, or a single one that has been given its key.
+fn check_registers(
+    history: &History,
+    object: Option<SingleObject>,
+    setup: &Setup,
+    options: &Options,
+) -> CheckResult {
+    if let Some(initial) = &setup.initial_value {
+        return check_recorded_registers(object, initial, history, options);
+    }
 
-    judge_recorded(workload, own, history, options)
+    let result = check_recorded_registers(object, &Value::Null, history, options);
+    let assumption = initial_value::assumption(history, &result);
+    result.assume(assumption)
 }
 
 fn judge_lock(history: &mut History, options: &Options) -> CheckResult {
     // Only the search needs a key. Whether there was enough to check is asked of `acquire` and `release`.
     SingleObject::Lock.add_key(history);
-    let own = check_single_object(SingleObject::Lock, history, options);
+    let own = check_recorded_registers(Some(SingleObject::Lock), &Value::Null, history, options);
     single_object::restore_lock(history);
 
     judge_recorded(&LOCK, own, history, options)

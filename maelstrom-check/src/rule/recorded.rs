@@ -22,7 +22,7 @@ use crate::{
 /// If no checker has this name.
 pub fn judge_history(name: &str, history: &History, options: &Options) -> Result<CheckResult, UnknownName> {
     let own = check(name, history, options)?;
-    let Some(workload) = Workload::find(name) else { return Ok(own) };
+    let Some(workload) = Workload::find_recorded(name) else { return Ok(own) };
 
     Ok(judge_recorded(workload, own, history, options))
 }
@@ -34,7 +34,8 @@ pub(crate) fn judge_recorded(
     history: &History,
     options: &Options,
 ) -> CheckResult {
-    if options.compat {
+    let is_of_maelstrom = !workload.is_only_of_jepsen();
+    if options.compat && is_of_maelstrom {
         return own;
     }
 
@@ -76,7 +77,8 @@ pub(crate) fn judge_recorded(
         .caused_by(worst.cause())
         .prove(worst.evidence().clone())
         .warn(own.warnings().iter().cloned())
-        .diverge(divergences(&results).into_iter().cloned())
+        .assume(own.assumptions().iter().cloned())
+        .diverge(divergences(&results).into_iter().filter(|_| is_of_maelstrom).cloned())
 }
 
 /// Returns the gaps that are worth a warning, and those that make the verdict unknown.

@@ -5,7 +5,7 @@ use std::{fmt::Write, fs};
 use expect_test::expect;
 use maelstrom_check::{
     HistoryFile,
-    checker::{Options, Verdict},
+    checker::{CheckResult, Options, Setup, Verdict},
 };
 
 use super::file_forms::gzip;
@@ -26,6 +26,22 @@ fn judge_text(workload: &str, text: &str) -> String {
     said
 }
 
+/// Checks lines such as `0 :invoke :read nil`, with `;` between them.
+pub(super) fn check_lines(workload: &str, setup: &Setup, lines: &str) -> CheckResult {
+    let file = HistoryFile::read((lines.replace("; ", "\n") + "\n").as_bytes()).unwrap();
+    file.with_setup(setup.clone()).check(workload, &Options::default()).unwrap()
+}
+
+/// Returns all that the program prints for people.
+pub(super) fn texts(result: &CheckResult) -> String {
+    let mut lines = vec![format!("{}: {}", result.verdict(), result.explanation().unwrap_or("-"))];
+
+    lines.extend(result.assumptions().iter().map(|text| format!("  assumed: {text}")));
+    lines.extend(result.warnings().iter().map(|text| format!("  warning: {text}")));
+    lines.extend(result.maelstrom_would().iter().map(|text| format!("  {text}")));
+    lines.join("\n") + "\n"
+}
+
 const WRITE: &str = "0 :invoke :write 1; 0 :ok :write 1";
 const KEYED_WRITE: &str = "0 :invoke :write [7 1]; 0 :ok :write [7 1]";
 const ACQUIRE: &str = "0 :invoke :acquire nil; 0 :ok :acquire nil";
@@ -41,6 +57,21 @@ fn a_register_needs_no_key() {
         "{}",
         read(1)
     );
+}
+
+#[test]
+fn the_functions_of_a_file_tell_its_workload() {
+    let candidates = |functions: &[&str]| {
+        let lines = functions.iter().zip(0..).map(|(f, process)| format!("{process} :invoke :{f} nil\n"));
+        HistoryFile::read(lines.collect::<Vec<_>>().concat().as_bytes()).unwrap().candidate_workloads()
+    };
+
+    assert_eq!(candidates(&["read", "transfer"]), ["bank"]);
+    assert_eq!(candidates(&["enqueue", "drain"]), ["queue"]);
+    assert_eq!(candidates(&["write", "cas"]), ["lin-kv"]);
+    assert_eq!(candidates(&["add", "read"]), ["g-counter", "g-set", "pn-counter"]);
+    assert_eq!(candidates(&["txn"]), ["txn-list-append", "txn-rw-register"]);
+    assert!(candidates(&["read"]).is_empty() && candidates(&["enqueue", "peek"]).is_empty());
 }
 
 #[test]

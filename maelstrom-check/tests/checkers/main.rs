@@ -2,6 +2,7 @@
 
 #![allow(clippy::unwrap_used)]
 
+mod bank;
 mod busy_objects;
 mod evidence;
 mod file_errors;
@@ -9,12 +10,14 @@ mod file_forms;
 mod file_values;
 mod file_verdicts;
 mod golden;
+mod initial_values;
 mod kafka;
 mod kafka_results;
 mod linearizability;
 mod long_reads;
 mod outcomes;
 mod properties;
+mod queue;
 mod rule;
 mod single_objects;
 mod txn;

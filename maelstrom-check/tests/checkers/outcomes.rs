@@ -388,7 +388,7 @@ fn the_error_for_an_unknown_workload_lists_the_known_ones() {
     assert_eq!(
         error,
         "there is no workload `brodcast`; there are broadcast, echo, g-counter, g-set, kafka, lin-kv, pn-counter, \
-         txn-list-append, txn-rw-register, unique-ids, stats, availability, exceptions"
+         txn-list-append, txn-rw-register, unique-ids, bank, queue, stats, availability, exceptions"
     );
 }
 

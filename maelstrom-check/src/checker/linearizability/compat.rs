@@ -3,7 +3,7 @@
 use super::{
     budget::SharedBudget,
     objects::{Object, ObjectResult},
-    register::{Access, Register},
+    register::Register,
     search::Calls,
     specification::Specification,
 };
@@ -23,11 +23,10 @@ impl Unchecked {
     const ALL: [Self; 2] = [Self::NullReads, Self::Refusals];
 
     fn remove(self, calls: &mut Calls, register: &Register<'_>) {
-        let is_unchecked = match self {
-            Self::NullReads => Access::is_null_read,
-            Self::Refusals => Access::is_refusal,
-        };
-        calls.ok.retain(|call| !is_unchecked(register.access(*call)));
+        calls.ok.retain(|call| match self {
+            Self::NullReads => !register.is_null_read(*call),
+            Self::Refusals => !register.access(*call).is_refusal(),
+        });
     }
 
     fn divergence(self, verdict: Verdict, keys: &str) -> Divergence {

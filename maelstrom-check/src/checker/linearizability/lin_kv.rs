@@ -8,6 +8,8 @@ use super::{
     objects::{Object, check_objects},
     register::Register,
 };
+#[cfg(feature = "edn")]
+use crate::Value;
 use crate::{
     checker::{CheckError, CheckResult, Options},
     history::History,
@@ -35,10 +37,16 @@ pub fn check_lin_kv(history: &History, options: &Options) -> CheckResult {
     check(history, options, budget(options)).unwrap_or_else(CheckResult::failed)
 }
 
-/// Like [`check_lin_kv`], for a history whose one key stands for this object. Explanations speak of the object.
+/// Like [`check_lin_kv`], for registers that have the value `initial` at first. With an `object`, the history has one key that
+/// stands for it, and explanations speak of the object.
 #[cfg(feature = "edn")]
-pub(crate) fn check_single_object(object: SingleObject, history: &History, options: &Options) -> CheckResult {
-    Register::of_history(history, Some(object))
+pub(crate) fn check_recorded_registers(
+    object: Option<SingleObject>,
+    initial: &Value,
+    history: &History,
+    options: &Options,
+) -> CheckResult {
+    Register::of_history(history, object, initial)
         .and_then(|keys| check_registers(history, keys, options, budget(options)))
         .unwrap_or_else(CheckResult::failed)
 }
@@ -129,7 +137,7 @@ mod tests {
     #[test]
     fn an_undecided_single_register_has_no_key_in_its_error() {
         let history = history(300, (0..300).rev(), 0);
-        let keys = Register::of_history(&history, Some(SingleObject::Register)).unwrap();
+        let keys = Register::of_history(&history, Some(SingleObject::Register), &Value::Null).unwrap();
         let total = Budget { steps: 1_000, bytes: 1 << 30 };
         let budget = SharedBudget { total, per_object: 0, per_call: 0, is_quick: false };
 

@@ -28,4 +28,4 @@ mod single_object;
 mod specification;
 
 #[cfg(feature = "edn")]
-pub(crate) use self::{lin_kv::check_single_object, single_object::SingleObject};
+pub(crate) use self::{lin_kv::check_recorded_registers, single_object::SingleObject};

@@ -16,17 +16,19 @@ use crate::{
     history::{History, Kind, Operation},
 };
 
-/// The initial value of a register.
+/// The initial value of a register, unless another is given.
 static NULL: Value = Value::Null;
-/// Its number.
+/// The number of the initial value.
 pub(super) const INITIAL: State = 0;
 
-/// A register: its values are numbered as states of the search, and what calls do to it as effects. Null is 0.
+/// A register: its values are numbered as states of the search, and what calls do to it as effects.
 pub(super) struct Register<'h> {
     key: &'h Value,
     /// What it stands for, if the history had no keys. Then explanations don't mention the key.
     single: Option<SingleObject>,
     values: Numbers<&'h Value>,
+    /// The number of null.
+    null: State,
     accesses: Numbers<Access>,
 }
 
@@ -36,7 +38,7 @@ pub(super) enum Access {
     Read(State),
     Write(State),
     Cas(State, State),
-    /// Error 20: the register is null.
+    /// Error 20: the register is null, as it was at first.
     Missing,
     /// Error 22 of a cas: the register has any value but this one.
     Differs(State),
@@ -75,20 +77,17 @@ impl Access {
         self.expected() == self.result()
     }
 
-    pub(super) fn is_null_read(self) -> bool {
-        self == Self::Read(INITIAL)
-    }
-
     pub(super) fn is_refusal(self) -> bool {
         matches!(self, Self::Missing | Self::Differs(_))
     }
 
     /// Returns what it has observed, if it was refused with the error of this name.
-    fn refused_with(self, error: &str) -> Option<Self> {
+    fn refused_with(self, error: &str, null: State) -> Option<Self> {
         match (error, self) {
-            ("key-does-not-exist", _) => Some(Self::Missing),
+            ("key-does-not-exist", _) if null == INITIAL => Some(Self::Missing),
+            ("key-does-not-exist", _) => Some(Self::Read(null)),
             // To a store, a key that does not exist may differ from null.
-            ("precondition-failed", Self::Cas(from, _)) if from != INITIAL => Some(Self::Differs(from)),
+            ("precondition-failed", Self::Cas(from, _)) if from != null => Some(Self::Differs(from)),
             _ => None,
         }
     }
@@ -97,21 +96,25 @@ impl Access {
 impl<'h> Register<'h> {
     /// Returns the registers of all keys that occur in a history, with their calls.
     pub(super) fn of_keys(history: &'h History) -> Result<Vec<Object<'h, Self>>, CheckError> {
-        Self::of_history(history, None)
+        Self::of_history(history, None, &NULL)
     }
 
-    /// Like [`of_keys`](Self::of_keys). With `single`, the history has one key, which stands for that object.
+    /// Like [`of_keys`](Self::of_keys), for registers that start as `initial`. With `single`, the history has one key, which
+    /// stands for that object.
     pub(super) fn of_history(
         history: &'h History,
         single: Option<SingleObject>,
+        initial: &'h Value,
     ) -> Result<Vec<Object<'h, Self>>, CheckError> {
         let mut registers: BTreeMap<&Value, Object<'h, Self>> = BTreeMap::new();
         for (position, operation) in history.client_operations() {
             let (key, _) = pair(operation)?;
             let object = registers.entry(key).or_insert_with(|| {
                 let mut values = Numbers::default();
-                values.number(&NULL);
-                let data = Self { key, single, values, accesses: Numbers::default() };
+                values.number(initial);
+                let null = values.number(&NULL);
+
+                let data = Self { key, single, values, null, accesses: Numbers::default() };
                 Object { key, name: data.name(), calls: Calls::default(), failed: Vec::new(), data }
             });
             if operation.kind == Kind::Invoke {
@@ -123,6 +126,10 @@ impl<'h> Register<'h> {
 
     pub(super) fn access(&self, call: Call) -> Access {
         self.accesses.get(call.effect)
+    }
+
+    pub(super) fn is_null_read(&self, call: Call) -> bool {
+        self.access(call) == Access::Read(self.null)
     }
 
     fn problem<'p>(&'p self, calls: &'p Calls) -> Problem<'p> {
@@ -287,7 +294,7 @@ fn add<'h>(
 
     // Any other failure, also one without an error, says only that nothing happened. These errors are not those of a lock.
     let error = completion.filter(|_| kind == Kind::Fail && !is_lock).and_then(Operation::error_name);
-    if let Some(observation) = error.and_then(|error| access.refused_with(error)) {
+    if let Some(observation) = error.and_then(|error| access.refused_with(error, object.data.null)) {
         let effect = object.data.accesses.number(observation);
         object.add(effect, Kind::Ok, invoked, completed);
     }

@@ -1,0 +1,133 @@
+//! The operations of a queue's history, by element.
+
+use std::{
+    collections::{BTreeMap, HashSet},
+    mem, slice,
+};
+
+use crate::{
+    Value,
+    checker::{CheckError, format},
+    history::{History, Kind, Operation},
+};
+
+/// What a history says of a queue.
+#[derive(Default)]
+pub(super) struct Queue<'h> {
+    pub(super) elements: BTreeMap<&'h Value, Element<'h>>,
+    /// The invocation of the successful drain that began last.
+    pub(super) last_drain: Option<&'h Operation>,
+    /// The number of dequeues of unknown outcome. Each may have taken one element.
+    pub(super) open_dequeues: usize,
+    /// Whether a drain has an unknown outcome. It may have taken all elements.
+    pub(super) has_open_drain: bool,
+}
+
+/// The operations on one value, which may be in the queue several times.
+#[derive(Default)]
+pub(super) struct Element<'h> {
+    /// The invocations of the enqueues that did not fail.
+    pub(super) possible: Vec<&'h Operation>,
+    /// The completions of those that succeeded.
+    pub(super) acknowledged: Vec<&'h Operation>,
+    /// The completions of those that failed.
+    pub(super) failed: Vec<&'h Operation>,
+    /// The completions of the dequeues and drains that returned it, once for each time.
+    pub(super) deliveries: Vec<&'h Operation>,
+}
+
+impl<'h> Queue<'h> {
+    /// Fails if an operation has another shape.
+    pub(super) fn of(history: &'h History) -> Result<Self, CheckError> {
+        let mut queue = Self::default();
+
+        for (invocation, completion) in history.invocations() {
+            let definite = completion.filter(|it| it.kind != Kind::Info);
+
+            match invocation.f.as_str() {
+                "enqueue" => queue.add_enqueue(invocation, definite)?,
+                "dequeue" | "drain" => queue.add_removal(invocation, definite)?,
+                _ => return Err(CheckError::function(invocation, "queue", "enqueue, dequeue or drain")),
+            }
+        }
+
+        queue.check_types()?;
+        Ok(queue)
+    }
+
+    fn add_enqueue(
+        &mut self,
+        invocation: &'h Operation,
+        definite: Option<&'h Operation>,
+    ) -> Result<(), CheckError> {
+        if invocation.value.is_null() {
+            return Err(CheckError::shape(invocation, "an element, as nil stands for an empty queue"));
+        }
+
+        let element = self.elements.entry(&invocation.value).or_default();
+        if let Some(failure) = definite.filter(|it| it.kind == Kind::Fail) {
+            element.failed.push(failure);
+        } else {
+            element.possible.push(invocation);
+            element.acknowledged.extend(definite);
+        }
+        Ok(())
+    }
+
+    fn add_removal(
+        &mut self,
+        invocation: &'h Operation,
+        definite: Option<&'h Operation>,
+    ) -> Result<(), CheckError> {
+        // It may name one of several queues.
+        if !invocation.value.is_null() {
+            return Err(CheckError::shape(invocation, "nil, as there is one queue"));
+        }
+
+        let is_drain = invocation.f == "drain";
+        let Some(completion) = definite else {
+            self.has_open_drain |= is_drain;
+            self.open_dequeues += usize::from(!is_drain);
+            return Ok(());
+        };
+
+        let values = match &completion.value {
+            _ if completion.kind == Kind::Fail => return Ok(()),
+            Value::List(values) if is_drain => values,
+            _ if is_drain => {
+                return Err(CheckError::shape(completion, "the drained elements, `[element …]`"));
+            }
+            Value::Null => return Ok(()),
+            value => slice::from_ref(value),
+        };
+
+        if is_drain {
+            self.last_drain = Some(invocation);
+        }
+        for value in values {
+            self.elements.entry(value).or_default().deliveries.push(completion);
+        }
+        Ok(())
+    }
+
+    /// Fails if a result has another type than all elements. A batch, an envelope or `:empty` is no invention of the queue.
+    fn check_types(&self) -> Result<(), CheckError> {
+        let enqueued = || self.elements.iter().filter(|(_, it)| it.attempts() > 0).map(|(value, _)| *value);
+        let Some(example) = enqueued().next() else { return Ok(()) };
+        let types: HashSet<_> = enqueued().map(mem::discriminant).collect();
+
+        let odd = self.elements.iter().filter(|(value, _)| !types.contains(&mem::discriminant(**value)));
+        let Some(first) = odd.flat_map(|(_, it)| &it.deliveries).min_by_key(|it| it.index) else {
+            return Ok(());
+        };
+
+        let expected = format!("what is enqueued, such as {}", format::value(example));
+        Err(CheckError::shape(first, &expected))
+    }
+}
+
+impl Element<'_> {
+    pub(super) fn attempts(&self) -> usize {
+        self.possible.len() + self.failed.len()
+    }
+}

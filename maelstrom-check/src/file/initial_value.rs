@@ -1,0 +1,47 @@
+//! Whether a register's history may be invalid only because the register did not start as null.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::single_object::pair;
+use crate::{
+    Value,
+    checker::{CheckResult, format},
+    history::{History, Kind},
+};
+
+/// Returns the assumption to state with the result for a history with keys, if another first value might change its verdict.
+pub(super) fn assumption(history: &History, result: &CheckResult) -> Option<String> {
+    let invalid_keys = result.result().get("failures")?.as_list().filter(|keys| !keys.is_empty())?;
+    let value = format::value(seen_at_first(history, &invalid_keys.iter().collect())?);
+
+    Some(format!(
+        "a register starts as null, but an operation that began before the first write ended saw {value}; if that is the \
+         first value, give it with `--initial-value`"
+    ))
+}
+
+/// Returns a value other than null that an operation found in one of these keys, and that may be the key's first one.
+fn seen_at_first<'h>(history: &'h History, keys: &BTreeSet<&Value>) -> Option<&'h Value> {
+    // For each key, the index from which on it has surely been written.
+    let mut written: BTreeMap<&Value, usize> = BTreeMap::new();
+
+    for (invocation, completion) in history.invocations() {
+        let Some(success) = completion.filter(|it| it.kind == Kind::Ok) else { continue };
+        let Some((key, value)) = pair(&success.value).filter(|(key, _)| keys.contains(key)) else { continue };
+
+        let since = written.entry(key).or_insert(usize::MAX);
+        let seen = match success.f.as_str() {
+            "read" => Some(value),
+            "cas" => pair(value).map(|(from, _)| from),
+            _ => None,
+        };
+        if invocation.index < *since && seen.is_some_and(|seen| !seen.is_null()) {
+            return seen;
+        }
+
+        if success.f != "read" {
+            *since = success.index.min(*since);
+        }
+    }
+    None
+}

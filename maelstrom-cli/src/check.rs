@@ -1,6 +1,7 @@
 //! `check`: checks a recorded history, or a stored run again.
 
 mod report_file;
+mod setup;
 mod stored_run;
 
 use std::{
@@ -9,7 +10,7 @@ use std::{
 };
 
 use clap::Args;
-use maelstrom_check::HistoryFile;
+use maelstrom_check::{__private::format, HistoryFile};
 use maelstrom_workbench::{
     __private::{html::HistoryOrigin, results::PrettyJson},
     Value,
@@ -18,6 +19,7 @@ use maelstrom_workbench::{
     run_report::ReportPage,
 };
 
+use self::setup::SetupOptions;
 use crate::{
     Failure, Status,
     arguments::{
@@ -33,11 +35,14 @@ use crate::{
 /// The default of options that a run's folder may know. It tells them from those that are given.
 const AUTO: &str = "auto";
 
+const HELP_OF_WORKLOAD: &str = "Workload of the history, also bank or queue; `auto` is that of the run's folder, or the only \
+                                one with the history's functions, or else lin-kv";
+
 /// Arguments of `check`.
 #[derive(Debug, Args)]
 #[command(allow_negative_numbers = true, args_override_self = true, args = deprecated::ignored_by_check())]
 #[command(mut_arg("workload", |arg| {
-    arg.default_value(AUTO).help("Workload of the history; `auto` is that of the run's folder, or else lin-kv")
+    arg.default_value(AUTO).help(HELP_OF_WORKLOAD)
 }))]
 #[command(mut_arg("consistency_models", |arg| {
     let help = "Consistency models to check, for the txn workloads; `auto` is those of the run, or else strict-serializable";
@@ -59,6 +64,9 @@ pub(super) struct Check {
     /// Also write an HTML report, with a picture of the anomaly
     #[arg(long, value_name = "FILE")]
     report: Option<PathBuf>,
+
+    #[command(flatten)]
+    setup: SetupOptions,
 }
 
 /// Prints the checker's result on stdout, and explanation and warnings on stderr.
@@ -68,17 +76,17 @@ pub(super) fn run(check: &Check) -> Result<Status, Failure> {
 
     // A pipe is neither a file nor a folder.
     if check.what == Path::new("-") || check.what.exists() && !check.what.is_dir() {
-        return check_history(&check.what, &check.options, report);
+        return check_history(&check.what, check);
     }
     if let Some(folder) = folder_of_maelstrom(check) {
-        return check_history(&folder, &check.options, report);
+        return check_history(&folder, check);
     }
 
     // A name that is neither a file nor a run is reported as that, whatever the options.
     let hint = if check.what.is_dir() { "; the folder has no results.json and no history.edn" } else { "" };
     folder(&check.what, &check.store).map_err(|error| error + hint)?;
 
-    if has_checker_options(&check.options) {
+    if has_checker_options(&check.options) || check.setup.given().next().is_some() {
         let text = "a stored run is checked with the options that it was made with; for others, name its history.jsonl";
         return Err(Failure::bad_argument(text));
     }
@@ -108,9 +116,15 @@ fn has_checker_options(options: &CheckOptions) -> bool {
 }
 
 /// Checks a file, standard input, or the folder of a run of Maelstrom.
-fn check_history(path: &Path, given: &CheckOptions, report: Option<&Path>) -> Result<Status, Failure> {
+fn check_history(path: &Path, check: &Check) -> Result<Status, Failure> {
+    let (given, report) = (&check.options, check.report.as_deref());
+
     // A mistake in the arguments is reported before a long file is read.
     parse(&with_defaults(given, None))?;
+    let setup = check.setup.parse()?;
+    if given.workload != AUTO {
+        check.setup.check_workload(&given.workload)?;
+    }
 
     // The history of a stored run has the version of its folder.
     if let Some(folder) = path.parent().filter(|_| path.ends_with("history.jsonl")) {
@@ -129,6 +143,7 @@ fn check_history(path: &Path, given: &CheckOptions, report: Option<&Path>) -> Re
     }
 
     let options = with_defaults(given, Some(&file));
+    check.setup.check_workload(&options.workload)?;
     let checks = parse(&options).map_err(|errors| {
         format!(
             "{}: the options in the run's jepsen.log are not valid here: {}",
@@ -138,13 +153,17 @@ fn check_history(path: &Path, given: &CheckOptions, report: Option<&Path>) -> Re
     })?;
 
     // The check consumes the history.
+    let of_workload = assumed_workload(given, &file);
     let timeline = report.map(|_| file.timeline());
-    let check_result = file.check(&options.workload, &checks)?;
+    let check_result = file.with_setup(setup).check(&options.workload, &checks)?;
     let verdict = check_result.verdict();
 
     announce(verdict, check_result.evidence().headline.as_deref());
     println!("{}", PrettyJson(&Value::Object(check_result.result().clone())));
     check_result.explanation().into_iter().for_each(say);
+    for assumption in of_workload.iter().chain(check_result.assumptions()) {
+        say(format_args!("assumed: {assumption}"));
+    }
     check_result.warnings().iter().for_each(warn);
     check_result.maelstrom_would().iter().for_each(say);
 
@@ -171,7 +190,7 @@ fn with_defaults(given: &CheckOptions, file: Option<&HistoryFile>) -> CheckOptio
     let mut options = given.clone();
 
     if options.workload == AUTO {
-        file.and_then(HistoryFile::workload).unwrap_or(DEFAULT_WORKLOAD).clone_into(&mut options.workload);
+        file.and_then(workload_of).unwrap_or(DEFAULT_WORKLOAD).clone_into(&mut options.workload);
     }
     if options.consistency_models == AUTO {
         of_run("--consistency-models").unwrap_or(DEFAULT_MODELS).clone_into(&mut options.consistency_models);
@@ -180,6 +199,30 @@ fn with_defaults(given: &CheckOptions, file: Option<&HistoryFile>) -> CheckOptio
         options.availability = of_run("--availability").map(str::to_owned);
     }
     options
+}
+
+/// Returns the workload that a file's folder names, or else the only one that has its functions.
+fn workload_of(file: &HistoryFile) -> Option<&'static str> {
+    file.workload().or_else(|| match file.candidate_workloads()[..] {
+        [only] => Some(only),
+        _ => None,
+    })
+}
+
+/// Says which workload was chosen if nobody named one, unless the history is plainly of the default one.
+fn assumed_workload(given: &CheckOptions, file: &HistoryFile) -> Option<String> {
+    if given.workload != AUTO || file.workload().is_some() {
+        return None;
+    }
+
+    match &file.candidate_workloads()[..] {
+        [] | [DEFAULT_WORKLOAD] => None,
+        [only] => Some(format!("the workload is {only}, by the history's functions; -w names another")),
+        several => Some(format!(
+            "the workload is {DEFAULT_WORKLOAD}, but the history has the functions of {}; name one with -w",
+            format::list(several, "or")
+        )),
+    }
 }
 
 fn parse(options: &CheckOptions) -> Result<checker::Options, ArgErrors> {

@@ -62,5 +62,8 @@ fn print_all() {
         Distribution::NAMES.map(|(name, _)| name).join(" ")
     );
     println!("\nCheckers (check -w)");
-    println!("  those of the workloads above, and {}", COMMON_CHECKERS.map(|(name, _)| name).join(" "));
+    println!(
+        "  those of the workloads above, and bank queue {}",
+        COMMON_CHECKERS.map(|(name, _)| name).join(" ")
+    );
 }

@@ -54,7 +54,7 @@ pub(crate) const DEFAULT_WORKLOAD: &str = "lin-kv";
 
 pub(crate) const DEFAULT_MODELS: &str = "strict-serializable";
 
-const OURS: &str = "Options that Maelstrom does not have";
+pub(crate) const OURS: &str = "Options that Maelstrom does not have";
 const IGNORED: &str = "Accepted for compatibility, without effect";
 
 /// Options for the checkers.

@@ -71,6 +71,65 @@ fn an_error_in_a_folder_names_its_file_and_line() {
     );
 }
 
+#[test]
+fn a_register_starts_as_null_unless_its_first_value_is_given() {
+    let sandbox = sandbox!();
+    let history = "0 :invoke :read nil\n0 :ok :read 0\n0 :invoke :write 1\n0 :ok :write 1\n";
+
+    let assumed = sandbox.run_with("check -", history);
+    assert_eq!(assumed.status, 1);
+    assert!(assumed.stderr.contains("\nassumed: a register starts as null"), "{}", assumed.stderr);
+
+    let given = sandbox.run_with("check --initial-value 0 -", history);
+    assert_eq!((given.status, given.stderr.as_str()), (0, ""));
+}
+
+#[test]
+fn a_bank_is_checked_with_the_setup_that_is_given() {
+    let sandbox = sandbox!();
+    let history = "0 :invoke :read nil\n0 :ok :read {0 1, 1 9}\n\
+                   0 :invoke :transfer {:from 0, :to 1, :amount 2}\n0 :ok :transfer {:from 0, :to 1, :amount 2}\n\
+                   0 :invoke :read nil\n0 :ok :read {0 -1, 1 11}\n";
+    fs::write(sandbox.path().join("bank.txt"), history).unwrap();
+
+    for (options, status, text) in [
+        ("", 2, "assumed: the workload is bank"),
+        ("-w bank --negative-balances allowed --accounts 0,1", 0, "assumed: the total is 10"),
+        ("-w bank --negative-balances forbidden", 1, "a balance of -1"),
+        ("-w bank --total 100", 1, "but the bank has 100"),
+        ("-w bank --total ten", 254, "--total: `ten` is not a whole number"),
+        ("--initial-value 0", 254, "--initial-value: it is for lin-kv, but the workload is bank"),
+    ] {
+        let outcome = sandbox.run(&format!("check bank.txt {options}"));
+        assert_eq!(outcome.status, status, "{options}: {}", outcome.stderr);
+        assert!(outcome.stderr.contains(text), "{options}: {}", outcome.stderr);
+    }
+}
+
+#[test]
+fn a_queue_has_to_return_its_elements_when_it_is_drained() {
+    let sandbox = sandbox!();
+    let status = |drained: &str| {
+        let history =
+            format!("0 :invoke :enqueue 1\n0 :ok :enqueue 1\n0 :invoke :drain nil\n0 :ok :drain {drained}\n");
+        sandbox.run_with("check -w queue -", &history).status
+    };
+
+    assert_eq!([status("[1]"), status("[]")], [0, 1]);
+}
+
+#[test]
+fn a_history_that_fits_several_workloads_lists_them() {
+    let outcome = sandbox!().run_with("check -", "0 :invoke :add 1\n0 :ok :add 1\n");
+
+    assert_eq!(outcome.status, 2);
+    assert!(
+        outcome.stderr.contains("g-counter, g-set or pn-counter; name one with -w"),
+        "{}",
+        outcome.stderr
+    );
+}
+
 /// Only Linux enforces `ulimit -v`.
 #[cfg(target_os = "linux")]
 mod with_little_memory {

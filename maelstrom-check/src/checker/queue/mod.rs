@@ -174,14 +174,14 @@ impl<'h> Findings<'h> {
     }
 
     fn fields(&self) -> [(&'static str, Value); 10] {
-        let sum = |count: fn(&Element<'_>) -> usize| self.queue.elements.values().map(count).sum::<usize>();
+        let sum = |count: fn(&Element<'h>) -> usize| self.queue.elements.values().map(count).sum::<usize>();
         let list =
             |cases: &[Case<'_>]| cases.iter().take(MAX_LISTED).map(|(value, _)| (*value).clone()).collect();
 
         let delivered = sum(|it| it.deliveries.len()) - self.unexpected.len() - self.duplicated.len();
         let missing = self.missed.len() + self.undrained.len();
         [
-            ("attempt-count", sum(|it| it.attempts()).into()),
+            ("attempt-count", sum(Element::attempts).into()),
             ("acknowledged-count", sum(|it| it.acknowledged.len()).into()),
             ("ok-count", delivered.into()),
             ("undecided-count", (missing - self.lost().len()).into()),

@@ -30,7 +30,7 @@ fuzz_target!(|input: &[u8]| {
     assert!(again == *history, "read as {history:?}, written and read as {again:?}");
 
     let options = Options::default().compat(input.len() % 2 == 0);
-    for (workload, _) in WORKLOAD_CHECKERS {
+    for workload in WORKLOAD_CHECKERS.iter().map(|(name, _)| *name).chain(["bank", "queue"]) {
         file.clone().check(workload, &options).expect("the workload exists");
     }
 });

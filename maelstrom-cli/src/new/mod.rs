@@ -59,10 +59,12 @@ fn check(new: &New) -> Result<(String, &'static WorkloadEntry), Vec<String>> {
     }
 }
 
-/// Whether there is nothing at this path but an empty directory or repository.
+/// Whether there is nothing at this path but an empty directory or repository. Finder leaves a file in any that it shows.
 fn is_free(path: &Path) -> bool {
+    let is_no_content = |entry: fs::DirEntry| entry.file_name() == ".git" || entry.file_name() == ".DS_Store";
+
     match fs::read_dir(path) {
-        Ok(mut entries) => entries.all(|entry| entry.is_ok_and(|entry| entry.file_name() == ".git")),
+        Ok(mut entries) => entries.all(|entry| entry.is_ok_and(is_no_content)),
         Err(error) => error.kind() == io::ErrorKind::NotFound,
     }
 }

@@ -139,6 +139,41 @@ fn a_cycle_is_explained_by_its_transactions_and_the_reasons_of_its_edges() {
 }
 
 #[test]
+fn a_stale_read_is_a_cycle_of_two_whatever_ran_in_between() {
+    let mut random = test_support::random::Stream::new(0, "in between");
+
+    for (workload, write, seen) in [("txn-list-append", "append", "[1]"), ("txn-rw-register", "w", "1")] {
+        for (models, processes) in [("strict-serializable", 3), ("strong-session-serializable", 1)] {
+            for count in 0..20 {
+                let mut steps = vec![
+                    (format!(r#"[["{write}", 0, 1]]"#), None),
+                    (r#"[["r", 0, _]]"#.to_owned(), Some(seen)),
+                ];
+                for key in 1..=count {
+                    steps.push((format!(r#"[["{write}", {key}, 1]]"#), None));
+                    steps.extend(random.coin().then(|| (format!(r#"[["r", {key}, _]]"#), Some(seen))));
+                }
+                steps.push((r#"[["r", 0, _]]"#.to_owned(), None));
+
+                let lines = steps.iter().map(|(txn, seen)| {
+                    let [asked, answered] =
+                        [None, *seen].map(|seen| txn.replace('_', seen.unwrap_or("null")));
+                    let process = random.below(processes);
+                    format!("{process} invoke txn {asked}\n{process} ok txn {answered}")
+                });
+                let lines = lines.collect::<Vec<_>>().join("\n");
+
+                let options = Options::default().consistency_models(models.parse().unwrap());
+                let result = check(workload, &history(&lines), &options).unwrap();
+                let explanation = result.explanation().unwrap();
+                assert!(explanation.starts_with("G-single-item-"), "{explanation}");
+                assert!(explanation.contains(": 2 transactions form a cycle"), "{explanation}");
+            }
+        }
+    }
+}
+
+#[test]
 fn an_indeterminate_write_has_happened_if_it_was_read() {
     for kind in ["0 info txn [[\"w\", 1, 1], [\"w\", 2, 1]]", ""] {
         let check_result = judge(

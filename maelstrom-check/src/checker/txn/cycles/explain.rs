@@ -1,5 +1,6 @@
 //! Explains cycles of transactions.
 
+use super::shorten::{Link, shorten};
 use crate::{
     Value,
     checker::{
@@ -24,10 +25,21 @@ pub(super) fn add_cycle(
     if cases.count_only(anomaly) {
         return;
     }
+
+    let link = |(entry, next): (&u32, &u32)| Link {
+        entry: *entry,
+        label: dependencies.label(dependencies.graph.relations(*entry, *next)),
+    };
+    let mut links: Vec<Link> = cycle.iter().zip(cycle.iter().cycle().skip(1)).map(link).collect();
+    if !dependencies.transactions.compat {
+        links = shorten(&dependencies.transactions, links);
+    }
+    let cycle: Vec<u32> = links.iter().map(|link| link.entry).collect();
+
     let step = |place: usize| {
         let to = (place + 1) % cycle.len();
         let [first, second] = [place, to].map(|place| cycle[place]);
-        let label = dependencies.label(dependencies.graph.relations(first, second));
+        let label = links[place].label;
         let names = [place, to].map(name_in_cycle);
         let names = [&*names[0], &*names[1]];
         let why = if label & (rel::PROCESS | rel::REALTIME) != 0 {
@@ -38,7 +50,7 @@ pub(super) fn add_cycle(
         (label, why)
     };
     let steps: Vec<Step> = (0..cycle.len()).map(step).collect();
-    add_steps(&dependencies.transactions, anomaly, cycle, (&steps, &[]), cases);
+    add_steps(&dependencies.transactions, anomaly, &cycle, (&steps, &[]), cases);
 }
 
 /// Adds a cycle of transactions, given the steps from each to the next, and the indices of other transactions that they name.

@@ -8,6 +8,7 @@ mod compat;
 mod exists;
 pub(super) mod explain;
 mod search;
+mod shorten;
 #[cfg(test)]
 mod tests;
 

@@ -162,6 +162,12 @@ impl Workload {
         is_own && ["add", "broadcast", "write", "cas", "enqueue"].contains(&f)
     }
 
+    /// Whether this function reads the one set or counter that a history has, and so takes no argument.
+    #[cfg(feature = "edn")]
+    pub(crate) fn reads_all(&self, f: &str) -> bool {
+        f == "read" && self.final_read == Some("read")
+    }
+
     pub(crate) fn has_function(&self, f: &str) -> bool {
         match self.others {
             Functions::Only(others) => f == self.write || others.contains(&f),

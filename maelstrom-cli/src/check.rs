@@ -153,7 +153,7 @@ fn check_history(path: &Path, check: &Check) -> Result<Status, Failure> {
     })?;
 
     // The check consumes the history.
-    let of_workload = assumed_workload(given, &file);
+    let of_options = [assumed_workload(given, &file), assumed_models(given, &options.workload, &file)];
     let timeline = report.map(|_| file.timeline());
     let check_result = file.with_setup(setup).check(&options.workload, &checks)?;
     let verdict = check_result.verdict();
@@ -161,7 +161,7 @@ fn check_history(path: &Path, check: &Check) -> Result<Status, Failure> {
     announce(verdict, check_result.evidence().headline.as_deref());
     println!("{}", PrettyJson(&Value::Object(check_result.result().clone())));
     check_result.explanation().into_iter().for_each(say);
-    for assumption in of_workload.iter().chain(check_result.assumptions()) {
+    for assumption in of_options.iter().flatten().chain(check_result.assumptions()) {
         say(format_args!("assumed: {assumption}"));
     }
     check_result.warnings().iter().for_each(warn);
@@ -223,6 +223,14 @@ fn assumed_workload(given: &CheckOptions, file: &HistoryFile) -> Option<String> 
             format::list(several, "or")
         )),
     }
+}
+
+/// Says which consistency model transactions are held to if nobody named one.
+fn assumed_models(given: &CheckOptions, workload: &str, file: &HistoryFile) -> Option<String> {
+    let is_known = given.consistency_models != AUTO || file.option_of_run("--consistency-models").is_some();
+
+    (workload.starts_with("txn-") && !is_known)
+        .then(|| format!("the consistency model is {DEFAULT_MODELS}; --consistency-models names another"))
 }
 
 fn parse(options: &CheckOptions) -> Result<checker::Options, ArgErrors> {

@@ -225,7 +225,7 @@ impl CheckError {
 
     /// Creates the error for an entry whose value does not have the `expected` shape.
     #[cfg(feature = "edn")]
-    pub(super) fn shape(entry: &Operation, expected: &str) -> Self {
+    pub(crate) fn shape(entry: &Operation, expected: &str) -> Self {
         let verb = if entry.kind == crate::history::Kind::Invoke { "is invoked" } else { "completes" };
         let value = super::format::value(&entry.value);
 

@@ -66,6 +66,7 @@ impl HistoryFile {
     fn validate(&mut self, name: &str, options: &Options) -> Result<Option<SingleObject>, CheckError> {
         if let Some(workload) = Workload::find_recorded(name) {
             self.check_arguments(workload, options)?;
+            self.check_reads(workload, options)?;
         }
         if name != LIN_KV {
             return Ok(None);
@@ -109,6 +110,31 @@ impl HistoryFile {
                     self.place(invoked)
                 );
                 return Err(CheckError::malformed(index, text));
+            }
+        }
+        Ok(())
+    }
+
+    /// Fails if a read of a whole set or counter has an argument, such as a key. Some programs write a placeholder there, or the result.
+    fn check_reads(&self, workload: &Workload, options: &Options) -> Result<(), CheckError> {
+        for (position, invocation) in self.history.outline().client_operations() {
+            let is_blank =
+                invocation.value.is_null() || invocation.value.as_list().is_some_and(<[_]>::is_empty);
+            if invocation.kind != Kind::Invoke
+                || !workload.reads_all(&invocation.f)
+                || is_blank
+                || options.compat
+            {
+                continue;
+            }
+
+            let completion = self.history.other_half(position).map(|other| self.history.entry(other));
+            if completion.is_some_and(|it| it.kind == Kind::Ok && it.value != invocation.value) {
+                let expected = format!(
+                    "nil, as {} has one object; for a test with independent keys, check the entries of each key as a file",
+                    workload.name()
+                );
+                return Err(CheckError::shape(invocation, &expected));
             }
         }
         Ok(())

@@ -47,6 +47,33 @@ const KEYED_WRITE: &str = "0 :invoke :write [7 1]; 0 :ok :write [7 1]";
 const ACQUIRE: &str = "0 :invoke :acquire nil; 0 :ok :acquire nil";
 
 #[test]
+fn sets_and_counters_with_keys_are_refused_by_name() {
+    for (workload, add, result) in [
+        ("g-set", "add", "[1]"),
+        ("broadcast", "broadcast", "[1]"),
+        ("g-counter", "add", "1"),
+        ("pn-counter", "add", "1"),
+    ] {
+        let lines = |element: &str, argument: &str, result: &str| {
+            format!(
+                "0 :invoke :{add} {element}; 0 :ok :{add} {element}; 1 :invoke :read {argument}; 1 :ok :read {result}"
+            )
+        };
+
+        for argument in ["[7 nil]", "7", ":x"] {
+            let said = judge(workload, &lines("[7 1]", argument, &format!("[7 {result}]")));
+            assert!(said.starts_with("unknown: h: line 3: `read` is invoked with "), "{said}");
+            assert!(said.contains("independent keys"), "{said}");
+        }
+
+        let plain = judge(workload, &lines("1", "nil", result));
+        for placeholder in ["[]", result] {
+            assert_eq!(judge(workload, &lines("1", placeholder, result)), plain);
+        }
+    }
+}
+
+#[test]
 fn a_register_needs_no_key() {
     let cas = "0 :invoke :cas [1 2]; 0 :ok :cas [1 2]";
     let read = |value| judge("lin-kv", &format!("{WRITE}; {cas}; 1 :invoke :read nil; 1 :ok :read {value}"));

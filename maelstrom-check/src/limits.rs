@@ -1,6 +1,6 @@
 //! The limits of a history that is read: beyond them it is refused before it can exhaust the memory.
 
-use std::{collections::BTreeMap, fs, sync::LazyLock};
+use std::{collections::BTreeMap, fs, path::Path, sync::LazyLock};
 
 use crate::{Value, history::Operation};
 
@@ -100,13 +100,27 @@ pub(crate) fn entry_too_long() -> String {
 static MEMORY: LazyLock<usize> = LazyLock::new(|| {
     let address_space = number_after("/proc/self/limits", "Max address space").map(|bytes| bytes / 3);
     let machine = number_after("/proc/meminfo", "MemTotal:").map(|kilobytes| kilobytes * 1024 / 2);
-    let container = number_after("/sys/fs/cgroup/memory.max", "").map(|bytes| bytes / 2);
+    let groups = fs::read_to_string("/proc/self/cgroup").unwrap_or_default();
+    let container = limit_of_groups(Path::new("/sys/fs/cgroup"), &groups).map(|bytes| bytes / 2);
 
     let least = [address_space, machine, container].into_iter().flatten().fold(MAX_MEMORY, u64::min);
     usize::try_from(least).unwrap_or(usize::MAX / 3).max(MIN_MEMORY)
 });
 
-fn number_after(file: &str, label: &str) -> Option<u64> {
+/// Returns the lowest limit of memory among a process's control groups and those above them. Slurm and systemd set theirs far
+/// below the root. `groups` has lines such as `0::/path` in version 2, and `4:memory:/path` in version 1.
+fn limit_of_groups(root: &Path, groups: &str) -> Option<u64> {
+    let of_group = |line: &str| {
+        let (controllers, path) = line.split_once(':')?.1.split_once(':')?;
+        let file = if controllers.is_empty() { "memory.max" } else { "memory.limit_in_bytes" };
+
+        let folders = Path::new(path.trim_start_matches('/')).ancestors();
+        folders.filter_map(|folder| number_after(root.join(controllers).join(folder).join(file), "")).min()
+    };
+    groups.lines().filter_map(of_group).min()
+}
+
+fn number_after(file: impl AsRef<Path>, label: &str) -> Option<u64> {
     let text = fs::read_to_string(file).ok()?;
     let rest = text.lines().find_map(|line| line.strip_prefix(label))?;
     rest.split_whitespace().next()?.parse().ok()
@@ -137,4 +151,29 @@ fn heap_of_fields(fields: &BTreeMap<String, Value>) -> usize {
 
     let contents: usize = fields.iter().map(|(name, value)| ALLOCATION + name.len() + heap(value)).sum();
     MAP.max(fields.len() * FIELD) + contents
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_lowest_limit_of_all_control_groups_above_a_process_counts() {
+        let root = tempfile::tempdir().unwrap();
+        for (folder, file, limit) in [
+            ("", "memory.max", "900"),
+            ("slurm", "memory.max", "500"),
+            ("slurm/step", "memory.max", "max"),
+            ("other", "memory.max", "1"),
+            ("memory/job", "memory.limit_in_bytes", "300"),
+        ] {
+            fs::create_dir_all(root.path().join(folder)).unwrap();
+            fs::write(root.path().join(folder).join(file), format!("{limit}\n")).unwrap();
+        }
+
+        assert_eq!(limit_of_groups(root.path(), "0::/slurm/step\n"), Some(500));
+        assert_eq!(limit_of_groups(root.path(), "0::/not/mounted\n"), Some(900));
+        assert_eq!(limit_of_groups(root.path(), "5:pids:/other\n4:memory:/job\n"), Some(300));
+        assert_eq!(limit_of_groups(root.path(), ""), None);
+    }
 }

@@ -5,7 +5,8 @@ use maelstrom::engine::{Interceptor, NodeThread};
 use crate::ClocksAndEntropy;
 
 const REFUSAL: &str = "`maelstrom-deterministic` does not support this platform: it needs Linux with a dynamically \
-    linked glibc, on x86-64 or ARM64. Skip the test here with `#[cfg_attr(not(target_os = \"linux\"), ignore)]`";
+    linked glibc, on x86-64 or ARM64. Skip the test here with \
+    `#[cfg_attr(not(all(target_os = \"linux\", target_env = \"gnu\")), ignore)]`";
 
 /// No thread is ever in a step here.
 #[derive(Debug)]

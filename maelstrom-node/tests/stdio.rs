@@ -38,7 +38,7 @@ fn main() {
         }
         return;
     }
-    test_support::run(test_support::trials![
+    let mut trials = test_support::trials![
         a_single_request_is_answered_immediately,
         stdout_carries_messages_only_and_logs_have_node_and_time,
         output_of_handlers_and_child_processes_goes_to_stderr,
@@ -53,7 +53,6 @@ fn main() {
         after_the_end_of_input_pending_handlers_complete_or_fail,
         a_broken_stdout_exits_with_1_and_no_message,
         a_failed_handshake_exits_with_1_and_a_line_on_stderr,
-        there_is_at_most_one_write_per_read,
         stdin_may_be_a_file_without_a_final_newline,
         stdin_may_be_a_socket,
         stdin_may_be_a_terminal,
@@ -67,7 +66,12 @@ fn main() {
         a_line_of_fifty_megabytes_is_answered,
         output_larger_than_a_pipe_is_written_completely,
         logs_are_written_before_a_handler_returns,
-    ]);
+    ];
+
+    // It needs datagrams of 64 KiB, and macOS allows 2 KiB.
+    let of_linux = test_support::trials![there_is_at_most_one_write_per_read];
+    trials.extend(of_linux.into_iter().map(|trial| trial.with_ignored_flag(!cfg!(target_os = "linux"))));
+    test_support::run(trials);
 }
 
 #[derive(Default)]

@@ -2,6 +2,7 @@
 
 use std::{
     fs,
+    path::Path,
     sync::{
         LazyLock,
         atomic::{AtomicUsize, Ordering},
@@ -46,6 +47,11 @@ fn limit_of_user() -> Option<usize> {
     values.split_whitespace().next()?.parse().ok()
 }
 
+/// Slurm and systemd set their limits in control groups far below the root.
 fn limit_of_container() -> Option<usize> {
-    fs::read_to_string("/sys/fs/cgroup/pids.max").ok()?.trim().parse().ok()
+    let groups = fs::read_to_string("/proc/self/cgroup").ok()?;
+    let own = groups.lines().find_map(|line| line.strip_prefix("0::/"))?;
+
+    let limit_of = |group| fs::read_to_string(Path::new("/sys/fs/cgroup").join(group).join("pids.max")).ok();
+    Path::new(own).ancestors().filter_map(|group| limit_of(group)?.trim().parse().ok()).min()
 }

@@ -40,7 +40,10 @@ fn find(symbol: &CStr, cache: &AtomicPtr<c_void>) -> *mut c_void {
     // SAFETY: the name ends with a zero byte.
     let address = unsafe { libc::dlsym(libc::RTLD_NEXT, symbol.as_ptr()) };
     if address.is_null() {
-        // glibc has had them all since 2.25. A panic could need the missing function.
+        // A panic, or the lock of standard error, could need the missing function.
+        let message = b"`maelstrom-deterministic` needs glibc 2.25 or later\n";
+        // SAFETY: the pointer and the length are those of the message.
+        unsafe { libc::write(libc::STDERR_FILENO, message.as_ptr().cast(), message.len()) };
         process::abort();
     }
 

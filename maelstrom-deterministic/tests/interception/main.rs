@@ -2,10 +2,10 @@
 
 #![allow(clippy::unwrap_used)]
 
-#[cfg(target_os = "linux")]
+#[cfg(all(target_os = "linux", target_env = "gnu"))]
 mod linux;
 
-#[cfg(target_os = "linux")]
+#[cfg(all(target_os = "linux", target_env = "gnu"))]
 use linux::{play, trials};
 
 fn main() {
@@ -15,12 +15,12 @@ fn main() {
     }
 }
 
-#[cfg(not(target_os = "linux"))]
+#[cfg(not(all(target_os = "linux", target_env = "gnu")))]
 fn play(role: &str) {
     panic!("there is no role {role}");
 }
 
-#[cfg(not(target_os = "linux"))]
+#[cfg(not(all(target_os = "linux", target_env = "gnu")))]
 fn trials() -> Vec<test_support::Trial> {
     fn this_platform_is_refused() {
         let interception = maelstrom::engine::Interception::new(maelstrom_deterministic::ClocksAndEntropy);

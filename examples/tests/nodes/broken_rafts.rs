@@ -141,7 +141,7 @@ fn a_leader_that_commits_an_old_entry_by_counting_replicas_is_found_by_walks() {
     assert!(paper.failure.is_none(), "{paper}");
 }
 
-/// A guided tour, which the README opens.
+/// A guided tour, which the manual opens.
 #[test]
 fn figure_8() {
     let result = cluster_of_figure_8::<CountsReplicas>().in_order(include_str!("../../tours/figure_8.txt"));

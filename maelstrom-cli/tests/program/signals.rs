@@ -15,7 +15,8 @@ use test_support::{
     sandbox::{NODE, Sandbox},
 };
 
-const TEST: &str = "test -w echo --bin node --node-count 1 --time-limit 1 --rate 20";
+const TEST: &str = "test -w echo --bin node --node-count 1";
+const LOAD: &str = "--time-limit 1 --rate 20";
 
 /// Returns a sandbox whose node runs these commands before it handles an `echo`. They can write to the file `$mark`.
 fn with_node(echo: &str, commands: &str) -> Sandbox {
@@ -33,10 +34,11 @@ fn with_node(echo: &str, commands: &str) -> Sandbox {
 /// Starts the program after some commands of a shell. Returns it with the first line of `$mark`, as soon as there is one.
 fn start(sandbox: &Sandbox, commands: &str, args: &str) -> (Child, String) {
     heed_keyboard();
-    let script = format!("ulimit -c 0; {commands}; exec \"$0\" {TEST} {args}");
+    let load = if args == "--every-order" { "" } else { LOAD };
+    let script = format!("ulimit -c 0; {commands}; exec \"$0\" {TEST} {load} {args}");
     let mut shell = Command::new("/bin/sh");
     shell.args(["-c", &script, env!("CARGO_BIN_EXE_maelstrom-workbench")]).current_dir(sandbox.path());
-    let child = shell.stdout(Stdio::piped()).stderr(Stdio::null()).spawn().unwrap();
+    let mut child = shell.stdout(Stdio::piped()).stderr(Stdio::null()).spawn().unwrap();
 
     let since = Instant::now();
     loop {
@@ -44,7 +46,10 @@ fn start(sandbox: &Sandbox, commands: &str, args: &str) -> (Child, String) {
         if let Some((line, _)) = mark.split_once('\n') {
             return (child, line.to_owned());
         }
-        assert!(since.elapsed() < Duration::from_secs(60), "{args}: the node has had no `echo`");
+        if since.elapsed() > Duration::from_secs(60) {
+            child.kill().unwrap();
+            panic!("{args}: the node has had no `echo`; {:?}", child.wait());
+        }
         thread::sleep(Duration::from_millis(5));
     }
 }

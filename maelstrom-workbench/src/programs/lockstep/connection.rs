@@ -19,7 +19,7 @@ use rustix::{
 use super::shared_core::SharedCore;
 use crate::{
     harness::record::Limit,
-    programs::process::{MAX_LINE, Mortal, is_interrupted},
+    programs::process::{MAX_LINE, NodeGroup, is_interrupted},
 };
 
 /// The time limit for one step of a program, by the wall clock.
@@ -38,7 +38,7 @@ pub(super) const BUFFER_BYTES: usize = 64 << 10;
 /// A running program. Dropping it kills its process group.
 pub(super) struct Connection {
     child: Child,
-    mortal: Option<Mortal>,
+    registration: Option<NodeGroup>,
     commands: ChildStdin,
     /// The commands that the next step sends.
     queued: Vec<u8>,
@@ -58,9 +58,9 @@ impl Connection {
         let pipes = child.stdin.take().zip(child.stdout.take());
         let (commands, stdout) = pipes.expect("both are pipes");
 
-        let mut connection = Self {
+        let connection = Self {
+            registration: Some(NodeGroup::of(&child)),
             child,
-            mortal: None,
             commands,
             queued: Vec::new(),
             answers: BufReader::with_capacity(BUFFER_BYTES, stdout),
@@ -71,7 +71,6 @@ impl Connection {
             lines: 0,
         };
 
-        connection.mortal = Some(Mortal::new(&connection.child)?);
         // Otherwise a long command would wait for ever for a program that does not read.
         ioctl_fionbio(&connection.commands, true)?;
         Ok(connection)
@@ -173,7 +172,7 @@ impl Drop for Connection {
     fn drop(&mut self) {
         // A program that hangs does not exit at the end of its input.
         let _ = kill_process_group(Pid::from_child(&self.child), Signal::KILL);
-        self.mortal = None;
+        self.registration = None;
         let _ = self.child.wait();
     }
 }

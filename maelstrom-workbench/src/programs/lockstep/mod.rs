@@ -29,7 +29,7 @@ use self::{
     handlers::{ProcessHandlers, ProgramHandlers},
     shared_core::SharedCore,
 };
-use super::process::launch;
+use super::process::{StepInProgress, launch};
 use crate::{
     base::{format_version::Format, layout::role_of},
     harness::{
@@ -282,6 +282,8 @@ impl LockstepProcess {
         self.handled = matches!(command, ["receive", ..]).then_some(self.received);
         self.received += u64::from(self.handled.is_some());
         self.connection.queue(command);
+
+        let _step = StepInProgress::begin();
         self.connection.send()?;
 
         let mut line = std::mem::take(&mut self.line);

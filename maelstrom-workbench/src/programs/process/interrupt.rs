@@ -1,17 +1,19 @@
 //! The one rule for signals such as Ctrl-C.
 //!
 //! While an [`Interrupt`] exists, they end runs early, so that what is known can be printed and stored. At any other time they
-//! end the program, as usual, but only after its nodes. A signal that was ignored at the start, as with `nohup`, stays ignored.
+//! end the program, as usual, but only after nodes that may hang. A signal that was ignored at the start, as with `nohup`, stays
+//! ignored.
+//!
+//! No thread waits for signals, since each thread takes 64 MB of a limited address space.
 
 use std::{
     collections::BTreeMap,
-    io::{self, PipeReader, PipeWriter, Read, Write},
+    io::{self, PipeReader, PipeWriter, Write},
     process::Child,
     sync::{
         Arc, LazyLock, Mutex, MutexGuard, PoisonError,
         atomic::{AtomicBool, AtomicUsize, Ordering},
     },
-    thread,
     time::Duration,
 };
 
@@ -28,30 +30,28 @@ use signal_hook::{
 
 use super::ignored_signals::is_ignored;
 
-/// Signals that end a run. They are chosen before any has a handler, which would hide that it was ignored.
-static SIGNALS: LazyLock<Vec<i32>> =
-    LazyLock::new(|| [SIGINT, SIGTERM, SIGHUP].into_iter().filter(|signal| !is_ignored(*signal)).collect());
-/// Whether an [`Interrupt`] that still exists has had a signal.
-static IS_INTERRUPTED: LazyLock<Arc<AtomicBool>> = LazyLock::new(Arc::default);
+static HANDLERS: LazyLock<Handlers> = LazyLock::new(Handlers::register);
 static STATE: Mutex<State> =
-    Mutex::new(State { groups: Vec::new(), runs: BTreeMap::new(), next_run: 0, end: None, idle: Vec::new() });
+    Mutex::new(State { groups: Vec::new(), runs: BTreeMap::new(), next_run: 0, steps: 0 });
+
+/// The handlers that stay. Default handlers, once replaced, do not return.
+struct Handlers {
+    /// The signals that were not ignored.
+    signals: Vec<i32>,
+    /// The last one that nobody has finished with, or 0.
+    pending: Arc<AtomicUsize>,
+    /// Whether a signal ends the program at once.
+    is_idle: Arc<AtomicBool>,
+}
 
 struct State {
     /// The process groups of all nodes.
     groups: Vec<Pid>,
-    /// The alarms of the interrupts that exist.
-    runs: BTreeMap<u64, Alarm>,
+    /// The signal of each [`Interrupt`], and the pipe that wakes its owner.
+    runs: BTreeMap<u64, (Arc<AtomicUsize>, PipeWriter)>,
     next_run: u64,
-    /// Wakes the thread that ends the program. Default handlers, once replaced, do not return.
-    end: Option<Alarm>,
-    /// The handlers that ring `end` while there is no run.
-    idle: Vec<SigId>,
-}
-
-/// What a signal's handler sets: the signal's number, and a pipe for whoever waits.
-struct Alarm {
-    signal: Arc<AtomicUsize>,
-    pipe: PipeWriter,
+    /// The number of [`StepInProgress`].
+    steps: usize,
 }
 
 /// Handles signals during a run. Outside of runs they end the program, as usual.
@@ -65,9 +65,13 @@ pub struct Interrupt {
     handlers: Vec<SigId>,
 }
 
-/// A process group that is killed if a signal ends this program.
+/// A step of a program in lock step. Between steps such a program ends with its input, but during one it may hang. So a signal
+/// waits until this is dropped, and the step has to look at [`is_interrupted`].
+pub(crate) struct StepInProgress(());
+
+/// A process group that is killed before a signal that has waited ends this program.
 #[derive(Debug)]
-pub(crate) struct Mortal(Pid);
+pub(crate) struct NodeGroup(Pid);
 
 impl Interrupt {
     /// Handles signals until it is dropped.
@@ -75,21 +79,32 @@ impl Interrupt {
     /// # Errors
     /// If there is no file descriptor left.
     pub fn new() -> io::Result<Self> {
-        let (alarm, pipe) = Alarm::new()?;
-        let (signal, was_continued) = (Arc::clone(&alarm.signal), Arc::default());
+        let (pipe, writer) = io::pipe()?;
+        let signal = Arc::new(AtomicUsize::new(0));
+        let run = (Arc::clone(&signal), writer.try_clone()?);
 
-        let mut state = State::watching()?;
-        let mut handlers = alarm.ring_on(&SIGNALS)?;
-        handlers.push(flag::register(SIGCONT, Arc::clone(&was_continued))?);
-        for signal in &*SIGNALS {
-            handlers.push(flag::register(*signal, Arc::clone(&IS_INTERRUPTED))?);
+        let number = State::change(|state| {
+            state.next_run += 1;
+            state.runs.insert(state.next_run, run);
+            state.next_run
+        });
+        let mut interrupt =
+            Self { number, pipe, signal, was_continued: Arc::default(), handlers: Vec::new() };
+
+        interrupt.handlers.push(flag::register(SIGCONT, Arc::clone(&interrupt.was_continued))?);
+        for &signal in &HANDLERS.signals {
+            interrupt.handlers.push(flag::register_usize(
+                signal,
+                Arc::clone(&interrupt.signal),
+                as_flag(signal),
+            )?);
+            // Registering the writer makes it non-blocking, so that a handler never waits.
+            interrupt.handlers.push(low_level::pipe::register(signal, writer.try_clone()?)?);
         }
-        unregister(&mut state.idle);
 
-        let number = state.next_run;
-        state.next_run += 1;
-        state.runs.insert(number, alarm);
-        Ok(Self { number, pipe, signal, was_continued, handlers })
+        // One that came before its handlers did.
+        interrupt.signal.fetch_max(HANDLERS.pending.load(Ordering::SeqCst), Ordering::Relaxed);
+        Ok(interrupt)
     }
 
     /// Waits for one of these pipes or a signal, at most a day. Returns the number of those that are ready.
@@ -112,46 +127,67 @@ impl Interrupt {
         self.was_continued.swap(false, Ordering::Relaxed)
     }
 
-    /// Ends the program if it has had a signal, unless another run takes care of that.
+    /// Leaves a signal to other runs, or else lets it end the program.
     pub(super) fn pass_on(self) {
-        let signal = self.signal();
-        drop(self);
-
-        let state = State::lock();
-        if let Some(signal) = signal.filter(|_| state.runs.is_empty()) {
-            state.end_program(signal);
-        }
+        State::change(|state| state.runs.remove(&self.number));
     }
 }
 
 impl Drop for Interrupt {
     fn drop(&mut self) {
-        let mut state = State::lock();
-        state.runs.remove(&self.number);
+        for handler in self.handlers.drain(..) {
+            low_level::unregister(handler);
+        }
 
-        if state.runs.is_empty() {
-            // Its own descriptors have just become free.
-            let _ = state.become_idle();
-        }
-        unregister(&mut self.handlers);
-        if state.runs.is_empty() {
-            IS_INTERRUPTED.store(false, Ordering::Relaxed);
-        }
+        State::change(|state| {
+            state.runs.remove(&self.number);
+            if state.runs.is_empty() && self.signal().is_some_and(|signal| signal != SIGQUIT) {
+                HANDLERS.pending.store(0, Ordering::SeqCst);
+            }
+        });
     }
 }
 
-impl Mortal {
+impl StepInProgress {
+    pub(crate) fn begin() -> Self {
+        State::change(|state| state.steps += 1);
+        Self(())
+    }
+}
+
+impl Drop for StepInProgress {
+    fn drop(&mut self) {
+        State::change(|state| state.steps -= 1);
+    }
+}
+
+impl NodeGroup {
     /// The child has to lead a group. Drop the result before waiting for the child, whose id may then be reused.
-    pub(crate) fn new(child: &Child) -> io::Result<Self> {
+    pub(crate) fn of(child: &Child) -> Self {
         let group = Pid::from_child(child);
-        State::watching()?.groups.push(group);
-        Ok(Self(group))
+        State::lock().groups.push(group);
+        Self(group)
     }
 }
 
-impl Drop for Mortal {
+impl Drop for NodeGroup {
     fn drop(&mut self) {
         State::lock().groups.retain(|group| *group != self.0);
+    }
+}
+
+impl Handlers {
+    fn register() -> Self {
+        let signals =
+            [SIGINT, SIGTERM, SIGHUP, SIGQUIT].into_iter().filter(|signal| !is_ignored(*signal)).collect();
+        let handlers = Self { signals, pending: Arc::default(), is_idle: Arc::new(true.into()) };
+
+        for &signal in &handlers.signals {
+            flag::register_usize(signal, Arc::clone(&handlers.pending), as_flag(signal))
+                .and_then(|_| flag::register_conditional_default(signal, Arc::clone(&handlers.is_idle)))
+                .expect("these can be handled");
+        }
+        handlers
     }
 }
 
@@ -160,64 +196,24 @@ impl State {
         STATE.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Locks the state, and starts the thread that ends the program, unless it runs.
-    fn watching() -> io::Result<MutexGuard<'static, Self>> {
+    /// Makes a change. Then it ends the program if a signal has come that no run takes care of.
+    fn change<T>(change: impl FnOnce(&mut Self) -> T) -> T {
         let mut state = Self::lock();
-        if state.end.is_some() {
-            return Ok(state);
-        }
-
-        let (alarm, mut pipe) = Alarm::new()?;
-        let signal = Arc::clone(&alarm.signal);
-        thread::Builder::new().name("signals".to_owned()).stack_size(256 << 10).spawn(move || {
-            if pipe.read_exact(&mut [0]).is_ok() {
-                Self::lock().end_program(signal_in(&signal).unwrap_or(SIGTERM));
-            }
-        })?;
+        let result = change(&mut state);
+        HANDLERS.is_idle.store(state.runs.is_empty() && state.steps == 0, Ordering::SeqCst);
 
         // Who quits does not want to wait for results.
-        if !is_ignored(SIGQUIT) {
-            alarm.ring_on(&[SIGQUIT])?;
+        if let Some(signal) =
+            signal_in(&HANDLERS.pending).filter(|signal| state.runs.is_empty() || *signal == SIGQUIT)
+        {
+            for group in &state.groups {
+                // It may have ended already.
+                let _ = kill_process_group(*group, Signal::KILL);
+            }
+            // The lock is still held, so that no run goes on to blame its nodes. This fails only for an unknown signal.
+            let _ = low_level::emulate_default_handler(signal);
         }
-        state.end = Some(alarm);
-        state.become_idle()?;
-        Ok(state)
-    }
-
-    fn become_idle(&mut self) -> io::Result<()> {
-        if let Some(end) = &self.end {
-            self.idle = end.ring_on(&SIGNALS)?;
-        }
-        Ok(())
-    }
-
-    /// The lock is kept, so that no run goes on to blame its nodes.
-    fn end_program(&self, signal: i32) {
-        for group in &self.groups {
-            // It may have ended already.
-            let _ = kill_process_group(*group, Signal::KILL);
-        }
-        // It fails only for a signal that it does not know.
-        let _ = low_level::emulate_default_handler(signal);
-    }
-}
-
-impl Alarm {
-    fn new() -> io::Result<(Self, PipeReader)> {
-        let (reader, pipe) = io::pipe()?;
-        Ok((Self { signal: Arc::default(), pipe }, reader))
-    }
-
-    /// Returns the handlers that it has registered.
-    fn ring_on(&self, signals: &[i32]) -> io::Result<Vec<SigId>> {
-        let mut handlers = Vec::new();
-
-        for &signal in signals {
-            handlers.push(flag::register_usize(signal, Arc::clone(&self.signal), as_flag(signal))?);
-            // Registering the writer makes it non-blocking, so that a handler never waits.
-            handlers.push(low_level::pipe::register(signal, self.pipe.try_clone()?)?);
-        }
-        Ok(handlers)
+        result
     }
 }
 
@@ -225,24 +221,18 @@ impl Alarm {
 pub fn hang_up() -> bool {
     let state = State::lock();
 
-    for alarm in state.runs.values() {
-        IS_INTERRUPTED.store(true, Ordering::Relaxed);
-        alarm.signal.store(as_flag(SIGHUP), Ordering::Relaxed);
+    for (signal, pipe) in state.runs.values() {
+        HANDLERS.pending.store(as_flag(SIGHUP), Ordering::SeqCst);
+        signal.store(as_flag(SIGHUP), Ordering::Relaxed);
         // A full pipe is readable already.
-        let _ = (&alarm.pipe).write(&[0]);
+        let _ = (&*pipe).write(&[0]);
     }
     !state.runs.is_empty()
 }
 
-/// Whether the current runs have to end, since somebody who has an [`Interrupt`] will discard them.
+/// Whether a signal is waiting for the current steps to end.
 pub(crate) fn is_interrupted() -> bool {
-    IS_INTERRUPTED.load(Ordering::Relaxed)
-}
-
-fn unregister(handlers: &mut Vec<SigId>) {
-    for handler in handlers.drain(..) {
-        low_level::unregister(handler);
-    }
+    signal_in(&HANDLERS.pending).is_some()
 }
 
 fn as_flag(signal: i32) -> usize {
@@ -250,5 +240,5 @@ fn as_flag(signal: i32) -> usize {
 }
 
 fn signal_in(flag: &AtomicUsize) -> Option<i32> {
-    i32::try_from(flag.load(Ordering::Relaxed)).ok().filter(|signal| *signal != 0)
+    i32::try_from(flag.load(Ordering::SeqCst)).ok().filter(|signal| *signal != 0)
 }

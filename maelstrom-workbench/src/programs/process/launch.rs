@@ -3,7 +3,7 @@
 use std::{
     fs::File,
     io::{self, Read},
-    os::unix::process::CommandExt,
+    os::unix::{fs::MetadataExt, process::CommandExt},
     path::Path,
     process::Command,
     sync::Once,
@@ -26,7 +26,7 @@ const OPEN_FILES: [u64; 2] = [65_536, 10_240];
 
 /// Returns the command for a program. It gets a process group of its own, so that its children can be killed with it.
 ///
-/// As under Maelstrom, whose Java does the same, the shell runs a text that does not begin with `#!`.
+/// As under Maelstrom, whose Java does the same, the shell runs an executable text that does not begin with `#!`.
 pub(super) fn command(program: &Path) -> Command {
     raise_open_file_limit();
 
@@ -111,10 +111,10 @@ fn missing_interpreter(command: &str) -> Option<String> {
         .then(|| format!("the script's first line names `{}`, which does not exist", printable(interpreter)))
 }
 
-/// Executable files need not be readable.
+/// Returns the first bytes of an executable file, which need not be readable.
 fn head_of(program: &Path) -> Option<Vec<u8>> {
-    // Opening a pipe would wait.
-    let file = program.is_file().then(|| File::open(program).ok())??;
+    program.metadata().ok().filter(|metadata| metadata.is_file() && metadata.mode() & 0o111 != 0)?;
+    let file = File::open(program).ok()?;
 
     let mut head = Vec::new();
     file.take(HEAD_BYTES).read_to_end(&mut head).ok()?;

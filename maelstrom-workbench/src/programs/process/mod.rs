@@ -40,7 +40,7 @@ pub use self::{
     programs::{NodeProgram, Programs},
 };
 pub(crate) use self::{
-    interrupt::{Mortal, is_interrupted},
+    interrupt::{NodeGroup, StepInProgress, is_interrupted},
     node::MAX_LINE,
 };
 use maelstrom_check::__private::CompactSort;

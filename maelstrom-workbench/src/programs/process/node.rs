@@ -18,7 +18,7 @@ use rustix::{
 use super::{
     Crash, Exit,
     input::{Closed, InputQueue},
-    interrupt::Mortal,
+    interrupt::NodeGroup,
     launch,
     lines::{Fill, Line, LineReader, Tail, set_non_blocking},
     stack_trace::StackTrace,
@@ -48,7 +48,7 @@ pub(super) struct NodeProcess {
     /// The name of its program, if the cluster has several.
     pub(super) program: Option<String>,
     path: PathBuf,
-    mortal: Option<Mortal>,
+    registration: Option<NodeGroup>,
     /// `None` once it has been waited for, so that its id may be reused.
     child: Option<Child>,
     /// The id of the process and of its group, if it was started.
@@ -76,7 +76,7 @@ impl NodeProcess {
             name: name.to_owned(),
             program: None,
             path: PathBuf::new(),
-            mortal: None,
+            registration: None,
             child: None,
             group: None,
             stdin: None,
@@ -124,14 +124,13 @@ impl NodeProcess {
             (child.stdin.take(), child.stdout.take(), child.stderr.take());
         node.group = Some(Pid::from_child(&child));
         program.clone_into(&mut node.path);
-        let child = node.child.insert(child);
-
-        // An error now drops the node, which kills it.
-        node.mortal = Some(Mortal::new(child)?);
+        node.registration = Some(NodeGroup::of(&child));
+        node.child = Some(child);
         node.input = InputQueue::new(input_limit);
         (node.log, node.logged, node.log_path) = (log, logged, log_path);
         node.echo_stderr = echo_stderr;
 
+        // An error now drops the node, which kills it.
         node.stdin.as_ref().map(set_non_blocking).transpose()?;
         node.stdout.as_ref().map(set_non_blocking).transpose()?;
         node.stderr.as_ref().map(set_non_blocking).transpose()?;
@@ -310,7 +309,7 @@ impl NodeProcess {
         let mut pause = Duration::from_micros(50);
         while let Some(id) = self.child.as_ref().map(Child::id) {
             if self.exit().is_some() {
-                self.mortal = None;
+                self.registration = None;
                 self.child.as_mut().map(Child::wait).transpose()?;
                 self.child = None;
             } else if Instant::now() > deadline {

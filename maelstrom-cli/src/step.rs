@@ -69,7 +69,13 @@ pub(super) fn run(step: &Step) -> Result<Status, Failure> {
     }
 
     let workload = workload.expect("there was no error").create(TxnOptions::default());
-    let program = Program::new(programs, RunConfig::new(roles.nodes), workload.into(), Options::default())?;
+    let program = Program::new(
+        programs,
+        crate::output::for_nodes,
+        RunConfig::new(roles.nodes),
+        workload.into(),
+        Options::default(),
+    )?;
     program.check_untimed()?;
 
     // Steps are saved to the file, so it can't be a pipe.

@@ -132,7 +132,13 @@ impl Plan {
     /// Returns the test for an untimed cluster.
     pub(crate) fn program(&self) -> io::Result<Program> {
         let Self { roles, workload, cluster, checks, .. } = self;
-        Program::new(roles.programs()?, cluster.clone(), Arc::clone(workload), *checks)
+        Program::new(
+            roles.programs()?,
+            crate::output::for_nodes,
+            cluster.clone(),
+            Arc::clone(workload),
+            *checks,
+        )
     }
 
     /// Parses the options. The error has a line for each invalid one.

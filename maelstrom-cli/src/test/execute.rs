@@ -148,8 +148,8 @@ pub(super) fn execute_with(
 
     // The verdict and its seed are worth more than the files. The first error explains the others.
     if let Err(error) = journal.and(written) {
-        let text = format!("{}: the run can't be stored whole ({error})", store.path().display());
-        run.warnings.insert(0, Warning::remark(text));
+        let loss = format!("{}: the run can't be stored whole ({error})", store.path().display());
+        run.warnings.insert(0, Warning::remark(loss));
     }
 
     Ok(Outcome { run, status, diagnosis, store, crashes, transcript })

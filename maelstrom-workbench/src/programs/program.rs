@@ -25,6 +25,8 @@ const AUDIT_STEPS: usize = 1_500;
 #[derive(Debug)]
 pub struct Program {
     programs: Programs,
+    /// Creates the standard error of the nodes whose logs are shown.
+    stderr: fn() -> Stdio,
     test: TestSpec,
 }
 
@@ -35,16 +37,17 @@ impl Program {
     /// If any of the programs can't be started or does not support lock step, or if a role has no node.
     pub fn new(
         programs: Programs,
+        stderr: fn() -> Stdio,
         config: RunConfig,
         workload: Arc<dyn Workload + Send + Sync>,
         checks: Options,
     ) -> io::Result<Self> {
         // A search has the faults of its bounds.
         programs.check(&RunConfig { nemeses: Vec::new(), steering: None, ..config.clone() })?;
-        try_each(&programs, Stdio::inherit, &config, Mode::Timed(Timed::default()))?;
+        try_each(&programs, stderr, &config, Mode::Timed(Timed::default()))?;
 
         let config = RunConfig { layout: programs.layout(), ..config };
-        Ok(Self { programs, test: TestSpec { workload, config, checks } })
+        Ok(Self { programs, stderr, test: TestSpec { workload, config, checks } })
     }
 
     /// Checks that the programs take steps without a common clock, as in a search, a replay or the step debugger.
@@ -52,7 +55,7 @@ impl Program {
     /// # Errors
     /// If one refuses, as a node that runs tokio does.
     pub fn check_untimed(&self) -> io::Result<()> {
-        try_each(&self.programs, Stdio::inherit, &self.test.config, Mode::Untimed(Bounds::default()))
+        try_each(&self.programs, self.stderr, &self.test.config, Mode::Untimed(Bounds::default()))
     }
 
     /// Like [`Simulation::every_order`](crate::Simulation::every_order), but slower: most new steps of a node
@@ -127,7 +130,7 @@ impl Program {
     }
 
     fn setup_of_trace(&self, trace: &Trace, bounds: Bounds) -> Setup {
-        self.setup(Mode::Untimed(bounds), Stdio::inherit, trace.origin_of_scripts().as_slice())
+        self.setup(Mode::Untimed(bounds), self.stderr, trace.origin_of_scripts().as_slice())
     }
 
     fn setup(&self, mode: Mode, stderr: fn() -> Stdio, origins: &[Origin]) -> Setup {

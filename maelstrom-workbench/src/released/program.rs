@@ -43,7 +43,8 @@ impl Program {
         workload: Arc<dyn Workload + Send + Sync>,
         checks: Options,
     ) -> io::Result<Self> {
-        inner::Program::new(programs, options.into(), workload, checks).map(Self)
+        inner::Program::new(programs, std::process::Stdio::inherit, options.into(), workload, checks)
+            .map(Self)
     }
 
     /// Like [`Simulation::every_order`](crate::Simulation::every_order), but slower: most new steps of a node

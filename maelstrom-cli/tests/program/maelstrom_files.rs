@@ -469,9 +469,9 @@ fn read_history(text: &str) -> History {
     History::read_json_or_edn(text.as_bytes()).unwrap()
 }
 
-/// Parses EDN, as the value of an operation.
+/// Parses EDN, as the value of an operation. A record is read as its map.
 fn read_form(text: &str) -> Value {
-    let value = text.replace('\n', " ");
+    let value = text.replace('\n', " ").replace("#jepsen.history.Op", "");
     let history =
         read_history(&format!("{{:index 0, :time 0, :process 0, :type :invoke, :f :f, :value {value}}}"));
     history.operations()[0].value.clone()

@@ -1,13 +1,13 @@
 //! The search for rare failures.
 
-use std::time::Duration;
+use std::{collections::BTreeMap, time::Duration};
 
 use maelstrom::{Context, Error, Result};
 use maelstrom_workbench::{
     Run, Simulation,
     checker::Verdict,
     nemesis::Nemesis,
-    workload::{Broadcast, GCounter, GSet, Kafka, UniqueIds},
+    workload::{Broadcast, GCounter, GSet, Kafka, LinKv, UniqueIds},
 };
 use test_support::fixtures::SendsOnce;
 
@@ -34,10 +34,35 @@ fn a_failing_search_says_how_to_reproduce_the_run() {
     simulation().survives([Nemesis::loss()]).find(30).assert_valid();
 }
 
+#[derive(Default)]
+struct Registers(BTreeMap<u64, u64>);
+
+#[maelstrom::node]
+impl Registers {
+    #[rpc(reply(value))]
+    fn read(&self, key: u64) -> Result<u64> {
+        self.0.get(&key).copied().ok_or_else(|| Error::key_does_not_exist("not written"))
+    }
+
+    #[rpc]
+    fn write(&mut self, key: u64, value: u64) {
+        self.0.insert(key, value);
+    }
+
+    #[rpc]
+    fn cas(&mut self, key: u64, from: u64, to: u64) -> Result<()> {
+        if self.read(key)? != from {
+            return Err(Error::precondition_failed("another value"));
+        }
+        self.write(key, to);
+        Ok(())
+    }
+}
+
 #[test]
 fn a_search_does_not_warn_of_an_operation_that_only_its_first_run_lacks() {
-    // Few operations, so that some runs have no broadcast.
-    let short = || simulation().time_limit(Duration::from_secs(1)).rate(2.0);
+    // So few operations that in some runs every `cas` finds another value.
+    let short = || Simulation::<Registers>::new(LinKv).nodes(1).time_limit(Duration::from_secs(5));
     let warns = |run: &Run| run.all_warnings().iter().any(|warning| warning.contains("add operations"));
 
     let seeds = short().seeds(0..40).run();

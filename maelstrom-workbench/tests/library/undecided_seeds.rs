@@ -7,7 +7,7 @@ use std::{
 };
 
 use maelstrom::{Context, Error, Result, rand::RngExt};
-use maelstrom_workbench::{Report, Run, Simulation, checker::Verdict, workload::Echo};
+use maelstrom_workbench::{Report, Run, Simulation, checker::Verdict, workload::UniqueIds};
 
 const IS_HONEST: &str = "the node is honest";
 
@@ -30,10 +30,10 @@ impl Moody {
         }
     }
 
-    #[rpc(reply(echo))]
-    fn echo(&self, echo: String) -> Result<String> {
+    #[rpc(reply(id))]
+    fn generate(&self, ctx: &Context<Self>) -> Result<String> {
         match self {
-            Self::Serves => Ok(echo),
+            Self::Serves => Ok(ctx.ulid().to_string()),
             Self::Refuses => Err(Error::temporarily_unavailable("not now")),
             Self::Lies => Ok(String::new()),
         }
@@ -41,7 +41,7 @@ impl Moody {
 }
 
 fn simulation(seeds: Range<u64>) -> Simulation<Moody> {
-    Simulation::new(Echo)
+    Simulation::new(UniqueIds)
         .nodes(1)
         .time_limit(Duration::from_secs(2))
         .diagnosis_time(Duration::ZERO)
@@ -56,7 +56,7 @@ fn failure(report: &Report, max_undecided: usize) -> Option<String> {
 
 #[test]
 fn an_invalid_seed_is_shown_first_and_undecided_ones_pass_only_within_their_allowance() {
-    let mut seen = std::collections::BTreeSet::new();
+    let mut mixes = std::collections::BTreeSet::new();
 
     for first in 0..40 {
         let report = simulation(first..first + 3).run();
@@ -64,13 +64,13 @@ fn an_invalid_seed_is_shown_first_and_undecided_ones_pass_only_within_their_allo
             report.runs().iter().filter(|run| run.verdict() == verdict).map(|run| run.seed).collect()
         };
         let (invalid, undecided) = (seeds_with(Verdict::Invalid), seeds_with(Verdict::Unknown));
-        seen.insert(report.runs().iter().map(Run::verdict).collect::<Vec<_>>());
+        mixes.insert(report.runs().iter().map(Run::verdict).collect::<Vec<_>>());
 
         for allowance in [0, 1, 3] {
             let expected = match (invalid.first(), undecided.first()) {
-                (Some(seed), _) => Some(format!("the echo test is invalid with seed {seed} ")),
+                (Some(seed), _) => Some(format!("the unique-ids test is invalid with seed {seed} ")),
                 (None, Some(seed)) if undecided.len() > allowance.min(2) => {
-                    Some(format!("the echo test is undecided with seed {seed} "))
+                    Some(format!("the unique-ids test is undecided with seed {seed} "))
                 }
                 _ => None,
             };
@@ -81,8 +81,8 @@ fn an_invalid_seed_is_shown_first_and_undecided_ones_pass_only_within_their_allo
         }
     }
 
-    assert!(seen.iter().any(|verdicts| verdicts.starts_with(&[Verdict::Unknown, Verdict::Invalid])));
-    assert!(seen.iter().any(|verdicts| verdicts.iter().max() == Some(&Verdict::Unknown)));
+    assert!(mixes.iter().any(|verdicts| verdicts.starts_with(&[Verdict::Unknown, Verdict::Invalid])));
+    assert!(mixes.iter().any(|verdicts| verdicts.iter().max() == Some(&Verdict::Unknown)));
 }
 
 #[test]

@@ -32,6 +32,7 @@ fn with_node(echo: &str, commands: &str) -> Sandbox {
 }
 
 /// Starts the program after some commands of a shell. Returns it with the first line of `$mark`, as soon as there is one.
+#[expect(clippy::zombie_processes, reason = "the caller waits for it")]
 fn start(sandbox: &Sandbox, commands: &str, args: &str) -> (Child, String) {
     heed_keyboard();
     let load = if args == "--every-order" { "" } else { LOAD };

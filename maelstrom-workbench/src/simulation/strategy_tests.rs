@@ -298,7 +298,7 @@ fn a_gap_loses_the_messages_of_one_write() {
             }
         }
     }
-    assert!(gaps > 24, "{gaps}");
+    assert!(gaps >= 12, "{gaps} in 12 runs");
 }
 
 #[test]

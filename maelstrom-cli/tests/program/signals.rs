@@ -104,6 +104,7 @@ fn ctrl_c_prints_the_table_of_a_simulated_sweep_without_the_run_that_it_cut_off(
     assert_eq!(output.status.code(), Some(130), "{table}");
     assert!(table.contains("--seed 0") && table.contains("it was interrupted after "), "{table}");
     assert!(!table.contains("has failed"), "{table}");
+    assert!(!sandbox.path().join("store/latest").exists(), "a run was stored as one that does not repeat");
 }
 
 #[test]

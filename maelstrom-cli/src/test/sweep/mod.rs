@@ -267,7 +267,7 @@ fn simulate_all(
             return ControlFlow::Break(Ok(EarlyEnd::TimeLimit(limit)));
         }
 
-        // A signal cuts the run off, which must not count against its nodes.
+        // A signal cuts the run off, or its repetition.
         let record = simulate(job, number == 0, &repeater);
         if let Some(signal) = interrupt.signal() {
             return ControlFlow::Break(Ok(EarlyEnd::Signal(signal)));

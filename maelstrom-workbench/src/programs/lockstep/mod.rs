@@ -29,7 +29,7 @@ use self::{
     handlers::{ProcessHandlers, ProgramHandlers},
     shared_core::SharedCore,
 };
-use super::process::{StepInProgress, launch};
+use super::process::{StepInProgress, is_interrupted, launch};
 use crate::{
     base::{format_version::Format, layout::role_of},
     harness::{
@@ -65,7 +65,7 @@ pub(crate) fn check(programs: &Programs, stderr: fn() -> Stdio, config: &RunConf
 /// Simulates a run of a test that was checked, with any of its nodes and faults.
 ///
 /// # Errors
-/// If a node can't be started at the beginning.
+/// If a node can't be started at the beginning, or a signal has cut the run off.
 pub fn simulate(
     programs: &Programs,
     stderr: fn() -> Stdio,
@@ -83,6 +83,10 @@ pub fn simulate(
     let host = Host::new(config, workload, Box::new(move |node| start(node)))?;
 
     let mut run = host.run(checks, transcriber);
+    if is_interrupted() {
+        return Err(io::ErrorKind::Interrupted.into());
+    }
+
     run.warnings.extend(blocking.borrow().values().map(Warning::remark));
     transcriber.handlers = handlers.map(|handlers| handlers.coverage(programs));
     Ok(run)

@@ -32,10 +32,12 @@ use tokio::{
     time::sleep,
 };
 
-use self::messages::{CRASH, INBOX, MALFORMED_REQUEST, error_reply, request_line, route};
+use self::messages::{CRASH, INBOX, MALFORMED_REQUEST, check_id, error_reply, request_line, route};
 
 /// The longest line of a node, as in the workbench. No NATS server accepts a larger message.
 const MAX_LINE_BYTES: u64 = 64 << 20;
+/// The number of messages, and of requests, that wait for a busy node. Further ones are dropped, since each may have 8 MiB.
+const MAX_WAITING: usize = 256;
 const RESTART_DELAY: Duration = Duration::from_secs(1);
 
 #[tokio::main(flavor = "current_thread")]
@@ -44,15 +46,21 @@ async fn main() -> Result<(), Error> {
     let [id, node_ids, data, program] = &arguments[..] else {
         return Err("usage: nats-host NODE-ID NODE-ID,… DATA-DIRECTORY PROGRAM".into());
     };
+    let node_ids: Vec<&str> = node_ids.split(',').collect();
+    node_ids.iter().try_for_each(|id| check_id(id))?;
+    if !node_ids.contains(&id.as_str()) {
+        return Err(format!("the node {id:?} is not among {node_ids:?}").into());
+    }
+
     let url = env::var("NATS_URL").unwrap_or_else(|_| "nats://127.0.0.1:4222".to_owned());
     let password = env::var("NATS_PASSWORD").map_err(|_| "NATS_PASSWORD is not set")?;
     let client = ConnectOptions::with_user_and_password("node".to_owned(), password)
         .retry_on_initial_connect()
+        .subscription_capacity(MAX_WAITING)
         .event_callback(async |event| log(format_args!("NATS: {event}")))
         .connect(url)
         .await?;
 
-    let node_ids: Vec<&str> = node_ids.split(',').collect();
     let body = json!({"type": "init", "msg_id": 1, "node_id": id, "node_ids": node_ids});
     let init = json!({"src": "host", "dest": id, "body": body}).to_string();
     let mut program = Command::new(program);

@@ -18,6 +18,19 @@ pub const CRASH: u32 = 13;
 /// A JSON object whose values are not parsed.
 type Fields<'j> = BTreeMap<String, &'j RawValue>;
 
+/// Fails if a node's id can't be the end of its subject, or would be taken for a client.
+pub fn check_id(id: &str) -> Result<(), Error> {
+    let is_special =
+        |letter: char| letter.is_whitespace() || letter.is_control() || matches!(letter, '*' | '>');
+
+    if id.contains(is_special) || id.split('.').any(str::is_empty) || id.starts_with(INBOX) {
+        let rule =
+            format!("no blanks, `*` or `>`, no empty part between dots, and no `{INBOX}` at its beginning");
+        return Err(format!("{id:?} can't be the id of a node: an id has {rule}").into());
+    }
+    Ok(())
+}
+
 /// Returns the line for a client's request of this type to the node `id`, or an error if the payload is not a JSON object.
 ///
 /// Clients must not be able to send what only nodes may send. So the type is that of the subject, for which the server

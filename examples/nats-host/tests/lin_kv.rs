@@ -119,7 +119,12 @@ async fn a_typed_client_gets_values_and_errors() {
 
     let increment = |key| {
         let mut program = Command::new(env!("CARGO_BIN_EXE_kv-client"));
-        program.arg(key).env("NATS_URL", &server.url).env("NATS_PASSWORD", "of-clients").output().unwrap()
+        program
+            .arg(key)
+            .env("NATS_URL", &server.url)
+            .env("NATS_PASSWORD", support::CLIENT_PASSWORD)
+            .output()
+            .unwrap()
     };
 
     assert_eq!(increment("visits").stdout, b"42\n");

@@ -11,6 +11,10 @@ use std::{
 
 use async_nats::ConnectOptions;
 
+// Without quotes, the server would take these for numbers.
+pub const NODE_PASSWORD: &str = "1e5f00ab";
+pub const CLIENT_PASSWORD: &str = "123456";
+
 /// Ends with the test.
 pub struct Program(pub Child);
 
@@ -46,23 +50,27 @@ impl Server {
             Command::new("nats-server")
                 .args(["--addr", "127.0.0.1", "--port", &port.to_string(), "--config"])
                 .arg(Path::new(env!("CARGO_MANIFEST_DIR")).join("nats.conf"))
-                .env("NODE_PASSWORD", "of-nodes")
-                .env("CLIENT_PASSWORD", "of-clients"),
+                .env("NODE_PASSWORD", format!("\"{NODE_PASSWORD}\""))
+                .env("CLIENT_PASSWORD", format!("\"{CLIENT_PASSWORD}\"")),
         );
         Self { url: format!("nats://127.0.0.1:{port}"), directory, _program: program }
     }
 
     /// Returns the command of a host for one of the nodes `n1`, `n2` and `n3`.
     pub fn host(&self, id: &str, program: &Path) -> Command {
+        self.host_among(id, "n1,n2,n3", program)
+    }
+
+    pub fn host_among(&self, id: &str, node_ids: &str, program: &Path) -> Command {
         let mut command = Command::new(env!("CARGO_BIN_EXE_nats-host"));
 
-        command.args([id, "n1,n2,n3"]).arg(self.directory.join(id)).arg(program);
-        command.env("NATS_URL", &self.url).env("NATS_PASSWORD", "of-nodes");
+        command.args([id, node_ids]).arg(self.directory.join(id)).arg(program);
+        command.env("NATS_URL", &self.url).env("NATS_PASSWORD", NODE_PASSWORD);
         command
     }
 }
 
 pub fn client_options() -> ConnectOptions {
-    ConnectOptions::with_user_and_password("client".to_owned(), "of-clients".to_owned())
+    ConnectOptions::with_user_and_password("client".to_owned(), CLIENT_PASSWORD.to_owned())
         .retry_on_initial_connect()
 }

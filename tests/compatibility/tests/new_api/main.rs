@@ -26,10 +26,11 @@ use crate::{
 };
 
 /// The name and the folder of each published library that can export types.
-const LIBRARIES: [(&str, &str); 4] = [
+const LIBRARIES: [(&str, &str); 5] = [
     ("maelstrom", "maelstrom-node"),
     ("maelstrom_check", "maelstrom-check"),
     ("maelstrom_deterministic", "maelstrom-deterministic"),
+    ("maelstrom_tokio", "maelstrom-tokio"),
     ("maelstrom_workbench", "maelstrom-workbench"),
 ];
 
@@ -89,7 +90,11 @@ fn our_crates_depend_on_each_other_in_exact_versions() {
     let manifest = fs::read_to_string(repository().join("Cargo.toml")).unwrap();
     let exact_version = format!(r#"version = "={}""#, env!("CARGO_PKG_VERSION"));
 
-    for folder in LIBRARIES.map(|(_, folder)| folder).into_iter().chain(["maelstrom-derive"]) {
+    // Nothing in this workspace depends on the crate for tokio.
+    let folders =
+        LIBRARIES.map(|(_, folder)| folder).into_iter().filter(|folder| *folder != "maelstrom-tokio");
+
+    for folder in folders.chain(["maelstrom-derive"]) {
         let dependency =
             manifest.lines().find(|line| line.contains(&format!(r#"path = "{folder}""#))).unwrap();
         assert!(dependency.contains(&exact_version), "{dependency}");

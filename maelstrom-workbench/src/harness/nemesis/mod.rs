@@ -304,6 +304,12 @@ impl Nemesis {
         // Before the first kill there is nothing to recover from.
         all_up_since.map(|since| if since.is_zero() { since } else { since + self.recovery })
     }
+
+    /// Returns its name in a warning. Only a change of nodes waits for its interval; that of `loss` would read like a probability.
+    pub(crate) fn short_name(&self) -> String {
+        let interval = self.interval.filter(|_| matches!(self.kind, FaultKind::Node(_)));
+        Self { interval, ..*self }.to_string()
+    }
 }
 
 /// The kind, the role and the interval, as on the command line: `kill=5`, `kill:store=5`.

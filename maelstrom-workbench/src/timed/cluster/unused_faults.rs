@@ -57,7 +57,8 @@ impl Cluster<'_> {
 
         let nemeses = &self.config.nemeses;
         let recurring = nemeses.iter().filter(|it| self.config.schedule.is_none() && !self.had_effect(it));
-        let recurring = recurring.map(|nemesis| warning(&format!("the fault `{nemesis}`"), nemesis.kind));
+        let recurring =
+            recurring.map(|nemesis| warning(&format!("the fault `{}`", nemesis.short_name()), nemesis.kind));
 
         let is_unused = |kind| !self.has_hit_message(kind) && nemeses.iter().all(|it| it.kind != kind);
         let single = self.fault_effects.missed.iter().filter(|(kind, _)| is_unused(*kind));

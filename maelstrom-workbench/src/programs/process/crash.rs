@@ -3,7 +3,7 @@
 use std::{fmt, path::PathBuf};
 
 use super::stack_trace::{StackTrace, is_cause};
-use crate::timed::cluster::excerpt;
+use crate::{base::history::without_numbers, timed::cluster::excerpt};
 
 /// The number of last lines of stdout in a description, and of lines of stderr before a stack trace.
 const CONTEXT: usize = 3;
@@ -44,6 +44,18 @@ impl Crash {
             Some(cause) => format!("Node {node} crashed with {exit}: {}", excerpt(cause, MAX_SHOWN)),
             None => format!("Node {node} crashed with {exit}"),
         }
+    }
+
+    /// Returns the kind of its error, such as `KeyError`. The rest depends on the messages before it, so no two runs have the same.
+    pub(in crate::programs) fn kind_of_error(&self) -> String {
+        let mut trace = StackTrace::default();
+        self.stderr.iter().for_each(|line| trace.push(line.as_bytes()));
+
+        let kind = match trace.cause() {
+            Some(cause) => cause.split(": ").flat_map(|kind| kind.split(['{', '['])).next(),
+            None => self.stderr.iter().rev().find_map(|line| line.split_whitespace().next()),
+        };
+        without_numbers(kind.unwrap_or_default())
     }
 
     /// Returns the error that the node has logged, if it has.
@@ -149,4 +161,32 @@ fn section(title: &str, lines: &[String], count: usize) -> Vec<String> {
     let last = &lines[lines.len().saturating_sub(count)..];
     let indented = last.iter().map(|line| format!("  {}", excerpt(line, MAX_SHOWN)));
     [title.to_owned()].into_iter().chain(indented).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn errors_are_told_apart_by_their_kind_whatever_follows_them() {
+        let kind = |log: String| {
+            let stderr = log.lines().map(str::to_owned).collect();
+            let node = "n1".to_owned();
+            Crash { node, exit: Exit::Status(1), stdout: Vec::new(), stderr, log: None }.kind_of_error()
+        };
+
+        for log in [
+            "/n.js:6\n  a.b.c;\n  ^\n\nERROR\n    at f (/n.js:6)\n\nNode.js v20.1.0",
+            "thread 'main' panicked at src/main.rs:3:5:\nERROR\nnote: run with `RUST_BACKTRACE=1`",
+            "Traceback (most recent call last):\n  File \"n.py\"\nERROR\nbye",
+            "Exception in thread \"main\" ERROR\n\tat N.main",
+            "got 7\nERROR",
+        ] {
+            let [first, same, other] =
+                ["NoKey: a 1", "NoKey: b 2", "NoType: a 1"].map(|error| kind(log.replace("ERROR", error)));
+
+            assert_eq!(first, same, "{log}");
+            assert_ne!(first, other, "{log}");
+        }
+    }
 }

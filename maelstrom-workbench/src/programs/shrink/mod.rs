@@ -12,7 +12,6 @@ use maelstrom_check::__private::CompactSort;
 
 use super::shrink::changes::{Change, MIN_WAIT};
 use crate::{
-    base::history::without_numbers,
     diagnosis::shrink::{Failure, Scope, Shrunk, drop_new_findings},
     harness::{record::RunRecord, workload::Workload},
     programs::process::{Crash, Exit, ProcessRecord},
@@ -48,7 +47,7 @@ pub struct Attempt {
 /// What a smaller run has to show.
 #[derive(Debug)]
 enum Symptom {
-    /// How the first node ended, and the first word of its last line on stderr, such as `KeyError:`.
+    /// How the first node ended, and the [kind of its error](Crash::kind_of_error).
     Crash(Exit, String),
     Other(Failure),
 }
@@ -62,7 +61,7 @@ impl<'w> RealTimeSearch<'w> {
         workload: &'w dyn Workload,
     ) -> Option<Self> {
         let symptom = match crashes.first() {
-            Some(crash) => Symptom::Crash(crash.exit, last_word(crash)),
+            Some(crash) => Symptom::Crash(crash.exit, crash.kind_of_error()),
             None => Symptom::Other(Failure::of(original)?),
         };
 
@@ -155,18 +154,12 @@ impl Symptom {
         }
 
         match self {
-            Self::Crash(exit, word) => {
-                crashes.first().is_some_and(|crash| crash.exit == *exit && last_word(crash) == *word)
+            Self::Crash(exit, kind) => {
+                crashes.first().is_some_and(|crash| crash.exit == *exit && crash.kind_of_error() == *kind)
             }
             Self::Other(failure) => crashes.is_empty() && failure.is_alone_in(run),
         }
     }
-}
-
-/// The rest of a crash's output depends on the messages before it, so no two runs have the same.
-fn last_word(crash: &Crash) -> String {
-    let word = crash.stderr.iter().rev().find_map(|line| line.split_whitespace().next());
-    without_numbers(word.unwrap_or_default())
 }
 
 /// Returns what orders runs by size. Time is rounded, so that its noise is no progress.

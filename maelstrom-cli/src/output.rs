@@ -61,7 +61,13 @@ struct Relay {
     writer: PipeWriter,
     reader: PipeReader,
     /// Held while the pipe is read, so that what it had when it was polled is still there.
-    buffer: Mutex<Vec<u8>>,
+    buffer: Mutex<RelayBuffer>,
+}
+
+struct RelayBuffer {
+    bytes: Vec<u8>,
+    /// The length of what it begins with: the end of the last read, if that may be half a character or half a line break.
+    kept: usize,
 }
 
 pub(crate) fn write(stream: Stream, text: fmt::Arguments<'_>) {
@@ -157,7 +163,7 @@ impl Relay {
                 }
             }
         })?;
-        Ok(Self { writer, reader, buffer: Mutex::new(vec![0; PIPE_BYTES]) })
+        Ok(Self { writer, reader, buffer: Mutex::new(RelayBuffer { bytes: vec![0; PIPE_BYTES], kept: 0 }) })
     }
 
     fn is_readable(&self, timeout: Option<&Timespec>) -> bool {
@@ -166,13 +172,36 @@ impl Relay {
 
     /// Copies what the pipe has now.
     fn copy(&self) {
-        let mut buffer = self.buffer.lock().unwrap_or_else(PoisonError::into_inner);
+        let RelayBuffer { bytes, kept } = &mut *self.buffer.lock().unwrap_or_else(PoisonError::into_inner);
 
         if self.is_readable(Some(&Timespec::default()))
-            && let Ok(length) = (&self.reader).read(&mut buffer)
+            && let Ok(length) = (&self.reader).read(&mut bytes[*kept..])
         {
-            let text = String::from_utf8_lossy(&buffer[..length]);
+            let end = *kept + length;
+            *kept = unfinished_end(&bytes[..end]);
+
+            let text = String::from_utf8_lossy(&bytes[..end - *kept]);
             note(Stream::Stderr, io::stderr().write_all(harmless(&text).as_bytes()));
+            bytes.copy_within(end - *kept..end, 0);
         }
+    }
+}
+
+/// Returns the number of bytes at the end that the next ones may complete.
+fn unfinished_end(bytes: &[u8]) -> usize {
+    let invalid = bytes.utf8_chunks().last().map_or(0, |chunk| chunk.invalid().len());
+    invalid.max(bytes.ends_with(b"\r").into())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::unfinished_end;
+
+    #[test]
+    fn no_character_is_relayed_in_halves() {
+        let bytes = "é€\r\n".as_bytes();
+        let kept: Vec<usize> = (0..=bytes.len()).map(|length| unfinished_end(&bytes[..length])).collect();
+
+        assert_eq!(kept, [0, 1, 0, 1, 2, 0, 1, 0]);
     }
 }

@@ -4,6 +4,7 @@ use std::{
     env,
     fmt::Display,
     io::{self, IsTerminal},
+    sync::LazyLock,
 };
 
 use maelstrom_workbench::{__private::harmless, checker::Verdict};
@@ -23,11 +24,13 @@ pub(crate) struct Style {
 
 impl Style {
     pub(crate) fn of_stdout() -> Self {
-        Self::of(io::stdout().is_terminal())
+        static STYLE: LazyLock<Style> = LazyLock::new(|| Style::of(io::stdout().is_terminal()));
+        *STYLE
     }
 
     pub(crate) fn of_stderr() -> Self {
-        Self::of(io::stderr().is_terminal())
+        static STYLE: LazyLock<Style> = LazyLock::new(|| Style::of(io::stderr().is_terminal()));
+        *STYLE
     }
 
     fn of(is_terminal: bool) -> Self {
@@ -55,9 +58,13 @@ impl Style {
 
     /// Returns a text without anything that would control a terminal, but for the colours of this style.
     pub(crate) fn harmless(self, mut rest: &str) -> String {
+        if !self.has_colours || !rest.contains('\x1b') {
+            return harmless(rest).into_owned();
+        }
+
         let codes = [RESET, BOLD, RED, GREEN, YELLOW].map(|attributes| format!("\x1b[{attributes}m"));
         let next_code = |text: &str| {
-            let mut escapes = text.match_indices('\x1b').filter(|_| self.has_colours);
+            let mut escapes = text.match_indices('\x1b');
             escapes.find_map(|(start, _)| {
                 Some((start, codes.iter().find(|code| text[start..].starts_with(*code))?))
             })

@@ -3,8 +3,9 @@
 use std::{fmt::Write, fs};
 
 use maelstrom_check::__private::format;
+pub(super) use maelstrom_workbench::__private::harmless_line as printable;
 use maelstrom_workbench::{
-    __private::{WarningKind, harmless, results},
+    __private::{WarningKind, results},
     OperationErrors, Value,
     checker::Verdict,
     run_report::RunInfo,
@@ -46,9 +47,12 @@ fn maelstroms_results(plan: &Plan, outcome: &Outcome) -> Option<String> {
 }
 
 /// Adds the turning point and the shrunk run of an invalid simulation.
-fn add_diagnosis(lines: &mut Lines, plan: &Plan, Outcome { status, diagnosis, store, .. }: &Outcome) {
+fn add_diagnosis(lines: &mut Lines, plan: &Plan, Outcome { run, status, diagnosis, store, .. }: &Outcome) {
+    let is_interrupted = matches!(status, Status::Interrupted(_));
+    let is_invalid = *status != Status::Failed && run.verdict() == Verdict::Invalid;
+
     // The warnings of a run that does not repeat say why there is none.
-    if !plan.test.simulate || *status != Status::Judged(Verdict::Invalid) || diagnosis.evidence.is_some() {
+    if !plan.test.simulate || !is_invalid || diagnosis.evidence.is_some() {
         return;
     }
 
@@ -59,13 +63,19 @@ fn add_diagnosis(lines: &mut Lines, plan: &Plan, Outcome { status, diagnosis, st
     if plan.diagnosis_time.is_some_and(|time| time.is_zero()) {
         return;
     }
-    if diagnosis.is_cut_short {
+    if is_interrupted {
+        lines.row("diagnosis", "it was interrupted");
+    } else if diagnosis.is_cut_short {
         lines.row("diagnosis", "it ran out of time; `--diagnosis-time` gives it more");
     }
 
     let Some(shrunk) = &diagnosis.shrunk else {
-        lines
-            .row("shrunk", "no smaller run was found that fails in the same way; `--shrink` searches longer");
+        if !is_interrupted {
+            lines.row(
+                "shrunk",
+                "no smaller run was found that fails in the same way; `--shrink` searches longer",
+            );
+        }
         return;
     };
 
@@ -122,8 +132,12 @@ pub(super) fn figures(plan: &Plan, outcome: &Outcome) -> String {
         }
     }
     lines.rows("Maelstrom would", &run.differences());
-    lines.verbatim("results", &outcome.store.path().display().to_string());
-    lines.verbatim("report", &outcome.store.report().display().to_string());
+    // A warning says why one is missing.
+    for (label, path) in [("results", outcome.store.path()), ("report", &outcome.store.report())] {
+        if path.exists() {
+            lines.verbatim(label, &path.display().to_string());
+        }
+    }
     let clients = Some(run.schedule.concurrency).filter(|clients| *clients != plan.cluster.concurrency);
     // It has one program for all nodes and fixed waits, and takes some names for those of clients.
     let has_own_waits =
@@ -196,11 +210,6 @@ pub(super) fn at<'v>(value: &'v Value, names: &[&str]) -> Option<&'v Value> {
 /// `1 node`, `5 nodes`.
 pub(super) fn count(count: usize, noun: &str) -> String {
     if count == 1 { format!("1 {noun}") } else { format!("{count} {noun}s") }
-}
-
-/// Returns a line that a node may have written, so that it keeps to its row.
-pub(super) fn printable(line: &str) -> String {
-    harmless(line).replace('\t', "    ").replace('\n', "\u{fffd}")
 }
 
 #[derive(Default)]

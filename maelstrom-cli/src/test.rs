@@ -1,7 +1,7 @@
 //! `test`: tests a node program, once or with many seeds.
 //!
 //! `lock_step.rs` chooses between simulation and real time. `real_time` has what sweeps and shrinking in real time share, and
-//! `reruns.rs` compares the runs of programs in lock step.
+//! `reruns.rs` compares the runs of programs in lock step. `store.rs` finds a place for their files.
 
 mod every_order;
 mod execute;
@@ -11,6 +11,7 @@ pub(crate) mod lock_step;
 mod progress;
 mod real_time;
 mod reruns;
+mod store;
 pub(crate) mod sweep;
 mod watcher;
 
@@ -22,7 +23,7 @@ use maelstrom_workbench::{__private::Effort, checker::Verdict, workload};
 pub(crate) use self::execute::{Outcome, execute};
 use self::{
     every_order::{OrderOptions, Traces},
-    execute::{Diagnosing, context, execute_with, run_info},
+    execute::{Diagnosing, execute_with, run_info},
     find::SearchOptions,
     reruns::Transcribed,
     sweep::Sweep,

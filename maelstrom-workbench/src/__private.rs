@@ -5,6 +5,8 @@
 pub use maelstrom_check::__private::{quantile::quantile, rule};
 
 #[cfg(feature = "programs")]
+pub use crate::base::terminal::harmless_line;
+#[cfg(feature = "programs")]
 pub use crate::programs::{
     lockstep,
     process::{Interrupt, ProcessRecord, ProcessRun, ProgramKind, hang_up, probe, raise_open_file_limit},
@@ -12,7 +14,7 @@ pub use crate::programs::{
     shrink::{Attempt, RealTimeSearch},
 };
 pub use crate::{
-    base::{format_version, input, parallel, terminal::harmless},
+    base::{clock::AwakeInstant, format_version, input, parallel, terminal::harmless},
     diagnosis::{
         Budget, Destination, Diagnosis, Evidence, Journal, StoreError, default_diagnosis_time,
         repeat::{Divergence, FirstRun, Simulator},
@@ -39,3 +41,9 @@ pub use crate::{
         transcript::{Finding, Transcriber, Transcript},
     },
 };
+
+/// Returns a store in a folder that could not be created, so that a test can run without its files.
+#[cfg(feature = "programs")]
+pub fn uncreated_store(folder: std::path::PathBuf) -> results::Store {
+    results::Store::uncreated(folder)
+}

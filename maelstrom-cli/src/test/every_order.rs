@@ -1,14 +1,15 @@
 //! `test --every-order` and `--in-order`: bounded model checking, and the replay of a trace.
 
 use std::{
+    io,
     path::{Path, PathBuf},
-    time::{Duration, SystemTime},
+    time::Duration,
 };
 
 use clap::Args;
 use maelstrom_workbench::{
     __private::{
-        MAX_STEPS_FILE_MIB,
+        Exploration, FailingOrder, Interrupt, MAX_STEPS_FILE_MIB,
         input::{excerpt, read_file},
     },
     Bounds,
@@ -17,12 +18,12 @@ use maelstrom_workbench::{
     run_report::RunInfo,
 };
 
-use super::{context, find::SEARCH, plan_with_any_faults, run_info};
+use super::{find::SEARCH, plan_with_any_faults, run_info, store};
 use crate::{
     Failure, Status,
-    arguments::{Test, command_line, warnings},
+    arguments::{Plan, Test, command_line, warnings},
     output,
-    style::Style,
+    style::{Style, warn},
 };
 
 /// Options that are about time, faults or many runs. A trace has none of these.
@@ -103,7 +104,7 @@ pub(super) fn run(test: &Test, traces: Traces<'_>) -> Result<Status, Failure> {
     }
     given.seed.get_or_insert_with(|| "0".to_owned());
     // The bounds, or the trace, have the faults.
-    let mut plan = plan_with_any_faults(&test)?;
+    let plan = plan_with_any_faults(&test)?;
 
     if plan.cluster.nodes.len() > MAX_NODES {
         let error =
@@ -112,8 +113,8 @@ pub(super) fn run(test: &Test, traces: Traces<'_>) -> Result<Status, Failure> {
     }
 
     let is_replay = matches!(traces, Traces::File(_));
-    let result = match traces {
-        Traces::Within(bounds) => plan.program()?.every_order(bounds)?,
+    let (result, signal) = match traces {
+        Traces::Within(bounds) => search(&plan, bounds)?,
         Traces::File(file) => {
             let trace = read_file(file, MAX_STEPS_FILE_MIB)?;
             let result = plan.program()?.in_order(&trace);
@@ -124,7 +125,7 @@ pub(super) fn run(test: &Test, traces: Traces<'_>) -> Result<Status, Failure> {
             if result.verdict() == Verdict::Unknown {
                 print!("{}: ", file.display());
             }
-            result
+            (result, None)
         }
     };
     // Its first line is the verdict.
@@ -138,19 +139,43 @@ pub(super) fn run(test: &Test, traces: Traces<'_>) -> Result<Status, Failure> {
     }
 
     if let Some(failure) = &result.failure {
-        let in_store =
-            |error| context(&error, &format!("{}: results can't be written", test.store.display()));
-        let store = Store::create(&test.store, plan.workload.name(), SystemTime::now()).map_err(in_store)?;
-        let reproduce = command_line::for_trace(&plan, &failure.write_steps(&store).map_err(in_store)?);
-
-        plan.cluster.concurrency = failure.run.schedule.concurrency;
-        failure
-            .run
-            .write(&store, None, RunInfo { reproduce: Some(reproduce.clone()), ..run_info(&plan) })
-            .map_err(in_store)?;
-        println!("  reproduce: {reproduce}\n  report: {}", store.report().display());
+        let store = store::create(&plan);
+        if let Err(error) = keep(plan, failure, &store) {
+            warn(store::loss(&store, &error));
+        }
     }
-    Ok(Status::Judged(result.verdict()))
+    Ok(signal.map_or(Status::Judged(result.verdict()), Status::Interrupted))
+}
+
+/// Returns the result of a search, and the signal that has ended it, if one has.
+fn search(plan: &Plan, bounds: Bounds) -> io::Result<(Exploration, Option<i32>)> {
+    let program = plan.program()?;
+    store::root(plan);
+
+    let interrupt = Interrupt::new()?;
+    let result = program.search(bounds);
+    let Some(signal) = interrupt.signal() else {
+        // A signal has to end the step debugger.
+        drop(interrupt);
+        return Ok((program.open_counterexample(result?), None));
+    };
+
+    // No search has begun, so there is nothing to print.
+    if result.is_err() {
+        interrupt.pass_on();
+    }
+    Ok((result?, Some(signal)))
+}
+
+/// Stores a counterexample, and prints where it is.
+fn keep(mut plan: Plan, failure: &FailingOrder, store: &Store) -> io::Result<()> {
+    let reproduce = command_line::for_trace(&plan, &failure.write_steps(store)?);
+    println!("  reproduce: {reproduce}");
+
+    plan.cluster.concurrency = failure.run.schedule.concurrency;
+    failure.run.write(store, None, RunInfo { reproduce: Some(reproduce), ..run_info(&plan) })?;
+    println!("  report: {}", store.report().display());
+    Ok(())
 }
 
 /// Parses `timers=2,kills=1`.

@@ -1,18 +1,12 @@
 //! One run of a test: hosted, diagnosed if it is a failing simulation, and stored.
 
-use std::{
-    collections::BTreeSet,
-    io,
-    path::Path,
-    process::Stdio,
-    sync::Arc,
-    time::{Duration, Instant, SystemTime},
-};
+use std::{collections::BTreeSet, io, process::Stdio, sync::Arc, time::Duration};
 
 use maelstrom_workbench::{
     __private::{
-        Budget, Destination, Diagnosis, Divergence, Effort, FirstRun, Journal, ProcessRecord, ProcessRun,
-        RunConfig, RunRecord, StoreError, Transcriber, Transcript, Warning, default_diagnosis_time, lockstep,
+        AwakeInstant, Budget, Destination, Diagnosis, Divergence, Effort, FirstRun, Interrupt, Journal,
+        ProcessRecord, ProcessRun, RunConfig, RunRecord, StoreError, Transcriber, Transcript, Warning,
+        default_diagnosis_time, lockstep,
     },
     Value,
     checker::Verdict,
@@ -22,7 +16,7 @@ use maelstrom_workbench::{
     run_report::RunInfo,
 };
 
-use super::{lock_step, progress::Progress, reruns::Transcribed, watcher::Watcher};
+use super::{lock_step, progress::Progress, reruns::Transcribed, store, watcher::Watcher};
 use crate::{
     Status,
     arguments::{Plan, command_line, faults},
@@ -79,7 +73,7 @@ impl Diagnosing {
         Budget {
             turning_point: effort,
             shrinking: shrinks.then_some(effort),
-            deadline: time.and_then(|time| Instant::now().checked_add(time)),
+            deadline: time.map(|time| AwakeInstant::now() + time),
         }
     }
 }
@@ -102,23 +96,27 @@ pub(super) fn execute_with(
     if test.simulate {
         lock_step::require_for(test, lock_step::of_simulation(test))?;
     }
-    let store = create_store(&test.store, plan)?;
+    let store = store::create(plan);
+    // A run of processes has its own.
+    let interrupt = test.simulate.then(Interrupt::new).transpose()?;
 
     let mut transcriber =
         found.as_ref().map(|found| Transcriber::comparing(&found.transcript)).unwrap_or_default();
-    let (hosted, journal) = host(plan, &store, &mut transcriber).inspect_err(|error| {
-        // The directory shows the error as well, if it can be written.
-        let _ = store.write_failure(error, plan.cluster.seed, options(plan));
-    })?;
-    let ProcessRecord { mut run, crashes, interrupted } = hosted;
+    let (hosted, journal) =
+        host(plan, &store, interrupt.as_ref(), &mut transcriber).inspect_err(|error| {
+            // The directory shows the error as well, if it can be written.
+            let _ = store.write_failure(error, plan.cluster.seed, options(plan));
+        })?;
+    let ProcessRecord { mut run, crashes, mut interrupted } = hosted;
     warn_of_missing_changes(plan, &mut run);
     let (transcript, difference) = run.transcribe_end(transcriber);
 
-    // If this run is not the one that was found, it may even be valid.
-    let divergence = found.as_ref().zip(difference).and_then(|(found, at)| found.divergence(plan, at));
-    let (first, known, source) = match found.zip(divergence) {
-        Some((found, divergence)) => (found, Some(divergence), Journal::Missing),
-        None => (Transcribed { run, transcript, config: plan.cluster.clone() }, None, Journal::Recorded),
+    // The run that was found stands if this one was cut off, or is another one, which may even be valid.
+    let difference = difference.filter(|_| interrupted.is_none());
+    let known = found.as_ref().zip(difference).and_then(|(found, at)| found.divergence(plan, at));
+    let (first, source) = match found.filter(|_| known.is_some() || interrupted.take().is_some()) {
+        Some(found) => (found, Journal::Missing),
+        None => (Transcribed { run, transcript, config: plan.cluster.clone() }, Journal::Recorded),
     };
     let run = &first.run;
 
@@ -131,6 +129,7 @@ pub(super) fn execute_with(
     };
 
     let is_diagnosed = test.simulate
+        && interrupted.is_none()
         && run.verdict() != Verdict::Valid
         && (diagnosing.is_requested || known.is_some() || !run.has_hit_slow_limit());
     let (diagnosis, written) = if is_diagnosed {
@@ -142,14 +141,14 @@ pub(super) fn execute_with(
         (Diagnosis::default(), run.write(&store, interrupted, run_info(plan)))
     };
 
+    let status = interrupt.and_then(|interrupt| interrupt.signal()).map_or(status, Status::Interrupted);
     let Transcribed { run, transcript, .. } = first;
     let mut run = diagnosis.evidence.as_ref().map_or(run, |evidence| evidence.run.clone());
     run.warnings.extend(diagnosis.warning.clone());
 
     // The verdict and its seed are worth more than the files. The first error explains the others.
     if let Err(error) = journal.and(written) {
-        let loss = format!("{}: the run can't be stored whole ({error})", store.path().display());
-        run.warnings.insert(0, Warning::remark(loss));
+        run.warnings.insert(0, store::loss(&store, &error));
     }
 
     Ok(Outcome { run, status, diagnosis, store, crashes, transcript })
@@ -172,12 +171,6 @@ fn warn_of_missing_changes(plan: &Plan, run: &mut RunRecord) {
 )));
         }
     }
-}
-
-/// Creates the folder of a run below `root`.
-pub(super) fn create_store(root: &Path, plan: &Plan) -> io::Result<Store> {
-    Store::create(root, plan.workload.name(), SystemTime::now())
-        .map_err(|error| context(&error, &format!("{}: no directory for results", root.display())))
 }
 
 /// Diagnoses a failing simulation, unless it is `known` not to repeat. Returns also whether the run itself was stored.
@@ -227,10 +220,11 @@ pub(crate) fn run_info(plan: &Plan) -> RunInfo {
     }
 }
 
-/// Runs the nodes. Returns also whether the journal could be written.
+/// Runs the nodes. Returns also whether the journal could be written. A simulation has an `interrupt`.
 fn host(
     plan: &Plan,
     store: &Store,
+    interrupt: Option<&Interrupt>,
     transcriber: &mut Transcriber,
 ) -> io::Result<(ProcessRecord, io::Result<()>)> {
     let test = &plan.test;
@@ -239,19 +233,26 @@ fn host(
 
     let progress = Progress::new(cluster.time_limit, !test.simulate);
     let header = cluster.header(&run_info(plan), workload);
-    let recorder = store.record(header);
-    let recorder = recorder
-        .map_err(|error| context(&error, &format!("{}: results can't be written", store.path().display())))?;
+    let (recorder, begun) = match store.record(header) {
+        Ok(recorder) => (Some(recorder), Ok(())),
+        Err(error) => (None, Err(error)),
+    };
     let watcher = Arc::new(Watcher::new(recorder, &test.options, progress));
     cluster.observer = Some(Arc::clone(&watcher) as _);
 
     let outcome = watcher.with_progress(|| -> io::Result<ProcessRecord> {
-        if test.simulate {
-            let run = simulate(plan, crate::output::for_nodes, cluster, transcriber)?;
-            return Ok(ProcessRecord { run, crashes: Vec::new(), interrupted: None });
-        }
+        let Some(interrupt) = interrupt else { return processes(plan, cluster, store)?.run() };
 
-        processes(plan, cluster, store)?.run()
+        let (programs, stderr) = (plan.roles.programs()?, crate::output::for_nodes);
+        lockstep::simulate_interruptibly(
+            interrupt,
+            &programs,
+            stderr,
+            cluster,
+            workload,
+            &plan.checks,
+            transcriber,
+        )
     })?;
 
     if test.simulate && test.options.log_stderr {
@@ -261,22 +262,18 @@ fn host(
             eprintln!("{line}");
         }
     }
-    Ok((outcome, watcher.recorder.finish()))
+    Ok((outcome, begun.and_then(|()| watcher.finish())))
 }
 
 /// Returns a run of processes whose logs and data go to the store.
 pub(super) fn processes<'p>(plan: &'p Plan, cluster: RunConfig, store: &Store) -> io::Result<ProcessRun<'p>> {
     let mut processes = ProcessRun::new(plan.roles.programs()?, cluster, &*plan.workload);
 
-    processes.node_logs = Some(std::path::absolute(store.node_logs())?);
+    processes.node_logs = Some(std::path::absolute(store.node_logs())?).filter(|folder| folder.exists());
     processes.data = Some(std::path::absolute(store.data())?);
     processes.checks = plan.checks;
     processes.echo_stderr = plan.test.options.log_stderr;
     Ok(processes)
-}
-
-pub(super) fn context(error: &io::Error, what: &str) -> io::Error {
-    io::Error::new(error.kind(), format!("{what} ({error})"))
 }
 
 /// Returns the options for `results.json`.

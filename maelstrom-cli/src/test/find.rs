@@ -1,17 +1,17 @@
 //! `test --find`: randomized search for a rare failure.
 
-use std::{process::Stdio, time::Duration};
+use std::{io, process::Stdio, time::Duration};
 
 use clap::Args;
 use maelstrom_workbench::{
-    __private::{Effort, Found, Search, Transcriber, find},
+    __private::{Effort, Found, Interrupt, Search, Transcriber, find},
     checker::Verdict,
 };
 
 use super::{
     Diagnosing, lock_step, plan_with_any_faults,
     reruns::{self, Transcribed},
-    run_tests,
+    run_tests, store,
 };
 use crate::{
     Failure, Status,
@@ -61,10 +61,27 @@ pub(super) fn run(test: &Test, runs: u64, options: &SearchOptions) -> Result<Sta
     plan.check_faults(if options.survives.is_some() { "--nemesis and --survives" } else { "--nemesis" })?;
     lock_step::require_for(test, lock_step::FIND)?;
 
+    store::root(&plan);
+
+    let interrupt = Interrupt::new()?;
     let found = find(&search, &plan.cluster, &|config| {
+        if interrupt.signal().is_some() {
+            return Err(io::ErrorKind::Interrupted.into());
+        }
         Transcribed::simulate(&plan, Stdio::null, config, Transcriber::for_search())
             .map(|it| (it.run, it.transcript))
-    })?;
+    });
+
+    let signal = interrupt.signal();
+    let found = match (found, signal) {
+        (Err(_), Some(signal)) => {
+            println!("the search with seed {} was interrupted in its first run", plan.cluster.seed);
+            return Ok(Status::Interrupted(signal));
+        }
+        (found, _) => found?,
+    };
+    // A signal goes on to cut the diagnosis short. A later one has to end the step debugger.
+    let _interrupt = signal.map(|_| interrupt);
 
     let plan_of_found = plan.of_found(&found, options.survives.as_deref());
     let Found { run, config, transcript, runs, coverage, .. } = found;
@@ -72,10 +89,17 @@ pub(super) fn run(test: &Test, runs: u64, options: &SearchOptions) -> Result<Sta
 
     if transcribed.run.verdict() == Verdict::Valid {
         transcribed.run.all_warnings().iter().for_each(warn);
-        reruns::spot_check(&transcribed.first_run(&plan), runs);
-        println!("no failure in {runs} runs");
+        if signal.is_some() {
+            println!(
+                "no failure in {runs} runs, after which the search with seed {} was interrupted",
+                plan.cluster.seed
+            );
+        } else {
+            reruns::spot_check(&transcribed.first_run(&plan), runs);
+            println!("no failure in {runs} runs");
+        }
         Style::of_stdout().prose(&coverage.to_string()).lines().for_each(|line| println!("  {line}"));
-        return Ok(Status::Judged(Verdict::Valid));
+        return Ok(signal.map_or(Status::Judged(Verdict::Valid), Status::Interrupted));
     }
 
     if transcribed.run.verdict() == Verdict::Unknown {

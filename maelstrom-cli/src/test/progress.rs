@@ -1,8 +1,11 @@
 //! The progress of a running test, as far as its operations show it.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
-use maelstrom_workbench::history::{Kind, Operation, Process};
+use maelstrom_workbench::{
+    __private::AwakeInstant,
+    history::{Kind, Operation, Process},
+};
 
 /// Counts what happens in a run.
 #[derive(Debug, Default)]
@@ -10,8 +13,8 @@ pub(crate) struct Progress {
     time_limit: Duration,
     /// Whether the run goes by the wall clock.
     is_real: bool,
-    /// When the history's clock was 0, by the wall clock.
-    began: Option<Instant>,
+    /// When the first operation began, and its time in the history.
+    first: Option<(AwakeInstant, Duration)>,
     /// The time of the last event, in ns.
     time: u64,
     ok: u64,
@@ -28,8 +31,7 @@ impl Progress {
 
     pub(crate) fn operation(&mut self, operation: &Operation) {
         self.time = self.time.max(operation.time);
-        let now = Instant::now();
-        self.began.get_or_insert(now.checked_sub(Duration::from_nanos(operation.time)).unwrap_or(now));
+        self.first.get_or_insert_with(|| (AwakeInstant::now(), Duration::from_nanos(operation.time)));
         if operation.process == Process::Nemesis {
             return;
         }
@@ -48,7 +50,7 @@ impl Progress {
 
     pub(crate) fn line(&self, messages_per_s: u64) -> String {
         let elapsed = if self.is_real {
-            self.began.map(|began| began.elapsed()).unwrap_or_default()
+            self.first.map(|(began, time)| time + began.elapsed()).unwrap_or_default()
         } else {
             Duration::from_nanos(self.time)
         };

@@ -28,12 +28,13 @@ pub(crate) struct Watcher {
     shows_receives: bool,
     on_terminal: bool,
     progress: Mutex<Progress>,
-    pub(super) recorder: Recorder,
+    /// `None` if the files could not be created.
+    recorder: Option<Recorder>,
 }
 
 impl Watcher {
     /// An observer that passes everything on to a recorder.
-    pub(crate) fn new(recorder: Recorder, options: &Options, progress: Progress) -> Self {
+    pub(crate) fn new(recorder: Option<Recorder>, options: &Options, progress: Progress) -> Self {
         let (shows_sends, shows_receives) = (options.log_net_send, options.log_net_recv);
         let (on_terminal, progress) = (io::stderr().is_terminal(), Mutex::new(progress));
         Self { shows_sends, shows_receives, on_terminal, progress, recorder }
@@ -49,6 +50,11 @@ impl Watcher {
             let _ = printer.join();
             result
         })
+    }
+
+    /// Completes the files.
+    pub(super) fn finish(&self) -> io::Result<()> {
+        self.recorder.as_ref().map_or(Ok(()), Recorder::finish)
     }
 
     fn print_progress(&self, stopped: &mpsc::Receiver<()>) {
@@ -77,16 +83,16 @@ impl Watcher {
 
 impl RunObserver for Watcher {
     fn makes_report(&self) -> bool {
-        self.recorder.makes_report()
+        self.recorder.as_ref().is_some_and(Recorder::makes_report)
     }
 
     fn history_begins(&self, time: Duration) {
-        self.recorder.history_begins(time);
+        self.recorder.iter().for_each(|recorder| recorder.history_begins(time));
     }
 
     fn operation(&self, operation: &Operation) {
         self.progress().operation(operation);
-        self.recorder.operation(operation);
+        self.recorder.iter().for_each(|recorder| recorder.operation(operation));
     }
 
     fn message(&self, event: &Event) {
@@ -102,7 +108,7 @@ impl RunObserver for Watcher {
             self.clear_line();
             eprintln!("{:9.4} s  {} {}", event.time.as_secs_f64(), event.kind.name(), event.line);
         }
-        self.recorder.message(event);
+        self.recorder.iter().for_each(|recorder| recorder.message(event));
     }
 }
 

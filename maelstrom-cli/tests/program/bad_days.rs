@@ -1,6 +1,6 @@
 //! Machines with few open files or a full disk, and nodes that write escape codes.
 
-use std::process::Command;
+use std::{fs, process::Command};
 
 use test_support::{
     sandbox,
@@ -56,6 +56,88 @@ fn a_full_disk_costs_no_verdict() {
             assert!(stdout.lines().any(names_folder), "{stdout}");
         }
     }
+}
+
+#[test]
+fn no_state_of_the_store_costs_a_verdict_in_any_mode() {
+    let modes = ["--seed 7", "--seed 7 --simulate", "--seed 7 --find 2", "--seeds 7..8"]
+        .map(|mode| (format!("{mode} --time-limit 1"), "seed 7"));
+    let modes = [&modes[..], &[("--every-order".to_owned(), "fails in this order")]].concat();
+
+    for (trouble, named, is_stored) in [
+        ("touch store", "store/echo: results can't be written (Not a directory", true),
+        ("mkdir store; touch store/echo", "store/echo: results can't be written", true),
+        ("ln -s nowhere store", "store/echo: results can't be written", true),
+        ("touch store; rmdir tmp", "so they may be lost", false),
+        ("trap '' XFSZ; ulimit -f 0", "so they may be lost", false),
+    ] {
+        for (mode, verdict) in &modes {
+            // Nodes in real time start in the temporary directory.
+            if trouble.contains("rmdir") && mode == "--seed 7 --time-limit 1" {
+                continue;
+            }
+
+            let sandbox = sandbox!();
+            sandbox.node("wrong");
+            let commands = format!("mkdir tmp; export TMPDIR=$PWD/tmp; {trouble}");
+            let Outcome { status, stdout, stderr } =
+                run_after(&sandbox, &commands, &format!("test -w echo --bin node --node-count 1 {mode}"));
+
+            assert!(status == 1 && stdout.contains(verdict), "{trouble}, {mode}: {stdout}{stderr}");
+            assert!(stderr.lines().next().unwrap().contains(named), "{trouble}, {mode}: {stderr}");
+
+            // A simulated sweep stores nothing.
+            let report = stdout.lines().find(|line| line.ends_with("report.html"));
+            let report = report.and_then(|line| line.split(' ').next_back());
+            assert_eq!(
+                report.is_some(),
+                is_stored && !mode.contains("--seeds"),
+                "{trouble}, {mode}: {stdout}"
+            );
+            assert!(report.is_none_or(|path| fs::exists(path).unwrap()), "{stdout}");
+        }
+    }
+}
+
+#[test]
+fn a_sweep_in_real_time_has_its_table_on_a_full_disk() {
+    for blocks in [0, 8] {
+        let sandbox = sandbox!();
+        let node = test_support::sandbox::NODE.replace("ECHO", "wrong");
+        sandbox.script(&node.replacen('\n', "\nunset MAELSTROM_LOCKSTEP\n", 1));
+
+        let args = "test -w echo --bin node --node-count 1 --time-limit 1 --rate 100 --seeds 7..9";
+        let Outcome { status, stdout, stderr } =
+            run_after(&sandbox, &format!("trap '' XFSZ; ulimit -f {blocks}"), args);
+
+        assert!(status == 1 && stdout.contains("seed 8 is invalid"), "{stdout}{stderr}");
+        assert!(stderr.contains("in real time") && stderr.contains("can't be stored whole"), "{stderr}");
+    }
+}
+
+#[test]
+fn a_sweep_whose_output_fails_still_prints_its_table() {
+    let sandbox = sandbox!();
+    sandbox.node("wrong");
+
+    let args = "test -w echo --bin node --node-count 1 --time-limit 1 --seeds 7..99 --output sweep";
+    let Outcome { status, stdout, stderr } = run_after(&sandbox, "trap '' XFSZ; ulimit -f 4", args);
+
+    assert!(status == 255 && stderr.contains("--output sweep: File too large"), "{stderr}");
+    assert!(stdout.contains("seed 7 is invalid") && stdout.contains("an error ended it after"), "{stdout}");
+}
+
+#[test]
+fn a_folder_in_the_place_of_a_link_is_left_alone() {
+    let sandbox = sandbox!();
+    sandbox.node("$text");
+
+    let args = format!("{TEST} --node-count 1 --simulate");
+    let Outcome { status, stderr, .. } = run_after(&sandbox, "mkdir -p store/latest/mine", &args);
+
+    assert!(status == 0 && stderr.contains("no link to this run can be made at store/latest"), "{stderr}");
+    assert!(sandbox.path().join("store/latest/mine").exists());
+    assert_eq!(sandbox.run("check current").status, 0);
 }
 
 #[test]

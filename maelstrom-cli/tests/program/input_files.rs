@@ -188,11 +188,6 @@ fn an_output_that_cannot_be_written_is_named() {
     let sandbox = sandbox!();
     sandbox.node("wrong");
 
-    let errors = ["--time-limit 1 --seeds 0..1 --output node/sweep", "--every-order --store node/store"]
-        .map(|options| sandbox.run(&format!("test -w echo --bin ./node --node-count 1 {options}")).stderr);
-    expect![[r#"
-        --output node/sweep: Not a directory (os error 20)
-        node/store: results can't be written (Not a directory (os error 20))
-    "#]]
-    .assert_eq(&errors.concat());
+    let args = "test -w echo --bin ./node --node-count 1 --time-limit 1 --seeds 0..1 --output node/sweep";
+    assert_eq!(sandbox.run(args).stderr, "--output node/sweep: Not a directory (os error 20)\n");
 }

@@ -92,19 +92,83 @@ fn a_signal_that_was_ignored_stays_ignored() {
 #[test]
 fn ctrl_c_prints_the_table_of_a_simulated_sweep_without_the_run_that_it_cut_off() {
     // The first run and its repetition have fewer operations than that.
-    let count =
-        r#"echo >>"$mark.count"; [ "$(wc -l <"$mark.count")" -lt 100 ] || { echo >"$mark"; sleep 600; }"#;
-    let sandbox = with_node("wrong", count);
-    let (child, _) = start(&sandbox, ":", "--seeds 0..1000 --jobs 1");
+    let sandbox = with_node("wrong", &hang_at(100));
+    let table = interrupt(start(&sandbox, ":", "--seeds 0..1000 --jobs 1").0);
 
-    send(&child, Signal::INT);
-    let output = child.wait_with_output().unwrap();
-    let table = String::from_utf8(output.stdout).unwrap();
-
-    assert_eq!(output.status.code(), Some(130), "{table}");
     assert!(table.contains("--seed 0") && table.contains("it was interrupted after "), "{table}");
     assert!(!table.contains("has failed"), "{table}");
     assert!(!sandbox.path().join("store/latest").exists(), "a run was stored as one that does not repeat");
+}
+
+/// Sends Ctrl-C, and returns what the program has printed.
+fn interrupt(child: Child) -> String {
+    send(&child, Signal::INT);
+    let output = child.wait_with_output().unwrap();
+    let printed = String::from_utf8(output.stdout).unwrap();
+
+    assert_eq!(output.status.code(), Some(130), "{printed}");
+    printed
+}
+
+/// Returns commands by which a node hangs at the `echo` with this number, counted over all runs.
+fn hang_at(number: usize) -> String {
+    format!(
+        r#"echo >>"$mark.count"; [ "$(wc -l <"$mark.count")" -lt {number} ] || {{ echo >"$mark"; sleep 600; }}"#
+    )
+}
+
+#[test]
+fn ctrl_c_prints_what_a_simulation_or_a_search_has_seen_and_blames_no_node() {
+    for (mode, echoes, expected) in [
+        ("--simulate --seed 7", 5, "the verdict covers only the time before"),
+        ("--find 1000 --seed 7", 1, "the search with seed 7 was interrupted in its first run"),
+        ("--find 1000 --seed 7", 100, "runs, after which the search with seed 7 was interrupted"),
+        ("--every-order", 1, "did not fail, but the search was interrupted"),
+    ] {
+        let sandbox = with_node("$text", &hang_at(echoes));
+        let printed = interrupt(start(&sandbox, ":", mode).0);
+
+        assert!(printed.contains(expected) && !printed.contains("has failed"), "{mode}: {printed}");
+        assert_eq!(sandbox.path().join("store/latest/report.html").exists(), mode.contains("--simulate"));
+    }
+}
+
+#[test]
+fn ctrl_c_keeps_a_failure_at_any_point_of_its_diagnosis() {
+    for mode in ["--simulate", "--shrink", "--find 9"] {
+        // A run has about 20 operations: these are in its first repetition, and in later stages.
+        for echoes in [30, 100, 200] {
+            let sandbox = with_node("wrong", &hang_at(echoes));
+            let printed = interrupt(start(&sandbox, ":", &format!("{mode} --seed 7")).0);
+
+            assert!(printed.contains("invalid, interrupted") && printed.contains("seed 7"), "{printed}");
+            for false_claim in ["has failed", "does not repeat", "can't be stored"] {
+                assert!(!printed.contains(false_claim), "{mode} at {echoes}: {printed}");
+            }
+            assert_eq!(sandbox.run("check").status, 1, "{mode} at {echoes}");
+        }
+    }
+}
+
+#[test]
+fn a_suspension_does_not_count_for_the_time_of_a_search() {
+    let sandboxes = ["--find 5", "--seeds 0..5 --jobs 1"].map(|mode| {
+        let sandbox = with_node("$text", r#"[ -e "$mark" ] || { echo >"$mark"; sleep 1; }"#);
+        let (child, _) = start(&sandbox, ":", &format!("{mode} --search-time 20"));
+
+        send(&child, Signal::STOP);
+        (sandbox, child)
+    });
+
+    thread::sleep(Duration::from_secs(21));
+    for (_sandbox, child) in sandboxes {
+        send(&child, Signal::CONT);
+        let output = child.wait_with_output().unwrap();
+        let printed = String::from_utf8(output.stdout).unwrap();
+
+        assert_eq!(output.status.code(), Some(0), "{printed}");
+        assert!(!printed.contains("no failure in") || printed.contains("no failure in 5 runs"), "{printed}");
+    }
 }
 
 #[test]

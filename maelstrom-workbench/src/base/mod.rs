@@ -9,8 +9,11 @@
 //! | [`input`] | files that people write: bounded reading, and JSON whose parts know their lines |
 //! | [`layout`] | roles, versions and spare nodes, and the rules for changing nodes |
 //! | [`parallel`] | the pool of worker threads |
+//! | [`clock`] | the clock of time limits, which leaves out suspensions |
+//! | [`signals`] | whether a signal is waiting for work to end |
 //! | [`terminal`] | output that passes the capture of `cargo test`, and texts that can't control a terminal |
 
+pub(crate) mod clock;
 pub mod format_version;
 pub mod history;
 pub mod input;
@@ -18,4 +21,5 @@ pub mod journal;
 pub(crate) mod layout;
 pub mod parallel;
 pub mod random;
+pub(crate) mod signals;
 pub(crate) mod terminal;

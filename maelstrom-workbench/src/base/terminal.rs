@@ -34,6 +34,12 @@ pub fn harmless(text: &str) -> Cow<'_, str> {
     plain.replace("\r\n", "\n").replace(is_harmful, "\u{fffd}").into()
 }
 
+/// Like [`harmless`], for a text that has to keep to one line.
+#[cfg(feature = "programs")]
+pub fn harmless_line(text: &str) -> String {
+    harmless(text).replace('\t', "    ").replace('\n', "\u{fffd}")
+}
+
 /// Returns the name of the test that calls this. The test harness gives it to the test's thread.
 pub(crate) fn current_test() -> Option<String> {
     thread::current().name().filter(|name| *name != "main").map(str::to_owned)

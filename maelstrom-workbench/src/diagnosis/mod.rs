@@ -17,8 +17,6 @@ pub(crate) mod shrink;
 mod store;
 pub(crate) mod turning_point;
 
-use std::time::Instant;
-
 pub(crate) use self::progress::Progress;
 use self::progress::{Stage, is_past};
 pub use self::{
@@ -27,6 +25,7 @@ pub use self::{
     store::{Destination, Journal, StoreError},
 };
 use crate::{
+    base::clock::AwakeInstant,
     diagnosis::{
         repeat::{Divergence, FirstRun, RerunError},
         shrink::{Effort, Shrunk},
@@ -55,7 +54,7 @@ pub struct Budget {
     /// The effort for shrinking, if the run is to be shrunk.
     pub shrinking: Option<Effort>,
     /// The time after which no search begins a run. With one, the result depends on the machine.
-    pub deadline: Option<Instant>,
+    pub deadline: Option<AwakeInstant>,
 }
 
 /// The findings about a failing run. They are complete even if they could not be stored.
@@ -65,7 +64,7 @@ pub struct Diagnosis {
     pub turning_point: Option<TurningPoint>,
     /// A smaller run that fails in the same way.
     pub shrunk: Option<Shrunk>,
-    /// Whether the deadline has ended a search.
+    /// Whether the deadline or a signal has ended a search.
     pub is_cut_short: bool,
     /// That a node reads the system's clock, if its state shows that. The stored runs have it, too.
     pub warning: Option<Warning>,
@@ -133,7 +132,7 @@ impl FirstRun<'_> {
     }
 
     /// Repeats the run several times, if it is short, unless it is known not to repeat.
-    pub(crate) fn confirm(&self, effort: Effort, deadline: Option<Instant>) -> Result<(), Divergence> {
+    pub(crate) fn confirm(&self, effort: Effort, deadline: Option<AwakeInstant>) -> Result<(), Divergence> {
         let known =
             self.run.problems.iter().find_map(|problem| Divergence::of_problem(problem, self.run.clock()));
         let times = (effort.steps / REPETITIONS / self.run.steps.max(1)).min(REPETITIONS);
@@ -146,7 +145,7 @@ impl FirstRun<'_> {
     pub(crate) fn turning_point(
         &self,
         effort: Effort,
-        deadline: Option<Instant>,
+        deadline: Option<AwakeInstant>,
     ) -> Result<Option<TurningPoint>, Divergence> {
         let mut error = None;
         let mut rerun = |config| {

@@ -7,11 +7,15 @@ use std::{
         mpsc::{self, RecvTimeoutError},
     },
     thread,
-    time::{Duration, Instant},
+    time::Duration,
 };
 
 use crate::{
-    base::terminal::{current_test, write_to_terminal},
+    base::{
+        clock::AwakeInstant,
+        signals::is_interrupted,
+        terminal::{current_test, write_to_terminal},
+    },
     harness::checker::format::count,
     report::findings::Size,
 };
@@ -30,7 +34,7 @@ const MAX_WAIT: Duration = Duration::from_secs(30);
 /// What a diagnosis is doing, and until when.
 #[derive(Debug, Default)]
 pub(crate) struct Progress {
-    deadline: Option<Instant>,
+    deadline: Option<AwakeInstant>,
     stage: Mutex<Stage>,
 }
 
@@ -45,7 +49,7 @@ pub(super) enum Stage {
 }
 
 impl Progress {
-    pub(super) fn until(deadline: Option<Instant>) -> Self {
+    pub(super) fn until(deadline: Option<AwakeInstant>) -> Self {
         Self { deadline, ..Self::default() }
     }
 
@@ -55,9 +59,8 @@ impl Progress {
     }
 
     /// Returns the deadline of a stage that gets one of this many parts of the time that is left.
-    pub(super) fn deadline_of_part(&self, parts: u32) -> Option<Instant> {
-        let now = Instant::now();
-        self.deadline.map(|deadline| now + deadline.saturating_duration_since(now) / parts)
+    pub(super) fn deadline_of_part(&self, parts: u32) -> Option<AwakeInstant> {
+        self.deadline.map(|deadline| AwakeInstant::now() + deadline.remaining() / parts)
     }
 
     pub(super) fn enter(&self, stage: Stage) {
@@ -70,7 +73,7 @@ impl Progress {
 
     /// Does the work. If that takes a while, shows the `verdict` at once, and then a line now and then.
     pub(super) fn show_during<T>(&self, verdict: &str, work: impl FnOnce() -> T) -> T {
-        let start = Instant::now();
+        let start = AwakeInstant::now();
         let test = current_test().map(|name| format!(" `{name}`")).unwrap_or_default();
         let (is_working, ended) = mpsc::channel::<()>();
 
@@ -123,6 +126,7 @@ pub fn default_diagnosis_time() -> Duration {
     DIAGNOSIS_TIME
 }
 
-pub(super) fn is_past(deadline: Option<Instant>) -> bool {
-    deadline.is_some_and(|deadline| Instant::now() >= deadline)
+/// A signal ends the time, too.
+pub(super) fn is_past(deadline: Option<AwakeInstant>) -> bool {
+    is_interrupted() || deadline.is_some_and(AwakeInstant::is_past)
 }

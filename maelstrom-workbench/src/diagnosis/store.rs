@@ -58,6 +58,9 @@ impl Destination<'_> {
                 run.write(self.store, None, info)
             }
             Err(RerunError::Differs(divergence)) => return Err(divergence),
+            Err(RerunError::NotMade(error)) if error.kind() == io::ErrorKind::Interrupted => {
+                write_with_journal(first.run, self.store, self.journal, info)
+            }
             Err(RerunError::NotMade(error)) => {
                 // The verdict and the history are still worth having. The first error explains more.
                 let _ = first.run.write(self.store, None, info);
@@ -86,12 +89,15 @@ impl Destination<'_> {
             };
 
             run.warnings.extend(diagnosis.warning.clone());
-            run.write(&store, None, info)
+            write_with_journal(&run, &store, Journal::Missing, info)
         };
 
         let written = match smaller.with_details(Journal::Missing) {
             Ok(run) => write(run),
             Err(RerunError::Differs(divergence)) => return Err(divergence),
+            Err(RerunError::NotMade(error)) if error.kind() == io::ErrorKind::Interrupted => {
+                write(smaller.run.clone())
+            }
             Err(RerunError::NotMade(error)) => Err(error),
         };
 
@@ -104,13 +110,18 @@ impl Destination<'_> {
         let info = RunInfo { reproduce: None, ..self.info.clone() };
 
         self.store.remove_reproduce()?;
-        if self.journal == Journal::Missing {
-            self.store.clear_journal()?;
-        }
-        shown.write(self.store, None, info.clone())?;
+        write_with_journal(shown, self.store, self.journal, info.clone())?;
 
         first.map_or(Ok(()), |first| first.write(&self.store.first_run()?, None, info))
     }
+}
+
+/// Writes a run. If neither it nor the folder has its journal, as after a rerun that a signal has cut off, that is left empty.
+fn write_with_journal(run: &RunRecord, store: &Store, journal: Journal, info: RunInfo) -> io::Result<()> {
+    if journal == Journal::Missing {
+        store.clear_journal()?;
+    }
+    run.write(store, None, info)
 }
 
 impl fmt::Debug for Destination<'_> {

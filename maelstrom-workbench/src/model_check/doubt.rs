@@ -37,6 +37,9 @@ pub(crate) enum Doubt {
     UnservingNodes(String),
     /// A client's script reached its end in no history. In some it may have given up with an error.
     UnfinishedClient { client: String, error: Option<String> },
+    /// A signal has ended the search.
+    #[cfg(feature = "programs")]
+    Interrupted,
     /// A trace could not be checked.
     Limit(SearchLimit),
     /// A trace lacks evidence that a timed run would need, too, such as a final read.
@@ -132,6 +135,8 @@ impl fmt::Display for Doubt {
                 write!(out, "{node} replied to no request in any trace. Does it need `timers`?")
             }
             Self::UnservingNodes(text) => out.write_str(text),
+            #[cfg(feature = "programs")]
+            Self::Interrupted => out.write_str("the orders that it had not tried may fail"),
             Self::Limit(limit) => limit.fmt(out),
             Self::UnfinishedClient { client, error: Some(error) } => write!(
                 out,

@@ -130,6 +130,15 @@ impl Exploration {
         self
     }
 
+    /// Notes that a signal has ended the search. A counterexample stands, unless it may be due to a step that was cut off.
+    #[cfg(feature = "programs")]
+    pub(crate) fn interrupted(mut self, has_cut_off_step: bool) -> Self {
+        if self.failure.is_none() || has_cut_off_step {
+            (self.failure, self.doubt, self.is_complete) = (None, Some(Doubt::Interrupted), false);
+        }
+        self
+    }
+
     pub(super) fn of_search(name: &str, bounds: Bounds) -> Self {
         Self { name: name.to_owned(), mode: Mode::Search(bounds), ..Self::default() }
     }
@@ -262,6 +271,8 @@ impl Exploration {
         if let Some(doubt) = &self.doubt {
             let but = match doubt {
                 Doubt::Limit(_) => "has reached a limit",
+                #[cfg(feature = "programs")]
+                Doubt::Interrupted => "was interrupted",
                 _ if doubt.is_about_determinism() => "can't be trusted",
                 _ => "lacks evidence",
             };

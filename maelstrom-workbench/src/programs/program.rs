@@ -2,8 +2,9 @@
 
 use std::{io, path::Path, process::Stdio, sync::Arc};
 
-use super::lockstep::{Mode, Timed, start_node, try_each};
+use super::lockstep::{CutOff, Mode, Timed, start_node, try_each};
 use crate::{
+    base::signals::is_interrupted,
     diagnosis::repeat::FirstRun,
     harness::{checker::Options, record::RunRecord, workload::Workload},
     model_check::{
@@ -28,6 +29,7 @@ pub struct Program {
     /// Creates the standard error of the nodes whose logs are shown.
     stderr: fn() -> Stdio,
     test: TestSpec,
+    cut_off: CutOff,
 }
 
 impl Program {
@@ -47,7 +49,7 @@ impl Program {
         try_each(&programs, stderr, &config, Mode::Timed(Timed::default()))?;
 
         let config = RunConfig { layout: programs.layout(), ..config };
-        Ok(Self { programs, stderr, test: TestSpec { workload, config, checks } })
+        Ok(Self { programs, stderr, test: TestSpec { workload, config, checks }, cut_off: CutOff::default() })
     }
 
     /// Checks that the programs take steps without a common clock, as in a search, a replay or the step debugger.
@@ -64,6 +66,15 @@ impl Program {
     /// # Errors
     /// If the bounds allow no operations, or name a role that no node has, or if a program refuses.
     pub fn every_order(&self, bounds: Bounds) -> io::Result<Exploration> {
+        self.search(bounds).map(|result| self.open_counterexample(result))
+    }
+
+    /// The search of [`every_order`](Self::every_order). While an [`Interrupt`](super::process::Interrupt) exists, a signal ends it
+    /// with what it has found.
+    ///
+    /// # Errors
+    /// Like `every_order`.
+    pub fn search(&self, bounds: Bounds) -> io::Result<Exploration> {
         self.check_untimed()?;
         let origins = self.test.origins(Oracle::EveryHistory, bounds).map_err(io::Error::other)?;
 
@@ -71,10 +82,15 @@ impl Program {
             &|bounds, origins: &[Origin]| self.setup(Mode::Untimed(bounds), Stdio::null, origins);
         let result = model_check::check(Plan { create_setup, origins: &origins, bounds });
 
-        Ok(match &result.failure {
+        Ok(if is_interrupted() { result.interrupted(self.cut_off.has_happened()) } else { result })
+    }
+
+    /// Opens the counterexample of a search in the step debugger, if `MAELSTROM_STEP` is set.
+    pub fn open_counterexample(&self, result: Exploration) -> Exploration {
+        match &result.failure {
             Some(failure) if debugger::is_requested() => self.replay(&failure.trace()),
             _ => result,
-        })
+        }
     }
 
     /// Like [`Simulation::in_order`](crate::Simulation::in_order).
@@ -138,7 +154,7 @@ impl Program {
             Mode::Untimed(bounds) => bounds,
             Mode::Timed(_) => Bounds::default().without_limits(),
         };
-        let start = start_node(&self.programs, stderr, &self.test.config, mode, None);
+        let start = start_node(&self.programs, stderr, &self.test.config, mode, None, self.cut_off.clone());
 
         Setup {
             max_running: MAX_PROCESSES,

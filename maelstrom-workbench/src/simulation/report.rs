@@ -6,13 +6,13 @@ use std::{
     panic::{AssertUnwindSafe, Location},
     path::PathBuf,
     sync::Arc,
-    time::Instant,
 };
 
 use super::{TestDefinition, diagnosis};
 use crate::{
     Difference, Quirk,
     base::{
+        clock::AwakeInstant,
         history::OperationErrors,
         terminal::{current_test, write_to_terminal},
     },
@@ -299,7 +299,7 @@ assert_eq!(report.bytes().by_type()[0].name, \"gossip\");
         };
 
         let deadline =
-            Instant::now().checked_add(self.test.diagnosis_time.unwrap_or_else(default_diagnosis_time));
+            Some(AwakeInstant::now() + self.test.diagnosis_time.unwrap_or_else(default_diagnosis_time));
         Budget { turning_point, shrinking: Some(shrinking), deadline }
     }
 

@@ -18,7 +18,10 @@ use maelstrom_workbench::{
 use super::Supervisor;
 use crate::{
     arguments::Plan,
-    test::execute::{context, create_store, processes, run_info},
+    test::{
+        execute::{processes, run_info},
+        store,
+    },
 };
 
 /// The journal, the logs and the data of a run. Dropping it deletes them.
@@ -26,6 +29,8 @@ pub(crate) struct Draft {
     /// A hidden folder in the user's store, so that keeping the files only takes a rename.
     root: PathBuf,
     store: Store,
+    /// Why the journal is not whole. That matters only if the run is kept.
+    error: Option<io::Error>,
 }
 
 impl Draft {
@@ -38,23 +43,24 @@ impl Draft {
         static DRAFTS: AtomicU64 = AtomicU64::new(0);
 
         let name = format!(".running-{}-{}", std::process::id(), DRAFTS.fetch_add(1, Ordering::Relaxed));
-        let root = plan.test.store.join(name);
-        let draft = Self { store: create_store(&root, plan)?, root };
+        let root = store::root(plan).join(name);
+        let mut draft = Self { store: store::create_below(&root, plan), root, error: None };
 
         let header = config.header(&run_info(plan), &*plan.workload);
-        let recorder = Arc::new(draft.store.record(header)?);
-        let config = RunConfig { observer: Some(Arc::clone(&recorder) as _), ..config.clone() };
+        let recorder = draft.store.record(header).map(Arc::new);
+        let observer = recorder.as_ref().ok().map(|recorder| Arc::clone(recorder) as _);
+        let config = RunConfig { observer, ..config.clone() };
 
         let mut processes = processes(plan, config, &draft.store)?;
         processes.stop = supervisor.stop_flag();
         let outcome = processes.run()?;
-        recorder.finish().map_err(|error| context(&error, "the journal can't be written"))?;
+        draft.error = recorder.and_then(|recorder| recorder.finish()).err();
 
         Ok((draft, outcome))
     }
 
     /// Moves the files to the folder of a run, and adds its results and its report.
-    pub(crate) fn keep(self, run: &mut RunRecord, store: &Store, info: RunInfo) -> io::Result<()> {
+    pub(crate) fn keep(mut self, run: &mut RunRecord, store: &Store, info: RunInfo) -> io::Result<()> {
         // A crash names the log of its node.
         let absolute = |folder: &Path| path::absolute(folder).map(|folder| folder.display().to_string());
         let (old, new) = (absolute(self.store.path())?, absolute(store.path())?);
@@ -62,9 +68,8 @@ impl Draft {
             problem.text = problem.text.replace(&old, &new);
         }
 
-        self.move_to(store).and_then(|()| run.write(store, None, info)).map_err(|error| {
-            context(&error, &format!("{}: results can't be written", store.path().display()))
-        })
+        let written = self.move_to(store).and_then(|()| run.write(store, None, info));
+        self.error.take().map_or(written, Err)
     }
 
     fn move_to(&self, store: &Store) -> io::Result<()> {

@@ -58,7 +58,7 @@ pub(in crate::test) fn shrink(plan: &Plan, outcome: &Outcome, diagnosing: Diagno
         lines.row("shrunk", &shrunk.to_string());
         match stored {
             Ok(command) => lines.verbatim("reproduce it", &command),
-            Err(error) => eprintln!("the shrunk run can't be stored ({error})"),
+            Err(error) => eprintln!("{}: the shrunk run can't be stored ({error})", store.path().display()),
         }
         lines.row("", "(a run in real time is not exactly reproducible: `--test-count 5` tries it again)");
     } else {

@@ -8,10 +8,10 @@ use std::{
         mpsc::{self, RecvTimeoutError},
     },
     thread,
-    time::{Duration, Instant},
+    time::Duration,
 };
 
-use maelstrom_workbench::__private::Interrupt;
+use maelstrom_workbench::__private::{AwakeInstant, Interrupt};
 
 use crate::{
     output::show_progress,
@@ -20,7 +20,7 @@ use crate::{
 
 /// While it exists, a signal only stops the runs, so that what they have found can still be stored.
 pub(crate) struct Supervisor {
-    start: Instant,
+    start: AwakeInstant,
     time_limit: Duration,
     interrupt: Interrupt,
     stop: Arc<AtomicBool>,
@@ -30,7 +30,7 @@ pub(crate) struct Supervisor {
 impl Supervisor {
     pub(crate) fn new(time_limit: Duration) -> io::Result<Self> {
         Ok(Self {
-            start: Instant::now(),
+            start: AwakeInstant::now(),
             time_limit,
             interrupt: Interrupt::new()?,
             stop: Arc::default(),
@@ -92,7 +92,7 @@ impl Supervisor {
             if self.on_terminal {
                 show_progress(&format!("{} · {left}", progress()));
             } else if logged_at.elapsed() >= LOG_INTERVAL {
-                logged_at = Instant::now();
+                logged_at = AwakeInstant::now();
                 eprintln!("{} · {left}", progress());
             }
         }

@@ -12,12 +12,12 @@ use std::{
     ops::{ControlFlow, Range},
     path::PathBuf,
     sync::{Arc, Mutex, MutexGuard, PoisonError},
-    time::{Duration, Instant},
+    time::Duration,
 };
 
 use clap::Args;
 use maelstrom_workbench::{
-    __private::{Interrupt, RunConfig, Transcriber, parallel},
+    __private::{AwakeInstant, Interrupt, RunConfig, Transcriber, parallel},
     checker::Verdict,
 };
 
@@ -30,7 +30,7 @@ use crate::{
     arguments::{ArgErrors, Plan, Test, command_line},
     output::show_progress,
     summary::printable,
-    test::{self, lock_step, reruns::Transcribed},
+    test::{self, lock_step, reruns::Transcribed, store},
 };
 
 /// The options of `test` for many runs.
@@ -83,11 +83,13 @@ enum EarlyEnd {
     Signal(i32),
     /// A node did not start. Further runs would mostly wait for it in vain.
     NoStart,
+    /// A run could not be made, or its result could not be written.
+    Error(io::Error),
 }
 
 pub(crate) fn run(test: &Test, sweep: &Sweep, time_limit: Option<Duration>) -> Result<Status, Failure> {
     let mut gaps = Vec::new();
-    let mut status = None;
+    let mut early_end = None;
 
     let mut records = if let Some(file) = &sweep.table {
         record::read(file)?
@@ -95,9 +97,11 @@ pub(crate) fn run(test: &Test, sweep: &Sweep, time_limit: Option<Duration>) -> R
         let jobs = jobs(&lock_step::simulated_if_possible(test)?, sweep)?;
         let (records, end) = make(sweep, &jobs, time_limit)?;
 
-        if let Some(end) = end.filter(|end| records.len() < jobs.len() || end.status().is_some()) {
+        if let Some(end) =
+            end.filter(|end| records.len() < jobs.len() || !matches!(end, EarlyEnd::TimeLimit(_)))
+        {
             gaps.push(end.describe(records.len(), jobs.len()));
-            status = end.status();
+            early_end = Some(end);
         }
         records
     };
@@ -115,7 +119,12 @@ pub(crate) fn run(test: &Test, sweep: &Sweep, time_limit: Option<Duration>) -> R
     }
 
     let verdicts = records.iter().map(Record::verdict).chain(gaps.iter().map(|_| Verdict::Unknown));
-    Ok(status.unwrap_or(Status::Judged(Verdict::all(verdicts))))
+    match early_end {
+        None | Some(EarlyEnd::TimeLimit(_)) => Ok(Status::Judged(Verdict::all(verdicts))),
+        Some(EarlyEnd::Signal(signal)) => Ok(Status::Interrupted(signal)),
+        Some(EarlyEnd::NoStart) => Ok(Status::Failed),
+        Some(EarlyEnd::Error(error)) => Err(error.into()),
+    }
 }
 
 impl EarlyEnd {
@@ -130,15 +139,7 @@ impl EarlyEnd {
             }
             Self::Signal(_) => format!("it was interrupted {when}"),
             Self::NoStart => format!("it ended {when}, since a node did not start"),
-        }
-    }
-
-    /// Returns how the program ends, unless the verdicts decide that.
-    fn status(&self) -> Option<Status> {
-        match self {
-            Self::TimeLimit(_) => None,
-            Self::Signal(signal) => Some(Status::Interrupted(*signal)),
-            Self::NoStart => Some(Status::Failed),
+            Self::Error(_) => format!("an error ended it {when}"),
         }
     }
 }
@@ -148,10 +149,10 @@ impl Results {
     fn add(&self, record: Record) -> io::Result<usize> {
         // The lock also keeps the lines of different workers apart.
         let mut records = self.lock();
-        self.output.write(&record)?;
+        let written = self.output.write(&record);
 
         records.push(record);
-        Ok(records.len())
+        written.map(|()| records.len())
     }
 
     fn lock(&self) -> MutexGuard<'_, Vec<Record>> {
@@ -240,13 +241,21 @@ fn make(
     time_limit: Option<Duration>,
 ) -> io::Result<(Vec<Record>, Option<EarlyEnd>)> {
     let results = Results { records: Mutex::default(), output: Output::create(sweep.output.as_deref())? };
+    if let Some(job) = jobs.first() {
+        store::root(&job.plan);
+    }
 
     let end = if jobs.iter().all(|job| job.plan.test.simulate) {
-        simulate_all(jobs, sweep.jobs, time_limit, &results)?
+        simulate_all(jobs, sweep.jobs, time_limit, &results)
     } else {
-        processes::run_all(jobs, sweep.jobs, time_limit, &results)?
+        processes::run_all(jobs, sweep.jobs, time_limit, &results)
     };
-    Ok((results.records.into_inner().unwrap_or_else(PoisonError::into_inner), end))
+
+    let records = results.records.into_inner().unwrap_or_else(PoisonError::into_inner);
+    match end {
+        Err(error) if records.is_empty() => Err(error),
+        end => Ok((records, end.unwrap_or_else(|error| Some(EarlyEnd::Error(error))))),
+    }
 }
 
 fn simulate_all(
@@ -255,7 +264,7 @@ fn simulate_all(
     time_limit: Option<Duration>,
     results: &Results,
 ) -> io::Result<Option<EarlyEnd>> {
-    let start = Instant::now();
+    let start = AwakeInstant::now();
     let on_terminal = io::stderr().is_terminal();
 
     let repeater = Repeater::new(jobs.len());
@@ -267,13 +276,13 @@ fn simulate_all(
             return ControlFlow::Break(Ok(EarlyEnd::TimeLimit(limit)));
         }
 
-        // A signal cuts the run off, or its repetition.
-        let record = simulate(job, number == 0, &repeater);
+        // A run that a signal cuts off is an error.
+        let added = simulate(job, number == 0, &repeater).and_then(|record| results.add(record));
         if let Some(signal) = interrupt.signal() {
             return ControlFlow::Break(Ok(EarlyEnd::Signal(signal)));
         }
 
-        match record.and_then(|record| results.add(record)) {
+        match added {
             Ok(ended) if on_terminal => show_progress(&format!("{ended} of {} runs", jobs.len())),
             Ok(_) => {}
             Err(error) => return ControlFlow::Break(Err(error)),
@@ -293,7 +302,7 @@ fn simulate(Job { plan, seed, place }: &Job, is_first: bool, repeater: &Repeater
 
     let mut record =
         Record::of(&transcribed.run, plan, command_line::for_workbench(plan, *seed), place.clone());
-    repeater.repeat(plan, &transcribed, is_first, &mut record)?;
+    repeater.repeat(plan, &transcribed, is_first, &mut record);
     Ok(record)
 }
 

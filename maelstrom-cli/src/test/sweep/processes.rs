@@ -1,6 +1,6 @@
 //! A sweep with processes in real time. A run that is not valid is stored, since its seed may not fail again.
 
-use std::{io, ops::ControlFlow, sync::Mutex, time::Duration};
+use std::{io, ops::ControlFlow, time::Duration};
 
 use maelstrom_workbench::{
     __private::{RunRecord, Warning, parallel},
@@ -12,8 +12,9 @@ use crate::{
     arguments::{Plan, command_line},
     summary::{Lines, count},
     test::{
-        execute::{create_store, run_info},
+        execute::run_info,
         real_time::{self, Draft, Supervisor},
+        store,
     },
 };
 
@@ -77,7 +78,7 @@ fn run(job: &Job, supervisor: &Supervisor, results: &Results) -> io::Result<Opti
 
     let mut stored = None;
     if run.verdict() != Verdict::Valid {
-        let folder = keep(draft, &mut run, &plan)?;
+        let folder = keep(draft, &mut run, &plan);
         supervisor.say(describe_failure(&run, &folder).trim_end());
         stored = Some(folder);
     }
@@ -91,16 +92,13 @@ fn run(job: &Job, supervisor: &Supervisor, results: &Results) -> io::Result<Opti
 }
 
 /// Stores a run like any other, and returns its folder.
-fn keep(draft: Draft, run: &mut RunRecord, plan: &Plan) -> io::Result<String> {
-    // The links to the latest run are replaced by way of one temporary name for each program.
-    static LINKS: Mutex<()> = Mutex::new(());
-    let store = {
-        let _guard = LINKS.lock();
-        create_store(&plan.test.store, plan)?
-    };
+fn keep(draft: Draft, run: &mut RunRecord, plan: &Plan) -> String {
+    let store = store::create(plan);
 
-    draft.keep(run, &store, run_info(plan))?;
-    Ok(store.path().display().to_string())
+    if let Err(error) = draft.keep(run, &store, run_info(plan)) {
+        run.warnings.insert(0, store::loss(&store, &error));
+    }
+    store.path().display().to_string()
 }
 
 /// Says where a run is, with what the table has no room for: why it did not start, and whether the machine

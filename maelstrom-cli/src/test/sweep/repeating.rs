@@ -1,9 +1,6 @@
 //! The simulated runs of a sweep that are repeated: the first, and those that the table lists as failures.
 
-use std::{
-    io,
-    sync::atomic::{AtomicUsize, Ordering},
-};
+use std::sync::atomic::{AtomicUsize, Ordering};
 
 use maelstrom_workbench::{
     __private::{Divergence, Journal},
@@ -13,10 +10,12 @@ use maelstrom_workbench::{
 use super::{record::Record, table::MAX_FAILURES};
 use crate::{
     arguments::Plan,
+    style::warn,
     test::{
         BRIEF,
-        execute::{Diagnosing, create_store, diagnose},
+        execute::{Diagnosing, diagnose},
         reruns::Transcribed,
+        store,
     },
 };
 
@@ -33,34 +32,29 @@ impl Repeater {
 
     /// Repeats a run if it is one of those, and notes a difference in its record. A failure that its seed does not reproduce is
     /// stored.
-    pub(super) fn repeat(
-        &self,
-        plan: &Plan,
-        transcribed: &Transcribed,
-        is_first: bool,
-        record: &mut Record,
-    ) -> io::Result<()> {
+    pub(super) fn repeat(&self, plan: &Plan, transcribed: &Transcribed, is_first: bool, record: &mut Record) {
         let first = transcribed.first_run(plan);
 
         if first.run.verdict() == Verdict::Valid {
             let divergence = is_first.then(|| first.spot_check(self.runs)).flatten();
             record.not_repeated = divergence.as_ref().map(Divergence::to_string);
-            return Ok(());
+            return;
         }
 
         let is_listed = self.failures.fetch_add(1, Ordering::Relaxed) < MAX_FAILURES;
         let times = usize::from(is_listed && !first.run.has_hit_slow_limit());
-        let Some(divergence) = first.repeat(times) else { return Ok(()) };
+        let Some(divergence) = first.repeat(times) else { return };
         record.not_repeated = Some(divergence.to_string());
 
-        let store = create_store(&plan.test.store, plan)?;
+        let store = store::create(plan);
         let budget = Diagnosing::with(BRIEF).budget(plan, false);
         let (diagnosis, written) =
             diagnose(plan, &first, Some(divergence), (&store, Journal::Missing), budget);
-        written?;
+        if let Err(error) = written {
+            warn(store::loss(&store, &error));
+        }
 
         record.explanation = diagnosis.evidence.and_then(|it| it.run.explanations().into_iter().next());
         record.stored = Some(store.path().display().to_string());
-        Ok(())
     }
 }

@@ -8,7 +8,7 @@ use maelstrom_workbench::{
 };
 
 use super::record::Record;
-use crate::{style::Style, test::reruns};
+use crate::{style::Style, summary::printable, test::reruns};
 
 pub(super) const MAX_FAILURES: usize = 20;
 /// Width of the longest bar of the chart, in characters.
@@ -210,7 +210,6 @@ fn not_repeated(records: &[Record]) -> Vec<String> {
 }
 
 fn failure(record: &Record, label: &str) -> String {
-    let printable = |text: &str| text.replace(char::is_control, "\u{fffd}");
     let why = record.explanation.as_deref().unwrap_or_default();
 
     // The stored run has the rest of a long reason, such as the output of a node that crashed.

@@ -14,10 +14,7 @@ mod random_walk;
 mod shrink;
 mod walker;
 
-use std::{
-    collections::BTreeSet,
-    time::{Duration, Instant},
-};
+use std::collections::BTreeSet;
 
 pub(super) use self::audit::Audit;
 use self::{
@@ -26,10 +23,8 @@ use self::{
     pass::Pass,
 };
 use super::{Bounds, Exploration, Setup, doubt::Doubt, local_steps::Merging, state_space::Limits};
+use crate::base::clock::AwakeInstant;
 use crate::{harness::panics, model_check::trace::Origin};
-
-/// A longer time limit means none, and might not fit into an `Instant`.
-const MAX_TIME: Duration = Duration::from_secs(u32::MAX as u64);
 
 /// What is searched.
 #[derive(Clone, Copy)]
@@ -53,8 +48,8 @@ enum Difference {
 
 /// Searches for a counterexample.
 pub(crate) fn check(mut plan: Plan<'_>) -> Exploration {
-    let start = Instant::now();
-    let limits = Limits { deadline: Some(start + plan.bounds.time.min(MAX_TIME)), steps: None };
+    let start = AwakeInstant::now();
+    let limits = Limits { deadline: Some(start + plan.bounds.time), steps: None };
     let mut merging = Merging::IgnoringClocks;
 
     let mut pass = panics::without_messages(|| {

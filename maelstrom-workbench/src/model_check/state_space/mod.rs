@@ -21,11 +21,7 @@ mod timeouts;
 mod transitions;
 mod warm_up;
 
-use std::{
-    cell::OnceCell,
-    rc::Rc,
-    time::{Duration, Instant},
-};
+use std::{cell::OnceCell, rc::Rc, time::Duration};
 
 pub(super) use self::state::Budget;
 use self::{
@@ -53,6 +49,7 @@ use super::{
     violation::{Defect, Violation},
 };
 use crate::{
+    base::{clock::AwakeInstant, signals::is_interrupted},
     harness::{properties::Monitor, services::Services},
     model_check::trace::{Origin, Outcome, Trace, Version, WarmUp},
     timed::host::CALL_TIMEOUT,
@@ -117,7 +114,7 @@ pub(crate) struct StateSpace {
 /// When walks and recoveries are abandoned. Then they report no violation.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Limits {
-    pub(super) deadline: Option<Instant>,
+    pub(super) deadline: Option<AwakeInstant>,
     /// The maximum of the [executed steps](StateSpace::executed_steps).
     pub(super) steps: Option<usize>,
 }
@@ -310,7 +307,7 @@ impl StateSpace {
         self.merging == Merging::IgnoringClocks && self.has_observed(|node| node.has_read_clock)
     }
 
-    /// Whether the limits are reached, or the tables have turned out to be of no use.
+    /// Whether the limits are reached, a signal has come, or the tables have turned out to be of no use.
     pub(super) fn must_stop(&self) -> bool {
         let is_nondeterministic =
             self.merging == Merging::Never && self.has_observed(|node| node.has_diverged);
@@ -318,10 +315,9 @@ impl StateSpace {
 
         is_search && (self.needs_clocks() || is_nondeterministic)
             || self.limits.steps.is_some_and(|steps| self.executed_steps() >= steps)
-            || self
-                .limits
-                .deadline
-                .is_some_and(|deadline| self.reached_limit.is_some() || Instant::now() >= deadline)
+            || self.limits.deadline.is_some_and(|deadline| {
+                self.reached_limit.is_some() || deadline.is_past() || is_interrupted()
+            })
     }
 
     /// Whether clients talk to a node in this state.

@@ -16,15 +16,17 @@ use rustix::{
     process::{Pid, Signal, kill_process_group},
 };
 
+use super::CutOff;
 use super::shared_core::SharedCore;
 use crate::{
+    base::clock::AwakeInstant,
     harness::record::Limit,
-    programs::process::{MAX_LINE, NodeGroup, is_interrupted},
+    programs::process::{MAX_LINE, NodeGroup},
 };
 
 /// The time limit for one step of a program, by the wall clock.
 const STEP_TIMEOUT: Duration = Duration::from_secs(10);
-/// The longest single wait. One that takes longer counts as this much, since the workbench was suspended or had no core.
+/// The longest single wait. One that takes longer counts as this much, since the workbench had no core.
 const MAX_WAIT: Duration = Duration::from_millis(200);
 /// The maximum size of all answers in one step, in bytes.
 const MAX_STEP_BYTES: usize = MAX_LINE;
@@ -39,6 +41,7 @@ pub(super) const BUFFER_BYTES: usize = 64 << 10;
 pub(super) struct Connection {
     child: Child,
     registration: Option<NodeGroup>,
+    cut_off: CutOff,
     commands: ChildStdin,
     /// The commands that the next step sends.
     queued: Vec<u8>,
@@ -53,12 +56,13 @@ pub(super) struct Connection {
 }
 
 impl Connection {
-    pub(super) fn open(program: &mut Command) -> io::Result<Self> {
+    pub(super) fn open(program: &mut Command, cut_off: CutOff) -> io::Result<Self> {
         let mut child = program.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn()?;
         let pipes = child.stdin.take().zip(child.stdout.take());
         let (commands, stdout) = pipes.expect("both are pipes");
 
         let connection = Self {
+            cut_off,
             registration: Some(NodeGroup::of(&child)),
             child,
             commands,
@@ -107,7 +111,7 @@ impl Connection {
             match self.commands.write(rest) {
                 Ok(written) => rest = &rest[written..],
                 Err(error) if matches!(error.kind(), ErrorKind::WouldBlock | ErrorKind::Interrupted) => {
-                    wait_for(&self.commands, PollFlags::OUT, &mut self.waited)?;
+                    wait_for(&self.commands, PollFlags::OUT, &mut self.waited, &self.cut_off)?;
                 }
                 Err(error) if error.kind() == ErrorKind::BrokenPipe => return Err(ended()),
                 Err(error) => return Err(error),
@@ -129,7 +133,7 @@ impl Connection {
         line.clear();
         while line.last() != Some(&b'\n') {
             if self.answers.buffer().is_empty() {
-                wait_for(self.answers.get_ref(), PollFlags::IN, &mut self.waited)?;
+                wait_for(self.answers.get_ref(), PollFlags::IN, &mut self.waited, &self.cut_off)?;
             }
 
             let chunk = self.answers.fill_buf()?;
@@ -157,7 +161,7 @@ impl Connection {
 
     /// Returns how a program has ended that has closed a pipe.
     pub(super) fn exit_status(&mut self) -> Option<ExitStatus> {
-        let start = Instant::now();
+        let start = AwakeInstant::now();
         while start.elapsed() < EXIT_TIMEOUT {
             if let Some(status) = self.child.try_wait().ok()? {
                 return Some(status);
@@ -186,15 +190,13 @@ fn ended() -> io::Error {
 }
 
 /// Waits until a pipe is ready, and adds to the time for which the step has `waited`.
-fn wait_for(pipe: impl AsFd, event: PollFlags, waited: &mut Duration) -> io::Result<()> {
+fn wait_for(pipe: impl AsFd, event: PollFlags, waited: &mut Duration, cut_off: &CutOff) -> io::Result<()> {
     let timeout = Timespec::try_from(MAX_WAIT).expect("it is short");
 
     while *waited < STEP_TIMEOUT {
-        if is_interrupted() {
-            return Err(io::Error::other("the workbench was interrupted"));
-        }
+        cut_off.check(*waited)?;
 
-        let start = Instant::now();
+        let start = AwakeInstant::now();
         let ready = poll(&mut [PollFd::new(&pipe, event)], Some(&timeout));
         *waited += start.elapsed().min(MAX_WAIT);
 

@@ -6,6 +6,7 @@ use maelstrom::__private::DeclaredHandler;
 
 use super::MAX_EXCERPT;
 use crate::{
+    base::terminal::harmless_line,
     harness::handler_coverage::HandlerCoverage,
     programs::process::{NodeProgram, Programs},
     timed::cluster::excerpt,
@@ -54,7 +55,7 @@ impl ProcessHandlers {
         }
         let pairs: Vec<(String, Option<String>)> = serde_json::from_str(json).ok()?;
 
-        let printable = |name: &str| excerpt(name, MAX_EXCERPT).replace(char::is_control, "\u{fffd}");
+        let printable = |name: &str| harmless_line(&excerpt(name, MAX_EXCERPT));
         let handlers = pairs.iter().map(|(part, method)| DeclaredHandler {
             part: printable(part),
             method: method.as_deref().map(|method| printable(method).into()),

@@ -4,6 +4,7 @@
 //! environment, and then takes commands instead of messages; `maelstrom`'s module `lockstep` describes them.
 
 mod connection;
+mod cut_off;
 mod handlers;
 mod shared_core;
 
@@ -24,14 +25,15 @@ use maelstrom::{
 };
 use serde::de::IgnoredAny;
 
+pub(super) use self::cut_off::CutOff;
 use self::{
     connection::{BUFFER_BYTES, Connection, MAX_STEP_ITEMS, beyond_limit},
     handlers::{ProcessHandlers, ProgramHandlers},
     shared_core::SharedCore,
 };
-use super::process::{StepInProgress, is_interrupted, launch};
+use super::process::{Interrupt, ProcessRecord, StepInProgress, interruption_warning, launch};
 use crate::{
-    base::{format_version::Format, layout::role_of},
+    base::{format_version::Format, layout::role_of, terminal::harmless_line},
     harness::{
         checker::Options,
         node::{NodeHashes, NodeInput, NodeStart, SimulatedNode, StartNode, node_seed},
@@ -74,19 +76,53 @@ pub fn simulate(
     checks: &Options,
     transcriber: &mut Transcriber,
 ) -> io::Result<RunRecord> {
+    let cut_off = CutOff::of_run();
+    let run = simulate_until(&cut_off, programs, stderr, config, workload, checks, transcriber)?;
+
+    if cut_off.has_happened() { Err(io::ErrorKind::Interrupted.into()) } else { Ok(run) }
+}
+
+/// Like [`simulate`], but a run that a signal has cut off is returned as far as it got.
+///
+/// # Errors
+/// If a node can't be started at the beginning.
+pub fn simulate_interruptibly(
+    interrupt: &Interrupt,
+    programs: &Programs,
+    stderr: fn() -> Stdio,
+    config: RunConfig,
+    workload: &dyn Workload,
+    checks: &Options,
+    transcriber: &mut Transcriber,
+) -> io::Result<ProcessRecord> {
+    let cut_off = CutOff::of_run();
+    let mut run = simulate_until(&cut_off, programs, stderr, config, workload, checks, transcriber)?;
+
+    let interrupted = interrupt.signal().filter(|_| cut_off.has_happened());
+    if let Some(signal) = interrupted {
+        run.warnings.insert(0, interruption_warning(signal, &run));
+    }
+    Ok(ProcessRecord { run, crashes: Vec::new(), interrupted })
+}
+
+fn simulate_until(
+    cut_off: &CutOff,
+    programs: &Programs,
+    stderr: fn() -> Stdio,
+    config: RunConfig,
+    workload: &dyn Workload,
+    checks: &Options,
+    transcriber: &mut Transcriber,
+) -> io::Result<RunRecord> {
     let blocking = BlockingHandlers::default();
     let handlers = transcriber.handlers.is_some().then(ProgramHandlers::default);
     let core = SharedCore::new().map(Rc::new);
     let timed = Timed { blocking: Rc::clone(&blocking), core, is_for_report: config.is_for_report() };
-    let start = start_node(programs, stderr, &config, Mode::Timed(timed), handlers.clone());
+    let start = start_node(programs, stderr, &config, Mode::Timed(timed), handlers.clone(), cut_off.clone());
     let config = RunConfig { layout: programs.layout(), ..config };
     let host = Host::new(config, workload, Box::new(move |node| start(node)))?;
 
     let mut run = host.run(checks, transcriber);
-    if is_interrupted() {
-        return Err(io::ErrorKind::Interrupted.into());
-    }
-
     run.warnings.extend(blocking.borrow().values().map(Warning::remark));
     transcriber.handlers = handlers.map(|handlers| handlers.coverage(programs));
     Ok(run)
@@ -114,6 +150,7 @@ pub(super) fn start_node(
     config: &RunConfig,
     mode: Mode,
     handlers: Option<ProgramHandlers>,
+    cut_off: CutOff,
 ) -> StartNode {
     let programs = programs.clone();
     let (names, seed) = (config.nodes.clone(), config.seed);
@@ -124,7 +161,8 @@ pub(super) fn start_node(
         command.stderr(stderr());
         let handlers = handlers.as_ref().map(|handlers| handlers.ask(program, &mut command));
 
-        let mut process = LockstepProcess::start(&mut command, name, seed, &start, &mode, handlers)?;
+        let mut process =
+            LockstepProcess::start(&mut command, name, seed, &start, &mode, handlers, cut_off.clone())?;
         process.program = programs.are_several().then(|| program.name());
         Ok(Box::new(process))
     })
@@ -137,7 +175,7 @@ pub(super) fn try_each(
     config: &RunConfig,
     mode: Mode,
 ) -> io::Result<()> {
-    let start = start_node(programs, stderr, config, mode, None);
+    let start = start_node(programs, stderr, config, mode, None, CutOff::default());
     let mut roles = BTreeSet::new();
 
     for (node, name) in config.nodes.iter().enumerate().filter(|(_, name)| roles.insert(role_of(name))) {
@@ -190,6 +228,7 @@ impl LockstepProcess {
         start: &NodeStart,
         mode: &Mode,
         handlers: Option<ProcessHandlers>,
+        cut_off: CutOff,
     ) -> io::Result<Self> {
         let (seed, run, fingerprints) = match mode {
             Mode::Timed(run) => {
@@ -214,7 +253,7 @@ impl LockstepProcess {
             core.leave();
         }
         let path = program.get_program().display().to_string();
-        let connection = Connection::open(program).map_err(|error| {
+        let connection = Connection::open(program, cut_off).map_err(|error| {
             let cause =
                 launch::cause_of(program.get_program().as_ref(), &error).map(|cause| format!(" ({cause})"));
             wrap(&error, format_args!("{path} can't be started{}", cause.unwrap_or_default()))
@@ -263,7 +302,7 @@ impl LockstepProcess {
         }
 
         let hint = match error.kind() {
-            io::ErrorKind::Unsupported | io::ErrorKind::QuotaExceeded => "",
+            io::ErrorKind::Unsupported | io::ErrorKind::QuotaExceeded | io::ErrorKind::Interrupted => "",
             _ => ": it does not support lock step, as programs that use `maelstrom::run` do",
         };
         wrap(error, format_args!("{refusal}{hint}"))
@@ -318,7 +357,7 @@ impl LockstepProcess {
     /// Handles one answer. Returns whether it was the last.
     fn answer(&mut self, line: &str) -> io::Result<bool> {
         let unknown = || {
-            let quoted = excerpt(line.trim_end(), MAX_EXCERPT).replace(char::is_control, "\u{fffd}");
+            let quoted = harmless_line(&excerpt(line.trim_end(), MAX_EXCERPT));
             io::Error::new(io::ErrorKind::InvalidData, format!("invalid answer `{quoted}`"))
         };
         let (word, rest) = line.split_once(' ').unwrap_or((line.trim_end(), ""));

@@ -1,6 +1,6 @@
 //! The one rule for signals such as Ctrl-C.
 //!
-//! While an [`Interrupt`] exists, they end runs early, so that what is known can be printed and stored. At any other time they
+//! While an [`Interrupt`] exists, they end runs and searches early, so that what is known can be printed and stored. At any other time they
 //! end the program, as usual, but only after nodes that may hang. A signal that was ignored at the start, as with `nohup`, stays
 //! ignored.
 //!
@@ -28,7 +28,11 @@ use signal_hook::{
     flag, low_level,
 };
 
-use super::ignored_signals::is_ignored;
+use super::{Exit, ignored_signals::is_ignored};
+use crate::{
+    base::signals::{FLAGS, Flags},
+    harness::record::{RunRecord, Warning},
+};
 
 static HANDLERS: LazyLock<Handlers> = LazyLock::new(Handlers::register);
 static STATE: Mutex<State> =
@@ -38,8 +42,8 @@ static STATE: Mutex<State> =
 struct Handlers {
     /// The signals that were not ignored.
     signals: Vec<i32>,
-    /// The last one that nobody has finished with, or 0.
-    pending: Arc<AtomicUsize>,
+    /// [`Flags::pending`].
+    pending: &'static Arc<AtomicUsize>,
     /// Whether a signal ends the program at once.
     is_idle: Arc<AtomicBool>,
 }
@@ -61,12 +65,11 @@ pub struct Interrupt {
     /// Becomes readable upon a signal.
     pipe: PipeReader,
     signal: Arc<AtomicUsize>,
-    was_continued: Arc<AtomicBool>,
     handlers: Vec<SigId>,
 }
 
 /// A step of a program in lock step. Between steps such a program ends with its input, but during one it may hang. So a signal
-/// waits until this is dropped, and the step has to look at [`is_interrupted`].
+/// waits until this is dropped, and the step has to look at [`Flags::pending`].
 pub(crate) struct StepInProgress(());
 
 /// A process group that is killed before a signal that has waited ends this program.
@@ -88,10 +91,8 @@ impl Interrupt {
             state.runs.insert(state.next_run, run);
             state.next_run
         });
-        let mut interrupt =
-            Self { number, pipe, signal, was_continued: Arc::default(), handlers: Vec::new() };
+        let mut interrupt = Self { number, pipe, signal, handlers: Vec::new() };
 
-        interrupt.handlers.push(flag::register(SIGCONT, Arc::clone(&interrupt.was_continued))?);
         for &signal in &HANDLERS.signals {
             interrupt.handlers.push(flag::register_usize(
                 signal,
@@ -122,13 +123,8 @@ impl Interrupt {
         signal_in(&self.signal)
     }
 
-    /// Returns whether the program was continued after a suspension, since this last returned `true`.
-    pub(super) fn take_continuation(&self) -> bool {
-        self.was_continued.swap(false, Ordering::Relaxed)
-    }
-
     /// Leaves a signal to other runs, or else lets it end the program.
-    pub(super) fn pass_on(self) {
+    pub fn pass_on(self) {
         State::change(|state| state.runs.remove(&self.number));
     }
 }
@@ -180,10 +176,12 @@ impl Handlers {
     fn register() -> Self {
         let signals =
             [SIGINT, SIGTERM, SIGHUP, SIGQUIT].into_iter().filter(|signal| !is_ignored(*signal)).collect();
-        let handlers = Self { signals, pending: Arc::default(), is_idle: Arc::new(true.into()) };
+        let Flags { pending, was_continued } = FLAGS.get_or_init(Flags::default);
+        let handlers = Self { signals, pending, is_idle: Arc::new(true.into()) };
 
+        flag::register(SIGCONT, Arc::clone(was_continued)).expect("it can be handled");
         for &signal in &handlers.signals {
-            flag::register_usize(signal, Arc::clone(&handlers.pending), as_flag(signal))
+            flag::register_usize(signal, Arc::clone(pending), as_flag(signal))
                 .and_then(|_| flag::register_conditional_default(signal, Arc::clone(&handlers.is_idle)))
                 .expect("these can be handled");
         }
@@ -204,7 +202,7 @@ impl State {
 
         // Who quits does not want to wait for results.
         if let Some(signal) =
-            signal_in(&HANDLERS.pending).filter(|signal| state.runs.is_empty() || *signal == SIGQUIT)
+            signal_in(HANDLERS.pending).filter(|signal| state.runs.is_empty() || *signal == SIGQUIT)
         {
             for group in &state.groups {
                 // It may have ended already.
@@ -230,9 +228,10 @@ pub fn hang_up() -> bool {
     !state.runs.is_empty()
 }
 
-/// Whether a signal is waiting for the current steps to end.
-pub(crate) fn is_interrupted() -> bool {
-    signal_in(&HANDLERS.pending).is_some()
+/// Returns the warning for a run that a signal has ended.
+pub(crate) fn interruption_warning(signal: i32, run: &RunRecord) -> Warning {
+    let (by, at) = (Exit::Signal(signal), run.duration.as_secs_f64());
+    Warning::remark(format!("interrupted by {by} after {at:.1} s; the verdict covers only the time before"))
 }
 
 fn as_flag(signal: i32) -> usize {

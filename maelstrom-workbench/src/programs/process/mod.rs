@@ -40,7 +40,7 @@ pub use self::{
     programs::{NodeProgram, Programs},
 };
 pub(crate) use self::{
-    interrupt::{NodeGroup, StepInProgress, is_interrupted},
+    interrupt::{NodeGroup, StepInProgress, interruption_warning},
     node::MAX_LINE,
 };
 use maelstrom_check::__private::CompactSort;
@@ -151,11 +151,7 @@ impl<'w> ProcessRun<'w> {
         // It qualifies everything else.
         run.warnings.compact_sort_by_key(|warning| warning.kind != WarningKind::FellBehind);
         if let Some(signal) = interrupted {
-            let (by, at) = (Exit::Signal(signal), run.duration.as_secs_f64());
-            let text =
-                format!("interrupted by {by} after {at:.1} s; the verdict covers only the time before");
-
-            run.warnings.insert(0, Warning::remark(text));
+            run.warnings.insert(0, interruption_warning(signal, &run));
         }
         Ok(ProcessRecord { run, crashes, interrupted })
     }

@@ -8,7 +8,7 @@ use std::{
     env, fs, io,
     path::Path,
     process::{self, Command},
-    time::{Duration, Instant, SystemTime, UNIX_EPOCH},
+    time::{Duration, SystemTime, UNIX_EPOCH},
 };
 
 use super::{
@@ -18,7 +18,10 @@ use super::{
     lines::{Fill, Line},
     node::NodeProcess,
 };
-use crate::base::{format_version::Format, history::without_numbers};
+use crate::{
+    base::clock::AwakeInstant,
+    base::{format_version::Format, history::without_numbers},
+};
 
 const VARIABLE: &str = "MAELSTROM_LOCKSTEP";
 const START: &str = "start 0 0";
@@ -144,7 +147,7 @@ fn conclude(commanded: &Trial, ordinary: &Trial) -> Option<ProgramKind> {
 /// A copy of the program that was given one line.
 struct Trial {
     process: NodeProcess,
-    started: Instant,
+    started: AwakeInstant,
     is_answer: fn(&str) -> bool,
     other_lines: usize,
     state: State,
@@ -174,7 +177,7 @@ impl Trial {
         // The pipe has room for it. A program that has closed the pipe is noticed by its exit.
         let _ = process.write();
 
-        Ok(Self { process, started: Instant::now(), is_answer, other_lines: 0, state: State::Waiting })
+        Ok(Self { process, started: AwakeInstant::now(), is_answer, other_lines: 0, state: State::Waiting })
     }
 
     /// Reads what it has written since the last call.

@@ -1,9 +1,6 @@
 //! Why a node does not answer, as far as its pipes tell. It is examined after the run, before it is killed.
 
-use std::{
-    thread,
-    time::{Duration, Instant},
-};
+use std::{thread, time::Duration};
 
 use super::{
     envelope,
@@ -11,7 +8,7 @@ use super::{
     node::NodeProcess,
 };
 use crate::{
-    base::layout::role_of,
+    base::{clock::AwakeInstant, layout::role_of},
     harness::reply::{body_of, type_of},
     timed::cluster::{Mistake, Unresponsive},
 };
@@ -75,9 +72,9 @@ fn unended_message(process: &NodeProcess) -> Option<String> {
 
 /// Waits for a successful reply to a client. Errors do not count, since the end of input makes pending calls fail.
 fn next_reply(process: &mut NodeProcess, timeout: Duration) -> Option<String> {
-    let deadline = Instant::now() + timeout;
+    let deadline = AwakeInstant::now() + timeout;
 
-    while Instant::now() < deadline {
+    while !deadline.is_past() {
         // A full pipe would block the node. The log can fail to be written, which the run has reported.
         let _ = process.read_errors();
         let fill = process.read_output();

@@ -22,6 +22,8 @@ use super::{
 };
 #[cfg(feature = "programs")]
 use super::{Recorder, recorder::Files};
+#[cfg(feature = "programs")]
+use crate::base::terminal::write_to_terminal;
 use crate::{
     Value,
     base::{
@@ -71,7 +73,7 @@ impl Store {
     /// Creates the folder of a run that begins now, below `root`, which is usually called `store`.
     ///
     /// # Errors
-    /// If a folder or a link can't be created.
+    /// If a folder can't be created. A link that can't be made only causes a warning.
     #[cfg(feature = "programs")]
     pub fn create(root: &Path, workload: &str, now: SystemTime) -> io::Result<Self> {
         let parent = root.join(workload);
@@ -91,13 +93,32 @@ impl Store {
         let folder = parent.join(&name);
         // A file system without locks only hides that it is running.
         let lock = File::open(&folder).and_then(|file| file.lock().map(|()| Arc::new(file))).ok();
-        for at in ["latest", "current"] {
-            link(&root.join(at), &Path::new(workload).join(&name))?;
-        }
-        link(&parent.join("latest"), Path::new(&name))?;
-        let store = Self { folder, report: REPORT, is_for_scripts: true, _lock: lock };
+        let store = Self { _lock: lock, ..Self::uncreated(folder) };
         fs::create_dir(store.node_logs())?;
+
+        let from_root = Path::new(workload).join(&name);
+        let links = [
+            (root.join("latest"), &*from_root),
+            (root.join("current"), &*from_root),
+            (parent.join("latest"), Path::new(&name)),
+        ];
+        // Some file systems have no links, and a copy of a store may have folders in their place.
+        let failed = links.iter().filter_map(|(at, target)| {
+            link(at, target).err().map(|error| format!("{} ({error})", at.display()))
+        });
+
+        let failed: Vec<String> = failed.collect();
+        if !failed.is_empty() {
+            let failed = failed.join(", ");
+            write_to_terminal(&format!("warning: no link to this run can be made at {failed}"));
+        }
         Ok(store)
+    }
+
+    /// Stands in for a folder that could not be created. All writes to it fail.
+    #[cfg(feature = "programs")]
+    pub(crate) fn uncreated(folder: PathBuf) -> Self {
+        Self { folder, report: REPORT, is_for_scripts: true, _lock: None }
     }
 
     /// Creates the folder for the run of a failing test: in `tmp` of cargo's target directory, or in the system's temporary
@@ -324,8 +345,11 @@ impl Store {
     ) -> io::Result<()> {
         let new = format!("{name}.new");
         let mut file = BufWriter::with_capacity(1 << 16, File::create(self.folder.join(&new))?);
-        write(&mut file)?;
-        file.flush()?;
+
+        // Half a file would only keep a full disk full.
+        write(&mut file)
+            .and_then(|()| file.flush())
+            .inspect_err(|_| drop(fs::remove_file(self.folder.join(&new))))?;
         fs::rename(self.folder.join(new), self.folder.join(name))
     }
 

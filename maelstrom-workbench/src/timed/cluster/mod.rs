@@ -317,6 +317,13 @@ impl<'w> Cluster<'w> {
         self.stop(Phase::Aborted);
     }
 
+    /// Ends the run for a reason outside of it, such as Ctrl-C.
+    pub(crate) fn interrupt(&mut self) {
+        if !self.is_done() {
+            self.stop(Phase::Aborted);
+        }
+    }
+
     /// Reports a problem, which makes the run invalid.
     pub(crate) fn problem(&mut self, kind: ProblemKind, text: String) {
         self.recorder().problem(kind, text);

@@ -496,6 +496,10 @@ impl<'h> Host<'h> {
     /// Ends the run, since a node can't be driven any more.
     #[cold]
     fn give_up(&mut self, node: usize, error: &io::Error) {
+        if error.kind() == io::ErrorKind::Interrupted {
+            return self.cluster.interrupt();
+        }
+
         let text = format!("{} has failed: {error}", self.names[node]);
         let kind = match error.kind() {
             io::ErrorKind::QuotaExceeded | io::ErrorKind::TimedOut => ProblemKind::Limit(Limit::Step),

@@ -11,14 +11,17 @@ use std::{
     io,
     ops::ControlFlow,
     sync::{Mutex, PoisonError},
-    time::{Duration, Instant},
+    time::Duration,
 };
 
 pub use self::{coverage::Coverage, round::RUNS_PER_ROUND};
 pub(crate) use self::{judging::has_success, round::Rounds};
 use self::{judging::has_wrong_history, progress::Progress, starvation::has_only_excused_problems};
 use crate::{
-    base::parallel::{cores, for_each},
+    base::{
+        clock::AwakeInstant,
+        parallel::{cores, for_each},
+    },
     harness::{
         checker::{Verdict, format::count},
         nemesis::Nemesis,
@@ -78,6 +81,8 @@ struct Findings {
     /// The numbers of the runs whose failure their strategy may have [caused](starvation).
     excused: BTreeSet<u64>,
     has_success: bool,
+    /// Whether a signal has kept a run from being made.
+    is_interrupted: bool,
     /// Of the valid runs with the options as given.
     unused_faults: UnusedFaults,
     /// The run to return, with its number.
@@ -97,6 +102,11 @@ enum Rank {
 
 impl Findings {
     fn add(&mut self, number: u64, strategy: &Named, run: Attempt) {
+        if run.as_ref().is_err_and(|error| error.kind() == io::ErrorKind::Interrupted) {
+            self.is_interrupted = true;
+            return;
+        }
+
         self.runs += 1;
         let is_as_given = strategy == PLAIN;
         let is_excused = self.excused.contains(&number);
@@ -136,9 +146,14 @@ impl Findings {
         self.best.as_ref().filter(|(rank, ..)| *rank == Rank::Failure).map(|(_, number, _)| *number)
     }
 
+    /// Whether the run with this number is not needed.
+    fn is_over_before(&self, number: u64) -> bool {
+        self.is_interrupted || self.first_failure().is_some_and(|failure| failure < number)
+    }
+
     fn conclude(self, rounds: &Rounds<'_>) -> io::Result<Found> {
         let Self { mut runs, coverage, undecided, excused, unused_faults, best, .. } = self;
-        let (rank, number, run) = best.expect("the first run was added");
+        let (rank, number, run) = best.ok_or(io::ErrorKind::Interrupted)?;
         let (mut run, transcript) = run?;
         run.warnings.retain(|warning| unused_faults.confirm(warning));
 
@@ -183,7 +198,7 @@ impl Findings {
 /// How many cores there are makes no difference to the result, and neither does the time limit, unless it ends the search.
 ///
 /// # Errors
-/// If `run` returns one.
+/// If `run` returns one. One of the kind `Interrupted` only ends the search, unless no run has ended before.
 ///
 /// # Panics
 /// If `run` does.
@@ -192,7 +207,7 @@ pub fn find(
     config: &RunConfig,
     run: &(dyn Fn(RunConfig) -> Attempt + Sync),
 ) -> io::Result<Found> {
-    let start = Instant::now();
+    let start = AwakeInstant::now();
     let rounds = Rounds::new(config, &search.survives);
     let findings = Mutex::new(Findings {
         runs: 0,
@@ -201,6 +216,7 @@ pub fn find(
         undecided: BTreeSet::new(),
         excused: BTreeSet::new(),
         has_success: false,
+        is_interrupted: false,
         unused_faults: UnusedFaults::default(),
         best: None,
     });
@@ -223,7 +239,7 @@ pub fn find(
     };
     let work = |number| {
         let is_late = search.time_limit.is_some_and(|limit| start.elapsed() >= limit);
-        if is_late || lock().first_failure().is_some_and(|failure| failure < number) {
+        if is_late || lock().is_over_before(number) {
             return ControlFlow::Break(());
         }
         make(number);
@@ -235,7 +251,7 @@ pub fn find(
 
     // The runs have batches of growing size. Otherwise, while one thread waits for a core, others get far beyond its failing run.
     let mut next = 1;
-    while lock().first_failure().is_none() && next < search.runs {
+    while !lock().is_over_before(next) && next < search.runs {
         let mut end = (next + (next / 2).max(cores() as u64)).min(search.runs);
         if !lock().has_success {
             end = end.min(MAX_RUNS_WITHOUT_SUCCESS);

@@ -1,10 +1,13 @@
 //! The lines by which a long search shows that it goes on.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use super::Coverage;
 use crate::{
-    base::terminal::{current_test, write_to_terminal},
+    base::{
+        clock::AwakeInstant,
+        terminal::{current_test, write_to_terminal},
+    },
     harness::checker::format::count,
 };
 
@@ -14,7 +17,7 @@ const MAX_WAIT: Duration = Duration::from_secs(30);
 
 /// Writes whole lines, since several tests may search at once, and since the output may be a log.
 pub(super) struct Progress {
-    start: Instant,
+    start: AwakeInstant,
     /// The time since then at which the next line is due.
     due: Duration,
     /// The test that searches, if one does.
@@ -22,7 +25,7 @@ pub(super) struct Progress {
 }
 
 impl Progress {
-    pub(super) fn new(start: Instant) -> Self {
+    pub(super) fn new(start: AwakeInstant) -> Self {
         Self { start, due: FIRST_WAIT, test: current_test() }
     }
 
@@ -63,7 +66,7 @@ mod tests {
         coverage.add("plain", &RunRecord::default(), &Transcript::default());
 
         let mut progress =
-            Progress { start: Instant::now(), due: FIRST_WAIT, test: Some("counts".to_owned()) };
+            Progress { start: AwakeInstant::now(), due: FIRST_WAIT, test: Some("counts".to_owned()) };
         let mut line_at =
             |seconds| Some((seconds, progress.line_at(Duration::from_secs(seconds), &coverage)?));
         let (times, lines): (Vec<u64>, Vec<String>) = (0..120).filter_map(&mut line_at).unzip();

@@ -1,11 +1,6 @@
 //! A process of the node, and the messages exchanged with it.
 
-use std::{
-    cell::RefCell,
-    io,
-    rc::Rc,
-    time::{Duration, Instant},
-};
+use std::{cell::RefCell, io, rc::Rc, time::Duration};
 
 use super::{
     super::{
@@ -17,7 +12,10 @@ use super::{
     output::{Message, OutputSummary, shown},
 };
 use crate::{
-    base::random::{Stream, Streams},
+    base::{
+        clock::AwakeInstant,
+        random::{Stream, Streams},
+    },
     harness::service::{self, Service},
     programs::process::{Exit, unresponsive},
     timed::cluster::{InvalidLine, Mistake, Unresponsive},
@@ -83,7 +81,7 @@ impl<'i> Session<'i> {
         timeout: Duration,
         mut matches: impl FnMut(&Message) -> bool,
     ) -> io::Result<Option<Message>> {
-        let (deadline, mut seen) = (Instant::now() + timeout, from);
+        let (deadline, mut seen) = (AwakeInstant::now() + timeout, from);
         loop {
             while let Some(message) = self.received.get(seen) {
                 if matches(message) {
@@ -91,12 +89,12 @@ impl<'i> Session<'i> {
                 }
                 seen += 1;
             }
-            let now = Instant::now();
-            if now >= deadline || self.process.stdout.is_none() {
+            let remaining = deadline.remaining();
+            if remaining.is_zero() || self.process.stdout.is_none() {
                 return Ok(None);
             }
             let gone = self.process.exit().is_some();
-            if self.pump(deadline - now)? == 0 && gone {
+            if self.pump(remaining)? == 0 && gone {
                 return Ok(None);
             }
         }
@@ -105,8 +103,8 @@ impl<'i> Session<'i> {
     /// Describes why there is no message: the process has ended, or has sent none in time.
     pub(super) fn describe_silence(&mut self, timeout: Duration) -> io::Result<String> {
         // A node that has closed its stdout will probably exit.
-        let deadline = Instant::now() + EXIT_TIMEOUT;
-        while self.process.stdout.is_none() && self.process.exit().is_none() && Instant::now() < deadline {
+        let deadline = AwakeInstant::now() + EXIT_TIMEOUT;
+        while self.process.stdout.is_none() && self.process.exit().is_none() && !deadline.is_past() {
             // Short, since closed pipes do not wake this up.
             self.pump(Duration::from_millis(5))?;
         }

@@ -46,7 +46,7 @@ impl Host<'_, '_> {
 
     pub(super) fn release_if_due(&mut self, node: usize) {
         if let Some(waiting) = &self.nodes[node].waiting
-            && (self.cluster.is_up(node) || waiting.is_overdue(self.clock.elapsed()))
+            && (self.cluster.is_up(node) || waiting.is_overdue(self.start.elapsed()))
         {
             self.release(node);
         }

@@ -1,14 +1,12 @@
 //! Kills and starts of nodes during a run: restarts, upgrades, lost disks, and nodes that join.
 
-use std::{
-    thread,
-    time::{Duration, Instant},
-};
+use std::{thread, time::Duration};
 
 use rustix::process::Signal;
 
 use super::{Host, HostedNode, State};
 use crate::{
+    base::clock::AwakeInstant,
     harness::record::ProblemKind,
     programs::process::{node::KILL_TIMEOUT, startup::Waiting},
     timed::cluster::Disk,
@@ -49,7 +47,7 @@ impl Host<'_, '_> {
         }
 
         // Behind a wrapper script the node is a child, and holds the lock of its data until it has ended, too.
-        let killed_at = Instant::now();
+        let killed_at = AwakeInstant::now();
         self.read_remaining_output(node);
         while self.nodes[node].process.has_child_with_pipes() && killed_at.elapsed() < KILL_TIMEOUT {
             thread::sleep(POLL_INTERVAL);
@@ -89,7 +87,7 @@ impl Host<'_, '_> {
             process.note("restarts without its data");
         }
 
-        let waiting = Waiting::unless_compat(&self.cluster.config, self.clock.elapsed());
+        let waiting = Waiting::unless_compat(&self.cluster.config, self.start.elapsed());
         self.nodes[node] = HostedNode { dropped: old.dropped, ..HostedNode::new(process, waiting) };
     }
 }

@@ -1,6 +1,5 @@
 //! The event loop of a run with processes: one thread that polls all pipes.
 
-mod clock;
 mod delivery;
 mod lifecycle;
 mod output;
@@ -8,12 +7,11 @@ mod output;
 use std::{
     io,
     sync::atomic::{AtomicBool, Ordering},
-    time::{Duration, Instant},
+    time::Duration,
 };
 
 use rustix::process::Signal;
 
-use self::clock::RunClock;
 pub(super) use self::lifecycle::Launch;
 use super::{
     Crash,
@@ -24,13 +22,14 @@ use super::{
     startup::Waiting,
     unresponsive,
 };
+use crate::base::clock::{AwakeInstant, MAX_PAUSE, time_suspended};
 use crate::{
     harness::record::{ProblemKind, WarningKind},
     timed::cluster::{Cluster, HostAction},
 };
 
 /// Interval between checks whether a node is still running.
-const MAX_EXIT_CHECK_INTERVAL: Duration = Duration::from_millis(250);
+const MAX_EXIT_CHECK_INTERVAL: Duration = MAX_PAUSE.checked_div(2).unwrap();
 /// The first interval after a node has closed a pipe, since it will probably exit. Each further one is twice as long.
 const MIN_EXIT_CHECK_INTERVAL: Duration = Duration::from_millis(1);
 /// Number of messages in flight from which on the output of nodes is not read, and their size in bytes.
@@ -47,7 +46,9 @@ pub(super) struct Host<'w, 'h> {
     nodes: Vec<HostedNode>,
     start_node: Starter<'h>,
     interrupt: &'h Interrupt,
-    clock: RunClock<'h>,
+    start: AwakeInstant,
+    /// The time that the clock had left out by then.
+    suspended_before: Duration,
     /// The time of the next check whether nodes are still running, and the interval to the one after.
     next_exit_check: Duration,
     exit_check_interval: Duration,
@@ -62,7 +63,7 @@ enum State {
     Spare,
     Alive,
     /// Killed by the nemesis at this time. It will be restarted, unless it has left.
-    Killed(Instant),
+    Killed(AwakeInstant),
     /// Ended by itself.
     Crashed,
     /// Its input was closed after the run, to see why it did not answer.
@@ -109,7 +110,8 @@ impl<'w, 'h> Host<'w, 'h> {
             cluster,
             start_node,
             interrupt,
-            clock: RunClock::start(interrupt),
+            start: AwakeInstant::now(),
+            suspended_before: time_suspended(),
             next_exit_check: MAX_EXIT_CHECK_INTERVAL,
             exit_check_interval: MAX_EXIT_CHECK_INTERVAL,
             crashes: Vec::new(),
@@ -140,7 +142,7 @@ impl<'w, 'h> Host<'w, 'h> {
                     Pipe::Output => _ = self.read_output(node),
                 }
             }
-            let now = self.clock.elapsed();
+            let now = self.start.elapsed();
             if self.next_exit_check <= now {
                 // Once this deadline has moved, a stall while the pipes were read would not show.
                 self.measure_lag();
@@ -149,7 +151,7 @@ impl<'w, 'h> Host<'w, 'h> {
                 self.exit_check_interval = (self.exit_check_interval * 2).min(MAX_EXIT_CHECK_INTERVAL);
             }
         };
-        self.cluster.run.duration = self.clock.elapsed();
+        self.cluster.run.duration = self.start.elapsed();
         // Notices nodes that have crashed just before the end.
         self.check_exits();
         self.report_lag();
@@ -165,7 +167,7 @@ impl<'w, 'h> Host<'w, 'h> {
 
     /// Notes how late the host is for what was due next, leaving out the time that it has already noted.
     fn measure_lag(&mut self) {
-        let now = self.clock.elapsed();
+        let now = self.start.elapsed();
         let due = self.deadline().max(self.lag_measured_at);
 
         self.lag.missed_by(now.saturating_sub(due));
@@ -173,7 +175,7 @@ impl<'w, 'h> Host<'w, 'h> {
     }
 
     fn report_suspension(&mut self) {
-        let seconds = self.clock.suspended().as_secs_f64();
+        let seconds = time_suspended().saturating_sub(self.suspended_before).as_secs_f64();
 
         if seconds > 0.0 {
             let text = format!(
@@ -216,7 +218,7 @@ impl<'w, 'h> Host<'w, 'h> {
     fn advance(&mut self) {
         let mut actions = Vec::new();
         loop {
-            let now = self.clock.elapsed();
+            let now = self.start.elapsed();
             self.cluster.advance(now, &mut actions);
             for action in actions.drain(..) {
                 self.act(action);
@@ -267,7 +269,7 @@ impl<'w, 'h> Host<'w, 'h> {
                 polled.push(fd);
             }
         }
-        self.interrupt.wait(&mut polled, self.deadline().saturating_sub(self.clock.elapsed()))?;
+        self.interrupt.wait(&mut polled, self.deadline().saturating_sub(self.start.elapsed()))?;
         // Errors and hang-ups show when the pipe is used.
         let mut is_ready = polled.iter().map(|fd| !fd.revents().is_empty());
         pipes.retain(|_| is_ready.next().unwrap_or(false));
@@ -281,7 +283,7 @@ impl<'w, 'h> Host<'w, 'h> {
     }
 
     fn check_exits_soon(&mut self) {
-        (self.next_exit_check, self.exit_check_interval) = (self.clock.elapsed(), MIN_EXIT_CHECK_INTERVAL);
+        (self.next_exit_check, self.exit_check_interval) = (self.start.elapsed(), MIN_EXIT_CHECK_INTERVAL);
     }
 
     fn check_exits(&mut self) {

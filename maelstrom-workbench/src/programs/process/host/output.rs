@@ -16,7 +16,7 @@ impl Host<'_, '_> {
     pub(super) fn read_output(&mut self, node: usize) -> Fill {
         let fill = self.nodes[node].process.read_output();
         // Read after the output, so that a message is not sent before the node wrote it.
-        let now = self.clock.elapsed();
+        let now = self.start.elapsed();
         let HostedNode { process, is_within_object, .. } = &mut self.nodes[node];
         let mut has_sent_to_node = false;
 

@@ -7,7 +7,7 @@ use crate::{
     Value,
     checker::format,
     history::{
-        History, Kind, Moment, Operation, Process, ReadError,
+        History, Kind, Operation, Process, ReadError,
         version::{self, Version},
     },
     limits::Budget,
@@ -33,6 +33,8 @@ pub(super) struct Entries {
     pub(super) lines: Vec<usize>,
     /// Whether an entry of a client has no time.
     pub(super) lacks_times: bool,
+    /// Whether an entry of a client has no index.
+    pub(super) lacks_indices: bool,
     /// The position of the first entry of a client whose time is before that of the one above it.
     pub(super) out_of_order: Option<usize>,
     /// The greatest time of a client's entry.
@@ -76,7 +78,7 @@ impl Entries {
                 return Err(format!("expected an entry, `{{…}}`, but found {}", format::value(&other)));
             }
         };
-        if !matches!(Moment::from_time(operation.time), Moment::Nanoseconds(_)) {
+        if i64::try_from(operation.time).is_err() {
             return Err(format!("`time` is {}, which is too large for nanoseconds", operation.time));
         }
 
@@ -114,6 +116,7 @@ impl Entries {
 
         let last = self.history.last();
         if is_unset(fields.get("index")) {
+            self.lacks_indices |= !is_nemesis;
             let index = last.map_or(0, |last| last.index.saturating_add(1));
             fields.insert("index".to_owned(), index.into());
         }

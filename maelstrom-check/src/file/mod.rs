@@ -60,6 +60,8 @@ pub struct HistoryFile {
     lines: Vec<usize>,
     /// Whether all entries of clients have a time.
     has_times: bool,
+    /// Whether all entries of clients have an index.
+    has_indices: bool,
     /// The position of the first entry of a client whose time is before that of the one above it.
     out_of_order: Option<usize>,
     /// Whether the file ends within a number of its last entry.
@@ -111,6 +113,7 @@ impl HistoryFile {
             history: entries.history,
             lines: entries.lines,
             has_times,
+            has_indices: !entries.lacks_indices,
             out_of_order: entries.out_of_order.filter(|_| has_times),
             may_be_cut_off: entries.may_be_cut_off,
             syntax,

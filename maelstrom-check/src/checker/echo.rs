@@ -32,7 +32,7 @@ pub fn check_echo(history: &History, _: &Options) -> CheckResult {
     let result = CheckResult::new(verdict, [("errors", wrong.iter().map(error).collect())]);
     let Some((invocation, completion)) = wrong.first() else { return result };
     let process = history.describe_process(invocation.process);
-    let (sent, at) = (format::value(&invocation.value), format::time(invocation.time));
+    let (sent, at) = (format::value(&invocation.value), history.moment(invocation));
     let outcome = match (completion.kind, completion.value.get("echo"), &completion.error) {
         (Kind::Fail, _, Some(error)) => format!("was refused: {}", format::value(error)),
         (Kind::Fail, _, None) => "was refused".to_owned(),

@@ -4,15 +4,9 @@ use std::{fmt, iter, time::Duration};
 
 use crate::{Value, history::Moment};
 
-/// Formats a time in ns: `2.31 s`, `20 ms`, `0.4 ms`. For an entry of a file without times: `line 7` or `operation 6`.
+/// Formats a time in ns: `2.31 s`, `20 ms`, `0.4 ms`.
 pub fn time(ns: u64) -> String {
     const MS: u64 = 1_000_000;
-
-    match Moment::from_time(ns) {
-        Moment::Line(line) => return format!("line {line}"),
-        Moment::Index(index) => return format!("operation {index}"),
-        Moment::Nanoseconds(_) => {}
-    }
 
     match (ns / MS, ns / 100_000 % 10) {
         (1000.., _) => {
@@ -34,8 +28,7 @@ fn distinct(start: u64, end: u64, format: fn(u64) -> String) -> Option<[String; 
     let in_seconds = |digits: usize| {
         [start, end].map(|ns| format!("{:.digits$} s", Duration::from_nanos(ns).as_secs_f64()))
     };
-    let is_time = matches!(Moment::from_time(start), Moment::Nanoseconds(_));
-    let finer = (3..=6).filter(|_| is_time).map(in_seconds);
+    let finer = (3..=6).map(in_seconds);
 
     iter::once([start, end].map(format)).chain(finer).find(|[start, end]| start != end)
 }
@@ -49,11 +42,23 @@ pub fn from_to(start: u64, end: u64, format: fn(u64) -> String) -> String {
     }
 }
 
-/// Like [`from_to`], for a moment within the interval: `between 20 ms and 31 ms`.
-pub(crate) fn between(start: u64, end: u64) -> String {
-    match distinct(start, end, time) {
-        Some([start, end]) => format!("between {start} and {end}"),
-        None => format!("at {}", time(start)),
+/// Like [`from_to`], for an operation: `from 20 ms to 31 ms`, `from line 3 to line 4`.
+#[cfg(feature = "txn")]
+pub(crate) fn during(start: Moment, end: Moment) -> String {
+    ends(start, end).map_or_else(|| format!("at {start}"), |[start, end]| format!("from {start} to {end}"))
+}
+
+/// Formats some moment of an operation: `between 20 ms and 31 ms`, `between line 3 and line 4`.
+pub(crate) fn between(start: Moment, end: Moment) -> String {
+    ends(start, end)
+        .map_or_else(|| format!("at {start}"), |[start, end]| format!("between {start} and {end}"))
+}
+
+/// Formats the ends of an operation, if they can be told apart.
+fn ends(start: Moment, end: Moment) -> Option<[String; 2]> {
+    match (start, end) {
+        (Moment::Nanoseconds(start), Moment::Nanoseconds(end)) => distinct(start, end, time),
+        _ => Some([start, end].map(|place| place.to_string())),
     }
 }
 
@@ -114,7 +119,7 @@ pub fn list<T: fmt::Display>(items: &[T], and: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
+    use super::{Moment::Nanoseconds, *};
 
     #[test]
     fn times_have_at_most_three_digits_or_hundredths() {
@@ -127,8 +132,11 @@ mod tests {
         assert_eq!(from_to(1_200_000_000, 1_350_000_000, seconds), "from 1.20 s to 1.35 s");
         assert_eq!(from_to(0, 2_000_000, seconds), "from 0.000 s to 0.002 s");
         assert_eq!(from_to(12_000_000, 12_000_001, seconds), "at 0.01 s");
-        assert_eq!(between(1_090_000_000, 1_090_300_000), "between 1.0900 s and 1.0903 s");
-        assert_eq!(between(20_000_000, 20_000_000), "at 20 ms");
+        assert_eq!(
+            between(Nanoseconds(1_090_000_000), Nanoseconds(1_090_300_000)),
+            "between 1.0900 s and 1.0903 s"
+        );
+        assert_eq!(between(Nanoseconds(20_000_000), Nanoseconds(20_000_000)), "at 20 ms");
     }
 
     #[test]

@@ -91,7 +91,7 @@ fn explain(history: &History, duplicates: &[(&Value, Vec<&Operation>)]) -> Optio
     let evidence = Evidence::of([uses[0].index, uses[1].index]).about(id);
     let evidence = evidence.titled(format!("duplicate id {}", format::value(id)));
     let to = |operation: &Operation| {
-        format!("{} at {}", history.describe_process(operation.process), format::time(operation.time))
+        format!("{} at {}", history.describe_process(operation.process), history.moment(operation))
     };
     let (id, first, second) = (format::value(id), to(uses[0]), to(uses[1]));
     let times = if uses.len() > 2 { format!(", {} times in all", uses.len()) } else { String::new() };

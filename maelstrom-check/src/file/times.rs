@@ -1,4 +1,4 @@
-//! The times of a file's entries. Checkers go by the order of entries, so times that contradict it are ambiguous.
+//! The times and places of a file's entries. Checkers go by the order of entries, so times that contradict it are ambiguous.
 
 use std::collections::HashMap;
 
@@ -31,40 +31,61 @@ impl HistoryFile {
         Ok(())
     }
 
-    /// Returns the history with times that a picture can have. Without its own, each entry gets its place in the file in ms, and
-    /// the name of that place is returned too: `line` or `operation`.
+    /// Returns the history with times that a picture can have. If its own are of no use, each entry gets its place in the file
+    /// in ms, and the name of that place is returned too: `line`, `index` or `entry`.
     #[doc(hidden)]
     pub fn timeline(&self) -> (History, Option<&'static str>) {
         const MS: u64 = 1_000_000;
 
         let mut history = self.history.clone();
-        if self.has_times {
+        if self.has_clock_of_run() {
             return (history, None);
         }
 
-        let has_own_lines = self.has_own_lines();
-        for (operation, line) in history.outline_mut().iter_mut().zip(&self.lines) {
-            let place = if has_own_lines { *line } else { operation.index };
+        let operations = self.history.outline().operations();
+        let (unit, places): (_, Vec<usize>) = if self.lines.is_sorted_by(|a, b| a < b) {
+            ("line", self.lines.clone())
+        } else if self.has_indices {
+            ("index", operations.iter().map(|operation| operation.index).collect())
+        } else {
+            ("entry", (1..=operations.len()).collect())
+        };
+
+        for (operation, place) in history.outline_mut().iter_mut().zip(places) {
             operation.time = MS.saturating_mul(place as u64);
         }
-        (history, Some(if has_own_lines { "line" } else { "operation" }))
+        (history, Some(unit))
     }
 
-    fn has_own_lines(&self) -> bool {
-        self.lines.is_sorted_by(|a, b| a < b)
+    /// Whether the times can be nanoseconds since the start of a test. In a picture, those of a counter or of a calendar
+    /// would all be at one point.
+    fn has_clock_of_run(&self) -> bool {
+        /// What a picture tells apart, in ns.
+        const RESOLUTION: u64 = 1_000;
+        /// How many times its own length an excerpt may be from the start.
+        const MAX_OFFSET: u64 = 1_000;
+
+        let times = || self.history.outline().client_operations().map(|(_, operation)| operation.time);
+        let Some((first, last)) = times().min().zip(times().max()) else { return false };
+        let length = last - first;
+
+        self.has_times && length / RESOLUTION >= times().count() as u64 && first / MAX_OFFSET <= length
     }
 
-    /// Gives each entry its place for a time, so that explanations say where it is.
-    pub(super) fn use_places_as_times(&mut self) {
-        let has_own_lines = self.has_own_lines();
+    /// Makes explanations say where entries are. If some lack a time, the others' count for no latency either.
+    pub(super) fn name_entries_by_places(&mut self) {
+        self.history.set_places(&self.lines, self.has_indices);
 
-        for (operation, line) in self.history.outline_mut().iter_mut().zip(&self.lines) {
-            let place = if has_own_lines {
-                Moment::Line(*line as u64)
-            } else {
-                Moment::Index(operation.index as u64)
-            };
-            operation.time = place.to_time();
+        if !self.has_times {
+            self.history.outline_mut().iter_mut().for_each(|operation| operation.time = 0);
+        }
+    }
+
+    /// `line 7`, or `line 1, index 6` if that has other entries as well.
+    pub(super) fn place(&self, position: usize) -> String {
+        match self.history.moment(&self.history.outline().operations()[position]) {
+            line @ Moment::Line(_) => line.to_string(),
+            within => format!("line {}, {within}", self.lines[position]),
         }
     }
 }

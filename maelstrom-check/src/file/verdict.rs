@@ -24,20 +24,18 @@ impl HistoryFile {
     ///
     /// Unlike [`check`](crate::check), it calls a history valid only if something in it succeeded, and `lin-kv` also takes a single register
     /// without keys, or a lock. If an entry does not fit the workload, the verdict is unknown, and the explanation names its
-    /// line. In a file without times, explanations have lines in their place.
+    /// line. Explanations name each operation by its place in the file, never by its time.
     ///
     /// # Errors
     /// If no checker has this name.
     pub fn check(mut self, workload: &str, options: &Options) -> Result<CheckResult, UnknownName> {
         drop(checker_of(workload)?);
+        self.name_entries_by_places();
 
         let object = match self.validate(workload, options) {
             Ok(object) => object,
             Err(error) => return Ok(self.finish(CheckResult::failed(error))),
         };
-        if !self.has_times {
-            self.use_places_as_times();
-        }
 
         let result = judge(&mut self.history, workload, object, &self.setup, options)?;
         let result = self.finish(result);
@@ -167,18 +165,6 @@ impl HistoryFile {
     fn place_in_file(&self, position: usize) -> String {
         let place = self.place(position);
         self.path.as_ref().map_or_else(|| place.clone(), |path| format!("{}: {place}", path.display()))
-    }
-
-    /// `line 7`, or `line 1, operation 6` if that has other entries as well.
-    fn place(&self, position: usize) -> String {
-        let line = self.lines[position];
-        let neighbours = [position.checked_sub(1), Some(position + 1)];
-
-        if neighbours.into_iter().flatten().any(|other| self.lines.get(other) == Some(&line)) {
-            format!("line {line}, operation {}", self.history.outline().operations()[position].index)
-        } else {
-            format!("line {line}")
-        }
     }
 }
 

@@ -16,7 +16,7 @@ use std::{
     borrow::Cow,
     collections::{HashMap, hash_map::Entry},
     fmt,
-    sync::OnceLock,
+    sync::{Arc, OnceLock},
 };
 
 pub use lines::ReadError;
@@ -25,7 +25,7 @@ pub use operation::{Kind, Operation, Process};
 #[doc(hidden)]
 pub use outline::Outline;
 
-use self::packed::PackedLists;
+use self::{moment::Places, packed::PackedLists};
 use crate::{Value, limits::Budget};
 
 /// A list of invocations and completions, which are paired.
@@ -48,6 +48,8 @@ pub struct History {
     open: HashMap<Process, usize>,
     /// The name of the node that each client talks to, if known.
     nodes: Vec<String>,
+    /// Set while it is checked as a file.
+    places: Option<Arc<Places>>,
 }
 
 /// The long lists that reads have returned.

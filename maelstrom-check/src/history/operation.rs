@@ -4,7 +4,6 @@ use std::{collections::BTreeMap, fmt};
 
 use smol_str::SmolStr;
 
-use super::Moment;
 use crate::Value;
 
 /// The further field that marks both entries of a one-way message.
@@ -44,14 +43,6 @@ impl Operation {
     pub fn error_name(&self) -> Option<&str> {
         let error = self.error.as_ref()?;
         error.as_list().and_then(<[_]>::first).unwrap_or(error).as_str()
-    }
-
-    /// The time for calculations, which is 0 if it is not known.
-    pub(crate) fn elapsed(&self) -> u64 {
-        match Moment::from_time(self.time) {
-            Moment::Nanoseconds(ns) => ns,
-            Moment::Line(_) | Moment::Index(_) => 0,
-        }
     }
 
     /// Creates an entry without an error or further fields, outside of the final phase.

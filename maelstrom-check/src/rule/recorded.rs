@@ -59,7 +59,7 @@ pub(crate) fn judge_recorded(
 
     let results = [
         ("workload".to_owned(), own.clone().warn(warnings)),
-        (STATS.to_owned(), apply(&check_stats(history, options), &missing)),
+        (STATS.to_owned(), stats(&missing, history, options)),
         ("availability".to_owned(), check_availability(history, options)),
     ];
 
@@ -79,6 +79,21 @@ pub(crate) fn judge_recorded(
         .warn(own.warnings().iter().cloned())
         .assume(own.assumptions().iter().cloned())
         .diverge(divergences(&results).into_iter().filter(|_| is_of_maelstrom).cloned())
+}
+
+/// Returns the result of `stats` by the gaps. In a file it says where a final operation or a wrong reply is.
+fn stats(missing: &[Gap], history: &History, options: &Options) -> CheckResult {
+    let result = apply(&check_stats(history, options), missing);
+
+    let named = missing.iter().find_map(|gap| match gap {
+        Gap::NoFinal { example, .. } => Some(*example),
+        _ => gap.witness(),
+    });
+    let position = named.and_then(|index| history.position(index)).filter(|_| history.is_of_file());
+    let Some((text, position)) = result.explanation().zip(position) else { return result };
+
+    let text = format!("{text}; see {}", history.moment(&history.outline().operations()[position]));
+    result.explain(Some(text))
 }
 
 /// Returns the gaps that are worth a warning, and those that make the verdict unknown.
@@ -129,9 +144,10 @@ fn unfinished(workload: &Workload, history: &History) -> Option<Gap> {
     let others = format::others(open.len() - 1, "client", "never finished either");
     let reason = missing.as_ref().map(|missing| format!(", and {missing}")).unwrap_or_default();
     let text = format!(
-        "{} never finished its `{}`{reason}{others}",
+        "{} never finished its `{}`{}{reason}{others}",
         history.describe_process(first.process),
-        first.f
+        first.f,
+        history.at_place(first),
     );
     Some(Gap::Unfinished { example: first.index, text, is_needed: missing.is_some() })
 }

@@ -141,16 +141,16 @@ fn an_entry_that_does_not_fit_the_workload_is_named_and_not_blamed_on_the_node()
         unknown: h: line 5: the `write` of [7,1] seems to have a key, but the `write` of 1 at line 1 has none; give all entries `[key value]`, or none
         unknown: h: line 3: the `read` of null has no key, but the `write` of [7,1] at line 1 has one; give all entries `[key value]`, or none
         unknown: h: line 3: a `cas` has the value 1; expected `[from to]`
-        unknown: h: line 3: operation 2 is `raed`; expected read, write or cas
+        unknown: h: line 3: the operation is `raed`; expected read, write or cas
         unknown: h: line 2: `write` completes with 2, but was invoked with 1 at line 1
         unknown: h: line 2: `read` completes with [2,5], but was invoked with [1,null] at line 1
         unknown: h: line 3: `relase` is not an operation of a lock; expected acquire or release
         unknown: h: line 1: `acquire` has the value "a", but that of a single lock has none
         unknown: h: line 2: `add` completes with 2, but was invoked with 1 at line 1
         unknown: h: line 1: `ad` is not an operation of g-set: is this another workload's history?
-        unknown: h: line 1: operation 0 is not a transaction of `r` and `append`: [["apend",1,2]]
+        unknown: h: line 1: the operation is not a transaction of `r` and `append`: [["apend",1,2]]
         unknown: no final read succeeded; a log does not say which reads are final, so check the history.edn
-        unknown: h: line 1, operation 1: process 0 read 1, which is not a list
+        unknown: h: line 1, entry 2: process 0 read 1, which is not a list
     "#]].assert_eq(&said.concat());
 }
 
@@ -173,7 +173,7 @@ fn a_witness_that_may_be_cut_off_is_doubted() {
 fn a_transaction_that_is_too_long_is_not_checked() {
     assert_eq!(
         judge("txn-list-append", &format!("0 :invoke :txn [{}]", "[:r 1 nil]".repeat(10_001))),
-        "unknown: h: line 1: operation 0 has more than 10000 reads and writes, which is the limit\n"
+        "unknown: h: line 1: the operation has more than 10000 reads and writes, which is the limit\n"
     );
 }
 
@@ -220,7 +220,7 @@ fn explanations_have_places_if_the_file_has_no_times() {
 
     expect![[r#"
         invalid: id 1 was given to process 0 at line 2 and again to process 1 at line 4
-        invalid: id 1 was given to process 0 at operation 1 and again to process 1 at operation 3
+        invalid: id 1 was given to process 0 at entry 2 and again to process 1 at entry 4
     "#]]
     .assert_eq(&said.concat());
 }

@@ -200,7 +200,7 @@ impl<'h> Checker<'h> {
 
     fn describe(&self, read: &Read<'_>) -> String {
         let process = self.history.describe_process(read.completion.process);
-        format!("the read by {process} that ended at {}", format::time(read.completion.time))
+        format!("the read by {process} that ended at {}", self.history.moment(read.completion))
     }
 }
 

@@ -149,7 +149,7 @@ fn explain(history: &History, read: &Operation, sum: &Integer, sums: &Sums, othe
             format!("the nearest sums that the adds can make are {}", format::list(&nearest, "and"))
         }
     };
-    let (process, at) = (history.describe_process(read.process), format::time(read.time));
+    let (process, at) = (history.describe_process(read.process), history.moment(read));
     let others = format::others(others, "final read", "went wrong as well");
     format!("the final read of {process} at {at} is {sum}, but {possible}{others}")
 }
@@ -181,7 +181,7 @@ fn early_reads(history: &History) -> Option<(Warning, Evidence)> {
         }
     }
     let (read, low, high) = first?;
-    let (process, at) = (history.describe_process(read.process), format::time(read.time));
+    let (process, at) = (history.describe_process(read.process), history.moment(read));
     let value = format::value(&read.value);
     let possible = if low == high { low.to_string() } else { format!("{low} to {high}") };
     let text = format!("{process} read {value} at {at}, but the adds begun by then can only make {possible}");

@@ -10,7 +10,7 @@ use super::{
 };
 use crate::{
     checker::format,
-    history::{Kind, Operation},
+    history::{Kind, Moment, Operation},
 };
 
 /// How many of several messages or offsets are listed.
@@ -28,11 +28,11 @@ impl Report<'_, '_> {
         self.operations.history.describe_process(self.operation(position).process)
     }
 
-    /// Returns the time of an operation, which is added to the evidence.
-    fn time(&self, position: usize) -> String {
+    /// Returns the moment of an operation, which is added to the evidence.
+    fn time(&self, position: usize) -> Moment {
         let operation = self.operation(position);
         self.evidence.borrow_mut().operations.push(operation.index);
-        format::time(operation.time)
+        self.operations.history.moment(operation)
     }
 
     /// `process 3 at 1.20 s`.

@@ -28,7 +28,7 @@ pub(super) fn worst(operations: &Operations<'_>) -> Value {
                     view.polled(key, offset, &known[key]);
                 }
                 let Some(invoked) = operations.history.other_half(completion.position) else { continue };
-                let time = entries[invoked].elapsed();
+                let time = entries[invoked].time;
                 if let Some((expired, key)) = view.most_behind() {
                     let lag = time.saturating_sub(expired);
                     if worst.is_none_or(|(least, ..)| lag > least) {
@@ -59,7 +59,7 @@ fn known(operations: &Operations<'_>) -> Vec<Known> {
     let mut known: Vec<Known> = vec![Vec::new(); operations.keys.len()];
     let entries = operations.history.operations();
     for completion in operations.completions.iter().filter(|it| it.kind != Kind::Fail) {
-        let time = entries[completion.position].elapsed();
+        let time = entries[completion.position].time;
         let mut note = |key: usize, offset: Option<i64>| {
             if let Some(offset) = offset
                 && known[key].last().is_none_or(|(last, _)| *last < offset)

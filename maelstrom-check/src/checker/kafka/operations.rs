@@ -105,7 +105,8 @@ impl<'h> Operations<'h> {
             operations.add(position, operation, keep_empty).ok_or_else(|| {
                 let Operation { index, f, value, .. } = operation;
                 let text = format!(
-                    "operation {index} is not a valid {} of `{f}`: {}",
+                    "{} is not a valid {} of `{f}`: {}",
+                    history.subject(operation),
                     operation.kind,
                     format::value(value)
                 );

@@ -187,7 +187,7 @@ impl Report<'_, '_> {
             |values: &Vec<&Value>| values.iter().take(MAX_CASES).map(|value| (*value).clone()).collect();
         let messages = by_key.iter().map(|(key, values)| (*key, listed(values)));
         let last = self.operations.last_success();
-        let time = last.map(|position| self.operations.history.operations()[position].elapsed());
+        let time = last.map(|position| self.operations.history.operations()[position].time);
         Value::object([
             ("time", time.into()),
             ("unseen", Value::object(counts)),

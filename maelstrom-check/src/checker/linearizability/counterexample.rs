@@ -8,7 +8,7 @@ use super::{
 use crate::{
     Value,
     checker::{Evidence, LinearizationFailure, Next, State, Suspect, compact::CompactSort, format},
-    history::{History, Operation},
+    history::{History, Moment, Operation},
 };
 
 const MAX_NAMED_SUSPECTS: usize = 4;
@@ -35,7 +35,7 @@ impl<S: Specification> Counterexample<'_, S> {
     /// Returns which call can't be linearized, and why.
     pub(super) fn explanation(&self, frontier: &Frontier) -> String {
         let call = self.calls.ok[frontier.prefix];
-        let [began, ended] = [call.invoked, call.completed].map(|at| self.operation(at).time);
+        let [began, ended] = [call.invoked, call.completed].map(|at| self.moment(at));
         format!(
             "{} {} {}, but given the operations before and during it, {}",
             self.process(call),
@@ -155,7 +155,7 @@ impl<S: Specification> Counterexample<'_, S> {
     /// `the write of 2 by process 1 that ended at 30 ms`.
     fn suspect(&self, call: Call, ended: &str) -> String {
         let what = self.specification.noun(call.effect);
-        let time = format::time(self.operation(call.completed).time);
+        let time = self.moment(call.completed);
         format!("{what} by {} that {ended} at {time}", self.process(call))
     }
 
@@ -168,12 +168,16 @@ impl<S: Specification> Counterexample<'_, S> {
             self.name,
             self.calls.ok.len(),
             self.process(next),
-            format::time(self.operation(next.completed).time),
+            self.moment(next.completed),
         )
     }
 
     fn operation(&self, position: usize) -> &Operation {
         &self.history.operations()[position]
+    }
+
+    fn moment(&self, position: usize) -> Moment {
+        self.history.moment(self.operation(position))
     }
 
     fn process(&self, call: Call) -> String {

@@ -108,7 +108,7 @@ impl<'h> Register<'h> {
     ) -> Result<Vec<Object<'h, Self>>, CheckError> {
         let mut registers: BTreeMap<&Value, Object<'h, Self>> = BTreeMap::new();
         for (position, operation) in history.client_operations() {
-            let (key, _) = pair(operation)?;
+            let (key, _) = pair(history, operation)?;
             let object = registers.entry(key).or_insert_with(|| {
                 let mut values = Numbers::default();
                 values.number(initial);
@@ -271,18 +271,17 @@ fn add<'h>(
     let kind = completion.map_or(Kind::Info, |completion| completion.kind);
     // Only a success has a value of its own.
     let operation = completion.filter(|_| kind == Kind::Ok).unwrap_or(invocation);
-    let (_, value) = pair(operation)?;
+    let (_, value) = pair(history, operation)?;
     let Register { values, single, .. } = &mut object.data;
     let is_lock = *single == Some(SingleObject::Lock);
     let access = match (&*invocation.f, value.as_list()) {
         ("read", _) => Access::Read(values.number(value)),
         ("write", _) => Access::Write(values.number(value)),
         ("cas", Some([from, to])) => Access::Cas(values.number(from), values.number(to)),
-        ("cas", _) => return Err(malformed(operation, "[key, [from, to]]")),
+        ("cas", _) => return Err(malformed(history, operation, "[key, [from, to]]")),
         (f, _) => {
-            let index = invocation.index;
-            let text = format!("operation {index} is `{f}`; expected read, write or cas");
-            return Err(CheckError::malformed(index, text));
+            let text = format!("{} is `{f}`; expected read, write or cas", history.subject(invocation));
+            return Err(CheckError::malformed(invocation.index, text));
         }
     };
 
@@ -301,18 +300,15 @@ fn add<'h>(
     Ok(())
 }
 
-fn pair(operation: &Operation) -> Result<(&Value, &Value), CheckError> {
+fn pair<'h>(history: &History, operation: &'h Operation) -> Result<(&'h Value, &'h Value), CheckError> {
     match operation.value.as_list() {
         Some([key, value]) => Ok((key, value)),
-        _ => Err(malformed(operation, "[key, value]")),
+        _ => Err(malformed(history, operation, "[key, value]")),
     }
 }
 
-fn malformed(operation: &Operation, expected: &str) -> CheckError {
+fn malformed(history: &History, operation: &Operation, expected: &str) -> CheckError {
     let Operation { index, f, value, .. } = operation;
-    let value = format::value(value);
-    CheckError::malformed(
-        *index,
-        format!("operation {index}, a {f}, has the value {value}; expected {expected}"),
-    )
+    let (subject, value) = (history.subject(operation), format::value(value));
+    CheckError::malformed(*index, format!("{subject}, a {f}, has the value {value}; expected {expected}"))
 }

@@ -107,10 +107,10 @@ impl<'h> Findings<'h> {
 
         let (enqueue, reason) = match (element.possible.first(), element.failed.first()) {
             (Some(later), _) => {
-                (Some(later), format!("its enqueue began only at {}", format::time(later.time)))
+                (Some(later), format!("its enqueue began only at {}", self.history.moment(later)))
             }
             (_, Some(failed)) => {
-                (Some(failed), format!("its enqueue failed at {}", format::time(failed.time)))
+                (Some(failed), format!("its enqueue failed at {}", self.history.moment(failed)))
             }
             _ => (None, "nobody enqueued it".to_owned()),
         };
@@ -134,7 +134,7 @@ impl<'h> Findings<'h> {
         let text = format!(
             "{}, though a drain that began at {} succeeded{others}{taken}",
             self.describe_missing(case),
-            format::time(drain.time)
+            self.history.moment(drain)
         );
 
         // Of several missed elements, any one may be the one that such a dequeue took.
@@ -199,7 +199,7 @@ impl<'h> Findings<'h> {
     }
 
     fn describe(&self, entry: &Operation) -> String {
-        format!("{} at {}", self.history.describe_process(entry.process), format::time(entry.time))
+        format!("{} at {}", self.history.describe_process(entry.process), self.history.moment(entry))
     }
 }
 

@@ -50,7 +50,7 @@ impl Element<'_> {
 
     /// Returns how long after the element was known the last read began that lacks it, or has it, in ms.
     pub(super) fn latency(&self, history: &History, last: Option<usize>) -> u64 {
-        let time = |position: usize| history.outline().operations()[position].elapsed();
+        let time = |position: usize| history.outline().operations()[position].time;
         let end = last.map_or(0, |last| time(last) + 1);
         end.saturating_sub(self.known.map_or(0, time)) / 1_000_000
     }

@@ -163,7 +163,7 @@ fn explain_lost(history: &History, lost: &[(&Element<'_>, u64)]) -> (String, Evi
     let headline = format!("value {} was lost", format::value(element.value));
     let evidence = Evidence::of([known.index, absent.index]).about(element.value).titled(headline);
     let at = |operation: &Operation, verb: &str| {
-        format!("{}{verb} at {}", history.describe_process(operation.process), format::time(operation.time))
+        format!("{}{verb} at {}", history.describe_process(operation.process), history.moment(operation))
     };
     let how = if known.f == "read" { "read by" } else { "acknowledged to" };
     let (read, others_have) = if absent.is_final {

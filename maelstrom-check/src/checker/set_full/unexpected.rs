@@ -75,7 +75,7 @@ impl UnexpectedElements {
 /// `value 7, which no client added, was read by process 2 at 10 ms`.
 fn finding(history: &History, read: usize, value: &Value, what: &str, count: usize) -> Finding {
     let read = &history.outline().operations()[read];
-    let (process, at) = (history.describe_process(read.process), format::time(read.time));
+    let (process, at) = (history.describe_process(read.process), history.moment(read));
     let text = format!("value {}{what} was read by {process} at {at}", format::value(value));
     let headline = format!("wrong read of value {}", format::value(value));
     (

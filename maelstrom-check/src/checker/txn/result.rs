@@ -187,11 +187,10 @@ fn remove_redundant(reported: &mut Anomalies) {
 pub(super) fn describe(evidence: &mut Evidence, transactions: &Transactions<'_>, entry: u32) -> String {
     evidence.operations.push(transactions.operation(entry).index);
     let of = transactions.entry(entry);
-    let time = |entry: u32| transactions.operation(entry).time;
     let process = transactions.process(entry);
     if of.is_open() {
-        format!("{process} from {} on", format::time(time(entry)))
+        format!("{process} from {} on", transactions.moment(entry))
     } else {
-        format!("{process} {}", format::from_to(time(of.other), time(entry), format::time))
+        format!("{process} {}", format::during(transactions.moment(of.other), transactions.moment(entry)))
     }
 }

@@ -5,7 +5,7 @@ use std::slice;
 use crate::{
     Value,
     checker::{CheckError, format, numbering::Numbering},
-    history::{History, Kind, Operation, Process},
+    history::{History, Kind, Moment, Operation, Process},
 };
 
 /// Marks a number that is missing.
@@ -212,6 +212,22 @@ impl<'h> Transactions<'h> {
         }
     }
 
+    /// Returns `; see line 3 and line 9`, which leads to the first transactions that a text about a file is about.
+    pub(super) fn see(&self, entries: impl IntoIterator<Item = u32>) -> String {
+        const MAX_NAMED: usize = 3;
+
+        if !self.history.is_of_file() {
+            return String::new();
+        }
+
+        let places: Vec<_> = entries.into_iter().take(MAX_NAMED).map(|entry| self.moment(entry)).collect();
+        format!("; see {}", format::list(&places, "and"))
+    }
+
+    pub(super) fn moment(&self, entry: u32) -> Moment {
+        self.history.moment(self.operation(entry))
+    }
+
     /// Returns the operation of an entry.
     pub(super) fn operation(&self, entry: u32) -> &'h Operation {
         &self.history.operations()[entry as usize]
@@ -243,19 +259,17 @@ impl<'h> Reader<'h> {
             Process::Nemesis => (0, Kind::Fail),
             Process::Client(process) => {
                 if operation.value.as_list().is_some_and(|mops| mops.len() > MAX_MOPS) {
-                    let index = operation.index;
-                    let text = format!(
-                        "operation {index} has more than {MAX_MOPS} reads and writes, which is the limit"
-                    );
-                    return Err(CheckError::malformed(index, text));
+                    let subject = self.read.history.subject(operation);
+                    let text =
+                        format!("{subject} has more than {MAX_MOPS} reads and writes, which is the limit");
+                    return Err(CheckError::malformed(operation.index, text));
                 }
 
                 self.mops(&operation.value).ok_or_else(|| {
                     let Shape { write, .. } = self.read.shape;
                     let Operation { index, ref value, .. } = *operation;
-                    let value = format::value(value);
-                    let text =
-                        format!("operation {index} is not a transaction of `r` and `{write}`: {value}");
+                    let (subject, value) = (self.read.history.subject(operation), format::value(value));
+                    let text = format!("{subject} is not a transaction of `r` and `{write}`: {value}");
                     CheckError::malformed(index, text)
                 })?;
                 (process, if other == NONE && !self.read.compat { Kind::Info } else { operation.kind })

@@ -7,6 +7,7 @@ use crate::{
         Cycle, Edge, Evidence, Transaction, format,
         txn::{Anomaly, AnomalyCases, Dependencies, Transactions, describe, rel},
     },
+    history::Moment,
 };
 
 /// How many transactions of a component are listed.
@@ -132,10 +133,12 @@ pub(in super::super) fn explain_time(
     if label == rel::PROCESS {
         return format!("{} did it first", transactions.process(first));
     }
-    let began = transactions.operation(transactions.began(second)).elapsed();
-    match began.saturating_sub(transactions.operation(first).elapsed()) {
-        0 => format!("{one} was over when {other} began"),
-        gap => format!("{one} was over {} before {other} began", format::time(gap)),
+
+    match [first, transactions.began(second)].map(|entry| transactions.moment(entry)) {
+        [Moment::Nanoseconds(ended), Moment::Nanoseconds(began)] if ended < began => {
+            format!("{one} was over {} before {other} began", format::time(began - ended))
+        }
+        _ => format!("{one} was over when {other} began"),
     }
 }
 

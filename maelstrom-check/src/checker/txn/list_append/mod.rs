@@ -45,11 +45,13 @@ fn unique_appends(transactions: &Transactions<'_>) -> Result<(), String> {
     for (entry, _) in transactions.entries().filter(|(_, of)| !of.is_completion()) {
         for mop in transactions.mops(entry) {
             let Mop::Write { key, element } = *mop else { continue };
-            if std::mem::replace(&mut appended[element as usize], entry) != NONE {
+            let earlier = std::mem::replace(&mut appended[element as usize], entry);
+            if earlier != NONE {
                 return Err(format!(
-                    "clients append {} to key {} more than once, so that its order is unknown",
+                    "clients append {} to key {} more than once, so that its order is unknown{}",
                     transactions.value(element),
-                    transactions.key(key)
+                    transactions.key(key),
+                    transactions.see([earlier].into_iter().chain((earlier != entry).then_some(entry))),
                 ));
             }
         }

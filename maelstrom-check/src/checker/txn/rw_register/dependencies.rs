@@ -142,11 +142,19 @@ fn add_cycles(transactions: &Transactions<'_>, rewritten: &BTreeSet<(u32, u32)>,
                 ("sources", ["initial-state", "wfr-keys"].into_iter().collect()),
             ])
         };
+        let is_in_cycle =
+            |element: Option<u32>| element.is_some_and(|it| component.binary_search(&it).is_ok());
+        let is_link = |entry: &u32| {
+            accesses(transactions.mops(*entry))
+                .iter()
+                .any(|it| is_in_cycle(it.read) && is_in_cycle(it.written))
+        };
         let explain = |_: &mut Evidence| {
             format!(
-                "the values {} of key {} form a cycle: each was written by a transaction that had read another one",
+                "the values {} of key {} form a cycle: each was written by a transaction that had read another one{}",
                 format::value(&values),
                 format::value(key),
+                transactions.see(transactions.of_kind(Kind::Ok).map(|(entry, _)| entry).filter(is_link)),
             )
         };
         cases.add(Anomaly::CyclicVersions, field, explain);

@@ -74,10 +74,11 @@ impl External {
             let writers = self.writers.of(element);
             if writers.len() > 1 && !self.readers.of(element).is_empty() {
                 return Err(format!(
-                    "key {} was read as {}, which {} transactions wrote, so that its writer is unknown",
+                    "key {} was read as {}, which {} transactions wrote, so that its writer is unknown{}",
                     transactions.key(of.key),
                     of.value,
                     writers.len(),
+                    transactions.see(writers.iter().copied()),
                 ));
             }
         }

@@ -6,22 +6,23 @@ use super::single_object::pair;
 use crate::{
     Value,
     checker::{CheckResult, format},
-    history::{History, Kind},
+    history::{History, Kind, Operation},
 };
 
 /// Returns the assumption to state with the result for a history with keys, if another first value might change its verdict.
 pub(super) fn assumption(history: &History, result: &CheckResult) -> Option<String> {
     let invalid_keys = result.result().get("failures")?.as_list().filter(|keys| !keys.is_empty())?;
-    let value = format::value(seen_at_first(history, &invalid_keys.iter().collect())?);
+    let (success, value) = seen_at_first(history, &invalid_keys.iter().collect())?;
+    let (value, place) = (format::value(value), history.at_place(success));
 
     Some(format!(
-        "a register starts as null, but an operation that began before the first write ended saw {value}; if that is the \
+        "a register starts as null, but an operation that began before the first write ended saw {value}{place}; if that is the \
          first value, give it with `--initial-value`"
     ))
 }
 
-/// Returns a value other than null that an operation found in one of these keys, and that may be the key's first one.
-fn seen_at_first<'h>(history: &'h History, keys: &BTreeSet<&Value>) -> Option<&'h Value> {
+/// Returns an operation that found a value other than null in one of these keys, and that value. It may be the key's first.
+fn seen_at_first<'h>(history: &'h History, keys: &BTreeSet<&Value>) -> Option<(&'h Operation, &'h Value)> {
     // For each key, the index from which on it has surely been written.
     let mut written: BTreeMap<&Value, usize> = BTreeMap::new();
 
@@ -36,7 +37,7 @@ fn seen_at_first<'h>(history: &'h History, keys: &BTreeSet<&Value>) -> Option<&'
             _ => None,
         };
         if invocation.index < *since && seen.is_some_and(|seen| !seen.is_null()) {
-            return seen;
+            return Some(success).zip(seen);
         }
 
         if success.f != "read" {

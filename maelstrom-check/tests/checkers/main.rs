@@ -20,6 +20,7 @@ mod outcomes;
 mod properties;
 mod queue;
 mod rule;
+mod short_explanations;
 mod single_objects;
 mod txn;
 mod txn_golden;

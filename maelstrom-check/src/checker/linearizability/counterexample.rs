@@ -12,6 +12,8 @@ use crate::{
 };
 
 const MAX_NAMED_SUSPECTS: usize = 4;
+/// The reader of a file looks each one up.
+const MAX_NAMED_IN_FILE: usize = 2;
 
 /// How many calls of each kind are tried as suspects, the last ones before the failure. Each takes a search from the start,
 /// so that with a long prefix there are fewer.
@@ -101,7 +103,8 @@ impl<S: Specification> Counterexample<'_, S> {
         }
         let (condition, ended) =
             if failed { ("if a failed operation had taken effect:", "failed") } else { ("without", "ended") };
-        let earlier = suspects.len().saturating_sub(MAX_NAMED_SUSPECTS);
+        let most = if self.history.is_of_file() { MAX_NAMED_IN_FILE } else { MAX_NAMED_SUSPECTS };
+        let earlier = suspects.len().saturating_sub(most);
         let mut named: Vec<_> = suspects[earlier..].iter().map(|call| self.suspect(*call, ended)).collect();
         if earlier > 0 {
             named.push(format::count(earlier, "earlier one"));

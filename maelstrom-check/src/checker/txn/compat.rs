@@ -27,7 +27,7 @@ pub(super) fn check(shape: Shape, history: &History, options: &Options) -> Check
         outcome.reported.remove(&CycleSearchTimeout);
         outcome.verdict = if outcome.reported.is_empty() { Verdict::Valid } else { Verdict::Invalid };
     }
-    outcome.check_result(&cases)
+    outcome.check_result(&cases, outcome.worst(&cases))
 }
 
 /// Returns the quirk by which Maelstrom's verdict can differ from ours, and how, if it can. `has_searched` says whether ours

@@ -4,7 +4,9 @@
 
 mod compat;
 mod cycles;
+mod excerpt;
 mod graph;
+mod internal;
 mod list_append;
 mod noncyclic;
 mod result;
@@ -17,7 +19,7 @@ use self::{
     graph::{Graph, rel},
     list_append::Lists,
     noncyclic::mismatches,
-    result::{AnomalyCases, Outcome, describe},
+    result::{AnomalyCases, Outcome, Witness, cycle_length, describe},
     rw_register::{External, search_orders},
     transactions::{Mop, NONE, Seen, Shape, Transactions},
 };
@@ -133,13 +135,30 @@ fn check(shape: Shape, history: &History, options: &Options) -> CheckResult {
         outcome = Outcome::new(&analysis.cases, options);
     }
     let cause = compat::cause_of_divergence(shape, options, &analysis, &outcome, has_searched);
-    let result = outcome.check_result(&analysis.cases);
+    let result = outcome.check_result(&analysis.cases, witness(&analysis, &outcome, options));
     // It takes much memory, and so does Maelstrom's judgement.
     drop(analysis);
     result.diverge(cause.and_then(|(quirk, text)| {
         let theirs = compat::check(shape, history, &options.compat(true)).verdict();
         (theirs != outcome.verdict).then(|| Divergence::new(quirk, theirs, text))
     }))
+}
+
+/// Returns the case that is explained: the first of the worst anomaly. Of the cycles of a file, it is the shortest.
+fn witness(analysis: &Analysis<'_>, outcome: &Outcome, options: &Options) -> Option<Witness> {
+    let Analysis { cases, dependencies, .. } = analysis;
+    let worst = outcome.worst(cases)?;
+
+    let is_cycle = outcome.verdict == Verdict::Invalid && worst.anomaly.is_of_cycles();
+    if !is_cycle || !dependencies.transactions.history.is_of_file() {
+        return Some(worst);
+    }
+
+    let found = outcome.candidates().into_iter().filter_map(|anomaly| cases.witness(anomaly));
+    let shortest = found.min_by_key(|witness| cycle_length(&witness.evidence))?;
+
+    let prohibited = options.consistency_models.prohibited();
+    cycles::shorter_than(cycle_length(&shortest.evidence), dependencies, &prohibited).or(Some(shortest))
 }
 
 /// Finds all anomalies, but for those that only [`search_orders`] shows.

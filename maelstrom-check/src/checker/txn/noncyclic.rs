@@ -1,11 +1,14 @@
 //! Anomalies that are not cycles, of lists and of registers.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::HashMap;
 
 use super::{
     Anomaly, AnomalyCases, Mop, NONE, Seen, Transactions,
     cycles::explain::{cycle_evidence, name_in_cycle},
-    describe, rel,
+    describe,
+    excerpt::END,
+    internal::contradiction,
+    rel,
 };
 use crate::{
     Value,
@@ -66,11 +69,12 @@ impl Writers {
 
 impl AnomalyCases {
     /// Adds an anomalous read, with further fields, and the end of the explanation: `process 3 … read 5 from key 1, …`.
+    /// `focus` is the place of the element that is wrong.
     pub(super) fn add_read(
         &mut self,
         anomaly: Anomaly,
         transactions: &Transactions<'_>,
-        (entry, mop): (u32, Mop),
+        (entry, mop, focus): (u32, Mop, usize),
         fields: &[(&'static str, Value)],
         why: impl FnOnce(&mut Evidence) -> String,
     ) {
@@ -80,8 +84,9 @@ impl AnomalyCases {
         };
         let explain = |evidence: &mut Evidence| {
             let who = describe(evidence, transactions, entry);
-            let value = if let Mop::Read { seen, .. } = mop { transactions.seen(seen) } else { Value::Null };
-            let (value, key) = (format::value(&value), format::value(transactions.key(mop.key())));
+            let seen = if let Mop::Read { seen, .. } = mop { seen } else { Seen::Null };
+            let (value, key) =
+                (transactions.show_read(seen, focus), format::value(transactions.key(mop.key())));
             format!("{who} read {value} from key {key}, {}", why(evidence))
         };
         self.add(anomaly, field, explain);
@@ -115,61 +120,6 @@ pub(super) fn common_anomalies(
     }
 }
 
-/// Adds the first read of a transaction that contradicts its earlier operations.
-///
-/// With `compat`, as in Elle, any read can follow a read of null, and of false in a register.
-fn contradiction(transactions: &Transactions<'_>, entry: u32, cases: &mut AnomalyCases) {
-    // For each key the last known result, if there is one, and the elements appended since.
-    let mut known: BTreeMap<u32, (Option<Seen>, Vec<u32>)> = BTreeMap::new();
-    for mop in transactions.mops(entry) {
-        let (before, appended) = known.entry(mop.key()).or_default();
-        let seen = match *mop {
-            Mop::Read { seen, .. } => seen,
-            Mop::Write { element, .. } => {
-                if transactions.shape.has_lists {
-                    appended.push(element);
-                } else {
-                    *before = Some(Seen::Value(element));
-                }
-                continue;
-            }
-        };
-        let list = transactions.elements_of(&seen);
-        let fits = match *before {
-            None => list.ends_with(appended),
-            Some(Seen::Null) if appended.is_empty() => transactions.compat || list.is_empty(),
-            Some(Seen::Value(element)) => {
-                let is_false = matches!(transactions.value(element), Value::Null | Value::Bool(false));
-                seen == Seen::Value(element) || transactions.compat && is_false
-            }
-            Some(before) => {
-                seen != Seen::Null
-                    && list.strip_prefix(transactions.elements_of(&before)) == Some(appended.as_slice())
-            }
-        };
-        if fits {
-            (*before, *appended) = (Some(seen), Vec::new());
-            continue;
-        }
-        let (had_to, expected) = match *before {
-            None => ("had to end with", transactions.values(appended)),
-            Some(before) if appended.is_empty() => ("had to be", transactions.seen(before)),
-            Some(before) => {
-                let list = [transactions.elements_of(&before), appended.as_slice()].concat();
-                ("had to be", transactions.values(&list))
-            }
-        };
-        let mut shown = expected.clone();
-        if let (None, Value::List(end)) = (*before, &mut shown) {
-            end.insert(0, "...".into());
-        }
-        cases.add_read(Anomaly::Internal, transactions, (entry, *mop), &[("expected", shown)], |_| {
-            format!("which {had_to} {} by its own earlier operations", format::value(&expected))
-        });
-        return;
-    }
-}
-
 /// Adds reads of elements whose transaction failed, or wrote something else to the key later. Some elements can be allowed.
 fn dirty_reads(
     transactions: &Transactions<'_>,
@@ -178,28 +128,28 @@ fn dirty_reads(
     cases: &mut AnomalyCases,
 ) {
     for (entry, mop, seen) in transactions.reads(&[Kind::Ok]) {
-        let mut add = |anomaly, element: u32, writer: u32, did: &str| {
-            let value = transactions.value(element);
+        let elements = transactions.elements_of(seen);
+        let mut add = |anomaly, place: usize, writer: u32, did: &str| {
+            let value = transactions.value(elements[place]);
             let mut fields = vec![("writer", transactions.index(writer))];
             if transactions.shape.has_lists {
                 fields.push(("element", value.clone()));
             }
-            cases.add_read(anomaly, transactions, (entry, mop), &fields, |evidence| {
+            cases.add_read(anomaly, transactions, (entry, mop, place), &fields, |evidence| {
                 let writer = describe(evidence, transactions, writer);
                 format!("but the transaction that wrote {} {did}, that of {writer}", format::value(value))
             });
         };
-        let elements = transactions.elements_of(seen);
-        for element in elements.iter().copied().filter(|element| !is_allowed(*element)) {
+        for (place, element) in elements.iter().copied().enumerate().filter(|(_, it)| !is_allowed(*it)) {
             let writer = writers.failed[element as usize];
             if writer != NONE {
-                add(Anomaly::G1a, element, writer, "failed");
+                add(Anomaly::G1a, place, writer, "failed");
             }
         }
         if let Some(element) = elements.last().copied().filter(|element| !is_allowed(*element)) {
             let writer = writers.intermediate[element as usize];
             if writer != NONE && writer != entry {
-                add(Anomaly::G1b, element, writer, "wrote more to the key later");
+                add(Anomaly::G1b, elements.len() - 1, writer, "wrote more to the key later");
             }
         }
     }
@@ -211,12 +161,12 @@ fn dirty_reads(
 fn phantoms(transactions: &Transactions<'_>, writers: &Writers, cases: &mut AnomalyCases) {
     let is_initial = |element: u32| !transactions.shape.has_lists && transactions.value(element).is_null();
     for (entry, mop, seen) in transactions.reads(&[Kind::Ok]) {
-        let mut elements = transactions.elements_of(seen).iter().copied();
-        let phantom = elements.find(|element| !writers.written[*element as usize] && !is_initial(*element));
-        let Some(element) = phantom else { continue };
-        let value = transactions.value(element);
+        let elements = transactions.elements_of(seen);
+        let is_phantom = |element: &u32| !writers.written[*element as usize] && !is_initial(*element);
+        let Some(place) = elements.iter().position(is_phantom) else { continue };
+        let value = transactions.value(elements[place]);
         let fields = [("element", value.clone())];
-        cases.add_read(Anomaly::PhantomRead, transactions, (entry, mop), &fields, |_| {
+        cases.add_read(Anomaly::PhantomRead, transactions, (entry, mop, place), &fields, |_| {
             format!("but no transaction wrote {}", format::value(value))
         });
     }
@@ -227,17 +177,19 @@ fn future_read(transactions: &Transactions<'_>, entry: u32, cases: &mut AnomalyC
     let mops = transactions.mops(entry);
     for (at, mop) in mops.iter().enumerate() {
         let Mop::Write { element, .. } = *mop else { continue };
-        let has_element = |earlier: &&Mop| match earlier {
-            Mop::Read { seen, .. } => transactions.elements_of(seen).contains(&element),
-            Mop::Write { .. } => false,
+        let place_in = |earlier: &Mop| match earlier {
+            Mop::Read { seen, .. } => transactions.elements_of(seen).iter().position(|it| *it == element),
+            Mop::Write { .. } => None,
         };
         if mops[..at].contains(mop) {
             continue;
         }
-        let Some(read) = mops[..at].iter().find(has_element) else { continue };
+        let Some((read, place)) = mops[..at].iter().find_map(|it| Some((*it, place_in(it)?))) else {
+            continue;
+        };
         let value = transactions.value(element);
         let fields = [("element", value.clone())];
-        cases.add_read(Anomaly::FutureRead, transactions, (entry, *read), &fields, |_| {
+        cases.add_read(Anomaly::FutureRead, transactions, (entry, read, place), &fields, |_| {
             format!("but it wrote {} only later", format::value(value))
         });
         return;
@@ -279,16 +231,19 @@ fn lost_updates(transactions: &Transactions<'_>, cases: &mut AnomalyCases) {
             ])
         };
         let explain = |evidence: &mut Evidence| {
-            let who: Vec<_> = txns.iter().map(|txn| describe(evidence, transactions, *txn)).collect();
+            // Two are a witness.
+            let named = if transactions.history.is_of_file() { &txns[..2] } else { txns };
+            let who: Vec<_> = named.iter().map(|txn| describe(evidence, transactions, *txn)).collect();
+            let read = transactions.show_read(seen, END);
             evidence.headline = Some(format!("lost update on key {}", format::value(key)));
-            evidence.cycle = Some(cycle_of_lost_update(transactions, [txns[0], txns[1]], key, &value));
+            evidence.cycle = Some(cycle_of_lost_update(transactions, [txns[0], txns[1]], key, &read));
 
             format!(
-                "{} {} read {} from key {} and then wrote to it, so that one write ignores another",
+                "{} {} read {read} from key {} and then wrote to it, so that one write ignores another{}",
                 format::list(&who, "and"),
                 if who.len() == 2 { "both" } else { "all" },
-                format::value(&value),
                 format::value(key),
+                format::others(txns.len() - named.len(), "transaction", "did so too"),
             )
         };
         cases.add(Anomaly::LostUpdate, field, explain);
@@ -296,8 +251,8 @@ fn lost_updates(transactions: &Transactions<'_>, cases: &mut AnomalyCases) {
 }
 
 /// Returns the cycle of two transactions that read the same value of a key, and so each miss the other's write.
-fn cycle_of_lost_update(transactions: &Transactions<'_>, txns: [u32; 2], key: &Value, read: &Value) -> Cycle {
-    let (key, read) = (format::value(key), format::value(read));
+fn cycle_of_lost_update(transactions: &Transactions<'_>, txns: [u32; 2], key: &Value, read: &str) -> Cycle {
+    let key = format::value(key);
     let step = |from: usize| {
         let [reader, writer] = [from, 1 - from].map(name_in_cycle);
         (rel::RW, format!("{reader} read {read} from key {key}, which lacks the write of {writer}"))

@@ -28,8 +28,15 @@ pub(super) struct Cases {
     pub(super) count: usize,
     /// The first cases, as fields of the result.
     pub(super) listed: Vec<Value>,
-    /// The first case in words, and its evidence.
+    /// One case in words, and its evidence.
     pub(super) explanation: Option<(String, Evidence)>,
+}
+
+/// A case that can be explained.
+pub(super) struct Witness {
+    pub(super) anomaly: Anomaly,
+    text: String,
+    pub(super) evidence: Evidence,
 }
 
 impl AnomalyCases {
@@ -62,6 +69,18 @@ impl AnomalyCases {
         let cases = self.by_anomaly.entry(anomaly).or_default();
         cases.count += 1;
         cases.explanation.get_or_insert_with(|| (explain(), Evidence::default()));
+    }
+
+    /// Makes the next case of an anomaly the one in words, if the present one is a longer cycle.
+    pub(super) fn forget_cycle_longer_than(&mut self, length: usize, anomaly: Anomaly) {
+        if let Some(cases) = self.by_anomaly.get_mut(&anomaly) {
+            cases.explanation.take_if(|(_, evidence)| cycle_length(evidence) > length);
+        }
+    }
+
+    pub(super) fn witness(&self, anomaly: Anomaly) -> Option<Witness> {
+        let (text, evidence) = self.by_anomaly.get(&anomaly)?.explanation.clone()?;
+        Some(Witness { anomaly, text, evidence })
     }
 
     pub(super) fn anomalies(&self) -> Anomalies {
@@ -109,7 +128,7 @@ impl Outcome {
         Self { verdict, reported, bad }
     }
 
-    pub(super) fn check_result(&self, all: &AnomalyCases) -> CheckResult {
+    pub(super) fn check_result(&self, all: &AnomalyCases, witness: Option<Witness>) -> CheckResult {
         let mut types: Vec<_> = self.reported.iter().map(|anomaly| anomaly.name()).collect();
         types.compact_sort();
         let mut fields = vec![("anomaly-types", types.into_iter().collect::<Value>())];
@@ -131,18 +150,25 @@ impl Outcome {
                 }
             }
         }
-        let (explanation, evidence) = self.explanation(all).unzip();
+        let (explanation, evidence) = witness.map(|witness| self.explanation(witness)).unzip();
         CheckResult::new(self.verdict, fields).explain(explanation).prove(evidence.unwrap_or_default())
     }
 
-    /// Explains the worst anomaly, and names the others.
-    fn explanation(&self, all: &AnomalyCases) -> Option<(String, Evidence)> {
-        let candidates = if self.bad.is_empty() { self.reported.clone() } else { &self.bad & &self.reported };
-        let first = EXPLAINED_FIRST
-            .into_iter()
-            .find(|anomaly| candidates.contains(anomaly))
-            .or_else(|| candidates.first().copied())?;
-        let (text, evidence) = all.by_anomaly.get(&first)?.explanation.as_ref()?;
+    /// Returns the anomalies of which one is explained.
+    pub(super) fn candidates(&self) -> Anomalies {
+        if self.bad.is_empty() { self.reported.clone() } else { &self.bad & &self.reported }
+    }
+
+    /// Returns a case of the worst anomaly.
+    pub(super) fn worst(&self, all: &AnomalyCases) -> Option<Witness> {
+        let candidates = self.candidates();
+        let first = EXPLAINED_FIRST.into_iter().find(|anomaly| candidates.contains(anomaly));
+
+        all.witness(first.or_else(|| candidates.first().copied())?)
+    }
+
+    /// Explains a case, and names the other anomalies.
+    fn explanation(&self, Witness { anomaly: first, text, mut evidence }: Witness) -> (String, Evidence) {
         let others: Vec<_> = self.reported.iter().filter(|anomaly| **anomaly != first).collect();
         let others = if others.is_empty() {
             String::new()
@@ -150,12 +176,16 @@ impl Outcome {
             format!("; there is {} as well", format::list(&others, "and"))
         };
 
-        let mut evidence = evidence.clone();
         if evidence.headline.is_none() && !self.bad.is_empty() {
             evidence.headline = Some(headline(first, &evidence));
         }
-        Some((format!("{first}: {text}{others}"), evidence))
+        (format!("{first}: {text}{others}"), evidence)
     }
+}
+
+/// Returns the number of transactions of a cycle. Evidence without one counts as longer than any.
+pub(super) fn cycle_length(evidence: &Evidence) -> usize {
+    evidence.cycle.as_ref().map_or(usize::MAX, |cycle| cycle.transactions.len())
 }
 
 /// Names an anomaly in the words of Adya and of Elle.

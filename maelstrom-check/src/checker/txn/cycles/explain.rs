@@ -35,6 +35,16 @@ pub(super) fn add_cycle(
     if !dependencies.transactions.compat {
         links = shorten(&dependencies.transactions, links);
     }
+    add_links(dependencies, anomaly, &links, cases);
+}
+
+/// Adds a cycle, given the relation by which each of its transactions comes before the next.
+pub(super) fn add_links(
+    dependencies: &Dependencies<'_>,
+    anomaly: Anomaly,
+    links: &[Link],
+    cases: &mut AnomalyCases,
+) {
     let cycle: Vec<u32> = links.iter().map(|link| link.entry).collect();
 
     let step = |place: usize| {
@@ -81,6 +91,10 @@ pub(in super::super) fn add_steps(
             evidence.edges.iter().map(edge).collect::<Vec<_>>().join("; ")
         )
     };
+
+    if transactions.history.is_of_file() {
+        cases.forget_cycle_longer_than(cycle.len(), anomaly);
+    }
     cases.add(anomaly, field, explain);
 }
 

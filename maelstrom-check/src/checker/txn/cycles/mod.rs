@@ -9,6 +9,7 @@ mod exists;
 pub(super) mod explain;
 mod search;
 mod shorten;
+mod shortest;
 #[cfg(test)]
 mod tests;
 
@@ -17,7 +18,7 @@ use self::search::{Budget, Family, Kind, Outcome};
 use super::{
     Anomalies,
     Anomaly::{self, *},
-    AnomalyCases, Dependencies, Graph,
+    AnomalyCases, Dependencies, Graph, Witness,
     rel::{PROCESS, REALTIME, RW, WR},
 };
 
@@ -60,6 +61,20 @@ pub(super) fn find(dependencies: &Dependencies<'_>, compat: bool, cases: &mut An
         let component = Component { dependencies, graph, labelled, vertices };
         component.search(&mut total_budget, &mut total_elle_budget, cases);
     }
+}
+
+/// Returns the shortest cycle that can be found among those that are prohibited, if it has fewer than `length` transactions.
+pub(super) fn shorter_than(
+    length: usize,
+    dependencies: &Dependencies<'_>,
+    prohibited: &Anomalies,
+) -> Option<Witness> {
+    let budget = Budget(MIN_STEPS.max(STEPS_PER_EDGE * dependencies.graph.edges() as u64));
+    let (anomaly, links) = shortest::shorter_than(length, dependencies, prohibited, budget)?;
+
+    let mut cases = AnomalyCases::default();
+    explain::add_links(dependencies, anomaly, &links, &mut cases);
+    cases.witness(anomaly)
 }
 
 /// A strongly connected component.

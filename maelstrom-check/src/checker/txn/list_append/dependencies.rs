@@ -8,6 +8,7 @@ use crate::{
         CheckError, format,
         txn::{
             Mop, NONE, Seen, Transactions,
+            excerpt::END,
             graph::{Edge, Rows, check_size},
             rel,
             transactions::number,
@@ -81,7 +82,7 @@ impl Lists {
                 (Mop::Read { seen, .. }, rel::WR) => {
                     let end = *transactions.elements_of(&seen).last()?;
                     (self.writers[end as usize] == from).then(|| {
-                        let list = format::value(&transactions.seen(seen));
+                        let list = transactions.show_read(seen, END);
                         format!(
                             "{second} read key {key} as {list}, to which {first} had appended {}",
                             value(end)
@@ -103,7 +104,7 @@ impl Lists {
                     let mut mops = transactions.mops(from).iter();
                     let read = mops.find(|mop| read_state(transactions, from, **mop) == Some(state))?;
                     let Mop::Read { seen, .. } = *read else { return None };
-                    let list = format::value(&transactions.seen(seen));
+                    let list = transactions.show_read(seen, END);
                     Some(format!(
                         "{first} read key {key} as {list}, without the {} that {second} appended next",
                         value(element)

@@ -67,13 +67,10 @@ fn duplicates(transactions: &Transactions<'_>, cases: &mut AnomalyCases) {
     for (entry, mop, seen) in transactions.reads(&[Kind::Ok, Kind::Info]) {
         reads += 1;
         let list = transactions.elements_of(seen);
-        let mut has_duplicates = false;
-        for element in list {
-            has_duplicates |= std::mem::replace(&mut last_read[*element as usize], reads) == reads;
-        }
-        if !has_duplicates {
-            continue;
-        }
+        let is_repeated =
+            |element: &u32| std::mem::replace(&mut last_read[*element as usize], reads) == reads;
+        let Some(repeated) = list.iter().position(is_repeated) else { continue };
+
         let mut counts: BTreeMap<u32, usize> = BTreeMap::new();
         for element in list {
             *counts.entry(*element).or_default() += 1;
@@ -83,8 +80,11 @@ fn duplicates(transactions: &Transactions<'_>, cases: &mut AnomalyCases) {
             (value.as_str().map_or_else(|| value.to_string(), str::to_owned), count.into())
         });
         let fields = [("duplicates", Value::object(duplicates))];
-        cases.add_read(Anomaly::DuplicateElements, transactions, (entry, mop), &fields, |_| {
-            "which has an element more than once".to_owned()
+        cases.add_read(Anomaly::DuplicateElements, transactions, (entry, mop, repeated), &fields, |_| {
+            // Its first place may be cut out of the list.
+            let element = format::value(transactions.value(list[repeated]));
+            let element = if transactions.history.is_of_file() { &element } else { "an element" };
+            format!("which has {element} more than once")
         });
     }
 }

@@ -9,7 +9,10 @@ use crate::{
         clojure::{hash_of_list, position_in_set},
         compact::{CompactCollect, CompactSort},
         format,
-        txn::{Anomaly, AnomalyCases, Mop, NONE, Seen, Transactions, describe, transactions::number},
+        txn::{
+            Anomaly, AnomalyCases, Mop, NONE, Seen, Transactions, describe, excerpt::first_difference,
+            transactions::number,
+        },
     },
     history::Kind,
 };
@@ -120,8 +123,13 @@ pub(super) fn incompatible(transactions: &Transactions<'_>, orders: &Orders, cas
             ])
         };
         let explain = |evidence: &mut Evidence| {
+            let focus = first_difference(*pair[0].0, *pair[1].0);
             let [one, other] = [0, 1].map(|at| {
-                format!("{} by {}", format::value(&values[at]), describe(evidence, transactions, *pair[at].1))
+                format!(
+                    "{} by {}",
+                    transactions.show_list(pair[at].0, focus),
+                    describe(evidence, transactions, *pair[at].1)
+                )
             });
             format!(
                 "key {} was read as {one} and as {other}, and neither is a prefix of the other",

@@ -1,6 +1,6 @@
 //! The explanation for a file has the shortest witness that can be found, and only the part of a list that matters.
 
-use std::ops::Range;
+use std::{collections::BTreeSet, ops::Range};
 
 use expect_test::expect;
 use maelstrom_check::{
@@ -44,6 +44,23 @@ fn a_stale_read_is_a_cycle_of_two_also_at_the_end_of_a_chain_of_dependencies() {
     let result = file(&chain(0, 26)).check(LISTS, &options("strict-serializable")).unwrap();
 
     expect!["G-single-item-realtime: 2 transactions form a cycle; T1 is that of process 25 from line 51 to line 52 and T2 is that of process 0 from line 1 to line 2: T1 came before T2, as T1 read key 0 as [], without the 1 that T2 appended next; T2 came before T1, as T2 was over when T1 began; there is G-single-item as well"].assert_eq(result.explanation().unwrap());
+}
+
+#[test]
+fn a_stale_read_of_a_register_is_a_cycle_of_two() {
+    for length in 1..30 {
+        // Only the chain shows that 1 was written before 2, or that 2 was written before the read.
+        let link = |key: usize| format!("[:r {key} 1] [:w {} 1]", key + 1);
+        let mut transactions = vec!["[:w 0 1] [:w 1 1]".to_owned()];
+        transactions.extend((1..length).map(link));
+        transactions.push(link(length) + " [:w 0 2]");
+        transactions.extend((length + 1..2 * length).map(link));
+        transactions.push(format!("[:r {} 1] [:r 0 1]", 2 * length));
+
+        let result = file(&transactions).check("txn-rw-register", &options("strict-serializable")).unwrap();
+        let named: BTreeSet<_> = result.evidence().operations.iter().collect();
+        assert_eq!((cycle_length(&result), named.len()), (2, 3), "{:?}", result.explanation());
+    }
 }
 
 #[test]

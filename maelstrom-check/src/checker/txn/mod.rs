@@ -19,7 +19,7 @@ use self::{
     graph::{Graph, rel},
     list_append::Lists,
     noncyclic::mismatches,
-    result::{AnomalyCases, Outcome, Witness, cycle_length, describe},
+    result::{AnomalyCases, Outcome, Witness, describe},
     rw_register::{External, search_orders},
     transactions::{Mop, NONE, Seen, Shape, Transactions},
 };
@@ -155,10 +155,11 @@ fn witness(analysis: &Analysis<'_>, outcome: &Outcome, options: &Options) -> Opt
     }
 
     let found = outcome.candidates().into_iter().filter_map(|anomaly| cases.witness(anomaly));
-    let shortest = found.min_by_key(|witness| cycle_length(&witness.evidence))?;
+    let shortest = found.chain(cases.further.iter().cloned()).min_by_key(Witness::length)?;
+    let (length, _) = shortest.length();
 
     let prohibited = options.consistency_models.prohibited();
-    cycles::shorter_than(cycle_length(&shortest.evidence), dependencies, &prohibited).or(Some(shortest))
+    cycles::shorter_than(length, dependencies, &prohibited).or(Some(shortest))
 }
 
 /// Finds all anomalies, but for those that only [`search_orders`] shows.

@@ -20,6 +20,8 @@ const MAX_LISTED: usize = 1000;
 #[derive(Debug, Default)]
 pub(super) struct AnomalyCases {
     pub(super) by_anomaly: BTreeMap<Anomaly, Cases>,
+    /// Prohibited cycles that the result does not need, but that may be shorter than its own.
+    pub(super) further: Vec<Witness>,
 }
 
 /// The cases of one anomaly.
@@ -33,10 +35,18 @@ pub(super) struct Cases {
 }
 
 /// A case that can be explained.
+#[derive(Clone, Debug)]
 pub(super) struct Witness {
     pub(super) anomaly: Anomaly,
     text: String,
-    pub(super) evidence: Evidence,
+    evidence: Evidence,
+}
+
+impl Witness {
+    /// What makes it long: its cycle, and then all transactions that it names.
+    pub(super) fn length(&self) -> (usize, usize) {
+        (cycle_length(&self.evidence), self.evidence.operations.len())
+    }
 }
 
 impl AnomalyCases {
@@ -184,7 +194,7 @@ impl Outcome {
 }
 
 /// Returns the number of transactions of a cycle. Evidence without one counts as longer than any.
-pub(super) fn cycle_length(evidence: &Evidence) -> usize {
+fn cycle_length(evidence: &Evidence) -> usize {
     evidence.cycle.as_ref().map_or(usize::MAX, |cycle| cycle.transactions.len())
 }
 

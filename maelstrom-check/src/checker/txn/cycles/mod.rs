@@ -13,8 +13,11 @@ mod shortest;
 #[cfg(test)]
 mod tests;
 
-pub(super) use self::exists::ACYCLIC;
 use self::search::{Budget, Family, Kind, Outcome};
+pub(super) use self::{
+    exists::{ACYCLIC, Acyclic},
+    shorten::precedes,
+};
 use super::{
     Anomalies,
     Anomaly::{self, *},
@@ -93,7 +96,7 @@ impl Component<'_, '_> {
         for anomaly in &violated {
             explain::add_existence(self.dependencies, *anomaly, &self.vertices, cases);
         }
-        let prohibited = ACYCLIC.iter().map(exists::Acyclic::prohibited);
+        let prohibited = ACYCLIC.iter().map(Acyclic::prohibited);
         let absent = prohibited.filter(|anomalies| anomalies.is_disjoint(&violated));
         let mut settled: Anomalies = absent.flatten().copied().collect();
         let mut budget = total_budget.grant(MIN_STEPS.max(STEPS_PER_EDGE * self.labelled.edges() as u64));

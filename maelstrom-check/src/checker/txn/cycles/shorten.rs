@@ -46,7 +46,11 @@ pub(super) fn shorten(transactions: &Transactions<'_>, mut cycle: Vec<Link>) -> 
 }
 
 /// Whether one transaction comes before another by a relation of time.
-pub(super) fn precedes(transactions: &Transactions<'_>, [first, second]: [u32; 2], time: u8) -> bool {
+pub(in super::super) fn precedes(
+    transactions: &Transactions<'_>,
+    [first, second]: [u32; 2],
+    time: u8,
+) -> bool {
     let (one, other) = (transactions.entry(first), transactions.entry(second));
 
     one.kind == Kind::Ok

@@ -10,7 +10,10 @@ use crate::checker::{
     format,
     txn::{
         Dependencies, NONE,
-        cycles::explain::{Step, explain_time, name_in_cycle},
+        cycles::{
+            explain::{Step, explain_time, name_in_cycle},
+            precedes,
+        },
         describe, rel,
         rw_register::external::accesses,
     },
@@ -28,26 +31,46 @@ struct Hop {
     edge: Option<u32>,
 }
 
-/// Returns a cycle: the entries of its transactions, the steps from each to the next, and the indices of other transactions
-/// that these name.
+/// A cycle that shows a conflict.
+pub(super) struct Refuted {
+    /// The entries of its transactions.
+    pub(super) cycle: Vec<u32>,
+    /// The steps from each to the next.
+    pub(super) steps: Vec<Step>,
+    /// The indices of other transactions that these name.
+    pub(super) others: Vec<usize>,
+}
+
+/// Which transactions of a path are named.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Paths {
+    AsFound,
+    /// Without those that time bridges.
+    Shortened,
+}
+
 pub(super) fn explain(
     dependencies: &Dependencies<'_>,
     search: &Search<'_>,
     conflict: &Conflict,
-) -> (Vec<u32>, Vec<Step>, Vec<usize>) {
+    paths: Paths,
+) -> Refuted {
+    let mut explanation = Explanation { dependencies, search, paths, cycle: Vec::new() };
+
     // The alternative that was tried last closes a cycle, or there is none.
     let is_cycle = |at: &usize| matches!(conflict.refutations[*at], Refutation::Cycle(_));
     let at = [1, 0].into_iter().find(is_cycle).expect("one of the alternatives closes a cycle");
-    let hops = hops(search, &conflict.refutations[at]);
-    let cycle = hops.iter().take(1).map(|hop| hop.from).chain(hops.iter().map(|hop| hop.to)).collect();
-    let explanation = Explanation { dependencies, search, cycle };
+    let hops = explanation.hops(&conflict.refutations[at]);
+    explanation.cycle =
+        hops.iter().take(1).map(|hop| hop.from).chain(hops.iter().map(|hop| hop.to)).collect();
+
     let mut evidence = Evidence::default();
     let mut steps: Vec<Step> = hops.iter().map(|hop| explanation.of_hop(*hop, &mut evidence, 0)).collect();
     // The alternative itself leads from the last transaction to the first.
     let other = Some(&conflict.refutations[1 - at]);
     steps.push(explanation.of_choice(conflict.choice, at == 0, other, &mut evidence, 0));
     let cycle = explanation.cycle.iter().map(|transaction| search.entry(*transaction)).collect();
-    (cycle, steps, evidence.operations)
+    Refuted { cycle, steps, others: evidence.operations }
 }
 
 /// Returns the steps of a path, from transaction to transaction.
@@ -77,11 +100,32 @@ fn hops(search: &Search<'_>, refutation: &Refutation) -> Vec<Hop> {
 struct Explanation<'a, 'h> {
     dependencies: &'a Dependencies<'h>,
     search: &'a Search<'a>,
+    paths: Paths,
     /// The transactions of the cycle.
     cycle: Vec<u32>,
 }
 
 impl Explanation<'_, '_> {
+    fn hops(&self, refutation: &Refutation) -> Vec<Hop> {
+        let (found, time) = (hops(self.search, refutation), self.search.isolation.time);
+        if self.paths == Paths::AsFound || time == 0 {
+            return found;
+        }
+
+        let mut shorter: Vec<Hop> = Vec::new();
+        for mut hop in found {
+            while let Some(before) = shorter.last()
+                && let ends = [before.from, hop.to].map(|transaction| self.search.entry(transaction))
+                && precedes(&self.dependencies.transactions, ends, time)
+            {
+                hop = Hop { from: before.from, to: hop.to, edge: None };
+                shorter.pop();
+            }
+            shorter.push(hop);
+        }
+        shorter
+    }
+
     /// Names a transaction: `T1` in the cycle, and others by their process.
     fn name(&self, transaction: u32, evidence: &mut Evidence) -> String {
         match self.cycle.iter().position(|other| *other == transaction) {
@@ -160,13 +204,12 @@ impl Explanation<'_, '_> {
         match refutation {
             Refutation::Initial => None,
             Refutation::Cycle(_) => {
-                let steps = hops(self.search, refutation).into_iter();
+                let steps = self.hops(refutation).into_iter();
                 let steps: Vec<_> = steps.map(|hop| self.of_hop(hop, evidence, depth).1).collect();
                 Some(format::list(&steps, "and"))
             }
             Refutation::Conflict(conflict) => {
-                let mut steps =
-                    conflict.refutations.iter().flat_map(|refutation| hops(self.search, refutation));
+                let mut steps = conflict.refutations.iter().flat_map(|refutation| self.hops(refutation));
                 let first = steps.next()?;
                 let mut names = vec![self.name(first.from, evidence), self.name(first.to, evidence)];
                 names.extend(steps.map(|hop| self.name(hop.to, evidence)));

@@ -10,7 +10,10 @@ mod explain;
 mod search;
 mod topological_order;
 
-use self::search::{End, Search};
+use self::{
+    explain::{Paths, Refuted},
+    search::{End, Search},
+};
 use super::external::External;
 use crate::{
     checker::{
@@ -19,7 +22,7 @@ use crate::{
         format,
         txn::{
             Anomalies, Anomaly, AnomalyCases, Dependencies, NONE, Transactions,
-            cycles::{self, ACYCLIC, explain::add_steps},
+            cycles::{self, ACYCLIC, Acyclic, explain::add_steps},
             graph::Rows,
             time_edges,
             transactions::number,
@@ -167,7 +170,15 @@ pub(in super::super) fn search_orders(
         match search.run(&dependencies.transactions) {
             Ok(()) => satisfied.push(isolation),
             Err(End::Conflict(conflict)) => {
-                violated.push((acyclic, isolation, explain::explain(dependencies, &search, &conflict)));
+                let explain = |paths| explain::explain(dependencies, &search, &conflict, paths);
+                violated.push((acyclic, isolation, explain(Paths::AsFound)));
+
+                if dependencies.transactions.history.is_of_file() {
+                    let mut own = AnomalyCases::default();
+                    let anomaly =
+                        add_cycle(dependencies, acyclic, isolation, &explain(Paths::Shortened), &mut own);
+                    cases.further.extend(own.witness(anomaly));
+                }
             }
             Err(End::Exhausted) => exhausted = Some(acyclic),
         }
@@ -182,18 +193,31 @@ pub(in super::super) fn search_orders(
         });
     }
     let mut weaker = Anomalies::default();
-    for (acyclic, isolation, (cycle, steps, others)) in violated.into_iter().rev() {
+    for (acyclic, isolation, refuted) in violated.into_iter().rev() {
         if !acyclic.prohibited().is_disjoint(&weaker) {
             continue;
         }
         weaker.insert(acyclic.anomaly);
-        let labels: Vec<_> = steps.iter().map(|(label, _)| *label).collect();
-        let name = cycles::name(&labels, isolation.time);
-        // The reason for a step can depend on more than the cycle itself.
-        let [by_name, ruled_out] =
-            [name, acyclic.anomaly].map(|anomaly| violated_by(&Anomalies::from([anomaly])));
-        let is_exact = by_name.is_subset(&ruled_out);
-        let anomaly = if is_exact { name } else { acyclic.anomaly };
-        add_steps(&dependencies.transactions, anomaly, &cycle, (&steps, &others), cases);
+        add_cycle(dependencies, acyclic, isolation, &refuted, cases);
     }
+}
+
+/// Adds the cycle that violates a level. Returns its anomaly.
+fn add_cycle(
+    dependencies: &Dependencies<'_>,
+    acyclic: &Acyclic,
+    isolation: Isolation,
+    Refuted { cycle, steps, others }: &Refuted,
+    cases: &mut AnomalyCases,
+) -> Anomaly {
+    let labels: Vec<_> = steps.iter().map(|(label, _)| *label).collect();
+    let name = cycles::name(&labels, isolation.time);
+
+    // The reason for a step can depend on more than the cycle itself.
+    let [by_name, ruled_out] =
+        [name, acyclic.anomaly].map(|anomaly| violated_by(&Anomalies::from([anomaly])));
+    let anomaly = if by_name.is_subset(&ruled_out) { name } else { acyclic.anomaly };
+
+    add_steps(&dependencies.transactions, anomaly, cycle, (steps, others), cases);
+    anomaly
 }

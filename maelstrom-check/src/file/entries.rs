@@ -27,6 +27,7 @@ pub(super) enum Entry {
 
 /// The entries that were read so far.
 #[derive(Default)]
+#[expect(clippy::struct_excessive_bools, reason = "each is a fact of its own about the file")]
 pub(super) struct Entries {
     pub(super) history: History,
     /// The line on which each entry begins.

@@ -120,7 +120,9 @@ fn girth(transactions: &[String], has_time: bool) -> Option<usize> {
         let later = [next_writer(numbers[0], seen), next_writer(key_of(at), Some(at))].into_iter().flatten();
 
         later.chain((at + 1..count).filter(|_| has_time)).for_each(|later| distance[at][later] = 1);
-        seen.into_iter().for_each(|writer| distance[writer][at] = 1);
+        if let Some(writer) = seen {
+            distance[writer][at] = 1;
+        }
     }
 
     for via in 0..count {

@@ -28,11 +28,12 @@ impl Transactions<'_> {
             return whole;
         }
 
-        let last = focus.min(list.len() - 1);
-        let first = last.saturating_sub(CONTEXT);
-        let [before, after] = [first > 0, last + 1 < list.len()].map(|is_cut| is_cut.then(|| "…".to_owned()));
+        let focus = focus.min(list.len() - 1);
+        let first = focus.saturating_sub(CONTEXT);
+        let [before, after] =
+            [first > 0, focus + 1 < list.len()].map(|is_cut| is_cut.then(|| "…".to_owned()));
 
-        let shown = list[first..=last].iter().map(|element| format::value(self.value(*element)));
+        let shown = list[first..=focus].iter().map(|element| format::value(self.value(*element)));
         let parts: Vec<String> = before.into_iter().chain(shown).chain(after).collect();
         format!("[{}]", parts.join(","))
     }

@@ -63,12 +63,9 @@ fn unique_appends(transactions: &Transactions<'_>) -> Result<(), String> {
 fn duplicates(transactions: &Transactions<'_>, cases: &mut AnomalyCases) {
     // The last read that has each element.
     let mut last_read = vec![0_usize; transactions.elements.len()];
-    let mut reads = 0;
-    for (entry, mop, seen) in transactions.reads(&[Kind::Ok, Kind::Info]) {
-        reads += 1;
+    for (read, (entry, mop, seen)) in (1..).zip(transactions.reads(&[Kind::Ok, Kind::Info])) {
         let list = transactions.elements_of(seen);
-        let is_repeated =
-            |element: &u32| std::mem::replace(&mut last_read[*element as usize], reads) == reads;
+        let is_repeated = |element: &u32| std::mem::replace(&mut last_read[*element as usize], read) == read;
         let Some(repeated) = list.iter().position(is_repeated) else { continue };
 
         let mut counts: BTreeMap<u32, usize> = BTreeMap::new();

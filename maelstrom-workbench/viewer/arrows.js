@@ -165,14 +165,14 @@ function crosses(line, box) {
  * @param {Plot} plot
  * @param {Detail} detail
  */
-export function drawCopies(plot, { counted }) {
+export function drawCopies(plot, { isFar }) {
   const c = plot.context;
   const all = messages.copies(time);
   const visible = new Set(filter.shown(all.map(({ k }) => k)));
   const copies = all.filter(({ k }) => visible.has(k));
 
   const isProminent = copies.length <= MAX_PROMINENT;
-  if (!isProminent && (counted.length || copies.length > plot.inner / 3)) return;
+  if (!isProminent && (isFar || copies.length > plot.inner / 3)) return;
 
   copies.forEach(({ k, arrival }, number) => {
     const [start, end] = lineTo(plot, k, arrival);

@@ -6,9 +6,10 @@ import { cut } from "./format.js";
 import { BAND, lanes } from "./lanes.js";
 import { describe, endOf, report } from "./report.js";
 import { selection } from "./selection.js";
+import { time } from "./time.js";
 
 /** @import { Plot } from "./plot.js" */
-/** @import { Operation, Outcome, Point } from "./types.js" */
+/** @import { Box, Operation, Outcome, Point } from "./types.js" */
 
 /** The width that an operation needs so that it can have a name, in pixels. */
 const NAMED_WIDTH = 30;
@@ -23,39 +24,43 @@ const barHeight = () => Math.min(BAND - 2, lanes.clientHeight - 2);
 /** @param {Plot} plot */
 export function drawBars(plot) {
   const operations = visibleOperations();
-  const shared = operations.filter((operation) => !hasOwnLane(operation));
+  const ofSteps = report.story.flatMap(({ target }) => (target.kind === "operation" ? target.id : []));
+  const evidence = new Set([...report.evidence, ...ofSteps]);
+  const isEvidence = (/** @type {Operation} */ it) => evidence.has(it.index);
 
-  OUTCOMES.forEach((outcome, row) => {
-    drawRow(
-      plot,
-      shared.filter((operation) => operation.outcome === outcome),
-      row,
-    );
-  });
+  // On the lane that clients share, and in a fold, operations can't be told apart.
+  const hasBar = (/** @type {Operation} */ it) =>
+    hasOwnLane(it) && (isEvidence(it) || !time.foldOf(it.invoked, endOf(it)));
+  const crowded = operations.filter((operation) => !hasBar(operation));
+  for (let lane = 0; lane < lanes.firstNode; lane += 1) {
+    const onLane = crowded.filter((operation) => lanes.ofOperation(operation) === lane);
+    for (const outcome of OUTCOMES) drawRow(plot, onLane, lane, outcome);
+  }
 
   // What shows the failure gets its name first.
-  const isEvidence = (/** @type {Operation} */ it) => report.evidence.includes(it.index);
-  const own = operations.filter(hasOwnLane).sort((a, b) => Number(isEvidence(b)) - Number(isEvidence(a)));
+  const own = operations.filter(hasBar).sort((a, b) => Number(isEvidence(b)) - Number(isEvidence(a)));
   for (const operation of own) drawBar(plot, operation, isEvidence(operation) || !report.evidence.length);
-  for (const operation of own.length <= plot.inner / NAMED_WIDTH ? own : own.filter(isEvidence)) name(plot, operation);
+  for (const operation of own.length <= plot.inner / NAMED_WIDTH ? own : own.filter(isEvidence))
+    name(plot, operation, isEvidence(operation) ? plot.area : plot.areaBetweenFolds(operation.invoked));
 }
 
 /**
- * Draws when any of these operations, which have one outcome, was in progress.
+ * Draws when any of the operations of a lane that have an outcome was in progress.
  * @param {Plot} plot
  * @param {Operation[]} operations
- * @param {number} row
+ * @param {number} lane
+ * @param {Outcome} outcome
  */
-function drawRow(plot, operations, row) {
+function drawRow(plot, operations, lane, outcome) {
   const c = plot.context;
   const height = barHeight() / OUTCOMES.length;
-  const top = lanes.y(lanes.firstNode - 1) + (row - OUTCOMES.length / 2) * height;
+  const top = lanes.y(lane) + (OUTCOMES.indexOf(outcome) - OUTCOMES.length / 2) * height;
   let drawnUntil = 0;
 
-  c.fillStyle = plot.colours[OUTCOMES[row]];
+  c.fillStyle = plot.colours[outcome];
   c.globalAlpha = 0.6;
   c.beginPath();
-  for (const operation of operations) {
+  for (const operation of operations.filter((it) => it.outcome === outcome)) {
     const [from, to] = plot.edges(operation.invoked, endOf(operation));
     const [left, right] = [Math.max(Math.floor(from), drawnUntil), Math.max(Math.ceil(to), Math.floor(from) + 1)];
     if (right > left) c.rect(left, top, right - left, height - 0.5);
@@ -93,8 +98,9 @@ function drawBar(plot, operation, isProminent) {
 /**
  * @param {Plot} plot
  * @param {Operation} operation
+ * @param {Box} area what the name has to be inside of
  */
-function name(plot, operation) {
+function name(plot, operation, area) {
   const transaction = report.cycle?.transactions.find(({ index }) => index === operation.index);
   // Of an error, its name is enough here.
   const described = describe(operation, report.labels.errors[operation.index]);
@@ -103,14 +109,14 @@ function name(plot, operation) {
 
   const [from, to] = plot.edges(operation.invoked, endOf(operation));
   const y = lanes.y(lanes.ofOperation(operation));
-  const left = Math.min(from + 1, plot.area.right - width);
+  const left = Math.min(from + 1, area.right - width);
   /** @type {Point[]} */
   const places = [
     [left, y - BAND / 2 - 4],
     [to + 12, y + 4],
     [from - 14 - width, y + 4],
   ];
-  plot.labels.write(text, places, { area: plot.area });
+  plot.labels.write(text, places, { area });
 }
 
 /**

@@ -15,7 +15,8 @@ const RARE_PART = 0.08;
 /**
  * @typedef {object} Detail
  * @property {number[]} shown all messages in view that are not hidden
- * @property {number[]} counted those that are drawn as activity; none from near
+ * @property {number[]} counted those that are drawn as activity: all from afar, and from near those in crowded folds
+ * @property {boolean} isFar whether the view has too many for arrows
  * @property {number[]} ticks those of rare types, where they are too many for arrows
  * @property {number[]} path the arrows that belong to the selection, or else to the failure
  * @property {number[]} others the other arrows
@@ -46,8 +47,9 @@ export function detailOf(width) {
   // The step debugger has a list of those in flight.
   const inView = filter.shown(messages.within(time));
   const shown = report.by_hand ? inView.filter((k) => !messages.isInFlight(k)) : inView;
+  const [open, folded] = splitAtFolds(shown, maxArrows);
   // With long latencies, many messages only pass through any view, however short.
-  const near = shown.length <= maxArrows ? shown : withEndInView(shown, maxArrows);
+  const near = open.length <= maxArrows ? open : withEndInView(open, maxArrows);
   const isFar = near.length > maxArrows;
 
   ofFailure ??= failurePath();
@@ -63,7 +65,32 @@ export function detailOf(width) {
   const namesAll = !isFar && !selection.related && near.length <= maxNamed;
   const named = [...(path.length <= maxNamed ? path : []), ...(namesAll ? others : [])];
   const counted = selection.related && !path.length && onPath.length ? onPath : shown;
-  return { shown, counted: isFar ? counted : [], ticks, path, others, named };
+  return { shown, counted: isFar ? counted : folded, isFar, ticks, path, others, named };
+}
+
+/**
+ * Returns the messages that are in no fold with too little room for arrows, and those that are.
+ * @param {number[]} shown
+ * @param {number} maxArrows in the whole view
+ */
+function splitAtFolds(shown, maxArrows) {
+  const folds = time.shownFolds;
+  if (!folds.length) return [shown, []];
+
+  /** @type {number[]} */
+  const open = [];
+  /** @type {number[][]} */
+  const inFolds = folds.map(() => []);
+  for (const k of shown) {
+    const fold = time.foldOf(messages.all.sent[k], messages.arrival(k));
+    (fold ? inFolds[folds.indexOf(fold)] : open).push(k);
+  }
+
+  const visible = time.place(time.end) - time.place(time.start);
+  const isCrowded = (/** @type {number[]} */ inFold, /** @type {number} */ k) =>
+    inFold.length > (maxArrows * folds[k].width) / visible;
+  const sparse = inFolds.filter((inFold, k) => !isCrowded(inFold, k)).flat();
+  return [[...open, ...sparse].sort((a, b) => a - b), inFolds.filter(isCrowded).flat()];
 }
 
 /**

@@ -29,7 +29,7 @@ const MAX_WRITTEN = 12;
 export class Diagram {
   constructor() {
     /** @type {Detail} */
-    this.detail = { shown: [], counted: [], ticks: [], path: [], others: [], named: [] };
+    this.detail = { shown: [], counted: [], isFar: false, ticks: [], path: [], others: [], named: [] };
     /** @type {{ step: Step, at: Point }[]} The numbered steps that are drawn. */
     this.steps = [];
     /** @type {(() => void)[]} Called when it was drawn. */
@@ -43,14 +43,18 @@ export class Diagram {
     return reachOf(fault);
   }
 
+  /** The numbers of steps get their places before any other text. */
+  prepare() {
+    lanes.fit(TOP, this.plot.bottom);
+    this.placeSteps();
+  }
+
   /** What is drawn first has the first choice of room for its labels. */
   draw() {
     const { plot } = this;
-    lanes.fit(TOP, plot.bottom);
     this.detail = detailOf(plot.inner);
-    const { shown, counted, path, others } = this.detail;
+    const { shown, counted, isFar, path, others } = this.detail;
 
-    this.placeSteps();
     shadeFaults(plot);
     if (counted.length) drawActivity(plot, counted);
     drawTicks(plot, this.detail.ticks);
@@ -60,7 +64,7 @@ export class Diagram {
     drawArrows(plot, this.detail);
     drawCopies(plot, this.detail);
     nameArrows(plot, this.detail);
-    if (!counted.length) this.markStatesAndLogs();
+    if (!isFar) this.markStatesAndLogs();
     this.drawSteps();
 
     plot.canvas.dataset.arrows = String(path.length + others.length);
@@ -93,6 +97,7 @@ export class Diagram {
     const { plot } = this;
     const c = plot.context;
     const { steps } = report.states;
+    const isOpen = (/** @type {number} */ at) => at >= time.start && at <= time.end && !time.foldOf(at, at);
     const markOf = (/** @type {string} */ node) =>
       lanes.y(lanes.ofNode(node)) + (statuses.byNode.has(node) ? BAND / 2 : 0);
 
@@ -102,13 +107,13 @@ export class Diagram {
       const isChange = before.has(node) && before.get(node) !== text;
       before.set(node, text);
       // On a band, its own changes say more.
-      return isChange && !statuses.byNode.has(report.nodes[node]) && at >= time.start && at <= time.end;
+      return isChange && !statuses.byNode.has(report.nodes[node]) && isOpen(at);
     });
     c.fillStyle = plot.colours.accent;
     for (const [at, node] of changes.length <= MAX_MARKED ? changes : [])
       c.fillRect(plot.x(at) - 2, markOf(report.nodes[node]) - 2, 4, 4);
 
-    const logs = report.logs.filter(({ time: at }) => at >= time.start && at <= time.end);
+    const logs = report.logs.filter(({ time: at }) => isOpen(at));
     c.fillStyle = plot.colours.dim;
     for (const { time: at, node, text } of logs.length <= MAX_MARKED ? logs : []) {
       const [x, y] = [plot.x(at), markOf(node)];
@@ -125,13 +130,15 @@ export class Diagram {
     this.steps = [];
 
     report.story.forEach((step, k) => {
-      const [x, y] = this.placeOf(step) ?? [];
-      if (x === undefined || y === undefined || x < area.left - size || x > area.right + size) return;
+      const [x, y] = this.placeOf(step);
+      const isInView = step.time >= time.start && step.time <= time.end;
+      if (!isInView && (x < area.left - size || x > area.right + size)) return;
 
-      // Steps at one place stand side by side.
+      // Steps at one place stand side by side. Each of the others can be in the way of two places.
       const inside = Math.min(Math.max(x, area.left + STEP_RADIUS), area.right - STEP_RADIUS);
+      const shifts = Array.from({ length: 2 * report.story.length }, (_, shift) => [shift, -shift]).flat();
       /** @type {Point[]} */
-      const places = [0, 1, -1, 2, -2, 3, -3, 4, -4, -5, -6, -7, -8].map((shift) => [inside + shift * size, y]);
+      const places = shifts.map((shift) => [inside + shift * size, y]);
       const isFree = (/** @type {Point} */ [x, y]) =>
         x >= area.left + STEP_RADIUS &&
         x <= area.right - STEP_RADIUS &&
@@ -150,13 +157,26 @@ export class Diagram {
   }
 
   /**
+   * Returns the place of a step. One that has no lane, or whose target is not in the report, is above the lanes.
+   * @param {Step} step
+   * @returns {Point}
+   */
+  placeOf(step) {
+    return this.placeOnLane(step) ?? [this.plot.x(step.time), TOP / 2];
+  }
+
+  /**
    * @param {Step} step
    * @returns {Point | null}
    */
-  placeOf({ target, time: at }) {
+  placeOnLane({ target, time: at }) {
     const { plot } = this;
     if (target.kind === "run") return null;
-    if (target.kind === "node") return [plot.x(at), lanes.y(lanes.ofNode(target.id))];
+
+    if (target.kind === "node") {
+      const lane = lanes.ofNode(target.id);
+      return lane < 0 ? null : [plot.x(at), lanes.y(lane)];
+    }
 
     if (target.kind === "operation") {
       const operation = operationAt(target.id);
@@ -201,7 +221,7 @@ export class Diagram {
     const operation = isOnLane && lane < lanes.firstNode && operationNear(plot, lane, [x, y]);
     if (operation) return { item: { kind: "operation", id: operation.index }, tip: describeAt(operation) };
 
-    const isOnNode = lanes.isNode(lane) && (isOnLane || this.detail.counted.length > 0);
+    const isOnNode = lanes.isNode(lane) && (isOnLane || this.detail.isFar);
     const arrows = [...this.detail.others, ...this.detail.path];
     const k =
       nearest(arrows, (k) => distance([x, y], arrowOf(plot, k)), isOnNode ? 3 : 6) ??

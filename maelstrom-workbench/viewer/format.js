@@ -22,6 +22,13 @@ export const axis = { unit: null };
 export const plain = (text) => text.replace(CODE, (whole, code) => code ?? whole);
 
 /**
+ * Returns a text without the sequences that colour it in a terminal.
+ * @param {string} text
+ */
+// biome-ignore lint/suspicious/noControlCharactersInRegex: such a sequence begins with one.
+export const withoutEscapes = (text) => text.replace(/\u001b\[[0-?]*[ -/]*[@-~]/g, "");
+
+/**
  * Formats a point in time: `1.28 ms`, `10.091 s`, or `line 7`.
  * @param {number} us
  */

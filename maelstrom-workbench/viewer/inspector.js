@@ -2,7 +2,8 @@
 
 import { by, heading, list, make, prose, section } from "./dom.js";
 import { colours } from "./drawing.js";
-import { clock, cut, duration, interval, plain, plural } from "./format.js";
+import { clock, cut, duration, interval, plain, plural, withoutEscapes } from "./format.js";
+import { logsOfFailed, whereIsLog } from "./logs.js";
 import { messages } from "./messages.js";
 import { clientOf, describeAt, endOf, nodeOf, operationAt, report } from "./report.js";
 import { link, propagationOf, selection, selectionOf } from "./selection.js";
@@ -36,9 +37,12 @@ const isHeadline = (text) =>
 /** @param {string} text */
 const isNoStep = (text) => report.story.every((step) => !text.includes(step.text));
 
+/** @param {string} text */
+const firstLine = (text) => text.split("\n", 1)[0];
+
 function overview() {
   const steps = report.story.map((step) => {
-    const text = isHeadline(step.text) ? "the failure" : step.text;
+    const text = isHeadline(firstLine(step.text)) ? "the failure" : withoutEscapes(firstLine(step.text));
     return make(
       "li",
       {},
@@ -58,10 +62,14 @@ function overview() {
   const explanations = report.explanations.filter((text) => !isHeadline(text));
   const [first = "", ...others] = explanations;
   const isPictured = report.cycle && selection.tab === "anomaly";
+  // The further lines of an explanation, such as a stack trace, would push the steps out of view.
+  const [why, ...further] = isPictured ? [] : withoutEscapes(first).split("\n");
   return [
-    ...(first && !isPictured ? [make("p", { id: "why" }, ...prose(first))] : []),
+    ...(why ? [make("p", { id: "why" }, ...prose(why))] : []),
     ...(by("for-anomaly").hidden || selection.tab === "anomaly" ? [] : [linkToAnomaly()]),
     ...(steps.length ? [heading("What led to it"), make("ol", { className: "story" }, ...steps)] : []),
+    ...logsOfFailed(),
+    ...(further.length ? [heading("Details"), make("p", { id: "details" }, ...prose(further.join("\n")))] : []),
     ...section("These may be wrong instead", suspects),
     ...turningPoint(),
     ...section("Circumstances", others.filter(isNoStep)),
@@ -211,6 +219,7 @@ function nodeDetails(name, at) {
     make("p", {}, statuses.at(name, at) ?? ""),
     ...stateAt(name, at),
     ...section("Log", logs),
+    ...whereIsLog(name),
     ...section("Faults", faults),
   ];
 }

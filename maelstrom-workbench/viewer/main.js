@@ -6,32 +6,31 @@ import { showControls } from "./debugger.js";
 import { Diagram } from "./diagram.js";
 import { by, inputOf, make, prose } from "./dom.js";
 import { filter } from "./filter.js";
-import { plain, plural, VERDICTS } from "./format.js";
+import { plain, plural, VERDICTS, withoutEscapes } from "./format.js";
 import { inspect } from "./inspector.js";
 import { lanes } from "./lanes.js";
 import { showLegend } from "./legend.js";
+import { logFiles } from "./logs.js";
 import { messages } from "./messages.js";
 import { Overview } from "./overview.js";
 import { load, report } from "./report.js";
 import { search } from "./search.js";
-import { selection, selectionOf, spanOf } from "./selection.js";
+import { selection, selectionOf } from "./selection.js";
 import { StateTable } from "./state_table.js";
 import { statuses } from "./statuses.js";
+import { showStory, storySpans } from "./story.js";
 import { fillTable } from "./tables.js";
 import { time } from "./time.js";
 
 /** @import { Drawing } from "./drawing.js" */
 
-/** The number of messages up to which events are spread evenly at first. */
-const MAX_EVEN = 150;
 /** The time until the report of a run in progress is loaded again: at least this, in ms, and a multiple of what it took. */
 const MIN_RELOAD = 2000;
 const RELOAD_FACTOR = 10;
-/** The time that is shown around the steps of a failure, at most, in µs. */
-const MAX_STORY = 2e6;
 
 function header() {
-  const { headline, info, nodes, seed, verdict } = report;
+  const { info, nodes, seed, verdict } = report;
+  const headline = withoutEscapes(report.headline);
   document.title = `${verdict}: ${info.workload}`;
   by("verdict").textContent = VERDICTS[verdict];
   by("verdict").className = verdict;
@@ -58,40 +57,19 @@ function header() {
   });
 }
 
-/** Shows the time in which the run went wrong. */
-function showFailure() {
-  const late = messages.copies({ start: time.first, end: time.last });
-  // On an even axis, a late copy would not look late.
-  time.setEven(messages.count <= MAX_EVEN && (!late.length || Boolean(report.by_hand)));
-  if (time.isEven || report.by_hand || !report.story.length) return time.show(time.first, time.last);
-
-  // A value is lost at the first steps, long before a read misses it. Other failures show when they happen.
-  const times = report.story.map((step) => step.time);
-  const start = report.propagation?.trace ? times[0] : times[times.length - 1] - MAX_STORY;
-  const near = report.story.filter((step) => step.time >= start && step.time <= start + MAX_STORY);
-
-  const spans = near.map((step) => spanOf(selectionOf(step)) ?? [step.time, step.time]);
-  const ofSteps = late.filter(({ arrival }) => near.some((step) => Math.abs(step.time - arrival) <= 1));
-  const firsts = [...spans.map(([first]) => first), ...ofSteps.map(({ k }) => messages.all.sent[k])];
-
-  const from = Math.max(Math.min(...firsts), near[0].time - MAX_STORY);
-  const to = Math.max(from + 20_000, ...spans.map(([, last]) => Math.min(last, start + MAX_STORY)));
-  time.show(from - (to - from) * 0.08, to + (to - from) * 0.08);
-}
-
 /** Keeps lanes and axis in step with the messages that are shown. */
 function followFilter() {
   let showedSetUp = filter.showsSetUp;
   lanes.find();
-  time.fit();
+  time.fit(storySpans());
 
   filter.listeners.push(() => {
     const wasAtStart = time.start === time.first;
     if (filter.showsSetUp !== showedSetUp) lanes.find();
     showedSetUp = filter.showsSetUp;
 
-    time.fit();
-    time.show(wasAtStart ? time.first : time.start, time.end);
+    time.fit(storySpans());
+    time.show(wasAtStart ? time.first : time.start, time.end, time.folds);
   });
 }
 
@@ -100,6 +78,9 @@ const tabs = [...document.querySelectorAll("[role=tab]")].map((tab) => /** @type
 const tabName = (tab) => tab.dataset.tab ?? "";
 
 function showTab() {
+  // Charts are about the times between the steps, too.
+  time.mayFold = selection.tab === "diagram";
+
   for (const tab of tabs) {
     const isOpen = tabName(tab) === selection.tab;
     tab.ariaSelected = String(isOpen);
@@ -129,7 +110,7 @@ function controls() {
   by("failure").hidden = !report.story.length;
   by("failure").addEventListener("click", () => {
     selection.select(null);
-    showFailure();
+    showStory();
   });
   inputOf("search").addEventListener("input", search);
   addEventListener("keydown", (event) => {
@@ -183,10 +164,11 @@ async function main() {
     latency: hasTimes,
     throughput: hasTimes,
     messages: !report.file,
-    logs: report.logs.length,
+    logs: report.logs.length || report.log_files.length,
   };
   for (const [tab, has] of Object.entries(isShown)) by(`for-${tab}`).hidden = !has;
   by("strip").hidden = !hasTimes;
+  by("log-files").append(...logFiles());
 
   new StateTable(diagram);
   new Overview();
@@ -199,7 +181,7 @@ async function main() {
   if (!selection.restore()) {
     // Messages explain how a node went wrong, but not what is wrong with a cycle.
     if (anomaly && !report.by_hand && (report.cycle || !messages.count)) selection.tab = "anomaly";
-    showFailure();
+    showStory();
     selection.set(null);
   }
   selection.watch();

@@ -3,6 +3,7 @@
 import { Drawing } from "./drawing.js";
 import { duration, roundClock } from "./format.js";
 import { labelOf, report } from "./report.js";
+import { strokeLine } from "./shapes.js";
 import { time } from "./time.js";
 
 /** @import { Found } from "./drawing.js" */
@@ -20,6 +21,7 @@ const MIN_DRAG = 4;
 /**
  * What a drawing shows.
  * @typedef {object} Content
+ * @property {() => void} [prepare] is called before anything is drawn
  * @property {(plot: Plot) => number} draw draws the inside, and returns the number of marks
  * @property {(plot: Plot) => void} labels draws beside the axis; texts end there
  * @property {(fault: Fault) => [number, number][] | null} [reach] returns the tops and bottoms of what a fault hits
@@ -55,6 +57,17 @@ export class Plot extends Drawing {
   get area() {
     return { left: LEFT, right: LEFT + this.inner, top: 0, bottom: this.bottom };
   }
+  /**
+   * Returns the area between the folds around a time.
+   * @param {number} us
+   * @returns {Box}
+   */
+  areaBetweenFolds(us) {
+    const before = time.shownFolds.findLast(({ end }) => end <= us);
+    const after = time.shownFolds.find(({ start }) => start >= us);
+    const [left, right] = this.edges(before?.end ?? time.start, after?.start ?? time.end);
+    return time.shownFolds.length ? { ...this.area, left, right } : this.area;
+  }
   /** @param {number} us */
   x(us) {
     return LEFT + (time.place(us) - this.from) * this.scale;
@@ -77,6 +90,8 @@ export class Plot extends Drawing {
     const c = this.context;
     this.from = time.place(time.start);
     this.scale = this.inner / (time.place(time.end) - this.from || 1);
+    this.content.prepare?.();
+    this.shadeFolds();
     this.shade();
     this.axis();
 
@@ -96,6 +111,33 @@ export class Plot extends Drawing {
     return marks;
   }
 
+  /** Sets folds apart from the rest, and says how long they are. */
+  shadeFolds() {
+    const c = this.context;
+
+    for (const { start, end } of time.shownFolds) {
+      const [from, to] = this.edges(start, end);
+      if (to <= from) continue;
+
+      c.fillStyle = this.colours.panel;
+      c.fillRect(from, TOP, to - from, this.height - TOP);
+      c.strokeStyle = this.colours.dim;
+      c.setLineDash([2, 3]);
+      for (const x of [from, to]) {
+        strokeLine(c, [
+          [x, TOP],
+          [x, this.height],
+        ]);
+      }
+      c.setLineDash([]);
+
+      const length = duration(Math.round(Math.min(end, time.end) - Math.max(start, time.start)));
+      const text = this.labels.widthOf(`⋯ ${length} ⋯`) <= to - from ? `⋯ ${length} ⋯` : length;
+      const area = { left: 0, right: this.width, top: 0, bottom: this.height };
+      this.labels.write(text, [[(from + to) / 2, this.height - 6]], { align: "center", isOnShape: true, area });
+    }
+  }
+
   /** Shades the times of faults that concern more than one node, and names them. */
   shade() {
     const c = this.context;
@@ -109,8 +151,12 @@ export class Plot extends Drawing {
 
       const reach = this.content.reach?.(fault) ?? [[TOP, this.bottom]];
       for (const [top, bottom] of [[0, TOP], ...reach]) c.rect(from, top, to - from, bottom - top);
-      const name = this.labels.fitted(labelOf(fault).label, to - from - 6);
-      this.labels.write(name, [[from + 3, 12]], { colour: "lost", isOnShape: true });
+
+      // The number of a step may be at its beginning.
+      [3, 14].some((indent) => {
+        const name = this.labels.fitted(labelOf(fault).label, to - from - indent - 3);
+        return this.labels.write(name, [[from + indent, 12]], { colour: "lost", isOnShape: true });
+      });
     }
     c.fill();
   }
@@ -150,11 +196,21 @@ export class Plot extends Drawing {
   ticks() {
     const count = Math.max(Math.floor(this.inner / 100), 1);
     if (time.isEven) return Array.from({ length: count }, (_, k) => this.us(LEFT + (k + 0.5) * (this.inner / count)));
-    const rough = (time.end - time.start) / count;
+
+    const rough = (time.place(time.end) - this.from) / count;
     const power = 10 ** Math.floor(Math.log10(rough));
     const step = [1, 2, 5, 10].map((factor) => factor * power).find((size) => size >= rough) ?? rough;
-    const first = Math.ceil(time.start / step);
-    return Array.from({ length: Math.floor(time.end / step) - first + 1 }, (_, k) => (first + k) * step);
+
+    // Folds have none, and each part between them has at least one.
+    const folds = time.shownFolds;
+    return [time.start, ...folds.map(({ end }) => end)].flatMap((start, part) => {
+      const [from, to] = [Math.max(start, time.start), Math.min(folds[part]?.start ?? time.end, time.end)];
+      if (to <= from) return [];
+
+      const first = Math.ceil(from / step);
+      const round = Array.from({ length: Math.floor(to / step) - first + 1 }, (_, k) => (first + k) * step);
+      return round.length || !folds.length ? round : [(from + to) / 2];
+    });
   }
 
   /** @param {Point} at */

@@ -3,6 +3,7 @@
 import { by, heading, inputOf, make, section } from "./dom.js";
 import { cut, plural } from "./format.js";
 import { messageList } from "./inspector.js";
+import { linesOfFiles } from "./logs.js";
 import { messages } from "./messages.js";
 import { describeAt, report } from "./report.js";
 import { link, selection } from "./selection.js";
@@ -22,6 +23,8 @@ export function search() {
   const found = messages.where((k) => columns.some((column) => words.has(column[k])));
   const operations = report.operations.filter((operation) => has(describeAt(operation)));
   const logs = report.logs.filter((log) => has(log.text));
+  // Where there are lines with times, the files have the same.
+  const lines = report.logs.length ? [] : linesOfFiles().filter((line) => has(line.text));
   selection.related = new Set(found);
   time.changed();
   const operationLinks = operations
@@ -30,16 +33,17 @@ export function search() {
   const logLinks = logs
     .slice(0, MAX_FOUND)
     .map((log) => link(`${log.node}: ${cut(log.text, 80)}`, { kind: "node", id: log.node, time: log.time }));
+  const lineTexts = lines.slice(-MAX_FOUND).map(({ node, text }) => make("span", {}, `${node}: ${cut(text, 200)}`));
   const counts = [
     plural(found.length, "message"),
     plural(operations.length, "operation"),
-    plural(logs.length, "log line"),
+    plural(logs.length + lines.length, "log line"),
   ];
   by("inspector").replaceChildren(
     heading(`“${text}”`),
     make("p", {}, counts.join(", ")),
     ...section("Operations", operationLinks),
     ...messageList("Messages", found),
-    ...section("Log lines", logLinks),
+    ...section("Log lines", [...logLinks, ...lineTexts]),
   );
 }

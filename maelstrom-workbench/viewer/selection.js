@@ -4,9 +4,10 @@ import { make, prose } from "./dom.js";
 import { filter } from "./filter.js";
 import { messages } from "./messages.js";
 import { operationAt, report } from "./report.js";
+import { storyFolds } from "./story.js";
 import { time } from "./time.js";
 
-/** @import { Selected, Step } from "./types.js" */
+/** @import { Selected, Span, Step } from "./types.js" */
 
 /** The delay until a movement of the time axis is in the address, in ms. */
 const SETTLED = 300;
@@ -60,6 +61,7 @@ export const selection = {
     const address = new URLSearchParams({ from: String(Math.round(time.start)), to: String(Math.round(time.end)) });
     if (this.tab !== "diagram") address.set("tab", this.tab);
     if (time.isEven) address.set("even", "1");
+    if (time.folds.length) address.set("folded", "1");
     if (filter.showsSetUp) address.set("set-up", "1");
     for (const name of filter.hidden) address.append("hide", name);
     if (this.item) address.set("select", JSON.stringify(this.item));
@@ -78,7 +80,7 @@ export const selection = {
     filter.set(address.getAll("hide"), address.has("set-up"));
     time.setEven(address.has("even"));
     this.tab = address.get("tab") ?? "diagram";
-    time.show(Number(address.get("from")), Number(address.get("to")));
+    time.show(Number(address.get("from")), Number(address.get("to")), address.has("folded") ? storyFolds() : []);
     try {
       this.set(JSON.parse(address.get("select") ?? "null"));
     } catch {
@@ -107,7 +109,7 @@ export const link = (text, item) =>
 
 /**
  * @param {Selected | null} item
- * @returns {[number, number] | null}
+ * @returns {Span | null}
  */
 export function spanOf(item) {
   if (!item) return null;

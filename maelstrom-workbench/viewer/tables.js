@@ -84,6 +84,8 @@ function byteCounts() {
 }
 
 function logRows() {
+  if (!report.logs.length) return [];
+
   const logs = report.logs.filter((log) => log.time >= time.start && log.time <= time.end);
   const open = (/** @type {typeof logs[number]} */ log) =>
     link(clock(log.time), { kind: "node", id: log.node, time: log.time });
@@ -125,5 +127,7 @@ const TABS = {
 /** Fills the table of the open tab, if it has one. */
 export function fillTable() {
   if (time.isMoving || !Object.hasOwn(TABS, selection.tab)) return;
-  by(`tab-${selection.tab}`).replaceChildren(...TABS[selection.tab]());
+
+  // The files of logs stay as they are, open or closed.
+  by(selection.tab === "logs" ? "log-lines" : `tab-${selection.tab}`).replaceChildren(...TABS[selection.tab]());
 }

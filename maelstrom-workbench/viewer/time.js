@@ -4,10 +4,14 @@ import { filter } from "./filter.js";
 import { messages } from "./messages.js";
 import { endOf, lowerBound, report } from "./report.js";
 
+/** @import { Fold, Span } from "./types.js" */
+
 /** The shortest visible time, in µs. */
 const MIN_LENGTH = 20;
 /** The time after the last movement until everything is drawn in detail, in ms. */
 const REST = 120;
+/** @type {Fold[]} */
+const NO_FOLDS = [];
 
 /** All drawings share this axis. Times are in µs. */
 export const time = {
@@ -17,6 +21,10 @@ export const time = {
   last: 1,
   /** Whether events have similar distances, whatever the time between them. */
   isEven: false,
+  /** @type {Fold[]} The long times between the steps of the story, in order, if they are to take little room. */
+  folds: [],
+  /** Whether the open drawing has folds. */
+  mayFold: true,
   /** Whether the visible part is moving. Then drawings have fewer details. */
   isMoving: false,
   /** @type {number[]} The times of events, and their places on an even axis. */
@@ -27,16 +35,20 @@ export const time = {
   listeners: [],
   timer: 0,
 
-  /** Lets the axis begin with the first thing that is drawn. */
-  fit() {
+  /**
+   * Lets the axis begin with the first thing that is drawn.
+   * @param {Span[]} spans times that it has in any case
+   */
+  fit(spans) {
     const { sent } = messages.all;
-    const firsts = [sent.find((_, k) => !filter.isFolded(k)), report.operations[0]?.invoked, report.story[0]?.time];
-    const first = Math.min(...firsts.filter((at) => at !== undefined), report.end);
-    const margin = Math.ceil(Math.max(report.end - first, 1000) * 0.002);
+    const firsts = [sent.find((_, k) => !filter.isFolded(k)), report.operations[0]?.invoked];
+    const first = Math.min(...firsts.filter((at) => at !== undefined), ...spans.flat(), report.end);
+    const last = Math.max(...spans.flat(), report.end, first + 1000);
+    const margin = Math.ceil((last - first) * 0.002);
 
     this.first = first - margin;
     // A run often ends with its failure, whose marks need room.
-    this.last = Math.max(report.end, first + 1000) + margin * (report.story.length ? 20 : 1);
+    this.last = last + margin * (spans.length ? 20 : 1);
     this.events = [];
     this.setEven(this.isEven);
   },
@@ -58,19 +70,35 @@ export const time = {
       return place;
     });
   },
+  /** The folds that the axis has now. */
+  get shownFolds() {
+    return this.isEven || !this.mayFold ? NO_FOLDS : this.folds;
+  },
   /** @param {number} us */
   place(us) {
-    return this.isEven ? interpolate(this.events, this.places, us) : us;
+    return this.isEven ? interpolate(this.events, this.places, us) : folded(this.shownFolds, us);
   },
   /** @param {number} place */
   at(place) {
-    return this.isEven ? interpolate(this.places, this.events, place) : place;
+    return this.isEven ? interpolate(this.places, this.events, place) : unfolded(this.shownFolds, place);
+  },
+  /**
+   * Returns the fold that has all of a time range.
+   * @param {number} from
+   * @param {number} to
+   */
+  foldOf(from, to) {
+    return this.shownFolds.find(({ start, end }) => start < from && to < end);
   },
   /**
    * @param {number} start
    * @param {number} end
+   * @param {Fold[]} folds
    */
-  show(start, end) {
+  show(start, end, folds = []) {
+    // Zooming into a fold opens it.
+    this.folds = folds.some((fold) => fold.start < start && end < fold.end) ? [] : folds;
+
     const length = Math.min(Math.max(end - start, MIN_LENGTH), this.last - this.first);
     this.start = Math.min(Math.max(start, this.first), this.last - length);
     this.end = this.start + length;
@@ -91,7 +119,7 @@ export const time = {
       this.isMoving = false;
       this.changed();
     }, REST);
-    this.show(this.at(from), this.at(from + length));
+    this.show(this.at(from), this.at(from + length), this.folds);
   },
   /** @param {number} part */
   pan(part) {
@@ -114,15 +142,45 @@ export const time = {
    * @param {number} to
    */
   reveal(from, to = from) {
-    if (from >= this.start && to <= this.end) return;
-    const length = Math.max(this.end - this.start, (to - from) * 1.2);
-    if (to - from > (this.end - this.start) / 2 && to - from < 1e6) this.show(from - length * 0.1, from + length * 0.9);
+    if (from >= this.start && to <= this.end && !this.foldOf(from, to)) return;
+
+    // The scale stays that of what is not folded.
+    const visible = this.shownFolds.length ? this.place(this.end) - this.place(this.start) : this.end - this.start;
+    const length = Math.max(visible, (to - from) * 1.2);
+    if (to - from > visible / 2 && to - from < 1e6) this.show(from - length * 0.1, from + length * 0.9);
     else this.show(from - length / 2, from + length / 2);
   },
   changed() {
     for (const listener of this.listeners) listener();
   },
 };
+
+/**
+ * Returns the place of a time on an axis with folds.
+ * @param {Fold[]} folds
+ * @param {number} us
+ */
+function folded(folds, us) {
+  let place = us;
+  for (let k = 0; k < folds.length && folds[k].start < us; k += 1) {
+    const { start, end, width } = folds[k];
+    place -= (Math.min(us, end) - start) * (1 - width / (end - start));
+  }
+  return place;
+}
+
+/**
+ * Returns the time at a place on an axis with folds.
+ * @param {Fold[]} folds
+ * @param {number} place
+ */
+function unfolded(folds, place) {
+  let us = place;
+  for (const { start, end, width } of folds) {
+    if (us > start) us += Math.min(us - start, width) * ((end - start) / width - 1);
+  }
+  return us;
+}
 
 /**
  * Maps a value between two sorted lists, linearly between their items.

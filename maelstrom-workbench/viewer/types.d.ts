@@ -2,6 +2,21 @@
 
 export type Time = number;
 
+export type Span = [Time, Time];
+
+/** A time that takes only as much room on the axis as one of the length `width`. */
+export interface Fold {
+  start: Time;
+  end: Time;
+  width: number;
+}
+
+export interface View {
+  start: Time;
+  end: Time;
+  folds: Fold[];
+}
+
 /** A position in a drawing, in pixels. */
 export type Point = [number, number];
 export type Line = [Point, Point];
@@ -45,6 +60,7 @@ export interface Report {
   headline: string;
   story: Step[];
   logs: { time: Time; node: string; text: string }[];
+  log_files: LogFile[];
   states: { texts: string[]; steps: [Time, number, number, number][] };
   by_hand: Controls | null;
   left_out: string[];
@@ -61,6 +77,16 @@ export interface Labels {
   errors: Partial<Record<number, string>>;
   same_as_headline: string[];
   does_not_repeat: boolean;
+  failed_nodes: string[];
+}
+
+export interface LogFile {
+  node: string;
+  path: string;
+  is_linked: boolean;
+  bytes: number;
+  end: string;
+  is_cut: boolean;
 }
 
 export interface MenuEntry {

@@ -8,7 +8,7 @@ use maelstrom_workbench::{
     Simulation,
     journal::{self, Cause, EventKind},
     nemesis::Nemesis,
-    run_report::{FaultWindow, MAX_PAGE_SIZE, Messages, Operation, ReportData, RunInfo},
+    run_report::{FaultWindow, MAX_PAGE_SIZE, Messages, Operation, ReportData, RunInfo, StoryTarget},
     workload::{Broadcast, Echo},
 };
 use miniz_oxide::inflate::decompress_to_vec;
@@ -461,6 +461,10 @@ fn a_page_that_is_too_large_leaves_out_operations_and_says_so() {
     assert!((1_000..20_000).contains(&left.operations.len()));
     let times = left.operations.iter().map(|operation| operation.invoked);
     assert!(times.clone().min() < Some(10_000_000) && times.max() > Some(10_000_000));
+    for step in &left.story {
+        let StoryTarget::Operation(index) = step.target else { continue };
+        assert!(left.operations.iter().any(|operation| operation.index == index), "{step:?}");
+    }
     let text = format!("{} of 20000 operations are shown", left.operations.len());
     assert!(left.left_out.iter().any(|left_out| left_out.starts_with(&text)), "{:?}", left.left_out);
 }

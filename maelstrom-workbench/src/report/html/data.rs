@@ -6,7 +6,8 @@ use maelstrom_check::__private::CompactSort;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    Charts, LogEntry, Messages, MissingValues, Operation, Propagation, States, StoryStep, charts,
+    Charts, LogEntry, Messages, MissingValues, Operation, Propagation, States, StoryStep, StoryTarget,
+    charts,
     evidence::{Focus, missing_values},
     headline::headline,
     message_rows::Delivery,
@@ -274,23 +275,37 @@ impl ReportData {
         omissions
     }
 
-    /// Removes half of what is shown one by one, farthest from the failure.
+    /// Removes half of what is shown one by one, farthest from the failure. The steps of the story stay.
     pub(super) fn thin(&mut self) {
         let focus = self.focus.unwrap_or(i64::MIN);
         // The messages were sampled around the same time.
         let lost = self.propagation.as_ref().and_then(Propagation::traced);
         let focus = lost.map_or(focus, |(value, _)| focus.min(value.added + messages::LOSS_TIME));
         let at = self.messages.sent.partition_point(|sent| *sent < focus);
-        let half = window(at, self.messages.len(), self.messages.len() / 2);
-        self.messages.keep(half);
+        let targets = self.messages.id.iter().map(|id| StoryTarget::Message(*id));
+        self.messages.keep(&self.half(at, targets));
+
         let at = self.operations.partition_point(|operation| operation.invoked < focus);
-        let half = window(at, self.operations.len(), self.operations.len() / 2);
-        self.operations = self.operations.drain(half).collect();
+        let targets = self.operations.iter().map(|operation| StoryTarget::Operation(operation.index));
+        self.operations = self.half(at, targets).into_iter().map(|at| self.operations[at].clone()).collect();
+
         if let Some(propagation) = &mut self.propagation {
             let at = propagation.values.partition_point(|value| value.added < focus);
             propagation.keep(window(at, propagation.values.len(), propagation.values.len() / 2));
         }
         self.faults.truncate(self.faults.len() / 2 + 1);
+    }
+
+    /// Returns the positions of half of the targets around `at`, and of those that the story has.
+    fn half(&self, at: usize, targets: impl ExactSizeIterator<Item = StoryTarget>) -> Vec<usize> {
+        let near = window(at, targets.len(), targets.len() / 2);
+        // In the end the steps go as well, or a page that is still too large would be thinned for ever.
+        let steps = if targets.len() > 2 * self.story.len() { &self.story[..] } else { &[] };
+
+        let is_kept = |(at, target): &(usize, StoryTarget)| {
+            near.contains(at) || steps.iter().any(|step| step.target == *target)
+        };
+        targets.enumerate().filter(is_kept).map(|(at, _)| at).collect()
     }
 }
 

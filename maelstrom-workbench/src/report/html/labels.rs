@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Serialize;
 
-use super::ReportData;
+use super::{ReportData, failed_nodes::failed_nodes};
 use crate::{
     base::history::OperationError,
     harness::{
@@ -22,6 +22,7 @@ pub(super) struct Labels {
     /// The explanations that add only a time to the headline.
     same_as_headline: BTreeSet<String>,
     does_not_repeat: bool,
+    failed_nodes: Vec<String>,
 }
 
 #[derive(Clone, Debug, Serialize)]
@@ -49,6 +50,7 @@ impl Labels {
             errors: error_names(run),
             same_as_headline: same_as_headline(run, &data.headline),
             does_not_repeat: run.warning(WarningKind::DoesNotRepeat).is_some(),
+            failed_nodes: failed_nodes(run),
         };
 
         labels.keep_only_for(data);

@@ -3,7 +3,6 @@
 use std::{
     collections::{BTreeMap, HashMap},
     hash::Hash,
-    ops::Range,
     time::Duration,
 };
 
@@ -205,19 +204,20 @@ impl Messages {
         self.id.is_empty()
     }
 
-    pub(super) fn keep(&mut self, range: Range<usize>) {
-        fn cut<T: Copy>(list: &mut Vec<T>, range: &Range<usize>) {
-            *list = list[range.clone()].to_vec();
+    /// Keeps the messages at these positions, which are in order.
+    pub(super) fn keep(&mut self, kept: &[usize]) {
+        fn cut<T: Copy>(list: &mut Vec<T>, kept: &[usize]) {
+            *list = kept.iter().map(|at| list[*at]).collect();
         }
-        cut(&mut self.id, &range);
-        cut(&mut self.end, &range);
+        cut(&mut self.id, kept);
+        cut(&mut self.end, kept);
         let Self { sent, took, cause, handled, answers, operation, .. } = self;
         for column in [sent, took, cause, handled, answers, operation] {
-            cut(column, &range);
+            cut(column, kept);
         }
         let mut words = Words::default();
         for list in [&mut self.src, &mut self.dest, &mut self.kind, &mut self.text] {
-            cut(list, &range);
+            cut(list, kept);
             for word in list.iter_mut() {
                 *word = words.number(&self.words[*word]);
             }

@@ -6,6 +6,7 @@
 //! | `operations`, `charts`, `steps` | what clients and nodes did |
 //! | `messages`, `sample`, `causality`, `propagation` | the messages that fit, and what caused them |
 //! | `headline`, `story` | the failure in one line, and the steps that led to it |
+//! | `log_files`, `failed_nodes` | the ends of the logs of nodes, and whose matter most |
 //! | `labels`, `menu` | short names and kinds, so that the viewer has to read no sentence |
 //! | `page`, `scripts` | all that in one file, with the modules of `viewer` |
 
@@ -15,9 +16,11 @@ mod charts;
 mod compact_json;
 mod data;
 mod evidence;
+mod failed_nodes;
 mod figures;
 mod headline;
 mod labels;
+mod log_files;
 pub(crate) mod menu;
 mod message_rows;
 mod messages;
@@ -40,6 +43,7 @@ pub use self::{
     charts::{Charts, Quantile, Rate, latencies},
     data::{Controls, FaultWindow, StoppedMessages},
     evidence::MissingValues,
+    log_files::LogFiles,
     message_rows::{Delivery, MessageRow},
     messages::{Messages, TypeCounts},
     operations::{MAX_OPERATIONS, Operation},

@@ -10,6 +10,8 @@ use crate::{
 
 /// The number of operations that are shown one by one.
 pub const MAX_OPERATIONS: usize = 20_000;
+/// The number of those that show the failure, and are shown however far they are from it.
+const MAX_FAR: usize = 100;
 /// The length of a value, in bytes.
 const MAX_VALUE: usize = 400;
 /// The length of a value of an operation that shows the failure, in bytes.
@@ -40,7 +42,7 @@ pub struct Operation {
     pub error: Option<String>,
 }
 
-/// Returns all operations, or if there are too many, those around the last one of the evidence.
+/// Returns all operations, or if there are too many, the evidence and those around the last one of it.
 pub(super) fn around(run: &RunRecord, evidence: &[usize]) -> Vec<Operation> {
     let all: Vec<_> = run.history.outline().invocations().collect();
     let at =
@@ -49,7 +51,14 @@ pub(super) fn around(run: &RunRecord, evidence: &[usize]) -> Vec<Operation> {
     let operation = |(invocation, _): &(&history::Operation, _)| {
         operation(run, invocation, run.history.completion(invocation).as_deref(), shown(invocation.index))
     };
-    all[window(at, all.len(), MAX_OPERATIONS)].iter().filter_map(operation).collect()
+
+    // An operation that shows the failure may be long before the last one.
+    let is_whole = all.len() <= MAX_OPERATIONS;
+    let far = if is_whole { &[] } else { &evidence[..evidence.len().min(MAX_FAR)] };
+    let near = window(at, all.len(), MAX_OPERATIONS - far.len());
+
+    let kept = all.iter().enumerate().filter(|(at, (it, _))| near.contains(at) || far.contains(&it.index));
+    kept.filter_map(|(_, entries)| operation(entries)).collect()
 }
 
 fn operation(

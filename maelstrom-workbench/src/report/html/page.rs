@@ -7,7 +7,7 @@ use miniz_oxide::deflate::compress_to_vec;
 use serde::Serialize;
 
 use super::{
-    Controls, ReportData, RunInfo, escape_html,
+    Controls, LogFiles, ReportData, RunInfo, escape_html,
     evidence::Focus,
     labels::Labels,
     menu::Menu,
@@ -48,6 +48,7 @@ pub struct ReportPage {
     legal_order: Option<LegalOrder>,
     labels: Labels,
     bytes: Option<StoredBytes>,
+    log_files: LogFiles,
     /// Set in the step debugger.
     menu: Option<Menu>,
     /// Set if it shows a history alone.
@@ -76,6 +77,18 @@ impl RunRecord {
     }
 }
 
+impl LogFiles {
+    /// Returns a page with these logs.
+    pub fn add_to(self, page: ReportPage) -> ReportPage {
+        ReportPage { log_files: self, ..page }
+    }
+
+    /// Returns the page of a run that has no results yet: its data, and these logs.
+    pub fn page_with(self, data: ReportData) -> ReportPage {
+        self.add_to(ReportPage::of_data(data))
+    }
+}
+
 impl ReportPage {
     fn of_data(data: ReportData) -> Self {
         let menu = data.by_hand.as_ref().map(Menu::of_texts);
@@ -85,6 +98,7 @@ impl ReportPage {
             legal_order: None,
             labels: Labels::default(),
             bytes: None,
+            log_files: LogFiles::default(),
             menu,
             file: None,
         }

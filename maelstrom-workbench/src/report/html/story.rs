@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use maelstrom_check::__private::CompactSort;
 use serde::{Deserialize, Serialize};
 
-use super::{Delivery, MessageRow, Operation, ReportData, micros, text};
+use super::{Delivery, MessageRow, Operation, ReportData, failed_nodes::failed_node, micros, text};
 use crate::{
     base::journal::Cause,
     harness::{
@@ -94,7 +94,8 @@ fn single_messages(run: &RunRecord, data: &ReportData, end: i64) -> impl Iterato
     run.faults.messages.iter().map(step).filter(move |step| step.time <= end)
 }
 
-/// Returns the step of a problem such as a malformed reply, with the message that was sent or delivered then.
+/// Returns the step of a problem such as a malformed reply, with the message that was sent or delivered then, or else
+/// with the node that failed.
 fn problem(run: &RunRecord, data: &ReportData, problem: &Problem) -> StoryStep {
     let time = i64::try_from(problem.time.as_micros()).unwrap_or(i64::MAX)
         - i64::try_from(run.history_start.as_micros()).unwrap_or(i64::MAX);
@@ -104,7 +105,11 @@ fn problem(run: &RunRecord, data: &ReportData, problem: &Problem) -> StoryStep {
     let is_near = |message: &MessageRow<'_>| is_then(message.sent()) || message.ended().is_some_and(is_then);
     let named = data.messages.rows().filter(is_near).find(|message| problem.text.contains(message.src()));
 
-    let target = named.map_or(StoryTarget::Run, |message| StoryTarget::Message(message.id()));
+    let target = match (named, failed_node(run, problem)) {
+        (Some(message), _) => StoryTarget::Message(message.id()),
+        (None, Some(node)) => StoryTarget::Node(node.clone()),
+        (None, None) => StoryTarget::Run,
+    };
     StoryStep { time, text: problem.text.clone(), target }
 }
 

@@ -1,0 +1,119 @@
+// The view in which a report opens: all steps that led to the failure, with the long times between them folded.
+
+import { messages } from "./messages.js";
+import { operationAt, report } from "./report.js";
+import { time } from "./time.js";
+
+/** @import { Fold, Span, Step, View } from "./types.js" */
+
+/** The number of messages up to which events are spread evenly at first. An operation counts as two. */
+const MAX_EVEN = 150;
+/** The shortest time that is shown around the steps, with folds and without, in µs. */
+const MIN_FOLDED_VIEW = 4_000;
+const MIN_VIEW = 20_000;
+/** The shortest time that is folded between steps, and within one, such as the wait for a reply, in µs. */
+const MIN_FOLD = 50_000;
+const MIN_FOLD_IN_STEP = 1e6;
+/** A time is folded if it is so many times as long as all that is not. */
+const FOLD_FACTOR = 4;
+/** The room beside the steps, for each fold, and for all folds, as parts of what is not folded. */
+const MARGIN = 0.12;
+const FOLD_WIDTH = 0.12;
+const ALL_FOLDS_WIDTH = 0.5;
+
+/** Shows all steps of the story. A short run, and one without a story, is shown whole. */
+export function showStory() {
+  const isShort = Math.max(messages.count, 2 * report.operations.length) <= MAX_EVEN;
+  const hasCopies = messages.copies({ start: time.first, end: time.last }).length > 0;
+
+  // On an even axis, a late copy would not look late.
+  time.setEven(isShort && (!hasCopies || Boolean(report.by_hand)));
+  if (time.isEven || report.by_hand || !report.story.length) return time.show(time.first, time.last);
+
+  const { start, end, folds } = viewOf(storySpans());
+  time.show(start, end, folds);
+}
+
+/** Returns the folds of the view that has all steps. */
+export const storyFolds = () => (report.story.length ? viewOf(storySpans()).folds : []);
+
+/** Returns the times of all steps, and of the messages that are needed to understand them. */
+export const storySpans = () => report.story.flatMap(spansOf);
+
+/**
+ * @param {Step} step
+ * @returns {Span[]}
+ */
+function spansOf(step) {
+  const { sent } = messages.all;
+  const operation = step.target.kind === "operation" && operationAt(step.target.id);
+  // Both times were rounded to µs.
+  const copies = messages.copies({ start: step.time - 1, end: step.time + 1 }).filter(({ k }) => k >= 0);
+
+  return [
+    [step.time, step.time],
+    operation ? [operation.invoked, operation.completed ?? operation.invoked] : [step.time, step.time],
+    ...copies.map(({ k, arrival }) => /** @type {Span} */ ([sent[k], arrival])),
+    ...messagesOf(step).map((k) => /** @type {Span} */ ([sent[k], messages.arrival(k)])),
+  ];
+}
+
+/**
+ * Returns the message of a step, the requests and replies of its operation, or what its node received last before it failed.
+ * @param {Step} step
+ */
+function messagesOf({ target, time: at }) {
+  if (target.kind === "message") return [messages.at(target.id)].filter((k) => k >= 0);
+  if (target.kind === "operation")
+    return messages.where((k) => messages.all.operation[k] === target.id && messages.hasClient(k));
+  if (target.kind !== "node" || !report.labels.failed_nodes.includes(target.id)) return [];
+
+  const isBefore = (/** @type {number} */ k) => messages.isReceived(k) && messages.arrival(k) <= at;
+  return messages.where((k) => messages.word("dest", k) === target.id && isBefore(k)).slice(-1);
+}
+
+/**
+ * Returns a view that has all these times, none of whose ends is in a fold.
+ * @param {Span[]} spans at least one
+ * @returns {View}
+ */
+export function viewOf(spans) {
+  const moments = [...new Set(spans.flat())].sort((a, b) => a - b);
+  const [first, last] = [moments[0], moments[moments.length - 1]];
+  const gaps = longGaps(moments, spans);
+
+  const kept = last - first - gaps.reduce((sum, gap) => sum + lengthOf(gap), 0);
+  const margins = 2 * (gaps.length + 1);
+  const margin = Math.max(kept * MARGIN, ((gaps.length ? MIN_FOLDED_VIEW : MIN_VIEW) - kept) / margins);
+  const width = (kept + margins * margin) * Math.min(FOLD_WIDTH, ALL_FOLDS_WIDTH / gaps.length);
+
+  /** @type {Fold[]} */
+  const folds = gaps.map(([from, to]) => ({ start: from + margin, end: to - margin, width }));
+  return { start: first - margin, end: last + margin, folds };
+}
+
+/**
+ * Returns the times between moments that would leave too little room for the others, in order.
+ * @param {number[]} moments in order
+ * @param {Span[]} spans
+ */
+function longGaps(moments, spans) {
+  const isLong = (/** @type {Span} */ gap) => {
+    const isInStep = spans.some(([from, to]) => from <= gap[0] && gap[1] <= to);
+    return lengthOf(gap) >= (isInStep ? MIN_FOLD_IN_STEP : MIN_FOLD);
+  };
+  const all = moments.slice(1).map((end, k) => /** @type {Span} */ ([moments[k], end]));
+  const long = all.filter(isLong).sort((a, b) => lengthOf(b) - lengthOf(a));
+
+  // Gaps of similar lengths are folded together, or not at all.
+  let rest = moments[moments.length - 1] - moments[0];
+  let count = 0;
+  long.forEach((gap, k) => {
+    rest -= lengthOf(gap);
+    if (lengthOf(gap) > FOLD_FACTOR * Math.max(rest, MIN_VIEW)) count = k + 1;
+  });
+  return long.slice(0, count).sort(([a], [b]) => a - b);
+}
+
+/** @param {Span} span */
+const lengthOf = ([from, to]) => to - from;

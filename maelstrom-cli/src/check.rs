@@ -169,7 +169,8 @@ fn check_history(path: &Path, check: &Check) -> Result<Status, Failure> {
 
     if let Some((report, (history, unit))) = report.zip(timeline) {
         let origin = HistoryOrigin { name: path.display().to_string(), unit };
-        report_file::write(report, ReportPage::of_history(history, &options.workload, check_result, origin))?;
+        let page = ReportPage::of_history(history, &options.workload, check_result, origin);
+        report_file::write(report, page, path)?;
     }
     Ok(Status::Judged(verdict))
 }

@@ -82,7 +82,7 @@ pub(super) fn check(stored: &Stored, report: Option<&Path>) -> Result<Verdict, S
     }
 
     if let Some(report) = report {
-        report_file::write(report, page(stored, &run)?)?;
+        report_file::write(report, page(stored, &run)?, &stored.folder)?;
     }
     Ok(verdict)
 }

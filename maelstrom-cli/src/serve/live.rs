@@ -8,11 +8,13 @@ use std::{
 
 use maelstrom_workbench::{
     __private::{
+        html::LogFiles,
         http::{HTML, Response},
         input::{in_file, open_regular},
         results::{RunHeader, is_running},
     },
     history::History,
+    run_report::ReportData,
 };
 
 use super::{file, wait_for_turn};
@@ -36,13 +38,15 @@ pub(super) fn report(store: &Path, path: &str) -> io::Result<Response> {
     }
 
     let header = find("run.json")?;
-    let page = results::read(&header).and_then(|value| {
+    let data = results::read(&header).and_then(|value| {
         let header = value.to_string().parse().map_err(|error| malformed(&header, error))?;
-        page(header, &find("history.jsonl")?, &find("journal.jsonl")?, is_running)
+        data(header, &find("history.jsonl")?, &find("journal.jsonl")?, is_running)
     });
 
-    match page {
-        Ok(page) => Ok(Response::text(HTML, page)),
+    let logs = find("node-logs").map(|logs| LogFiles::read(&logs, &folder.join(REPORT))).unwrap_or_default();
+
+    match data {
+        Ok(data) => Ok(Response::text(HTML, logs.page_with(data).html())),
         Err(error) if error.kind() == ErrorKind::NotFound => Err(error),
         Err(error) if error.kind() == ErrorKind::Unsupported => Ok(Response::failure(
             "501 Not Implemented",
@@ -52,7 +56,7 @@ pub(super) fn report(store: &Path, path: &str) -> io::Result<Response> {
     }
 }
 
-fn page(header: RunHeader, history: &Path, journal: &Path, is_running: bool) -> io::Result<String> {
+fn data(header: RunHeader, history: &Path, journal: &Path, is_running: bool) -> io::Result<ReportData> {
     // The journal up to its current length has messages of operations that are in the history already.
     let events = open_regular(journal)?;
     let length = events.metadata()?.len();
@@ -61,9 +65,7 @@ fn page(header: RunHeader, history: &Path, journal: &Path, is_running: bool) -> 
     let operations = BufReader::new(open_regular(history)?);
     let (operations, _) = History::read_whole_lines(operations).map_err(|error| malformed(history, error))?;
 
-    let data =
-        header.report_data(operations, events, is_running).map_err(|error| malformed(journal, error))?;
-    Ok(data.page())
+    header.report_data(operations, events, is_running).map_err(|error| malformed(journal, error))
 }
 
 fn malformed(file: &Path, error: impl Display) -> io::Error {

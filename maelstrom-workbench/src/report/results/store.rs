@@ -34,7 +34,7 @@ use crate::{
         checker::Verdict,
         record::{Problem, ProblemKind, RunRecord},
     },
-    report::html::{ReportData, RunInfo},
+    report::html::{LogFiles, ReportData, RunInfo},
 };
 
 /// The folder of the first run, in that of a rerun which is shown instead.
@@ -262,7 +262,7 @@ impl Store {
 
             // Without its journal, or without Maelstrom's files, the run still has a verdict.
             self.write_value("results.json", &results)?;
-            let page = run.page(data?).html();
+            let page = LogFiles::read(&self.node_logs(), &self.report()).add_to(run.page(data?)).html();
             self.replace(self.report, |file| file.write_all(page.as_bytes()))?;
             for_scripts
         })

@@ -11,12 +11,14 @@ mod copies;
 mod expected;
 mod hostile;
 mod listing;
+mod logs;
 mod page;
 mod pictures;
 mod reading;
 mod reports;
 mod selecting;
 mod steps;
+mod story;
 mod views;
 
 use std::env;
@@ -38,6 +40,13 @@ fn main() {
     // The longest ones come first, since several run at the same time.
     let tests = tests![
         views::a_live_run_keeps_its_view_when_it_reloads,
+        story::simulated_failures_open_with_all_steps_in_view,
+        story::failures_of_programs_and_histories_open_with_all_steps_in_view,
+        story::any_story_is_in_view,
+        story::a_fold_is_in_the_diagram_only_and_opens_when_zoomed_into,
+        logs::a_crashed_node_shows_the_end_of_its_log_and_links_all_of_it,
+        logs::a_report_that_is_made_again_links_only_logs_below_it,
+        logs::shrunk_and_aborted_runs_link_their_own_logs,
         reports::a_lost_value,
         reports::a_cycle_of_transactions,
         reports::a_register_that_is_not_linearizable,

@@ -90,12 +90,10 @@ fn assert_shows_failure<'p>(driver: &'p Driver, data: &'p ReportData) -> Page<'p
         let label = labels.iter().find(|label| label.text == name && label.anchor == "end");
         label.unwrap_or_else(|| panic!("there is no lane for {name}")).y
     };
-    // A value is lost long before a read misses it.
-    let crucial = if data.propagation.is_some() { data.story.first() } else { data.story.last() }.unwrap();
-    assert!(span.meets(crucial.time, crucial.time), "{span:?} without {crucial:?}");
     let mut marks = 0;
     for (step, number) in data.story.iter().zip(1..) {
-        if step.target == StoryTarget::Run || !span.meets(step.time, step.time) {
+        assert!(span.meets(step.time, step.time), "{span:?} without {step:?}");
+        if step.target == StoryTarget::Run {
             continue;
         }
         let number = number.to_string();

@@ -20,6 +20,8 @@ const FOLD_FACTOR = 4;
 const MARGIN = 0.12;
 const FOLD_WIDTH = 0.12;
 const ALL_FOLDS_WIDTH = 0.5;
+/** The number of messages before the failure of a node that are shown. It is noticed late, so the last may not be its cause. */
+const LAST_RECEIVED = 5;
 
 /** Shows all steps of the story. A short run, and one without a story, is shown whole. */
 export function showStory() {
@@ -69,7 +71,7 @@ function messagesOf({ target, time: at }) {
   if (target.kind !== "node" || !report.labels.failed_nodes.includes(target.id)) return [];
 
   const isBefore = (/** @type {number} */ k) => messages.isReceived(k) && messages.arrival(k) <= at;
-  return messages.where((k) => messages.word("dest", k) === target.id && isBefore(k)).slice(-1);
+  return messages.where((k) => messages.word("dest", k) === target.id && isBefore(k)).slice(-LAST_RECEIVED);
 }
 
 /**
@@ -77,7 +79,7 @@ function messagesOf({ target, time: at }) {
  * @param {Span[]} spans at least one
  * @returns {View}
  */
-export function viewOf(spans) {
+function viewOf(spans) {
   const moments = [...new Set(spans.flat())].sort((a, b) => a - b);
   const [first, last] = [moments[0], moments[moments.length - 1]];
   const gaps = longGaps(moments, spans);

@@ -6,6 +6,8 @@
 //! Most items below also have a hidden path outside this module, which was released and keeps working. So a new item does not
 //! go into one of these modules: define it in a private one, and export it here.
 
+#[cfg(feature = "edn")]
+pub use crate::file::times::places;
 pub use crate::{
     checker::{
         availability::needs_all_operations,
@@ -13,6 +15,6 @@ pub use crate::{
         format, model, quantile,
         receiver::{Receiver, check_receiver},
     },
-    history::{Outline, operation::ONE_WAY, version},
+    history::{Outline, moment::Moment, operation::ONE_WAY, version},
     rule::{self, unobserved::unobserved},
 };

@@ -88,7 +88,12 @@ pub(super) fn run(command: Command) -> Result<Status, Failure> {
         }
         Command::Show(StoredRun { run, store }) => {
             warn("show", "explain");
-            explain::run(&explain::Explain { run, store, op: None })
+            explain::run(&explain::Explain {
+                run,
+                store,
+                op: None,
+                options: check::HistoryOptions::default(),
+            })
         }
         Command::Analyze(Analyze { stored: StoredRun { run, store }, test }) => {
             warn("analyze", "check");

@@ -1,5 +1,6 @@
-//! `explain`: the verdict of a stored run with its reasons and key figures, or one of its operations.
+//! `explain`: the verdict of a stored run or of a history, with its reasons and key figures, or one of its operations.
 
+mod history;
 mod operation;
 mod propagation;
 mod run;
@@ -13,13 +14,15 @@ use clap::Args;
 
 use super::{
     Failure, Status,
-    stored::{Stored, folder},
+    check::{HistoryOptions, OpenHistory, Source},
+    stored::Stored,
 };
 
 #[derive(Debug, Args)]
+#[command(allow_negative_numbers = true)]
 pub(super) struct Explain {
     /// The run's folder, or its name below the store, such as `latest`, `broadcast/latest` or
-    /// `broadcast/20240229T120000.000Z`
+    /// `broadcast/20240229T120000.000Z`; or any history that `check` takes
     #[arg(value_name = "RUN", default_value = "latest")]
     pub(super) run: PathBuf,
 
@@ -28,9 +31,12 @@ pub(super) struct Explain {
     pub(super) store: PathBuf,
 
     /// The operation: an index of the history, such as 17, or a time, such as 2.31s or 410ms, for the
-    /// last one that began until then; without RUN, it is in the latest run
+    /// last one that began until then; without RUN, it is in the latest run. In a file, the number of its line
     #[arg(value_name = "OP")]
     pub(super) op: Option<String>,
+
+    #[command(flatten)]
+    pub(super) options: HistoryOptions,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -41,18 +47,24 @@ enum Target {
 }
 
 pub(super) fn run(explain: &Explain) -> Result<Status, Failure> {
-    let Explain { run, store, op } = explain;
+    let Explain { run, store, op, options } = explain;
+    let find = |name| Source::find(name, store, options);
+
     // `explain 17` means an operation of the latest run, unless there is a run with that name.
     let only = run.to_str().filter(|_| op.is_none()).and_then(target);
     let (run, target) = match op {
-        None if only.is_some() && folder(run, store).is_err() => (Path::new("latest"), only),
+        None if only.is_some() && find(run).is_err() => (Path::new("latest"), only),
         None => (&**run, None),
         Some(op) => {
             let wrong = || format!("`{op}` is neither an index, such as 17, nor a time, such as 2.31s");
             (&**run, Some(target(op).ok_or_else(wrong)?))
         }
     };
-    let stored = Stored::read(&folder(run, store)?)?;
+
+    let stored = match find(run)? {
+        Source::History(path) => return history::explain(OpenHistory::read(&path, options)?, target),
+        Source::Stored(folder) => Stored::read(&folder)?,
+    };
     let text = match target {
         Some(target) => operation::describe(&stored, target)?,
         None => run::describe(&stored)?,

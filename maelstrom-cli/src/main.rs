@@ -112,12 +112,12 @@ enum Command {
     Conformance(conformance::Arguments),
     /// Test the example nodes, in a clone of the repository
     Demo(demo::Demo),
-    /// Explain the verdict of a stored run, or one of its operations
-    Explain(explain::Explain),
+    /// Explain the verdict of a stored run or of a history, or one of its operations
+    Explain(Box<explain::Explain>),
     /// Open a cluster in the step debugger, in the browser
     Step(step::Step),
-    /// Serve a page with all stored runs, by default on this machine only
-    Serve(serve::Serve),
+    /// Serve a page with all stored runs, or the report of one run or history, by default on this machine only
+    Serve(Box<serve::Serve>),
     /// Check a recorded history, or check a stored run again
     Check(Box<check::Check>),
     /// List workloads, faults, topologies and checkers, or print the messages of a workload

@@ -13,7 +13,7 @@ mod layout;
 mod recognition;
 mod single_object;
 mod text_log;
-mod times;
+pub(crate) mod times;
 mod verdict;
 
 use std::{

@@ -90,6 +90,14 @@ impl HistoryFile {
     }
 }
 
+/// Returns the place by which explanations name each entry of a file.
+pub fn places(file: &HistoryFile) -> Vec<Moment> {
+    let mut history = file.history.clone();
+    history.set_places(&file.lines, file.has_indices);
+
+    history.outline().operations().iter().map(|entry| history.moment(entry)).collect()
+}
+
 /// Returns a history with its entries in the order of their times. Those of each process must be in it already.
 pub(super) fn sorted(history: History) -> History {
     let mut operations = history.into_operations();

@@ -4,7 +4,7 @@
 //! number, and takes a new one after an operation of unknown outcome.
 
 mod lines;
-mod moment;
+pub(crate) mod moment;
 pub(crate) mod operation;
 mod outline;
 mod packed;

@@ -15,8 +15,10 @@ use crate::checker::format;
 
 /// When an entry happened, or where it is in its file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Moment {
+pub enum Moment {
+    /// Its time in a run.
     Nanoseconds(u64),
+    /// The line on which it begins.
     Line(usize),
     /// The value of its field `index`.
     Index(usize),

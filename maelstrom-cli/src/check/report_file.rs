@@ -6,7 +6,7 @@ use std::{
     path::Path,
 };
 
-use maelstrom_workbench::{__private::html::LogFiles, run_report::ReportPage};
+use maelstrom_workbench::run_report::ReportPage;
 
 use crate::Failure;
 
@@ -32,12 +32,7 @@ pub(super) fn check_path(path: &Path) -> Result<(), Failure> {
     )))
 }
 
-/// Writes the report of what was `checked`: the folder of a run, or a history. It has the logs of the run, if there are any.
-pub(super) fn write(path: &Path, page: ReportPage, checked: &Path) -> Result<(), String> {
-    let is_of_run = ["history.edn", "history.jsonl"].iter().any(|name| checked.ends_with(name));
-    let logs = if is_of_run { checked.with_file_name("node-logs") } else { checked.join("node-logs") };
-    let page = LogFiles::read(&logs, path).add_to(page);
-
+pub(super) fn write(path: &Path, page: ReportPage) -> Result<(), String> {
     fs::write(path, page.html())
         .map_err(|error| format!("{}: the report can't be written ({error})", path.display()))?;
 

@@ -5,6 +5,7 @@ use std::{fs, io, path::Path};
 use maelstrom_workbench::{
     __private::{
         RunRecord, WarningKind,
+        html::LogFiles,
         results::{PrettyJson, verdict_members},
         rule,
     },
@@ -82,7 +83,8 @@ pub(super) fn check(stored: &Stored, report: Option<&Path>) -> Result<Verdict, S
     }
 
     if let Some(report) = report {
-        report_file::write(report, page(stored, &run)?, &stored.folder)?;
+        let logs = LogFiles::read(&stored.folder.join("node-logs"), report);
+        report_file::write(report, logs.add_to(page(stored, &run)?))?;
     }
     Ok(verdict)
 }

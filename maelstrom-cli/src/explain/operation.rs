@@ -101,6 +101,11 @@ fn concurrent(stored: &Stored, position: usize, end: u64) -> String {
         .filter(|(operation, completion)| overlaps(operation, *completion))
         .map(|(operation, _)| format!("{} ({} of {})", operation.index, operation.f, operation.process))
         .collect();
+    list_of_operations(&others)
+}
+
+/// Joins the first few, and counts the rest.
+pub(super) fn list_of_operations(others: &[String]) -> String {
     let listed = others.iter().take(MAX_LISTED_OPERATIONS).cloned().collect::<Vec<_>>().join(", ");
     let more = others.len().saturating_sub(MAX_LISTED_OPERATIONS);
     if more > 0 { format!("{listed} and {more} more") } else { listed }
@@ -182,12 +187,17 @@ fn outcome(delivery: Delivery, time_us: Option<i64>) -> String {
 /// `read null at 1.5000 s, in the final phase`.
 fn entry(operation: &Operation) -> String {
     let time = Duration::from_nanos(operation.time).as_secs_f64();
+    entry_at(operation, &format!("{time:.4} s"))
+}
+
+/// Like [`entry`], with any words for its time or place.
+pub(super) fn entry_at(operation: &Operation, moment: &str) -> String {
     let error = match &operation.error {
         Some(error) => format!(" ({})", short(error)),
         None => String::new(),
     };
     let last = if operation.is_final { ", in the final phase" } else { "" };
-    format!("{} {} {}{error} at {time:.4} s{last}", operation.kind, operation.f, short(&operation.value))
+    format!("{} {} {}{error} at {moment}{last}", operation.kind, operation.f, short(&operation.value))
 }
 
 /// Returns a value as JSON, cut if it is long.

@@ -4,25 +4,28 @@ mod file;
 mod live;
 mod maelstrom;
 mod runs;
+mod site;
 
 use std::{
     io::ErrorKind,
     net::{IpAddr, Ipv4Addr, SocketAddr, TcpListener, ToSocketAddrs},
-    path::{Path, PathBuf},
+    path::PathBuf,
     sync::{Mutex, MutexGuard, PoisonError},
     time::Duration,
 };
 
 use clap::Args;
 use maelstrom_workbench::{
-    __private::{
-        html::runs_page,
-        http::{HTML, JSON, Request, Response, Server},
-    },
+    __private::http::{Request, Response, Server},
     checker::Verdict,
 };
 
-use super::{Failure, Status, output};
+use self::site::Site;
+use super::{
+    Failure, Status,
+    check::{HistoryOptions, Source},
+    output,
+};
 
 /// Connections that are served at the same time. Each has a thread and up to two open files.
 const MAX_CONNECTIONS: usize = 256;
@@ -31,8 +34,12 @@ const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// The arguments of `serve`.
 #[derive(Debug, Args)]
-#[command(args_override_self = true)]
+#[command(allow_negative_numbers = true, args_override_self = true)]
 pub(super) struct Serve {
+    /// Serve only the report of this run, or of any history that `check` takes
+    #[arg(value_name = "FILE or RUN")]
+    what: Option<PathBuf>,
+
     /// The folder of stored runs
     #[arg(long, value_name = "DIR", default_value = "store")]
     store: PathBuf,
@@ -44,11 +51,22 @@ pub(super) struct Serve {
     /// The address or name to listen on; any but a loopback one shows the store to others
     #[arg(short = 'b', long, alias = "bind", value_name = "HOST", default_value = "127.0.0.1")]
     host: String,
+
+    #[command(flatten)]
+    options: HistoryOptions,
 }
 
 /// Prints the address of the page, and serves it until the program is stopped.
 pub(super) fn run(serve: &Serve) -> Result<Status, Failure> {
-    let store = find_store(&serve.store)?;
+    let Serve { what, store, options, .. } = serve;
+    let (site, content) = match what {
+        Some(name) => {
+            let site = Site::of_source(Source::find(name, store, options)?, options)?;
+            (site, format!("the report of {}", name.display()))
+        }
+        None => (Site::of_store(store, options)?, format!("the runs of {}", store.canonicalize()?.display())),
+    };
+
     let listener = listen(&serve.host, serve.port)?;
     let bind = listener.local_addr()?;
 
@@ -58,25 +76,18 @@ pub(super) fn run(serve: &Serve) -> Result<Status, Failure> {
     } else {
         bind
     };
-    println!("http://{shown}/ has the runs of {}", store.display());
+    println!("http://{shown}/ has {content}");
     if !bind.ip().is_loopback() {
-        eprintln!("warning: everyone who can reach {bind} can read all files of the store");
+        eprintln!(
+            "warning: everyone who can reach {bind} can read all files of the {}",
+            if what.is_some() { "run" } else { "store" }
+        );
     }
     output::ensure_open()?;
 
     let server = Server { listener, max_connections: MAX_CONNECTIONS, timeout: TIMEOUT };
-    server.run(|request| respond(request, &store, bind.ip()));
+    server.run(|request| respond(request, &site, bind.ip()));
     Ok(Status::Judged(Verdict::Valid))
-}
-
-fn find_store(store: &Path) -> Result<PathBuf, String> {
-    let hint = "run a test first, or name the folder of stored runs with `--store`";
-
-    match store.canonicalize() {
-        Ok(found) if found.is_dir() => Ok(found),
-        Ok(_) => Err(format!("{}: it is not a folder; {hint}", store.display())),
-        Err(error) => Err(format!("{}: {error}; {hint}", store.display())),
-    }
 }
 
 fn listen(host: &str, port: u16) -> Result<TcpListener, Failure> {
@@ -95,7 +106,7 @@ fn listen(host: &str, port: u16) -> Result<TcpListener, Failure> {
     })
 }
 
-fn respond(request: &Request, store: &Path, bind: IpAddr) -> Response {
+fn respond(request: &Request, site: &Site<'_>, bind: IpAddr) -> Response {
     if request.method != "GET" {
         return Response::error("405 Method Not Allowed", "only GET");
     }
@@ -106,17 +117,9 @@ fn respond(request: &Request, store: &Path, bind: IpAddr) -> Response {
         );
     }
 
-    match request.target.split(['?', '#']).next().unwrap_or_default() {
-        "/" => Response::text(HTML, runs_page()),
-        "/runs.json" => Response::text(JSON, runs::json(store)),
-        path => {
-            // A run may end and write its report meanwhile, so the file is looked up again.
-            let file = || file::response(store, path).ok();
-            let found = file().or_else(|| live::report(store, path).ok()).or_else(file);
-            // A file that must not be read looks like one that does not exist.
-            found.unwrap_or_else(|| Response::error("404 Not Found", "no such file"))
-        }
-    }
+    let path = request.target.split(['?', '#']).next().unwrap_or_default();
+    // A file that must not be read looks like one that does not exist.
+    site.get(path).unwrap_or_else(|_| Response::error("404 Not Found", "no such file"))
 }
 
 /// Lets one connection at a time have the files of a run in memory.

@@ -112,7 +112,7 @@ impl ListedRun {
     }
 
     fn of_maelstrom(run: &Path) -> Option<Self> {
-        let files: Vec<&str> = maelstrom::FILES.into_iter().filter(|file| has_file(run, file)).collect();
+        let mut files: Vec<&str> = maelstrom::FILES.into_iter().filter(|file| has_file(run, file)).collect();
 
         // Maelstrom locks nothing, so a run that is still running looks aborted.
         let verdict = match *files.first()? {
@@ -121,6 +121,9 @@ impl ListedRun {
             }
             _ => "aborted",
         };
+        if files.contains(&maelstrom::HISTORY) {
+            files.insert(0, live::REPORT);
+        }
 
         Some(Self {
             workload: name_of(run.parent()?),

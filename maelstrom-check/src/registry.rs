@@ -155,17 +155,10 @@ impl Workload {
         self.name
     }
 
-    /// Whether a function has no result, so that its completion has the value of its invocation.
+    /// Checks a history with the workload's own checker.
     #[cfg(feature = "edn")]
-    pub(crate) fn repeats_arguments(&self, f: &str) -> bool {
-        let is_own = matches!(self.others, Functions::Only(_)) && self.has_function(f);
-        is_own && ["add", "broadcast", "write", "cas", "enqueue"].contains(&f)
-    }
-
-    /// Whether this function reads the one set or counter that a history has, and so takes no argument.
-    #[cfg(feature = "edn")]
-    pub(crate) fn reads_all(&self, f: &str) -> bool {
-        f == "read" && self.final_read == Some("read")
+    pub(crate) fn check(&self, history: &History, options: &Options) -> CheckResult {
+        (self.checker)(history, options)
     }
 
     pub(crate) fn has_function(&self, f: &str) -> bool {

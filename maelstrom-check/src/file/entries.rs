@@ -150,10 +150,12 @@ impl Entries {
         Ok(operation)
     }
 
-    /// Fails if a read or dequeue without a `value` may have its result in a field that its invocation lacks. It would count
+    /// Fails if a read, or the like, without a `value` may have its result in a field that its invocation lacks. It would count
     /// as null.
     fn check_for_misplaced_result(&self, read: &Operation) -> Result<(), String> {
-        if read.kind != Kind::Ok || !matches!(read.f.as_str(), "read" | "dequeue") || read.further.is_empty()
+        if read.kind != Kind::Ok
+            || !matches!(read.f.as_str(), "read" | "get" | "dequeue" | "generate")
+            || read.further.is_empty()
         {
             return Ok(());
         }

@@ -1,11 +1,11 @@
-//! Whether a register's history may be invalid only because the register did not start as null.
+//! Whether a history may be invalid only because its object did not start as null, 0 or empty.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::single_object::pair;
+use super::shape::pair;
 use crate::{
     Value,
-    checker::{CheckResult, format},
+    checker::{CheckResult, Verdict, format},
     history::{History, Kind, Operation},
 };
 
@@ -18,6 +18,27 @@ pub(super) fn assumption(history: &History, result: &CheckResult) -> Option<Stri
     Some(format!(
         "a register starts as null, but an operation that began before the first write ended saw {value}{place}; if that is the \
          first value, give it with `--initial-value`"
+    ))
+}
+
+/// Returns the assumption to state for an invalid set or counter, if a read found something before the first add began.
+pub(super) fn of_collection(history: &History, result: &CheckResult) -> Option<String> {
+    if result.verdict() != Verdict::Invalid {
+        return None;
+    }
+
+    let mut early = history.outline().client_operations().take_while(|(_, entry)| entry.f == "read");
+    let (position, _) = early.find(|(_, entry)| entry.kind == Kind::Ok)?;
+    let seen = &history.entry(position).value;
+
+    let start = match seen {
+        Value::Integer(_) if seen.as_i64() != Some(0) => "a counter starts at 0",
+        Value::List(elements) if !elements.is_empty() => "a set starts empty",
+        _ => return None,
+    };
+    Some(format!(
+        "{start}, but {} was read before anything was added; if that is the first value, begin the history by adding it",
+        format::value(seen)
     ))
 }
 

@@ -1,16 +1,18 @@
 //! Histories as people have them: the files and folders of Jepsen, Maelstrom, Knossos, Elle and Porcupine.
 //!
 //! `input` makes a stream of text, `layout` finds the entries in it, `edn`, `json` and `text_log` parse them, and `entries`
-//! makes a history of them. What depends on the workload is validated later, in `verdict`.
+//! makes a history of them. `shape` compares that with a workload, and `verdict` judges what fits.
 
 mod edn;
 mod entries;
 mod folder;
+mod independent;
 mod initial_value;
 mod input;
 mod json;
 mod layout;
 mod recognition;
+mod shape;
 mod single_object;
 mod text_log;
 pub(crate) mod times;

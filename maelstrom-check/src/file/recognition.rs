@@ -1,21 +1,52 @@
-//! Recognises the workload of a file by the functions of its operations.
-
-use std::collections::BTreeSet;
+//! Recognises the workload of a file by the functions and values of its operations.
 
 use super::HistoryFile;
-use crate::registry::Workload;
+use crate::{Value, registry::Workload};
 
 impl HistoryFile {
-    /// Returns the workloads that have all functions of the history, and whose write is among them.
+    /// Returns the workloads whose functions and values all operations of the history have.
     ///
-    /// Values are not looked at, so a set and a counter, which both have `add` and `read`, are candidates together.
+    /// If there is none, returns those that come nearest, whose [`check`](Self::check) names what does not fit. A history that
+    /// has the write of no workload, or no operations, has no such ones.
     pub fn candidate_workloads(&self) -> Vec<&'static str> {
-        let entries = self.history.outline().client_operations();
-        let functions: BTreeSet<&str> = entries.map(|(_, entry)| entry.f.as_str()).collect();
+        let fitting = self.fitting_workloads();
+        if !fitting.is_empty() {
+            return fitting;
+        }
 
-        let fits = |workload: &&Workload| {
-            functions.contains(workload.write) && functions.iter().all(|f| workload.has_function(f))
-        };
-        Workload::recorded().filter(fits).map(Workload::name).collect()
+        let related = names().filter(|name| self.has_write_of(name));
+        let related: Vec<_> = related.map(|name| (name, self.nearness(name))).collect();
+        let best = related.iter().map(|(_, nearness)| *nearness).max();
+
+        let nearest = related.into_iter().filter(|(_, nearness)| Some(*nearness) == best);
+        self.with_one_counter(nearest.map(|(name, _)| name).collect())
     }
+
+    /// Returns the workloads that would understand the history.
+    pub(super) fn fitting_workloads(&self) -> Vec<&'static str> {
+        if self.history.outline().client_operations().next().is_none() {
+            return Vec::new();
+        }
+        self.with_one_counter(names().filter(|name| self.fits(name)).collect())
+    }
+
+    /// Chooses between the two counters if nothing else is left, as they have the same checker.
+    fn with_one_counter(&self, workloads: Vec<&'static str>) -> Vec<&'static str> {
+        if workloads != ["g-counter", "pn-counter"] {
+            return workloads;
+        }
+
+        let is_negative = |value: &Value| {
+            let amount = value.as_list().and_then(<[_]>::last).unwrap_or(value);
+            amount.as_i64().is_some_and(i64::is_negative)
+        };
+        let mut entries = self.history.outline().client_operations().map(|(_, entry)| entry);
+        let goes_down = entries.any(|entry| entry.f.starts_with("dec") || is_negative(&entry.value));
+
+        vec![if goes_down { "pn-counter" } else { "g-counter" }]
+    }
+}
+
+fn names() -> impl Iterator<Item = &'static str> {
+    Workload::recorded().map(Workload::name)
 }

@@ -1,43 +1,63 @@
 //! The verdict on a file: validates it for its workload, checks it, and explains the result in the file's terms.
 
-use super::{HistoryFile, initial_value, layout::Syntax, single_object, times};
+use super::{
+    HistoryFile,
+    independent::check_each_key,
+    initial_value,
+    layout::Syntax,
+    shape::{Object, Reading, Shape, pair},
+    single_object, times,
+};
 use crate::{
     UnknownName, Value,
     checker::{
         Cause, CheckError, CheckResult, Options, Setup, SingleObject, Verdict, check_bank_with,
-        check_recorded_registers, format,
+        check_recorded_registers,
     },
     checker_of,
-    history::{History, Kind, Operation},
+    history::History,
     registry::{LOCK, Workload},
-    rule::{judge_history, judge_recorded},
+    rule::judge_recorded,
 };
 
 /// The length of an explanation or a warning, which may quote a name of any length.
 const MAX_CHARS: usize = 4000;
 
-const BANK: &str = "bank";
-const LIN_KV: &str = "lin-kv";
+/// What a history can't say of a lock, and what makes a right one look wrong.
+const OF_LOCKS: &str =
+    "a lock has one holder, who can't acquire it again; semaphores and reentrant locks are not checked";
+
+const OF_READS: &str = "a read returns the register's value, whatever it is invoked with; reads that look up a value, as in \
+                        a dirty-read test, are not checked";
 
 impl HistoryFile {
     /// Checks the history with the checker of this workload, as the command `check` does.
     ///
-    /// Unlike [`check`](crate::check), it calls a history valid only if something in it succeeded, and `lin-kv` also takes a single register
-    /// without keys, or a lock. If an entry does not fit the workload, the verdict is unknown, and the explanation names its
-    /// line. Explanations name each operation by its place in the file, never by its time.
+    /// Unlike [`check`](crate::check), it calls a history valid only if something in it succeeded. `lin-kv` also takes a single
+    /// register without keys, or locks, and workloads with one object also take one for each key. If an entry does not fit the
+    /// workload, the verdict is unknown, and the explanation names its line and the value that it should have. Explanations
+    /// name each operation by its place in the file, never by its time.
     ///
     /// # Errors
     /// If no checker has this name.
     pub fn check(mut self, workload: &str, options: &Options) -> Result<CheckResult, UnknownName> {
-        drop(checker_of(workload)?);
+        let checker = checker_of(workload)?;
         self.name_entries_by_places();
 
-        let object = match self.validate(workload, options) {
-            Ok(object) => object,
+        let reading = match Workload::find_recorded(workload).map(|it| self.prepare(it, options)).transpose()
+        {
+            Ok(reading) => reading,
             Err(error) => return Ok(self.finish(CheckResult::failed(error))),
         };
 
-        let result = judge(&mut self.history, workload, object, &self.setup, options)?;
+        let setup = self.setup.clone();
+        let judge = |history: &mut History| match &reading {
+            Some(reading) => judge(history, reading, &setup, options),
+            // The common checkers look at no values.
+            None => checker(history, options),
+        };
+
+        let result = judge(&mut self.history);
         let result = self.finish(result);
 
         // Maelstrom does not look at times.
@@ -46,8 +66,7 @@ impl HistoryFile {
 
         let (index, place) =
             (self.history.outline().operations()[position].index, self.place_in_file(position));
-        let by_time =
-            judge(&mut times::sorted(self.history), workload, object, &self.setup, options)?.verdict();
+        let by_time = judge(&mut times::sorted(self.history)).verdict();
         if by_time == result.verdict() {
             return Ok(result);
         }
@@ -60,82 +79,20 @@ impl HistoryFile {
         Ok(CheckResult::failed(CheckError::malformed(index, text)))
     }
 
-    /// Fails if an entry contradicts others. Gives a single register its key, and returns the object if there is only one.
-    fn validate(&mut self, name: &str, options: &Options) -> Result<Option<SingleObject>, CheckError> {
-        if let Some(workload) = Workload::find_recorded(name) {
-            self.check_arguments(workload, options)?;
-            self.check_reads(workload, options)?;
-        }
-        if name != LIN_KV {
-            return Ok(None);
-        }
+    /// Makes the history one that the checker of a workload takes. Fails if it has no shape of that workload.
+    fn prepare(&mut self, workload: &'static Workload, options: &Options) -> Result<Reading, CheckError> {
+        let reading = self.understand(workload, options)?;
+        let Shape { object, has_keys, .. } = reading.shape;
 
-        let object = SingleObject::of(&self.history, |position| self.place(position))?;
-        if object == Some(SingleObject::Lock) && self.setup.initial_value.is_some() {
+        if object == Object::Lock && self.setup.initial_value.is_some() {
             return Err(
                 "the history is of a lock, which is free at first; `--initial-value` is for registers".into(),
             );
         }
-        if object == Some(SingleObject::Register) {
+        if object == Object::Register && !has_keys {
             SingleObject::Register.add_key(&mut self.history);
         }
-        Ok(object)
-    }
-
-    /// Fails if a completion has other arguments than its invocation. One that has none gets them.
-    fn check_arguments(&mut self, workload: &Workload, options: &Options) -> Result<(), CheckError> {
-        for completed in 0..self.history.len() {
-            let Some(invoked) = self.history.other_half(completed).filter(|other| *other < completed) else {
-                continue;
-            };
-            let [invocation, .., completion] = &mut self.history.outline_mut()[invoked..=completed] else {
-                continue;
-            };
-
-            let is_repeated = workload.repeats_arguments(&invocation.f);
-            if is_repeated && completion.value.is_null() {
-                completion.value = invocation.value.clone();
-            }
-
-            let differs = is_repeated && completion.value != invocation.value
-                || workload.name() == LIN_KV && reads_other_key(invocation, completion);
-            if differs && completion.kind == Kind::Ok && !options.compat {
-                let [now, before] = [&completion.value, &invocation.value].map(format::value);
-                let (index, f) = (completion.index, completion.f.clone());
-
-                let text = format!(
-                    "`{f}` completes with {now}, but was invoked with {before} at {}",
-                    self.place(invoked)
-                );
-                return Err(CheckError::malformed(index, text));
-            }
-        }
-        Ok(())
-    }
-
-    /// Fails if a read of a whole set or counter has an argument, such as a key. Some programs write a placeholder there, or the result.
-    fn check_reads(&self, workload: &Workload, options: &Options) -> Result<(), CheckError> {
-        for (position, invocation) in self.history.outline().client_operations() {
-            let is_blank =
-                invocation.value.is_null() || invocation.value.as_list().is_some_and(<[_]>::is_empty);
-            if invocation.kind != Kind::Invoke
-                || !workload.reads_all(&invocation.f)
-                || is_blank
-                || options.compat
-            {
-                continue;
-            }
-
-            let completion = self.history.other_half(position).map(|other| self.history.entry(other));
-            if completion.is_some_and(|it| it.kind == Kind::Ok && it.value != invocation.value) {
-                let expected = format!(
-                    "nil, as {} has one object; for a test with independent keys, check the entries of each key as a file",
-                    workload.name()
-                );
-                return Err(CheckError::shape(invocation, &expected));
-            }
-        }
-        Ok(())
+        Ok(reading)
     }
 
     /// Puts the texts of a result into the terms of the file.
@@ -153,12 +110,20 @@ impl HistoryFile {
             None if self.syntax == Syntax::Text && result.cause() == Some(Cause::NoFinalRead) => {
                 format!("{explanation}; a log does not say which reads are final, so check the history.edn")
             }
+            None if result.cause() == Some(Cause::NoFinalRead) && !self.has_final_entries() => format!(
+                "{explanation}; mark the reads that must have all adds with `:final? true`, as Jepsen's counter test, which has \
+                 bounds for each read instead, is not checked"
+            ),
             None if self.may_be_cut_off && names_last => {
                 format!("{explanation}; but the last line has no line break, so its number may be cut off")
             }
             None => return result,
         };
         result.explain(Some(explanation))
+    }
+
+    fn has_final_entries(&self) -> bool {
+        self.history.outline().operations().iter().any(|entry| entry.is_final)
     }
 
     /// `history.edn: line 7`.
@@ -168,22 +133,26 @@ impl HistoryFile {
     }
 }
 
-fn judge(
-    history: &mut History,
-    name: &str,
-    object: Option<SingleObject>,
-    setup: &Setup,
-    options: &Options,
-) -> Result<CheckResult, UnknownName> {
-    let own = match name {
-        LIN_KV if object == Some(SingleObject::Lock) => return Ok(judge_lock(history, options)),
-        LIN_KV => check_registers(history, object, setup, options),
-        BANK => check_bank_with(setup, history),
-        _ => return judge_history(name, history, options),
-    };
+fn judge(history: &mut History, reading: &Reading, setup: &Setup, options: &Options) -> CheckResult {
+    let Reading { workload, shape, assumptions } = reading;
 
-    let workload = Workload::find_recorded(name).expect("the registry has both");
-    Ok(judge_recorded(workload, own, history, options))
+    let check = |history: &mut History| match shape.object {
+        Object::Register => {
+            check_registers(history, (!shape.has_keys).then_some(SingleObject::Register), setup, options)
+        }
+        Object::Lock => check_lock(history, options),
+        Object::Set | Object::Counter => {
+            let result = workload.check(history, options);
+            let assumption = initial_value::of_collection(history, &result);
+            result.assume(assumption)
+        }
+        Object::Bank => check_bank_with(setup, history),
+        _ => workload.check(history, options),
+    };
+    let own = if shape.is_split() { check_each_key(history, check) } else { check(history) };
+
+    let workload = if shape.object == Object::Lock { &LOCK } else { workload };
+    judge_recorded(workload, own.assume(assumptions.iter().cloned()), history, options)
 }
 
 /// Checks registers with keys, or a single one that has been given its key.
@@ -193,28 +162,28 @@ fn check_registers(
     setup: &Setup,
     options: &Options,
 ) -> CheckResult {
-    if let Some(initial) = &setup.initial_value {
-        return check_recorded_registers(object, initial, history, options);
-    }
+    let initial = setup.initial_value.as_ref();
+    let result = check_recorded_registers(object, initial.unwrap_or(&Value::Null), history, options);
 
-    let result = check_recorded_registers(object, &Value::Null, history, options);
-    let assumption = initial_value::assumption(history, &result);
-    result.assume(assumption)
+    let of_start = initial.is_none().then(|| initial_value::assumption(history, &result)).flatten();
+    let of_reads =
+        (result.verdict() == Verdict::Invalid && reads_have_arguments(history)).then(|| OF_READS.to_owned());
+    result.assume(of_start).assume(of_reads)
 }
 
-fn judge_lock(history: &mut History, options: &Options) -> CheckResult {
+/// Whether a history with keys has reads, and each is invoked with a value.
+fn reads_have_arguments(history: &History) -> bool {
+    let mut reads = history.invocations().filter(|(invocation, _)| invocation.f == "read").peekable();
+    reads.peek().is_some()
+        && reads.all(|(read, _)| pair(&read.value).is_some_and(|(_, value)| !value.is_null()))
+}
+
+fn check_lock(history: &mut History, options: &Options) -> CheckResult {
     // Only the search needs a key. Whether there was enough to check is asked of `acquire` and `release`.
     SingleObject::Lock.add_key(history);
-    let own = check_recorded_registers(Some(SingleObject::Lock), &Value::Null, history, options);
+    let result = check_recorded_registers(Some(SingleObject::Lock), &Value::Null, history, options);
     single_object::restore_lock(history);
 
-    judge_recorded(&LOCK, own, history, options)
-}
-
-/// Whether a read that is invoked with `[key nil]` returns the value of another key.
-fn reads_other_key(invocation: &Operation, completion: &Operation) -> bool {
-    match (invocation.value.as_list(), completion.value.as_list()) {
-        (Some([asked, _]), Some([read, _])) => invocation.f == "read" && asked != read,
-        _ => false,
-    }
+    let assumption = (result.verdict() == Verdict::Invalid).then(|| OF_LOCKS.to_owned());
+    result.assume(assumption)
 }

@@ -58,6 +58,12 @@ impl History {
         if self.is_of_file() { "the operation".to_owned() } else { format!("operation {}", entry.index) }
     }
 
+    /// Makes a part of a history name its entries as the whole does.
+    #[cfg(feature = "edn")]
+    pub(crate) fn name_like(&mut self, whole: &Self) {
+        self.places.clone_from(&whole.places);
+    }
+
     /// Makes explanations name entries by their places, given the line on which each begins.
     #[cfg(feature = "edn")]
     pub(crate) fn set_places(&mut self, lines: &[usize], has_indices: bool) {

@@ -169,9 +169,9 @@ fn each_finding_names_its_read_and_what_was_assumed() {
 #[test]
 fn other_shapes_are_refused_by_name() {
     let said = [
-        "0 :invoke :transfer [7 {:from 0, :to 1, :amount 2}]",
+        "0 :invoke :transfer {:from 0, :amount 2}",
         "0 :invoke :transfer {:from 0, :to 2, :amount 2}",
-        "0 :invoke :read [7 nil]",
+        "0 :invoke :read 7",
         "0 :invoke :deposit 5",
         &read("[7 {0 5, 1 5}]"),
         &read("{0 4.5, 1 5.5}"),
@@ -180,12 +180,12 @@ fn other_shapes_are_refused_by_name() {
 
     let said = said.map(|lines| texts(&check_lines("bank", &setup(None, Some(2), None), lines)));
     expect![[r#"
-        unknown: line 1: `transfer` is invoked with [7,{"amount":2,"from":0,"to":1}]; expected `{:from account, :to account, :amount n}`
+        unknown: line 1: `transfer` is invoked with {"amount":2,"from":0}; expected `{:from account, :to account, :amount n}` for the workload bank
         unknown: line 1: a `transfer` names account 2, which `--accounts` lacks
-        unknown: line 1: `read` is invoked with [7,null]; expected nil, as it reads all accounts of one bank
-        unknown: line 1: `deposit` is not an operation of the workload bank; expected transfer or read
-        unknown: line 2: `read` completes with [7,{"0":5,"1":5}]; expected whole balances, as `{account balance, …}` or `[balance …]`
-        unknown: line 2: `read` completes with {"0":4.5,"1":5.5}; expected whole balances, as `{account balance, …}` or `[balance …]`
-        unknown: line 2: `read` completes with null; expected whole balances, as `{account balance, …}` or `[balance …]`
+        unknown: line 1: `read` is invoked with 7; expected `nil` for the workload bank
+        unknown: line 1: `deposit` is not an operation of the workload bank; expected transfer or read; no other workload has that function either
+        unknown: line 2: `read` completes with [7,{"0":5,"1":5}]; expected `{account integer, …}` for the workload bank; the history fits the workloads broadcast and g-set: name one with -w
+        unknown: line 2: `read` completes with {"0":4.5,"1":5.5}; expected `{account integer, …}` for the workload bank
+        unknown: line 2: `read` completes with null; expected `{account integer, …}` for the workload bank; the history fits the workloads broadcast, g-set and lin-kv: name one with -w
     "#]].assert_eq(&said.concat());
 }

@@ -206,8 +206,16 @@ fn a_register_has_to_return_the_value_that_was_written() {
     for (row, written) in VALUES.iter().enumerate() {
         for (other, read) in VALUES.iter().enumerate() {
             let edn = write_and_read(written[0], read[read.len() - 1]);
-            let expected = if row == other { Verdict::Valid } else { Verdict::Invalid };
-            assert_eq!(verdict("lin-kv", &edn), expected, "{edn}");
+
+            let verdict = verdict("lin-kv", &edn);
+            assert_eq!(verdict == Verdict::Valid, row == other, "{edn}");
+
+            // Reads that all return collections of single values, or the reverse, are refused as those of another test.
+            let [is_single, is_read_single] = [written[0], read[0]].map(|text| !text.contains(['[', '{']));
+            let has_quotes = written[0].starts_with('"') || read[0].starts_with('"');
+            if is_single && is_read_single || !is_single && !is_read_single && !has_quotes {
+                assert_ne!(verdict, Verdict::Unknown, "{edn}");
+            }
         }
     }
 }

@@ -47,28 +47,28 @@ const KEYED_WRITE: &str = "0 :invoke :write [7 1]; 0 :ok :write [7 1]";
 const ACQUIRE: &str = "0 :invoke :acquire nil; 0 :ok :acquire nil";
 
 #[test]
-fn sets_and_counters_with_keys_are_refused_by_name() {
+fn a_read_of_a_set_or_a_counter_may_have_a_placeholder_but_no_name() {
     for (workload, add, result) in [
         ("g-set", "add", "[1]"),
         ("broadcast", "broadcast", "[1]"),
         ("g-counter", "add", "1"),
         ("pn-counter", "add", "1"),
     ] {
-        let lines = |element: &str, argument: &str, result: &str| {
-            format!(
-                "0 :invoke :{add} {element}; 0 :ok :{add} {element}; 1 :invoke :read {argument}; 1 :ok :read {result}"
+        let judge = |argument: &str| {
+            judge(
+                workload,
+                &format!(
+                    "0 :invoke :{add} 1; 0 :ok :{add} 1; 1 :invoke :read {argument}; 1 :ok :read {result}"
+                ),
             )
         };
 
         for argument in ["[7 nil]", "7", ":x"] {
-            let said = judge(workload, &lines("[7 1]", argument, &format!("[7 {result}]")));
+            let said = judge(argument);
             assert!(said.starts_with("unknown: h: line 3: `read` is invoked with "), "{said}");
-            assert!(said.contains("independent keys"), "{said}");
         }
-
-        let plain = judge(workload, &lines("1", "nil", result));
         for placeholder in ["[]", result] {
-            assert_eq!(judge(workload, &lines("1", placeholder, result)), plain);
+            assert_eq!(judge(placeholder), judge("nil"));
         }
     }
 }
@@ -84,21 +84,6 @@ fn a_register_needs_no_key() {
         "{}",
         read(1)
     );
-}
-
-#[test]
-fn the_functions_of_a_file_tell_its_workload() {
-    let candidates = |functions: &[&str]| {
-        let lines = functions.iter().zip(0..).map(|(f, process)| format!("{process} :invoke :{f} nil\n"));
-        HistoryFile::read(lines.collect::<Vec<_>>().concat().as_bytes()).unwrap().candidate_workloads()
-    };
-
-    assert_eq!(candidates(&["read", "transfer"]), ["bank"]);
-    assert_eq!(candidates(&["enqueue", "drain"]), ["queue"]);
-    assert_eq!(candidates(&["write", "cas"]), ["lin-kv"]);
-    assert_eq!(candidates(&["add", "read"]), ["g-counter", "g-set", "pn-counter"]);
-    assert_eq!(candidates(&["txn"]), ["txn-list-append", "txn-rw-register"]);
-    assert!(candidates(&["read"]).is_empty() && candidates(&["enqueue", "peek"]).is_empty());
 }
 
 #[test]
@@ -137,20 +122,20 @@ fn an_entry_that_does_not_fit_the_workload_is_named_and_not_blamed_on_the_node()
         judge_text("g-set", "[{:process 0 :type :invoke :f :read} {:process 0 :type :ok :f :read :value 1}]"),
     ];
     expect![[r#"
-        unknown: h: line 5: the `write` of 1 has no key, but the `write` of [7,1] at line 1 has one; give all entries `[key value]`, or none
-        unknown: h: line 5: the `write` of [7,1] seems to have a key, but the `write` of 1 at line 1 has none; give all entries `[key value]`, or none
-        unknown: h: line 3: the `read` of null has no key, but the `write` of [7,1] at line 1 has one; give all entries `[key value]`, or none
-        unknown: h: line 3: a `cas` has the value 1; expected `[from to]`
-        unknown: h: line 3: the operation is `raed`; expected read, write or cas
-        unknown: h: line 2: `write` completes with 2, but was invoked with 1 at line 1
-        unknown: h: line 2: `read` completes with [2,5], but was invoked with [1,null] at line 1
-        unknown: h: line 3: `relase` is not an operation of a lock; expected acquire or release
-        unknown: h: line 1: `acquire` has the value "a", but that of a single lock has none
-        unknown: h: line 2: `add` completes with 2, but was invoked with 1 at line 1
-        unknown: h: line 1: `ad` is not an operation of g-set: is this another workload's history?
-        unknown: h: line 1: the operation is not a transaction of `r` and `append`: [["apend",1,2]]
+        unknown: h: line 5: `write` is invoked with 1; expected `[key value]` for the workload lin-kv with keys; give all entries a key, or none
+        unknown: h: line 5: `write` is invoked with [7,1]; expected `value` for the workload lin-kv without keys, where the value is neither a pair nor a transaction; give all entries a key, or none
+        unknown: h: line 3: `read` is invoked with null; expected `[key nil]` for the workload lin-kv with keys
+        unknown: h: line 3: `cas` is invoked with 1; expected `[from to]` for the workload lin-kv without keys, where values are not pairs
+        unknown: h: line 3: `raed` is not an operation of the workload lin-kv; expected write, read or cas; no other workload has that function either
+        unknown: h: line 2: `write` completes with 2, but was invoked with 1 at line 1; expected the same value, or nil, for the workload lin-kv without keys
+        unknown: h: line 2: `read` completes with [2,5], but was invoked with [1,null] at line 1; expected the same key for the workload lin-kv with keys
+        unknown: h: line 3: `relase` is not an operation of the workload lin-kv; expected acquire or release; no other workload has that function either
+        unknown: h: line 1: `acquire` is invoked with "a"; expected `nil` for the workload lin-kv with one lock; the history seems to be from a test of semaphores, or of locks with owners or fencing tokens, which is not checked
+        unknown: h: line 2: `add` completes with 2, but was invoked with 1 at line 1; expected the same value, or nil, for the workload g-set
+        unknown: h: line 1: `ad` is not an operation of the workload g-set; expected add or read; no other workload has that function either
+        unknown: h: line 1: `txn` is invoked with [["apend",1,2]]; expected `[[:append key element] [:r key nil] …]` for the workload txn-list-append
         unknown: no final read succeeded; a log does not say which reads are final, so check the history.edn
-        unknown: h: line 1, entry 2: process 0 read 1, which is not a list
+        unknown: h: line 1, entry 2: `read` completes with 1; expected `[element …]` for the workload g-set; the history fits the workloads g-counter, lin-kv and pn-counter: name one with -w
     "#]].assert_eq(&said.concat());
 }
 

@@ -20,6 +20,8 @@ mod outcomes;
 mod properties;
 mod queue;
 mod rule;
+mod shapes;
+mod shapes_generated;
 mod short_explanations;
 mod single_objects;
 mod txn;

@@ -178,13 +178,13 @@ fn other_shapes_are_refused_by_name() {
         "peek nil ok 1",
     ];
     expect![[r#"
-        unknown: line 3: `enqueue` is invoked with null; expected an element, as nil stands for an empty queue
-        unknown: line 4: `enqueue` completes with 3, but was invoked with 2 at line 3
-        unknown: line 3: `dequeue` is invoked with [7,null]; expected nil, as there is one queue
+        unknown: line 3: `enqueue` is invoked with null; expected `element` for the workload queue, where an element is not nil
+        unknown: line 4: `enqueue` completes with 3, but was invoked with 2 at line 3; expected the same value, or nil, for the workload queue
+        unknown: line 3: `dequeue` is invoked with [7,null]; expected `nil` for the workload queue; give all entries a key, or none
         unknown: line 4: `dequeue` completes with [1]; expected what is enqueued, such as 1
         unknown: line 4: `dequeue` completes with "empty"; expected what is enqueued, such as 1
-        unknown: line 4: `drain` completes with "exhausted"; expected the drained elements, `[element …]`
-        unknown: line 3: `peek` is not an operation of the workload queue; expected enqueue, dequeue or drain
+        unknown: line 4: `drain` completes with "exhausted"; expected `[element …]` for the workload queue
+        unknown: line 3: `peek` is not an operation of the workload queue; expected enqueue, dequeue or drain; no other workload has that function either
     "#]]
     .assert_eq(&calls.map(|call| judge(&["enqueue 1 ok 1", call])).concat());
 }

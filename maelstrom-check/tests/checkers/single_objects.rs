@@ -87,7 +87,7 @@ fn a_name_from_the_file_is_quoted_unchanged() {
     let log = log_of(&[":write 1", r#""key \"register\"" nil"#]);
 
     expect![[r#"
-        line 3: the operation is `key "register"`; expected read, write or cas
+        line 3: `key "register"` is not an operation of the workload lin-kv; expected write, read or cas; no other workload has that function either
     "#]]
     .assert_eq(&texts_of(&log));
 }

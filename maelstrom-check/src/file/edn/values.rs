@@ -82,7 +82,7 @@ impl Values {
         if is_opaque && matches!(kind, Some("fail" | "info")) {
             return Ok(form.into_name().into());
         }
-        self.has_registers |= matches!(f, Some("write" | "cas"));
+        self.has_registers |= matches!(f, Some("write" | "cas" | "put" | "compare-and-set"));
 
         match (f, form) {
             (None | Some("txn" | "send" | "poll"), Form::List(steps)) => each(steps, |step| self.step(step)),

@@ -1,0 +1,69 @@
+//! Histories in which each key is an object of its own, for checkers that know only one.
+
+use std::collections::BTreeMap;
+
+use super::shape::pair;
+use crate::{
+    Value,
+    checker::{CheckResult, Verdict, Warning, format},
+    history::{History, Operation},
+};
+
+/// Checks the entries of each key, without the key, as a history. They keep their indices.
+///
+/// The result has the `results` by key and the invalid keys as `failures`, as in Jepsen. It explains the first of the worst.
+pub(super) fn check_each_key(history: &History, check: impl Fn(&mut History) -> CheckResult) -> CheckResult {
+    let mut entries: BTreeMap<&Value, Vec<(&Operation, &Value)>> = BTreeMap::new();
+    for (_, entry) in history.client_operations() {
+        let (key, value) = pair(&entry.value).expect("the entries of this shape have keys");
+        entries.entry(key).or_default().push((entry, value));
+    }
+
+    let results: Vec<_> =
+        entries.into_iter().map(|(key, entries)| (key, check(&mut part_of(history, entries)))).collect();
+    let verdict = Verdict::all(results.iter().map(|(_, result)| result.verdict()));
+    let Some((key, worst)) = results.iter().find(|(_, result)| result.verdict() == verdict) else {
+        return CheckResult::failed("there are no operations");
+    };
+
+    let name = |key: &Value| key.as_str().map_or_else(|| key.to_string(), str::to_owned);
+    let by_key = results.iter().map(|(key, result)| (name(key), Value::Object(result.result().clone())));
+    let invalid = results.iter().filter(|(_, result)| result.verdict() == Verdict::Invalid);
+
+    let mut fields = vec![
+        ("results", Value::object(by_key)),
+        ("failures", invalid.map(|(key, _)| (*key).clone()).collect()),
+    ];
+    fields.extend(worst.result().get("error").map(|error| ("error", error.clone())));
+
+    CheckResult::new(verdict, fields)
+        .explain(worst.explanation().map(|text| of_key(key, text)))
+        .caused_by(worst.cause())
+        .prove(worst.evidence().clone())
+        .assume(worst.assumptions().iter().map(|text| of_key(key, text)))
+        .warn(first_warnings(&results))
+}
+
+fn part_of(whole: &History, entries: Vec<(&Operation, &Value)>) -> History {
+    let mut history = History::with_capacity(entries.len());
+    history.name_like(whole);
+
+    for (entry, value) in entries {
+        let entry = Operation { value: value.clone(), ..entry.clone() };
+        history.push(entry).expect("both entries of an operation have the same key");
+    }
+    history
+}
+
+/// Returns the warnings of the first key that has any.
+fn first_warnings(results: &[(&Value, CheckResult)]) -> Vec<Warning> {
+    let Some((key, result)) = results.iter().find(|(_, result)| !result.warnings().is_empty()) else {
+        return Vec::new();
+    };
+
+    result.warnings().iter().map(|it| Warning::new(it.quirk, of_key(key, &it.text), it.count)).collect()
+}
+
+fn of_key(key: &Value, text: &str) -> String {
+    format!("in key {}, {text}", format::value(key))
+}

@@ -1,0 +1,166 @@
+//! The rule that no checker sees a file that it may misunderstand: all operations have one shape of the workload.
+//!
+//! `table` declares the shapes with the forms of `form`. `misfit` compares each operation with a shape, and `agreement` the
+//! operations with each other. `translation` rewrites what fits, and `foreign` names the tests that don't.
+
+mod agreement;
+mod foreign;
+mod form;
+mod misfit;
+mod table;
+mod translation;
+
+use std::cmp::Reverse;
+
+use self::misfit::{Misfit, invocations};
+pub(super) use self::{
+    form::pair,
+    table::{Object, Shape},
+};
+use super::HistoryFile;
+use crate::{
+    checker::{CheckError, Options, format},
+    registry::Workload,
+};
+
+/// How a file was understood.
+pub(super) struct Reading {
+    pub(super) workload: &'static Workload,
+    pub(super) shape: Shape,
+    pub(super) assumptions: Vec<String>,
+}
+
+impl HistoryFile {
+    /// Finds the shape of the history among those of a workload, and translates the history for the checker.
+    ///
+    /// Fails if it has none, unless the verdict of Maelstrom is asked for, whose checkers take what they get.
+    pub(super) fn understand(
+        &mut self,
+        workload: &'static Workload,
+        options: &Options,
+    ) -> Result<Reading, CheckError> {
+        let name = workload.name();
+        let found = self.shape(name);
+
+        let shape = if options.compat && !workload.is_only_of_jepsen() {
+            let Some(shape) = found.filter(|shape| !shape.is_split()) else {
+                return Ok(Reading { workload, shape: Shape::all_of(name)[0], assumptions: Vec::new() });
+            };
+            shape
+        } else {
+            let shape = found.ok_or_else(|| self.refusal(name))?;
+            if let Some(sign) = shape.disagreement(&self.history, &self.setup) {
+                return Err(error(sign.index, &sign.describe(name), self.hint_at_workloads()));
+            }
+            shape
+        };
+
+        Ok(Reading { workload, shape, assumptions: shape.translate(&mut self.history) })
+    }
+
+    /// Whether [`understand`](Self::understand) would succeed.
+    pub(super) fn fits(&self, workload: &str) -> bool {
+        self.shape(workload).is_some_and(|shape| shape.disagreement(&self.history, &self.setup).is_none())
+    }
+
+    /// Whether the history has an operation that changes the object of a workload.
+    pub(super) fn has_write_of(&self, workload: &str) -> bool {
+        Shape::all_of(workload)
+            .into_iter()
+            .any(|shape| invocations(&self.history).any(|(_, invocation)| shape.is_write(invocation)))
+    }
+
+    /// Returns how near the history is to the nearest shape of a workload.
+    pub(super) fn nearness(&self, workload: &str) -> usize {
+        Shape::all_of(workload).into_iter().map(|shape| self.nearness_to(shape)).max().unwrap_or(0)
+    }
+
+    /// Returns the shape that all operations have.
+    fn shape(&self, workload: &str) -> Option<Shape> {
+        let mut shapes = Shape::all_of(workload);
+
+        // Keys come first, as `[7 nil]` would also pass for the result of a read. A history without operations has none.
+        let is_empty = invocations(&self.history).next().is_none();
+        shapes.sort_by_key(|shape| !shape.has_keys && !is_empty);
+
+        shapes.into_iter().find(|shape| shape.misfits(&self.history).next().is_none())
+    }
+
+    /// Counts a point for each function of a shape that the history calls, and one for each value that fits then.
+    fn nearness_to(&self, shape: Shape) -> usize {
+        let points = invocations(&self.history).map(|(position, invocation)| {
+            match shape.misfit(&self.history, position) {
+                None => 3,
+                Some(misfit) if misfit.position != position => 2,
+                Some(_) => usize::from(shape.knows(&invocation.f)),
+            }
+        });
+        points.sum()
+    }
+
+    /// Returns the error for a history without a shape: the first entry that lacks the nearest one, as the rarer form is the
+    /// likely mistake.
+    fn refusal(&self, workload: &str) -> CheckError {
+        let nearest =
+            Shape::all_of(workload).into_iter().min_by_key(|shape| Reverse(self.nearness_to(*shape)));
+        let shape = nearest.expect("each workload has a shape");
+        let misfit = shape.misfits(&self.history).next().expect("the history has no shape");
+
+        let text = shape.describe(misfit, workload, &self.history, |position| self.place(position));
+        let of_test = || {
+            foreign::test_of(&self.history)
+                .map(|test| format!("the history seems to be from {test}, which is not checked"))
+        };
+        let hint =
+            self.hint_at_workloads().or_else(of_test).or_else(|| self.hint_at_entry(workload, shape, misfit));
+
+        error(self.history.outline().operations()[misfit.position].index, &text, hint)
+    }
+
+    /// Names the workloads that the history fits, if there are any.
+    fn hint_at_workloads(&self) -> Option<String> {
+        match &self.fitting_workloads()[..] {
+            [] => None,
+            [only] => Some(format!("the history fits the workload {only}: name it with -w")),
+            several => Some(format!(
+                "the history fits the workloads {}: name one with -w",
+                format::list(several, "and")
+            )),
+        }
+    }
+
+    /// Says where else the operation of a misfit would belong.
+    fn hint_at_entry(&self, workload: &str, shape: Shape, misfit: Misfit) -> Option<String> {
+        let other_half = self.history.other_half(misfit.position);
+        let invoked = other_half.map_or(misfit.position, |other| other.min(misfit.position));
+        let f = &self.history.outline().operations()[invoked].f;
+
+        let nearest = self.candidate_workloads();
+        if !shape.knows(f) && !nearest.is_empty() && !nearest.contains(&workload) {
+            return Some(format!(
+                "the history is nearest to {}: name its workload with -w",
+                format::list(&nearest, "or")
+            ));
+        }
+        if !shape.knows(f) {
+            let has_it = |name: &&str| Shape::all_of(name).iter().any(|shape| shape.knows(f));
+            let owners: Vec<_> = Workload::recorded().map(Workload::name).filter(has_it).collect();
+
+            return Some(match &owners[..] {
+                [] => "no other workload has that function either".to_owned(),
+                [only] if *only == workload => "a file has registers or locks, but not both".to_owned(),
+                owners => {
+                    format!("it belongs to {}, but a file has one workload", format::list(owners, "or"))
+                }
+            });
+        }
+
+        let has_it =
+            |other: &Shape| other.object == shape.object && other.misfit(&self.history, invoked).is_none();
+        Shape::all_of(workload).iter().any(has_it).then(|| "give all entries a key, or none".to_owned())
+    }
+}
+
+fn error(index: usize, text: &str, hint: Option<String>) -> CheckError {
+    CheckError::malformed(index, hint.map_or_else(|| text.to_owned(), |hint| format!("{text}; {hint}")))
+}

@@ -4,6 +4,7 @@ use std::{fmt, fs, io, path::PathBuf, time::Duration};
 
 use super::{Bounds, coverage::Coverage, doubt::Doubt, search::Audit};
 use crate::{
+    base::terminal::harmless,
     harness::{
         checker::{Verdict, format::count},
         record::{RunRecord, Warning},
@@ -177,22 +178,23 @@ impl Exploration {
         self.assert_not_found();
 
         let hint = if self.is_complete { "" } else { "\n  `assert_not_found` accepts an incomplete search" };
-        assert!(self.verdict() == Verdict::Valid, "{self}{hint}");
+        assert!(self.verdict() == Verdict::Valid, "{}{hint}", harmless(&self.to_string()));
     }
 
     /// Panics if there is a counterexample, or if the result can't be trusted. The search may be incomplete.
     #[track_caller]
     pub(crate) fn assert_not_found(&self) {
+        let text = harmless(&self.to_string()).into_owned();
         let Some(failure) = &self.failure else {
-            assert!(self.doubt.is_none(), "{self}");
+            assert!(self.doubt.is_none(), "{text}");
             return;
         };
-        assert!(!failure.steps.is_empty(), "{self}");
+        assert!(!failure.steps.is_empty(), "{text}");
 
         let stored = self.store(failure).unwrap_or_else(|error| format!("the run can't be stored ({error})"));
         let debugger =
             reproduce::debugger_command().map(|command| format!("{command}\n  ")).unwrap_or_default();
-        panic!("{self}\n  {debugger}{stored}");
+        panic!("{text}\n  {debugger}{stored}");
     }
 
     /// Stores a counterexample and its run. Returns the lines that say where they are.

@@ -14,6 +14,7 @@ use crate::{
     base::{
         clock::AwakeInstant,
         history::OperationErrors,
+        terminal::harmless,
         terminal::{current_test, write_to_terminal},
     },
     diagnosis::{
@@ -189,23 +190,27 @@ assert_eq!(report.bytes().by_type()[0].name, \"gossip\");
 
         if let Some((seed, warnings)) = &self.warnings {
             for warning in warnings {
-                eprintln!("warning, with seed {seed}: {warning}");
+                eprintln!("warning, with seed {seed}: {}", harmless(&warning.to_string()));
             }
         }
         if let Some((run, transcript)) = self.failure.as_ref().filter(|_| !is_accepted) {
-            panic!("{}", self.describe_failure(run, transcript, caller));
+            panic!("{}", harmless(&self.describe_failure(run, transcript, caller)));
         }
         for run in others {
             let reasons: Vec<_> =
                 run.check_results.iter().filter_map(|(_, result)| result.explanation()).collect();
-            eprintln!("warning, with seed {}: the run is undecided: {}", run.seed, reasons.join("; "));
+            eprintln!(
+                "warning, with seed {}: the run is undecided: {}",
+                run.seed,
+                harmless(&reasons.join("; "))
+            );
         }
         if let Some(Searched { runs, coverage, .. }) = &self.searched {
             println!("no failure in {runs} runs\n  {}", coverage.to_string().replace('\n', "\n  "));
         }
         if let Some(name) = self.unreached() {
             let runs = self.searched.as_ref().map_or(self.runs.len() as u64, |searched| searched.runs);
-            let errors = self.logged_errors();
+            let errors = harmless(&self.logged_errors()).into_owned();
             panic!(
                 "\"{name}\" sometimes has to hold, but did not in any of {runs} runs: add seeds, faults or operations{errors}"
             );

@@ -28,7 +28,7 @@ use std::{ffi::OsString, fmt, io, path::PathBuf, time::Duration};
 
 use self::battery::Battery;
 use super::{interrupt::Interrupt, locate};
-use crate::harness::workload::Workload;
+use crate::{base::terminal::harmless, harness::workload::Workload};
 
 /// A check of a node program.
 ///
@@ -151,7 +151,7 @@ impl Report {
     pub fn assert_conforms(&self) {
         let failed = self.findings.iter().filter(|finding| finding.grade == Grade::Fail);
         let failed: Vec<String> = failed.map(ToString::to_string).collect();
-        assert!(failed.is_empty(), "the node does not conform\n{}", failed.join("\n"));
+        assert!(failed.is_empty(), "the node does not conform\n{}", harmless(&failed.join("\n")));
     }
 }
 

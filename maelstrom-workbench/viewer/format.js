@@ -50,7 +50,7 @@ export const roundClock = (us) => clock(us).replace(/\d+\.\d+/, (number) => Stri
  * @param {number} us
  */
 export function duration(us) {
-  if (axis.unit) return plural(Math.round(us / 1e3), axis.unit);
+  if (axis.unit) return plural(Math.round(us / 1e3), axis.unit === "line" ? "line" : "place");
   if (us < 1e3) return `${us} µs`;
   return us < 1e6 ? `${(us / 1e3).toFixed(us < 1e5 ? 1 : 0)} ms` : `${(us / 1e6).toFixed(1)} s`;
 }

@@ -21,6 +21,7 @@ const CASES: &[(&str, &str, &str)] = &[
         "0 invoke generate null; *0 ok generate 1; 0 invoke generate null; *0 ok generate 1",
     ),
     ("g-set", "missing", "0 invoke add 1; *0 ok add 1; *1 invoke read null; 1 ok read []"),
+    ("g-set", "missing", "0 invoke add [7,1]; *0 ok add [7,1]; *1 invoke read [7,null]; 1 ok read [7,[]]"),
     ("g-set", "no client added", "0 invoke add 1; 0 ok add 1; 1 invoke read null; *1 ok read [1,2]"),
     ("broadcast", "2 times", "0 invoke broadcast 1; 0 ok broadcast 1; 1 invoke read null; *1 ok read [1,1]"),
     (

@@ -28,7 +28,7 @@ use crate::{
 const AUTO: &str = "auto";
 
 const HELP_OF_WORKLOAD: &str = "Workload of the history, also bank or queue; `auto` is that of the run's folder, or the only \
-                                one with the history's functions, or else lin-kv";
+                                one with the history's operations, or else lin-kv";
 
 // How to check a history. A doc comment would become the help of the commands.
 #[derive(Debug, Args)]
@@ -109,7 +109,7 @@ impl OpenHistory {
         } else {
             HistoryFile::open(path)?
         };
-        if path.is_dir() && given.workload == AUTO && file.workload().is_none() {
+        if path.is_dir() && given.workload == AUTO && workload_of(&file).is_none() {
             let text = format!(
                 "{}: the folder does not say which workload was run; name it with -w",
                 path.display()
@@ -183,7 +183,7 @@ fn with_defaults(given: &CheckOptions, file: Option<&HistoryFile>) -> CheckOptio
     options
 }
 
-/// Returns the workload that a file's folder names, or else the only one that has its functions.
+/// Returns the workload that a file's folder names, or else the only one that has its operations.
 fn workload_of(file: &HistoryFile) -> Option<&'static str> {
     file.workload().or_else(|| match file.candidate_workloads()[..] {
         [only] => Some(only),
@@ -191,17 +191,17 @@ fn workload_of(file: &HistoryFile) -> Option<&'static str> {
     })
 }
 
-/// Says which workload was chosen if nobody named one, unless the history is plainly of the default one.
+/// Says which workload was chosen if nobody named one.
 fn assumed_workload(given: &CheckOptions, file: &HistoryFile) -> Option<String> {
     if given.workload != AUTO || file.workload().is_some() {
         return None;
     }
 
     match &file.candidate_workloads()[..] {
-        [] | [DEFAULT_WORKLOAD] => None,
-        [only] => Some(format!("the workload is {only}, by the history's functions; -w names another")),
+        [] => None,
+        [only] => Some(format!("the workload is {only}, by the history's operations; -w names another")),
         several => Some(format!(
-            "the workload is {DEFAULT_WORKLOAD}, but the history has the functions of {}; name one with -w",
+            "the workload is {DEFAULT_WORKLOAD}, but the history has the operations of {}; name one with -w",
             format::list(several, "or")
         )),
     }

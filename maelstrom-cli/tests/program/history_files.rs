@@ -2,7 +2,8 @@
 
 use std::{fs, os::unix::fs::symlink};
 
-use test_support::{sandbox, sandbox::Sandbox};
+use expect_test::expect;
+use test_support::{sandbox, sandbox::Sandbox, server::Server};
 
 /// A write skew, which is not serializable.
 const SKEW: &str = "
@@ -49,13 +50,16 @@ fn a_run_of_maelstrom_is_checked_with_the_models_of_its_log_unless_others_are_gi
 }
 
 #[test]
-fn a_folder_that_was_moved_needs_its_workload() {
+fn a_folder_that_was_moved_needs_its_workload_unless_its_operations_show_it() {
     let sandbox = sandbox_with_run_of_maelstrom();
     fs::rename(sandbox.path().join(RUN), sandbox.path().join("moved")).unwrap();
 
+    assert!(sandbox.run("check moved").stderr.contains("assumed: the workload is txn-list-append"));
+
+    fs::write(sandbox.path().join("moved/history.edn"), "0 :invoke :add 1\n0 :ok :add 1\n").unwrap();
     let outcome = sandbox.run("check moved");
     assert_eq!(outcome.stderr, "moved: the folder does not say which workload was run; name it with -w\n");
-    assert_eq!(sandbox.run("check -w txn-list-append moved").status, 1);
+    assert_eq!(sandbox.run("check -w g-set moved").status, 2);
 }
 
 #[test]
@@ -80,7 +84,7 @@ fn a_register_starts_as_null_unless_its_first_value_is_given() {
     assert_eq!(assumed.status, 1);
     assert!(assumed.stderr.contains("\nassumed: a register starts as null"), "{}", assumed.stderr);
 
-    let given = sandbox.run_with("check --initial-value 0 -", history);
+    let given = sandbox.run_with("check -w lin-kv --initial-value 0 -", history);
     assert_eq!((given.status, given.stderr.as_str()), (0, ""));
 }
 
@@ -128,6 +132,57 @@ fn a_history_that_fits_several_workloads_lists_them() {
         "{}",
         outcome.stderr
     );
+}
+
+#[test]
+fn explain_and_serve_take_whatever_check_takes() {
+    let sandbox = sandbox_with_run_of_maelstrom();
+    fs::write(sandbox.path().join("skew.edn"), SKEW).unwrap();
+
+    for what in ["latest", RUN, "store/latest/history.edn", "skew.edn", "skew.edn -w txn-list-append"] {
+        for (models, status, verdict) in [("serializable", 1, "invalid"), ("read-committed", 0, "valid")] {
+            let args = format!("{what} --consistency-models {models}");
+            assert_eq!(sandbox.run(&format!("check {args} --report report.html")).status, status);
+
+            let explained = sandbox.run(&format!("explain {args}"));
+            assert_eq!(explained.status, status, "{args}: {}", explained.stderr);
+            assert!(explained.stdout.starts_with(&format!("txn-list-append  {verdict}\n")), "{args}");
+
+            let server = Server::start_with(&sandbox, &args);
+            assert!(server.get("/").1.ends_with(&sandbox.read("report.html")), "{args}");
+            assert_eq!(server.get("/skew.edn").0, 404, "the neighbours of a file are not served");
+        }
+    }
+    assert_eq!(sandbox.run_with("explain -", SKEW).status, 1);
+}
+
+#[test]
+fn the_list_of_runs_has_a_report_for_a_run_of_maelstrom() {
+    let sandbox = sandbox_with_run_of_maelstrom();
+    let server = Server::start(&sandbox);
+    let report = "/txn-list-append/20240101T000000.000Z/report.html";
+
+    assert!(server.get("/runs.json").1.contains(r#""files":["report.html","history.edn"]"#));
+    let (status, page) = server.get(report);
+    assert!(status == 200 && page.contains("<!doctype html>"), "{status}");
+
+    fs::write(sandbox.path().join(RUN).join("history.edn"), "{:proces 1}").unwrap();
+    let (status, error) = server.get(report);
+    assert!(status == 500 && error.contains("history.edn: line 1: "), "{error}");
+    assert!(!error.contains(sandbox.path().to_str().unwrap()), "{error}");
+}
+
+#[test]
+fn an_operation_of_a_file_is_explained_by_the_number_that_explanations_give_it() {
+    let sandbox = sandbox!();
+    let explain = |history: &str, operation: &str| {
+        let outcome = sandbox.run_with(&format!("explain - {operation}"), history);
+        outcome.stdout + &outcome.stderr + "\n"
+    };
+
+    let in_one_line = format!("[{}]", SKEW.replace('\n', " "));
+    let said = [(SKEW, ""), (SKEW, "4"), (&in_one_line, "4"), (SKEW, "1"), (SKEW, "2s")];
+    expect![[""]].assert_eq(&said.map(|(history, operation)| explain(history, operation)).concat());
 }
 
 /// Only Linux enforces `ulimit -v`.

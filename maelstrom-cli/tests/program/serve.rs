@@ -47,6 +47,16 @@ fn stored_runs_are_listed_with_their_files() {
 }
 
 #[test]
+fn one_run_is_served_by_its_name() {
+    let sandbox = sandbox_with_run();
+    fs::write(run_file(&sandbox, "report.html"), "its report").unwrap();
+    let server = Server::start_with(&sandbox, "broadcast/20240229T000000.000Z");
+
+    assert!(server.get("/").1.ends_with("its report"));
+    assert_eq!([server.get("/results.json").0, server.get("/runs.json").0], [200, 404]);
+}
+
+#[test]
 fn files_outside_the_store_are_not_served() {
     let sandbox = sandbox_with_run();
     let secret = sandbox.path().join("secret");

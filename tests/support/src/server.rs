@@ -18,7 +18,13 @@ pub struct Server {
 impl Server {
     /// Serves the runs stored in the sandbox.
     pub fn start(sandbox: &Sandbox) -> Self {
-        let mut child = sandbox.command(["serve", "--port", "0"]).stdout(Stdio::piped()).spawn().unwrap();
+        Self::start_with(sandbox, "")
+    }
+
+    /// Serves with further arguments.
+    pub fn start_with(sandbox: &Sandbox, args: &str) -> Self {
+        let args = ["serve", "--port", "0"].into_iter().chain(args.split_whitespace());
+        let mut child = sandbox.command(args).stdout(Stdio::piped()).spawn().unwrap();
         let mut line = String::new();
         BufReader::new(child.stdout.take().unwrap()).read_line(&mut line).unwrap();
         let address = line.strip_prefix("http://").unwrap().split('/').next().unwrap().to_owned();

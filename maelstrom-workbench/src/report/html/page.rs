@@ -60,7 +60,7 @@ pub struct ReportPage {
 pub struct HistoryOrigin {
     /// Its name.
     pub name: String,
-    /// What a millisecond stands for if it has no times: `line` or `operation`.
+    /// What a millisecond stands for if its times are of no use: `line`, `index` or `entry`.
     pub unit: Option<&'static str>,
 }
 

@@ -72,14 +72,14 @@ pub(crate) fn a_crashed_node_shows_the_end_of_its_log_and_links_all_of_it(driver
     assert!(screen.texts("#inspector li").contains(&"n0: n0 is fine".to_owned()));
 
     let server = Server::start(&sandbox);
-    let served = open(driver, &format!("http://{}/echo/latest/report.html", server.address));
-    served.browser.act(&[Action::Click("#inspector a", (0, 0))]).unwrap();
-    served.browser.wait_for("location.pathname.endsWith('.log')").unwrap();
-    assert!(served.texts("body")[0].starts_with("1\n2\n3\n"));
+    let online = open(driver, &format!("http://{}/echo/latest/report.html", server.address));
+    online.browser.act(&[Action::Click("#inspector a", (0, 0))]).unwrap();
+    online.browser.wait_for("location.pathname.endsWith('.log')").unwrap();
+    assert!(online.texts("body")[0].starts_with("1\n2\n3\n"));
 
     // The browser has asked for an icon, which no text file has.
-    served.browser.go("about:blank").unwrap();
-    served.browser.console().unwrap();
+    online.browser.go("about:blank").unwrap();
+    online.browser.console().unwrap();
 }
 
 pub(crate) fn a_report_that_is_made_again_links_only_logs_below_it(driver: &Driver) {

@@ -433,7 +433,8 @@ fn values_of_a_megabyte_are_truncated() {
     let (data, page) = page_of_hostile(&"é".repeat(500_000));
     assert!(data.messages.words.iter().all(|word| word.len() < 500));
     assert!(data.explanations.iter().all(|text| text.len() <= 4_003));
-    assert!(page.len() < 200_000, "{} bytes", page.len());
+    let of_data = page.len() - ReportData::default().page().len();
+    assert!(of_data < 10_000, "{of_data} bytes");
 }
 
 #[test]

@@ -39,8 +39,8 @@ fn first_named<'n>(names: &'n [String], text: &str) -> Option<&'n String> {
             .find(|at| !text[..*at].ends_with(is_in_word) && !text[at + name.len()..].starts_with(is_in_word))
     };
 
-    let named = names.iter().filter_map(|name| Some((position(name)?, name)));
-    named.min_by_key(|(at, _)| *at).map(|(_, name)| name)
+    let found = names.iter().filter_map(|name| Some((position(name)?, name)));
+    found.min_by_key(|(at, _)| *at).map(|(_, name)| name)
 }
 
 #[cfg(test)]

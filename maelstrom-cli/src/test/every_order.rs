@@ -152,7 +152,7 @@ fn search(plan: &Plan, bounds: Bounds) -> io::Result<(Exploration, Option<i32>)>
     let program = plan.program()?;
     store::root(plan);
 
-    let interrupt = Interrupt::new()?;
+    let interrupt = Interrupt::for_simulation()?;
     let result = program.search(bounds);
     let Some(signal) = interrupt.signal() else {
         // A signal has to end the step debugger.

@@ -98,7 +98,7 @@ pub(super) fn execute_with(
     }
     let store = store::create(plan);
     // A run of processes has its own.
-    let interrupt = test.simulate.then(Interrupt::new).transpose()?;
+    let interrupt = test.simulate.then(Interrupt::for_simulation).transpose()?;
 
     let mut transcriber =
         found.as_ref().map(|found| Transcriber::comparing(&found.transcript)).unwrap_or_default();

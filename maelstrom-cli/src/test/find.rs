@@ -63,7 +63,7 @@ pub(super) fn run(test: &Test, runs: u64, options: &SearchOptions) -> Result<Sta
 
     store::root(&plan);
 
-    let interrupt = Interrupt::new()?;
+    let interrupt = Interrupt::for_simulation()?;
     let found = find(&search, &plan.cluster, &|config| {
         if interrupt.signal().is_some() {
             return Err(io::ErrorKind::Interrupted.into());

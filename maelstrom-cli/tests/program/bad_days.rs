@@ -68,7 +68,7 @@ fn no_state_of_the_store_costs_a_verdict_in_any_mode() {
         ("touch store", "store/echo: results can't be written (Not a directory", true),
         ("mkdir store; touch store/echo", "store/echo: results can't be written", true),
         ("ln -s nowhere store", "store/echo: results can't be written", true),
-        ("touch store; rmdir tmp", "so they may be lost", false),
+        ("touch store; rmdir tmp; touch tmp", "so they may be lost", false),
         ("trap '' XFSZ; ulimit -f 0", "so they may be lost", false),
     ] {
         for (mode, verdict) in &modes {

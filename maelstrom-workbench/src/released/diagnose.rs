@@ -1,17 +1,29 @@
 //! The diagnosis of a failing simulation.
 
-use std::fmt;
+use std::{fmt, time::Instant};
 
 use super::{
     repeat::{Divergence, FirstRun},
     run::Run,
     shrink::Shrunk,
 };
-pub use crate::diagnosis::{Budget, Journal, StoreError};
+pub use crate::diagnosis::{Journal, StoreError};
 use crate::{
-    diagnosis as inner,
+    base::clock::AwakeInstant,
+    diagnosis::{self as inner, shrink::Effort},
     report::{findings::TurningPoint, html::RunInfo, results::Store},
 };
+
+/// The limits of a diagnosis.
+#[derive(Clone, Copy, Debug)]
+pub struct Budget {
+    /// The effort for the turning point. A run that does not repeat has it for a rerun that fails in the same way.
+    pub turning_point: Effort,
+    /// The effort for shrinking, if the run is to be shrunk.
+    pub shrinking: Option<Effort>,
+    /// The time after which no search begins a run. With one, the result depends on the machine.
+    pub deadline: Option<Instant>,
+}
 
 /// The findings about a failing run. They are complete even if they could not be stored.
 #[derive(Debug, Default)]
@@ -59,7 +71,7 @@ impl FirstRun<'_> {
         destination: Option<&Destination<'_>>,
     ) -> Diagnosis {
         let diagnose = |destination: Option<&inner::Destination<'_>>| {
-            self.inside(|first| first.diagnose(known, budget, destination, None)).into()
+            self.inside(|first| first.diagnose(known, budget.into(), destination, None)).into()
         };
         let Some(Destination { store, journal, info, shrunk_info }) = destination else {
             return diagnose(None);
@@ -71,6 +83,13 @@ impl FirstRun<'_> {
             info: info.clone(),
             shrunk_info: &|shrunk| shrunk_info(&shrunk.clone().into()),
         }))
+    }
+}
+
+impl From<Budget> for inner::Budget {
+    fn from(Budget { turning_point, shrinking, deadline }: Budget) -> Self {
+        let time = deadline.map(|deadline| deadline.saturating_duration_since(Instant::now()));
+        Self { turning_point, shrinking, deadline: time.map(|time| AwakeInstant::now() + time) }
     }
 }
 

@@ -51,11 +51,19 @@ struct Handlers {
 struct State {
     /// The process groups of all nodes.
     groups: Vec<Pid>,
-    /// The signal of each [`Interrupt`], and the pipe that wakes its owner.
-    runs: BTreeMap<u64, (Arc<AtomicUsize>, PipeWriter)>,
+    /// One for each [`Interrupt`].
+    runs: BTreeMap<u64, Run>,
     next_run: u64,
     /// The number of [`StepInProgress`].
     steps: usize,
+}
+
+struct Run {
+    signal: Arc<AtomicUsize>,
+    /// Wakes its owner.
+    pipe: PipeWriter,
+    /// Whether [`hang_up`] ends it.
+    ends_with_output: bool,
 }
 
 /// Handles signals during a run. Outside of runs they end the program, as usual.
@@ -82,9 +90,21 @@ impl Interrupt {
     /// # Errors
     /// If there is no file descriptor left.
     pub fn new() -> io::Result<Self> {
+        Self::register(true)
+    }
+
+    /// Like [`new`](Self::new), for work that goes on to its verdict if nobody reads the program's output any more.
+    ///
+    /// # Errors
+    /// Like `new`.
+    pub fn for_simulation() -> io::Result<Self> {
+        Self::register(false)
+    }
+
+    fn register(ends_with_output: bool) -> io::Result<Self> {
         let (pipe, writer) = io::pipe()?;
         let signal = Arc::new(AtomicUsize::new(0));
-        let run = (Arc::clone(&signal), writer.try_clone()?);
+        let run = Run { signal: Arc::clone(&signal), pipe: writer.try_clone()?, ends_with_output };
 
         let number = State::change(|state| {
             state.next_run += 1;
@@ -218,14 +238,15 @@ impl State {
 /// Ends the current runs of processes as a hang-up does, also under `nohup`. Returns whether there are any.
 pub fn hang_up() -> bool {
     let state = State::lock();
+    let runs = || state.runs.values().filter(|run| run.ends_with_output);
 
-    for (signal, pipe) in state.runs.values() {
+    for Run { signal, pipe, .. } in runs() {
         HANDLERS.pending.store(as_flag(SIGHUP), Ordering::SeqCst);
         signal.store(as_flag(SIGHUP), Ordering::Relaxed);
         // A full pipe is readable already.
         let _ = (&*pipe).write(&[0]);
     }
-    !state.runs.is_empty()
+    runs().next().is_some()
 }
 
 /// Returns the warning for a run that a signal has ended.

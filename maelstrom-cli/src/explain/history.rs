@@ -30,12 +30,16 @@ pub(super) fn explain(history: OpenHistory, target: Option<Target>) -> Result<St
     let mut lines = Lines::default();
     lines.verdict(&workload, (verdict, &verdict.to_string()), "");
     lines.row("because", result.explanation().unwrap_or_default());
-    lines.row("assumed", &assumptions.join("\n"));
-    lines.row("warnings", &result.warnings().join("\n"));
-    lines.row("Maelstrom would", &result.maelstrom_would().join("\n"));
+    lines.row("assumed", &one_to_a_line(&assumptions));
+    lines.row("warnings", &one_to_a_line(result.warnings()));
+    lines.row("Maelstrom would", &one_to_a_line(result.maelstrom_would()));
 
     print!("{}", operation.unwrap_or(lines.0 + &figures));
     Ok(Status::Judged(verdict))
+}
+
+fn one_to_a_line(texts: &[impl ToString]) -> String {
+    texts.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n")
 }
 
 /// Has no latencies, since the clock of a file may have any unit.
@@ -45,10 +49,9 @@ fn figures(history: &History) -> String {
     let [ok, failed, indeterminate] = [Kind::Ok, Kind::Fail, Kind::Info].map(with);
     let all = count(outcomes().count(), "operation");
 
-    let errors: Vec<String> = OperationErrors::of(history).iter().map(ToString::to_string).collect();
     let mut lines = Lines::default();
     lines.row("history", &format!("{all}: ok {ok}, failed {failed}, indeterminate {indeterminate}"));
-    lines.row("errors", &errors.join("\n"));
+    lines.row("errors", &one_to_a_line(&OperationErrors::of(history)));
     lines.0
 }
 
@@ -59,7 +62,7 @@ fn describe_operation(file: &HistoryFile, target: Target) -> Result<String, Stri
 
     let mut lines = Lines::default();
     let process = history.outline().operations()[position].process;
-    lines.row("operation", &format!("of {process}"));
+    lines.row("operation", &format!("{}, of {process}", places[position]));
     if process == Process::Nemesis {
         lines.row("done", &entry(position));
         return Ok(lines.0);

@@ -182,7 +182,28 @@ fn an_operation_of_a_file_is_explained_by_the_number_that_explanations_give_it()
 
     let in_one_line = format!("[{}]", SKEW.replace('\n', " "));
     let said = [(SKEW, ""), (SKEW, "4"), (&in_one_line, "4"), (SKEW, "1"), (SKEW, "2s")];
-    expect![[""]].assert_eq(&said.map(|(history, operation)| explain(history, operation)).concat());
+    expect![[r#"
+        txn-list-append  invalid
+        because          G2-item: 2 transactions form a cycle; T1 is that of process 0 from line 2 to line 4 and T2 is that of process 1 from line 3 to line 5: T1 came before T2, as T1 read key 1 as null, without the 1 that T2 appended next; T2 came before T1, as T2 read key 2 as null, without the 1 that T1 appended next
+        assumed          the workload is txn-list-append, by the history's operations; -w names another
+                         the consistency model is strict-serializable; --consistency-models names another
+        history          2 operations: ok 2, failed 0, indeterminate 0
+
+        operation        line 4, of process 0
+        invoked          invoke txn [["r",1,null],["append",2,1]] at line 2
+        completed        ok txn [["r",1,null],["append",2,1]] at line 4
+        concurrent       line 3 (txn of process 1)
+
+        operation        entry 4, of process 1
+        invoked          invoke txn [["r",2,null],["append",1,1]] at entry 2
+        completed        ok txn [["r",2,null],["append",1,1]] at entry 4
+        concurrent       entry 1 (txn of process 0)
+
+        no entry has the number 1; they go from line 2 to line 5
+
+        the clock of a file may have any unit: name the operation by its line
+
+    "#]].assert_eq(&said.map(|(history, operation)| explain(history, operation)).concat());
 }
 
 /// Only Linux enforces `ulimit -v`.

@@ -190,7 +190,7 @@ assert_eq!(report.bytes().by_type()[0].name, \"gossip\");
 
         if let Some((seed, warnings)) = &self.warnings {
             for warning in warnings {
-                eprintln!("warning, with seed {seed}: {}", harmless(&warning.to_string()));
+                eprintln!("warning, with seed {seed}: {}", harmless(warning));
             }
         }
         if let Some((run, transcript)) = self.failure.as_ref().filter(|_| !is_accepted) {

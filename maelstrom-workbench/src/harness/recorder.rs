@@ -135,7 +135,12 @@ impl Recorder<'_> {
 
     /// Records something that makes the run invalid whatever its history says.
     pub(crate) fn problem(&mut self, kind: ProblemKind, text: String) {
-        self.run.problems.push(Problem { time: self.now, kind, text });
+        self.problem_of(None, kind, text);
+    }
+
+    /// Records a problem, with the node whose failure it is.
+    pub(crate) fn problem_of(&mut self, failed_node: Option<String>, kind: ProblemKind, text: String) {
+        self.run.problems.push(Problem { time: self.now, kind, failed_node, text });
     }
 
     fn lasting_fault(&mut self, step: FaultStep, asked: Value, done: Value) {

@@ -23,18 +23,30 @@ pub(crate) enum Violation {
 
 #[derive(Clone)]
 pub(crate) enum Defect {
-    Participant(Rc<Failure>),
+    /// With its name, if it is a node.
+    Participant(Rc<Failure>, Option<String>),
     Property(Rc<PropertyViolation>),
     DuringRecovery(Box<Defect>),
-    DuringWarmUp { defect: Box<Defect>, time: Duration },
+    DuringWarmUp {
+        defect: Box<Defect>,
+        time: Duration,
+    },
 }
 
 impl Defect {
     pub(crate) fn kind(&self) -> ProblemKind {
         match self {
-            Self::Participant(failure) => ProblemKind::NodeFailure(Gist::of(&failure.to_string())),
+            Self::Participant(failure, _) => ProblemKind::NodeFailure(Gist::of(&failure.to_string())),
             Self::Property(violation) => violation.kind(),
             Self::DuringRecovery(defect) | Self::DuringWarmUp { defect, .. } => defect.kind(),
+        }
+    }
+
+    pub(crate) fn failed_node(&self) -> Option<String> {
+        match self {
+            Self::Participant(_, node) => node.clone(),
+            Self::Property(_) => None,
+            Self::DuringRecovery(defect) | Self::DuringWarmUp { defect, .. } => defect.failed_node(),
         }
     }
 }
@@ -54,7 +66,7 @@ impl From<PropertyViolation> for Defect {
 impl fmt::Display for Defect {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Participant(failure) => failure.fmt(f),
+            Self::Participant(failure, _) => failure.fmt(f),
             Self::Property(violation) => violation.fmt(f),
             Self::DuringRecovery(defect) => {
                 write_with_time(f, defect, "after the last step, without further faults")

@@ -203,7 +203,7 @@ impl From<RunRecord> for Run {
 
 impl Problem {
     fn to_inner(&self) -> inner::Problem {
-        inner::Problem { time: self.time, kind: ProblemKind::default(), text: self.text.clone() }
+        inner::Problem::new(self.time, ProblemKind::default(), self.text.clone())
     }
 }
 

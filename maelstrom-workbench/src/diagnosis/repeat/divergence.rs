@@ -160,7 +160,10 @@ impl Divergence {
     }
 
     /// The inverse of [`to_problem`](Self::to_problem).
-    pub(crate) fn of_problem(Problem { time, kind, text }: &Problem, clock: HistoryClock) -> Option<Self> {
+    pub(crate) fn of_problem(
+        Problem { time, kind, text, .. }: &Problem,
+        clock: HistoryClock,
+    ) -> Option<Self> {
         (*kind == ProblemKind::DoesNotRepeat).then(|| Self {
             time: *time,
             clock,
@@ -179,7 +182,7 @@ impl Divergence {
             Text::Whole(text) => text.clone(),
         };
 
-        Problem { time: self.time, kind: ProblemKind::DoesNotRepeat, text }
+        Problem::new(self.time, ProblemKind::DoesNotRepeat, text)
     }
 
     pub(crate) fn to_warning(&self) -> Warning {

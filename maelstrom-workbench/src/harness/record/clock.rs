@@ -32,14 +32,16 @@ impl HistoryClock {
 
     /// Returns a problem of the run as a reason, with its time by this clock.
     pub(crate) fn reason(self, problem: &Problem) -> Reason {
-        let kind = problem.kind.clone();
-
         Reason::Problem(match self.read(problem.time) {
-            HistoryTime::At(time) => Problem { time, kind, text: problem.text.clone() },
+            HistoryTime::At(time) => Problem { time, ..problem.clone() },
             // The time of a reason can't be negative, so its text counts back from zero.
             early @ HistoryTime::StartUp(_) => {
                 let (headline, details) = problem.headline_and_details();
-                Problem { time: Duration::ZERO, kind, text: format!("{headline}, {early}{details}") }
+                Problem {
+                    time: Duration::ZERO,
+                    text: format!("{headline}, {early}{details}"),
+                    ..problem.clone()
+                }
             }
         })
     }

@@ -18,6 +18,9 @@ pub struct Problem {
     /// Files have only the text, from which [`read_back`](super::RunRecord::read_back) tells the kind.
     #[serde(skip)]
     pub(crate) kind: ProblemKind,
+    /// The node that has crashed, failed or stopped answering, if that is the problem.
+    #[serde(skip)]
+    pub(crate) failed_node: Option<String>,
     /// A sentence that describes it.
     pub text: String,
 }
@@ -117,6 +120,10 @@ pub enum WarningKind {
 }
 
 impl Problem {
+    pub(crate) fn new(time: Duration, kind: ProblemKind, text: String) -> Self {
+        Self { time, kind, failed_node: None, text }
+    }
+
     /// Returns the first line of its text, and the rest.
     pub(super) fn headline_and_details(&self) -> (&str, &str) {
         self.text.split_at(self.text.find('\n').unwrap_or(self.text.len()))

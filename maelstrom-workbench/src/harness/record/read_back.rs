@@ -23,6 +23,10 @@ impl RunRecord {
 
         for problem in &mut self.problems {
             problem.kind = ProblemKind::read_back(&problem.text);
+
+            let is_untyped = matches!(problem.kind, ProblemKind::Untyped(_));
+            let named = first_named(&self.schedule.nodes, problem.headline_and_details().0);
+            problem.failed_node = named.filter(|_| is_untyped).cloned();
         }
         for warning in &mut self.warnings {
             warning.kind = WarningKind::read_back(&warning.text);
@@ -74,6 +78,19 @@ impl FaultLog {
             messages: entries.filter_map(fault_of_message).collect(),
         }
     }
+}
+
+/// Returns the name that comes first in a text, as a word of its own.
+fn first_named<'n>(names: &'n [String], text: &str) -> Option<&'n String> {
+    let is_in_word = |letter: char| letter.is_alphanumeric() || "-_".contains(letter);
+    let position = |name: &str| {
+        let mut starts = text.match_indices(name).map(|(at, _)| at);
+        starts
+            .find(|at| !text[..*at].ends_with(is_in_word) && !text[at + name.len()..].starts_with(is_in_word))
+    };
+
+    let found = names.iter().filter_map(|name| Some((position(name)?, name)));
+    found.min_by_key(|(at, _)| *at).map(|(_, name)| name)
 }
 
 impl ProblemKind {
@@ -161,4 +178,20 @@ fn fault_of_message(entry: &Operation) -> Option<MessageEvent> {
     let fault = MessageFault::from_details(&entry.f, &entry.value).ok()?;
 
     Some(MessageEvent { time: entry.time, id, fault })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_name_counts_as_a_whole_word_and_the_first_one_wins() {
+        let names = ["n1", "n10", "n1-b", "e"].map(str::to_owned);
+        let first = |text| first_named(&names, text).map(String::as_str);
+
+        assert_eq!(first("Node n10 crashed: no reply from n1"), Some("n10"));
+        assert_eq!(first("Node n1-b crashed"), Some("n1-b"));
+        assert_eq!(first("n11 and n1: both"), Some("n1"));
+        assert_eq!(first("all nodes have crashed"), None);
+    }
 }

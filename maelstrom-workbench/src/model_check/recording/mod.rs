@@ -127,7 +127,7 @@ impl Recording {
                 self.run.warnings.extend(has_stale_answers.then(|| Warning::remark(STALE_ANSWERS)));
             }
             Violation::Defect(defect) if self.run.problems.is_empty() => {
-                self.recorder().problem(defect.kind(), defect.to_string());
+                self.recorder().problem_of(defect.failed_node(), defect.kind(), defect.to_string());
             }
             // It is likely a consequence of the first.
             Violation::Defect(_) => {}

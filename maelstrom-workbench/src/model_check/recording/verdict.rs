@@ -28,11 +28,7 @@ pub(super) fn check(setup: &Setup, run: &mut RunRecord, is_interrupted: bool) {
     run.check_results = vec![("workload".to_owned(), setup.workload().check(&run.history, &options))];
 
     let problem = malformed_reply(setup, &run.history).or_else(|| gap(setup, &run.history, Verdict::Invalid));
-    run.problems.extend(problem.map(|text| Problem {
-        time: run.duration,
-        kind: ProblemKind::WrongReply,
-        text,
-    }));
+    run.problems.extend(problem.map(|text| Problem::new(run.duration, ProblemKind::WrongReply, text)));
 }
 
 /// Returns why a checked trace that is not invalid is not valid either, however it goes on.

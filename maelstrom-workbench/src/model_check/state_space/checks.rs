@@ -54,7 +54,7 @@ impl StateSpace {
         if let Some(failure) = self.histories.failure(state.history)
             && failure.is_witness(state.budget.is_disturbed)
         {
-            return Err(Defect::Participant(Rc::clone(failure)).into());
+            return Err(Defect::Participant(Rc::clone(failure), None).into());
         }
 
         if let Some(defect) = self.pasts.violation(state.past) {
@@ -67,9 +67,9 @@ impl StateSpace {
     }
 
     pub(super) fn check_nodes(&self, state: &State) -> Result<(), Defect> {
-        for (table, local) in self.nodes.iter().zip(&state.nodes) {
+        for ((table, local), name) in self.nodes.iter().zip(&state.nodes).zip(self.setup.nodes()) {
             if let Some(failure) = &table.state(*local).failure {
-                return Err(Defect::Participant(Rc::clone(failure)));
+                return Err(Defect::Participant(Rc::clone(failure), Some(name.clone())));
             }
         }
         Ok(())

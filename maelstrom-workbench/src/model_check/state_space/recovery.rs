@@ -170,7 +170,7 @@ impl FairRun<'_> {
             if self.now() >= since.1 + stage.timeout()
                 && let Err(error) = stage.check(name, None)
             {
-                let defect = Defect::Participant(Rc::new(Failure::Handshake(error)));
+                let defect = Defect::Participant(Rc::new(Failure::Handshake(error)), Some(name.clone()));
                 return Err(self.fail(Defect::DuringRecovery(defect.into()).into()));
             }
             self.run_for(START_POLL)?;

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Serialize;
 
-use super::{ReportData, failed_nodes::failed_nodes};
+use super::ReportData;
 use crate::{
     base::history::OperationError,
     harness::{
@@ -102,4 +102,16 @@ fn error_names(run: &RunRecord) -> BTreeMap<usize, String> {
 fn same_as_headline(run: &RunRecord, headline: &str) -> BTreeSet<String> {
     let problems = run.problems.iter().filter(|problem| problem.text.eq_ignore_ascii_case(headline));
     problems.map(|problem| run.clock().reason(problem).to_string()).collect()
+}
+
+/// Returns the nodes that have failed, in that order. The ends of their logs tell why.
+fn failed_nodes(run: &RunRecord) -> Vec<String> {
+    let mut nodes = Vec::new();
+
+    for node in run.problems.iter().filter_map(|problem| problem.failed_node.as_ref()) {
+        if !nodes.contains(node) {
+            nodes.push(node.clone());
+        }
+    }
+    nodes
 }

@@ -6,7 +6,7 @@
 //! | `operations`, `charts`, `steps` | what clients and nodes did |
 //! | `messages`, `sample`, `causality`, `propagation` | the messages that fit, and what caused them |
 //! | `headline`, `story` | the failure in one line, and the steps that led to it |
-//! | `log_files`, `failed_nodes` | the ends of the logs of nodes, and whose matter most |
+//! | `log_files` | the ends of the logs of nodes |
 //! | `labels`, `menu` | short names and kinds, so that the viewer has to read no sentence |
 //! | `page`, `scripts` | all that in one file, with the modules of `viewer` |
 
@@ -16,7 +16,6 @@ mod charts;
 mod compact_json;
 mod data;
 mod evidence;
-mod failed_nodes;
 mod figures;
 mod headline;
 mod labels;

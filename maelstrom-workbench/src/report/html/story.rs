@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use maelstrom_check::__private::CompactSort;
 use serde::{Deserialize, Serialize};
 
-use super::{Delivery, MessageRow, Operation, ReportData, failed_nodes::failed_node, micros, text};
+use super::{Delivery, MessageRow, Operation, ReportData, micros, text};
 use crate::{
     base::journal::Cause,
     harness::{
@@ -105,7 +105,7 @@ fn problem(run: &RunRecord, data: &ReportData, problem: &Problem) -> StoryStep {
     let is_near = |message: &MessageRow<'_>| is_then(message.sent()) || message.ended().is_some_and(is_then);
     let named = data.messages.rows().filter(is_near).find(|message| problem.text.contains(message.src()));
 
-    let target = match (named, failed_node(run, problem)) {
+    let target = match (named, &problem.failed_node) {
         (Some(message), _) => StoryTarget::Message(message.id()),
         (None, Some(node)) => StoryTarget::Node(node.clone()),
         (None, None) => StoryTarget::Run,

@@ -318,7 +318,7 @@ impl Store {
     /// # Errors
     /// If a file can't be written.
     pub fn write_failure(&self, error: &io::Error, seed: u64, options: Value) -> io::Result<()> {
-        let problem = Problem { time: Duration::ZERO, kind: ProblemKind::Machine, text: error.to_string() };
+        let problem = Problem::new(Duration::ZERO, ProblemKind::Machine, error.to_string());
         let results = Value::object([
             version_member(),
             ("valid?", Verdict::Unknown.into()),

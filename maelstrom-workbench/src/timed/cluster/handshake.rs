@@ -46,7 +46,7 @@ impl Cluster<'_> {
         match Stage::Init.check(&self.config.nodes[node], reply) {
             // The other nodes can go on without it.
             Err(error) if is_restart && error.is_timeout() => {
-                self.problem((&error).into(), error.to_string());
+                self.node_failure(node, (&error).into(), error.to_string());
             }
             Err(error) => self.fail_handshake(node, &error),
             Ok(()) => {
@@ -121,7 +121,8 @@ impl Cluster<'_> {
         }
 
         self.nodes.timed_out_in_handshake = error.is_timeout().then_some(node);
-        self.give_up(error.into(), error.to_string());
+        self.node_failure(node, error.into(), error.to_string());
+        self.abort();
     }
 
     /// Whether a node has answered its last `init`.

@@ -44,8 +44,7 @@ impl RunRecord {
         // A run with a problem may have ended before it could recover.
         if cluster.run.problems.is_empty() {
             let (time, clock) = (cluster.run.duration, cluster.run.clock());
-            let problem =
-                |unmet: &PropertyViolation| Problem { time, kind: unmet.kind(), text: unmet.describe(clock) };
+            let problem = |unmet: &PropertyViolation| Problem::new(time, unmet.kind(), unmet.describe(clock));
             cluster.run.problems.extend(unmet.iter().map(problem));
 
             let late_traffic = cluster.late_traffic();

@@ -313,6 +313,11 @@ impl<'w> Cluster<'w> {
     /// Reports a problem that the run can't continue after, and aborts it.
     pub(crate) fn give_up(&mut self, kind: ProblemKind, text: String) {
         self.problem(kind, text);
+        self.abort();
+    }
+
+    /// Ends the run after a problem.
+    pub(crate) fn abort(&mut self) {
         self.run.set_up_failed = !self.has_begun();
         self.stop(Phase::Aborted);
     }
@@ -327,6 +332,12 @@ impl<'w> Cluster<'w> {
     /// Reports a problem, which makes the run invalid.
     pub(crate) fn problem(&mut self, kind: ProblemKind, text: String) {
         self.recorder().problem(kind, text);
+    }
+
+    /// Reports the problem that a node has crashed, failed or stopped answering.
+    pub(crate) fn node_failure(&mut self, node: usize, kind: ProblemKind, text: String) {
+        let name = self.config.nodes[node].clone();
+        self.recorder().problem_of(Some(name), kind, text);
     }
 
     /// Reports a warning that is only shown.
@@ -353,14 +364,16 @@ impl<'w> Cluster<'w> {
 
         let describe = |(silent, count)| match silent {
             Silent::Node(node) => {
-                format!("{} did not reply to any of {count} requests", self.config.nodes[node])
+                let name: &String = &self.config.nodes[node];
+                (Some(name.clone()), format!("{name} did not reply to any of {count} requests"))
             }
-            Silent::Kind(kind) => format!("no node replied to any of {count} `{kind}` requests"),
+            Silent::Kind(kind) => (None, format!("no node replied to any of {count} `{kind}` requests")),
         };
-        let texts: Vec<String> = self.silence.silent(sent_by, is_due).into_iter().map(describe).collect();
+        let silences: Vec<_> = self.silence.silent(sent_by, is_due).into_iter().map(describe).collect();
 
-        for text in texts {
-            self.problem(ProblemKind::Silence, format!("{text}, though there were no faults"));
+        for (node, text) in silences {
+            let text = format!("{text}, though there were no faults");
+            self.recorder().problem_of(node, ProblemKind::Silence, text);
         }
     }
 

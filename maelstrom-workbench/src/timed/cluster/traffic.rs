@@ -57,7 +57,7 @@ impl Cluster<'_> {
     /// Returns the problem that traffic has not stopped. It has the time of the first message, which a report then shows.
     pub(super) fn late_traffic(&self) -> Option<Problem> {
         let (time, violation) = self.traffic_watch.as_ref()?.violation()?;
-        Some(Problem { time, kind: violation.kind(), text: violation.to_string() })
+        Some(Problem::new(time, violation.kind(), violation.to_string()))
     }
 
     pub(super) fn traffic_warnings(&self) -> Vec<Warning> {

@@ -468,7 +468,7 @@ impl<'h> Host<'h> {
         for failure in self.output.failures.drain(..).take(MAX_FAILURES - self.failures) {
             let text = format!("{} {failure}", self.names[node]);
             let text = excerpt(&text, MAX_FAILURE_CHARS).into_owned();
-            self.cluster.problem(ProblemKind::NodeFailure(Gist::of(&text)), text);
+            self.cluster.node_failure(node, ProblemKind::NodeFailure(Gist::of(&text)), text);
 
             self.failures += 1;
             if self.failures == MAX_FAILURES {
@@ -507,6 +507,7 @@ impl<'h> Host<'h> {
             _ => ProblemKind::NodeFailure(Gist::of(&text)),
         };
 
-        self.cluster.give_up(kind, text);
+        self.cluster.node_failure(node, kind, text);
+        self.cluster.abort();
     }
 }

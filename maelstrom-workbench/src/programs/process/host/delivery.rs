@@ -68,7 +68,8 @@ impl Host<'_, '_> {
         hosted.dropped += 1;
         if hosted.dropped == 1 {
             let name = &hosted.process.name;
-            self.cluster.problem(
+            self.cluster.node_failure(
+                node,
                 ProblemKind::Silence,
                 format!(
                     "{name} does not read its input: its queue is full, and further messages are dropped"

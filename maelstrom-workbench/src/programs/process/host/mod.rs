@@ -315,11 +315,11 @@ impl<'w, 'h> Host<'w, 'h> {
             crash.describe(program, &process.stack_trace, process.defect())
         };
         self.crashes.push(crash);
+        self.cluster.node_failure(node, ProblemKind::Crash, text);
+
         // The crash may be noticed just after the end.
-        if self.cluster.has_begun() || self.cluster.is_done() {
-            self.cluster.problem(ProblemKind::Crash, text);
-        } else {
-            self.cluster.give_up(ProblemKind::Crash, text);
+        if !self.cluster.has_begun() && !self.cluster.is_done() {
+            self.cluster.abort();
         }
         if !self.cluster.is_done() && self.have_all_crashed() {
             self.cluster.give_up(ProblemKind::Crash, "all nodes have crashed, so the run ends".to_owned());

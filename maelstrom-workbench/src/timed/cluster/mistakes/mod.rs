@@ -105,10 +105,8 @@ impl Cluster<'_> {
             is_new
         };
         let nodes = &self.config.nodes;
-        let problem = |mistake: &Mistake| Problem {
-            time: mistake.time,
-            kind: ProblemKind::Mistake(mistake.fix),
-            text: mistake.text(nodes),
+        let problem = |mistake: &Mistake| {
+            Problem::new(mistake.time, ProblemKind::Mistake(mistake.fix), mistake.text(nodes))
         };
 
         // The cause comes before the time-out that it led to.

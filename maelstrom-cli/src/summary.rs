@@ -149,7 +149,7 @@ pub(super) fn figures(plan: &Plan, outcome: &Outcome) -> String {
         lines.verbatim("its options", &command_line::for_workbench(plan, run.seed));
     } else if outcome.status != Status::Judged(Verdict::Valid) {
         lines.verbatim("reproduce", &command_line::for_workbench(plan, run.seed));
-        if test.simulate && !run.set_up_failed {
+        if test.simulate && !run.set_up_failed && !matches!(outcome.status, Status::Interrupted(_)) {
             lines.row("step debugger", "the same with `MAELSTROM_STEP=1` before it, from the last good step");
         }
     }

@@ -106,12 +106,8 @@ const CASES: &[(&str, &str, &str)] = &[
         r#"0 invoke txn [["r",1,null],["w",1,2]]; 1 invoke txn [["r",1,null],["w",1,1]];
            *0 ok txn [["r",1,1],["w",1,2]]; *1 ok txn [["r",1,2],["w",1,1]]"#,
     ),
-    (
-        "txn-list-append",
-        "not a transaction",
-        r#"0 invoke txn []; 0 ok txn []; *0 invoke txn [["apend",1,1]]"#,
-    ),
-    ("kafka", "not a valid", "*0 invoke send 1"),
+    ("txn-list-append", "is invoked with", r#"0 invoke txn []; 0 ok txn []; *0 invoke txn [["apend",1,1]]"#),
+    ("kafka", "is invoked with", "*0 invoke send 1"),
 ];
 
 /// The time of the first entry and the step to the next one, if there are times.

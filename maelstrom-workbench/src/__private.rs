@@ -9,7 +9,10 @@ pub use crate::base::terminal::harmless_line;
 #[cfg(feature = "programs")]
 pub use crate::programs::{
     lockstep,
-    process::{Interrupt, ProcessRecord, ProcessRun, ProgramKind, hang_up, probe, raise_open_file_limit},
+    process::{
+        Interrupt, ProcessRecord, ProcessRun, ProgramKind, hang_up, interrupt_of_simulation, probe,
+        raise_open_file_limit,
+    },
     program::Program,
     shrink::{Attempt, RealTimeSearch},
 };

@@ -9,8 +9,9 @@ use std::{
 use clap::Args;
 use maelstrom_workbench::{
     __private::{
-        Exploration, FailingOrder, Interrupt, MAX_STEPS_FILE_MIB,
+        Exploration, FailingOrder, MAX_STEPS_FILE_MIB,
         input::{excerpt, read_file},
+        interrupt_of_simulation,
     },
     Bounds,
     checker::Verdict,
@@ -150,21 +151,18 @@ pub(super) fn run(test: &Test, traces: Traces<'_>) -> Result<Status, Failure> {
 /// Returns the result of a search, and the signal that has ended it, if one has.
 fn search(plan: &Plan, bounds: Bounds) -> io::Result<(Exploration, Option<i32>)> {
     let program = plan.program()?;
+    program.check_untimed()?;
     store::root(plan);
 
-    let interrupt = Interrupt::for_simulation()?;
-    let result = program.search(bounds);
-    let Some(signal) = interrupt.signal() else {
-        // A signal has to end the step debugger.
-        drop(interrupt);
-        return Ok((program.open_counterexample(result?), None));
-    };
-
-    // No search has begun, so there is nothing to print.
-    if result.is_err() {
-        interrupt.pass_on();
+    let interrupt = interrupt_of_simulation()?;
+    let result = program.search(bounds)?;
+    if let Some(signal) = interrupt.signal() {
+        return Ok((result, Some(signal)));
     }
-    Ok((result?, Some(signal)))
+
+    // A signal has to end the step debugger.
+    drop(interrupt);
+    Ok((program.open_counterexample(result), None))
 }
 
 /// Stores a counterexample, and prints where it is.

@@ -6,7 +6,7 @@ use maelstrom_workbench::{
     __private::{
         AwakeInstant, Budget, Destination, Diagnosis, Divergence, Effort, FirstRun, Interrupt, Journal,
         ProcessRecord, ProcessRun, RunConfig, RunRecord, StoreError, Transcriber, Transcript, Warning,
-        default_diagnosis_time, lockstep,
+        default_diagnosis_time, interrupt_of_simulation, lockstep,
     },
     Value,
     checker::Verdict,
@@ -98,7 +98,7 @@ pub(super) fn execute_with(
     }
     let store = store::create(plan);
     // A run of processes has its own.
-    let interrupt = test.simulate.then(Interrupt::for_simulation).transpose()?;
+    let interrupt = test.simulate.then(interrupt_of_simulation).transpose()?;
 
     let mut transcriber =
         found.as_ref().map(|found| Transcriber::comparing(&found.transcript)).unwrap_or_default();

@@ -4,7 +4,7 @@ use std::{io, process::Stdio, time::Duration};
 
 use clap::Args;
 use maelstrom_workbench::{
-    __private::{Effort, Found, Interrupt, Search, Transcriber, find},
+    __private::{Effort, Found, Search, Transcriber, find, interrupt_of_simulation},
     checker::Verdict,
 };
 
@@ -63,7 +63,7 @@ pub(super) fn run(test: &Test, runs: u64, options: &SearchOptions) -> Result<Sta
 
     store::root(&plan);
 
-    let interrupt = Interrupt::for_simulation()?;
+    let interrupt = interrupt_of_simulation()?;
     let found = find(&search, &plan.cluster, &|config| {
         if interrupt.signal().is_some() {
             return Err(io::ErrorKind::Interrupted.into());

@@ -66,16 +66,16 @@ impl Program {
     /// # Errors
     /// If the bounds allow no operations, or name a role that no node has, or if a program refuses.
     pub fn every_order(&self, bounds: Bounds) -> io::Result<Exploration> {
+        self.check_untimed()?;
         self.search(bounds).map(|result| self.open_counterexample(result))
     }
 
-    /// The search of [`every_order`](Self::every_order). While an [`Interrupt`](super::process::Interrupt) exists, a signal ends it
-    /// with what it has found.
+    /// The search of [`every_order`](Self::every_order), for programs that were [checked](Self::check_untimed). While an
+    /// [`Interrupt`](super::process::Interrupt) exists, a signal ends it with what it has found.
     ///
     /// # Errors
-    /// Like `every_order`.
+    /// If the bounds allow no operations, or name a role that no node has.
     pub fn search(&self, bounds: Bounds) -> io::Result<Exploration> {
-        self.check_untimed()?;
         let origins = self.test.origins(Oracle::EveryHistory, bounds).map_err(io::Error::other)?;
 
         let create_setup =

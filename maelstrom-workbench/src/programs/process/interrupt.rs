@@ -93,14 +93,6 @@ impl Interrupt {
         Self::register(true)
     }
 
-    /// Like [`new`](Self::new), for work that goes on to its verdict if nobody reads the program's output any more.
-    ///
-    /// # Errors
-    /// Like `new`.
-    pub fn for_simulation() -> io::Result<Self> {
-        Self::register(false)
-    }
-
     fn register(ends_with_output: bool) -> io::Result<Self> {
         let (pipe, writer) = io::pipe()?;
         let signal = Arc::new(AtomicUsize::new(0));
@@ -144,7 +136,7 @@ impl Interrupt {
     }
 
     /// Leaves a signal to other runs, or else lets it end the program.
-    pub fn pass_on(self) {
+    pub(super) fn pass_on(self) {
         State::change(|state| state.runs.remove(&self.number));
     }
 }
@@ -233,6 +225,14 @@ impl State {
         }
         result
     }
+}
+
+/// Like [`Interrupt::new`], for work that goes on to its verdict if nobody reads the program's output any more.
+///
+/// # Errors
+/// If there is no file descriptor left.
+pub fn interrupt_of_simulation() -> io::Result<Interrupt> {
+    Interrupt::register(false)
 }
 
 /// Ends the current runs of processes as a hang-up does, also under `nohup`. Returns whether there are any.

@@ -50,7 +50,7 @@ use self::{
     node::{NodeProcess, context},
 };
 pub use self::{
-    interrupt::{Interrupt, hang_up},
+    interrupt::{Interrupt, hang_up, interrupt_of_simulation},
     launch::raise_open_file_limit,
     probe::{ProgramKind, probe},
 };

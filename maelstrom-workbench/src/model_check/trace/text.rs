@@ -192,11 +192,22 @@ impl fmt::Display for Trace {
 
         for position in 0..=self.steps.len() {
             for caption in self.captions.iter().filter(|caption| caption.position == position) {
-                writeln!(f, "# {}", caption.text.replace('\n', "\n#\n#"))?;
+                caption.write(f)?;
             }
             if let Some(step) = self.steps.get(position) {
                 writeln!(f, "{step}")?;
             }
+        }
+        Ok(())
+    }
+}
+
+impl Caption {
+    fn write(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        for line in format!("# {}", self.text.replace('\n', "\n#\n#")).split('\n') {
+            // Comments that were numbered or joined must not come out as a version.
+            let escape = if version_in_comment(line).is_some() { "#" } else { "" };
+            writeln!(f, "{escape}{line}")?;
         }
         Ok(())
     }
@@ -518,6 +529,14 @@ n0 → n1: n2 leaves
                     "{trace:?}"
                 );
             }
+        }
+    }
+
+    #[test]
+    fn no_caption_is_written_as_a_version() {
+        for text in ["2. # format-version: x", "# format-\n#version: x", "# a\n#\n# format-\n#version: x"] {
+            let written = text.parse::<Trace>().unwrap().to_file();
+            assert!(written.parse::<Trace>().is_ok() && written.contains("version: x"), "{written}");
         }
     }
 

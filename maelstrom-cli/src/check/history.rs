@@ -8,7 +8,7 @@ use std::{
 use clap::{Args, Command, FromArgMatches};
 use maelstrom_check::{__private::format, HistoryFile};
 use maelstrom_workbench::{
-    __private::html::{HistoryOrigin, LogFiles},
+    __private::html::{HistoryOrigin, LogFiles, with_assumptions},
     checker::{self, CheckResult},
     checker_of,
     run_report::ReportPage,
@@ -154,6 +154,7 @@ impl OpenHistory {
 
         let checked = self.check()?;
         let page = ReportPage::of_history(history, &workload, checked.result.clone(), origin);
+        let page = with_assumptions(page, &checked.assumptions);
         Ok((checked, logs.unwrap_or_default().add_to(page)))
     }
 }

@@ -57,6 +57,19 @@ fn one_run_is_served_by_its_name() {
 }
 
 #[test]
+fn the_report_of_a_file_says_what_its_verdict_assumes() {
+    let sandbox = sandbox!();
+    fs::write(
+        sandbox.path().join("history.txt"),
+        "0 :invoke :write 0\n0 :ok :write 0\n0 :invoke :read nil\n0 :ok :read 0\n",
+    )
+    .unwrap();
+
+    let warnings = unpack(&Server::start_with(&sandbox, "history.txt").get("/").1).warnings;
+    assert!(warnings[0].starts_with("assumed: the workload is "), "{warnings:?}");
+}
+
+#[test]
 fn files_outside_the_store_are_not_served() {
     let sandbox = sandbox_with_run();
     let secret = sandbox.path().join("secret");

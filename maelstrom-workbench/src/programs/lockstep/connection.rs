@@ -16,8 +16,7 @@ use rustix::{
     process::{Pid, Signal, kill_process_group},
 };
 
-use super::CutOff;
-use super::shared_core::SharedCore;
+use super::{CutOff, shared_core::SharedCore};
 use crate::{
     base::clock::AwakeInstant,
     harness::record::Limit,

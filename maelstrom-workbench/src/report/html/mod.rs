@@ -46,7 +46,7 @@ pub use self::{
     message_rows::{Delivery, MessageRow},
     messages::{Messages, TypeCounts},
     operations::{MAX_OPERATIONS, Operation},
-    page::{HistoryOrigin, MAX_PAGE_SIZE, runs_page},
+    page::{HistoryOrigin, MAX_PAGE_SIZE, runs_page, with_assumptions},
     propagation::{PropagatedValue, Propagation, ValueTrace},
     sample::MAX_MESSAGES,
     steps::{LogEntry, States},

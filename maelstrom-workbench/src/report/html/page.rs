@@ -77,6 +77,12 @@ impl RunRecord {
     }
 }
 
+/// Returns a page whose warnings begin with what its verdict assumes.
+pub fn with_assumptions(mut page: ReportPage, assumptions: &[String]) -> ReportPage {
+    page.data.warnings.splice(..0, assumptions.iter().map(|text| format!("assumed: {text}")));
+    page
+}
+
 impl LogFiles {
     /// Returns a page with these logs.
     pub fn add_to(self, page: ReportPage) -> ReportPage {

@@ -152,13 +152,16 @@ mod tests {
             Nemesis::duplication().interval(secs(3)),
         ];
         let each = all.iter().map(std::slice::from_ref).chain([&all[..]]);
+
+        // In some runs the nodes are never up for long enough to commit anything.
+        let max_undecided = seeds.clone().count() / 10;
         for nemeses in each {
             simulation()
                 .rate(30.0)
                 .nemeses(nemeses.iter().copied())
                 .seeds(seeds.clone())
                 .run()
-                .assert_valid();
+                .assert_valid_or_undecided(max_undecided);
         }
     }
 

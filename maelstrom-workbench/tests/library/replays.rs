@@ -3,7 +3,9 @@
 use std::{cell::Cell, panic::AssertUnwindSafe, time::Duration};
 
 use maelstrom::{Context, Result};
-use maelstrom_workbench::{Schedule, Simulation, checker::Verdict, workload::Echo};
+use maelstrom_workbench::{
+    Schedule, Scheduled, Simulation, Step, checker::Verdict, network::Distribution, workload::Echo,
+};
 
 #[derive(Debug, Default)]
 struct Lease {
@@ -94,6 +96,42 @@ fn a_schedule_brings_its_own_nodes_and_clients() {
 
     report.assert_valid();
     assert_eq!(report.runs()[0].schedule, text.parse().unwrap());
+}
+
+/// Returns a schedule in which the workers always have a next operation, and the last worker has waited longest.
+fn busy_workers(seed: u64) -> Schedule {
+    let step = |time: usize| {
+        format!(r#"{{"time": {time}, "worker": {}, "f": "echo", "value": "{time}"}}"#, 5 - time % 6)
+    };
+    let steps = (0..60).map(step).collect::<Vec<_>>().join(",");
+
+    format!(r#"{{"seed": {seed}, "nodes": ["n0", "n1", "n2"], "concurrency": 6, "steps": [{steps}]}}"#)
+        .parse()
+        .unwrap()
+}
+
+#[test]
+fn a_replay_repeats_the_order_of_operations_that_began_at_one_instant() {
+    // Maelstrom's latencies are whole milliseconds, so several workers become free at once.
+    let test =
+        leases().maelstrom_compat().latency(Duration::from_millis(2)).distribution(Distribution::Uniform);
+    let play = |schedule| test.clone().schedule(schedule).run().runs()[0].clone();
+    let worker = |step: &Step| match step.action {
+        Scheduled::Op { worker, .. } => worker,
+        Scheduled::Fault(_) => unreachable!("there are no faults"),
+    };
+    let mut reversed_ties = 0;
+
+    for seed in 0..20 {
+        let run = play(busy_workers(seed));
+        let replay = play(run.schedule.clone());
+        assert_eq!(replay.schedule, run.schedule);
+        assert_eq!(replay.history, run.history);
+
+        let ties = run.schedule.steps.windows(2).filter(|pair| pair[0].time == pair[1].time);
+        reversed_ties += ties.filter(|pair| worker(&pair[0]) > worker(&pair[1])).count();
+    }
+    assert!(reversed_ties > 0);
 }
 
 #[test]

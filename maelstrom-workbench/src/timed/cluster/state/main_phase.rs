@@ -46,7 +46,16 @@ enum Ops {
     /// One stream of operations for all workers.
     Drawn(Box<DrawnOps>),
     /// Each worker's own operations.
-    Scheduled(Vec<VecDeque<(Duration, Op)>>),
+    Scheduled(Vec<VecDeque<ScheduledOp>>),
+}
+
+#[derive(Clone)]
+struct ScheduledOp {
+    time: Duration,
+    /// Its place among the steps, in the order of their times. Operations of one instant begin in that order, so that a
+    /// replay repeats the order in which they were recorded.
+    place: usize,
+    op: Op,
 }
 
 struct DrawnOps {
@@ -173,8 +182,8 @@ impl MainPhase {
             // The phase ends in time even if all clients wait, or if no node has any.
             Ops::Drawn(_) => Some(self.time_limit),
             Ops::Scheduled(ops) => {
-                let next = self.workers.free.iter().filter_map(|worker| Some(ops[*worker].front()?.0)).min();
-                earlier(next, Some(self.time_limit))
+                let next = self.workers.free.iter().filter_map(|worker| ops[*worker].front());
+                earlier(next.map(|next| next.time).min(), Some(self.time_limit))
             }
         };
         let end = self.is_idle(elapsed).then(|| self.idle_until.min(self.time_limit));
@@ -225,7 +234,7 @@ impl MainPhase {
                 let op = put_off
                     .unwrap_or_else(|| ops.generator.next(&mut ops.content, &context(worker), elapsed));
 
-                // The last ones all begin at once, and in the order of their workers, as they would in a replay.
+                // The last ones all begin at once.
                 if ops.next_due >= self.time_limit && !ops.put_off.is_empty() {
                     ops.put_off.insert(worker, op);
                     return None;
@@ -233,9 +242,13 @@ impl MainPhase {
                 Some((worker, op))
             }
             Ops::Scheduled(ops) => {
-                let due = |worker: &usize| Some((ops[*worker].front()?.0, *worker));
-                let (at, worker) = self.workers.free.iter().filter_map(due).min()?;
-                (at <= elapsed).then(|| ops[worker].pop_front())?.map(|(_, op)| (worker, op))
+                let waiting =
+                    self.workers.free.iter().filter_map(|worker| Some((*worker, ops[*worker].front()?)));
+                let (worker, first) = waiting.min_by_key(|(_, next)| next.place)?;
+                if first.time > elapsed {
+                    return None;
+                }
+                ops[worker].pop_front().map(|next| (worker, next.op))
             }
         }
     }
@@ -305,9 +318,11 @@ fn scheduled(schedule: &Schedule, concurrency: usize) -> (Ops, VecDeque<(Duratio
     let mut steps: Vec<&Step> = schedule.steps.iter().collect();
     steps.compact_sort_by_key(|step| step.time);
     let (mut ops, mut faults) = (vec![VecDeque::new(); concurrency], VecDeque::new());
-    for Step { time, action } in steps {
+    for (place, Step { time, action }) in steps.into_iter().enumerate() {
         match action {
-            Scheduled::Op { worker, op } => ops[worker % concurrency].push_back((*time, op.clone())),
+            Scheduled::Op { worker, op } => {
+                ops[worker % concurrency].push_back(ScheduledOp { time: *time, place, op: op.clone() });
+            }
             Scheduled::Fault(fault) => faults.push_back((*time, fault.clone())),
         }
     }

@@ -18,6 +18,9 @@ const STATES_OF_RIGHT: usize = 400;
 const MAX_OPERATIONS: usize = 2;
 const MAX_FAULTS: usize = 2;
 
+/// A node keeps back the messages of its timers until its first request. After this long, its peers can seem to have failed.
+const LONG_SILENCE: Duration = Duration::from_millis(500);
+
 /// The kinds of faults that have a bound.
 const BOUNDED: [&str; 8] =
     ["kill", "loss", "duplicate", "upgrade", "downgrade", "disk-loss", "join", "leave"];
@@ -92,6 +95,12 @@ impl Limits {
     /// Returns these bounds with the operations and faults of a timed run, if it is small, and has only faults that the
     /// model checker claims to cover.
     pub(crate) fn around(&self, schedule: &Schedule, facts: &Facts) -> Option<Self> {
+        // That takes more timers than these bounds have.
+        let first_operation = schedule.steps.iter().find(|step| !step.is_fault());
+        if facts.detects_failures && first_operation.is_some_and(|step| step.time >= LONG_SILENCE) {
+            return None;
+        }
+
         let mut operations = 0;
         let mut faults = Vec::new();
 

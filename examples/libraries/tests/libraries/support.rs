@@ -5,6 +5,7 @@ use std::{env, fs, ops::Range, process::Command, thread, time::Duration};
 use maelstrom::Node;
 use maelstrom_workbench::{
     Report, Simulation,
+    checker::Verdict,
     history::Kind,
     nemesis::{Nemesis, Targets},
     network::Distribution,
@@ -53,18 +54,22 @@ pub(crate) fn agree<K: PartialEq, V: PartialEq>(pairs: impl Iterator<Item = (K, 
     pairs.clone().all(|(key, value)| pairs.clone().all(|other| other.0 != key || other.1 == value))
 }
 
-/// Asserts that the runs are valid, and that this says something: a fifth of all operations succeeded.
+/// Asserts that nearly all runs are valid and none is invalid, and that this says something: a fifth of all
+/// operations succeeded.
 ///
 /// Without faults it would be 70 %, since most `cas` operations find another value.
 #[track_caller]
 pub(crate) fn assert_valid_and_busy(report: &Report) {
-    report.assert_valid();
-
     let runs = report.runs();
+
+    // Faults keep a rare run from serving any client. Its properties have held.
+    report.assert_valid_or_undecided(runs.len() / 200);
+
     let completions = || runs.iter().flat_map(|run| run.history.invocations()).map(|(_, end)| end);
     let operations = completions().count();
     let successes = completions().flatten().filter(|end| end.kind == Kind::Ok).count();
-    println!("{} valid runs, in which {successes} of {operations} operations succeeded", runs.len());
+    let valid = runs.iter().filter(|run| run.verdict() == Verdict::Valid).count();
+    println!("{valid} valid runs, in which {successes} of {operations} operations succeeded");
 
     let mut reached: Vec<_> = runs.iter().flat_map(|run| &run.reached).collect();
     reached.sort();

@@ -1,5 +1,10 @@
 //! The crate `openraft` under random faults.
 
+#[path = "../examples/early-snapshot/cluster.rs"]
+mod early_snapshot;
+#[path = "../../tests/libraries/successes.rs"]
+mod successes;
+
 use std::{
     env,
     path::Path,
@@ -12,15 +17,15 @@ use maelstrom_workbench::{
     Report, Simulation, TestCluster,
     checker::{Options, Verdict},
     cluster::ClusterOptions,
-    history::Kind,
     lockstep,
     workload::LinKv,
 };
+use openraft::Config;
 use openraft_kv::{
     OpenraftKv,
     simulation::{
         CAUGHT_UP, ON_A_QUORUM, applied_entries_agree, cluster, committed_is_on_a_quorum, faults, partitions,
-        voters_have_caught_up,
+        snapshots_every, voters_have_caught_up,
     },
 };
 
@@ -32,22 +37,26 @@ fn checked(nodes: usize) -> Simulation<OpenraftKv> {
         .sometimes("a deposed leader still believes that it leads", |nodes| {
             nodes.iter().filter(|node| node.is_leader()).count() > 1
         })
-        .sometimes("a node catches up by a snapshot", |nodes| {
-            nodes.iter().any(|node| node.has_installed_snapshot())
-        })
+}
+
+/// Such a cluster, in which a leader has to send a snapshot in some run.
+fn checked_with_snapshots(nodes: usize) -> Simulation<OpenraftKv> {
+    checked(nodes).sometimes("a node catches up by a snapshot", |nodes| {
+        nodes.iter().any(|node| node.has_installed_snapshot())
+    })
 }
 
 /// All faults at once. A run is long, so that operations of each kind succeed.
 fn under_all_faults(nodes: usize) -> Simulation<OpenraftKv> {
-    checked(nodes)
+    checked_with_snapshots(nodes)
         .nemesis(partitions())
         .nemeses(faults())
         .time_limit(Duration::from_secs(10))
         .seeds(0..count("SEEDS", 4))
 }
 
-fn search(nodes: usize) {
-    let simulation = checked(nodes).always_in_cluster(ON_A_QUORUM, committed_is_on_a_quorum);
+fn search(cluster: Simulation<OpenraftKv>) {
+    let simulation = cluster.always_in_cluster(ON_A_QUORUM, committed_is_on_a_quorum);
 
     simulation.nemesis(partitions()).survives(faults()).find(count("RUNS", 20)).assert_valid();
 }
@@ -61,12 +70,21 @@ fn three_nodes_are_linearizable() {
 
 #[test]
 fn three_nodes_pass_a_search() {
-    search(3);
+    search(checked_with_snapshots(3));
+}
+
+/// A leader that keeps its log sends no snapshot, so the search can't end at the bug of the next test.
+#[test]
+fn five_nodes_that_keep_their_logs_pass_a_search() {
+    search(checked(5).config(|_| Config { max_in_snapshot_log_to_keep: u64::MAX, ..snapshots_every(10) }));
 }
 
 #[test]
-fn five_nodes_pass_a_search() {
-    search(5);
+fn a_snapshot_that_ends_inside_the_log_trips_an_assertion() {
+    let report = early_snapshot::cluster().find(1_000);
+
+    let problem = &report.first_failure().expect("the search finds a failure").problems[0].text;
+    assert!(problem.contains("a task of tokio: expect submitted:"), "{problem}");
 }
 
 #[test]
@@ -147,20 +165,7 @@ fn count(variable: &str, default: u64) -> u64 {
 /// Asserts that no run is invalid, and that this says something: a tenth of all operations succeeded.
 #[track_caller]
 fn assert_valid_and_busy(report: &Report) {
-    let runs = report.runs();
-    let completions = || runs.iter().flat_map(|run| run.history.invocations()).map(|(_, end)| end);
-    let operations = completions().count();
-    let successes = completions().flatten().filter(|end| end.kind == Kind::Ok).count();
-    let valid = runs.iter().filter(|run| run.verdict() == Verdict::Valid).count();
-    println!("{valid} valid runs, in which {successes} of {operations} operations succeeded");
-
-    let mut reached: Vec<_> = runs.iter().flat_map(|run| &run.reached).collect();
-    reached.sort();
-    for same in reached.chunk_by(PartialEq::eq) {
-        println!("  in {} of them, {}", same.len(), same[0]);
-    }
-
     // Faults keep a rare run from serving any client. Its properties have held.
-    report.assert_valid_or_undecided(1 + runs.len() / 50);
-    assert!(10 * successes >= operations, "too few operations succeeded");
+    report.assert_valid_or_undecided(1 + report.runs().len() / 50);
+    successes::assert_busy(report, 10);
 }

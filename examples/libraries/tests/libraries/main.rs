@@ -13,4 +13,5 @@ mod raft;
 mod raft_search;
 mod raft_stale_read;
 mod raft_wrapper;
+mod successes;
 mod support;

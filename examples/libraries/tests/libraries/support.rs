@@ -5,12 +5,12 @@ use std::{env, fs, ops::Range, process::Command, thread, time::Duration};
 use maelstrom::Node;
 use maelstrom_workbench::{
     Report, Simulation,
-    checker::Verdict,
-    history::Kind,
     nemesis::{Nemesis, Targets},
     network::Distribution,
     workload::LinKv,
 };
+
+use crate::successes::assert_busy;
 
 pub(crate) fn seeds() -> Range<u64> {
     0..env::var("SEEDS").map_or(8, |count| count.parse().expect("SEEDS is a number"))
@@ -60,24 +60,9 @@ pub(crate) fn agree<K: PartialEq, V: PartialEq>(pairs: impl Iterator<Item = (K, 
 /// Without faults it would be 70 %, since most `cas` operations find another value.
 #[track_caller]
 pub(crate) fn assert_valid_and_busy(report: &Report) {
-    let runs = report.runs();
-
     // Faults keep a rare run from serving any client. Its properties have held.
-    report.assert_valid_or_undecided(runs.len() / 200);
-
-    let completions = || runs.iter().flat_map(|run| run.history.invocations()).map(|(_, end)| end);
-    let operations = completions().count();
-    let successes = completions().flatten().filter(|end| end.kind == Kind::Ok).count();
-    let valid = runs.iter().filter(|run| run.verdict() == Verdict::Valid).count();
-    println!("{valid} valid runs, in which {successes} of {operations} operations succeeded");
-
-    let mut reached: Vec<_> = runs.iter().flat_map(|run| &run.reached).collect();
-    reached.sort();
-    for same in reached.chunk_by(PartialEq::eq) {
-        println!("  in {} of them, {}", same.len(), same[0]);
-    }
-
-    assert!(5 * successes >= operations, "too few operations succeeded");
+    report.assert_valid_or_undecided(report.runs().len() / 200);
+    assert_busy(report, 5);
 }
 
 /// Asserts that a seed has the same journal in this process and in another, which runs the calling test again.

@@ -21,14 +21,13 @@ use crate::{
 };
 // For hosts of engines: `maelstrom-workbench` and `maelstrom-deterministic`.
 pub use crate::{
+    any_node::UnstartedNode,
     client::Patience,
     driver::run_intercepted,
     engine::{
         DeclaredHandler, Interception, NodeThread, RuntimeHashes, StateHash, StatusWatch, StepUses,
-        Surroundings, UnrunHandlers,
-        cluster_startup::startup_time,
-        interception::{NodeThreads, is_short_of_threads},
-        observation::{has_drawn_jitter, skip_backoffs},
+        Surroundings, UnrunHandlers, any_engine::AnyEngine, cluster_startup::startup_time,
+        interception::NodeThreads, observation::skip_backoffs,
     },
     logging::is_silenced,
 };
@@ -189,7 +188,7 @@ pub fn status_text(status: &impl Status) -> String {
 /// Called before each handler. As a method it would hide one of a user's trait.
 #[inline]
 pub fn handler_runs<N: Node>(ctx: &Context<N>, method: &str) {
-    ctx.handler_runs(method);
+    ctx.any.handler_runs(method);
 }
 
 /// `Part<N>`, if `N` is a node. If not, rustc reports only that.

@@ -3,7 +3,7 @@
 
 // `engine` is the state machine, and `context` what handlers see of it. `client` has typed calls, `task` runs `async` handlers,
 // and `part` makes a node of other nodes. `protocol` has messages apart from a node, and `description` prints them.
-// `driver` makes a program of a node, and `testing` a subject of unit tests.
+// `driver` makes a program of a node, and `testing` a subject of unit tests. `any_node` hides the type of a node from all these.
 
 // Generated code uses the path `::maelstrom`, also in this crate.
 extern crate self as maelstrom;
@@ -11,6 +11,7 @@ extern crate self as maelstrom;
 #[doc(hidden)]
 #[allow(missing_docs, clippy::missing_errors_doc)]
 pub mod __private;
+mod any_node;
 mod client;
 mod context;
 mod deprecated;

@@ -1,14 +1,15 @@
 //! [`Handle`], through which `async` code reaches its node between two `.await`s.
 
 use std::{
-    any::type_name,
+    any::{Any, type_name},
     cell::RefCell,
     fmt,
+    marker::PhantomData,
     rc::{Rc, Weak},
 };
 
 use super::{Context, Shared};
-use crate::{node::Node, part::NodeState};
+use crate::{any_node::AnyNode, node::Node, part::NodeState};
 
 /// What an `async` handler takes in place of `self`: `node: &Handle<Self>`, or `&Handle` for short.
 ///
@@ -36,19 +37,19 @@ use crate::{node::Node, part::NodeState};
 /// ```
 ///
 /// See the [guide](crate::guide::async_handlers).
-pub struct Handle<N: Node>(Rc<Shared<N>>);
+pub struct Handle<N: Node>(Rc<Shared>, PhantomData<fn(N) -> N>);
 
 /// Where handles find the state.
-pub(crate) enum Place<N: Node> {
+pub(crate) enum Place {
     /// The engine owns the state, and puts it here while it polls tasks.
-    Lent(RefCell<Option<Box<N::State>>>),
+    Lent(RefCell<Option<Box<dyn AnyNode>>>),
     /// The cell of a part, once that has started.
-    Part(RefCell<Weak<<N::State as NodeState<N>>::Cell>>),
+    Part(RefCell<Option<Weak<dyn Any>>>),
 }
 
 impl<N: Node> Handle<N> {
     pub(crate) fn new(ctx: &Context<N>) -> Self {
-        Self(Rc::clone(&ctx.shared))
+        Self(Rc::clone(&ctx.any.shared), PhantomData)
     }
 }
 
@@ -59,25 +60,32 @@ impl<N: Node<State = N>> Handle<N> {
     /// If the node is in use: within another `with`, or within a method that has it as `self`.
     #[track_caller]
     pub fn with<R>(&self, work: impl FnOnce(&mut N) -> R) -> R {
-        let Some(result) = self.0.place.access(work) else { in_use(type_name::<N>()) };
+        let Some(result) = self.0.place.access::<N, R>(work) else { in_use(type_name::<N>()) };
         result
     }
 }
 
-impl<N: Node> Place<N> {
+impl Place {
     /// Passes the state to `work`, unless it is in use.
-    fn access<R>(&self, work: impl FnOnce(&mut N::State) -> R) -> Option<R> {
+    fn access<N: Node, R>(&self, work: impl FnOnce(&mut N::State) -> R) -> Option<R> {
         match self {
-            Self::Lent(state) => Some(work(state.try_borrow_mut().ok()?.as_mut()?)),
+            Self::Lent(node) => Some(work(node.try_borrow_mut().ok()?.as_mut()?.state_mut::<N>())),
             Self::Part(cell) => {
-                let cell = cell.borrow().upgrade()?;
-                <N::State as NodeState<N>>::access(&cell, work)
+                let cell = cell.borrow().as_ref()?.upgrade()?;
+                let cell = cell.downcast_ref().expect("it is the place of this type of part");
+                <N::State as NodeState<N>>::access(cell, work)
             }
         }
     }
 
+    /// Lets handles reach the cell of a part.
+    pub(super) fn keep(&self, cell: Rc<dyn Any>) {
+        let Self::Part(slot) = self else { unreachable!("it is the context of a part") };
+        slot.replace(Some(Rc::downgrade(&cell)));
+    }
+
     /// Lets handles reach the engine's state while `work` runs.
-    pub(crate) fn lend<R>(&self, state: &mut Option<Box<N::State>>, work: impl FnOnce() -> R) -> R {
+    pub(crate) fn lend<R>(&self, state: &mut Option<Box<dyn AnyNode>>, work: impl FnOnce() -> R) -> R {
         let Self::Lent(slot) = self else { unreachable!("an engine runs no part") };
 
         slot.replace(state.take());

@@ -1,12 +1,16 @@
 //! Events from other threads.
 
 use std::{
+    any::Any,
     collections::VecDeque,
     fmt,
     sync::{Arc, Mutex, MutexGuard, PoisonError},
 };
 
-use crate::engine::Waker;
+use crate::{
+    any_node::{AnyEvent, Event},
+    engine::Waker,
+};
 
 /// The maximum number of queued events. The node takes all of them at each step.
 const MAX_QUEUED_EVENTS: usize = 65_536;
@@ -21,6 +25,19 @@ struct Inbox<E> {
     /// `None` if the node has ended.
     events: Mutex<Option<VecDeque<E>>>,
     waker: Waker,
+}
+
+/// The node's own injector, from which the engine takes the events.
+pub(super) trait AnyInjector: Any {
+    /// Returns whether there is another injector for this node.
+    fn is_shared(&self) -> bool;
+
+    fn pop(&self) -> Option<AnyEvent>;
+
+    fn is_empty(&self) -> bool;
+
+    /// Refuses further events, and drops those that are queued.
+    fn close(&self);
 }
 
 /// The error of [`Injector::inject`]. It contains the event.
@@ -55,29 +72,30 @@ impl<E> Injector<E> {
         Self(Arc::new(Inbox { events: Mutex::new(Some(VecDeque::new())), waker: Arc::clone(waker) }))
     }
 
-    /// Returns whether there is another injector for this node.
-    pub(super) fn is_shared(&self) -> bool {
-        Arc::strong_count(&self.0) > 1
-    }
-
-    pub(crate) fn pop(&self) -> Option<E> {
-        self.lock().as_mut()?.pop_front()
-    }
-
-    pub(crate) fn is_empty(&self) -> bool {
-        self.lock().as_ref().is_none_or(VecDeque::is_empty)
-    }
-
-    /// Refuses further events, and drops those that are queued.
-    pub(crate) fn close(&self) {
-        // Not dropped while locked: an event may inject another in its `Drop`.
-        let events = self.lock().take();
-        drop(events);
-    }
-
     /// Ignores poisoning: nothing that can panic runs under the lock.
     fn lock(&self) -> MutexGuard<'_, Option<VecDeque<E>>> {
         self.0.events.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl<E: Event> AnyInjector for Injector<E> {
+    fn is_shared(&self) -> bool {
+        Arc::strong_count(&self.0) > 1
+    }
+
+    fn pop(&self) -> Option<AnyEvent> {
+        let event = self.lock().as_mut()?.pop_front()?;
+        Some(Box::new(event))
+    }
+
+    fn is_empty(&self) -> bool {
+        self.lock().as_ref().is_none_or(VecDeque::is_empty)
+    }
+
+    fn close(&self) {
+        // Not dropped while locked: an event may inject another in its `Drop`.
+        let events = self.lock().take();
+        drop(events);
     }
 }
 

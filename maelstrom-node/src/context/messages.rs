@@ -1,7 +1,5 @@
 //! Sending and replying.
 
-use std::thread;
-
 use serde::Serialize;
 
 use super::{
@@ -13,14 +11,14 @@ use crate::{
     error::Error,
     node::Node,
     protocol::Protocol,
-    wire::{NodeId, WithoutIds},
+    wire::{NodeId, WithoutIds, write_json},
 };
 
 impl<N: Node> Context<N> {
     /// Returns the typed client of one node: `ctx.peer("n2").gossip(values)` sends the message that the node's `gossip`
     /// handler takes.
     pub fn peer(&self, id: impl Into<NodeId>) -> N::Client<'_, NodeId> {
-        PeerHandle::new(self.runtime(), &self.shared.prefix, id.into()).into()
+        PeerHandle::new(self.runtime(), &self.any.shared.prefix, id.into()).into()
     }
 
     /// Like [`peer`](Self::peer), for a node of another type, such as one with another [role](Self::nodes_of), or for any node
@@ -53,7 +51,7 @@ impl<N: Node> Context<N> {
         I::Item: Into<NodeId>,
     {
         let ids = ids.into_iter().map(Into::into).collect();
-        PeerHandle::new(self.runtime(), &self.shared.prefix, ids).into()
+        PeerHandle::new(self.runtime(), &self.any.shared.prefix, ids).into()
     }
 
     /// Like [`peers`](Self::peers), for nodes of another type: `ctx.peers_as::<Store>(ctx.nodes_of("store"))`.
@@ -126,37 +124,14 @@ impl<N: Node> Context<N> {
     ///
     /// Nothing happens if no reply is expected. A second reply is dropped and logged.
     pub fn reply<T: Serialize + ?Sized>(&self, payload: &T) {
-        self.send_reply(&WithoutIds { payload, in_reply_to: self.request.get() });
+        self.send_reply(&WithoutIds { payload, in_reply_to: self.any.request.get() });
     }
 
     /// Like [`reply`](Self::reply), for a payload that is known to have no ids.
     #[doc(hidden)]
     #[inline]
     pub fn send_reply<T: Serialize + ?Sized>(&self, payload: &T) {
-        match self.request.get() {
-            Some(request) => {
-                self.runtime().reply(self.id(), &self.sender, request, payload);
-                // Afterwards, so that a panic in `payload` is still answered with an error.
-                self.request.set(None);
-            }
-            None if self.expects_reply => {
-                self.log(format_args!("dropped a second reply to {}", self.sender));
-            }
-            None => {}
-        }
-    }
-
-    /// Handles the result of a handler: an error or a panic becomes the reply, or is logged if no reply is expected.
-    pub(crate) fn finish(&self, result: thread::Result<Result<(), Error>>, doing: &dyn Fn() -> String) {
-        let error = match result {
-            Ok(Ok(())) => return,
-            Ok(Err(error)) if self.request.get().is_some() => error,
-            Ok(Err(error)) => return self.log(format_args!("failed while {}: {error}", doing())),
-            Err(panic) => self.runtime().report_panic(&doing(), panic),
-        };
-        if self.request.get().is_some() {
-            self.send_reply(&error);
-        }
+        self.any.send_reply(&|text| write_json(text, payload));
     }
 
     /// Returns a [`Later`] for the handler to return, and a [`Reply`] to complete when the value is known.
@@ -194,7 +169,7 @@ impl<N: Node> Context<N> {
         T: 'static,
         P: Serialize,
     {
-        let in_reply_to = self.request.get();
+        let in_reply_to = self.any.request.get();
         self.try_reply_later(later, move |value| Ok(WithoutIds { payload: payload(value), in_reply_to }));
     }
 
@@ -217,10 +192,10 @@ impl<N: Node> Context<N> {
         later: Later<T>,
         respond: impl FnOnce(&Self, T) -> Result<(), Error> + 'static,
     ) {
-        let ctx = Self::new(&self.shared, self.sender.clone(), self.request.take());
+        let ctx = Self::typed(self.any.with_request_of(&self.any));
         let complete = move |result: Result<T, Error>| {
             if let Err(error) = result.and_then(|value| respond(&ctx, value)) {
-                ctx.send_reply(&error);
+                ctx.any.send_error(&error);
             }
         };
         later.attach(self.runtime().step_name(), Box::new(complete));

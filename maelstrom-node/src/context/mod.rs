@@ -1,26 +1,23 @@
 //! [`Context`], through which handlers use their node.
 
+mod any_context;
 mod deferred_reply;
 mod handle;
 mod injector;
 mod messages;
-mod part;
 mod spawn;
 mod tasks;
-mod timer_queue;
 mod timers;
 
-use std::{
-    cell::{Cell, RefCell},
-    convert::Infallible,
-    fmt,
-    rc::{Rc, Weak},
-    time::Duration,
-};
+use std::{any::Any, convert::Infallible, fmt, marker::PhantomData, rc::Rc, time::Duration};
 
 use rand::{Rng as _, TryRng};
 use ulid::Ulid;
 
+pub(crate) use self::{
+    any_context::{AnyContext, Shared, WrapEvent},
+    timers::{Timers, micros_until, nanos_until},
+};
 pub use self::{
     deferred_reply::{Later, Reply},
     handle::Handle,
@@ -29,12 +26,9 @@ pub use self::{
     tasks::run_with_handle,
     timers::{Every, Timer},
 };
-use self::{handle::Place, timers::SetTimer};
-pub(crate) use self::{
-    part::InjectedEvents,
-    timers::{Timers, micros_until, nanos_until},
+use crate::{
+    any_node::shared_state, engine::Runtime, node::Node, part::NodeState, storage::Storage, wire::NodeId,
 };
-use crate::{engine::Runtime, node::Node, part::NodeState, storage::Storage, wire::NodeId};
 
 /// A handler's access to its node: identity, clock, random generator, storage, and everything that can be sent.
 ///
@@ -44,66 +38,27 @@ use crate::{engine::Runtime, node::Node, part::NodeState, storage::Storage, wire
 /// The host provides the clock and the random generator. A node that uses no other source of time or randomness behaves
 /// the same in every run with the same seed.
 pub struct Context<N: Node> {
-    shared: Rc<Shared<N>>,
-    sender: NodeId,
-    /// The `msg_id` of the request, until it has a reply.
-    request: Cell<Option<u64>>,
-    expects_reply: bool,
-}
-
-/// What all contexts of a node share, or all of a part.
-pub(crate) struct Shared<N: Node> {
-    pub(crate) runtime: Rc<Runtime>,
-    set_timer: SetTimer<N::Event>,
-    pub(crate) inbox: Injector<N::Event>,
-    /// The name of the part's data in the storage: `outer/inner` for a part of a part, and empty for the node itself.
-    storage: String,
-    /// What the types of the part's messages begin with.
-    prefix: String,
-    /// The state for spawned tasks, if handlers share it. That of the node itself is set only while tasks run, since a test may
-    /// change or replace it in between.
-    state: RefCell<Option<Weak<N>>>,
-    /// The state for handles.
-    pub(crate) place: Place<N>,
-}
-
-impl<N: Node> Shared<N> {
-    pub(crate) fn new(timers: &Rc<Timers<N::Event>>) -> Rc<Self> {
-        let (runtime, timers) = (Rc::clone(&timers.runtime), Rc::clone(timers));
-        let (storage, prefix, state) = (String::new(), String::new(), RefCell::default());
-        let inbox = Injector::new(&runtime.waker);
-        let set_timer: SetTimer<N::Event> = Rc::new(move |delay, event| timers.after(delay, event));
-        let place = Place::Lent(RefCell::default());
-        Rc::new(Self { runtime, set_timer, inbox, storage, prefix, state, place })
-    }
-
-    pub(crate) fn injector(&self) -> Injector<N::Event> {
-        self.runtime.uses_injectors.set(true);
-        self.inbox.clone()
-    }
-
-    pub(crate) fn set_state(&self, state: Option<&N::State>) {
-        *self.state.borrow_mut() = state.and_then(<N::State as NodeState<N>>::shared);
-    }
-}
-
-impl<N: Node> Drop for Shared<N> {
-    fn drop(&mut self) {
-        // A part may end before its engine.
-        self.inbox.close();
-    }
+    pub(crate) any: AnyContext,
+    node: PhantomData<fn(N) -> N>,
 }
 
 impl<N: Node> Context<N> {
-    /// Returns the context for a message from `sender`. `request` is its `msg_id` if it expects a reply.
-    #[inline]
-    pub(crate) fn new(shared: &Rc<Shared<N>>, sender: NodeId, request: Option<u64>) -> Self {
-        let (shared, expects_reply) = (Rc::clone(shared), request.is_some());
-        Self { shared, sender, request: Cell::new(request), expects_reply }
+    /// `any` has to be a context of a node of this type.
+    pub(crate) fn typed(any: AnyContext) -> Self {
+        Self { any, node: PhantomData }
     }
 
     pub(crate) fn runtime(&self) -> &Rc<Runtime> {
-        &self.shared.runtime
+        self.any.runtime()
+    }
+
+    /// Puts the state of this part into its cell, where its tasks find it.
+    pub(crate) fn keep_state(&self, state: N::State) -> Rc<<N::State as NodeState<N>>::Cell> {
+        self.any.shared.state.replace(shared_state::<N>(&state));
+
+        let cell = Rc::new(state.into_cell());
+        self.any.shared.place.keep(Rc::clone(&cell) as Rc<dyn Any>);
+        cell
     }
 
     /// Returns the name of this node.
@@ -134,7 +89,7 @@ impl<N: Node> Context<N> {
 
     /// Returns the sender of the message being handled. For a timer or an event, that is the node itself.
     pub fn sender(&self) -> &NodeId {
-        &self.sender
+        &self.any.sender
     }
 
     /// Returns the time since the node was started. It does not change while a handler runs, up to its next `.await`.
@@ -220,7 +175,7 @@ impl<N: Node> Context<N> {
     ///
     /// See the [guide](crate::guide::storage).
     pub fn storage(&self) -> Storage<'_> {
-        self.runtime().storage().part(&self.shared.storage)
+        self.runtime().storage().part(&self.any.shared.storage)
     }
 
     /// Writes a line to stderr, with time and node. The macro [`log!`](crate::log) formats its arguments and calls
@@ -231,7 +186,7 @@ impl<N: Node> Context<N> {
 
     /// Sets a timer that brings an event to this node after `delay`.
     pub fn after(&self, delay: Duration, event: N::Event) -> Timer {
-        (self.shared.set_timer)(delay, event)
+        (self.any.shared.set_timer)(delay, Box::new(event))
     }
 
     /// Returns a function that makes an event from a value, and brings it to this node immediately after the current
@@ -279,31 +234,31 @@ impl<N: Node> Context<N> {
     /// assert_eq!(node.state().records, [3, 5]);
     /// ```
     pub fn callback<T: 'static>(&self, event: impl Fn(T) -> N::Event + 'static) -> Box<dyn Fn(T)> {
-        let set_timer = Rc::clone(&self.shared.set_timer);
-        Box::new(move |value| drop(set_timer(Duration::ZERO, event(value))))
+        let set_timer = Rc::clone(&self.any.shared.set_timer);
+        Box::new(move |value| drop(set_timer(Duration::ZERO, Box::new(event(value)))))
     }
 
     /// Returns a handle for other threads to inject events into this node.
     pub fn injector(&self) -> Injector<N::Event> {
-        self.shared.injector()
+        self.any.shared.injector()
     }
 }
 
 /// Returns a context that belongs to no message, like that of a timer.
 pub fn own_context<N: Node>(ctx: &Context<N>) -> Context<N> {
-    Context::new(&ctx.shared, ctx.id().clone(), None)
+    Context::typed(ctx.any.own())
 }
 
 /// Whether two contexts are those of one node, or of one part.
 pub fn is_same_node<N: Node>(one: &Context<N>, other: &Context<N>) -> bool {
-    Rc::ptr_eq(&one.shared, &other.shared)
+    Rc::ptr_eq(&one.any.shared, &other.any.shared)
 }
 
 impl<N: Node> fmt::Debug for Context<N> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Context")
             .field("id", &self.runtime().id())
-            .field("sender", &self.sender)
+            .field("sender", &self.any.sender)
             .field("now", &self.runtime().now())
             .finish_non_exhaustive()
     }

@@ -90,8 +90,9 @@ impl<N: Node> ForTasks<N> for Rc<N> {
     type Node = Self;
 
     fn node(ctx: &Context<N>) -> Self {
-        let node = ctx.shared.state.borrow().as_ref().and_then(Weak::upgrade);
-        node.expect("tasks run while the node exists")
+        let node = ctx.any.shared.state.borrow().as_ref().and_then(Weak::upgrade);
+        let node = node.expect("tasks run while the node exists");
+        node.downcast().expect("it is the context of this type of node")
     }
 }
 

@@ -1,23 +1,16 @@
 //! Waiting, and running `async` handlers.
 
-use std::{panic::AssertUnwindSafe, pin::pin, rc::Rc, time::Duration};
+use std::{panic::AssertUnwindSafe, pin::pin, rc::Rc, thread, time::Duration};
 
 use futures_util::FutureExt;
 
-use super::Context;
+use super::{AnyContext, Context};
 use crate::{
     client::timeout,
     error::Error,
     node::Node,
     task::{BoxFuture, HandlerTask, Sleep},
 };
-
-/// An `async` handler that has not been polled.
-struct Admitted {
-    task: BoxFuture,
-    /// The length of its message, if it has one.
-    message_bytes: Option<usize>,
-}
 
 impl<N: Node> Context<N> {
     /// Waits for `time` to pass. Even a time of zero lets other ready tasks run first.
@@ -56,7 +49,7 @@ impl<N: Node> Context<N> {
     /// It is for a value in the node that needs a context of its own, such as the storage that a library owns.
     #[must_use]
     pub fn detached(&self) -> Self {
-        Self::new(&self.shared, self.sender.clone(), None)
+        Self::typed(self.any.detached())
     }
 
     /// Runs the body of an `async` handler, which replies through the context that it is passed. It is polled at once,
@@ -66,42 +59,66 @@ impl<N: Node> Context<N> {
     where
         W: AsyncFnOnce(&Self) -> Result<(), Error> + 'static,
     {
-        let Some(Admitted { mut task, message_bytes }) = self.admit(name, body) else { return };
-
-        if (&mut task).now_or_never().is_none() {
-            let task = HandlerTask::new(self.runtime(), name, task).holding(message_bytes);
-            self.runtime().spawned.borrow_mut().push(task);
+        if let Some(handler) = self.admit(name, body) {
+            self.any.begin(name, handler);
         }
     }
 
     /// Makes the future of a handler, which takes over the request, or refuses its message.
     #[inline]
-    fn admit<W>(&self, name: &'static str, body: W) -> Option<Admitted>
+    fn admit<W>(&self, name: &'static str, body: W) -> Option<BoxFuture>
     where
         W: AsyncFnOnce(&Self) -> Result<(), Error> + 'static,
     {
-        let runtime = self.runtime();
-        // Timers and events have no message.
-        let message_bytes = runtime.handled.get().map(|_| runtime.handled_bytes.get());
-        if message_bytes.is_some_and(|bytes| !runtime.backlog.has_room(bytes)) {
-            self.refuse(name);
+        if !self.any.admits(name) {
             return None;
         }
 
-        let ctx = Self::new(&self.shared, self.sender.clone(), self.request.take());
-        let task = Box::pin(async move {
+        let ctx = Self::typed(self.any.with_request_of(&self.any));
+        Some(Box::pin(async move {
             let result = AssertUnwindSafe(body(&ctx)).catch_unwind().await;
-            ctx.finish(result, &|| format!("handling `{name}` from {}", ctx.sender));
-        });
-        Some(Admitted { task, message_bytes })
+            ctx.any.finish_async(name, result);
+        }))
+    }
+}
+
+impl AnyContext {
+    /// Returns whether there is room for one more handler that waits. If not, it refuses the message.
+    fn admits(&self, name: &str) -> bool {
+        let runtime = self.runtime();
+        if self.message_bytes().is_none_or(|bytes| runtime.backlog.has_room(bytes)) {
+            return true;
+        }
+
+        let error = runtime.backlog.refusal("in `async` handlers");
+        runtime.warn(format_args!("refused `{name}` from {}: {}", self.sender, error.text()));
+        self.send_error(&error);
+        false
     }
 
-    #[cold]
-    fn refuse(&self, name: &str) {
-        let error = self.runtime().backlog.refusal("in `async` handlers");
+    /// Polls a handler, and makes it a task if it is pending.
+    fn begin(&self, name: &'static str, mut handler: BoxFuture) {
+        if (&mut handler).now_or_never().is_none() {
+            self.runtime().spawned.borrow_mut().push(self.task(name, handler));
+        }
+    }
 
-        self.runtime().warn(format_args!("refused `{name}` from {}: {}", self.sender, error.text()));
-        self.send_reply(&error);
+    fn begin_later(&self, name: &'static str, handler: BoxFuture) {
+        self.runtime().unbegun.borrow_mut().push_back(self.task(name, handler));
+    }
+
+    fn finish_async(&self, name: &str, result: thread::Result<Result<(), Error>>) {
+        self.finish(result, &|| format!("handling `{name}` from {}", self.sender));
+    }
+
+    fn task(&self, name: &'static str, handler: BoxFuture) -> HandlerTask {
+        HandlerTask::new(self.runtime(), name, handler).holding(self.message_bytes())
+    }
+
+    /// Returns the length of the message that is being handled. Timers and events have none.
+    fn message_bytes(&self) -> Option<usize> {
+        let runtime = self.runtime();
+        runtime.handled.get().map(|_| runtime.handled_bytes.get())
     }
 }
 
@@ -111,8 +128,7 @@ pub fn run_with_handle<N: Node, W>(ctx: &Context<N>, name: &'static str, body: W
 where
     W: AsyncFnOnce(&Context<N>) -> Result<(), Error> + 'static,
 {
-    let Some(Admitted { task, message_bytes }) = ctx.admit(name, body) else { return };
-
-    let task = HandlerTask::new(ctx.runtime(), name, task).holding(message_bytes);
-    ctx.runtime().unbegun.borrow_mut().push_back(task);
+    if let Some(handler) = ctx.admit(name, body) {
+        ctx.any.begin_later(name, handler);
+    }
 }

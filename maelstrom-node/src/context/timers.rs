@@ -2,6 +2,7 @@
 
 use std::{
     cell::{Cell, RefCell},
+    collections::BTreeMap,
     fmt,
     hash::{Hash, Hasher},
     rc::{Rc, Weak},
@@ -10,8 +11,8 @@ use std::{
 
 use rand::RngExt;
 
-use super::timer_queue::{Key, TimerQueue};
 use crate::{
+    any_node::{AnyEvent, Event},
     engine::{Runtime, event_fields::hash_event},
     error::Error,
 };
@@ -43,9 +44,21 @@ impl<E> Every<E> {
 }
 
 impl<E: 'static> Every<E> {
-    pub(crate) fn map<F: 'static>(self, convert: fn(E) -> F) -> Every<F> {
+    pub(crate) fn map<F: 'static>(self, convert: impl Fn(E) -> F + 'static) -> Every<F> {
         let Self { name, interval, jitter, event } = self;
         Every { name, interval, jitter, event: Box::new(move || convert(event())) }
+    }
+}
+
+impl Every<AnyEvent> {
+    /// Hides the type of the timers' events.
+    pub(crate) fn erase<E: Event>(timers: Vec<Every<E>>) -> Vec<Self> {
+        // `collect` would take three times the code for each type of node.
+        let mut erased = Vec::new();
+        for timer in timers {
+            erased.push(timer.map(|event| -> AnyEvent { Box::new(event) }));
+        }
+        erased
     }
 }
 
@@ -59,7 +72,7 @@ impl<E> fmt::Debug for Every<E> {
 pub struct Timer {
     /// The timer's current key in the queue.
     key: Cell<Key>,
-    queue: Weak<dyn AnyTimers>,
+    queue: Weak<Timers>,
 }
 
 impl Timer {
@@ -93,31 +106,25 @@ impl fmt::Debug for Timer {
 }
 
 /// Sets timers for the events of a node or a part.
-pub(super) type SetTimer<E> = Rc<dyn Fn(Duration, E) -> Timer>;
+pub(super) type SetTimer = Rc<dyn Fn(Duration, AnyEvent) -> Timer>;
 
-/// The [`Timers`] of a node, independent of the type of its events.
-trait AnyTimers {
-    fn cancel(&self, key: Key) -> bool;
-    fn reset(&self, key: &Cell<Key>, delay: Duration) -> bool;
-    fn is_pending(&self, key: Key) -> bool;
-    /// Returns the number of timers before a pending one.
-    fn position(&self, key: Key) -> Option<usize>;
-}
+/// When a timer is due, and its id, by which timers for the same time are ordered.
+type Key = (Duration, u64);
 
-pub(crate) struct Timers<E> {
-    pending: RefCell<TimerQueue<Pending<E>>>,
+pub(crate) struct Timers {
+    pending: RefCell<BTreeMap<Key, Pending>>,
     next_id: Cell<u64>,
     pub(super) runtime: Rc<Runtime>,
 }
 
-enum Pending<E> {
+enum Pending {
     Once {
-        event: E,
+        event: AnyEvent,
         /// The name of the step that has set it, for fingerprints.
         origin: u64,
     },
     Recurring {
-        timer: Every<E>,
+        timer: Every<AnyEvent>,
         /// The number of the timer, in the order of their handlers.
         index: usize,
         /// When the event is due, without jitter.
@@ -125,13 +132,13 @@ enum Pending<E> {
     },
 }
 
-impl<E> Timers<E> {
+impl Timers {
     pub(crate) fn new(runtime: Rc<Runtime>) -> Self {
         Self { pending: RefCell::default(), next_id: Cell::new(0), runtime }
     }
 
     /// Starts the recurring timers. Fails if an interval is zero.
-    pub(crate) fn start(&self, timers: Vec<Every<E>>) -> Result<(), Error> {
+    pub(crate) fn start(&self, timers: Vec<Every<AnyEvent>>) -> Result<(), Error> {
         if let Some(zero) = timers.iter().find(|timer| timer.interval.is_zero()) {
             return Err(Error::crash(format_args!("the interval of the timer `{}` is zero", zero.name)));
         }
@@ -142,7 +149,7 @@ impl<E> Timers<E> {
     }
 
     pub(crate) fn deadline(&self) -> Option<Duration> {
-        self.pending.borrow().keys.deadline()
+        self.pending.borrow().first_key_value().map(|((due, _), _)| *due)
     }
 
     pub(crate) fn next_id(&self) -> u64 {
@@ -150,12 +157,9 @@ impl<E> Timers<E> {
     }
 
     /// Returns the next event that is due, of a timer with an id below `max_id`.
-    pub(crate) fn pop_due(&self, max_id: u64) -> Option<E>
-    where
-        E: fmt::Debug,
-    {
-        let key = self.pending.borrow().keys.first_due(self.runtime.now(), max_id)?;
-        let pending = self.pending.borrow_mut().remove(key)?;
+    pub(crate) fn pop_due(&self, max_id: u64) -> Option<AnyEvent> {
+        let key = self.first_due(max_id)?;
+        let pending = self.pending.borrow_mut().remove(&key)?;
         match pending {
             Pending::Once { event, origin } => {
                 // The tasks and events that its handler makes can keep its fields.
@@ -174,39 +178,32 @@ impl<E> Timers<E> {
     }
 
     /// Writes all pending timers, with the time until they fire.
-    pub(crate) fn describe(&self, writer: &mut impl fmt::Write) -> fmt::Result
-    where
-        E: fmt::Debug,
-    {
+    pub(crate) fn describe(&self, writer: &mut impl fmt::Write) -> fmt::Result {
         let now = self.runtime.now();
-        let mut result = Ok(());
 
-        self.pending.borrow().for_each(&mut |due, pending| {
-            result = result.and(match pending {
-                Pending::Once { event, .. } => write!(writer, "{} {event:?};", nanos_until(due, now)),
-                Pending::Recurring { index, .. } => write!(writer, "{} {index};", nanos_until(due, now)),
-            });
-        });
-        result
+        for ((due, _), pending) in &*self.pending.borrow() {
+            match pending {
+                Pending::Once { event, .. } => write!(writer, "{} {event:?};", nanos_until(*due, now))?,
+                Pending::Recurring { index, .. } => write!(writer, "{} {index};", nanos_until(*due, now))?,
+            }
+        }
+        Ok(())
     }
 
     pub(crate) fn list_deadlines(&self, deadlines: &mut Vec<Duration>) {
-        self.pending.borrow().keys.list_deadlines(deadlines);
+        deadlines.extend(self.pending.borrow().keys().map(|(due, _)| *due));
     }
 
     /// Like [`describe`](Self::describe), with exact times.
-    pub(crate) fn hash_pending(&self, now: Duration, hasher: &mut impl Hasher)
-    where
-        E: fmt::Debug,
-    {
-        self.pending.borrow().for_each(&mut |due, pending| {
+    pub(crate) fn hash_pending(&self, now: Duration, hasher: &mut impl Hasher) {
+        for ((due, _), pending) in &*self.pending.borrow() {
             due.saturating_sub(now).hash(hasher);
 
             match pending {
                 Pending::Once { event, origin } => hash_event(event, *origin).hash(hasher),
                 Pending::Recurring { index, tick, .. } => (index, due.saturating_sub(*tick)).hash(hasher),
             }
-        });
+        }
     }
 
     pub(crate) fn clear(&self) {
@@ -214,14 +211,19 @@ impl<E> Timers<E> {
         drop(self.pending.take());
     }
 
-    fn insert(&self, due: Duration, pending: Pending<E>) -> Key {
+    fn first_due(&self, max_id: u64) -> Option<Key> {
+        let now = self.runtime.now();
+        self.pending.borrow().keys().take_while(|(due, _)| *due <= now).find(|(_, id)| *id < max_id).copied()
+    }
+
+    fn insert(&self, due: Duration, pending: Pending) -> Key {
         let key = (due, self.next_id.replace(self.next_id.get() + 1));
         self.pending.borrow_mut().insert(key, pending);
         key
     }
 
-    fn remove(&self, key: Key) -> Option<Pending<E>> {
-        let removed = self.pending.borrow_mut().remove(key);
+    fn remove(&self, key: Key) -> Option<Pending> {
+        let removed = self.pending.borrow_mut().remove(&key);
 
         self.runtime.mix(removed.is_some());
         if removed.is_some() {
@@ -231,20 +233,38 @@ impl<E> Timers<E> {
     }
 
     /// Schedules the next event of a recurring timer, after that of `tick`.
-    fn schedule_next(&self, timer: Every<E>, index: usize, tick: Duration) {
+    fn schedule_next(&self, timer: Every<AnyEvent>, index: usize, tick: Duration) {
         let Some(tick) = next_tick(tick, timer.interval, self.runtime.now()) else { return };
         let due = tick.saturating_add(draw_jitter(&self.runtime, timer.jitter));
 
         self.insert(due, Pending::Recurring { timer, index, tick });
     }
-}
 
-impl<E: 'static> Timers<E> {
-    pub(super) fn after(self: &Rc<Self>, delay: Duration, event: E) -> Timer {
+    pub(super) fn after(self: &Rc<Self>, delay: Duration, event: AnyEvent) -> Timer {
         let pending = Pending::Once { event, origin: self.runtime.name_event() };
         let key = self.insert(self.runtime.deadline_after(delay), pending);
-        let queue = Rc::clone(self) as Rc<dyn AnyTimers>;
-        Timer { key: Cell::new(key), queue: Rc::downgrade(&queue) }
+        Timer { key: Cell::new(key), queue: Rc::downgrade(self) }
+    }
+
+    fn cancel(&self, key: Key) -> bool {
+        self.remove(key).is_some()
+    }
+
+    fn reset(&self, key: &Cell<Key>, delay: Duration) -> bool {
+        let Some(timer) = self.remove(key.get()) else { return false };
+        key.set(self.insert(self.runtime.deadline_after(delay), timer));
+        true
+    }
+
+    fn is_pending(&self, key: Key) -> bool {
+        let is_pending = self.pending.borrow().contains_key(&key);
+        self.runtime.mix(is_pending);
+        is_pending
+    }
+
+    /// Returns the number of timers before a pending one.
+    fn position(&self, key: Key) -> Option<usize> {
+        self.pending.borrow().keys().position(|other| *other == key)
     }
 }
 
@@ -277,27 +297,5 @@ pub(crate) fn nanos_until(due: Duration, now: Duration) -> u128 {
     match micros_until(due, now) {
         0 => due.saturating_sub(now).as_nanos(),
         micros => 1_000 * micros,
-    }
-}
-
-impl<E> AnyTimers for Timers<E> {
-    fn cancel(&self, key: Key) -> bool {
-        self.remove(key).is_some()
-    }
-
-    fn reset(&self, key: &Cell<Key>, delay: Duration) -> bool {
-        let Some(timer) = self.remove(key.get()) else { return false };
-        key.set(self.insert(self.runtime.deadline_after(delay), timer));
-        true
-    }
-
-    fn is_pending(&self, key: Key) -> bool {
-        let is_pending = self.pending.borrow().keys.contains(key);
-        self.runtime.mix(is_pending);
-        is_pending
-    }
-
-    fn position(&self, key: Key) -> Option<usize> {
-        self.pending.borrow().keys.position(key)
     }
 }

@@ -73,11 +73,11 @@ use std::{
 
 use super::{output_writer::exit_without_stdout, unrun_answers::UnrunAnswers};
 use crate::{
-    __private::{Embedded, has_drawn_jitter},
-    engine::{Engine, EngineOptions, Interception, Output, RuntimeHashes, StateHash, StatusWatch, Stopwatch},
+    __private::AnyEngine,
+    any_node::UnstartedNode,
+    engine::{EngineOptions, Interception, Output, RuntimeHashes, StateHash, StatusWatch, Stopwatch},
     error::{Error, Result},
     limits::{MAX_LINE_BYTES, shortened},
-    node::Node,
     storage::{Batch, Snapshot},
 };
 
@@ -127,13 +127,10 @@ impl Write for Stdout {
 }
 
 /// Runs a node until the simulation closes stdin.
-pub(super) fn drive<N: Node>(
-    config: N::Config,
-    interception: Option<&Interception>,
-    stdout: OwnedFd,
-) -> Result<()> {
+pub(super) fn drive(node: UnstartedNode, interception: Option<&Interception>, stdout: OwnedFd) -> Result<()> {
     interception.map_or(Ok(()), Interception::check).map_err(Error::not_supported)?;
-    if let (Some(embedded), None) = (Embedded::of::<N>(), interception) {
+    let embedded = node.messages.embedded_anywhere();
+    if let (Some(embedded), None) = (embedded, interception) {
         let remedy =
             "add the dependency `maelstrom-deterministic`, and call its `run` in place of `maelstrom::run`";
         return Err(Error::not_supported(embedded.without_interception(remedy)));
@@ -143,16 +140,16 @@ pub(super) fn drive<N: Node>(
     let mut responses = BufWriter::with_capacity(PIPE_BYTES, Stdout(File::from(stdout)));
     check_version(&mut input, &mut responses)?;
 
-    let mut config = Some(config);
+    let mut unrun = UnrunAnswers::new(node.messages);
+    let mut node = Some(node);
     let mut stored = Snapshot::default();
     let mut are_replies_duplicated = None;
-    let mut engine: Option<Engine<N>> = None;
+    let mut engine: Option<AnyEngine> = None;
     let mut output = Output::default();
     let mut line = Vec::new();
     let stopwatch = Stopwatch::new();
     let is_observed = env::var_os(OBSERVE_VARIABLE).is_some();
     let reports_jitter = env::var_os(JITTER_VARIABLE).is_some();
-    let mut unrun = UnrunAnswers::new::<N>();
     let when_status = env::var(STATUS_VARIABLE).unwrap_or_default();
     let mut status = (when_status == "changes").then(StatusWatch::default);
     loop {
@@ -167,7 +164,7 @@ pub(super) fn drive<N: Node>(
         match (name, &mut engine) {
             ("stored", None) => stored.apply(&rest.parse::<Batch>()?),
             ("fingerprints", None) => {
-                if let Some(embedded) = Embedded::of::<N>() {
+                if let Some(embedded) = embedded {
                     return Err(Error::not_supported(embedded.in_model_checker()));
                 }
                 are_replies_duplicated = Some(parse_number(rest)? > 0);
@@ -183,7 +180,8 @@ pub(super) fn drive<N: Node>(
                     Some(are_duplicated) => options.fingerprints(are_duplicated),
                     None => options.starts_with_cluster().after_handler(stopwatch.observer()),
                 };
-                engine = config.take().map(|config| Engine::configured_by(|| config, options));
+                let mut make = || node.take().expect("there is no engine yet");
+                engine = Some(AnyEngine::configured_by(&mut make, options));
 
                 if env::var_os(IDLE_VARIABLE).is_some() {
                     writeln!(responses, "idles")?;
@@ -244,12 +242,12 @@ pub(super) fn drive<N: Node>(
     }
 }
 
-fn report_uses<N: Node>(responses: &mut Responses, engine: &Engine<N>, with_jitter: bool) -> Result<()> {
+fn report_uses(responses: &mut Responses, engine: &AnyEngine, with_jitter: bool) -> Result<()> {
     let uses = engine.step_uses();
     writeln!(responses, "uses {} {}", uses.clock, uses.rng)?;
 
     if with_jitter {
-        writeln!(responses, "jitter {}", has_drawn_jitter(engine))?;
+        writeln!(responses, "jitter {}", engine.has_drawn_jitter())?;
     }
     Ok(())
 }

@@ -17,7 +17,8 @@ use rand::{TryRng, rngs::SysRng};
 use self::{output_writer::take_stdout, stderr::write_log, stdio::WakePipe};
 use crate::{
     __private::NoConfig,
-    engine::{Engine, EngineOptions, Interception, LogLine, Stopwatch},
+    any_node::UnstartedNode,
+    engine::{EngineOptions, Interception, LogLine, Stopwatch, any_engine::AnyEngine},
     error::{Error, Result},
     limits::shortened,
     logging,
@@ -90,11 +91,15 @@ pub fn run_with<N: Node>(config: N::Config) -> Result<()> {
 /// # Errors
 /// See [`run`].
 pub fn run_intercepted<N: Node>(config: N::Config, interception: Option<&Interception>) -> Result<()> {
+    run_any(UnstartedNode::new::<N>(config), interception)
+}
+
+fn run_any(node: UnstartedNode, interception: Option<&Interception>) -> Result<()> {
     let stdout = take_stdout()?;
     stderr::discard_if_closed();
     logging::install_for_program(write_log_without_node);
     if std::env::var_os(lockstep::VARIABLE).is_some() {
-        return lockstep::drive::<N>(config, interception, stdout);
+        return lockstep::drive(node, interception, stdout);
     }
     let wake = WakePipe::new()?;
     let seed = SysRng
@@ -111,7 +116,7 @@ pub fn run_intercepted<N: Node>(config: N::Config, interception: Option<&Interce
         .log(write_log)
         .starts_with_cluster()
         .after_handler(stopwatch.observer());
-    stdio::drive(Engine::<N>::new(config, options), storage, stdout, &wake, &stopwatch)
+    stdio::drive(AnyEngine::new(node, options), storage, stdout, &wake, &stopwatch)
 }
 
 /// Opens the storage that the environment names, if it does, and returns its content.

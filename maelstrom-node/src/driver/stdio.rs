@@ -18,9 +18,8 @@ use super::{
     output_writer::OutputWriter,
 };
 use crate::{
-    engine::{Engine, Runtime, Stopwatch},
+    engine::{Stopwatch, any_engine::AnyEngine},
     error::{Error, Result},
-    node::Node,
     storage::{SystemDirectory, WriteAheadLog},
 };
 
@@ -68,8 +67,8 @@ impl WakePipe {
 }
 
 /// Runs an engine until the input ends, `#[init]` fails, or the storage cannot be written.
-pub(super) fn drive<N: Node>(
-    mut engine: Engine<N>,
+pub(super) fn drive(
+    mut engine: AnyEngine,
     storage: Option<WriteAheadLog<SystemDirectory>>,
     stdout: OwnedFd,
     wake: &WakePipe,
@@ -105,7 +104,7 @@ pub(super) fn drive<N: Node>(
                 handled += 1;
                 engine.receive(now, line);
                 if engine.output_len() > MAX_OUTPUT_BYTES || engine.writes_len() > MAX_WRITES_BYTES {
-                    flush(&mut writer, engine.runtime())?;
+                    writer.flush(engine.runtime())?;
                     now = stopwatch.resume();
                 }
             }
@@ -123,13 +122,8 @@ pub(super) fn drive<N: Node>(
         for blocking in stopwatch.take() {
             engine.runtime().log(blocking);
         }
-        flush(&mut writer, engine.runtime())?;
+        writer.flush(engine.runtime())?;
     }
-}
-
-/// Not generic, so that the write-ahead log is compiled with this crate and not again with each program.
-fn flush(writer: &mut OutputWriter<SystemDirectory, OwnedFd>, runtime: &Runtime) -> Result<()> {
-    writer.flush(runtime)
 }
 
 struct Ready {

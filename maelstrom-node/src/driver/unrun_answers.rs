@@ -2,7 +2,7 @@
 
 use std::{env, io::Write};
 
-use crate::{engine::UnrunHandlers, error::Result, node::Node};
+use crate::{engine::UnrunHandlers, error::Result, part::Messages};
 
 /// The environment variable by which a simulation asks for these answers.
 const VARIABLE: &str = "MAELSTROM_LOCKSTEP_HANDLERS";
@@ -15,8 +15,8 @@ pub(super) struct UnrunAnswers {
 }
 
 impl UnrunAnswers {
-    pub(super) fn new<N: Node>() -> Self {
-        Self { handlers: env::var_os(VARIABLE).map(|_| UnrunHandlers::of::<N>()), told: None }
+    pub(super) fn new(messages: &Messages) -> Self {
+        Self { handlers: env::var_os(VARIABLE).map(|_| UnrunHandlers::declared_in(messages)), told: None }
     }
 
     /// Returns the list for the engine.

@@ -24,8 +24,12 @@ pub struct UnrunHandlers(Rc<RefCell<Vec<DeclaredHandler>>>);
 impl UnrunHandlers {
     /// Returns all handlers of a node, its modules and its parts.
     pub fn of<N: Node>() -> Self {
+        Self::declared_in(N::MESSAGES)
+    }
+
+    pub(crate) fn declared_in(messages: &Messages) -> Self {
         let mut handlers = Vec::new();
-        add_declared(N::MESSAGES, "", &[], &mut handlers);
+        add_declared(messages, "", &[], &mut handlers);
 
         Self(Rc::new(RefCell::new(handlers)))
     }

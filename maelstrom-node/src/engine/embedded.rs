@@ -10,10 +10,10 @@ use std::{
     time::Duration,
 };
 
-use super::{Engine, Failure, Runtime, Waker, stable_hasher::hash};
-use crate::{logging::Scope, node::Node};
+use super::{Failure, Runtime, Waker, any_engine::AnyEngine, stable_hasher::hash};
+use crate::{logging::Scope, node::Node, part::Messages};
 
-/// If there is still work after this many turns of a step, the next [`deadline`](Engine::deadline) is now. So tasks that never
+/// If there is still work after this many turns of a step, the next [`deadline`](AnyEngine::deadline) is now. So tasks that never
 /// wait do not block input.
 const MAX_TURNS_PER_STEP: usize = 16;
 
@@ -80,8 +80,8 @@ impl Embedded {
 }
 
 impl Embedding {
-    pub(super) fn of<N: Node>(seed: u64) -> Option<Box<Self>> {
-        let kind = Embedded::of::<N>()?;
+    pub(super) fn of(messages: &'static Messages, seed: u64) -> Option<Box<Self>> {
+        let kind = messages.embedded_anywhere()?;
         let seed = hash(&(seed, kind.name));
 
         Some(Box::new(Self { kind, seed, runtime: None, due: None, is_simulated: false }))
@@ -106,12 +106,11 @@ impl Embedding {
     }
 }
 
-impl<N: Node> Engine<N> {
-    /// Whether a step has yet to enter an embedded runtime. For other nodes it is constant, and costs nothing.
+impl AnyEngine {
+    /// Whether a step has yet to enter an embedded runtime.
     #[inline]
     pub(super) fn is_outside_embedded(&self) -> bool {
-        let has_embedded = const { Embedded::of::<N>().is_some() };
-        has_embedded && self.embedding.is_some() && self.outcome.is_none()
+        self.embedding.is_some() && self.outcome.is_none()
     }
 
     /// Performs a step in the embedded runtime. Meanwhile the engine has none, so `step` can be the method that calls this.

@@ -1,7 +1,7 @@
 //! What an engine tracks so that equal states of its node can be recognised: the names of its tasks, and ids of
 //! requests that follow from their content.
 //!
-//! The model checker makes [observed steps](super::observation). The methods of `Engine` here are those of
+//! The model checker makes [observed steps](super::observation). The methods of the engine here are those of
 //! release 34b5fda, in which a message decides what is drawn while it is handled. Traces of version 1 rely
 //! on their hashes.
 
@@ -19,11 +19,11 @@ use rand::{SeedableRng, rngs::ChaCha8Rng};
 use ulid::Ulid;
 
 use super::{
-    Engine,
+    any_engine::AnyEngine,
     observation::{Observation, StepUses},
     stable_hasher::{StableHasher, hash},
 };
-use crate::{context::micros_until, node::Node, task::BoxFuture, wire::NodeId};
+use crate::{context::micros_until, task::BoxFuture, wire::NodeId};
 
 /// What the future of a node depends on, besides its state, its storage and its timers.
 #[derive(Default)]
@@ -208,12 +208,8 @@ impl Fingerprints {
     }
 }
 
-impl<N: Node> Engine<N> {
-    /// Returns a hash of all that decides what the node does next, for engines with
-    /// [`EngineOptions::fingerprints`](super::EngineOptions::fingerprints). `None` for others. `state` is the
-    /// [hash of the node's state](Self::state_hash).
-    ///
-    /// The clock is not included: only how far away timers are.
+impl AnyEngine {
+    /// See [`Engine::fingerprint`](super::Engine::fingerprint).
     pub fn fingerprint(&self, state: u64) -> Option<u64> {
         let (runtime, fingerprints) = (self.runtime(), self.runtime().fingerprints()?);
         let mut hasher = HashWriter::default();
@@ -226,15 +222,13 @@ impl<N: Node> Engine<N> {
         Some(hasher.0.finish())
     }
 
-    /// Returns a hash of what [`Debug`](fmt::Debug) shows of the node. `None` if it does not implement it, or is not running, and
-    /// for engines without fingerprints.
+    /// See [`Engine::state_hash`](super::Engine::state_hash).
     pub fn state_hash(&self) -> Option<u64> {
         let fingerprints = self.runtime().fingerprints()?;
         Some(fingerprints.hash_state(&self.debug_state()?, self.runtime().now()))
     }
 
-    /// Begins a step, whose name is a hash of the node's state before and of the input. What the node draws follows from
-    /// it or from the message, so that earlier draws do not distinguish equal states.
+    /// See [`Engine::begin_step`](super::Engine::begin_step).
     pub fn begin_step(&mut self, name: u64) {
         self.begin_sandboxed_step(name);
         if let Some(fingerprints) = self.runtime().fingerprints() {

@@ -12,8 +12,8 @@ use std::{
     time::Duration,
 };
 
-use super::{Engine, EngineOptions, StepUses, options::HandlerObserver, stable_hasher::hash};
-use crate::{logging::Inherited, node::Node};
+use super::{EngineOptions, StepUses, any_engine::AnyEngine, options::HandlerObserver, stable_hasher::hash};
+use crate::{any_node::UnstartedNode, logging::Inherited};
 
 /// Intercepts the system's clocks and entropy for simulated nodes. The crate `maelstrom-deterministic` has one.
 pub trait Interceptor: Send + Sync + 'static {
@@ -159,12 +159,6 @@ impl Sandbox {
     }
 }
 
-/// Whether this engine keeps threads, of which the process has too many.
-pub fn is_short_of_threads<N: Node>(engine: &Engine<N>) -> bool {
-    let threads = engine.sandbox.as_ref().and_then(|sandbox| sandbox.threads.as_ref());
-    threads.is_some_and(|threads| threads.is_short_of_threads())
-}
-
 fn spawn_threads(interceptor: &Arc<dyn Interceptor>, seed: u64) -> Box<dyn NodeThreads> {
     interceptor.spawn_kept(seed).unwrap_or_else(|| {
         Box::new(ReplacedThread { interceptor: Arc::clone(interceptor), thread: interceptor.spawn(seed) })
@@ -173,7 +167,7 @@ fn spawn_threads(interceptor: &Arc<dyn Interceptor>, seed: u64) -> Box<dyn NodeT
 
 impl EngineOptions {
     /// Sets the interception, if there is one, of a node that starts at this time of the run. It takes effect in
-    /// [`Engine::configured_by`].
+    /// [`AnyEngine::configured_by`].
     #[doc(hidden)]
     #[must_use]
     pub fn interception(mut self, interception: Option<&Interception>, started_at: Duration) -> Self {
@@ -182,12 +176,11 @@ impl EngineOptions {
     }
 }
 
-impl<N: Node> Engine<N> {
-    /// Like [`new`](Self::new). If the node is intercepted, `config` is called as its first step.
-    #[doc(hidden)]
-    pub fn configured_by(config: impl FnOnce() -> N::Config, mut options: EngineOptions) -> Self {
+impl AnyEngine {
+    /// Like [`new`](Self::new). It calls `make` once: as the node's first step, if the node is intercepted.
+    pub fn configured_by(make: &mut dyn FnMut() -> UnstartedNode, mut options: EngineOptions) -> Self {
         let Some((interception, started_at)) = options.interception.take() else {
-            return Self::new(config(), options);
+            return Self::new(make(), options);
         };
         options.after_handler = options.after_handler.map(|observer| interception.in_real_time(observer));
 
@@ -202,12 +195,18 @@ impl<N: Node> Engine<N> {
             hidden: 0,
         };
 
-        let mut engine = Self::new(sandbox.run(config), options);
+        let mut engine = Self::new(sandbox.run(make), options);
         engine.sandbox = Some(Box::new(sandbox));
         if let Some(embedding) = &mut engine.embedding {
             embedding.is_simulated = true;
         }
         engine
+    }
+
+    /// Whether this engine keeps threads, of which the process has too many.
+    pub fn is_short_of_threads(&self) -> bool {
+        let threads = self.sandbox.as_ref().and_then(|sandbox| sandbox.threads.as_ref());
+        threads.is_some_and(|threads| threads.is_short_of_threads())
     }
 
     /// Performs a step in the sandbox. Meanwhile the engine has none, so `step` can be the method that calls this.

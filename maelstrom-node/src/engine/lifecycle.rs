@@ -1,7 +1,6 @@
 //! How a node starts and ends: `init` names it and makes its state, and `#[shutdown]` runs at the end of input.
 
 use std::{
-    borrow::Borrow,
     panic::{AssertUnwindSafe, catch_unwind},
     rc::Rc,
     time::Duration,
@@ -10,38 +9,39 @@ use std::{
 use futures_util::FutureExt;
 use serde_json::json;
 
-use super::{Engine, Phase, TaskResult};
+use super::any_engine::{AnyEngine, Phase, TaskResult};
 use crate::{
+    any_node::AnyNode,
     error::{Error, Result},
     logging::Scope,
-    node::Node,
     part,
     task::{BoxFuture, HandlerTask},
-    wire::RawMessage,
+    wire::{RawMessage, write_json},
 };
 
 /// How long pending tasks may go on after the end of input.
 const SHUTDOWN_GRACE_PERIOD: Duration = Duration::from_secs(1);
 
-impl<N: Node> Engine<N> {
+impl AnyEngine {
     pub(super) fn handle_init(&mut self, message: &RawMessage<'_>) {
         let Some(identity) = self.runtime().accept_init(message) else { return };
-        let Phase::AwaitingInit(config) = std::mem::replace(&mut self.phase, Phase::Stopped) else { return };
+        let Phase::AwaitingInit(node) = std::mem::replace(&mut self.phase, Phase::Stopped) else { return };
         self.runtime().identify(identity);
         let ctx = self.context(message.src.clone(), message.body.msg_id);
-        let is_owner = self.storage_owner.as_ref().map_or(Ok(()), |owner| owner.check(ctx.id()));
+        let is_owner =
+            self.storage_owner.as_ref().map_or(Ok(()), |owner| owner.check(&self.runtime().identity().id));
         if let Err(error) = is_owner.and_then(|()| self.runtime().restore_links()) {
-            ctx.reply(&error);
+            ctx.send_error(&error);
             self.stop(Err(error));
             return;
         }
 
         let timers = Rc::clone(&self.timers);
         let state = self.run_hook("init", "handling `init`", |_| {
-            let state = part::init(&ctx, config);
+            let state = part::init(&ctx, node);
             Box::pin(async move {
                 let state = state.await?;
-                timers.start(part::timers::<N>(state.borrow()))?;
+                timers.start(state.timers())?;
                 Ok(state)
             })
         });
@@ -55,26 +55,23 @@ impl<N: Node> Engine<N> {
         match state.take() {
             None => {}
             Some(Ok(state)) => {
-                ctx.reply(&json!({"type": "init_ok"}));
+                ctx.send_reply(&|text| write_json(text, &json!({"type": "init_ok"})));
                 self.phase = Phase::Running;
-                self.state = Some(Box::new(state));
+                self.state = Some(state);
                 for (number, line) in std::mem::take(&mut self.queue) {
                     self.runtime().backlog.remove(line.len());
                     self.handle_line(number, line.as_bytes(), Ok(&line));
                 }
             }
             Some(Err(error)) => {
-                ctx.reply(&error);
+                ctx.send_error(&error);
                 self.phase = Phase::Stopped;
                 self.stop(Err(error.context("`init` failed")));
             }
         }
     }
 
-    /// Ends the node's input. Pending calls fail, because no reply can arrive, and other pending tasks have one more
-    /// second of the engine's time. Then the [`outcome`](Self::outcome) is set: immediately if no task is pending,
-    /// otherwise in a later [`advance`](Self::advance).
-    #[expect(clippy::missing_panics_doc, reason = "a running node has a state")]
+    /// See [`Engine::shutdown`](super::Engine::shutdown).
     pub fn shutdown(&mut self, now: Duration) {
         if self.is_outside_embedded() {
             return self.in_embedded(None, |engine| engine.shutdown(now));
@@ -90,7 +87,7 @@ impl<N: Node> Engine<N> {
             Phase::Running => {
                 let ctx = self.context(self.runtime().identity().id.clone(), None);
                 let result = self.run_hook("#[shutdown]", "shutting down", |state| {
-                    part::shutdown(state.expect("a running node has a state"), &ctx)
+                    state.expect("a running node has a state").shutdown(ctx)
                 });
                 self.phase = Phase::ShuttingDown { result, deadline: now + SHUTDOWN_GRACE_PERIOD };
                 self.run_tasks();
@@ -137,7 +134,7 @@ impl<N: Node> Engine<N> {
         &mut self,
         name: &'static str,
         doing: &'static str,
-        hook: impl FnOnce(Option<&mut N::State>) -> BoxFuture<Result<T>>,
+        hook: impl FnOnce(Option<&mut dyn AnyNode>) -> BoxFuture<Result<T>>,
     ) -> TaskResult<T> {
         let hook = catch_unwind(AssertUnwindSafe(|| hook(self.state.as_deref_mut())));
         let (runtime, result) = (Rc::clone(&self.shared.runtime), TaskResult::<T>::default());

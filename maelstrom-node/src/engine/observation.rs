@@ -17,6 +17,7 @@ use ulid::Ulid;
 
 use super::{
     Engine,
+    any_engine::AnyEngine,
     debug_text::{has_omission, hash_text},
     stable_hasher::{StableHasher, hash},
 };
@@ -135,22 +136,21 @@ impl Observation {
     }
 }
 
-/// Whether an engine with fingerprints has drawn the jitter of a timer or of a backoff since its start.
-pub fn has_drawn_jitter<N: Node>(engine: &Engine<N>) -> bool {
-    let fingerprints = engine.runtime().fingerprints();
-    fingerprints.is_some_and(|fingerprints| fingerprints.observation.has_drawn_jitter.get())
-}
-
 /// Sets whether the calls of an engine with fingerprints retry without a pause.
 pub fn skip_backoffs<N: Node>(engine: &Engine<N>, skips: bool) {
-    if let Some(fingerprints) = engine.runtime().fingerprints() {
+    if let Some(fingerprints) = engine.any.runtime().fingerprints() {
         fingerprints.observation.skips_backoffs.set(skips);
     }
 }
 
 /// For the model checker. These methods need [`EngineOptions::fingerprints`](super::EngineOptions::fingerprints).
-#[doc(hidden)]
-impl<N: Node> Engine<N> {
+impl AnyEngine {
+    /// Whether the node has drawn the jitter of a timer or of a backoff since its start.
+    pub fn has_drawn_jitter(&self) -> bool {
+        let fingerprints = self.runtime().fingerprints();
+        fingerprints.is_some_and(|fingerprints| fingerprints.observation.has_drawn_jitter.get())
+    }
+
     /// Whether the engine has fingerprints.
     pub fn is_observable(&self) -> bool {
         self.runtime().fingerprints().is_some()
@@ -188,15 +188,15 @@ impl<N: Node> Engine<N> {
 
     /// Hashes the node's own fields.
     pub fn hash_state(&self) -> StateHash {
-        let Some(state) = self.state() else { return StateHash::Hidden };
+        let Some(state) = &self.state else { return StateHash::Hidden };
 
         let mut hasher = StableHasher::default();
-        let is_exact = N::hash_state(state, &mut hasher);
+        let is_exact = state.hash(&mut hasher);
 
         // A `Hash` that was written for another purpose may omit what `Debug` shows. The flag `-` asks the
         // handles of this crate for what they refer to.
         let mut text = String::new();
-        let is_shown = N::debug(state).is_some_and(|state| write!(text, "{state:-?}").is_ok());
+        let is_shown = state.debug().is_some_and(|state| write!(text, "{state:-?}").is_ok());
         hash_text(&text, &mut hasher);
 
         if is_exact {
@@ -210,7 +210,7 @@ impl<N: Node> Engine<N> {
 
     /// Hashes all else, with the times of timers counted from `now`. `None` unless the node is running.
     pub fn hash_runtime(&self, now: Duration) -> Option<RuntimeHashes> {
-        self.state()?;
+        self.state.as_ref()?;
         let runtime = self.runtime();
         let fingerprints = runtime.fingerprints()?;
 

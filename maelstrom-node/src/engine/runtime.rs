@@ -24,7 +24,7 @@ use super::{
 };
 use crate::{
     client::PendingCalls,
-    context::InjectedEvents,
+    context::Shared,
     error::Error,
     limits::MAX_WARNINGS_PER_S,
     storage::{Snapshot, Storage},
@@ -73,8 +73,8 @@ pub(crate) struct Runtime {
     body: Cell<Vec<u8>>,
     /// The number of polls of tasks in this step.
     pub(super) polls: Cell<usize>,
-    /// The injected events of all parts, which belong to the node's state.
-    pub(crate) part_events: RefCell<Vec<Weak<dyn InjectedEvents>>>,
+    /// All parts, for their injected events. They belong to the node's state.
+    pub(crate) parts: RefCell<Vec<Weak<Shared>>>,
     /// Whether an injector was ever made. Most nodes have none, and need not take a lock in each step.
     pub(crate) uses_injectors: Cell<bool>,
     /// Only engines that look for equal states have them.
@@ -84,7 +84,7 @@ pub(crate) struct Runtime {
 }
 
 /// Appends the text of a payload. Only this is compiled for each type of payload.
-type WritePayload<'p> = &'p dyn Fn(&mut Vec<u8>) -> serde_json::Result<()>;
+pub(crate) type WritePayload<'p> = &'p dyn Fn(&mut Vec<u8>) -> serde_json::Result<()>;
 
 pub(crate) struct Identity {
     pub(crate) id: NodeId,
@@ -124,7 +124,7 @@ impl Runtime {
             backlog: Backlog::default(),
             body: Cell::default(),
             polls: Cell::default(),
-            part_events: RefCell::default(),
+            parts: RefCell::default(),
             unrun_handlers: options.unrun_handlers,
             uses_injectors: Cell::new(false),
             fingerprints: options.fingerprints.map(|are_replies_duplicated| {
@@ -189,13 +189,13 @@ impl Runtime {
         self.polls.set(self.polls.get() + 1);
     }
 
-    pub(super) fn part_events(&self) -> Vec<Rc<dyn InjectedEvents>> {
-        self.part_events.borrow().iter().filter_map(Weak::upgrade).collect()
+    pub(super) fn parts(&self) -> Vec<Rc<Shared>> {
+        self.parts.borrow().iter().filter_map(Weak::upgrade).collect()
     }
 
     /// Whether events were injected into a part. It is asked after each step, so it does not allocate.
     pub(super) fn has_part_events(&self) -> bool {
-        self.part_events.borrow().iter().filter_map(Weak::upgrade).any(|events| !events.is_empty())
+        self.parts.borrow().iter().filter_map(Weak::upgrade).any(|part| part.has_injected_events())
     }
 
     pub(super) fn clear_tasks(&self) {
@@ -316,7 +316,7 @@ impl Runtime {
         self.reply_with(from, to, in_reply_to, &|text| write_json(text, payload));
     }
 
-    fn reply_with(&self, from: &NodeId, to: &NodeId, in_reply_to: u64, payload: WritePayload<'_>) {
+    pub(crate) fn reply_with(&self, from: &NodeId, to: &NodeId, in_reply_to: u64, payload: WritePayload<'_>) {
         let msg_id = self.fingerprints.is_none().then(|| self.next_msg_id.get());
         let ids = Ids { msg_id, in_reply_to: Some(in_reply_to) };
         let receivers = std::slice::from_ref(to);

@@ -1,26 +1,19 @@
 //! The status of a node, which hosts ask for when they make a report.
 
-use std::{
-    borrow::Borrow,
-    panic::{AssertUnwindSafe, catch_unwind},
-};
+use std::panic::{AssertUnwindSafe, catch_unwind};
 
-use super::Engine;
-use crate::{node::Node, part};
+use super::any_engine::AnyEngine;
 
 /// The maximum length of a status, in characters.
 const MAX_CHARS: usize = 100;
 /// Stands for the status of a node whose method has panicked.
 const PANICKED: &str = "unknown: its status method panicked";
 
-impl<N: Node> Engine<N> {
-    /// Returns what the node's `#[status]` method says, or else that of its first part that has one. `None` before `init`.
-    ///
-    /// Only the beginning of a long text is kept. A panic of the method is not a failure of the node, or a report would change
-    /// the verdict.
+impl AnyEngine {
+    /// See [`Engine::status`](super::Engine::status).
     pub fn status(&self) -> Option<String> {
-        let node: &N = self.state()?.borrow();
-        let status = catch_unwind(AssertUnwindSafe(|| part::status(node)));
+        let node = self.state.as_ref()?;
+        let status = catch_unwind(AssertUnwindSafe(|| node.status()));
         let status = status.unwrap_or_else(|_| Some(PANICKED.to_owned()))?;
 
         Some(short_line(&status))

@@ -2,14 +2,13 @@
 
 use futures_util::FutureExt;
 
-use super::{Engine, Phase};
-use crate::node::Node;
+use super::any_engine::{AnyEngine, Phase};
 
 /// After this number of polls in one step, no further round of the executor begins. If tasks are still ready then, the next
-/// [`deadline`](Engine::deadline) is now, so that tasks that always wake themselves or each other do not block input.
+/// [`deadline`](AnyEngine::deadline) is now, so that tasks that always wake themselves or each other do not block input.
 const MAX_POLLS_PER_STEP: usize = 1_000;
 
-impl<N: Node> Engine<N> {
+impl AnyEngine {
     /// Runs the handlers that take a handle up to their first `.await`, so that no later message or event overtakes them.
     #[inline]
     pub(super) fn begin_handlers(&mut self) {
@@ -52,7 +51,7 @@ impl<N: Node> Engine<N> {
             self.runtime().count_poll();
             self.finish_init();
         }
-        self.shared.set_state(None);
+        self.shared.state.take();
     }
 
     /// Polls the ready tasks. Returns false if there were none.
@@ -62,10 +61,8 @@ impl<N: Node> Engine<N> {
 
     /// Passes new tasks to the executor. Those of `#[init]` wait until there is a state.
     fn start_spawned(&mut self) {
-        if self.state().is_none() {
-            return;
-        }
-        self.shared.set_state(self.state());
+        let Some(state) = &self.state else { return };
+        self.shared.state.replace(state.shared());
         self.executor.take_spawned(&self.shared.runtime);
     }
 }

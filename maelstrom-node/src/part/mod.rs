@@ -16,7 +16,7 @@ use std::{
     rc::Rc,
 };
 
-pub(crate) use self::owner::{init, receive, shutdown, status, timers};
+pub(crate) use self::owner::{Member, init, parts, receive, shutdown, status, timers};
 use self::unlisted::MadeParts;
 pub use self::{
     handlers::{Handlers, SameState},
@@ -25,7 +25,7 @@ pub use self::{
     state::NodeState,
 };
 use crate::{
-    context::{Context, ForTasks},
+    context::{AnyContext, Context, ForTasks},
     error::Result,
     node::Node,
     wire::RawMessage,
@@ -110,7 +110,7 @@ impl<P: Node> Part<P> {
     /// # Panics
     /// Before the owner's `#[init]` has returned.
     pub fn ctx_for<N: Node>(part: &Self, owner: &Context<N>) -> Context<P> {
-        part.ctx().with_sender_of(owner)
+        Context::typed(part.ctx().any.with_sender_of(&owner.any))
     }
 
     /// Returns what a task of the part gets: its [`Handle`](crate::Handle), or an `Rc` if its `async` handlers take `&self`, and
@@ -142,7 +142,7 @@ impl<P: Node> Part<P> {
     pub fn receive<N: Node>(part: &Self, ctx: &Context<N>, message: &mut RawMessage<'_>) -> Result<()> {
         let running = part.running();
         let handle = |message: &mut RawMessage<'_>| {
-            running.ctx.handle_for(ctx, |ctx| running.with_state(|state| receive(state, ctx, message)))
+            running.handle_for(&ctx.any, |state, ctx| receive(state, ctx, message))
         };
         match running.prefix {
             "" => handle(message),
@@ -153,12 +153,20 @@ impl<P: Node> Part<P> {
     /// Handles an event of the owner that is one of the part.
     #[doc(hidden)]
     pub fn event<N: Node>(part: &Self, ctx: &Context<N>, event: P::Event) -> Result<()> {
-        let running = part.running();
-        running.ctx.handle_for(ctx, |ctx| running.with_state(|state| P::event(state, ctx, event)))
+        part.running().handle_for(&ctx.any, |state, ctx| P::event(state, ctx, event))
     }
 }
 
 impl<P: Node> Running<P> {
+    /// Handles a message or an event of the owner in this part. If the part has not replied, the owner gets the request
+    /// back, and replies to errors and panics.
+    fn handle_for<R>(&self, owner: &AnyContext, handle: impl FnOnce(&mut P::State, &Context<P>) -> R) -> R {
+        let ctx = Context::typed(self.ctx.any.with_request_of(owner));
+        let _request = ctx.any.return_request_to(owner);
+
+        self.with_state(|state| handle(state, &ctx))
+    }
+
     fn with_state<R>(&self, work: impl FnOnce(&mut P::State) -> R) -> R {
         <P::State as NodeState<P>>::access(&self.state, work).expect(
             "a part cannot handle a message while its owner borrows it: end the borrow before the next `.await`",

@@ -1,37 +1,40 @@
 //! What a node does with its parts: it starts them after itself, passes messages to them, and shuts them down.
 
 use std::{
-    any::type_name,
+    any::Any,
     borrow::Borrow,
     future::{poll_fn, ready},
+    marker::PhantomData,
     pin::pin,
     rc::Rc,
 };
 
 use super::{Handlers, NodeState, Part, PartMessages, Running, unlisted::MadeParts};
 use crate::{
-    context::{Context, Every},
+    any_node::{AnyEvent, AnyNode, Event, UnstartedNode, typed_event},
+    context::{AnyContext, Context, Every, WrapEvent},
     error::Result,
-    node::Node,
+    node::{MaybeFuture, Node},
     task::BoxFuture,
     wire::RawMessage,
 };
 
 /// Makes a node, and then starts its parts, one after another.
-pub(crate) fn init<N: Node>(ctx: &Context<N>, config: N::Config) -> BoxFuture<Result<N::State>> {
+pub(crate) fn init(ctx: &AnyContext, node: UnstartedNode) -> BoxFuture<Result<Box<dyn AnyNode>>> {
+    let UnstartedNode { messages, type_name, init } = node;
     let mut made = MadeParts::default();
-    let (state, ctx) = (made.collect(|| N::init(ctx, config)), ctx.detached());
+    let state = made.collect(|| init(ctx));
+    let ctx = ctx.detached();
 
     Box::pin(async move {
         let mut state = pin!(state.result());
         let state = poll_fn(|cx| made.collect(|| state.as_mut().poll(cx))).await?;
 
-        let parts = Borrow::<N>::borrow(&state).parts();
-        for (part, messages) in parts.iter().zip(N::MESSAGES.parts) {
-            part.0.start(&ctx, messages).await?;
+        for (part, messages) in state.parts().iter().zip(messages.parts) {
+            part.start(&ctx, messages).await?;
         }
 
-        made.warn_of_unstarted(type_name::<N>(), ctx.runtime());
+        made.warn_of_unstarted(type_name, ctx.runtime());
         Ok(state)
     })
 }
@@ -51,43 +54,82 @@ pub(crate) fn receive<N: Node>(
     N::receive(state, ctx, message)
 }
 
-/// Returns the recurring timers of a node and its parts.
-pub(crate) fn timers<N: Node>(node: &N) -> Vec<Every<N::Event>> {
-    let mut timers = node.timers();
-    for part in &node.parts() {
-        timers.append(&mut part.0.timers(node));
+/// Returns the parts of a node.
+pub(crate) fn parts<N: Node>(node: &N) -> Vec<Box<dyn Member>> {
+    // Most nodes have none, and so this conversion is not compiled for them.
+    if const { N::MESSAGES.parts.is_empty() } {
+        return Vec::new();
     }
-    timers
+    node.parts().into_iter().map(|part| part.0).collect()
+}
+
+/// Returns the recurring timers of a node and its parts.
+pub(crate) fn timers<N: Node>(node: &N) -> Vec<Every<AnyEvent>> {
+    all_timers(Every::erase(node.timers()), parts(node), node)
 }
 
 /// Returns the status of a node, or else that of its first part that has one.
 pub(crate) fn status<N: Node>(node: &N) -> Option<String> {
-    N::status_text(node).or_else(|| node.parts().iter().find_map(|part| part.0.status()))
+    match N::status_text(node) {
+        Some(status) => Some(status),
+        None => first_status(parts(node)),
+    }
 }
 
 /// Shuts a node down, and then its parts, the last first. Returns the first error.
 pub(crate) fn shutdown<N: Node>(state: &mut N::State, ctx: &Context<N>) -> BoxFuture<Result<()>> {
     let own = N::shutdown(state, ctx);
-    let parts = Borrow::<N>::borrow(state).parts();
+    shut_down_all(own, parts::<N>((*state).borrow()))
+}
+
+fn all_timers(
+    mut timers: Vec<Every<AnyEvent>>,
+    parts: Vec<Box<dyn Member>>,
+    owner: &dyn Any,
+) -> Vec<Every<AnyEvent>> {
+    for part in parts {
+        timers.append(&mut part.timers(owner));
+    }
+    timers
+}
+
+fn first_status(parts: Vec<Box<dyn Member>>) -> Option<String> {
+    parts.iter().find_map(|part| part.status())
+}
+
+fn shut_down_all(own: MaybeFuture<()>, parts: Vec<Box<dyn Member>>) -> BoxFuture<Result<()>> {
     Box::pin(async move {
         let mut result = own.result().await;
         for part in parts.iter().rev() {
-            result = result.and(part.0.shutdown().await);
+            result = result.and(part.shutdown().await);
         }
         result
     })
 }
 
+fn wrapper<Inner: 'static, Outer: Event>(wrap: fn(Inner) -> Outer) -> WrapEvent {
+    Rc::new(move |event| Box::new(wrap(typed_event(event))))
+}
+
+fn wrap_timers(timers: Vec<Every<AnyEvent>>, wrap: &WrapEvent) -> Vec<Every<AnyEvent>> {
+    let wrap_timer = |timer: Every<AnyEvent>| {
+        let wrap = Rc::clone(wrap);
+        timer.map(move |event| wrap(event))
+    };
+    timers.into_iter().map(wrap_timer).collect()
+}
+
 /// A part with the type of its owner's events. Made by generated code.
 #[expect(missing_debug_implementations, reason = "only generated code uses it")]
-pub struct BoundPart<N: Node>(Box<dyn PartOf<N>>);
+pub struct BoundPart<N: Node>(Box<dyn Member>, PhantomData<fn(N) -> N>);
 
-trait PartOf<N: Node> {
-    fn start(&self, _owner: &Context<N>, _messages: &'static PartMessages) -> BoxFuture<Result<()>> {
+/// A part of any type, or another block of handlers, as its owner sees it.
+pub(crate) trait Member {
+    fn start(&self, _owner: &AnyContext, _messages: &'static PartMessages) -> BoxFuture<Result<()>> {
         Box::pin(ready(Ok(())))
     }
 
-    fn timers(&self, owner: &N) -> Vec<Every<N::Event>>;
+    fn timers(&self, owner: &dyn Any) -> Vec<Every<AnyEvent>>;
 
     fn status(&self) -> Option<String> {
         None
@@ -101,9 +143,11 @@ trait PartOf<N: Node> {
 /// Another block of handlers. Of what a part has, it has only timers.
 struct OtherBlock<N: Handlers<B>, B>(fn(<N as Handlers<B>>::Event) -> <N as Node>::Event);
 
-impl<N: Handlers<B>, B: 'static> PartOf<N> for OtherBlock<N, B> {
-    fn timers(&self, owner: &N) -> Vec<Every<<N as Node>::Event>> {
-        Handlers::timers(owner).into_iter().map(|timer| timer.map(self.0)).collect()
+impl<N: Handlers<B>, B: 'static> Member for OtherBlock<N, B> {
+    fn timers(&self, owner: &dyn Any) -> Vec<Every<AnyEvent>> {
+        let owner: &N = owner.downcast_ref().expect("a block is bound to its own node");
+        let timers = Handlers::timers(owner).into_iter().map(|timer| timer.map(self.0));
+        Every::erase(timers.collect())
     }
 }
 
@@ -113,40 +157,43 @@ impl<N: Node> BoundPart<N> {
     where
         N: Handlers<B>,
     {
-        Self(Box::new(OtherBlock::<N, B>(event)))
+        Self(Box::new(OtherBlock::<N, B>(event)), PhantomData)
     }
 }
 
-struct Binding<P: Node, E> {
+struct Binding<P: Node> {
     part: Part<P>,
-    event: fn(P::Event) -> E,
+    wrap: WrapEvent,
 }
 
 impl<P: Node> Part<P> {
     /// Returns the part for its owner. `event` makes one of the owner's events.
     #[doc(hidden)]
     pub fn bind<N: Node>(part: &Self, event: fn(P::Event) -> N::Event) -> BoundPart<N> {
-        BoundPart(Box::new(Binding { part: Self(Rc::clone(&part.0)), event }))
+        let binding = Binding { part: Self(Rc::clone(&part.0)), wrap: wrapper(event) };
+        BoundPart(Box::new(binding), PhantomData)
     }
 }
 
-impl<N: Node, P: Node> PartOf<N> for Binding<P, N::Event> {
-    fn start(&self, owner: &Context<N>, messages: &'static PartMessages) -> BoxFuture<Result<()>> {
+impl<P: Node> Member for Binding<P> {
+    fn start(&self, owner: &AnyContext, messages: &'static PartMessages) -> BoxFuture<Result<()>> {
         let &PartMessages { name, prefix, .. } = messages;
-        let (part, ctx) = (Rc::clone(&self.part.0), owner.of_part::<P>(name, prefix, self.event));
+        let part = Rc::clone(&self.part.0);
+        let ctx = Context::<P>::typed(owner.of_part(name, prefix, Rc::clone(&self.wrap)));
+
         Box::pin(async move {
             let config = part.config.take().expect("a part is started once");
-            let state = init(&ctx, config).await;
+            let state = init(&ctx.any, UnstartedNode::new::<P>(config)).await;
             let state = state.map_err(|error| error.context(format_args!("starting the part `{name}`")))?;
-            let running = Running { state: ctx.keep_state(state), ctx, prefix };
+            let running = Running { state: ctx.keep_state(state.into_state::<P>()), ctx, prefix };
             assert!(part.running.set(running).is_ok(), "a part is started once");
             Ok(())
         })
     }
 
-    fn timers(&self, _owner: &N) -> Vec<Every<N::Event>> {
+    fn timers(&self, _owner: &dyn Any) -> Vec<Every<AnyEvent>> {
         let timers = self.part.running().with_state(|state| timers::<P>((*state).borrow()));
-        timers.into_iter().map(|timer| timer.map(self.event)).collect()
+        wrap_timers(timers, &self.wrap)
     }
 
     fn status(&self) -> Option<String> {

@@ -55,7 +55,7 @@ impl Participant {
         let init = json!({"src": id, "dest": id, "body": body}).to_string();
         engine.receive(Duration::ZERO, init.as_bytes());
         engine.take_output(&mut Output::default());
-        let ctx = engine.context(id.clone(), None);
+        let ctx = engine.context(id.clone());
         (engine, ctx)
     }
 

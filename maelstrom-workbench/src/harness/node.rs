@@ -1,11 +1,10 @@
 //! A node that is driven step by step: an engine in this process, or a program in lock step.
 
-use std::{any::Any, borrow::Borrow, io, rc::Rc, sync::Arc, time::Duration};
+use std::{any::Any, io, rc::Rc, sync::Arc, time::Duration};
 
 use maelstrom::{
-    __private::{RuntimeHashes, StateHash, StepUses},
-    Node,
-    engine::{Engine, Output},
+    __private::{AnyEngine, RuntimeHashes, StateHash, StepUses},
+    engine::Output,
     storage::Snapshot,
 };
 use rand::Rng;
@@ -51,22 +50,22 @@ pub(crate) trait SimulatedNode {
     /// Returns its state as text, if it implements `Debug`.
     fn debug_state(&mut self) -> io::Result<Option<String>>;
 
-    /// See [`Engine::status`]. A program tells it in a timed run for a report, and otherwise with its state.
+    /// See [`AnyEngine::status`]. A program tells it in a timed run for a report, and otherwise with its state.
     fn status(&self) -> Option<String>;
 
-    /// See [`Engine::begin_step`].
+    /// See [`AnyEngine::begin_step`].
     fn begin_step(&mut self, name: u64) -> io::Result<()>;
 
-    /// See [`Engine::state_hash`].
+    /// See [`AnyEngine::state_hash`].
     fn released_state_hash(&mut self) -> Option<u64>;
 
     /// Whether it makes observed steps. A node of a timed run does not, nor a program of an earlier release.
     fn is_observable(&self) -> bool;
 
-    /// See [`Engine::begin_observed_step`].
+    /// See [`AnyEngine::begin_observed_step`].
     fn begin_observed_step(&mut self, name: u64, outcome: u16) -> io::Result<()>;
 
-    /// See [`Engine::step_uses`].
+    /// See [`AnyEngine::step_uses`].
     fn step_uses(&self) -> StepUses;
 
     /// Whether an observable node may have drawn the jitter of a timer or of a backoff since its start.
@@ -76,7 +75,7 @@ pub(crate) trait SimulatedNode {
     fn hashes(&mut self, now: Duration) -> Option<NodeHashes>;
 }
 
-impl<N: Node> SimulatedNode for Engine<N> {
+impl SimulatedNode for AnyEngine {
     fn give(&mut self, now: Duration, input: &NodeInput) -> io::Result<()> {
         match input {
             NodeInput::Message(line) => self.receive_str(now, line),
@@ -88,36 +87,35 @@ impl<N: Node> SimulatedNode for Engine<N> {
     }
 
     fn take_output(&mut self, output: &mut Output) {
-        Engine::take_output(self, output);
+        Self::take_output(self, output);
     }
 
     fn output_len(&self) -> usize {
-        Engine::output_len(self)
+        Self::output_len(self)
     }
 
     fn deadline(&self) -> Option<Duration> {
-        Engine::deadline(self)
+        Self::deadline(self)
     }
 
     fn state(&self) -> Option<&dyn Any> {
-        let state: &N = Engine::state(self)?.borrow();
-        Some(state)
+        self.node()
     }
 
     fn is_short_of_threads(&self) -> bool {
-        maelstrom::__private::is_short_of_threads(self)
+        Self::is_short_of_threads(self)
     }
 
     fn debug_state(&mut self) -> io::Result<Option<String>> {
-        Ok(Engine::debug_state(self))
+        Ok(Self::debug_state(self))
     }
 
     fn status(&self) -> Option<String> {
-        Engine::status(self)
+        Self::status(self)
     }
 
     fn begin_step(&mut self, name: u64) -> io::Result<()> {
-        Engine::begin_step(self, name);
+        Self::begin_step(self, name);
         Ok(())
     }
 
@@ -126,20 +124,20 @@ impl<N: Node> SimulatedNode for Engine<N> {
     }
 
     fn is_observable(&self) -> bool {
-        Engine::is_observable(self)
+        Self::is_observable(self)
     }
 
     fn begin_observed_step(&mut self, name: u64, outcome: u16) -> io::Result<()> {
-        Engine::begin_observed_step(self, name, outcome);
+        Self::begin_observed_step(self, name, outcome);
         Ok(())
     }
 
     fn step_uses(&self) -> StepUses {
-        Engine::step_uses(self)
+        Self::step_uses(self)
     }
 
     fn may_have_jitter(&self) -> bool {
-        maelstrom::__private::has_drawn_jitter(self)
+        Self::has_drawn_jitter(self)
     }
 
     fn hashes(&mut self, now: Duration) -> Option<NodeHashes> {

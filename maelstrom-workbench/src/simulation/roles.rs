@@ -6,9 +6,9 @@ use std::{
 };
 
 use maelstrom::{
-    __private::{Embedded, Interception, UnrunHandlers},
+    __private::{AnyEngine, Embedded, Interception, UnrunHandlers, UnstartedNode},
     Node,
-    engine::{Engine, EngineOptions},
+    engine::EngineOptions,
 };
 use maelstrom_check::__private::CompactCollect;
 
@@ -17,7 +17,8 @@ use crate::{
     harness::node::{NodeStart, SimulatedNode},
 };
 
-type CreateNode = Arc<dyn Fn(usize, EngineOptions) -> Box<dyn SimulatedNode> + Send + Sync>;
+/// Returns the node with this index within its role.
+type Configure = Box<dyn Fn(usize) -> UnstartedNode + Send + Sync>;
 
 /// All roles, and what their nodes have in common.
 #[derive(Clone)]
@@ -46,7 +47,7 @@ pub(super) struct NodeType {
     pub(super) path: &'static str,
     pub(super) handlers: fn() -> UnrunHandlers,
     embedded: Option<&'static Embedded>,
-    create: CreateNode,
+    configure: Arc<Configure>,
 }
 
 impl Roles {
@@ -113,7 +114,7 @@ impl Roles {
         let index = names[..node].iter().filter(|other| role_of(other) == name).count();
 
         let options = options.interception(self.interception.as_ref(), started_at);
-        (self.type_of(&names[node], version).create)(index, options.unix_epoch(epoch).stored(stored))
+        self.type_of(&names[node], version).create(index, options.unix_epoch(epoch).stored(stored))
     }
 
     /// Returns the async runtime that some type of node has in it.
@@ -134,7 +135,7 @@ impl Roles {
     /// Panics if a type needs a configuration, and has none.
     pub(super) fn check_configurations(&self) {
         for version in self.iter().flat_map(|role| &role.versions) {
-            drop((version.create)(0, EngineOptions::new(0)));
+            drop(version.create(0, EngineOptions::new(0)));
         }
     }
 }
@@ -152,32 +153,44 @@ impl Role {
 impl NodeType {
     /// `config` gets the index of a node within its role.
     pub(super) fn new<N: Node>(config: impl Fn(usize) -> N::Config + Send + Sync + 'static) -> Self {
+        Self::with::<N>(Box::new(move |index| UnstartedNode::new::<N>(config(index))))
+    }
+
+    /// For a type that takes no configuration. `setter` is the method that would give it one.
+    pub(super) fn without_config<N: Node>(setter: &'static str) -> Self {
+        Self::with::<N>(Box::new(move |_| {
+            let none: Box<dyn Any> = Box::new(());
+            let Ok(config) = none.downcast() else { missing_config(setter) };
+            UnstartedNode::new::<N>(*config)
+        }))
+    }
+
+    fn with<N: Node>(configure: Configure) -> Self {
         Self {
             id: TypeId::of::<N>(),
             name: short_type_name::<N>(),
             path: type_name::<N>(),
             handlers: UnrunHandlers::of::<N>,
             embedded: Embedded::of::<N>(),
-            create: Arc::new(move |index, options| {
-                Box::new(Engine::<N>::configured_by(|| config(index), options))
-            }),
+            configure: Arc::new(configure),
         }
     }
 
-    /// For a type that takes no configuration. `setter` is the method that would give it one.
-    pub(super) fn without_config<N: Node>(setter: &'static str) -> Self {
-        Self::new::<N>(move |_| {
-            let none: Box<dyn Any> = Box::new(());
-            let config = none.downcast().unwrap_or_else(|_| {
-                panic!("the node's `#[init]` takes a configuration: set it with `Simulation::{setter}`")
-            });
-            *config
-        })
+    fn create(&self, index: usize, options: EngineOptions) -> Box<dyn SimulatedNode> {
+        Box::new(AnyEngine::configured_by(&mut || (self.configure)(index), options))
     }
+}
+
+fn missing_config(setter: &str) -> ! {
+    panic!("the node's `#[init]` takes a configuration: set it with `Simulation::{setter}`")
 }
 
 /// Returns `Node` for `path::Node<path::Parameter>`.
 pub(super) fn short_type_name<N>() -> &'static str {
-    let path = type_name::<N>().split('<').next();
+    without_paths(type_name::<N>())
+}
+
+fn without_paths(type_name: &'static str) -> &'static str {
+    let path = type_name.split('<').next();
     path.and_then(|path| path.rsplit("::").next()).unwrap_or("node")
 }

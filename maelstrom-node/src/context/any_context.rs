@@ -1,0 +1,238 @@
+//! A [`Context`](super::Context) without the type of its node, so that this code is compiled once.
+
+use std::{
+    any::Any,
+    cell::{Cell, OnceCell, RefCell},
+    panic::{AssertUnwindSafe, catch_unwind},
+    rc::{Rc, Weak},
+    thread,
+    time::Duration,
+};
+
+use super::{Injector, Timers, handle::Place, injector::AnyInjector, timers::SetTimer};
+use crate::{
+    any_node::{AnyEvent, Event},
+    engine::{Runtime, WritePayload},
+    error::{Error, Result},
+    wire::{NodeId, RawMessage, write_json},
+};
+
+pub(crate) struct AnyContext {
+    pub(super) shared: Rc<Shared>,
+    pub(super) sender: NodeId,
+    /// The `msg_id` of the request, until it has a reply.
+    pub(super) request: Cell<Option<u64>>,
+    expects_reply: bool,
+}
+
+/// What all contexts of a node share, or all of a part.
+pub(crate) struct Shared {
+    pub(crate) runtime: Rc<Runtime>,
+    pub(super) set_timer: SetTimer,
+    /// Made with the first injector, which knows the type of the events.
+    inbox: OnceCell<Box<dyn AnyInjector>>,
+    is_closed: Cell<bool>,
+    /// The name of the part's data in the storage: `outer/inner` for a part of a part, and empty for the node itself.
+    pub(super) storage: String,
+    /// What the types of the part's messages begin with.
+    pub(super) prefix: String,
+    /// The state for spawned tasks, if handlers share it. That of the node itself is set only while tasks run, since a test may
+    /// change or replace it in between.
+    pub(crate) state: RefCell<Option<Weak<dyn Any>>>,
+    /// The state for handles.
+    pub(crate) place: Place,
+}
+
+/// Makes an event of an owner from an event of its part.
+pub(crate) type WrapEvent = Rc<dyn Fn(AnyEvent) -> AnyEvent>;
+
+/// Gives a request that has no reply yet back to the context that it was taken from, also after a panic.
+pub(crate) struct BorrowedRequest<'c> {
+    borrower: &'c AnyContext,
+    owner: &'c AnyContext,
+}
+
+impl Shared {
+    pub(crate) fn of_node(timers: &Rc<Timers>) -> Rc<Self> {
+        let runtime = Rc::clone(&timers.runtime);
+        let timers = Rc::clone(timers);
+        let set_timer = Rc::new(move |delay, event| timers.after(delay, event));
+
+        Rc::new(Self::new(runtime, set_timer, Place::Lent(RefCell::default())))
+    }
+
+    fn new(runtime: Rc<Runtime>, set_timer: SetTimer, place: Place) -> Self {
+        Self {
+            runtime,
+            set_timer,
+            inbox: OnceCell::new(),
+            is_closed: Cell::new(false),
+            storage: String::new(),
+            prefix: String::new(),
+            state: RefCell::default(),
+            place,
+        }
+    }
+
+    pub(crate) fn injector<E: Event>(&self) -> Injector<E> {
+        self.runtime.uses_injectors.set(true);
+
+        let inbox = self.inbox.get_or_init(|| Box::new(Injector::<E>::new(&self.runtime.waker)));
+        if self.is_closed.get() {
+            inbox.close();
+        }
+
+        let inbox: &dyn Any = &**inbox;
+        inbox.downcast_ref::<Injector<E>>().expect("a node has one type of events").clone()
+    }
+
+    /// Returns whether another thread may inject an event.
+    pub(crate) fn has_injectors(&self) -> bool {
+        self.inbox.get().is_some_and(|inbox| inbox.is_shared())
+    }
+
+    pub(crate) fn has_injected_events(&self) -> bool {
+        self.inbox.get().is_some_and(|inbox| !inbox.is_empty())
+    }
+
+    pub(crate) fn pop_injected_event(&self) -> Option<AnyEvent> {
+        self.inbox.get()?.pop()
+    }
+
+    /// Moves the injected events of a part to the node's timers, which are due immediately.
+    pub(crate) fn deliver_injected_events(&self) {
+        while let Some(event) = self.pop_injected_event() {
+            (self.set_timer)(Duration::ZERO, event);
+        }
+    }
+
+    /// Refuses further injected events, and drops those that are queued.
+    pub(crate) fn close_inbox(&self) {
+        self.is_closed.set(true);
+        if let Some(inbox) = self.inbox.get() {
+            inbox.close();
+        }
+    }
+}
+
+impl Drop for Shared {
+    fn drop(&mut self) {
+        // A part may end before its engine.
+        self.close_inbox();
+    }
+}
+
+impl AnyContext {
+    /// Returns the context for a message from `sender`. `request` is its `msg_id` if it expects a reply.
+    #[inline]
+    pub(crate) fn new(shared: &Rc<Shared>, sender: NodeId, request: Option<u64>) -> Self {
+        let shared = Rc::clone(shared);
+        Self { shared, sender, request: Cell::new(request), expects_reply: request.is_some() }
+    }
+
+    #[inline]
+    pub(crate) fn runtime(&self) -> &Rc<Runtime> {
+        &self.shared.runtime
+    }
+
+    /// Returns a context with the same sender, and without a request.
+    pub(crate) fn detached(&self) -> Self {
+        self.with_sender_of(self)
+    }
+
+    /// Returns a context that belongs to no message, like the context of a timer.
+    pub(crate) fn own(&self) -> Self {
+        Self::new(&self.shared, self.runtime().identity().id.clone(), None)
+    }
+
+    pub(crate) fn with_sender_of(&self, owner: &Self) -> Self {
+        Self::new(&self.shared, owner.sender.clone(), None)
+    }
+
+    /// Returns a context of this node or part that takes over the owner's request.
+    pub(crate) fn with_request_of(&self, owner: &Self) -> Self {
+        Self::new(&self.shared, owner.sender.clone(), owner.request.take())
+    }
+
+    /// Lets the owner reply to errors and panics, unless this context has replied when the guard is dropped.
+    pub(crate) fn return_request_to<'c>(&'c self, owner: &'c Self) -> BorrowedRequest<'c> {
+        BorrowedRequest { borrower: self, owner }
+    }
+
+    /// Returns the own context of a part of this node.
+    pub(crate) fn of_part(&self, name: &str, prefix: &str, wrap: WrapEvent) -> Self {
+        let outer = &*self.shared;
+        let set_outer_timer = Rc::clone(&outer.set_timer);
+        let set_timer = Rc::new(move |delay, event| set_outer_timer(delay, wrap(event)));
+
+        let mut shared = Shared::new(Rc::clone(&outer.runtime), set_timer, Place::Part(RefCell::default()));
+        let slash = if outer.storage.is_empty() { "" } else { "/" };
+        shared.storage = format!("{}{slash}{name}", outer.storage);
+        shared.prefix = format!("{}{prefix}", outer.prefix);
+
+        let shared = Rc::new(shared);
+        outer.runtime.parts.borrow_mut().push(Rc::downgrade(&shared));
+        Self::new(&shared, outer.runtime.identity().id.clone(), None)
+    }
+
+    /// Notes that a handler of this node or part is about to run, if the host wants to know.
+    #[inline]
+    pub(crate) fn handler_runs(&self, method: &str) {
+        if let Some(unrun) = &self.shared.runtime.unrun_handlers {
+            unrun.cross_off(&self.shared.storage, method);
+        }
+    }
+
+    /// Runs the handler of a message, and answers its error or panic.
+    #[inline]
+    pub(crate) fn handle_message(
+        &self,
+        message: &mut RawMessage<'_>,
+        handler: &mut dyn FnMut(&mut RawMessage<'_>) -> Result<()>,
+    ) {
+        let result = catch_unwind(AssertUnwindSafe(|| handler(message)));
+        self.finish(result, &|| format!("handling `{}` from {}", message.kind(), message.src));
+    }
+
+    /// Handles the result of a handler: an error or a panic becomes the reply, or is logged if no reply is expected.
+    pub(crate) fn finish(&self, result: thread::Result<Result<()>>, doing: &dyn Fn() -> String) {
+        let error = match result {
+            Ok(Ok(())) => return,
+            Ok(Err(error)) if self.request.get().is_some() => error,
+            Ok(Err(error)) => return self.runtime().log(format_args!("failed while {}: {error}", doing())),
+            Err(panic) => self.runtime().report_panic(&doing(), panic),
+        };
+
+        if self.request.get().is_some() {
+            self.send_error(&error);
+        }
+    }
+
+    pub(crate) fn send_error(&self, error: &Error) {
+        self.send_reply(&|text| write_json(text, error));
+    }
+
+    /// Nothing happens if no reply is expected. A second reply is dropped and logged.
+    #[inline]
+    pub(crate) fn send_reply(&self, payload: WritePayload<'_>) {
+        let runtime = self.runtime();
+
+        match self.request.get() {
+            Some(request) => {
+                runtime.reply_with(&runtime.identity().id, &self.sender, request, payload);
+                // Afterwards, so that a panic in `payload` is still answered with an error.
+                self.request.set(None);
+            }
+            None if self.expects_reply => {
+                runtime.log(format_args!("dropped a second reply to {}", self.sender))
+            }
+            None => {}
+        }
+    }
+}
+
+impl Drop for BorrowedRequest<'_> {
+    fn drop(&mut self) {
+        self.owner.request.set(self.borrower.request.take());
+    }
+}

@@ -1,0 +1,375 @@
+//! The state machine that runs a node of any type.
+
+use std::{
+    any::Any,
+    cell::RefCell,
+    fmt,
+    panic::{AssertUnwindSafe, catch_unwind},
+    rc::Rc,
+    str::Utf8Error,
+    sync::Arc,
+    time::Duration,
+};
+
+use smol_str::format_smolstr;
+
+use super::{EngineOptions, Output, Runtime, embedded::Embedding, interception::Sandbox, links::Links};
+use crate::{
+    any_node::{AnyEvent, AnyNode, Event, UnstartedNode},
+    context::{AnyContext, Injector, Shared, Timers},
+    error::Result,
+    logging::Scope,
+    node::Node,
+    storage::Owner,
+    task::Executor,
+    wire::{NodeId, RawMessage},
+};
+
+/// An [`Engine`](super::Engine) without the type of its node. A host that uses it is compiled once, not for each type.
+pub struct AnyEngine {
+    pub(super) shared: Rc<Shared>,
+    pub(super) timers: Rc<Timers>,
+    pub(super) phase: Phase,
+    /// `None` until `init` has been handled, and while it is lent to tasks.
+    pub(super) state: Option<Box<dyn AnyNode>>,
+    pub(super) storage_owner: Option<Owner>,
+    /// The input lines that arrived before `init` was handled, with their numbers.
+    pub(super) queue: Vec<(u64, Box<str>)>,
+    /// Contexts only queue tasks for it, and never own it.
+    pub(super) executor: Executor,
+    pub(crate) lines_received: u64,
+    pub(super) outcome: Option<Result<()>>,
+    /// Only a node that runs tokio has one.
+    pub(super) embedding: Option<Box<Embedding>>,
+    /// Only a node whose calls to the system are intercepted has one. It is the last field, so that its threads outlive
+    /// all that may point into their locals.
+    pub(super) sandbox: Option<Box<Sandbox>>,
+}
+
+pub(super) enum Phase {
+    AwaitingInit(UnstartedNode),
+    /// `#[init]` is pending.
+    Initializing {
+        state: TaskResult<Box<dyn AnyNode>>,
+        ctx: AnyContext,
+    },
+    Running,
+    /// The input has ended, and tasks may finish.
+    ShuttingDown {
+        result: TaskResult<()>,
+        deadline: Duration,
+    },
+    Stopped,
+}
+
+/// The result of a task, once it has completed.
+pub(super) type TaskResult<T> = Rc<RefCell<Option<Result<T>>>>;
+
+impl AnyEngine {
+    pub fn new(node: UnstartedNode, mut options: EngineOptions) -> Self {
+        let storage_owner = options.storage_owner.take();
+        let embedding = Embedding::of(node.messages, options.seed);
+        let timers = Rc::new(Timers::new(Rc::new(Runtime::new(options))));
+        let shared = Shared::of_node(&timers);
+        Self {
+            executor: Executor::new(Arc::clone(&shared.runtime.waker)),
+            shared,
+            timers,
+            lines_received: 0,
+            phase: Phase::AwaitingInit(node),
+            state: None,
+            storage_owner,
+            queue: Vec::new(),
+            outcome: None,
+            embedding,
+            sandbox: None,
+        }
+    }
+
+    pub fn receive(&mut self, now: Duration, line: &[u8]) {
+        self.receive_line(now, line, str::from_utf8(line));
+    }
+
+    pub fn receive_str(&mut self, now: Duration, line: &str) {
+        self.receive_line(now, line.as_bytes(), Ok(line));
+    }
+
+    fn receive_line(&mut self, now: Duration, line: &[u8], text: Result<&str, Utf8Error>) {
+        if self.sandbox.is_some() {
+            return self.in_sandbox(now, |engine| engine.receive_line(now, line, text));
+        }
+        if self.is_outside_embedded() {
+            return self
+                .in_embedded(Some(self.lines_received), |engine| engine.receive_line(now, line, text));
+        }
+        let _logging = Scope::enter(&self.shared.runtime);
+        self.runtime().set_now(now);
+        let number = self.lines_received;
+        self.lines_received += 1;
+        if let Some(fingerprints) = self.runtime().fingerprints()
+            && !fingerprints.observation.is_active()
+        {
+            *self.runtime().rng().borrow_mut() = fingerprints.rng_for(line);
+        }
+        self.handle_line(number, line, text);
+    }
+
+    pub(super) fn handle_line(&mut self, number: u64, line: &[u8], text: Result<&str, Utf8Error>) {
+        if self.outcome.is_some() {
+            return;
+        }
+        let previous = self.runtime().handled.replace(Some(number));
+        let mut message = RawMessage::empty();
+        if let Some(text) = self.runtime().read_line(line, text, &mut message) {
+            self.handle_message(&mut message, number, text);
+            self.begin_handlers();
+        }
+        self.run_tasks();
+        self.runtime().handled.set(previous);
+    }
+
+    pub fn advance(&mut self, now: Duration) {
+        if self.sandbox.is_some() {
+            return self.in_sandbox(now, |engine| engine.advance(now));
+        }
+        if self.is_outside_embedded() {
+            return self.in_embedded(None, |engine| engine.advance(now));
+        }
+        let _logging = Scope::enter(&self.shared.runtime);
+        self.runtime().set_now(now);
+        if self.outcome.is_some() {
+            return;
+        }
+
+        if let Phase::Running = self.phase {
+            if self.runtime().uses_injectors.get() {
+                self.handle_injected_events();
+            }
+            let next_id = self.timers.next_id();
+            while let Some(event) = self.timers.pop_due(next_id) {
+                self.handle_event(event);
+            }
+        }
+        self.runtime().sleepers.wake(now);
+        self.runtime().time_out_batches();
+        self.run_tasks();
+    }
+
+    fn handle_injected_events(&mut self) {
+        while let Some(event) = self.shared.pop_injected_event() {
+            self.handle_event(event);
+        }
+        for part in self.runtime().parts() {
+            part.deliver_injected_events();
+        }
+    }
+
+    pub(crate) fn inject(&mut self, now: Duration, event: AnyEvent) {
+        if self.is_outside_embedded() {
+            return self.in_embedded(None, |engine| engine.inject(now, event));
+        }
+        let _logging = Scope::enter(&self.shared.runtime);
+        self.runtime().set_now(now);
+        self.handle_event(event);
+        self.run_tasks();
+    }
+
+    pub fn set_unix_epoch(&mut self, unix_epoch: Duration) {
+        self.runtime().unix_epoch.set(unix_epoch);
+    }
+
+    pub fn reseed(&mut self, seed: u64) {
+        self.runtime().rng().replace(rand::SeedableRng::seed_from_u64(seed));
+        if let Some(sandbox) = &mut self.sandbox {
+            sandbox.reseed(seed);
+        }
+    }
+
+    pub fn take_output(&mut self, output: &mut Output) {
+        self.runtime().take_output(output);
+    }
+
+    pub fn output_len(&self) -> usize {
+        self.runtime().output.borrow().bytes.len()
+    }
+
+    /// Returns the approximate size of the records in the output, in bytes.
+    pub(crate) fn writes_len(&self) -> usize {
+        self.runtime().output.borrow().writes_len
+    }
+
+    pub fn deadline(&self) -> Option<Duration> {
+        if self.outcome.is_some() {
+            return None;
+        }
+        if self.executor.is_ready() {
+            return Some(self.runtime().now());
+        }
+        let pending = self.runtime().sleepers.deadline().into_iter().chain(self.runtime().startup.deadline());
+        let pending = pending.chain(self.runtime().links.deadline(self.runtime().now()));
+        let embedding = self.embedding.as_ref().filter(|_| self.is_outside_embedded());
+        let pending = pending.chain(embedding.and_then(|embedding| embedding.deadline(self.runtime().now())));
+        match &self.phase {
+            Phase::Running if self.has_injected_events() => Some(self.runtime().now()),
+            Phase::Running => pending.chain(self.timers.deadline()).min(),
+            Phase::ShuttingDown { deadline, .. } => pending.chain([*deadline]).min(),
+            Phase::Initializing { .. } => pending.min(),
+            Phase::AwaitingInit(_) | Phase::Stopped => None,
+        }
+    }
+
+    pub fn outcome(&self) -> Option<&Result<()>> {
+        self.outcome.as_ref()
+    }
+
+    pub fn id(&self) -> Option<&NodeId> {
+        self.runtime().id()
+    }
+
+    /// Returns the node, or `None` before `init` has been handled.
+    pub fn node(&self) -> Option<&dyn Any> {
+        Some(self.state.as_ref()?.node())
+    }
+
+    pub fn debug_state(&self) -> Option<String> {
+        Some(format!("{:?}", self.state.as_ref()?.debug()?))
+    }
+
+    pub(crate) fn state<N: Node>(&self) -> Option<&N::State> {
+        Some(self.state.as_ref()?.state::<N>())
+    }
+
+    pub(crate) fn state_mut<N: Node>(&mut self) -> Option<&mut N::State> {
+        Some(self.state.as_mut()?.state_mut::<N>())
+    }
+
+    pub(crate) fn injector<E: Event>(&self) -> Injector<E> {
+        self.shared.injector()
+    }
+
+    pub fn has_injectors(&self) -> bool {
+        self.shared.has_injectors()
+            || self.runtime().parts().iter().any(|part| part.has_injectors())
+            || !self.executor.tasks.is_empty()
+            || self.is_outside_embedded()
+    }
+
+    fn has_injected_events(&self) -> bool {
+        self.runtime().uses_injectors.get()
+            && (self.shared.has_injected_events() || self.runtime().has_part_events())
+    }
+
+    /// Returns the context for a message from `sender`; `request` is its `msg_id` if it expects a reply.
+    pub(crate) fn context(&self, sender: NodeId, request: Option<u64>) -> AnyContext {
+        AnyContext::new(&self.shared, sender, request)
+    }
+
+    pub(crate) fn runtime(&self) -> &Runtime {
+        &self.shared.runtime
+    }
+
+    fn handle_message(&mut self, message: &mut RawMessage<'_>, number: u64, line: &str) {
+        if let Some(in_reply_to) = message.body.in_reply_to {
+            self.runtime().calls.complete(in_reply_to, message, line);
+            if let Some(fingerprints) = self.runtime().fingerprints() {
+                fingerprints.replied(in_reply_to);
+            }
+            return;
+        }
+        if message.kind() == "init" {
+            self.handle_init(message);
+            return;
+        }
+        self.runtime().finish_startup();
+        match (&self.phase, self.state.as_deref_mut()) {
+            (Phase::Running, Some(state)) if Links::handles(message.kind()) => {
+                let shared = &self.shared;
+                let mut handle =
+                    |message: &mut RawMessage<'_>, bytes| Self::dispatch(shared, state, message, bytes);
+                shared.runtime.receive_on_link(message, &mut handle);
+            }
+            (Phase::Running, Some(state)) => Self::dispatch(&self.shared, state, message, line.len()),
+            (Phase::AwaitingInit(_) | Phase::Initializing { .. }, _) => self.enqueue(message, number, line),
+            (Phase::Running | Phase::ShuttingDown { .. } | Phase::Stopped, _) => {}
+        }
+    }
+
+    /// Runs the handler of a message, whose text has this length.
+    #[inline]
+    fn dispatch(shared: &Rc<Shared>, state: &mut dyn AnyNode, message: &mut RawMessage<'_>, bytes: usize) {
+        shared.runtime.handled_bytes.set(bytes);
+        let ctx = AnyContext::new(shared, message.src.clone(), message.body.msg_id);
+        state.receive(ctx, message);
+        shared.runtime.handler_returned(format_args!("`{}`", message.kind()));
+    }
+
+    /// Keeps a message until `init` has been handled, if there is room.
+    fn enqueue(&mut self, message: &RawMessage<'_>, number: u64, line: &str) {
+        if self.runtime().admit_before_init(message, line.len()) {
+            self.queue.push((number, line.into()));
+        }
+    }
+
+    fn handle_event(&mut self, event: AnyEvent) {
+        let (Phase::Running, Some(state)) = (&self.phase, self.state.as_deref_mut()) else { return };
+        // The handler takes the event.
+        let name = format_smolstr!("{event:?}");
+        self.shared.runtime.mix(&name);
+        let ctx = AnyContext::new(&self.shared, self.shared.runtime.identity().id.clone(), None);
+        let result = catch_unwind(AssertUnwindSafe(|| state.event(&ctx, event)));
+        ctx.finish(result, &|| format!("handling the event {name}"));
+        self.runtime().handler_returned(EventName(&name));
+        self.begin_handlers();
+    }
+
+    pub(super) fn stop(&mut self, outcome: Result<()>) {
+        // The locals of a task may use its handle when they are dropped.
+        self.shared.place.lend(&mut self.state, || {
+            self.executor.tasks.clear();
+            self.shared.runtime.clear_tasks();
+        });
+        self.shared.close_inbox();
+        self.runtime().parts().iter().for_each(|part| part.close_inbox());
+        self.outcome = Some(outcome);
+    }
+
+    /// Drops the node's state, its tasks and its timers.
+    pub(super) fn release(&mut self) {
+        let _logging = Scope::enter(&self.shared.runtime);
+        // Contexts, timers and injectors that outlive the engine must not keep anything of the node alive.
+        self.stop(Ok(()));
+        self.phase = Phase::Stopped;
+        self.state = None;
+        self.timers.clear();
+    }
+}
+
+impl Drop for AnyEngine {
+    fn drop(&mut self) {
+        self.release_in_sandbox();
+    }
+}
+
+impl fmt::Debug for AnyEngine {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Engine")
+            .field("id", &self.id())
+            .field("now", &self.runtime().now())
+            .field("deadline", &self.deadline())
+            .field("tasks", &self.executor.tasks.len())
+            .field("calls", &self.runtime().calls.len())
+            .field("sleepers", &self.runtime().sleepers.len())
+            .field("outcome", &self.outcome)
+            .finish_non_exhaustive()
+    }
+}
+
+/// Names the handler of an event, given its `Debug` text. Observers seldom ask for the name.
+struct EventName<'e>(&'e str);
+
+impl fmt::Display for EventName<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let variant = self.0.split(|c: char| !c.is_alphanumeric() && c != '_').next().unwrap_or_default();
+        write!(f, "the event `{variant}`")
+    }
+}

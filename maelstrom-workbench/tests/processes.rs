@@ -30,7 +30,7 @@ use maelstrom_workbench::{
 };
 use rustix::process::{Pid, Signal, kill_process};
 use tempfile::TempDir;
-use test_support::processes::assert_gone;
+use test_support::{processes::assert_gone, time::ms};
 
 use crate::process_tests::{changes, limits, mistakes, startup};
 
@@ -96,10 +96,6 @@ fn main() {
         mistakes::a_crash_shows_the_beginning_of_a_long_trace,
         limits::endless_output_fits_in_400_mb,
     ]);
-}
-
-const fn ms(millis: u64) -> Duration {
-    Duration::from_millis(millis)
 }
 
 /// Echo with a different timeout, and optionally a generator that panics.

@@ -14,6 +14,7 @@ use maelstrom_workbench::{
     Run, Simulation, Value, journal::EventKind, nemesis::Nemesis, topology::Topology, workload,
 };
 use serde_json::Value as Json;
+use test_support::time::ms;
 
 #[allow(dead_code, unused_imports, reason = "its `main` and its tests are not called")]
 #[path = "../../src/hardened/broadcast.rs"]
@@ -21,10 +22,6 @@ mod broadcast;
 #[allow(dead_code, unused_imports, reason = "its `main` and its tests are not called")]
 #[path = "../../src/hardened/broadcast-fast.rs"]
 mod broadcast_fast;
-
-const fn ms(millis: u64) -> Duration {
-    Duration::from_millis(millis)
-}
 
 /// Number of runs of each example under faults.
 const SEEDS: u64 = 20;

@@ -11,6 +11,7 @@ use maelstrom_workbench::{
     workload,
 };
 use nix::sys::resource::{UsageWho, getrusage};
+use test_support::time::secs;
 
 #[allow(dead_code, unused_imports, reason = "its `main` and its tests are not called")]
 #[path = "../../src/workloads/gossip-broadcast.rs"]
@@ -32,10 +33,6 @@ const LATENCY: Duration = Duration::from_millis(100);
 const RATE: u32 = 50;
 /// The argument with which this program measures one run, since a process has only one peak of memory.
 const ONE_RUN: &str = "--values";
-
-const fn seconds(count: u64) -> Duration {
-    Duration::from_secs(count)
-}
 
 fn main() {
     let values = measure::option(ONE_RUN, 0);
@@ -75,7 +72,7 @@ fn bytes_per_value(scale: u64) {
 }
 
 fn bytes_in_3e<N: Node>(simulation: Simulation<N>, length: u64) -> f64 {
-    let report = valid(simulation.nodes(25).rate(2.0 * f64::from(RATE)).time_limit(seconds(length)));
+    let report = valid(simulation.nodes(25).rate(2.0 * f64::from(RATE)).time_limit(secs(length)));
     bytes_per_broadcast(&report)
 }
 
@@ -190,14 +187,14 @@ fn only_broadcasts(nodes: usize, values: u64) -> Simulation<Annotated> {
 }
 
 fn cluster(nodes: usize) -> Simulation<Annotated> {
-    Simulation::<Annotated>::without_model().nodes(nodes).time_limit(seconds(10_000)).falls_silent(seconds(5))
+    Simulation::<Annotated>::without_model().nodes(nodes).time_limit(secs(10_000)).falls_silent(secs(5))
 }
 
 /// Gives these values to the nodes in turn.
 async fn broadcast(cluster: &TestCluster<Annotated>, values: Range<u64>) -> Result<(), ScenarioError> {
     for (value, node) in values.zip(cluster.nodes().iter().cycle()) {
         cluster.client(node).broadcast(value).await?;
-        cluster.sleep(seconds(1) / RATE).await;
+        cluster.sleep(secs(1) / RATE).await;
     }
     Ok(())
 }

@@ -229,13 +229,12 @@ mod tests {
         nemesis::{Nemesis, Targets},
         workload,
     };
-    use test_support::soak::{Soak, some_seeds};
+    use test_support::{
+        soak::{Soak, some_seeds},
+        time::secs,
+    };
 
     use super::*;
-
-    const fn secs(secs: u64) -> Duration {
-        Duration::from_secs(secs)
-    }
 
     fn node(id: &str) -> TestNode<Broadcast> {
         TestNode::with_seed(COLLECT, 0, id, ["n0", "n1", "n2"])

@@ -35,13 +35,12 @@ mod tests {
         nemesis::{Nemesis, Targets},
         workload::LinKv,
     };
-    use test_support::soak::{Soak, some_seeds};
+    use test_support::{
+        soak::{Soak, some_seeds},
+        time::secs,
+    };
 
     use super::*;
-
-    const fn secs(secs: u64) -> Duration {
-        Duration::from_secs(secs)
-    }
 
     fn kills() -> Nemesis {
         Nemesis::kills().targets(Targets::All).interval(secs(2)).recovery(secs(2))

@@ -94,7 +94,10 @@ mod tests {
         nemesis::{Nemesis, Targets},
         workload::TxnListAppend,
     };
-    use test_support::soak::{Soak, some_seeds};
+    use test_support::{
+        soak::{Soak, some_seeds},
+        time::secs,
+    };
 
     use super::*;
 
@@ -118,10 +121,6 @@ mod tests {
         {
             assert_eq!(Lists::is_read_only(&serde_json::from_value(txn).unwrap()), is_read_only);
         }
-    }
-
-    fn secs(secs: u64) -> Duration {
-        Duration::from_secs(secs)
     }
 
     fn simulation() -> Simulation<Database> {

@@ -15,10 +15,7 @@ use maelstrom_workbench::{
     nemesis::{Nemesis, Targets},
     workload::{GCounter, GSet, PnCounter, UniqueIds},
 };
-
-const fn secs(secs: u64) -> Duration {
-    Duration::from_secs(secs)
-}
+use test_support::time::secs;
 
 /// Returns the explanations of the first invalid run.
 fn explanations<N: maelstrom::Node>(simulation: Simulation<N>) -> Vec<String> {

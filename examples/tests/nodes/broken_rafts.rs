@@ -17,15 +17,12 @@ use maelstrom_workbench::{
     search::RUNS_PER_ROUND,
     workload::LinKv,
 };
+use test_support::time::ms;
 
 use crate::raft_bugs::{
     AlwaysTruncates, CountsOldVotes, CountsReplicas, ForgetsVote, ReadsUnasked, cluster_of_figure_8,
     small_cluster,
 };
-
-const fn ms(millis: u64) -> Duration {
-    Duration::from_millis(millis)
-}
 
 /// Returns the first invalid run with its explanation, and checks that all runs up to it are valid with the paper's
 /// rules.

@@ -3,8 +3,9 @@
 #![deny(nonstandard_style, unfulfilled_lint_expectations)]
 
 use maelstrom::{Context, ErrorCode, testing::json};
+use test_support::time::ms;
 
-use crate::{ms, start};
+use crate::start;
 
 #[derive(Default)]
 struct Store {

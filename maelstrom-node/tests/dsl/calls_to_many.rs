@@ -4,8 +4,9 @@ use maelstrom::{
     Context, Message, NodeId, Result,
     testing::{RequestId, TestNode, Value, json},
 };
+use test_support::time::ms;
 
-use crate::{ms, start};
+use crate::start;
 
 type Votes = Vec<(NodeId, bool)>;
 

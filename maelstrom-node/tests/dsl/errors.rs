@@ -4,6 +4,7 @@ use std::{error::Error as StdError, fmt, num::ParseIntError};
 
 use maelstrom::{CallError, Context, Error, ErrorCode, Later, testing::json};
 use serde::{Deserialize, Serialize};
+use test_support::time::ms;
 
 use crate::start;
 
@@ -66,7 +67,7 @@ impl Store {
     #[rpc(reply(name))]
     async fn borrowed(&self, ctx: &Context<Self>, ok: bool) -> Answer<&str> {
         answer(ok, ())?;
-        ctx.sleep(crate::ms(1)).await;
+        ctx.sleep(ms(1)).await;
         Ok(&self.name)
     }
 

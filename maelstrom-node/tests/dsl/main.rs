@@ -11,14 +11,8 @@ mod retries;
 mod round_trip;
 mod versions;
 
-use std::time::Duration;
-
 use maelstrom::{Node, testing::TestNode};
 
 fn start<N: Node<Config = ()>>() -> TestNode<N> {
     TestNode::new("n1", ["n1", "n2", "n3", "n4"])
-}
-
-fn ms(millis: u64) -> Duration {
-    Duration::from_millis(millis)
 }

@@ -4,8 +4,9 @@ use maelstrom::{
     Backoff, Context, Result,
     testing::{Value, json},
 };
+use test_support::time::ms;
 
-use crate::{ms, start};
+use crate::start;
 
 #[derive(Default)]
 struct Proxy;

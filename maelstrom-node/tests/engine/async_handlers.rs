@@ -16,10 +16,7 @@ use maelstrom::{
     future, oneshot,
     testing::{RequestId, TestNode, Value, json},
 };
-
-const fn ms(millis: u64) -> Duration {
-    Duration::from_millis(millis)
-}
+use test_support::time::ms;
 
 /// Sends requests in every possible way.
 #[derive(Default)]

@@ -2,7 +2,7 @@
 
 #![allow(clippy::unused_async, reason = "some test only how an `async` handler begins")]
 
-use std::{cell::Cell, collections::BTreeSet, fmt::Debug, time::Duration};
+use std::{cell::Cell, collections::BTreeSet, fmt::Debug};
 
 use maelstrom::{
     __private::{RuntimeHashes, StateHash},
@@ -11,6 +11,7 @@ use maelstrom::{
     oneshot,
     testing::{TestNode, Value, json},
 };
+use test_support::time::ms;
 
 use crate::support::{Host, INIT};
 
@@ -108,10 +109,6 @@ mod elsewhere {
             Self::slowly(node, ctx, "timer").await;
         }
     }
-}
-
-fn ms(millis: u64) -> Duration {
-    Duration::from_millis(millis)
 }
 
 fn start<N: Node<Config = ()>>() -> TestNode<N> {

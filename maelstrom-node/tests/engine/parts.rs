@@ -6,10 +6,7 @@ use maelstrom::{
     Context, Error, NodeId, Part, RawMessage, Result, Timer,
     testing::{TestNode, Value, json},
 };
-
-const fn ms(millis: u64) -> Duration {
-    Duration::from_millis(millis)
-}
+use test_support::time::ms;
 
 /// Has every kind of handler, with `&mut self`.
 struct Journal {

@@ -1,6 +1,6 @@
 //! `#[message(reliable)]`, between nodes whose messages the test carries. The workbench's test `reliable` has the faults.
 
-use std::{cell::RefCell, collections::BTreeMap, time::Duration};
+use std::{cell::RefCell, collections::BTreeMap};
 
 use maelstrom::{
     Context, Error, ErrorCode, Message, Node, Part, Result,
@@ -8,6 +8,7 @@ use maelstrom::{
     storage::{Batch, Snapshot},
     testing::{TestNode, Value, json},
 };
+use test_support::time::ms;
 
 use crate::support::{Host, INIT};
 
@@ -87,10 +88,6 @@ impl Patient {
     fn add(&self, number: u64) {
         self.numbers.borrow_mut().push(number);
     }
-}
-
-fn ms(millis: u64) -> Duration {
-    Duration::from_millis(millis)
 }
 
 fn node(name: &str) -> TestNode<Notes> {

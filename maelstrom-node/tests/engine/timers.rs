@@ -15,10 +15,7 @@ use maelstrom::{
     Context, InjectError, Later, Reply, Timer,
     engine::{Engine, EngineOptions, Output},
 };
-
-const fn ms(millis: u64) -> Duration {
-    Duration::from_millis(millis)
-}
+use test_support::time::ms;
 
 /// Records when its timers ran.
 #[derive(Default)]

@@ -17,6 +17,7 @@ use maelstrom_workbench::{
 };
 use runtime::gossip::{Gossip, Peers};
 use serde_json::Value;
+use test_support::time::ms;
 
 checks![
     a_durable_change_survives_in_every_order,
@@ -35,10 +36,6 @@ checks![
     a_node_that_joins_is_not_forgotten,
     chosen_peers_outlive_a_restart,
 ];
-
-const fn ms(millis: u64) -> Duration {
-    Duration::from_millis(millis)
-}
 
 #[derive(Clone, Copy, Debug, Hash)]
 struct Tuning {

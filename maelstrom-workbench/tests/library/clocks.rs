@@ -8,15 +8,12 @@ use maelstrom_workbench::{
     checker::Verdict,
     workload::{Echo, GSet},
 };
+use test_support::time::ms;
 
 use crate::support::{
     counterexample::{assert_fails, assert_verdict},
     register::Model,
 };
-
-const fn ms(millis: u64) -> Duration {
-    Duration::from_millis(millis)
-}
 
 /// A register on n0, which others may cache for 100 ms. A write waits before it takes effect.
 #[derive(Debug, Default)]

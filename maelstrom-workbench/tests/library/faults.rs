@@ -16,14 +16,7 @@ use maelstrom_workbench::{
     nemesis::{Fault, FaultKind, Nemesis, Targets},
     workload::{Broadcast, Echo, GSet, LinKv, UniqueIds},
 };
-
-const fn ms(millis: u64) -> Duration {
-    Duration::from_millis(millis)
-}
-
-const fn secs(secs: u64) -> Duration {
-    Duration::from_secs(secs)
-}
+use test_support::time::{ms, secs};
 
 /// Sends all its values to all other nodes, four times a second.
 #[derive(Default)]

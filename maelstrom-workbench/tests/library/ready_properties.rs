@@ -14,10 +14,7 @@ use maelstrom_workbench::{
     nemesis::Nemesis,
     run_report::{ReportData, RunInfo},
 };
-
-const fn ms(millis: u64) -> Duration {
-    Duration::from_millis(millis)
-}
+use test_support::time::ms;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 enum Manner {

@@ -9,12 +9,9 @@ use maelstrom_workbench::{
     history::Kind,
     nemesis::{Nemesis, Targets},
 };
+use test_support::time::ms;
 
 use crate::support::register::{Hasty, Model};
-
-const fn ms(ms: u64) -> Duration {
-    Duration::from_millis(ms)
-}
 
 /// A register on n0. The other nodes forward requests to it.
 #[derive(Default)]

@@ -9,10 +9,7 @@ use maelstrom_workbench::{
     nemesis::Nemesis,
     workload::{Echo, GCounter},
 };
-
-const fn secs(secs: u64) -> Duration {
-    Duration::from_secs(secs)
-}
+use test_support::time::secs;
 
 fn outcome(run: &Run) -> (Verdict, Vec<&str>) {
     (run.verdict(), run.problems.iter().map(|problem| &*problem.text).collect())

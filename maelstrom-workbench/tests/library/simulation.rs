@@ -18,14 +18,7 @@ use maelstrom_workbench::{
     network::Distribution,
     workload::{Broadcast, Echo, GCounter, GSet, LinKv, PnCounter, UniqueIds, Workload},
 };
-
-const fn ms(millis: u64) -> Duration {
-    Duration::from_millis(millis)
-}
-
-const fn secs(secs: u64) -> Duration {
-    Duration::from_secs(secs)
-}
+use test_support::time::{ms, secs};
 
 /// Gossips all values to its neighbours. Its configuration is the bug that it has, if any.
 #[derive(Default)]

@@ -1,6 +1,6 @@
 //! Faults of single messages: in schedules, and as the result of shrinking.
 
-use std::{collections::BTreeMap, time::Duration};
+use std::collections::BTreeMap;
 
 use maelstrom::{Context, NodeId};
 use maelstrom_workbench::{
@@ -13,11 +13,7 @@ use maelstrom_workbench::{
     shrink::Shrunk,
     workload::{Broadcast, GCounter},
 };
-use test_support::fixtures::SendsOnce;
-
-const fn ms(millis: u64) -> Duration {
-    Duration::from_millis(millis)
-}
+use test_support::{fixtures::SendsOnce, time::ms};
 
 /// A counter whose nodes tell each other each addition once. It survives reordering, and nothing else.
 #[derive(Default)]

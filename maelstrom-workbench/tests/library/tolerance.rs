@@ -17,10 +17,7 @@ use maelstrom_workbench::{
     nemesis::Nemesis,
     workload::GSet,
 };
-
-const fn ms(millis: u64) -> Duration {
-    Duration::from_millis(millis)
-}
+use test_support::time::ms;
 
 /// Measures how late messages are.
 #[derive(Debug, Default)]

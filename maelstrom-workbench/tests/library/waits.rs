@@ -9,10 +9,7 @@ use maelstrom_workbench::{
     nemesis::Nemesis,
     workload::{Broadcast, Echo},
 };
-
-const fn s(seconds: u64) -> Duration {
-    Duration::from_secs(seconds)
-}
+use test_support::time::secs;
 
 /// Replies after seven seconds, which is longer than clients wait by default.
 #[derive(Default)]
@@ -22,7 +19,7 @@ struct Slow;
 impl Slow {
     #[rpc(reply(echo))]
     async fn echo(&self, ctx: &Context<Self>, echo: String) -> String {
-        ctx.sleep(s(7)).await;
+        ctx.sleep(secs(7)).await;
         echo
     }
 }
@@ -41,7 +38,7 @@ impl<const SECONDS: u64> Late<SECONDS> {
     #[rpc]
     fn broadcast(&mut self, ctx: &Context<Self>, message: u64) {
         self.seen.insert(message);
-        ctx.after(s(SECONDS), LateEvent::PassOn { message });
+        ctx.after(secs(SECONDS), LateEvent::PassOn { message });
     }
 
     #[event]
@@ -61,7 +58,7 @@ impl<const SECONDS: u64> Late<SECONDS> {
 }
 
 fn late<const SECONDS: u64>() -> Simulation<Late<SECONDS>> {
-    Simulation::new(Broadcast).nodes(2).rate(10.0).time_limit(s(2))
+    Simulation::new(Broadcast).nodes(2).rate(10.0).time_limit(secs(2))
 }
 
 /// Returns how each operation has ended, and after how many milliseconds, rounded down to 50.
@@ -84,7 +81,7 @@ fn pause_before_final_reads(run: &Run) -> u64 {
 
 #[test]
 fn clients_wait_as_long_as_the_test_says() {
-    let slow = || Simulation::<Slow>::new(Echo).nodes(1).time_limit(s(20));
+    let slow = || Simulation::<Slow>::new(Echo).nodes(1).time_limit(secs(20));
 
     assert_eq!(endings(&slow().run_seed(0)), [("info", 5_000)].into());
     assert_eq!(
@@ -92,7 +89,7 @@ fn clients_wait_as_long_as_the_test_says() {
         [("info", 250)].into()
     );
 
-    let patient = slow().client_timeout(s(8));
+    let patient = slow().client_timeout(secs(8));
     assert_eq!(endings(&patient.run_seed(0)), [("ok", 7_000)].into());
     patient.find(12).assert_valid();
 }
@@ -110,7 +107,7 @@ fn the_calls_of_a_scenario_wait_as_long() {
         })
     };
 
-    assert_eq!(calling().client_timeout(s(2)).run_seed(0).problems, []);
+    assert_eq!(calling().client_timeout(secs(2)).run_seed(0).problems, []);
     assert_eq!(calling().run_seed(0).verdict(), Verdict::Invalid);
 }
 
@@ -119,14 +116,14 @@ fn final_reads_come_after_the_time_to_recover() {
     assert_eq!(pause_before_final_reads(&late::<1>().run_seed(0)), 10);
 
     for seconds in [0, 3, 45] {
-        assert_eq!(pause_before_final_reads(&late::<1>().recovery_time(s(seconds)).run_seed(0)), seconds);
+        assert_eq!(pause_before_final_reads(&late::<1>().recovery_time(secs(seconds)).run_seed(0)), seconds);
     }
 }
 
 #[test]
 fn a_node_that_needs_longer_is_valid_in_every_mode_once_the_test_says_so() {
     let bounds = Bounds::default().operations(1);
-    let patient = late::<25>().recovery_time(s(30));
+    let patient = late::<25>().recovery_time(secs(30));
 
     assert_eq!(late::<25>().run().verdict(), Verdict::Invalid);
     patient.clone().seeds(0..3).run().assert_valid();
@@ -141,7 +138,7 @@ fn a_node_that_needs_longer_is_valid_in_every_mode_once_the_test_says_so() {
 
 #[test]
 fn a_short_time_to_recover_holds_in_shrinking_and_in_the_model_checker() {
-    let impatient = late::<5>().recovery_time(s(1));
+    let impatient = late::<5>().recovery_time(secs(1));
     late::<5>().run().assert_valid();
 
     let shrunk = impatient.shrink(0).unwrap();
@@ -160,13 +157,13 @@ fn liveness_is_checked_after_the_time_to_recover() {
         test.recovery_time(time).run_seed(0).problems.len()
     };
 
-    assert_eq!([agreeing(s(1)), agreeing(s(6))], [1, 0]);
+    assert_eq!([agreeing(secs(1)), agreeing(secs(6))], [1, 0]);
 }
 
 #[test]
 fn a_short_time_to_recover_leaves_a_restarted_node_its_time_to_start() {
-    let faults = [Nemesis::kills().interval(s(2)), Nemesis::pauses().interval(s(30))];
-    let test = Simulation::<Slow>::new(Echo).nodes(2).client_timeout(s(8)).nemeses(faults);
+    let faults = [Nemesis::kills().interval(secs(2)), Nemesis::pauses().interval(secs(30))];
+    let test = Simulation::<Slow>::new(Echo).nodes(2).client_timeout(secs(8)).nemeses(faults);
     let test = test.eventually("anything", |_| true).recovery_time(Duration::ZERO);
 
     for run in test.seeds(0..40).run().runs() {
@@ -176,7 +173,7 @@ fn a_short_time_to_recover_leaves_a_restarted_node_its_time_to_start() {
 
 #[test]
 fn the_model_checker_says_that_its_clients_do_not_time_out() {
-    let test = Simulation::<Late<1>>::new(Broadcast).nodes(2).client_timeout(s(1)).recovery_time(s(3));
+    let test = Simulation::<Late<1>>::new(Broadcast).nodes(2).client_timeout(secs(1)).recovery_time(secs(3));
     let result = test.every_order(Bounds::default().operations(1)).to_string();
 
     assert!(result.contains("ignored      `client_timeout` (for timed runs"), "{result}");

@@ -27,6 +27,7 @@ pub mod sandbox;
 pub mod server;
 #[cfg(feature = "workbench")]
 pub mod soak;
+pub mod time;
 #[cfg(feature = "workbench")]
 pub mod webdriver;
 

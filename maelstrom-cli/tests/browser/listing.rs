@@ -11,7 +11,11 @@ use maelstrom_workbench::{
     workload::{Broadcast, Echo},
 };
 use serde_json::json;
-use test_support::{sandbox, server::Server};
+use test_support::{
+    nodes::echo::{Echoer, Replies},
+    sandbox,
+    server::Server,
+};
 
 use crate::{
     fixtures::Gossip,
@@ -22,19 +26,7 @@ use crate::{
 /// The name of an option, which is shown as text.
 const HOSTILE: &str = "<img src=x onerror=alert(1)>";
 
-/// Replies with a wrong text.
-#[derive(Default)]
-struct Wrong;
-
-#[maelstrom::node]
-impl Wrong {
-    #[rpc(reply(echo))]
-    fn echo(&self, echo: String) -> String {
-        format!("{echo}?")
-    }
-}
-
-fn short<N: Node<Config = ()> + 'static>(simulation: Simulation<N>, seed: u64) -> Run {
+fn short<N: Node>(simulation: Simulation<N>, seed: u64) -> Run {
     simulation.rate(10.0).time_limit(Duration::from_secs(2)).journal().run_seed(seed)
 }
 
@@ -47,7 +39,8 @@ pub(crate) fn runs_are_listed_filtered_sorted_and_opened(driver: &Driver) {
     let sandbox = sandbox!();
     let root = sandbox.path().join("store");
     let broadcast = |seed| (short(Simulation::<Gossip>::new(Broadcast), seed), "broadcast");
-    let wrong = |seed| (short(Simulation::<Wrong>::new(Echo), seed), "echo");
+    let wrong_echo = Simulation::<Echoer>::new(Echo).config(|_| Replies::WithWrongText);
+    let wrong = |seed| (short(wrong_echo.clone(), seed), "echo");
     for (run, workload) in [broadcast(10), wrong(9), broadcast(2)] {
         let store = Store::create(&root, workload, SystemTime::now()).unwrap();
         store.write(&run, None, info(workload, run.seed)).unwrap();

@@ -16,7 +16,10 @@ use maelstrom_workbench::{
     nemesis::{Fault, FaultKind, Nemesis, Targets},
     workload::{Broadcast, Echo, GSet, LinKv, UniqueIds},
 };
-use test_support::time::{ms, secs};
+use test_support::{
+    nodes::echo::{Echoer, Replies},
+    time::{ms, secs},
+};
 
 /// Sends all its values to all other nodes, four times a second.
 #[derive(Default)]
@@ -509,23 +512,7 @@ fn messages_that_grow_without_end_exceed_the_memory_limit() {
 
 #[test]
 fn a_livelock_ends_the_run() {
-    #[derive(Default)]
-    struct Restless {}
-
-    #[maelstrom::node]
-    impl Restless {
-        #[rpc(reply(echo))]
-        async fn echo(&self, ctx: &Context<Self>, echo: String) -> String {
-            loop {
-                ctx.sleep(Duration::ZERO).await;
-                if echo.is_empty() {
-                    return echo;
-                }
-            }
-        }
-    }
-
-    let run = Simulation::<Restless>::new(Echo).nodes(1).run_seed(0);
+    let run = Simulation::<Echoer>::new(Echo).config(|_| Replies::NeverButSpins).nodes(1).run_seed(0);
     assert_eq!(run.verdict(), Verdict::Invalid);
     assert!(run.explanations()[0].starts_with("livelock: n0 "), "{:?}", run.explanations());
 }

@@ -11,11 +11,14 @@ use maelstrom_workbench::{
     journal::EventKind,
     nemesis::Nemesis,
     run_report::{PropagatedValue, Propagation, ReportData, RunInfo},
-    workload::{Broadcast, GSet},
+    workload::{Broadcast, Echo, GSet},
 };
 use serde_json::Value as Json;
 
-use test_support::fixtures::{LOST_VALUE_RUN, SendsOnce};
+use test_support::{
+    fixtures::{LOST_VALUE_RUN, SendsOnce},
+    nodes::echo::{Echoer, Replies},
+};
 
 /// Broadcasts all its values periodically, with a counter whose numbers look like values.
 #[derive(Default)]
@@ -284,16 +287,7 @@ fn results_have_the_same_figures() {
 
 #[test]
 fn a_run_without_values_has_no_propagation() {
-    #[derive(Default)]
-    struct Echoes;
-    #[maelstrom::node]
-    impl Echoes {
-        #[rpc(reply(echo))]
-        fn echo(&self, echo: String) -> String {
-            echo
-        }
-    }
-    let run = Simulation::<Echoes>::new(maelstrom_workbench::workload::Echo).journal().run_seed(0);
+    let run = Simulation::<Echoer>::new(Echo).config(|_| Replies::AtOnce).journal().run_seed(0);
     let data = ReportData::new(&run, RunInfo::new("echo"));
     assert_eq!(data.propagation, None);
     assert!(!data.figures().to_string().contains("spread"));

@@ -13,7 +13,10 @@ use maelstrom_workbench::{
 };
 use miniz_oxide::inflate::decompress_to_vec;
 use serde_json::Value as Json;
-use test_support::fixtures::{LOST_VALUE_RUN, SendsOnce};
+use test_support::{
+    fixtures::{LOST_VALUE_RUN, SendsOnce},
+    nodes::echo::{Echoer, Replies},
+};
 
 #[test]
 fn the_data_has_every_message_with_its_outcome() {
@@ -120,19 +123,6 @@ fn without_causes_only_requests_and_replies_belong_to_operations() {
     }
 }
 
-/// Replies after a delay.
-#[derive(Default)]
-struct Slow;
-
-#[maelstrom::node]
-impl Slow {
-    #[rpc(reply(echo))]
-    async fn echo(&self, ctx: &Context<Self>, echo: String) -> String {
-        ctx.sleep(Duration::from_millis(10)).await;
-        echo
-    }
-}
-
 /// Replies when the other node, which it polls periodically, has agreed.
 #[derive(Default)]
 struct Agrees {
@@ -168,11 +158,13 @@ impl Agrees {
 
 #[test]
 fn a_reply_belongs_to_its_operation_whatever_messages_came_in_between() {
-    fn run<N: Node<Config = ()> + 'static>() -> ReportData {
-        let simulation = Simulation::<N>::new(Echo).nodes(2).rate(10.0).time_limit(Duration::from_secs(3));
+    fn run<N: Node>(simulation: Simulation<N>) -> ReportData {
+        let simulation = simulation.nodes(2).rate(10.0).time_limit(Duration::from_secs(3));
         ReportData::new(&simulation.journal().run_seed(0), RunInfo::new("echo"))
     }
-    for data in [run::<Slow>(), run::<Agrees>()] {
+
+    let slow = Simulation::<Echoer>::new(Echo).config(|_| Replies::After(Duration::from_millis(10)));
+    for data in [run(slow), run(Simulation::<Agrees>::new(Echo))] {
         assert!(data.operations.len() > 10);
         for operation in &data.operations {
             let caused = caused(&data.messages, operation);

@@ -9,7 +9,10 @@ use maelstrom_workbench::{
     nemesis::Nemesis,
     workload::{Echo, GCounter},
 };
-use test_support::time::secs;
+use test_support::{
+    nodes::echo::{Echoer, Replies},
+    time::secs,
+};
 
 fn outcome(run: &Run) -> (Verdict, Vec<&str>) {
     (run.verdict(), run.problems.iter().map(|problem| &*problem.text).collect())
@@ -85,27 +88,10 @@ fn silence_that_has_another_explanation_is_unknown() {
     }
 }
 
-/// Only n0 replies.
-#[derive(Default)]
-struct FirstEchoes(Vec<Reply<String>>);
-
-#[maelstrom::node]
-impl FirstEchoes {
-    #[rpc(reply(echo))]
-    fn echo(&mut self, ctx: &Context<Self>, echo: String) -> Later<String> {
-        let (reply, later) = ctx.later();
-        if ctx.id() == "n0" {
-            reply.send(echo);
-        } else {
-            self.0.push(reply);
-        }
-        later
-    }
-}
-
 #[test]
 fn a_silent_node_is_unknown_until_it_has_had_ten_seconds() {
-    let simulation = Simulation::<FirstEchoes>::new(Echo).nodes(2).clients_per_node(5).rate(100.0);
+    let simulation = Simulation::<Echoer>::new(Echo).config(|_| Replies::OnlyAtFirstNode);
+    let simulation = simulation.nodes(2).clients_per_node(5).rate(100.0);
 
     let short = simulation.clone().time_limit(secs(2)).run_seed(0);
     assert_eq!(outcome(&short), (Verdict::Unknown, vec![]));

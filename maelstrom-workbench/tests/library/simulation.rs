@@ -18,7 +18,10 @@ use maelstrom_workbench::{
     network::Distribution,
     workload::{Broadcast, Echo, GCounter, GSet, LinKv, PnCounter, UniqueIds, Workload},
 };
-use test_support::time::{ms, secs};
+use test_support::{
+    nodes::echo::{Echoer, Replies},
+    time::{ms, secs},
+};
 
 /// Gossips all values to its neighbours. Its configuration is the bug that it has, if any.
 #[derive(Default)]
@@ -321,52 +324,14 @@ fn the_journal_has_the_cause_of_each_message() {
     assert!(!senders.is_empty() && senders.values().all(|count| *count == 1), "{senders:?}");
 }
 
-/// Echoes texts, mostly correctly.
-#[derive(Default)]
-struct Echoing {
-    count: u64,
-    last: String,
-    cache: BTreeMap<usize, String>,
-    mistake: Mistake,
-}
-
-#[derive(Clone, Copy, Default)]
-enum Mistake {
-    #[default]
-    None,
-    /// Sometimes replies with the text of the previous request.
-    Late,
-    /// Has a cache whose key is the length of the text.
-    Cache,
-}
-
-#[maelstrom::node]
-impl Echoing {
-    #[init]
-    fn new(mistake: Mistake) -> Self {
-        Echoing { mistake, ..Echoing::default() }
-    }
-
-    #[rpc(reply(echo))]
-    fn echo(&mut self, echo: String) -> String {
-        self.count += 1;
-        let last = std::mem::replace(&mut self.last, echo.clone());
-        match self.mistake {
-            Mistake::Late if self.count == 13 => last,
-            Mistake::Cache => self.cache.entry(echo.len()).or_insert(echo).clone(),
-            _ => echo,
-        }
-    }
-}
-
 #[test]
 fn an_echo_of_another_text_is_caught() {
-    let echo = |mistake| {
-        Simulation::<Echoing>::new(Echo).config(move |_| mistake).nodes(1).rate(10.0).time_limit(secs(10))
+    let echo = |replies| {
+        Simulation::<Echoer>::new(Echo).config(move |_| replies).nodes(1).rate(10.0).time_limit(secs(10))
     };
-    echo(Mistake::None).seeds(0..10).run().assert_valid();
-    for mistake in [Mistake::Late, Mistake::Cache] {
-        let text = explanation(&echo(mistake).run_seed(0));
+    echo(Replies::AtOnce).seeds(0..10).run().assert_valid();
+    for replies in [Replies::OnceWithPreviousText, Replies::FromCacheByLength] {
+        let text = explanation(&echo(replies).run_seed(0));
         assert!(text.contains("Please echo "), "{text}");
     }
 }
@@ -651,8 +616,8 @@ fn operations_have_the_requested_rate_and_processes_are_renumbered_after_timeout
     assert_eq!(processes.len(), run.history.len() / 2);
     assert!((10..=14).contains(&processes.len()), "{}", processes.len());
 
-    let run = Simulation::<Echoing>::new(Echo)
-        .config(|_| Mistake::None)
+    let run = Simulation::<Echoer>::new(Echo)
+        .config(|_| Replies::AtOnce)
         .rate(50.0)
         .time_limit(secs(60))
         .run_seed(0);

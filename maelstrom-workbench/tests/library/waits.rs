@@ -9,20 +9,13 @@ use maelstrom_workbench::{
     nemesis::Nemesis,
     workload::{Broadcast, Echo},
 };
-use test_support::time::secs;
+use test_support::{
+    nodes::echo::{Echoer, Replies},
+    time::secs,
+};
 
-/// Replies after seven seconds, which is longer than clients wait by default.
-#[derive(Default)]
-struct Slow;
-
-#[maelstrom::node]
-impl Slow {
-    #[rpc(reply(echo))]
-    async fn echo(&self, ctx: &Context<Self>, echo: String) -> String {
-        ctx.sleep(secs(7)).await;
-        echo
-    }
-}
+/// Longer than clients wait by default.
+const SLOWLY: Replies = Replies::After(secs(7));
 
 /// Passes a value on after this many seconds.
 #[derive(Debug, Default, Hash)]
@@ -81,7 +74,7 @@ fn pause_before_final_reads(run: &Run) -> u64 {
 
 #[test]
 fn clients_wait_as_long_as_the_test_says() {
-    let slow = || Simulation::<Slow>::new(Echo).nodes(1).time_limit(secs(20));
+    let slow = || Simulation::<Echoer>::new(Echo).config(|_| SLOWLY).nodes(1).time_limit(secs(20));
 
     assert_eq!(endings(&slow().run_seed(0)), [("info", 5_000)].into());
     assert_eq!(
@@ -97,7 +90,7 @@ fn clients_wait_as_long_as_the_test_says() {
 #[test]
 fn the_calls_of_a_scenario_wait_as_long() {
     let calling = || {
-        Simulation::<Slow>::without_model().nodes(1).scenario(async |cluster| {
+        Simulation::<Echoer>::without_model().config(|_| SLOWLY).nodes(1).scenario(async |cluster| {
             let error = cluster.client("n0").echo("late".to_owned()).await.err();
             assert_eq!(
                 (error.map(|error| error.code()), cluster.now().as_secs()),
@@ -163,7 +156,8 @@ fn liveness_is_checked_after_the_time_to_recover() {
 #[test]
 fn a_short_time_to_recover_leaves_a_restarted_node_its_time_to_start() {
     let faults = [Nemesis::kills().interval(secs(2)), Nemesis::pauses().interval(secs(30))];
-    let test = Simulation::<Slow>::new(Echo).nodes(2).client_timeout(secs(8)).nemeses(faults);
+    let test =
+        Simulation::<Echoer>::new(Echo).config(|_| SLOWLY).nodes(2).client_timeout(secs(8)).nemeses(faults);
     let test = test.eventually("anything", |_| true).recovery_time(Duration::ZERO);
 
     for run in test.seeds(0..40).run().runs() {

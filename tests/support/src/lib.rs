@@ -16,6 +16,8 @@ pub mod logging;
 #[cfg(feature = "workbench")]
 pub mod node_output;
 #[cfg(feature = "workbench")]
+pub mod nodes;
+#[cfg(feature = "workbench")]
 pub mod processes;
 #[cfg(feature = "workbench")]
 pub mod protocols;

@@ -3,13 +3,17 @@
 use std::{collections::BTreeSet, panic::catch_unwind, time::Duration};
 
 use expect_test::expect;
-use maelstrom::{Context, NodeId, Result};
+use maelstrom::{Context, Result};
 use maelstrom_workbench::{
     Simulation,
     nemesis::Nemesis,
+    topology::Topology,
     workload::{Broadcast, GCounter},
 };
-use test_support::fixtures::SendsOnce;
+use test_support::{
+    fixtures::SendsOnce,
+    nodes::broadcast::{Flaw, Gossiper, Setup},
+};
 
 /// Has a wrong field name: Maelstrom's `broadcast` has a `message`.
 #[derive(Default)]
@@ -34,41 +38,6 @@ impl MisnamedField {
     }
 }
 
-/// Gets its neighbours from `topology`, which is sent once: after a restart it has none.
-#[derive(Default)]
-pub(crate) struct ForgetsNeighbours {
-    neighbours: Vec<NodeId>,
-    seen: BTreeSet<u64>,
-}
-
-#[maelstrom::node]
-impl ForgetsNeighbours {
-    #[rpc]
-    fn topology(&mut self, ctx: &Context<Self>) {
-        self.neighbours = ctx.others().cloned().collect();
-    }
-
-    #[rpc]
-    fn broadcast(&mut self, message: u64) {
-        self.seen.insert(message);
-    }
-
-    #[rpc(reply(messages))]
-    fn read(&self) -> &BTreeSet<u64> {
-        &self.seen
-    }
-
-    #[message]
-    fn gossip(&mut self, seen: &BTreeSet<u64>) {
-        self.seen.extend(seen);
-    }
-
-    #[every(300ms)]
-    fn spread(&self, ctx: &Context<Self>) {
-        ctx.peers(&self.neighbours).gossip(&self.seen);
-    }
-}
-
 /// Assumes that `seq-kv` returns the newest value.
 #[derive(Default)]
 struct ReadsStale;
@@ -85,6 +54,17 @@ impl ReadsStale {
     async fn read(&self, ctx: &Context<Self>) -> Result<u64> {
         ctx.seq_kv().read_or("total", 0).await
     }
+}
+
+/// Kills nodes that have no neighbours after a restart.
+pub(crate) fn silent_after_restarts() -> Simulation<Gossiper> {
+    let setup = Setup { flaw: Flaw::ForgetsNeighbours, ..Setup::every(Duration::from_millis(300)) };
+
+    Simulation::<Gossiper>::new(Broadcast)
+        .config(move |_| setup)
+        .topology(Topology::Total)
+        .time_limit(Duration::from_secs(20))
+        .nemesis(Nemesis::kills().interval(Duration::from_secs(5)))
 }
 
 /// Returns the message of a failing assertion, without the last lines, which have paths.
@@ -112,9 +92,7 @@ fn a_failing_assertion_has_the_errors_that_clients_got() {
 
 #[test]
 fn a_node_that_is_silent_since_its_restart_is_named() {
-    let simulation = Simulation::<ForgetsNeighbours>::new(Broadcast)
-        .time_limit(Duration::from_secs(20))
-        .nemesis(Nemesis::kills().interval(Duration::from_secs(5)));
+    let simulation = silent_after_restarts();
     let run = simulation.seeds(0..20).run().first_failure().unwrap().clone();
     expect![[r#"
         value 35, acknowledged to process 8 (at n3) at 12.93 s, was missing from the final read that process 6 (at n1) began at 31.08 s (it is in 1 of 5 final reads); 1 other value lost as well

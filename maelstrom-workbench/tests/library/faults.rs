@@ -7,59 +7,33 @@ use std::{
     time::Duration,
 };
 
-use maelstrom::{Context, Later, NodeId, Reply};
+use maelstrom::{Context, Later, Reply};
 use maelstrom_workbench::{
     Quirk, Run, Schedule, Scheduled, Simulation, Value,
     checker::Verdict,
     history::{Kind, Operation, Process},
     journal::{self, Cause, Event, EventKind},
     nemesis::{Fault, FaultKind, Nemesis, Targets},
+    topology::Topology,
     workload::{Broadcast, Echo, GSet, LinKv, UniqueIds},
 };
 use test_support::{
-    nodes::echo::{Echoer, Replies},
+    fixtures::SendsOnce,
+    nodes::{
+        broadcast::{Gossiper, Setup},
+        echo::{Echoer, Replies},
+    },
     time::{ms, secs},
 };
 
-/// Sends all its values to all other nodes, four times a second.
-#[derive(Default)]
-struct Gossip {
-    seen: BTreeSet<u64>,
-}
-
-#[maelstrom::node]
-impl Gossip {
-    #[rpc]
-    fn topology(&mut self) {}
-
-    #[rpc]
-    fn broadcast(&mut self, message: u64) {
-        self.seen.insert(message);
-    }
-
-    #[rpc]
-    fn add(&mut self, element: u64) {
-        self.seen.insert(element);
-    }
-
-    #[rpc(reply(messages))]
-    fn read(&self) -> &BTreeSet<u64> {
-        &self.seen
-    }
-
-    #[message]
-    fn gossip(&mut self, seen: &BTreeSet<u64>) {
-        self.seen.extend(seen);
-    }
-
-    #[every(250ms)]
-    fn spread(&self, ctx: &Context<Self>) {
-        ctx.peers(ctx.others()).gossip(&self.seen);
-    }
-}
-
-fn gossip() -> Simulation<Gossip> {
-    Simulation::<Gossip>::new(Broadcast).rate(10.0).time_limit(secs(20)).journal()
+/// Each node sends all its values to all other nodes, four times a second.
+fn gossip() -> Simulation<Gossiper> {
+    Simulation::<Gossiper>::new(Broadcast)
+        .config(|_| Setup::every(ms(250)))
+        .topology(Topology::Total)
+        .rate(10.0)
+        .time_limit(secs(20))
+        .journal()
 }
 
 fn nemesis(run: &Run) -> Vec<&Operation> {
@@ -295,7 +269,7 @@ fn messages_are_lost_and_duplicated_with_the_requested_probability_and_only_duri
 
 #[test]
 fn messages_are_reordered_on_a_link_only_by_that_fault() {
-    let reordered = |simulation: Simulation<Gossip>| {
+    let reordered = |simulation: Simulation<Gossiper>| {
         let run = simulation.run_seed(1);
         let mut last: BTreeMap<String, u64> = BTreeMap::new();
         run.journal
@@ -370,7 +344,7 @@ fn ids_from_a_clock_collide_when_it_is_set_back() {
 
 #[test]
 fn faults_do_not_change_the_draws_of_each_other() {
-    let faults = |simulation: Simulation<Gossip>, name: &str| {
+    let faults = |simulation: Simulation<Gossiper>, name: &str| {
         let run = simulation.run_seed(5);
         let steps =
             run.schedule.steps.into_iter().filter(
@@ -571,36 +545,10 @@ fn a_late_reply_is_accepted_only_if_the_test_allows_it() {
     );
 }
 
-/// Sends a burst of messages to its neighbour, which records their arrivals.
-#[derive(Default)]
-struct Burst;
-
-#[maelstrom::node]
-impl Burst {
-    #[rpc]
-    fn topology(&mut self) {}
-
-    #[rpc]
-    fn broadcast(&mut self, ctx: &Context<Self>, message: u64) {
-        let other = NodeId::from(if *ctx.id() == *"n0" { "n1" } else { "n0" });
-        ctx.peer(other).gossip(&[message]);
-    }
-
-    #[rpc(reply(messages))]
-    fn read(&self) -> [u64; 0] {
-        []
-    }
-
-    #[message]
-    fn gossip(&mut self, seen: &[u64]) {
-        let _ = seen;
-    }
-}
-
 #[test]
 fn in_maelstrom_a_request_waits_for_the_message_before_it() {
     let waits = |compat: bool| {
-        let simulation = Simulation::<Burst>::new(Broadcast)
+        let simulation = Simulation::<SendsOnce>::new(Broadcast)
             .nodes(2)
             .latency(ms(100))
             .rate(50.0)
@@ -626,7 +574,7 @@ fn in_maelstrom_a_request_waits_for_the_message_before_it() {
 #[test]
 fn in_maelstrom_a_partition_drops_messages_before_their_latency_and_not_on_arrival() {
     let late_drops = |compat: bool| {
-        let simulation = Simulation::<Burst>::new(Broadcast)
+        let simulation = Simulation::<SendsOnce>::new(Broadcast)
             .nodes(2)
             .latency(ms(500))
             .rate(50.0)

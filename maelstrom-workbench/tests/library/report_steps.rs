@@ -11,7 +11,7 @@ use maelstrom_workbench::{
 };
 use test_support::fixtures::{LOST_VALUE, SHRUNK, SendsOnce, TXN_CYCLE};
 
-use crate::explanations::{ForgetsNeighbours, MisnamedField};
+use crate::explanations::{MisnamedField, silent_after_restarts};
 
 /// Compares the steps that led to a failure, and checks that what they are about is in the report.
 fn assert_steps(data: &ReportData, expected: &Expect) {
@@ -38,7 +38,7 @@ fn assert_steps(data: &ReportData, expected: &Expect) {
     expected.assert_eq(&lines.join("\n"));
 }
 
-fn failure<N: maelstrom::Node<Config = ()> + 'static>(simulation: Simulation<N>) -> ReportData {
+fn failure<N: maelstrom::Node>(simulation: Simulation<N>) -> ReportData {
     let report = simulation.journal().seeds(0..20).run();
     ReportData::new(report.first_failure().unwrap(), RunInfo::new("broadcast"))
 }
@@ -63,9 +63,7 @@ fn the_steps_of_a_lost_value_have_the_messages_that_were_stopped() {
 
 #[test]
 fn the_steps_of_a_node_that_is_silent_since_its_restart_have_the_restart() {
-    let simulation = Simulation::<ForgetsNeighbours>::new(Broadcast)
-        .time_limit(Duration::from_secs(20))
-        .nemesis(Nemesis::kills().interval(Duration::from_secs(5)));
+    let simulation = silent_after_restarts();
     assert_steps(
         &failure(simulation),
         &expect![[r#"

@@ -19,99 +19,16 @@ use maelstrom_workbench::{
     workload::{Broadcast, Echo, GCounter, GSet, LinKv, PnCounter, UniqueIds, Workload},
 };
 use test_support::{
-    nodes::echo::{Echoer, Replies},
+    nodes::{
+        broadcast::{Flaw, Gossiper, Setup},
+        echo::{Echoer, Replies},
+    },
     time::{ms, secs},
 };
 
-/// Gossips all values to its neighbours. Its configuration is the bug that it has, if any.
-#[derive(Default)]
-struct Gossip {
-    seen: BTreeSet<u64>,
-    unsent: BTreeSet<u64>,
-    neighbours: Vec<NodeId>,
-    fault: Fault,
-}
-
-#[derive(Clone, Copy, Default, PartialEq)]
-enum Fault {
-    #[default]
-    None,
-    /// Sends each value only once, so that partitions drop some for good.
-    SendsOnce,
-    /// Acknowledges all values, but loses one in ten.
-    LosesValues,
-    /// Panics when it gets a certain value.
-    Panics,
-    /// Sends to a node that does not exist.
-    WrongAddress,
-    /// Replies to each gossip with gossip.
-    RepliesToGossip,
-    /// The first node ignores all gossip.
-    IgnoresGossip,
-}
-
-#[maelstrom::node]
-impl Gossip {
-    #[init]
-    fn new(fault: Fault) -> Self {
-        Gossip { fault, ..Gossip::default() }
-    }
-
-    #[rpc]
-    fn topology(&mut self, ctx: &Context<Self>, mut topology: BTreeMap<NodeId, Vec<NodeId>>) {
-        self.neighbours = topology.remove(ctx.id()).unwrap_or_default();
-    }
-
-    #[rpc]
-    fn broadcast(&mut self, ctx: &Context<Self>, message: u64) {
-        match self.fault {
-            Fault::LosesValues if message % 10 == 3 => return,
-            Fault::Panics if message == 20 => panic!("I do not like {message}"),
-            Fault::WrongAddress if message == 20 => ctx.peer("n99").gossip(&[message]),
-            Fault::RepliesToGossip => ctx.peers(ctx.others()).gossip(&[message]),
-            _ => {}
-        }
-        self.learn([message]);
-    }
-
-    #[rpc(reply(messages))]
-    fn read(&self) -> &BTreeSet<u64> {
-        &self.seen
-    }
-
-    #[message]
-    fn gossip(&mut self, ctx: &Context<Self>, seen: &[u64]) {
-        if self.fault == Fault::IgnoresGossip && ctx.id() == "n0" {
-            return;
-        }
-        self.learn(seen.iter().copied());
-        if self.fault == Fault::RepliesToGossip {
-            ctx.peers(ctx.others()).gossip(seen);
-        }
-    }
-
-    #[every(500ms, jitter = 100ms)]
-    fn spread(&mut self, ctx: &Context<Self>) {
-        let unsent = std::mem::take(&mut self.unsent);
-        let values: Vec<u64> =
-            if self.fault == Fault::SendsOnce { unsent } else { self.seen.clone() }.into_iter().collect();
-        if !values.is_empty() {
-            ctx.peers(&self.neighbours).gossip(&values);
-        }
-    }
-
-    fn learn(&mut self, values: impl IntoIterator<Item = u64>) {
-        for value in values {
-            if self.seen.insert(value) {
-                self.unsent.insert(value);
-            }
-        }
-    }
-}
-
-fn gossip(fault: Fault) -> Simulation<Gossip> {
-    Simulation::<Gossip>::new(Broadcast)
-        .config(move |_| fault)
+fn gossip(flaw: Flaw) -> Simulation<Gossiper> {
+    Simulation::<Gossiper>::new(Broadcast)
+        .config(move |_| Setup { interval: ms(500), jitter: ms(100), flaw })
         .latency(ms(100))
         .rate(20.0)
         .time_limit(secs(20))
@@ -125,9 +42,9 @@ fn explanation(run: &Run) -> String {
 
 #[test]
 fn gossip_is_valid_with_and_without_partitions_and_under_every_distribution() {
-    gossip(Fault::None).seeds(0..5).run().assert_valid();
+    gossip(Flaw::None).seeds(0..5).run().assert_valid();
     for distribution in [Distribution::Constant, Distribution::Uniform, Distribution::Exponential] {
-        gossip(Fault::None)
+        gossip(Flaw::None)
             .distribution(distribution)
             .nemesis(Nemesis::partitions().interval(secs(5)))
             .seeds(0..10)
@@ -138,8 +55,8 @@ fn gossip_is_valid_with_and_without_partitions_and_under_every_distribution() {
 
 #[test]
 fn gossip_that_sends_values_once_is_caught_by_partitions_only() {
-    gossip(Fault::SendsOnce).seeds(0..10).run().assert_valid();
-    let report = gossip(Fault::SendsOnce).nemesis(Nemesis::partitions().interval(secs(5))).seeds(0..10).run();
+    gossip(Flaw::SendsOnce).seeds(0..10).run().assert_valid();
+    let report = gossip(Flaw::SendsOnce).nemesis(Nemesis::partitions().interval(secs(5))).seeds(0..10).run();
     let run = report.first_failure().unwrap();
     let text = explanation(run);
     assert!(
@@ -151,7 +68,7 @@ fn gossip_that_sends_values_once_is_caught_by_partitions_only() {
 #[test]
 fn a_node_that_ignores_gossip_is_caught_wherever_it_is_in_the_order_of_final_reads() {
     let mut last_readers = BTreeSet::new();
-    for run in gossip(Fault::IgnoresGossip).seeds(0..40).run().runs() {
+    for run in gossip(Flaw::IgnoresGossip).seeds(0..40).run().runs() {
         let text = explanation(run);
         assert!(text.contains("(at n0) began") && text.contains("(it is in 4 of 5 final reads)"), "{text}");
         let (last, _) = run.history.invocations().last().unwrap();
@@ -163,13 +80,13 @@ fn a_node_that_ignores_gossip_is_caught_wherever_it_is_in_the_order_of_final_rea
 
 #[test]
 fn a_node_that_loses_acknowledged_values_is_caught() {
-    let text = explanation(&gossip(Fault::LosesValues).run_seed(0));
+    let text = explanation(&gossip(Flaw::LosesValues).run_seed(0));
     assert!(text.contains("3, acknowledged to process"), "{text}");
 }
 
 #[test]
 fn a_panic_makes_a_run_invalid_and_is_reported() {
-    let run = gossip(Fault::Panics).run_seed(0);
+    let run = gossip(Flaw::Panics).run_seed(0);
     let text = explanation(&run);
     assert!(text.contains("panicked while handling `broadcast` from c"), "{text}");
     assert!(text.contains("I do not like 20"), "{text}");
@@ -177,7 +94,7 @@ fn a_panic_makes_a_run_invalid_and_is_reported() {
 
 #[test]
 fn a_message_to_an_unknown_node_makes_a_run_invalid_and_is_reported() {
-    let text = explanation(&gossip(Fault::WrongAddress).run_seed(0));
+    let text = explanation(&gossip(Flaw::WrongAddress).run_seed(0));
     assert!(
         text.contains("sent a message to n99, which does not exist; send to the `src` of a request"),
         "{text}"
@@ -186,7 +103,7 @@ fn a_message_to_an_unknown_node_makes_a_run_invalid_and_is_reported() {
 
 #[test]
 fn a_run_ends_at_the_message_limit_and_names_the_messages() {
-    let run = gossip(Fault::RepliesToGossip).message_limit(100_000).run_seed(0);
+    let run = gossip(Flaw::RepliesToGossip).message_limit(100_000).run_seed(0);
     let text = explanation(&run);
     assert!(
         text.starts_with("message limit exceeded: 100000 delivered, ") && text.contains("(mostly `gossip`)"),
@@ -197,7 +114,7 @@ fn a_run_ends_at_the_message_limit_and_names_the_messages() {
 #[test]
 #[should_panic(expected = "reproduce: `.seeds(0..1)` at maelstrom-workbench/tests/library/simulation.rs:")]
 fn a_failing_assertion_says_how_to_reproduce_it() {
-    gossip(Fault::LosesValues).seeds(0..3).run().assert_valid();
+    gossip(Flaw::LosesValues).seeds(0..3).run().assert_valid();
 }
 
 /// Blocks for some time before it replies.
@@ -246,7 +163,7 @@ fn trace(run: &Run) -> String {
 
 #[test]
 fn the_same_seed_reproduces_the_run_byte_for_byte_with_any_order_and_number_of_threads() {
-    let simulation = gossip(Fault::None)
+    let simulation = gossip(Flaw::None)
         .time_limit(secs(5))
         .distribution(Distribution::Exponential)
         .nemesis(Nemesis::partitions().interval(secs(2)))
@@ -298,7 +215,7 @@ fn a_node_that_is_not_deterministic_is_reported_with_the_first_difference() {
     let text = explanation(&simulation.check_determinism().run_seed(0));
     assert!(text.contains("two runs with this seed differ, first when n"), "{text}");
     assert!(text.contains("the order of a `HashMap`"), "{text}");
-    gossip(Fault::None)
+    gossip(Flaw::None)
         .time_limit(secs(5))
         .nemesis(Nemesis::partitions().interval(secs(2)))
         .check_determinism()
@@ -309,7 +226,7 @@ fn a_node_that_is_not_deterministic_is_reported_with_the_first_difference() {
 
 #[test]
 fn the_journal_has_the_cause_of_each_message() {
-    let run = gossip(Fault::None).time_limit(secs(2)).journal().run_seed(1);
+    let run = gossip(Flaw::None).time_limit(secs(2)).journal().run_seed(1);
     let mut senders = BTreeMap::new();
     for event in &run.journal {
         let line = event.to_string();

@@ -1,9 +1,10 @@
 //! Key-value stores with bugs. The workbench finds each, and names the operations that show it.
 
-use std::{cell::RefCell, collections::BTreeMap, time::Duration};
+use std::time::Duration;
 
 use maelstrom::{Context, Result};
 use maelstrom_workbench::{Simulation, checker::Verdict, workload::LinKv};
+use test_support::fixtures::StaleCache;
 
 /// Returns the explanation of the first invalid run.
 fn explanation<N: maelstrom::Node>(simulation: Simulation<N>) -> String {
@@ -14,36 +15,6 @@ fn explanation<N: maelstrom::Node>(simulation: Simulation<N>) -> String {
     let explanations = run.explanations();
     let of_store = explanations.iter().find(|text| text.contains("its value could only be"));
     of_store.unwrap_or_else(|| panic!("{explanations:#?}")).clone()
-}
-
-/// Answers reads from a cache, which other nodes do not invalidate.
-#[derive(Default)]
-struct StaleCache {
-    seen: RefCell<BTreeMap<u64, u64>>,
-}
-
-#[maelstrom::node]
-impl StaleCache {
-    #[rpc(reply(value))]
-    async fn read(&self, ctx: &Context<Self>, key: u64) -> Result<u64> {
-        let seen = self.seen.borrow().get(&key).copied();
-        match seen {
-            Some(value) => Ok(value),
-            None => ctx.lin_kv().read(key).await,
-        }
-    }
-
-    #[rpc]
-    async fn write(&self, ctx: &Context<Self>, key: u64, value: u64) -> Result<()> {
-        ctx.lin_kv().write(key, value).await?;
-        self.seen.borrow_mut().insert(key, value);
-        Ok(())
-    }
-
-    #[rpc]
-    async fn cas(&self, ctx: &Context<Self>, key: u64, from: u64, to: u64) -> Result<()> {
-        ctx.lin_kv().cas(key, from, to).await
-    }
 }
 
 #[test]

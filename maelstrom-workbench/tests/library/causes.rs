@@ -1,50 +1,19 @@
 //! The faults that the reasons of a failure name are connected to it, and are told as they were.
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    time::Duration,
-};
+use std::{collections::BTreeSet, time::Duration};
 
-use maelstrom::{Error, Result};
 use maelstrom_workbench::{Simulation, TestCluster, workload::LinKv};
+
+use crate::support::register::Registers;
 
 const SECOND: Duration = Duration::from_secs(1);
 
-/// Each node has registers of its own.
-#[derive(Debug, Default)]
-struct Alone {
-    values: BTreeMap<u64, u64>,
-}
-
-#[maelstrom::node]
-impl Alone {
-    #[rpc(reply(value))]
-    fn read(&self, key: u64) -> Result<u64> {
-        self.values.get(&key).copied().ok_or_else(|| Error::key_does_not_exist("nothing was written"))
-    }
-
-    #[rpc]
-    fn write(&mut self, key: u64, value: u64) {
-        assert_ne!(value, u64::MAX, "too large");
-        self.values.insert(key, value);
-    }
-
-    #[rpc]
-    fn cas(&mut self, key: u64, from: u64, to: u64) -> Result<()> {
-        if self.read(key)? != from {
-            return Err(Error::precondition_failed("it has another value"));
-        }
-        self.write(key, to);
-        Ok(())
-    }
-}
-
-fn registers() -> Simulation<Alone> {
+fn registers() -> Simulation<Registers> {
     Simulation::new(LinKv).rate(20.0).time_limit(3 * SECOND)
 }
 
 /// Returns the nodes that are said to have gone on without a majority, in any of several runs.
-fn minority(test: &Simulation<Alone>) -> String {
+fn minority(test: &Simulation<Registers>) -> String {
     let lines = (0..10).flat_map(|seed| test.run_seed(seed).explanations());
     let told = lines.filter(|line| line.ends_with("separated from a majority"));
 
@@ -54,19 +23,20 @@ fn minority(test: &Simulation<Alone>) -> String {
 }
 
 /// Returns the reasons of a run that fails by a panic in its scenario's first `write`, besides that panic.
-fn other_reasons(scenario: impl AsyncFn(&TestCluster<Alone>) + Send + Sync + 'static) -> Vec<String> {
-    let test =
-        Simulation::<Alone>::without_model().nodes(2).spare_nodes("n", 1).scenario(async move |cluster| {
+fn other_reasons(scenario: impl AsyncFn(&TestCluster<Registers>) + Send + Sync + 'static) -> Vec<String> {
+    let test = Simulation::<Registers>::without_model().nodes(2).spare_nodes("n", 1).scenario(
+        async move |cluster| {
             scenario(&cluster).await;
             Ok(())
-        });
+        },
+    );
 
     let mut reasons = test.run_seed(0).explanations();
     assert!(reasons.remove(0).contains("too large"));
     reasons
 }
 
-async fn fail(cluster: &TestCluster<Alone>) {
+async fn fail(cluster: &TestCluster<Registers>) {
     cluster.client("n1").write(0, u64::MAX).await.unwrap_err();
 }
 
@@ -81,7 +51,7 @@ fn spare_nodes_and_other_roles_make_no_majority() {
 
     assert_eq!(minority(&split()), "n2");
     assert_eq!(minority(&split().spare_nodes("n", 2)), "n2");
-    assert_eq!(minority(&split().role::<Alone>("store", 2)), "", "n2 has all stores");
+    assert_eq!(minority(&split().role::<Registers>("store", 2)), "", "n2 has all stores");
 }
 
 #[test]

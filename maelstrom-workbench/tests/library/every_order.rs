@@ -9,37 +9,8 @@ use test_support::protocols::{self, abd::Abd, paxos::Paxos, put_and_two_gets, pu
 
 use crate::support::{
     counterexample::assert_verdict,
-    register::{Hasty, Model},
+    register::{Hasty, Model, Register},
 };
-
-/// A register on n0. The other nodes forward requests to it. With `STORES`, it survives a crash.
-#[derive(Debug, Default)]
-struct Register<const STORES: bool> {
-    value: Cell<u64>,
-}
-
-#[maelstrom::node]
-impl<const STORES: bool> Register<STORES> {
-    #[rpc]
-    async fn write(&self, ctx: &Context<Self>, value: u64) -> Result<()> {
-        if ctx.id() != "n0" {
-            return ctx.peer("n0").write(value).await;
-        }
-        if STORES {
-            ctx.storage().put("value", &value)?;
-        }
-        self.value.set(value);
-        Ok(())
-    }
-
-    #[rpc(reply(value))]
-    async fn read(&self, ctx: &Context<Self>) -> Result<u64> {
-        if ctx.id() != "n0" {
-            return ctx.peer("n0").read().await;
-        }
-        if STORES { Ok(ctx.storage().get("value")?.unwrap_or_default()) } else { Ok(self.value.get()) }
-    }
-}
 
 /// Two clients of different nodes, which write and then read.
 fn test<const STORES: bool>() -> Simulation<Register<STORES>> {

@@ -1,8 +1,8 @@
 //! Tests in a node's own types: scenarios, clients, random loads and properties.
 
-use std::{cell::Cell, time::Duration};
+use std::time::Duration;
 
-use maelstrom::{Context, ErrorCode, Result, future, rand::RngExt};
+use maelstrom::{Context, ErrorCode, future, rand::RngExt};
 use maelstrom_workbench::{
     Run, Simulation, TestCluster,
     checker::Verdict,
@@ -11,33 +11,7 @@ use maelstrom_workbench::{
 };
 use test_support::time::ms;
 
-use crate::support::register::{Hasty, Model};
-
-/// A register on n0. The other nodes forward requests to it.
-#[derive(Default)]
-struct Register {
-    value: Cell<u64>,
-}
-
-#[maelstrom::node]
-impl Register {
-    #[rpc]
-    async fn write(&self, ctx: &Context<Self>, value: u64) -> Result<()> {
-        if ctx.id() != "n0" {
-            return ctx.peer("n0").write(value).await;
-        }
-        self.value.set(value);
-        Ok(())
-    }
-
-    #[rpc(reply(value))]
-    async fn read(&self, ctx: &Context<Self>) -> Result<u64> {
-        if ctx.id() != "n0" {
-            return ctx.peer("n0").read().await;
-        }
-        Ok(self.value.get())
-    }
-}
+use crate::support::register::{Hasty, Model, Register};
 
 #[derive(Default)]
 struct Ticking {

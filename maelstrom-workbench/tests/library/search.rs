@@ -1,6 +1,6 @@
 //! The search for rare failures.
 
-use std::{collections::BTreeMap, time::Duration};
+use std::time::Duration;
 
 use maelstrom::{Context, Error, Result};
 use maelstrom_workbench::{
@@ -10,6 +10,8 @@ use maelstrom_workbench::{
     workload::{Broadcast, GCounter, GSet, Kafka, LinKv, UniqueIds},
 };
 use test_support::fixtures::SendsOnce;
+
+use crate::support::register::Registers;
 
 fn simulation() -> Simulation<SendsOnce> {
     Simulation::new(Broadcast).time_limit(Duration::from_secs(10)).seeds(7..8)
@@ -32,31 +34,6 @@ fn a_search_adds_the_faults_that_nodes_are_said_to_survive() {
 #[should_panic = "reproduce: `.seeds(9..10).find(3)` at "]
 fn a_failing_search_says_how_to_reproduce_the_run() {
     simulation().survives([Nemesis::loss()]).find(30).assert_valid();
-}
-
-#[derive(Default)]
-struct Registers(BTreeMap<u64, u64>);
-
-#[maelstrom::node]
-impl Registers {
-    #[rpc(reply(value))]
-    fn read(&self, key: u64) -> Result<u64> {
-        self.0.get(&key).copied().ok_or_else(|| Error::key_does_not_exist("not written"))
-    }
-
-    #[rpc]
-    fn write(&mut self, key: u64, value: u64) {
-        self.0.insert(key, value);
-    }
-
-    #[rpc]
-    fn cas(&mut self, key: u64, from: u64, to: u64) -> Result<()> {
-        if self.read(key)? != from {
-            return Err(Error::precondition_failed("another value"));
-        }
-        self.write(key, to);
-        Ok(())
-    }
 }
 
 #[test]

@@ -165,7 +165,7 @@ impl AllowsWriteSkew {
 
 /// Caches values without invalidation, so that reads are stale.
 #[derive(Default)]
-struct StaleCache {
+pub struct StaleCache {
     seen: RefCell<BTreeMap<u64, u64>>,
 }
 

@@ -7,7 +7,7 @@ use std::{
     time::Duration,
 };
 
-use maelstrom::{Context, Later, Reply};
+use maelstrom::{Context, ErrorCode, Later, Reply};
 use maelstrom_workbench::{
     Quirk, Run, Schedule, Scheduled, Simulation, Value,
     checker::Verdict,
@@ -19,6 +19,7 @@ use maelstrom_workbench::{
 };
 use test_support::{
     fixtures::SendsOnce,
+    lazy::Laziness,
     nodes::{
         broadcast::{Gossiper, Setup},
         echo::{Echoer, Replies},
@@ -416,33 +417,13 @@ fn faults_of_a_schedule_end_even_if_the_test_has_no_faults() {
     assert_eq!(run.verdict(), Verdict::Valid);
 }
 
-/// Has no keys.
-#[derive(Default)]
-struct Empty {}
-
-#[maelstrom::node]
-impl Empty {
-    #[rpc(reply(value))]
-    fn read(&self, key: u64) -> maelstrom::Result<u64> {
-        Err(maelstrom::Error::key_does_not_exist(key))
-    }
-
-    #[rpc]
-    fn write(&self, key: u64) -> maelstrom::Result<()> {
-        Err(maelstrom::Error::abort(key))
-    }
-
-    #[rpc]
-    fn cas(&self, key: u64) -> maelstrom::Result<()> {
-        Err(maelstrom::Error::key_does_not_exist(key))
-    }
-}
-
 #[test]
 fn a_schedule_is_replayed_with_the_same_number_of_clients() {
+    let without_keys = Laziness::RefusesWrites(ErrorCode::Abort.number());
+
     for (compat, clients) in [(false, 6), (true, 3)] {
         let simulation = || {
-            let simulation = Simulation::<Empty>::new(LinKv).nodes(3).time_limit(secs(5));
+            let simulation = without_keys.simulation(LinKv).nodes(3).time_limit(secs(5));
             if compat { simulation.maelstrom_compat() } else { simulation }
         };
         let run = simulation().run_seed(0);

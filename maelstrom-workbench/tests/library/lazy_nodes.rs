@@ -18,7 +18,7 @@ fn lazy(
     laziness: Laziness,
 ) -> (&'static str, Simulation<Lazy>) {
     let name = workload.name();
-    let test = Simulation::<Lazy>::new(workload).config(move |_| (laziness, name.to_owned()));
+    let test = laziness.simulation(workload);
 
     (name, test.rate(20.0).time_limit(Duration::from_secs(3)))
 }

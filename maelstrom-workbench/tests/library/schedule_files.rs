@@ -3,21 +3,13 @@
 use std::time::Duration;
 
 use expect_test::expect;
+use maelstrom::ErrorCode;
 use maelstrom_workbench::{
-    Schedule, ScheduleReplay, Simulation,
+    Schedule, ScheduleReplay,
     nemesis::{FaultKind, Nemesis},
     workload::{self, Workload},
 };
-
-/// It serves no operation, but gets through every set-up.
-#[derive(Debug, Default)]
-struct Refusing;
-
-#[maelstrom::node]
-impl Refusing {
-    #[rpc]
-    fn topology(&self) {}
-}
+use test_support::lazy::Laziness;
 
 const NODES: [&str; 2] = ["n0", "n1"];
 
@@ -58,7 +50,8 @@ fn assert_replayable(workload: impl Workload + Send + Sync + 'static) {
     let name = workload.name();
     let time_limit = Duration::from_secs(60);
 
-    let mut test = Simulation::<Refusing>::new(workload).nodes(2).rate(20.0).time_limit(time_limit);
+    let refusing = Laziness::RefusesAll(ErrorCode::NotSupported.number());
+    let mut test = refusing.simulation(workload).nodes(2).rate(20.0).time_limit(time_limit);
     for kind in FaultKind::ALL {
         test = test.nemesis(Nemesis::new(kind).interval(Duration::from_secs(3)));
     }

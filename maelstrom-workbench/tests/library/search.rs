@@ -2,14 +2,14 @@
 
 use std::time::Duration;
 
-use maelstrom::{Context, Error, Result};
+use maelstrom::{Context, Error, ErrorCode, Result};
 use maelstrom_workbench::{
     Run, Simulation,
     checker::Verdict,
     nemesis::Nemesis,
     workload::{Broadcast, GCounter, GSet, Kafka, LinKv, UniqueIds},
 };
-use test_support::fixtures::SendsOnce;
+use test_support::{fixtures::SendsOnce, lazy::Laziness};
 
 use crate::support::register::Registers;
 
@@ -75,39 +75,17 @@ fn a_search_ends_at_its_time_limit() {
     simulation().search_time(Duration::ZERO).find(u64::MAX).assert_valid();
 }
 
-/// Answers every request with an error.
-#[derive(Default)]
-struct DoesNothing;
-
-#[maelstrom::node]
-impl DoesNothing {
-    #[rpc]
-    fn add(&self) -> Result<()> {
-        Err(Error::not_supported("not written yet"))
-    }
-}
-
 #[test]
 #[should_panic = "the g-set test is inconclusive, as no operation succeeded, with seed 0 (run 1 of the search)"]
 fn a_search_in_which_nothing_succeeds_ends_at_once() {
-    Simulation::<DoesNothing>::new(GSet).find(u64::MAX).assert_valid();
-}
-
-/// Refuses every request, as a node may.
-#[derive(Default)]
-struct Unavailable;
-
-#[maelstrom::node]
-impl Unavailable {
-    #[rpc(reply(id))]
-    fn generate(&self) -> Result<u64> {
-        Err(Error::temporarily_unavailable("no leader"))
-    }
+    let unwritten = Laziness::RefusesAll(ErrorCode::NotSupported.number());
+    unwritten.simulation(GSet).find(u64::MAX).assert_valid();
 }
 
 #[test]
 fn a_search_with_only_undecided_runs_is_unknown_and_not_shrunk() {
-    let report = Simulation::<Unavailable>::new(UniqueIds).time_limit(Duration::from_secs(2)).find(u64::MAX);
+    let unavailable = Laziness::RefusesAll(ErrorCode::TemporarilyUnavailable.number());
+    let report = unavailable.simulation(UniqueIds).time_limit(Duration::from_secs(2)).find(u64::MAX);
     assert_eq!(report.verdict(), Verdict::Unknown);
     assert_eq!(
         report.runs()[0].warnings.last().unwrap(),

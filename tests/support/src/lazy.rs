@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use maelstrom::{Context, Error, RawMessage, Result};
+use maelstrom_workbench::{Simulation, workload::Workload};
 use serde_json::{Map, Value, json};
 
 /// How a node avoids its work.
@@ -46,6 +47,13 @@ impl Laziness {
     /// Whether it is all that a workload asks for.
     pub fn solves(self, workload: &str) -> bool {
         workload == "echo" && matches!(self, Self::Forgets | Self::Echoes | Self::RefusesWrites(_))
+    }
+
+    /// Returns a test of nodes that avoid the work of this workload.
+    pub fn simulation(self, workload: impl Workload + Send + Sync + 'static) -> Simulation<Lazy> {
+        let name = workload.name();
+
+        Simulation::<Lazy>::new(workload).config(move |_| (self, name.to_owned()))
     }
 }
 

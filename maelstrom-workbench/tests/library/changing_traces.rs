@@ -319,19 +319,19 @@ fn a_timed_run_is_continued_right_before_a_new_version_fails_to_start() {
     assert!(reason.starts_with(r#"store0 (Picky) can't read the stored value "0""#), "{reason}");
 }
 
-/// Floods values to the nodes that it knows. If it `GREETS`, it makes itself known when it joins.
+/// Floods values to the nodes that it knows. If it `greets`, it makes itself known when it joins.
 #[derive(Debug, Default)]
-struct Member<const GREETS: bool> {
+struct Member {
     known: BTreeSet<NodeId>,
     values: BTreeSet<u64>,
     has_topology: bool,
 }
 
 #[maelstrom::node]
-impl<const GREETS: bool> Member<GREETS> {
+impl Member {
     #[init]
-    fn new(ctx: &Context<Self>) -> Self {
-        if GREETS && !ctx.is_founder() {
+    fn new(ctx: &Context<Self>, greets: bool) -> Self {
+        if greets && !ctx.is_founder() {
             ctx.peers(ctx.others()).hello();
         }
         Self { known: ctx.others().cloned().collect(), ..Self::default() }
@@ -367,18 +367,22 @@ impl<const GREETS: bool> Member<GREETS> {
     }
 }
 
-fn growing<const GREETS: bool>() -> Simulation<Member<GREETS>> {
-    Simulation::new(Broadcast).nodes(1).spare_nodes("n", 1)
+fn members(greets: bool) -> Simulation<Member> {
+    Simulation::<Member>::new(Broadcast).config(move |_| greets)
+}
+
+fn growing(greets: bool) -> Simulation<Member> {
+    members(greets).nodes(1).spare_nodes("n", 1)
 }
 
 #[test]
 fn a_spare_node_joins_by_default_and_then_gets_final_reads() {
-    assert!(replayed_steps(&growing::<false>(), two_operations()).contains("n1 joins"));
+    assert!(replayed_steps(&growing(false), two_operations()).contains("n1 joins"));
 
-    let as_in_timed_runs = |nodes: &[&Member<true>]| {
+    let as_in_timed_runs = |nodes: &[&Member]| {
         nodes[0].has_topology && nodes[1..].iter().all(|node| !node.has_topology && node.known.len() == 1)
     };
-    let test = growing::<true>()
+    let test = growing(true)
         .always("only founders get the topology", as_in_timed_runs)
         .sometimes("a founder knows no spare node", |nodes| nodes.len() == 1 && nodes[0].known.is_empty());
     expect![[r#"
@@ -392,13 +396,13 @@ fn a_spare_node_joins_by_default_and_then_gets_final_reads() {
 fn a_node_joins_after_a_warm_up() {
     let bounds = two_operations().after(Duration::from_millis(100));
 
-    assert!(replayed_steps(&growing::<false>(), bounds).contains("n1 joins"));
-    growing::<true>().every_order(bounds).assert_valid();
+    assert!(replayed_steps(&growing(false), bounds).contains("n1 joins"));
+    growing(true).every_order(bounds).assert_valid();
 }
 
 #[test]
 fn no_node_joins_without_the_administration_of_a_scenario() {
-    let test = growing::<false>().scenario(async |cluster| {
+    let test = growing(false).scenario(async |cluster| {
         cluster.join("n1").await;
         Ok(())
     });
@@ -412,7 +416,7 @@ fn no_node_joins_without_the_administration_of_a_scenario() {
 
 #[test]
 fn a_node_that_leaves_gets_no_messages_and_no_final_reads() {
-    let test = Simulation::<Member<false>>::new(Broadcast).nodes(3);
+    let test = members(false).nodes(3);
     let one_leave = Bounds::default().operations(1).leaves(1);
     assert!(coverage(&test.every_order(one_leave)).contains("up to 1 leave"));
 
@@ -420,7 +424,7 @@ fn a_node_that_leaves_gets_no_messages_and_no_final_reads() {
     assert!(replayed_steps(&all_stay, one_leave).ends_with("n0 leaves"));
 
     let trace = "c0 → n0: broadcast {\"message\":1}\nn1 leaves\nn0 → n1: values {\"values\":[1]}";
-    let result = Simulation::<Member<false>>::new(Broadcast).nodes(3).in_order(trace);
+    let result = members(false).nodes(3).in_order(trace);
     assert_eq!((result.verdict(), result.depth), (Verdict::Unknown, 2), "{result}");
 }
 

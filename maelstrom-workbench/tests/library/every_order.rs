@@ -74,14 +74,19 @@ fn properties_and_assertions_are_checked_in_every_order() {
     test().scenario(write).every_order(Bounds::default().losses(1).duplicates(1)).assert_valid();
 }
 
-/// A gossiping node without `Debug`. With `FORGETS`, it does not pass on what it gets from a client.
-#[derive(Default)]
-struct Gossip<const FORGETS: bool> {
+/// A gossiping node without `Debug`. If it `forgets`, it does not pass on what it gets from a client.
+struct Gossip {
+    forgets: bool,
     value: u64,
 }
 
 #[maelstrom::node]
-impl<const FORGETS: bool> Gossip<FORGETS> {
+impl Gossip {
+    #[init]
+    fn new(forgets: bool) -> Self {
+        Self { forgets, value: 0 }
+    }
+
     #[rpc]
     fn write(&mut self, value: u64) {
         self.value = self.value.max(value);
@@ -94,7 +99,7 @@ impl<const FORGETS: bool> Gossip<FORGETS> {
 
     #[every(1s)]
     fn spread(&self, ctx: &Context<Self>) {
-        if !FORGETS && self.value > 0 {
+        if !self.forgets && self.value > 0 {
             ctx.peers(ctx.others()).gossip(self.value);
         }
     }
@@ -102,16 +107,17 @@ impl<const FORGETS: bool> Gossip<FORGETS> {
 
 #[test]
 fn what_holds_eventually_is_checked_at_the_end_of_each_order() {
-    fn test<const FORGETS: bool>() -> Simulation<Gossip<FORGETS>> {
-        Simulation::<Gossip<FORGETS>>::without_model()
+    fn test(forgets: bool) -> Simulation<Gossip> {
+        Simulation::<Gossip>::without_model()
+            .config(move |_| forgets)
             .nodes(2)
             .scenario(async |cluster| Ok(cluster.client("n0").write(1).await?))
             .eventually("all nodes agree", |nodes| nodes.iter().all(|node| node.value == nodes[0].value))
     }
-    let result = test::<false>().every_order(Bounds::default().timers(1).losses(1));
+    let result = test(false).every_order(Bounds::default().timers(1).losses(1));
     result.assert_valid();
     assert!(result.to_string().contains("With an exact fingerprint there are fewer"), "{result}");
-    let failure = test::<true>().every_order(Bounds::default()).failure.unwrap();
+    let failure = test(true).every_order(Bounds::default()).failure.unwrap();
     assert_eq!(failure.steps, [r#"c0 → n0: write {"value":1}"#]);
     assert!(
         failure.reason.starts_with(r#"the liveness property "all nodes agree" does not hold"#),

@@ -7,20 +7,27 @@ use maelstrom_workbench::{Bounds, Simulation, checker::Verdict, workload::GSet};
 
 use crate::support::counterexample::{assert_fails, assert_verdict};
 
-/// A durable set that sends each element once. If it `REPAIRS`, it sends and fetches all of them at each start.
+/// A durable set that sends each element once.
 #[derive(Debug)]
-struct Set<const REPAIRS: bool> {
+struct Set {
     elements: BTreeSet<u64>,
     has_restarted: bool,
 }
 
+#[derive(Clone, Copy, PartialEq)]
+enum AtStart {
+    DoesNothing,
+    /// Sends and fetches all elements.
+    Repairs,
+}
+
 #[maelstrom::node]
-impl<const REPAIRS: bool> Set<REPAIRS> {
+impl Set {
     #[init]
-    fn new(ctx: &Context<Self>) -> Result<Self> {
+    fn new(ctx: &Context<Self>, at_start: AtStart) -> Result<Self> {
         let elements = ctx.storage().get("elements")?.unwrap_or_default();
         let has_restarted = ctx.storage().contains("has_run");
-        if REPAIRS && has_restarted {
+        if at_start == AtStart::Repairs && has_restarted {
             ctx.peers(ctx.others()).greet(&elements);
         }
 
@@ -53,8 +60,8 @@ impl<const REPAIRS: bool> Set<REPAIRS> {
     }
 }
 
-fn one_add() -> Simulation<Set<false>> {
-    let test = Simulation::<Set<false>>::without_model().nodes(2);
+fn one_add() -> Simulation<Set> {
+    let test = Simulation::<Set>::without_model().config(|_| AtStart::DoesNothing).nodes(2);
     test.scenario(async |cluster| Ok(cluster.client("n0").add(1).await?))
 }
 
@@ -79,7 +86,10 @@ fn a_kill_loses_the_messages_to_its_node() {
 
 #[test]
 fn an_upgrade_loses_them_too() {
-    let test = Simulation::<Set<false>>::new(GSet).nodes(2).upgrade::<Set<false>, Set<false>>();
+    let test = Simulation::<Set>::new(GSet)
+        .config(|_| AtStart::DoesNothing)
+        .nodes(2)
+        .upgrade_with::<Set, Set>(|_| AtStart::DoesNothing);
     let failure = assert_fails(&test, Bounds::default().operations(1), "final read");
 
     assert!(failure.steps.iter().any(|step| step.ends_with(" is upgraded")), "{:?}", failure.steps);
@@ -98,7 +108,7 @@ fn a_kill_can_come_between_a_write_and_its_messages() {
 
 #[test]
 fn a_message_that_is_sent_after_the_restart_arrives() {
-    let test = Simulation::<Set<true>>::new(GSet).nodes(2);
+    let test = Simulation::<Set>::new(GSet).config(|_| AtStart::Repairs).nodes(2);
 
     for test in [test.clone(), test.ordered_links()] {
         let result = test.every_order(Bounds::default().operations(2).kills(1));

@@ -9,16 +9,16 @@ use crate::support::counterexample::{assert_fails, assert_verdict};
 
 const NO_INIT: &str = "to respond to an init message, but it did not within 10 s";
 
-/// Takes this many seconds for each start but the first, or for every one if it has joined.
+/// Takes a configured time for each start but the first, or for every one if it has joined.
 #[derive(Debug)]
-struct Slow<const SECONDS: u64>;
+struct Slow;
 
 #[maelstrom::node]
-impl<const SECONDS: u64> Slow<SECONDS> {
+impl Slow {
     #[init]
-    async fn new(ctx: &Context<Self>) -> Result<Self> {
+    async fn new(ctx: &Context<Self>, time: Duration) -> Result<Self> {
         if ctx.storage().contains("has_run") || ctx.id() == "n1" {
-            ctx.sleep(Duration::from_secs(SECONDS)).await;
+            ctx.sleep(time).await;
         }
         ctx.storage().put("has_run", &true)?;
         Ok(Self)
@@ -28,27 +28,28 @@ impl<const SECONDS: u64> Slow<SECONDS> {
     fn ping(&self) {}
 }
 
-fn pinged<const SECONDS: u64>() -> Simulation<Slow<SECONDS>> {
-    Simulation::<Slow<SECONDS>>::without_model()
+fn pinged(time: Duration) -> Simulation<Slow> {
+    Simulation::<Slow>::without_model()
+        .config(move |_| time)
         .scenario(async |cluster| Ok(cluster.client("n0").ping().await?))
 }
 
 #[test]
 fn each_kind_of_start_has_ten_seconds() {
-    fn kinds<const SECONDS: u64>() -> [(Simulation<Slow<SECONDS>>, Bounds); 4] {
+    fn kinds(time: Duration) -> [(Simulation<Slow>, Bounds); 4] {
         let bounds = Bounds::default();
         [
-            (pinged().nodes(2), bounds),
-            (pinged().nodes(1), bounds.kills(1)),
-            (pinged().nodes(1).upgrade::<Slow<SECONDS>, Slow<SECONDS>>(), bounds),
-            (pinged().nodes(1).spare_nodes("n", 1), bounds),
+            (pinged(time).nodes(2), bounds),
+            (pinged(time).nodes(1), bounds.kills(1)),
+            (pinged(time).nodes(1).upgrade_with::<Slow, Slow>(move |_| time), bounds),
+            (pinged(time).nodes(1).spare_nodes("n", 1), bounds),
         ]
     }
 
-    for (test, bounds) in kinds::<11>() {
+    for (test, bounds) in kinds(Duration::from_secs(11)) {
         assert_fails(&test, bounds, NO_INIT);
     }
-    for (test, bounds) in kinds::<9>() {
+    for (test, bounds) in kinds(Duration::from_secs(9)) {
         assert_eq!(test.every_order(bounds).failure.map(|failure| failure.reason), None);
     }
 }

@@ -17,21 +17,27 @@ use test_support::{
 /// Longer than clients wait by default.
 const SLOWLY: Replies = Replies::After(secs(7));
 
-/// Passes a value on after this many seconds.
-#[derive(Debug, Default, Hash)]
-struct Late<const SECONDS: u64> {
+/// Passes a value on after a delay.
+#[derive(Debug, Hash)]
+struct Late {
+    delay: Duration,
     seen: BTreeSet<u64>,
 }
 
 #[maelstrom::node]
-impl<const SECONDS: u64> Late<SECONDS> {
+impl Late {
+    #[init]
+    fn new(delay: Duration) -> Self {
+        Self { delay, seen: BTreeSet::new() }
+    }
+
     #[rpc]
     fn topology(&mut self) {}
 
     #[rpc]
     fn broadcast(&mut self, ctx: &Context<Self>, message: u64) {
         self.seen.insert(message);
-        ctx.after(secs(SECONDS), LateEvent::PassOn { message });
+        ctx.after(self.delay, LateEvent::PassOn { message });
     }
 
     #[event]
@@ -50,8 +56,8 @@ impl<const SECONDS: u64> Late<SECONDS> {
     }
 }
 
-fn late<const SECONDS: u64>() -> Simulation<Late<SECONDS>> {
-    Simulation::new(Broadcast).nodes(2).rate(10.0).time_limit(secs(2))
+fn late(delay: Duration) -> Simulation<Late> {
+    Simulation::<Late>::new(Broadcast).config(move |_| delay).nodes(2).rate(10.0).time_limit(secs(2))
 }
 
 /// Returns how each operation has ended, and after how many milliseconds, rounded down to 50.
@@ -106,47 +112,50 @@ fn the_calls_of_a_scenario_wait_as_long() {
 
 #[test]
 fn final_reads_come_after_the_time_to_recover() {
-    assert_eq!(pause_before_final_reads(&late::<1>().run_seed(0)), 10);
+    assert_eq!(pause_before_final_reads(&late(secs(1)).run_seed(0)), 10);
 
     for seconds in [0, 3, 45] {
-        assert_eq!(pause_before_final_reads(&late::<1>().recovery_time(secs(seconds)).run_seed(0)), seconds);
+        assert_eq!(
+            pause_before_final_reads(&late(secs(1)).recovery_time(secs(seconds)).run_seed(0)),
+            seconds
+        );
     }
 }
 
 #[test]
 fn a_node_that_needs_longer_is_valid_in_every_mode_once_the_test_says_so() {
     let bounds = Bounds::default().operations(1);
-    let patient = late::<25>().recovery_time(secs(30));
+    let patient = late(secs(25)).recovery_time(secs(30));
 
-    assert_eq!(late::<25>().run().verdict(), Verdict::Invalid);
+    assert_eq!(late(secs(25)).run().verdict(), Verdict::Invalid);
     patient.clone().seeds(0..3).run().assert_valid();
 
-    assert_eq!(late::<25>().find(12).verdict(), Verdict::Invalid);
+    assert_eq!(late(secs(25)).find(12).verdict(), Verdict::Invalid);
     patient.find(12).assert_valid();
 
-    let trace = late::<25>().every_order(bounds).failure.unwrap().steps.join("\n");
+    let trace = late(secs(25)).every_order(bounds).failure.unwrap().steps.join("\n");
     patient.every_order(bounds).assert_valid();
     patient.in_order(&trace).assert_valid();
 }
 
 #[test]
 fn a_short_time_to_recover_holds_in_shrinking_and_in_the_model_checker() {
-    let impatient = late::<5>().recovery_time(secs(1));
-    late::<5>().run().assert_valid();
+    let impatient = late(secs(5)).recovery_time(secs(1));
+    late(secs(5)).run().assert_valid();
 
     let shrunk = impatient.shrink(0).unwrap();
     assert_eq!(shrunk.run.schedule.steps.len(), 1);
     assert_eq!(pause_before_final_reads(&shrunk.run), 1);
 
     let bounds = Bounds::default().operations(1);
-    late::<5>().every_order(bounds).assert_valid();
+    late(secs(5)).every_order(bounds).assert_valid();
     assert_eq!(impatient.every_order(bounds).verdict(), Verdict::Invalid);
 }
 
 #[test]
 fn liveness_is_checked_after_the_time_to_recover() {
     let agreeing = |time| {
-        let test = late::<5>().eventually("all agree", |nodes| nodes[0].seen == nodes[1].seen);
+        let test = late(secs(5)).eventually("all agree", |nodes| nodes[0].seen == nodes[1].seen);
         test.recovery_time(time).run_seed(0).problems.len()
     };
 
@@ -167,7 +176,8 @@ fn a_short_time_to_recover_leaves_a_restarted_node_its_time_to_start() {
 
 #[test]
 fn the_model_checker_says_that_its_clients_do_not_time_out() {
-    let test = Simulation::<Late<1>>::new(Broadcast).nodes(2).client_timeout(secs(1)).recovery_time(secs(3));
+    let test = Simulation::<Late>::new(Broadcast).config(|_| secs(1));
+    let test = test.nodes(2).client_timeout(secs(1)).recovery_time(secs(3));
     let result = test.every_order(Bounds::default().operations(1)).to_string();
 
     assert!(result.contains("ignored      `client_timeout` (for timed runs"), "{result}");
@@ -176,11 +186,11 @@ fn the_model_checker_says_that_its_clients_do_not_time_out() {
 #[test]
 #[should_panic(expected = "`client_timeout` is zero, so every operation would time out")]
 fn a_timeout_of_zero_is_refused() {
-    let _ = late::<1>().client_timeout(Duration::ZERO);
+    let _ = late(secs(1)).client_timeout(Duration::ZERO);
 }
 
 #[test]
 #[should_panic(expected = "more than the limit of a week")]
 fn an_endless_recovery_is_refused() {
-    let _ = late::<1>().recovery_time(Duration::MAX);
+    let _ = late(secs(1)).recovery_time(Duration::MAX);
 }

@@ -10,22 +10,28 @@ use crate::support::register::Model;
 
 const WARM_UP: Duration = Duration::from_millis(650);
 
-/// A register that serves requests only after five ticks. Unless it `WAITS`, a write returns before the other
+/// A register that serves requests only after five ticks. Unless it `waits`, a write returns before the other
 /// node has the value.
 #[derive(Debug, Default)]
-struct Slow<const WAITS: bool> {
+struct Slow {
+    waits: bool,
     ticks: Cell<u8>,
     value: Cell<u64>,
 }
 
 #[maelstrom::node]
-impl<const WAITS: bool> Slow<WAITS> {
+impl Slow {
+    #[init]
+    fn new(waits: bool) -> Self {
+        Self { waits, ..Self::default() }
+    }
+
     #[rpc]
     async fn write(&self, ctx: &Context<Self>, value: u64) -> Result<()> {
         self.check_ready()?;
         self.value.set(value);
 
-        if WAITS {
+        if self.waits {
             return ctx.peer("n1").store(value).await;
         }
         ctx.peer("n1").notify(value);
@@ -61,8 +67,8 @@ impl<const WAITS: bool> Slow<WAITS> {
     }
 }
 
-fn write_then_read<const WAITS: bool>() -> Simulation<Slow<WAITS>> {
-    Simulation::<Slow<WAITS>>::model::<Model>().nodes(2).scenario(async |cluster| {
+fn write_then_read(waits: bool) -> Simulation<Slow> {
+    Simulation::<Slow>::model::<Model>().config(move |_| waits).nodes(2).scenario(async |cluster| {
         cluster.client("n0").write(1).await?;
         cluster.client("n1").read().await?;
         Ok(())
@@ -71,7 +77,7 @@ fn write_then_read<const WAITS: bool>() -> Simulation<Slow<WAITS>> {
 
 #[test]
 fn a_counterexample_says_where_it_begins_and_replays() {
-    let test = write_then_read::<false>().seeds(3..9);
+    let test = write_then_read(false).seeds(3..9);
     assert_eq!(test.every_order(Bounds::default()).verdict(), Verdict::Unknown);
 
     let failure = test.every_order(Bounds::default().after(WARM_UP)).failure.unwrap();
@@ -83,12 +89,12 @@ fn a_counterexample_says_where_it_begins_and_replays() {
     .assert_eq(&steps);
 
     assert!(failure.run.states[1].text.contains("ticks: Cell { value: 5 }"), "{:?}", failure.run.states);
-    assert_eq!(write_then_read::<false>().in_order(&steps).failure.unwrap().reason, failure.reason);
+    assert_eq!(write_then_read(false).in_order(&steps).failure.unwrap().reason, failure.reason);
 }
 
 #[test]
 fn a_valid_result_names_its_one_warm_up() {
-    let result = write_then_read::<true>().seeds(3..9).every_order(Bounds::default().after(WARM_UP));
+    let result = write_then_read(true).seeds(3..9).every_order(Bounds::default().after(WARM_UP));
     result.assert_valid();
 
     let text = result.to_string();
@@ -98,7 +104,7 @@ fn a_valid_result_names_its_one_warm_up() {
 
 #[test]
 fn invariants_are_checked_during_the_warm_up() {
-    let test = write_then_read::<true>().always("no third tick", |nodes| nodes[0].ticks.get() != 3);
+    let test = write_then_read(true).always("no third tick", |nodes| nodes[0].ticks.get() != 3);
     let failure = test.every_order(Bounds::default().after(WARM_UP)).failure.unwrap();
 
     assert_eq!(failure.steps.len(), 1);
@@ -109,7 +115,7 @@ fn invariants_are_checked_during_the_warm_up() {
 
 #[test]
 fn a_warm_up_that_outlasts_the_time_decides_nothing() {
-    let result = write_then_read::<true>().every_order(Bounds::default().after(WARM_UP).time(Duration::ZERO));
+    let result = write_then_read(true).every_order(Bounds::default().after(WARM_UP).time(Duration::ZERO));
 
     assert_eq!(result.verdict(), Verdict::Unknown);
     assert!(result.to_string().contains("ran out in the warm-up"), "{result}");
@@ -155,7 +161,7 @@ fn a_wrong_line_about_the_warm_up_is_named() {
         "the nodes start with outcomes 1, 2\nthe nodes first run for 5 ms, with seed 0",
         "the nodes first run for 5 ms, with seed 0\nthe run of seed 3 is left after 25 ns",
     ]
-    .map(|trace| format!("{}\n", write_then_read::<true>().in_order(trace).mistake().unwrap()));
+    .map(|trace| format!("{}\n", write_then_read(true).in_order(trace).mistake().unwrap()));
 
     expect![[r"
         line 1: `the nodes first run for 2 s` has to look like `the nodes first run for 2000 ms, with seed 0`

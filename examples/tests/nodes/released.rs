@@ -91,6 +91,10 @@ fn tours_and_traces_are_replayed_to_their_end() {
         assert_eq!(failure.steps.len(), 45);
         assert!(failure.reason.contains("a leader has all entries"), "{}", failure.reason);
     }
+
+    // Its tours are those of a8dd321f.
+    let trace = "895d0435/store/broadcast/20261228T134313.174Z/steps.txt";
+    assert_replayed(replay_broadcast, trace, Verdict::Invalid);
 }
 
 #[test]
@@ -142,7 +146,7 @@ fn operations_are_inferred_as_they_would_have_been_recorded() {
 
 #[test]
 fn maelstrom_data_names_the_storage_of_any_release() {
-    for release in ["bb78a97", "34b5fda", "a8dd321f"] {
+    for release in ["bb78a97", "34b5fda", "a8dd321f", "895d0435"] {
         let folder = Sandbox::new(COUNTER);
         fs::copy(data(release).join("storage/storage.wal"), folder.path().join("storage.wal")).unwrap();
 
@@ -208,6 +212,17 @@ fn further_variables_of_the_lock_step_protocol_add_their_answers() {
         let answers: Vec<_> = lines.map(|line| line.split(' ').next().unwrap()).collect();
         assert_eq!(answers.join(" "), expected, "{variable}={value}: {}", outcome.stderr);
     }
+}
+
+#[test]
+fn maelstrom_lockstep_jitter_adds_its_answer_to_observed_steps() {
+    let mut node = Command::new(BROADCAST);
+    node.env("MAELSTROM_LOCKSTEP", "1");
+    node.env("MAELSTROM_LOCKSTEP_OBSERVE", "1").env("MAELSTROM_LOCKSTEP_JITTER", "1");
+
+    let outcome = sandbox::run(&mut node, "start 1 0\n");
+
+    assert_eq!(outcome.stdout, "uses false false\njitter false\nready -\n", "{}", outcome.stderr);
 }
 
 #[test]

@@ -15,14 +15,18 @@ const SHRUNK_RUN: &str = "store/lin-kv/20261225T093837.033Z";
 const TRACE_RUN: &str = "store/broadcast/20261225T093840.336Z";
 const DISK_LOSS_RUN: &str = "store/lin-kv/20261226T111221.822Z";
 const VERSION_2_TRACE_RUN: &str = "store/broadcast/20261226T111214.635Z";
+const RUN_WITH_BYTES: &str = "store/lin-kv/20261228T134313.190Z";
+const THIRD_TRACE_RUN: &str = "store/broadcast/20261228T134313.174Z";
 
 /// Each stored run, with its release and its verdict.
-const RUNS: [(&str, &str, &str); 5] = [
+const RUNS: [(&str, &str, &str); 7] = [
     ("bb78a97", FIRST_RUN, "valid"),
     ("34b5fda", SHRUNK_RUN, "invalid"),
     ("34b5fda", TRACE_RUN, "invalid"),
     ("a8dd321f", DISK_LOSS_RUN, "invalid"),
     ("a8dd321f", VERSION_2_TRACE_RUN, "invalid"),
+    ("895d0435", RUN_WITH_BYTES, "invalid"),
+    ("895d0435", THIRD_TRACE_RUN, "invalid"),
 ];
 
 /// Returns a sandbox with a copy of what a release has stored.
@@ -200,9 +204,12 @@ fn schedules_are_read_without_loss() {
 
 #[test]
 fn aborted_runs_have_a_report_and_their_command() {
-    for (release, run, seed) in
-        [("bb78a97", FIRST_RUN, "1"), ("34b5fda", SHRUNK_RUN, "1"), ("a8dd321f", DISK_LOSS_RUN, "2345255906")]
-    {
+    for (release, run, seed) in [
+        ("bb78a97", FIRST_RUN, "1"),
+        ("34b5fda", SHRUNK_RUN, "1"),
+        ("a8dd321f", DISK_LOSS_RUN, "2345255906"),
+        ("895d0435", RUN_WITH_BYTES, "2345255906"),
+    ] {
         let sandbox = sandbox_of(release);
         fs::remove_file(sandbox.path().join(run).join("results.json")).unwrap();
 

@@ -8,6 +8,7 @@ mod generated;
 mod job;
 mod processes;
 mod refusals;
+mod released;
 mod remotes;
 
 fn main() {
@@ -24,6 +25,7 @@ fn main() {
         remotes::trials,
         refusals::trials,
         processes::trials,
+        released::trials,
     ];
     test_support::run(subjects.iter().flat_map(|trials| trials()).collect());
 }

@@ -10,6 +10,7 @@ from crate import Crate, Json, variant
 FOREIGN_PATHS = {
     "chacha20::rng::ChaCha8Rng": "maelstrom::rand::rngs::ChaCha8Rng",
     "core::sync::atomic::AtomicBool": "std::sync::atomic::AtomicBool",
+    "futures_channel::oneshot::Canceled": "maelstrom::oneshot::Canceled",
     "futures_core::stream::Stream": "futures_util::Stream",
     "rand_core::TryRng": "maelstrom::rand::TryRng",
     "serde_json::raw::RawValue": "serde_json::value::RawValue",

@@ -4,5 +4,6 @@
 #![allow(warnings, clippy::all)]
 
 mod r34b5fda;
+mod r895d0435;
 mod ra8dd321f;
 mod rbb78a97;

@@ -14,7 +14,13 @@ fn main() {
     let repository = package.parent().filter(|parent| parent.join("maelstrom-node").is_dir());
 
     let origin = match repository {
-        None => "registry",
+        None => {
+            println!("cargo::rerun-if-changed=Cargo.toml");
+            let manifest = fs::read_to_string(package.join("Cargo.toml")).expect("cargo has read this file");
+            let runtime = renamed_runtime(&manifest).unwrap_or("maelstrom");
+            println!("cargo::rustc-env=WORKBENCH_RUNTIME_PACKAGE={runtime}");
+            "registry"
+        }
         // Cargo marks the checkouts in its cache with this file.
         Some(checkout) if checkout.join(".cargo-ok").exists() => {
             println!("cargo::rustc-env=WORKBENCH_GIT_URL={}", fetched_url(checkout).unwrap_or_default());
@@ -24,6 +30,15 @@ fn main() {
         Some(_) => "clone",
     };
     println!("cargo::rustc-env=WORKBENCH_ORIGIN={origin}");
+}
+
+/// Returns the package that stands for `maelstrom` in a manifest that `cargo package` has written, with a table for
+/// each dependency.
+fn renamed_runtime(manifest: &str) -> Option<&str> {
+    let (_, rest) = manifest.split_once("[dependencies.maelstrom]")?;
+    let mut table = rest.lines().take_while(|line| !line.starts_with('['));
+
+    table.find_map(|line| line.strip_prefix("package = \"")?.strip_suffix('"'))
 }
 
 /// Returns the URL behind a checkout: `git/checkouts/NAME/REVISION` is a clone of `git/db/NAME`, which cargo

@@ -93,7 +93,7 @@ fn outside_of_clone(workbench: &Path) -> String {
     let hint = match Origin::of(workbench) {
         Ok(Origin::Clone(clone)) => format!(" (`cd {}`)", quoted(&clone.to_string_lossy())),
         Ok(Origin::Git { url, .. }) => format!(" (`git clone {}`)", quoted(&url)),
-        Ok(Origin::Registry) | Err(_) => String::new(),
+        Ok(Origin::Registry { .. }) | Err(_) => String::new(),
     };
     format!("`demo` works only in a clone of the repository{hint}; `test` tests your own program")
 }

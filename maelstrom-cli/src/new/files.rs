@@ -92,7 +92,14 @@ fn source(origin: &Origin, directory: &str) -> String {
         Origin::Git { url, revision } => {
             format!("git = {}, rev = {}", toml_string(url), toml_string(revision))
         }
-        Origin::Registry => format!("version = {}", toml_string(env!("CARGO_PKG_VERSION"))),
+        Origin::Registry { runtime } if directory == "maelstrom-node" => {
+            format!(
+                "package = {}, version = {}",
+                toml_string(runtime),
+                toml_string(env!("CARGO_PKG_VERSION"))
+            )
+        }
+        Origin::Registry { .. } => format!("version = {}", toml_string(env!("CARGO_PKG_VERSION"))),
     }
 }
 
@@ -132,11 +139,18 @@ mod tests {
         assert!(manifest.contains(&format!("\nmaelstrom-workbench = {{ {source}, ")), "{manifest}");
     }
 
-    #[test]
-    fn a_program_from_the_registry_depends_on_its_own_version() {
-        let manifest = manifest("node", "echo", &Origin::Registry);
+    fn registry() -> Origin {
+        Origin::Registry { runtime: "free-name".to_owned() }
+    }
 
-        assert_source(&manifest, &format!("version = \"{}\"", env!("CARGO_PKG_VERSION")));
+    #[test]
+    fn a_program_from_the_registry_depends_on_its_own_version_and_the_published_name() {
+        let manifest = manifest("node", "echo", &registry());
+
+        let version = format!("version = \"{}\"", env!("CARGO_PKG_VERSION"));
+        let runtime = format!("\nmaelstrom = {{ package = \"free-name\", {version} }}\n");
+        assert!(manifest.contains(&runtime), "{manifest}");
+        assert!(manifest.contains(&format!("\nmaelstrom-workbench = {{ {version}, ")), "{manifest}");
     }
 
     #[test]
@@ -152,7 +166,7 @@ mod tests {
         for (workload, features) in
             [("echo", "[]"), ("kafka", r#"["kafka"]"#), ("txn-rw-register", r#"["txn"]"#)]
         {
-            let manifest = manifest("node", workload, &Origin::Registry);
+            let manifest = manifest("node", workload, &registry());
 
             assert!(
                 manifest.contains(&format!("default-features = false, features = {features} }}\n")),

@@ -77,8 +77,8 @@ fn describe_dependency(origin: &Origin) -> String {
             clone.display()
         ),
         Origin::Git { url, revision } => format!("The crate depends on commit {revision} of {url}."),
-        Origin::Registry => {
-            format!("The crate depends on `maelstrom` {} from the registry.", env!("CARGO_PKG_VERSION"))
+        Origin::Registry { runtime } => {
+            format!("The crate depends on `{runtime}` {} from the registry.", env!("CARGO_PKG_VERSION"))
         }
     }
 }

@@ -82,13 +82,22 @@ fn a_program_from_a_clone_notices_that_the_clone_has_moved() {
 }
 
 #[test]
-fn a_package_without_the_repository_is_from_the_registry() {
+fn a_program_from_the_registry_knows_the_published_name_of_the_runtime() {
     let machine = Machine::new();
-    machine.write_clone();
-    fs::rename(machine.path("clone/maelstrom-cli"), machine.path("package")).unwrap();
+    machine.write_package(&[("maelstrom", "free-name")]);
 
     succeed(&mut machine.install("--path package"));
-    assert_eq!(succeed(&mut machine.origin()), "Ok(Registry)");
+    assert_eq!(succeed(&mut machine.origin()), r#"Ok(Registry { runtime: "free-name" })"#);
+}
+
+#[test]
+fn a_program_that_was_packaged_with_the_name_maelstrom_says_how_to_install_another() {
+    let machine = Machine::new();
+    machine.write_package(&[("maelstrom", "maelstrom"), ("other", "renamed-other")]);
+
+    succeed(&mut machine.install("--path package"));
+    let origin = succeed(&mut machine.origin());
+    assert!(origin.starts_with("Err(") && origin.contains("cargo install --git"), "{origin}");
 }
 
 const PROGRAM: &str = "bin/maelstrom-workbench";
@@ -116,8 +125,7 @@ impl Machine {
         let workspace = format!("profile.quick.inherits = 'dev'\n[workspace]\nmembers = {packages:?}");
         self.write("clone/Cargo.toml", &workspace);
         for name in packages {
-            let manifest = format!("[package]\nname = '{name}'\nversion = '0.1.0'\nedition = '2024'");
-            self.write(&format!("clone/{name}/Cargo.toml"), &manifest);
+            self.write(&format!("clone/{name}/Cargo.toml"), &miniature_manifest(name));
         }
 
         self.write("clone/maelstrom-node/src/lib.rs", "");
@@ -131,6 +139,25 @@ impl Machine {
             "clone/examples/src/bin/demo.rs",
             r#"fn main() { print!("{}", Vec::from_iter(std::env::args().skip(1)).join(" ")) }"#,
         );
+    }
+
+    /// Writes the program of the miniature without the repository. Each dependency has a key and a package, in a table
+    /// like those of `cargo package`.
+    fn write_package(&self, dependencies: &[(&str, &str)]) {
+        self.write_clone();
+        fs::rename(self.path("clone/maelstrom-cli"), self.path("package")).unwrap();
+
+        let mut lines = vec![miniature_manifest("maelstrom-cli")];
+        for (key, package) in dependencies {
+            self.write(&format!("{package}/Cargo.toml"), &miniature_manifest(package));
+            self.write(&format!("{package}/src/lib.rs"), "");
+
+            lines.push(format!("[dependencies.{key}]\npath = '../{package}'"));
+            if key != package {
+                lines.push(format!("package = {package:?}"));
+            }
+        }
+        self.write("package/Cargo.toml", &lines.join("\n"));
     }
 
     fn workbench(&self, args: &str) -> Command {
@@ -171,6 +198,10 @@ impl Machine {
         fs::create_dir_all(path.parent().unwrap()).unwrap();
         fs::write(path, text).unwrap();
     }
+}
+
+fn miniature_manifest(name: &str) -> String {
+    format!("[package]\nname = '{name}'\nversion = '0.1.0'\nedition = '2024'")
 }
 
 /// Runs a command that has to succeed, and returns its output.

@@ -86,6 +86,9 @@ jobs:
           version=$(sed -n 's/^rust-version = "\(.*\)"/\1/p' Cargo.toml)
           rustup toolchain install "$version" --profile minimal
           cargo "+$version" check --workspace --locked
+          # Cargo finds its compiler flag only in its folder.
+          cd maelstrom-tokio
+          cargo "+$version" check --locked
 
   dependencies:
     runs-on: ubuntu-24.04
@@ -93,3 +96,5 @@ jobs:
     steps:
       - uses: actions/checkout@v5
       - uses: EmbarkStudios/cargo-deny-action@v2
+      - uses: EmbarkStudios/cargo-deny-action@v2
+        with: { manifest-path: maelstrom-tokio/Cargo.toml }

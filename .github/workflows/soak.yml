@@ -19,3 +19,18 @@ jobs:
     steps:
       - uses: actions/checkout@v5
       - run: .ci/soak ${{ matrix.part }}
+
+  # `maelstrom-tokio` allows one minor release of tokio. This tells whether it could allow the newest.
+  newest-tokio:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    defaults:
+      run: { working-directory: maelstrom-tokio }
+    env:
+      # Also a release that needs a newer compiler than our `rust-version`.
+      CARGO_RESOLVER_INCOMPATIBLE_RUST_VERSIONS: allow
+    steps:
+      - uses: actions/checkout@v5
+      - run: cargo add tokio@1 && cargo add --dev tokio@1
+      - run: cargo update tokio && cargo pkgid tokio
+      - run: cargo test --no-fail-fast

@@ -57,9 +57,12 @@ jobs:
   # Published consensus libraries as nodes. They are a build of their own, so they are not in `.ci/run`.
   libraries:
     runs-on: ubuntu-24.04
-    timeout-minutes: 30
+    # Enough for two cores and an empty cache.
+    timeout-minutes: 90
     steps:
       - uses: actions/checkout@v5
+      - uses: Swatinem/rust-cache@v2
+        with: { workspaces: examples/libraries }
       - run: cargo fmt --check && cargo clippy --all-targets --locked -- -D warnings
         working-directory: examples/libraries
       - run: cargo test --locked -- --show-output

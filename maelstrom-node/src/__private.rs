@@ -49,6 +49,10 @@ pub mod first_panic {
     pub use crate::first_panic::*;
 }
 
+pub mod own_time {
+    pub use crate::own_time::*;
+}
+
 pub mod declared {
     pub use crate::description::declared::*;
 }

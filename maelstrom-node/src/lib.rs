@@ -25,6 +25,7 @@ pub mod guide;
 mod limits;
 pub mod logging;
 mod node;
+mod own_time;
 mod part;
 mod protocol;
 mod reliable;

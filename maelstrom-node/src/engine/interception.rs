@@ -12,7 +12,7 @@ use std::{
     time::Duration,
 };
 
-use super::{EngineOptions, StepUses, any_engine::AnyEngine, options::HandlerObserver, stable_hasher::hash};
+use super::{EngineOptions, StepUses, any_engine::AnyEngine, options::HandlerObserver, stable_hasher::hash, stopwatch};
 use crate::{any_node::UnstartedNode, logging::Inherited};
 
 /// Intercepts the system's clocks and entropy for simulated nodes. The crate `maelstrom-deterministic` has one.
@@ -147,7 +147,13 @@ impl Sandbox {
         }
 
         let threads = self.threads.get_or_insert_with(|| spawn_threads(&self.interceptor, seed));
-        threads.run(&mut self.surroundings, &mut || result = work.take().map(|work| logging.apply(work)));
+        threads.run(&mut self.surroundings, &mut || {
+            // The model checker has no stopwatch.
+            if !self.renews_each_step {
+                self.interceptor.suspend(&mut stopwatch::take_turn);
+            }
+            result = work.take().map(|work| logging.apply(work));
+        });
 
         result.expect("the thread has called the work")
     }

@@ -10,10 +10,14 @@ use std::{
 
 use rustix::time::Timespec;
 
+use crate::own_time::Lap;
+
 /// Handlers that take longer are reported.
 const MAX_HANDLER_TIME: Duration = Duration::from_millis(100);
 
 /// Measures the real time of handlers for a host, and finds those that block their node for over 100 ms.
+///
+/// The time in which a busy machine keeps the thread from running does not count.
 ///
 /// An [`Engine`](super::Engine) does not read a clock: it only calls
 /// [`EngineOptions::after_handler`](super::EngineOptions::after_handler) when a handler has returned.
@@ -59,7 +63,7 @@ struct Measurements {
 pub struct BlockingHandler {
     /// The name: `` `echo` `` for a message, `` the event `Tick` `` for a timer or an event, `` `init` ``.
     pub handler: String,
-    /// How long it took, in real time. Up to 10 ms before it may be included.
+    /// How long it computed or waited, in real time. Up to 10 ms before it may be included.
     pub time: Duration,
 }
 
@@ -68,6 +72,8 @@ impl Stopwatch {
     #[expect(clippy::new_without_default, reason = "a default value should not depend on the time")]
     pub fn new() -> Self {
         let start = Instant::now();
+        Lap::begin(start);
+
         let measurements =
             Measurements { since: start, tick: None, reported: BTreeSet::new(), blocking: Vec::new() };
         Self { start, measurements: Rc::new(RefCell::new(measurements)) }
@@ -84,6 +90,7 @@ impl Stopwatch {
     pub fn resume(&self) -> Duration {
         let now = Instant::now();
         self.measurements.borrow_mut().since = now;
+        Lap::begin(now);
         now - self.start
     }
 
@@ -109,15 +116,29 @@ impl Measurements {
         self.tick = tick;
 
         let now = Instant::now();
-        let time = now - std::mem::replace(&mut self.since, now);
+        let real_time = now - std::mem::replace(&mut self.since, now);
+        if real_time >= MAX_HANDLER_TIME {
+            self.judge(handler, Lap::own_time(now).map_or(real_time, |own_time| own_time.min(real_time)));
+        }
+        Lap::begin(now);
+    }
+
+    #[cold]
+    fn judge(&mut self, handler: &dyn fmt::Display, time: Duration) {
         if time < MAX_HANDLER_TIME {
             return;
         }
+
         let handler = handler.to_string();
         if self.reported.insert(handler.clone()) {
             self.blocking.push(BlockingHandler { handler, time });
         }
     }
+}
+
+/// Tells stopwatches that a thread which takes turns with theirs begins a step.
+pub(super) fn take_turn() {
+    Lap::begin(Instant::now());
 }
 
 /// Reads a clock that is cheap because it only changes every 1 to 10 ms, if the system has one.

@@ -1,0 +1,107 @@
+//! The time that other threads or processes have had to answer.
+
+use std::{fs, path::Path, time::Duration};
+
+/// The real time between two looks at the others. Most waits end before the first.
+const INTERVAL: Duration = Duration::from_millis(200);
+/// Real time divided by this counts in any case, so that a wait for a process that is stopped for good ends.
+const MAX_SLOWDOWN: u32 = 30;
+/// The unit of CPU time in `/proc`.
+const TICK: Duration = Duration::from_millis(10);
+
+/// Counts real time while the others sleep or wait for something, and their CPU time while they want a processor.
+#[derive(Debug, Default)]
+pub struct Wait {
+    /// Up to the last look.
+    counted: Duration,
+    /// The real time since then.
+    recent: Duration,
+    cpu_time: Option<Duration>,
+}
+
+/// What some threads are doing.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Activity {
+    /// Whether one of them runs, or would if the system let it.
+    pub wants_processor: bool,
+    /// That of all together, so far.
+    pub cpu_time: Duration,
+}
+
+impl Wait {
+    /// Adds real time. Now and then it calls `look`, and if that can't tell, all of the time counts.
+    pub fn add(&mut self, real_time: Duration, look: &dyn Fn() -> Option<Activity>) {
+        self.recent += real_time;
+        if self.recent < INTERVAL {
+            return;
+        }
+
+        let recent = std::mem::take(&mut self.recent);
+        let activity = look();
+
+        self.counted += match activity.filter(|activity| activity.wants_processor) {
+            Some(Activity { cpu_time, .. }) => {
+                let used = cpu_time.saturating_sub(self.cpu_time.unwrap_or(cpu_time));
+                used.clamp(recent / MAX_SLOWDOWN, recent)
+            }
+            None => recent,
+        };
+        self.cpu_time = activity.map(|activity| activity.cpu_time);
+    }
+
+    /// Returns the time that counts, in steps of up to 200 ms.
+    pub fn time(&self) -> Duration {
+        self.counted
+    }
+}
+
+impl Activity {
+    /// Reads that of a thread from its folder in `/proc`. The folder of a process has the CPU time of all its threads.
+    pub fn of(folder: &Path) -> Option<Self> {
+        // See proc_pid_stat(5). The name before the state may contain anything.
+        let line = fs::read_to_string(folder.join("stat")).ok()?;
+        let fields: Vec<&str> = line.rsplit_once(") ")?.1.split(' ').collect();
+
+        // In user and in kernel mode, its own and that of the children which have ended.
+        let mut cpu_time = Duration::ZERO;
+        for ticks in fields.get(11..15)? {
+            cpu_time += TICK * ticks.parse().ok()?;
+        }
+        Some(Self::in_state(fields[0], cpu_time))
+    }
+
+    /// Takes a state as `ps` prints it: ready, stopped, or held by a debugger.
+    pub fn in_state(state: &str, cpu_time: Duration) -> Self {
+        Self { wants_processor: state.starts_with(['R', 'T', 't']), cpu_time }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Returns the whole seconds that count of a minute in which a thread has this state, and this CPU time in each second.
+    fn of_a_minute(state: &str, cpu_ms: u64) -> u64 {
+        let mut wait = Wait::default();
+        for second in 0..60 {
+            let activity = Activity::in_state(state, Duration::from_millis(second * cpu_ms));
+            wait.add(Duration::from_secs(1), &|| Some(activity));
+        }
+        wait.time().as_secs()
+    }
+
+    #[test]
+    fn sleeping_and_spinning_count() {
+        assert_eq!([of_a_minute("S", 0), of_a_minute("D", 0), of_a_minute("R", 1_000)], [60, 60, 59]);
+    }
+
+    #[test]
+    fn a_starved_thread_has_had_only_its_cpu_time() {
+        assert_eq!(of_a_minute("R", 100), 5);
+    }
+
+    #[test]
+    fn a_wait_for_a_stopped_process_is_long_but_ends() {
+        assert_eq!(of_a_minute("T", 0), 1);
+    }
+}

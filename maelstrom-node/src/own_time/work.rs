@@ -1,0 +1,102 @@
+//! A clock that runs while a thread computes, or while others compute for it.
+
+use std::{cell::Cell, ops::Add, time::Duration};
+
+use rustix::time::{ClockId, clock_gettime};
+
+thread_local! {
+    /// The CPU time of others for which this thread has waited.
+    static DELEGATED: Cell<Duration> = const { Cell::new(Duration::ZERO) };
+}
+
+/// A reading of a thread's clock of work: the time that it would have taken on an idle machine, without its sleeps.
+///
+/// It is not that of the process, which tests share.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct WorkTime(Duration);
+
+/// A thread or process that takes turns with this thread, and so does its work.
+#[derive(Debug, Default)]
+pub struct Helper {
+    charged: Cell<Duration>,
+}
+
+impl WorkTime {
+    /// Reads the clock of this thread, with a system call.
+    pub fn now() -> Self {
+        Self(thread_cpu_time() + DELEGATED.get())
+    }
+
+    /// Returns the work that is left until then.
+    pub fn remaining(self) -> Duration {
+        self.0.saturating_sub(Self::now().0)
+    }
+
+    /// Advances the clock of this thread to a reading of another. Threads that do so whenever one has waited for the other can
+    /// share a deadline, and what they do side by side counts once.
+    pub fn catch_up(self) {
+        delegate(self.remaining());
+    }
+}
+
+impl Add<Duration> for WorkTime {
+    type Output = Self;
+
+    fn add(self, time: Duration) -> Self {
+        Self(self.0.saturating_add(time))
+    }
+}
+
+impl Helper {
+    /// Advances the clock of this thread by what is new of the helper's whole CPU time.
+    pub fn charge(&self, cpu_time: Duration) {
+        delegate(cpu_time.saturating_sub(self.charged.replace(cpu_time)));
+    }
+}
+
+/// Returns the CPU time of this thread alone.
+pub fn thread_cpu_time() -> Duration {
+    clock_gettime(ClockId::ThreadCPUTime).try_into().unwrap_or_default()
+}
+
+/// Returns the CPU time of all threads of this process.
+pub fn process_cpu_time() -> Duration {
+    clock_gettime(ClockId::ProcessCPUTime).try_into().unwrap_or_default()
+}
+
+fn delegate(time: Duration) {
+    DELEGATED.set(DELEGATED.get() + time);
+}
+
+#[cfg(test)]
+mod tests {
+    use std::thread;
+
+    use super::*;
+
+    const HOUR: Duration = Duration::from_secs(3_600);
+
+    #[test]
+    fn the_time_of_a_helper_counts_once() {
+        let (end, helper) = (WorkTime::now() + 3 * HOUR, Helper::default());
+        helper.charge(HOUR);
+        helper.charge(2 * HOUR);
+
+        assert!((HOUR / 2..=HOUR).contains(&end.remaining()));
+    }
+
+    #[test]
+    fn the_work_of_another_thread_counts_only_by_catching_up() {
+        let end = WorkTime::now() + HOUR;
+        let work = || {
+            Helper::default().charge(2 * HOUR);
+            WorkTime::now()
+        };
+
+        let other = thread::spawn(work).join().unwrap();
+        assert!(!end.remaining().is_zero());
+
+        other.catch_up();
+        assert!(end.remaining().is_zero());
+    }
+}

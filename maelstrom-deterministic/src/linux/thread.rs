@@ -7,12 +7,17 @@ use std::{
     panic::{self, AssertUnwindSafe},
     sync::{Arc, Condvar, Mutex, PoisonError},
     thread::{self, JoinHandle},
+    time::Duration,
 };
+
+use maelstrom::__private::own_time::{Helper, thread_cpu_time};
 
 use super::budget::CountedThread;
 
 /// That of a main thread, on which a node runs as a program. Only what is used takes memory.
 const STACK_BYTES: usize = 8 << 20;
+/// A thread tells its CPU time once in this many turns, and at its end, since that takes a system call.
+const TURNS_PER_READING: u64 = 16;
 
 thread_local! {
     /// A thread's locals are destroyed in the reverse order of their first use, and it uses this one before any work.
@@ -30,6 +35,8 @@ pub(super) struct BorrowedThreads {
 struct BorrowedThread {
     baton: Arc<Baton>,
     handle: JoinHandle<()>,
+    /// Its work counts for the budgets of the owner.
+    helper: Helper,
     _counted: CountedThread,
 }
 
@@ -44,8 +51,8 @@ enum Turn {
     Work(Work),
     DestroyLocals,
     Exit,
-    /// The answer to `Work` and to `DestroyLocals`.
-    Done(thread::Result<()>),
+    /// The answer to `Work` and to `DestroyLocals`, now and then with the thread's CPU time.
+    Done(thread::Result<()>, Option<Duration>),
 }
 
 /// Holds a thread between the destructors of its locals and its exit, which frees their memory.
@@ -96,7 +103,7 @@ impl BorrowedThreads {
         // function neither returns nor unwinds before it has taken that.
         let work = unsafe { mem::transmute::<&mut dyn FnMut(), &'static mut dyn FnMut()>(work) };
 
-        if let Turn::Done(Err(panic)) = thread.baton.ask(Turn::Work(Work(work))) {
+        if let Err(panic) = thread.ask(Turn::Work(Work(work))) {
             panic::resume_unwind(panic);
         }
     }
@@ -106,7 +113,8 @@ impl Drop for BorrowedThreads {
     fn drop(&mut self) {
         // Newest first, as on a single thread.
         for thread in self.threads.iter().rev() {
-            thread.baton.ask(Turn::DestroyLocals);
+            // A destructor that panics aborts the process.
+            let _ = thread.ask(Turn::DestroyLocals);
         }
 
         for thread in self.threads.drain(..).rev() {
@@ -128,24 +136,31 @@ impl BorrowedThread {
         let handle = thread::Builder::new().name(name).stack_size(STACK_BYTES).spawn(move || serve(shared));
         let handle = handle.unwrap_or_else(|error| panic!("the thread of a node can't be started: {error}"));
 
-        Self { baton, handle, _counted: CountedThread::new() }
+        Self { baton, handle, helper: Helper::default(), _counted: CountedThread::new() }
+    }
+
+    /// Passes a turn to the thread, and waits for its answer.
+    fn ask(&self, turn: Turn) -> thread::Result<()> {
+        self.baton.pass(turn);
+        let Turn::Done(result, cpu_time) = self.baton.take(|turn| matches!(turn, Turn::Done(..))) else {
+            unreachable!("only an answer is taken")
+        };
+
+        if let Some(cpu_time) = cpu_time {
+            self.helper.charge(cpu_time);
+        }
+        result
     }
 }
 
 impl Drop for ExitGate {
     fn drop(&mut self) {
-        self.0.pass(Turn::Done(Ok(())));
+        self.0.pass(Turn::Done(Ok(()), Some(thread_cpu_time())));
         self.0.take(|turn| matches!(turn, Turn::Exit));
     }
 }
 
 impl Baton {
-    /// Passes a turn to the thread, and waits for its answer.
-    fn ask(&self, turn: Turn) -> Turn {
-        self.pass(turn);
-        self.take(|turn| matches!(turn, Turn::Done(_)))
-    }
-
     fn pass(&self, turn: Turn) {
         *self.turn.lock().unwrap_or_else(PoisonError::into_inner) = Some(turn);
         self.passed.notify_one();
@@ -168,8 +183,11 @@ fn serve(baton: Arc<Baton>) {
         gate.get_or_init(|| ExitGate(Arc::clone(&baton)));
     });
 
-    while let Turn::Work(Work(work)) = baton.take(|turn| !matches!(turn, Turn::Done(_))) {
+    let mut turns = 0_u64;
+    while let Turn::Work(Work(work)) = baton.take(|turn| !matches!(turn, Turn::Done(..))) {
         let result = panic::catch_unwind(AssertUnwindSafe(work));
-        baton.pass(Turn::Done(result));
+
+        turns += 1;
+        baton.pass(Turn::Done(result, turns.is_multiple_of(TURNS_PER_READING).then(thread_cpu_time)));
     }
 }

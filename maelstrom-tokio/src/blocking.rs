@@ -4,20 +4,24 @@
 //! gate. At the end of a turn the node queues another wait, opens the gate, and waits itself until the thread is there.
 
 use std::{
+    fs,
+    path::PathBuf,
     sync::{
-        Arc, Mutex, PoisonError,
+        Arc, Mutex, OnceLock, PoisonError,
         mpsc::{self, Receiver, RecvTimeoutError, Sender},
     },
     time::Duration,
 };
 
+use maelstrom::__private::own_time::{Activity, Wait};
 use maelstrom_deterministic::__private::SuspendedStep;
 use tokio::runtime::{Builder, Handle};
 
 use crate::panics::Panics;
 
-/// The closures of one turn may take this many seconds of real time. After that, they seem to wait for a task.
-const MAX_SECONDS: u32 = 10;
+/// The closures of one turn may take this long, besides waiting for a processor. After that, they seem to wait for a task.
+const MAX_TIME: Duration = Duration::from_secs(10);
+const SECOND: Duration = Duration::from_secs(1);
 
 /// The node's side of the gate. Dropping it lets the thread pass for good.
 pub(crate) struct Gate {
@@ -30,6 +34,8 @@ pub(crate) struct Gate {
 pub(crate) struct Entrance {
     opening: Mutex<Receiver<Opening>>,
     returned: Sender<SuspendedStep>,
+    /// The thread's folder in `/proc`, once it has started.
+    folder: OnceLock<Option<PathBuf>>,
 }
 
 struct Opening {
@@ -44,7 +50,8 @@ impl Gate {
 
         let (opening, opened) = mpsc::channel();
         let (returning, returned) = mpsc::channel();
-        let entrance = Arc::new(Entrance { opening: Mutex::new(opened), returned: returning });
+        let entrance =
+            Arc::new(Entrance { opening: Mutex::new(opened), returned: returning, folder: OnceLock::new() });
 
         Some(Self { opening, returned, entrance })
     }
@@ -68,17 +75,20 @@ impl Gate {
         self.opening.send(opening).expect("the gate keeps its entrance");
 
         // Second by second, so that the time for which the process is suspended counts as one.
-        for _ in 0..MAX_SECONDS {
-            match self.returned.recv_timeout(Duration::from_secs(1)) {
+        let mut wait = Wait::default();
+        while wait.time() < MAX_TIME {
+            match self.returned.recv_timeout(SECOND) {
                 Ok(step) => return step.resume(),
                 Err(RecvTimeoutError::Timeout | RecvTimeoutError::Disconnected) => {}
             }
+            wait.add(SECOND, &|| Activity::of(self.entrance.folder.get()?.as_ref()?));
         }
 
         panic!(
-            "the node can't be simulated: a closure of `spawn_blocking` has not returned within {MAX_SECONDS} s. In a \
+            "the node can't be simulated: a closure of `spawn_blocking` has not returned within {} s. In a \
              simulation, tasks and other closures wait for it, so it must not wait for them, as `blocking_recv` and \
-             `block_on` do"
+             `block_on` do",
+            MAX_TIME.as_secs()
         );
     }
 }
@@ -86,6 +96,8 @@ impl Gate {
 impl Entrance {
     /// Returns the step to the node if this thread has it, and waits for the next.
     pub(crate) fn wait(&self) {
+        self.folder.get_or_init(|| fs::canonicalize("/proc/thread-self").ok());
+
         if let Some(step) = SuspendedStep::take() {
             // The node may have given up waiting.
             let _ = self.returned.send(step);

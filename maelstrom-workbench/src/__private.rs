@@ -17,9 +17,9 @@ pub use crate::programs::{
     shrink::{Attempt, RealTimeSearch},
 };
 pub use crate::{
-    base::{clock::AwakeInstant, format_version, input, parallel, terminal::harmless},
+    base::{clock::AwakeInstant, deadline::Deadline, format_version, input, parallel, terminal::harmless},
     diagnosis::{
-        Budget, Destination, Diagnosis, Evidence, Journal, StoreError, default_diagnosis_time,
+        Budget, Destination, Diagnosis, Evidence, Journal, StoreError, default_diagnosis_deadline,
         repeat::{Divergence, FirstRun, Simulator},
         shrink::{Effort, Shrunk, describe as describe_shrunk},
     },

@@ -4,9 +4,9 @@ use std::{collections::BTreeSet, io, process::Stdio, sync::Arc, time::Duration};
 
 use maelstrom_workbench::{
     __private::{
-        AwakeInstant, Budget, Destination, Diagnosis, Divergence, Effort, FirstRun, Interrupt, Journal,
+        Budget, Deadline, Destination, Diagnosis, Divergence, Effort, FirstRun, Interrupt, Journal,
         ProcessRecord, ProcessRun, RunConfig, RunRecord, StoreError, Transcriber, Transcript, Warning,
-        default_diagnosis_time, interrupt_of_simulation, lockstep,
+        default_diagnosis_deadline, interrupt_of_simulation, lockstep,
     },
     Value,
     checker::Verdict,
@@ -67,13 +67,13 @@ impl Diagnosing {
     /// Returns the limits of a diagnosis that begins now.
     pub(super) fn budget(self, plan: &Plan, shrinks: bool) -> Budget {
         let effort = if plan.diagnosis_time.is_some() { Effort::THOROUGH } else { self.effort };
-        let by_default = || (!self.is_requested).then(default_diagnosis_time);
-        let time = plan.diagnosis_time.or(self.time_limit).or_else(by_default);
+        let by_default = || (!self.is_requested).then(default_diagnosis_deadline);
+        let limit = plan.diagnosis_time.or(self.time_limit);
 
         Budget {
             turning_point: effort,
             shrinking: shrinks.then_some(effort),
-            deadline: time.map(|time| AwakeInstant::now() + time),
+            deadline: limit.map(Deadline::set_by_user).or_else(by_default),
         }
     }
 }

@@ -1,4 +1,4 @@
-//! The clock of all time limits and timeouts. It stands still while the program is suspended, as by Ctrl-Z.
+//! The clock of the time limits that users set, and of timeouts. It stands still while the program is suspended, as by Ctrl-Z.
 //!
 //! No signal announces every suspension, but one follows it. So the clock leaves out a long pause between two readings if that
 //! [signal](super::signals) has come.

@@ -10,16 +10,22 @@
 //! | [`layout`] | roles, versions and spare nodes, and the rules for changing nodes |
 //! | [`parallel`] | the pool of worker threads |
 //! | [`clock`] | the clock of time limits, which leaves out suspensions |
+//! | [`deadline`] | the one rule for the time of a search or a diagnosis |
+//! | [`speed`] | what a build without optimisation changes |
+//! | [`progress`] | the lines by which a long search shows that it goes on |
 //! | [`signals`] | whether a signal is waiting for work to end |
 //! | [`terminal`] | output that passes the capture of `cargo test`, and texts that can't control a terminal |
 
 pub(crate) mod clock;
+pub(crate) mod deadline;
 pub mod format_version;
 pub mod history;
 pub mod input;
 pub mod journal;
 pub(crate) mod layout;
 pub mod parallel;
+pub(crate) mod progress;
 pub mod random;
 pub(crate) mod signals;
+pub(crate) mod speed;
 pub(crate) mod terminal;

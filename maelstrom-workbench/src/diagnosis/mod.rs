@@ -21,11 +21,11 @@ pub(crate) use self::progress::Progress;
 use self::progress::{Stage, is_past};
 pub use self::{
     evidence::Evidence,
-    progress::default_diagnosis_time,
+    progress::default_diagnosis_deadline,
     store::{Destination, Journal, StoreError},
 };
 use crate::{
-    base::clock::AwakeInstant,
+    base::deadline::Deadline,
     diagnosis::{
         repeat::{Divergence, FirstRun, RerunError},
         shrink::{Effort, Shrunk},
@@ -53,8 +53,8 @@ pub struct Budget {
     pub turning_point: Effort,
     /// The effort for shrinking, if the run is to be shrunk.
     pub shrinking: Option<Effort>,
-    /// The time after which no search begins a run. With one, the result depends on the machine.
-    pub deadline: Option<AwakeInstant>,
+    /// The time after which no search begins a run.
+    pub deadline: Option<Deadline>,
 }
 
 /// The findings about a failing run. They are complete even if they could not be stored.
@@ -132,7 +132,7 @@ impl FirstRun<'_> {
     }
 
     /// Repeats the run several times, if it is short, unless it is known not to repeat.
-    pub(crate) fn confirm(&self, effort: Effort, deadline: Option<AwakeInstant>) -> Result<(), Divergence> {
+    pub(crate) fn confirm(&self, effort: Effort, deadline: Option<Deadline>) -> Result<(), Divergence> {
         let known =
             self.run.problems.iter().find_map(|problem| Divergence::of_problem(problem, self.run.clock()));
         let times = (effort.steps / REPETITIONS / self.run.steps.max(1)).min(REPETITIONS);
@@ -145,7 +145,7 @@ impl FirstRun<'_> {
     pub(crate) fn turning_point(
         &self,
         effort: Effort,
-        deadline: Option<AwakeInstant>,
+        deadline: Option<Deadline>,
     ) -> Result<Option<TurningPoint>, Divergence> {
         let mut error = None;
         let mut rerun = |config| {

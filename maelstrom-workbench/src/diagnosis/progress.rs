@@ -13,6 +13,7 @@ use std::{
 use crate::{
     base::{
         clock::AwakeInstant,
+        deadline::Deadline,
         signals::is_interrupted,
         terminal::{current_test, write_to_terminal},
     },
@@ -20,9 +21,9 @@ use crate::{
     report::findings::Size,
 };
 
-/// The time that a diagnosis takes at most, unless the user sets another.
-const DIAGNOSIS_TIME: Duration = Duration::from_secs(10);
-/// The variable by which a slow machine gets the same diagnosis as a fast one.
+/// The default budget of a diagnosis.
+const BUDGET: Duration = Duration::from_secs(10);
+/// The variable that sets a limit in real time instead.
 const VARIABLE: &str = "MAELSTROM_DIAGNOSIS_TIME";
 
 /// The time until the verdict is shown. A diagnosis that is over by then shows it itself, with the explanation.
@@ -34,7 +35,7 @@ const MAX_WAIT: Duration = Duration::from_secs(30);
 /// What a diagnosis is doing, and until when.
 #[derive(Debug, Default)]
 pub(crate) struct Progress {
-    deadline: Option<AwakeInstant>,
+    deadline: Option<Deadline>,
     stage: Mutex<Stage>,
 }
 
@@ -49,7 +50,7 @@ pub(super) enum Stage {
 }
 
 impl Progress {
-    pub(super) fn until(deadline: Option<AwakeInstant>) -> Self {
+    pub(super) fn until(deadline: Option<Deadline>) -> Self {
         Self { deadline, ..Self::default() }
     }
 
@@ -59,8 +60,8 @@ impl Progress {
     }
 
     /// Returns the deadline of a stage that gets one of this many parts of the time that is left.
-    pub(super) fn deadline_of_part(&self, parts: u32) -> Option<AwakeInstant> {
-        self.deadline.map(|deadline| AwakeInstant::now() + deadline.remaining() / parts)
+    pub(super) fn deadline_of_part(&self, parts: u32) -> Option<Deadline> {
+        self.deadline.map(|deadline| deadline.of_part(parts))
     }
 
     pub(super) fn enter(&self, stage: Stage) {
@@ -112,21 +113,25 @@ impl Progress {
     }
 }
 
-/// Returns the time that a diagnosis has if the test sets none.
-pub fn default_diagnosis_time() -> Duration {
-    let Some(text) = env::var_os(VARIABLE).filter(|text| !text.is_empty()) else { return DIAGNOSIS_TIME };
+/// Returns the deadline of a diagnosis that begins now, if the test sets no time.
+pub fn default_diagnosis_deadline() -> Deadline {
+    limit_of_environment().map_or_else(|| Deadline::by_default(BUDGET), Deadline::set_by_user)
+}
+
+fn limit_of_environment() -> Option<Duration> {
+    let text = env::var_os(VARIABLE).filter(|text| !text.is_empty())?;
 
     if let Some(seconds) = text.to_str().and_then(|text| text.parse().ok()) {
-        return Duration::from_secs(seconds);
+        return Some(Duration::from_secs(seconds));
     }
 
     // The failure that is being diagnosed matters more than this mistake.
     let text = text.display();
     write_to_terminal(&format!("warning: {VARIABLE} is ignored, as `{text}` is no whole number of seconds"));
-    DIAGNOSIS_TIME
+    None
 }
 
 /// A signal ends the time, too.
-pub(super) fn is_past(deadline: Option<AwakeInstant>) -> bool {
-    is_interrupted() || deadline.is_some_and(AwakeInstant::is_past)
+pub(super) fn is_past(deadline: Option<Deadline>) -> bool {
+    is_interrupted() || deadline.is_some_and(|deadline| deadline.is_past(AwakeInstant::now()))
 }

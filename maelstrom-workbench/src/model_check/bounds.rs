@@ -40,7 +40,8 @@ pub struct Bounds {
     pub(super) do_scenarios_give_up: bool,
     pub(super) states: usize,
     pub(super) walks: u64,
-    pub(super) time: Duration,
+    /// The limit that the user has set.
+    pub(super) time: Option<Duration>,
 }
 
 /// Whether the messages of clients take time.
@@ -72,7 +73,7 @@ impl Default for Bounds {
             do_scenarios_give_up: true,
             states: 100_000_000,
             walks: 0,
-            time: Duration::from_secs(60),
+            time: None,
         }
     }
 }
@@ -272,10 +273,12 @@ impl Bounds {
         Self { walks, ..self }
     }
 
-    /// Sets how long to search at most. The default is 60 s. The audit of merged states may take a tenth
-    /// more, and a counterexample that was found in time is still confirmed.
+    /// Sets how long to search at most, by the wall clock. A counterexample that was found in time is still confirmed.
+    ///
+    /// By default a search has 60 s of CPU time, or 240 s in a build without optimisation, so a busy machine only
+    /// delays its result.
     #[must_use]
     pub fn time(self, time: Duration) -> Self {
-        Self { time, ..self }
+        Self { time: Some(time), ..self }
     }
 }

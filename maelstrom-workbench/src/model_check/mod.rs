@@ -15,6 +15,7 @@
 //! | [`messages`], [`local_steps`], [`histories`] | tables that give ids to messages, local states and histories |
 //! | [`state_space`] | the cluster's states, their transitions, and the checks in each |
 //! | [`search`] | breadth-first search, random walks, shrinking, and the audit of merged states |
+//! | [`watch`] | the deadline and the progress of a search |
 //! | [`mod@replay`] | follows a [`Trace`](crate::trace::Trace) |
 //! | [`recording`], [`result`], [`coverage`] | a path as a `Run`, the verdict, and what it covers |
 //!
@@ -43,6 +44,7 @@ mod setup;
 mod state_space;
 pub(crate) mod trace;
 mod violation;
+mod watch;
 
 pub use self::{
     bounds::Bounds,

@@ -9,7 +9,7 @@ use super::{
 };
 pub use crate::diagnosis::{Journal, StoreError};
 use crate::{
-    base::clock::AwakeInstant,
+    base::deadline::Deadline,
     diagnosis::{self as inner, shrink::Effort},
     report::{findings::TurningPoint, html::RunInfo, results::Store},
 };
@@ -89,7 +89,7 @@ impl FirstRun<'_> {
 impl From<Budget> for inner::Budget {
     fn from(Budget { turning_point, shrinking, deadline }: Budget) -> Self {
         let time = deadline.map(|deadline| deadline.saturating_duration_since(Instant::now()));
-        Self { turning_point, shrinking, deadline: time.map(|time| AwakeInstant::now() + time) }
+        Self { turning_point, shrinking, deadline: time.map(Deadline::set_by_user) }
     }
 }
 

@@ -18,7 +18,9 @@ use crate::{
 
 impl<N: Node> Simulation<N> {
     /// Sets how long a failing [`assert_valid`](crate::Report::assert_valid) may look for the turning point and for a smaller
-    /// run, by the wall clock. By default it tries briefly, for up to ten seconds. With zero it only writes the report.
+    /// run, by the wall clock. With zero it only writes the report.
+    ///
+    /// By default it tries briefly, for up to 10 s of CPU time, or 40 s in a build without optimisation.
     #[must_use]
     pub fn diagnosis_time(mut self, limit: Duration) -> Self {
         self.test.diagnosis_time = Some(limit);

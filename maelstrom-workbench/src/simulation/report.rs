@@ -12,13 +12,13 @@ use super::{TestDefinition, diagnosis};
 use crate::{
     Difference, Quirk,
     base::{
-        clock::AwakeInstant,
+        deadline::Deadline,
         history::OperationErrors,
         terminal::harmless,
         terminal::{current_test, write_to_terminal},
     },
     diagnosis::{
-        Budget, Destination, Diagnosis, Journal, StoreError, default_diagnosis_time,
+        Budget, Destination, Diagnosis, Journal, StoreError, default_diagnosis_deadline,
         repeat::{Divergence, FirstRun},
         shrink::Effort,
     },
@@ -304,7 +304,7 @@ assert_eq!(report.bytes().by_type()[0].name, \"gossip\");
         };
 
         let deadline =
-            Some(AwakeInstant::now() + self.test.diagnosis_time.unwrap_or_else(default_diagnosis_time));
+            Some(self.test.diagnosis_time.map_or_else(default_diagnosis_deadline, Deadline::set_by_user));
         Budget { turning_point, shrinking: Some(shrinking), deadline }
     }
 

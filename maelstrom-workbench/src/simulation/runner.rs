@@ -22,7 +22,7 @@ use super::{
 };
 use crate::{
     Value,
-    base::{input::listed, layout::role_of, parallel::for_each},
+    base::{input::listed, layout::role_of, parallel::for_each, speed::suggest_release},
     diagnosis::repeat::{Divergence, FirstRun, Simulator},
     harness::{
         checker::{Options, Verdict},
@@ -255,6 +255,8 @@ impl TestDefinition {
         run.warnings.extend(self.unused_declarations());
         run.warnings.extend(self.hollow_warnings(&run));
         run.warnings.extend(stopwatch.take().iter().map(Warning::remark));
+
+        suggest_release();
         run
     }
 

@@ -28,6 +28,8 @@ pub(super) struct Bfs {
     next_digests: FastSet<Digest>,
     /// The number of states whose successors are known.
     expanded: usize,
+    /// The number of states that the progress includes.
+    reported: usize,
     /// The length of the shortest path to the last state.
     pub(super) depth: usize,
     pub(super) is_complete: bool,
@@ -75,6 +77,7 @@ impl Bfs {
             next_frontier: Frontier::default(),
             next_digests: FastSet::default(),
             expanded: 0,
+            reported: 0,
             depth: 0,
             is_complete: false,
             lacks_evidence: None,
@@ -123,13 +126,21 @@ impl Bfs {
 
             self.expanded += 1;
             let has_run_nodes = space.executed_steps() > steps_before;
-            if (has_run_nodes || self.expanded.is_multiple_of(STATES_PER_POLL))
-                && (should_stop() || space.must_stop())
-            {
-                break;
+            if has_run_nodes || self.expanded.is_multiple_of(STATES_PER_POLL) {
+                self.report_states(space);
+                if should_stop() || space.must_stop() {
+                    break;
+                }
             }
         }
         None
+    }
+
+    fn report_states(&mut self, space: &StateSpace) {
+        if let Some(watch) = &space.limits.watch {
+            watch.add_states(self.states() - self.reported);
+        }
+        self.reported = self.states();
     }
 
     /// Checks and queues the new successors of a state.

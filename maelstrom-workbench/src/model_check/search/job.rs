@@ -13,11 +13,7 @@ use super::{
     walker::Walker,
 };
 use crate::model_check::{
-    FailingOrder, StateSpace,
-    doubt::Doubt,
-    state_space::{Counterexample, Limits},
-    trace::Outcome,
-    violation::Violation,
+    FailingOrder, StateSpace, doubt::Doubt, state_space::Counterexample, trace::Outcome, violation::Violation,
 };
 
 /// The number of states that are searched before the first walk. Each further round doubles it.
@@ -32,7 +28,6 @@ pub(super) struct Job<'p> {
     pub(super) max_states: usize,
     /// `None` if there are to be no walks at all.
     pub(super) min_walks: Option<u64>,
-    pub(super) limits: Limits,
     pub(super) has_walk_failed: AtomicBool,
 }
 
@@ -103,7 +98,7 @@ impl Job<'_> {
                 let steps = space.executed_steps() - steps_before;
                 let walks = if is_last_round { min_walks } else { 0 };
                 walker
-                    .get_or_insert_with(|| Walker::spawn(scope, self))
+                    .get_or_insert_with(|| Walker::spawn(scope, self, space.limits.clone()))
                     .begin_round(WalkCount { walks, steps });
             }
             states = states.saturating_mul(2);

@@ -22,8 +22,10 @@ use self::{
     confirm::fails_in_replay,
     pass::Pass,
 };
-use super::{Bounds, Exploration, Setup, doubt::Doubt, local_steps::Merging, state_space::Limits};
-use crate::base::clock::AwakeInstant;
+use super::{
+    Bounds, Exploration, Setup, doubt::Doubt, local_steps::Merging, state_space::Limits, watch::Watch,
+};
+use crate::base::{clock::AwakeInstant, speed::suggest_release};
 use crate::{harness::panics, model_check::trace::Origin};
 
 /// What is searched.
@@ -49,12 +51,12 @@ enum Difference {
 /// Searches for a counterexample.
 pub(crate) fn check(mut plan: Plan<'_>) -> Exploration {
     let start = AwakeInstant::now();
-    let limits = Limits { deadline: Some(start + plan.bounds.time), steps: None };
+    let limits = Limits { watch: Some(Watch::new(start, plan.bounds.time)), steps: None };
     let mut merging = Merging::IgnoringClocks;
 
     let mut pass = panics::without_messages(|| {
         loop {
-            match verify(Pass::run(plan, merging, limits)) {
+            match verify(Pass::run(plan, merging, limits.clone())) {
                 Ok(pass) => return pass,
                 Err(Difference::Clocks) => merging = Merging::WithClocks,
                 Err(Difference::RequestIds) => plan.bounds.may_reuse_ids = false,
@@ -67,6 +69,8 @@ pub(crate) fn check(mut plan: Plan<'_>) -> Exploration {
     pass.result.hint = hint(&pass, merging);
     let mut result = pass.into_result();
     result.time = start.elapsed();
+
+    suggest_release();
     result
 }
 

@@ -102,7 +102,6 @@ impl<'p> Pass<'p> {
                         .steps
                         .is_none()
                         .then(|| setup.bounds.walks.div_ceil(jobs as u64)),
-                    limits: self.space.limits,
                     has_walk_failed: AtomicBool::new(false),
                 };
 

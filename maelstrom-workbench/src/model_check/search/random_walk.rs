@@ -56,6 +56,9 @@ impl RandomWalks {
     pub(super) fn run(&mut self, space: &mut StateSpace, goal: WalkCount) -> Option<Counterexample> {
         while (self.made.steps < goal.steps || self.made.walks < goal.walks) && !space.must_stop() {
             self.made.walks += 1;
+            if let Some(watch) = &space.limits.watch {
+                watch.add_walk();
+            }
 
             if let Some(counterexample) = self.walk(space) {
                 return Some(shrink(space, counterexample, &mut self.random));

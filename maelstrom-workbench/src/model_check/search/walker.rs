@@ -9,6 +9,8 @@ use std::{
     thread::Scope,
 };
 
+use maelstrom::__private::own_time::WorkTime;
+
 use super::{
     confirm::confirm,
     job::Job,
@@ -16,13 +18,15 @@ use super::{
 };
 use crate::{
     harness::panics,
-    model_check::{FailingOrder, StateSpace, doubt::Doubt, local_steps::Merging},
+    model_check::{FailingOrder, StateSpace, doubt::Doubt, local_steps::Merging, state_space::Limits},
 };
 
 /// A handle to the thread, which ends when this is dropped. Each channel holds at most one round.
+///
+/// Each message has the sender's clock of work, so that both threads have one deadline.
 pub(super) struct Walker {
-    goals: Sender<WalkCount>,
-    rounds: Receiver<Round>,
+    goals: Sender<(WalkCount, WorkTime)>,
+    rounds: Receiver<(Round, WorkTime)>,
 }
 
 pub(super) struct Round {
@@ -33,32 +37,43 @@ pub(super) struct Round {
 }
 
 impl Walker {
-    pub(super) fn spawn<'s>(scope: &'s Scope<'s, '_>, job: &'s Job<'_>) -> Self {
+    pub(super) fn spawn<'s>(scope: &'s Scope<'s, '_>, job: &'s Job<'_>, limits: Limits) -> Self {
         let (goals, goal_receiver) = mpsc::channel();
         let (round_sender, rounds) = mpsc::channel();
 
-        scope.spawn(move || panics::without_messages(|| walk_rounds(job, goal_receiver, &round_sender)));
+        scope.spawn(move || {
+            panics::without_messages(|| walk_rounds(job, limits, goal_receiver, &round_sender))
+        });
         Self { goals, rounds }
     }
 
     /// Lets it walk until all rounds together have reached the goal.
     pub(super) fn begin_round(&self, goal: WalkCount) {
-        self.goals.send(goal).expect("the walker waits for the next round");
+        self.goals.send((goal, WorkTime::now())).expect("the walker waits for the next round");
     }
 
     pub(super) fn finish_round(&self) -> Round {
-        self.rounds.recv().expect("the walker reports every round")
+        let (round, ended_at) = self.rounds.recv().expect("the walker reports every round");
+        ended_at.catch_up();
+        round
     }
 }
 
-fn walk_rounds(job: &Job<'_>, goals: Receiver<WalkCount>, rounds: &Sender<Round>) {
+fn walk_rounds(
+    job: &Job<'_>,
+    limits: Limits,
+    goals: Receiver<(WalkCount, WorkTime)>,
+    rounds: &Sender<(Round, WorkTime)>,
+) {
     let setup = Rc::new(job.plan.setup());
     let mut walks = RandomWalks::new(setup.test.config.seed);
-    let mut space = StateSpace::for_search(Rc::clone(&setup), Merging::Never, job.limits);
+    let mut space = StateSpace::for_search(Rc::clone(&setup), Merging::Never, limits);
     space.load_scripts(&setup.scripts[job.scripts]);
     space.start_outcomes.clone_from(&job.start_outcomes);
 
-    for goal in goals {
+    for (goal, began_at) in goals {
+        began_at.catch_up();
+
         let counterexample = walks.run(&mut space, goal);
         job.has_walk_failed.store(counterexample.is_some(), Ordering::Relaxed);
 
@@ -68,6 +83,7 @@ fn walk_rounds(job: &Job<'_>, goals: Receiver<WalkCount>, rounds: &Sender<Round>
         let doubt =
             Doubt::of_test(&space).or_else(|| Doubt::of_missing_evidence(&space, None)).or(unconfirmed);
 
-        rounds.send(Round { walked: walks.made, failure, doubt }).expect("the search waits for every round");
+        let round = Round { walked: walks.made, failure, doubt };
+        rounds.send((round, WorkTime::now())).expect("the search waits for every round");
     }
 }

@@ -47,9 +47,9 @@ use super::{
     sessions::Sessions,
     setup::{MAX_RUNNING, Oracle, Setup},
     violation::{Defect, Violation},
+    watch::Watch,
 };
 use crate::{
-    base::{clock::AwakeInstant, signals::is_interrupted},
     harness::{properties::Monitor, services::Services},
     model_check::trace::{Origin, Outcome, Trace, Version, WarmUp},
     timed::host::CALL_TIMEOUT,
@@ -112,9 +112,10 @@ pub(crate) struct StateSpace {
 }
 
 /// When walks and recoveries are abandoned. Then they report no violation.
-#[derive(Clone, Copy, Default)]
+#[derive(Clone, Default)]
 pub(super) struct Limits {
-    pub(super) deadline: Option<AwakeInstant>,
+    /// Only a search has one.
+    pub(super) watch: Option<Watch>,
     /// The maximum of the [executed steps](StateSpace::executed_steps).
     pub(super) steps: Option<usize>,
 }
@@ -311,13 +312,15 @@ impl StateSpace {
     pub(super) fn must_stop(&self) -> bool {
         let is_nondeterministic =
             self.merging == Merging::Never && self.has_observed(|node| node.has_diverged);
-        let is_search = self.limits.deadline.is_some() && !self.is_live();
+        let is_search = self.limits.watch.is_some() && !self.is_live();
 
         is_search && (self.needs_clocks() || is_nondeterministic)
             || self.limits.steps.is_some_and(|steps| self.executed_steps() >= steps)
-            || self.limits.deadline.is_some_and(|deadline| {
-                self.reached_limit.is_some() || deadline.is_past() || is_interrupted()
-            })
+            || self
+                .limits
+                .watch
+                .as_ref()
+                .is_some_and(|watch| self.reached_limit.is_some() || watch.is_time_up())
     }
 
     /// Whether clients talk to a node in this state.

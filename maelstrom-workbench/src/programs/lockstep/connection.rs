@@ -10,6 +10,7 @@ use std::{
     time::{Duration, Instant},
 };
 
+use maelstrom::__private::own_time::{Helper, Wait};
 use rustix::{
     event::{PollFd, PollFlags, Timespec, poll},
     io::{Errno, ioctl_fionbio},
@@ -20,13 +21,18 @@ use super::{CutOff, shared_core::SharedCore};
 use crate::{
     base::clock::AwakeInstant,
     harness::record::Limit,
-    programs::process::{MAX_LINE, NodeGroup},
+    programs::process::{
+        MAX_LINE, NodeGroup,
+        activity::{ProgramTime, activity_of, scheduling_of},
+    },
 };
 
-/// The time limit for one step of a program, by the wall clock.
+/// The time limit for one step of a program, besides its waits for a processor.
 const STEP_TIMEOUT: Duration = Duration::from_secs(10);
 /// The longest single wait. One that takes longer counts as this much, since the workbench had no core.
 const MAX_WAIT: Duration = Duration::from_millis(200);
+/// The time of waiting for a program after which its CPU time is read again.
+const CHARGE_INTERVAL: Duration = Duration::from_millis(100);
 /// The maximum size of all answers in one step, in bytes.
 const MAX_STEP_BYTES: usize = MAX_LINE;
 /// The maximum number of answers in one step, and of the records that it stores.
@@ -48,10 +54,21 @@ pub(super) struct Connection {
     /// The core that it shares with its run, and the one to which it was last moved.
     core: Option<Rc<SharedCore>>,
     place: Option<usize>,
-    /// The time for which the current step has waited, and its answers so far.
-    waited: Duration,
+    times: Times,
+    /// The answers of the current step so far.
     bytes: usize,
     lines: usize,
+}
+
+/// The time that a program takes, for the limit of a step and for the budgets of its host.
+struct Times {
+    program: Pid,
+    /// The real time for which the current step has waited, and the part of it that is due to the program.
+    waited: Duration,
+    step: Wait,
+    helper: Helper,
+    /// The real time of waiting since the helper was charged.
+    uncharged: Duration,
 }
 
 impl Connection {
@@ -63,13 +80,13 @@ impl Connection {
         let connection = Self {
             cut_off,
             registration: Some(NodeGroup::of(&child)),
+            times: Times::new(Pid::from_child(&child)),
             child,
             commands,
             queued: Vec::new(),
             answers: BufReader::with_capacity(BUFFER_BYTES, stdout),
             core: None,
             place: None,
-            waited: Duration::ZERO,
             bytes: 0,
             lines: 0,
         };
@@ -97,7 +114,7 @@ impl Connection {
 
     /// Begins a step, with the commands that are queued.
     pub(super) fn send(&mut self) -> io::Result<()> {
-        self.waited = Duration::ZERO;
+        self.times.begin_step();
         self.bytes = 0;
         self.lines = 0;
 
@@ -110,7 +127,7 @@ impl Connection {
             match self.commands.write(rest) {
                 Ok(written) => rest = &rest[written..],
                 Err(error) if matches!(error.kind(), ErrorKind::WouldBlock | ErrorKind::Interrupted) => {
-                    wait_for(&self.commands, PollFlags::OUT, &mut self.waited, &self.cut_off)?;
+                    wait_for(&self.commands, PollFlags::OUT, &mut self.times, &self.cut_off)?;
                 }
                 Err(error) if error.kind() == ErrorKind::BrokenPipe => return Err(ended()),
                 Err(error) => return Err(error),
@@ -132,7 +149,7 @@ impl Connection {
         line.clear();
         while line.last() != Some(&b'\n') {
             if self.answers.buffer().is_empty() {
-                wait_for(self.answers.get_ref(), PollFlags::IN, &mut self.waited, &self.cut_off)?;
+                wait_for(self.answers.get_ref(), PollFlags::IN, &mut self.times, &self.cut_off)?;
             }
 
             let chunk = self.answers.fill_buf()?;
@@ -160,8 +177,8 @@ impl Connection {
 
     /// Returns how a program has ended that has closed a pipe.
     pub(super) fn exit_status(&mut self) -> Option<ExitStatus> {
-        let start = AwakeInstant::now();
-        while start.elapsed() < EXIT_TIMEOUT {
+        let mut time = ProgramTime::start(Some(self.times.program));
+        while time.elapsed() < EXIT_TIMEOUT {
             if let Some(status) = self.child.try_wait().ok()? {
                 return Some(status);
             }
@@ -171,8 +188,38 @@ impl Connection {
     }
 }
 
+impl Times {
+    fn new(program: Pid) -> Self {
+        let (waited, uncharged) = (Duration::ZERO, Duration::ZERO);
+        Self { program, waited, step: Wait::default(), helper: Helper::default(), uncharged }
+    }
+
+    fn begin_step(&mut self) {
+        self.waited = Duration::ZERO;
+        self.step = Wait::default();
+    }
+
+    fn add_wait(&mut self, real_time: Duration) {
+        self.waited += real_time;
+        self.step.add(real_time, &|| activity_of(self.program));
+
+        self.uncharged += real_time;
+        if self.uncharged >= CHARGE_INTERVAL {
+            self.charge();
+        }
+    }
+
+    /// Counts the program's CPU time as work of this thread. Where that is unknown, talking to it is all the work.
+    fn charge(&mut self) {
+        self.helper.charge(scheduling_of(self.program).map(|thread| thread.running).sum());
+        self.uncharged = Duration::ZERO;
+    }
+}
+
 impl Drop for Connection {
     fn drop(&mut self) {
+        self.times.charge();
+
         // A program that hangs does not exit at the end of its input.
         let _ = kill_process_group(Pid::from_child(&self.child), Signal::KILL);
         self.registration = None;
@@ -188,16 +235,16 @@ fn ended() -> io::Error {
     io::Error::new(ErrorKind::UnexpectedEof, "the program has ended")
 }
 
-/// Waits until a pipe is ready, and adds to the time for which the step has `waited`.
-fn wait_for(pipe: impl AsFd, event: PollFlags, waited: &mut Duration, cut_off: &CutOff) -> io::Result<()> {
+/// Waits until a pipe is ready, and adds that to the `times`.
+fn wait_for(pipe: impl AsFd, event: PollFlags, times: &mut Times, cut_off: &CutOff) -> io::Result<()> {
     let timeout = Timespec::try_from(MAX_WAIT).expect("it is short");
 
-    while *waited < STEP_TIMEOUT {
-        cut_off.check(*waited)?;
+    while times.step.time() < STEP_TIMEOUT {
+        cut_off.check(times.waited)?;
 
         let start = AwakeInstant::now();
         let ready = poll(&mut [PollFd::new(&pipe, event)], Some(&timeout));
-        *waited += start.elapsed().min(MAX_WAIT);
+        times.add_wait(start.elapsed().min(MAX_WAIT));
 
         match ready {
             Ok(0) | Err(Errno::INTR) => {}

@@ -33,7 +33,7 @@ use self::{
 };
 use super::process::{Interrupt, ProcessRecord, StepInProgress, interruption_warning, launch};
 use crate::{
-    base::{format_version::Format, layout::role_of, terminal::harmless_line},
+    base::{format_version::Format, layout::role_of, speed::suggest_release, terminal::harmless_line},
     harness::{
         checker::Options,
         node::{NodeHashes, NodeInput, NodeStart, SimulatedNode, StartNode, node_seed},
@@ -125,6 +125,8 @@ fn simulate_until(
     let mut run = host.run(checks, transcriber);
     run.warnings.extend(blocking.borrow().values().map(Warning::remark));
     transcriber.handlers = handlers.map(|handlers| handlers.coverage(programs));
+
+    suggest_release();
     Ok(run)
 }
 

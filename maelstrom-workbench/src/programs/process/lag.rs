@@ -1,9 +1,10 @@
 //! Whether a run kept up with the clock. On an overloaded machine, latencies and time-outs are not those of the nodes.
 
-use std::{fs, time::Duration};
+use std::time::Duration;
 
 use rustix::process::Pid;
 
+use super::activity::scheduling_of;
 use crate::harness::record::Warning;
 
 /// A shorter delay is usual on any machine.
@@ -61,13 +62,7 @@ impl Lag {
 
 /// Returns the longest time that a thread of a process was ready, but did not run. Only Linux tells.
 pub(super) fn time_without_processor(process: Pid) -> Option<Duration> {
-    let threads = fs::read_dir(format!("/proc/{}/task", process.as_raw_nonzero())).ok()?;
-
-    let times = threads.flatten().filter_map(|thread| {
-        let statistics = fs::read_to_string(thread.path().join("schedstat")).ok()?;
-        statistics.split(' ').nth(1)?.parse().ok()
-    });
-    times.max().map(Duration::from_nanos)
+    scheduling_of(process).map(|thread| thread.starved).max()
 }
 
 #[cfg(test)]

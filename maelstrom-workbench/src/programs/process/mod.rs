@@ -11,6 +11,7 @@
 //!
 //! Source: Maelstrom 0.2.5, as read and run.
 
+pub(super) mod activity;
 pub mod conformance;
 mod crash;
 mod data;

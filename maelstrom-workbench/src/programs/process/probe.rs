@@ -13,15 +13,13 @@ use std::{
 
 use super::{
     DATA, Exit,
+    activity::ProgramTime,
     interrupt::Interrupt,
     launch,
     lines::{Fill, Line},
     node::NodeProcess,
 };
-use crate::{
-    base::clock::AwakeInstant,
-    base::{format_version::Format, history::without_numbers},
-};
+use crate::base::{format_version::Format, history::without_numbers};
 
 const VARIABLE: &str = "MAELSTROM_LOCKSTEP";
 const START: &str = "start 0 0";
@@ -97,7 +95,7 @@ fn ask(
         }
 
         let is_silent = commanded.state == State::Waiting && commanded.other_lines == 0;
-        if ordinary.is_none() && (!is_silent || commanded.age() > HEAD_START) {
+        if ordinary.is_none() && (!is_silent || commanded.age > HEAD_START) {
             ordinary = Some(Trial::start(program, &mut second, INIT, is_message)?);
         }
         if let Some(ordinary) = &mut ordinary {
@@ -134,10 +132,10 @@ fn conclude(commanded: &Trial, ordinary: &Trial) -> Option<ProgramKind> {
             }
         }
         // It accepts a message, and only the command was too much for it. Its answer may lack a flush.
-        (State::Ended { after, .. }, State::Waiting) if ordinary.age() > 2 * after + SURVIVAL => {
+        (State::Ended { after, .. }, State::Waiting) if ordinary.age > 2 * after + SURVIVAL => {
             Some(ProgramKind::Ordinary)
         }
-        _ if ordinary.age() > TIMEOUT => {
+        _ if ordinary.age > TIMEOUT => {
             unclear(format!("it answers neither in lock step nor to `init` within {} s", TIMEOUT.as_secs()))
         }
         _ => None,
@@ -147,7 +145,9 @@ fn conclude(commanded: &Trial, ordinary: &Trial) -> Option<ProgramKind> {
 /// A copy of the program that was given one line.
 struct Trial {
     process: NodeProcess,
-    started: AwakeInstant,
+    time: ProgramTime,
+    /// The last reading of that.
+    age: Duration,
     is_answer: fn(&str) -> bool,
     other_lines: usize,
     state: State,
@@ -177,11 +177,13 @@ impl Trial {
         // The pipe has room for it. A program that has closed the pipe is noticed by its exit.
         let _ = process.write();
 
-        Ok(Self { process, started: AwakeInstant::now(), is_answer, other_lines: 0, state: State::Waiting })
+        let time = ProgramTime::start(process.group);
+        Ok(Self { process, time, age: Duration::ZERO, is_answer, other_lines: 0, state: State::Waiting })
     }
 
     /// Reads what it has written since the last call.
     fn advance(&mut self) {
+        self.age = self.time.elapsed();
         if self.state != State::Waiting {
             return;
         }
@@ -206,12 +208,8 @@ impl Trial {
             && self.state == State::Waiting
             && !(has_errors || has_output)
         {
-            self.state = State::Ended { exit, after: self.age() };
+            self.state = State::Ended { exit, after: self.age };
         }
-    }
-
-    fn age(&self) -> Duration {
-        self.started.elapsed()
     }
 
     fn stderr(&self) -> String {

@@ -3,12 +3,13 @@
 use std::{thread, time::Duration};
 
 use super::{
+    activity::ProgramTime,
     envelope,
     lines::{Fill, Line, excerpt},
     node::NodeProcess,
 };
 use crate::{
-    base::{clock::AwakeInstant, layout::role_of},
+    base::layout::role_of,
     harness::reply::{body_of, type_of},
     timed::cluster::{Mistake, Unresponsive},
 };
@@ -72,9 +73,9 @@ fn unended_message(process: &NodeProcess) -> Option<String> {
 
 /// Waits for a successful reply to a client. Errors do not count, since the end of input makes pending calls fail.
 fn next_reply(process: &mut NodeProcess, timeout: Duration) -> Option<String> {
-    let deadline = AwakeInstant::now() + timeout;
+    let mut time = ProgramTime::start(process.group);
 
-    while !deadline.is_past() {
+    while time.elapsed() < timeout {
         // A full pipe would block the node. The log can fail to be written, which the run has reported.
         let _ = process.read_errors();
         let fill = process.read_output();

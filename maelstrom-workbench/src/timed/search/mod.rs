@@ -16,11 +16,12 @@ use std::{
 
 pub use self::{coverage::Coverage, round::RUNS_PER_ROUND};
 pub(crate) use self::{judging::has_success, round::Rounds};
-use self::{judging::has_wrong_history, progress::Progress, starvation::has_only_excused_problems};
+use self::{judging::has_wrong_history, starvation::has_only_excused_problems};
 use crate::{
     base::{
         clock::AwakeInstant,
         parallel::{cores, for_each},
+        progress::ProgressLines,
     },
     harness::{
         checker::{Verdict, format::count},
@@ -74,7 +75,7 @@ type Attempt = io::Result<(RunRecord, Transcript)>;
 struct Findings {
     runs: u64,
     coverage: Coverage,
-    progress: Progress,
+    progress: ProgressLines,
     /// The numbers of the runs that were skipped, as they are neither valid nor wrong. Strategies that react starve some
     /// runs on purpose, so theirs do not count.
     undecided: BTreeSet<u64>,
@@ -138,7 +139,7 @@ impl Findings {
             self.best = Some((rank, number, run));
         }
         if self.first_failure().is_none() {
-            self.progress.show(&self.coverage);
+            self.progress.show(&|| progress::describe(&self.coverage));
         }
     }
 
@@ -212,7 +213,7 @@ pub fn find(
     let findings = Mutex::new(Findings {
         runs: 0,
         coverage: Coverage::new(&rounds),
-        progress: Progress::new(start),
+        progress: ProgressLines::new(start),
         undecided: BTreeSet::new(),
         excused: BTreeSet::new(),
         has_success: false,

@@ -17,7 +17,7 @@ use crate::{
         random::{Stream, Streams},
     },
     harness::service::{self, Service},
-    programs::process::{Exit, unresponsive},
+    programs::process::{Exit, activity::ProgramTime, unresponsive},
     timed::cluster::{InvalidLine, Mistake, Unresponsive},
 };
 
@@ -103,8 +103,9 @@ impl<'i> Session<'i> {
     /// Describes why there is no message: the process has ended, or has sent none in time.
     pub(super) fn describe_silence(&mut self, timeout: Duration) -> io::Result<String> {
         // A node that has closed its stdout will probably exit.
-        let deadline = AwakeInstant::now() + EXIT_TIMEOUT;
-        while self.process.stdout.is_none() && self.process.exit().is_none() && !deadline.is_past() {
+        let mut time = ProgramTime::start(self.process.group);
+        while self.process.stdout.is_none() && self.process.exit().is_none() && time.elapsed() < EXIT_TIMEOUT
+        {
             // Short, since closed pipes do not wake this up.
             self.pump(Duration::from_millis(5))?;
         }

@@ -1,0 +1,79 @@
+//! The one rule for the time of a search or a diagnosis: a limit that the user sets is real time, and a default is work.
+//!
+//! So a busy machine takes longer for the same result.
+
+use std::time::Duration;
+
+use maelstrom::__private::own_time::WorkTime;
+
+use super::{clock::AwakeInstant, speed::SLOWDOWN};
+
+/// When something has to end. Another thread can use it once it has [caught up](WorkTime::catch_up).
+#[derive(Clone, Copy, Debug)]
+pub struct Deadline {
+    /// Work takes at least as much real time, so until then its clock, which is slow to read, is not needed.
+    real_time: AwakeInstant,
+    work: Option<WorkTime>,
+}
+
+impl Deadline {
+    /// Returns the end of a limit that the user has set.
+    pub fn set_by_user(limit: Duration) -> Self {
+        Self { real_time: AwakeInstant::now() + limit, work: None }
+    }
+
+    /// Returns the end of a default budget: the work that an optimised build does in this CPU time.
+    pub(crate) fn by_default(budget: Duration) -> Self {
+        Self::after_work(budget * SLOWDOWN)
+    }
+
+    /// Returns the end of one of this many parts of what is left.
+    pub(crate) fn of_part(self, parts: u32) -> Self {
+        match self.work {
+            Some(work) => Self::after_work(work.remaining() / parts),
+            None => Self::set_by_user(self.real_time.remaining() / parts),
+        }
+    }
+
+    /// Whether nothing is left. `now` has just been read.
+    pub(crate) fn is_past(self, now: AwakeInstant) -> bool {
+        now >= self.real_time && self.work.is_none_or(|work| work.remaining().is_zero())
+    }
+
+    fn after_work(time: Duration) -> Self {
+        Self { real_time: AwakeInstant::now() + time, work: Some(WorkTime::now() + time) }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use maelstrom::__private::own_time::Helper;
+
+    use super::*;
+
+    const HOUR: Duration = Duration::from_secs(3_600);
+
+    fn much_later() -> AwakeInstant {
+        AwakeInstant::now() + 100 * HOUR
+    }
+
+    #[test]
+    fn real_time_ends_only_a_limit_of_the_user() {
+        for parts in [1, 3] {
+            assert!(Deadline::set_by_user(HOUR).of_part(parts).is_past(much_later()));
+            assert!(!Deadline::by_default(HOUR).of_part(parts).is_past(much_later()));
+        }
+    }
+
+    #[test]
+    fn work_ends_a_default_budget_and_first_its_part() {
+        let (whole, helper) = (Deadline::by_default(2 * HOUR), Helper::default());
+        let part = whole.of_part(3);
+
+        helper.charge(HOUR * SLOWDOWN);
+        assert!(part.is_past(much_later()) && !whole.is_past(much_later()));
+
+        helper.charge(2 * HOUR * SLOWDOWN);
+        assert!(whole.is_past(much_later()));
+    }
+}

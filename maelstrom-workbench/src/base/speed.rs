@@ -1,0 +1,27 @@
+//! What a build without optimisation changes.
+
+use std::{sync::Once, time::Duration};
+
+use maelstrom::__private::own_time::process_cpu_time;
+
+use super::terminal::write_to_terminal;
+
+/// About how many times longer this build takes for the same work than an optimised one.
+pub(super) const SLOWDOWN: u32 = if cfg!(unoptimised) { 4 } else { 1 };
+
+/// The CPU time from which on another build pays. No default budget ends sooner without optimisation.
+const LONG: Duration = Duration::from_secs(10);
+
+/// Names the flag for full speed, once, if this build is not optimised and the process has computed for long.
+pub(crate) fn suggest_release() {
+    static SUGGESTION: Once = Once::new();
+
+    if cfg!(unoptimised) && process_cpu_time() >= LONG {
+        SUGGESTION.call_once(|| {
+            write_to_terminal(
+                "note: this build is not optimised, and `--release` gives full speed: `cargo test --release` for \
+                 tests, `cargo run --release` or `cargo install` for the program",
+            );
+        });
+    }
+}

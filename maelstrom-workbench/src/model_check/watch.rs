@@ -1,0 +1,76 @@
+//! The deadline and the progress of a model check.
+
+use std::{
+    cell::Cell,
+    sync::{
+        Arc, Mutex, PoisonError,
+        atomic::{AtomicUsize, Ordering::Relaxed},
+    },
+    time::Duration,
+};
+
+use crate::{
+    base::{clock::AwakeInstant, deadline::Deadline, progress::ProgressLines, signals::is_interrupted},
+    harness::checker::format::count,
+};
+
+/// The default budget of a search.
+const BUDGET: Duration = Duration::from_secs(60);
+
+/// Each space of a search has a clone. Whichever thread is at work shows the progress of all.
+#[derive(Clone)]
+pub(super) struct Watch {
+    deadline: Deadline,
+    /// Before this time no line is due, so no lock is needed.
+    quiet_until: Cell<AwakeInstant>,
+    progress: Arc<Progress>,
+}
+
+struct Progress {
+    lines: Mutex<ProgressLines>,
+    /// In all passes together.
+    states: AtomicUsize,
+    walks: AtomicUsize,
+}
+
+impl Watch {
+    /// Begins a search, with the limit that the user has set, if any.
+    pub(super) fn new(start: AwakeInstant, limit: Option<Duration>) -> Self {
+        let deadline = limit.map_or_else(|| Deadline::by_default(BUDGET), Deadline::set_by_user);
+        let lines = Mutex::new(ProgressLines::new(start));
+        let progress = Arc::new(Progress { lines, states: 0.into(), walks: 0.into() });
+
+        Self { deadline, quiet_until: Cell::new(start), progress }
+    }
+
+    pub(super) fn add_states(&self, states: usize) {
+        self.progress.states.fetch_add(states, Relaxed);
+    }
+
+    pub(super) fn add_walk(&self) {
+        self.progress.walks.fetch_add(1, Relaxed);
+    }
+
+    /// Whether the deadline has passed or a signal has come. Shows the progress, if that is due.
+    pub(super) fn is_time_up(&self) -> bool {
+        let now = AwakeInstant::now();
+        if now >= self.quiet_until.get() {
+            self.show_progress();
+        }
+
+        self.deadline.is_past(now) || is_interrupted()
+    }
+
+    #[cold]
+    fn show_progress(&self) {
+        let Progress { lines, states, walks } = &*self.progress;
+        let describe = || {
+            let (states, walks) = (states.load(Relaxed), walks.load(Relaxed));
+            format!("{} and {} so far", count(states, "state"), count(walks, "random walk"))
+        };
+
+        let mut lines = lines.lock().unwrap_or_else(PoisonError::into_inner);
+        lines.show(&describe);
+        self.quiet_until.set(lines.due());
+    }
+}

@@ -1,0 +1,141 @@
+//! What the system knows of a program's use of processors, so that a busy machine is not taken for a slow node.
+
+use std::{
+    fs,
+    path::{Path, PathBuf},
+    process::{Command, Stdio},
+    time::Duration,
+};
+
+use maelstrom::__private::own_time::{Activity, Scheduling, Wait};
+use rustix::process::Pid;
+
+use crate::base::clock::AwakeInstant;
+
+/// A longer time between two readings counts as this much, since the workbench had no processor to read an answer.
+const MAX_GAP: Duration = Duration::from_millis(100);
+
+/// The time that a program has had since some moment, without that in which the machine kept it waiting.
+pub(in crate::programs) struct ProgramTime {
+    /// That of the program, which may be a script around the node.
+    group: Option<Pid>,
+    read_at: AwakeInstant,
+    wait: Wait,
+}
+
+impl ProgramTime {
+    pub(in crate::programs) fn start(group: Option<Pid>) -> Self {
+        Self { group, read_at: AwakeInstant::now(), wait: Wait::default() }
+    }
+
+    /// Returns the time so far. It has to be called often, since it samples what the program does.
+    pub(in crate::programs) fn elapsed(&mut self) -> Duration {
+        let real_time = self.read_at.elapsed().min(MAX_GAP);
+        self.read_at = AwakeInstant::now();
+
+        self.wait.add(real_time, &|| activity_of(self.group?));
+        self.wait.time()
+    }
+}
+
+/// Returns what the processes of a group are doing. It takes milliseconds.
+pub(in crate::programs) fn activity_of(group: Pid) -> Option<Activity> {
+    let parts = if cfg!(target_os = "linux") { listed_in_proc(group) } else { listed_by_ps(group) };
+
+    parts?.into_iter().reduce(|all, part| Activity {
+        wants_processor: all.wants_processor || part.wants_processor,
+        cpu_time: all.cpu_time + part.cpu_time,
+    })
+}
+
+/// Returns what the scheduler has done with each thread of a process. Only Linux tells.
+pub(in crate::programs) fn scheduling_of(process: Pid) -> impl Iterator<Item = Scheduling> {
+    threads_of(process).filter_map(|thread| Scheduling::of(&thread))
+}
+
+fn listed_in_proc(group: Pid) -> Option<Vec<Activity>> {
+    let of_member = |entry: fs::DirEntry| {
+        let process = Pid::from_raw(entry.file_name().to_str()?.parse().ok()?)?;
+        if !is_member(&entry.path(), group) {
+            return None;
+        }
+
+        let wants_processor = threads_of(process)
+            .any(|thread| Activity::of(&thread).is_some_and(|activity| activity.wants_processor));
+        Some(Activity { wants_processor, ..Activity::of(&entry.path())? })
+    };
+
+    Some(fs::read_dir("/proc").ok()?.flatten().filter_map(of_member).collect())
+}
+
+/// Asks `/proc`, since `getpgid` gives the threads of the kernel a group that is no valid [`Pid`].
+fn is_member(process: &Path, group: Pid) -> bool {
+    let line = fs::read_to_string(process.join("stat")).unwrap_or_default();
+    let id = line.rsplit_once(") ").and_then(|(_, fields)| fields.split(' ').nth(2));
+
+    id.is_some_and(|id| id.parse() == Ok(group.as_raw_pid()))
+}
+
+fn listed_by_ps(group: Pid) -> Option<Vec<Activity>> {
+    let mut ps = Command::new("ps");
+    ps.args(["-A", "-o", "pgid=", "-o", "state=", "-o", "time="]).stdin(Stdio::null());
+    let table = String::from_utf8(ps.output().ok()?.stdout).ok()?;
+
+    let of_member = |line: &str| {
+        let mut columns = line.split_whitespace();
+        columns.next().filter(|id| id.parse() == Ok(group.as_raw_pid()))?;
+        Some(Activity::in_state(columns.next()?, parse_cpu_time(columns.next()?)?))
+    };
+    Some(table.lines().filter_map(of_member).collect())
+}
+
+/// Parses `1:02.50` or `00:01:02`.
+fn parse_cpu_time(text: &str) -> Option<Duration> {
+    let seconds = text.split(':').try_fold(0.0, |sum, part| Some(sum * 60.0 + part.parse::<f64>().ok()?))?;
+    Duration::try_from_secs_f64(seconds).ok()
+}
+
+fn threads_of(process: Pid) -> impl Iterator<Item = PathBuf> {
+    let threads = fs::read_dir(format!("/proc/{}/task", process.as_raw_nonzero()));
+    threads.into_iter().flatten().flatten().map(|thread| thread.path())
+}
+
+#[cfg(test)]
+mod tests {
+    use std::os::unix::process::CommandExt;
+
+    use rustix::process::{Signal, kill_process_group};
+
+    use super::*;
+
+    /// Waits until the group of a script is seen to want a processor, or not to.
+    fn comes_to_want_processor(script: &str, expected: bool) -> bool {
+        let mut child = Command::new("/bin/sh").args(["-c", script]).process_group(0).spawn().unwrap();
+        let (group, give_up) = (Pid::from_child(&child), AwakeInstant::now() + Duration::from_secs(120));
+
+        // A shell that starts wants a processor, too.
+        let mut in_a_row = 0;
+        while in_a_row < 10 && !give_up.is_past() {
+            let is_expected = activity_of(group).is_some_and(|seen| seen.wants_processor == expected);
+            in_a_row = if is_expected { in_a_row + 1 } else { 0 };
+            std::thread::sleep(Duration::from_millis(10));
+        }
+
+        kill_process_group(group, Signal::KILL).unwrap();
+        child.wait().unwrap();
+        in_a_row == 10
+    }
+
+    #[test]
+    fn a_program_behind_a_script_wants_a_processor_unless_it_sleeps() {
+        assert!(comes_to_want_processor("(while :; do :; done); :", true));
+        assert!(comes_to_want_processor("sh -c 'kill -STOP $$'; :", true));
+        assert!(comes_to_want_processor("sleep 600; :", false));
+    }
+
+    #[test]
+    fn the_times_of_ps_are_read() {
+        assert_eq!(parse_cpu_time("1:02.50"), Some(Duration::from_millis(62_500)));
+        assert_eq!(parse_cpu_time("01:00:02"), Some(Duration::from_secs(3_602)));
+    }
+}

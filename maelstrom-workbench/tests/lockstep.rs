@@ -46,6 +46,7 @@ fn main() {
         a_later_version_that_fails_is_named,
         a_program_in_lock_step_reports_its_states,
         a_handler_that_blocks_is_a_warning,
+        lockstep_tests::budgets::the_cpu_time_of_a_program_counts_for_the_budgets_of_its_host,
         a_program_that_ends_makes_the_run_invalid,
         a_program_that_does_not_support_lock_step_is_a_clear_error,
         a_missing_program_is_a_clear_error,

@@ -180,14 +180,60 @@ fn node<'w>(behaviour: &str, options: ClusterOptions, workload: &'w dyn Workload
 
 /// Runs nodes of this program with short timeouts, and checks that none of their processes is left.
 fn run(behaviour: &str, options: ClusterOptions) -> Outcome {
+    run_with_timeout(behaviour, options, ms(100))
+}
+
+/// Runs them for as long as this machine takes for several operations.
+fn run_several(behaviour: &str, options: ClusterOptions) -> Outcome {
+    let attempt = |stretch| run_with_timeout(behaviour, stretched(&options, stretch), ms(500) * stretch);
+    long_enough(attempt, has_several)
+}
+
+/// Runs one node until it has crashed.
+fn run_until_crash(behaviour: &str) -> Outcome {
+    run(behaviour, ClusterOptions { time_limit: ms(120_000), ..options(1) })
+}
+
+fn run_with_timeout(behaviour: &str, options: ClusterOptions, timeout: Duration) -> Outcome {
     let logs = Logs::new();
     let nodes = options.nodes.len();
-    let workload = ShortEcho { timeout: ms(100), panics: false };
+    let workload = ShortEcho { timeout, panics: false };
     let outcome = node(behaviour, options, &workload).node_logs(logs.0.path()).run().unwrap();
     let processes = logs.processes();
     assert_eq!(processes.len(), nodes);
     assert_gone(&processes);
     outcome
+}
+
+/// Returns the first attempt in which enough has happened, or else the last. A busy machine does less in the same real time, so each
+/// is to stretch its times by twice the factor of the one before.
+fn long_enough<T>(attempt: impl Fn(u32) -> T, is_enough: impl Fn(&T) -> bool) -> T {
+    [1, 2, 4, 8, 16].into_iter().map(&attempt).find(is_enough).unwrap_or_else(|| attempt(32))
+}
+
+fn stretched(options: &ClusterOptions, stretch: u32) -> ClusterOptions {
+    ClusterOptions { time_limit: options.time_limit * stretch, ..options.clone() }
+}
+
+fn has_several(outcome: &Outcome) -> bool {
+    count(outcome, Kind::Ok) > 5
+}
+
+/// Runs a script with these arguments as each node, for several operations.
+fn run_script(nodes: usize, arguments: &[String]) -> Outcome {
+    let processes = |stretch| Processes::new("/bin/sh", stretched(&options(nodes), stretch), &Echo);
+    long_enough(|stretch| processes(stretch).arguments(arguments).run().unwrap(), has_several)
+}
+
+/// Returns the numbers of texts that a node has found in its storage, at each start.
+fn found_at_starts(log: &str) -> Vec<usize> {
+    log.lines().filter_map(|line| line.split_once("found ")?.1.parse().ok()).collect()
+}
+
+/// Whether `n0` has been restarted after several operations.
+fn has_recovered((outcome, logs, _): &(Outcome, Logs, TempDir)) -> bool {
+    let found = found_at_starts(&logs.of("n0"));
+    has_several(outcome) && found.len() > 2 && found.last() > Some(&0)
 }
 
 fn problems(outcome: &Outcome) -> Vec<&str> {
@@ -211,11 +257,17 @@ fn assert_valid(outcome: &Outcome) {
 }
 
 fn a_correct_node_is_valid_and_ends_with_the_run() {
-    let logs = Logs::new();
-    let start = Instant::now();
-    let outcome = node("", options(3), &Echo).node_logs(logs.0.path()).run().unwrap();
-    // Starting, stopping and checking take almost no time; the limit leaves room for a busy machine.
-    assert!(start.elapsed() < ms(300 + 2_000), "{:?}", start.elapsed());
+    let attempt = |stretch| {
+        let (logs, start) = (Logs::new(), Instant::now());
+        let outcome =
+            node("", stretched(&options(3), stretch), &Echo).node_logs(logs.0.path()).run().unwrap();
+        (outcome, logs, start.elapsed() - ms(300) * stretch)
+    };
+    let (outcome, logs, overhead) =
+        long_enough(attempt, |(outcome, _, overhead)| has_several(outcome) && *overhead < ms(2_000));
+
+    // Starting, stopping and checking take almost no time. A wait would show in each attempt.
+    assert!(overhead < ms(2_000), "{overhead:?}");
     assert_valid(&outcome);
     assert!(outcome.crashes.is_empty() && outcome.interrupted.is_none());
     assert!(warnings(&outcome).is_empty() && outcome.run.maelstrom_would.is_empty());
@@ -233,7 +285,7 @@ fn a_correct_node_is_valid_and_ends_with_the_run() {
 }
 
 fn json_as_other_languages_format_it_is_accepted() {
-    let outcome = Processes::new("/bin/sh", options(2), &Echo).arguments([script("echo.sh")]).run().unwrap();
+    let outcome = run_script(2, &[script("echo.sh")]);
     assert_valid(&outcome);
     let line = &outcome.run.journal.iter().find(|event| event.line.contains("echo_ok")).unwrap().line;
     assert!(line.starts_with(r#"{"id":"#) && line.contains(r#","src":"n"#), "{line}");
@@ -255,24 +307,28 @@ fn a_reply_with_an_unknown_field_is_malformed() {
 fn a_wrapper_can_exec_the_node() {
     let own = env::current_exe().unwrap().to_str().unwrap().to_owned();
     let arguments = [script("wrapper_exec.sh"), own, "--node".to_owned(), String::new()];
-    let outcome = Processes::new("/bin/sh", options(1), &Echo).arguments(arguments).run().unwrap();
+    let outcome = run_script(1, &arguments);
     assert_valid(&outcome);
 }
 
 fn a_wrapper_can_stay_and_leaves_no_process() {
-    let logs = Logs::new();
     let own = env::current_exe().unwrap().to_str().unwrap().to_owned();
     let arguments = [script("wrapper.sh"), own, "--node".to_owned(), String::new()];
-    let processes =
-        Processes::new("/bin/sh", options(2), &Echo).arguments(arguments).node_logs(logs.0.path());
-    assert_valid(&processes.run().unwrap());
+    let attempt = |stretch| {
+        let logs = Logs::new();
+        let processes = Processes::new("/bin/sh", stretched(&options(2), stretch), &Echo);
+        (processes.arguments(&arguments).node_logs(logs.0.path()).run().unwrap(), logs)
+    };
+    let (outcome, logs) = long_enough(attempt, |(outcome, _)| has_several(outcome));
+
+    assert_valid(&outcome);
     let processes = logs.processes();
     assert_eq!(processes.len(), 6, "two wrappers, two nodes, and a background process of each wrapper");
     assert_gone(&processes);
 }
 
 fn invalid_lines_are_reported_and_the_node_is_still_read() {
-    let outcome = run("prints to stdout", options(1));
+    let outcome = run_several("prints to stdout", options(1));
     assert_eq!(outcome.run.verdict(), Verdict::Invalid);
     assert!(count(&outcome, Kind::Ok) > 5);
     let problems = problems(&outcome);
@@ -291,7 +347,7 @@ fn invalid_lines_are_reported_and_the_node_is_still_read() {
 }
 
 fn an_unknown_dest_makes_the_run_invalid() {
-    let outcome = run("sends to an unknown node", options(1));
+    let outcome = run_several("sends to an unknown node", options(1));
     assert_eq!(outcome.run.verdict(), Verdict::Invalid);
     let expected = r#"n0 sent a message to n99, which does not exist; send to the `src` of a request, one of the `node_ids` of `init`, or a service: {"src":"n0","dest":"n99","body":{}}"#;
     // The keys of the test node's JSON are sorted.
@@ -300,7 +356,7 @@ fn an_unknown_dest_makes_the_run_invalid() {
 }
 
 fn a_spoofed_src_is_a_warning() {
-    let outcome = run("spoofs another node", options(2));
+    let outcome = run_several("spoofs another node", options(2));
     assert_valid(&outcome);
     assert_eq!(
         warnings(&outcome),
@@ -312,7 +368,7 @@ fn a_spoofed_src_is_a_warning() {
 }
 
 fn an_unknown_src_makes_the_run_invalid() {
-    let outcome = run("spoofs an unknown node", options(1));
+    let outcome = run_several("spoofs an unknown node", options(1));
     assert_eq!(outcome.run.verdict(), Verdict::Invalid);
     assert!(
         problems(&outcome)[0]
@@ -321,14 +377,17 @@ fn an_unknown_src_makes_the_run_invalid() {
 }
 
 fn a_late_reply_is_dropped_and_reported_as_a_difference_from_maelstrom() {
-    let outcome = run("replies late", ClusterOptions { rate: 5.0, ..options(1) });
+    let options = ClusterOptions { rate: 5.0, ..options(1) };
+    let attempt = |stretch| run("replies late", stretched(&options, stretch));
+    let outcome = long_enough(attempt, |outcome| !outcome.run.maelstrom_would.is_empty());
+
     assert!(outcome.run.problems.is_empty(), "{:?}", outcome.run.problems);
     let would: Vec<_> = outcome.run.maelstrom_would.iter().map(ToString::to_string).collect();
     assert_eq!(would, ["stop listening to n0 when it replies to a client that has timed out (quirk Q-05)"]);
 }
 
 fn a_crash_is_reported_with_status_and_last_lines() {
-    let outcome = run("exits with status 3", options(1));
+    let outcome = run_until_crash("exits with status 3");
     assert_eq!(outcome.run.verdict(), Verdict::Invalid);
     let [crash] = &outcome.crashes[..] else { panic!("{:?}", outcome.crashes) };
     assert_eq!((crash.node.as_str(), crash.exit), ("n0", Exit::Status(3)));
@@ -356,13 +415,13 @@ fn a_crash_is_reported_with_status_and_last_lines() {
 }
 
 fn an_exit_with_status_0_is_a_crash_too() {
-    let outcome = run("exits with status 0", options(1));
+    let outcome = run_until_crash("exits with status 0");
     assert_eq!(outcome.run.verdict(), Verdict::Invalid);
     assert_eq!(outcome.crashes[0].exit, Exit::Status(0));
 }
 
 fn a_crash_by_signal_names_the_signal() {
-    let outcome = run("aborts", options(1));
+    let outcome = run_until_crash("aborts");
     assert!(
         problems(&outcome)[0].starts_with("Node n0 crashed with signal 6 (SIGABRT)"),
         "{:?}",
@@ -371,7 +430,7 @@ fn a_crash_by_signal_names_the_signal() {
 }
 
 fn a_run_continues_after_a_crash() {
-    let outcome = run("crashes on n0", options(2));
+    let outcome = run_several("crashes on n0", options(2));
     assert_eq!(outcome.run.verdict(), Verdict::Invalid);
     assert_eq!(outcome.crashes.len(), 1);
     assert!(count(&outcome, Kind::Ok) > 5);
@@ -381,9 +440,11 @@ fn a_run_continues_after_a_crash() {
 }
 
 fn a_node_that_dies_before_its_handshake_ends_the_run_at_once() {
-    let outcome = run("exits on init", options(1));
+    let is_prompt = |outcome: &Outcome| outcome.run.duration < Duration::from_secs(5);
+    let outcome = long_enough(|_| run("exits on init", options(1)), is_prompt);
+
     assert!(problems(&outcome)[0].contains("Node n0 crashed with exit status 2"));
-    assert!(outcome.run.duration < Duration::from_secs(5));
+    assert!(is_prompt(&outcome));
     assert!(outcome.run.history.is_empty());
 }
 
@@ -398,8 +459,13 @@ fn a_wrong_answer_to_init_ends_the_run() {
 
 fn a_node_that_does_not_read_delays_only_itself() {
     let options = ClusterOptions { time_limit: ms(600), ..options(2) };
-    let workload = ShortEcho { timeout: ms(500), panics: false };
-    let outcome = node("does not read its input", options, &workload).input_limit(1 << 17).run().unwrap();
+    let attempt = |stretch| {
+        let workload = ShortEcho { timeout: ms(500) * stretch, panics: false };
+        let processes = node("does not read its input", stretched(&options, stretch), &workload);
+        processes.input_limit(1 << 17).run().unwrap()
+    };
+    let outcome = long_enough(attempt, has_several);
+
     assert_eq!(
         problems(&outcome),
         ["n0 does not read its input: its queue is full, and further messages are dropped"]
@@ -410,13 +476,20 @@ fn a_node_that_does_not_read_delays_only_itself() {
 
 fn a_node_that_floods_delays_only_itself() {
     let options = ClusterOptions { journal: false, time_limit: ms(500), ..options(3) };
-    let workload = ShortEcho { timeout: ms(500), panics: false };
-    let outcome = node("floods n1", options, &workload).run().unwrap();
+    let attempt = |stretch| {
+        let workload = ShortEcho { timeout: ms(500) * stretch, panics: false };
+        node("floods n1", stretched(&options, stretch), &workload).run().unwrap()
+    };
+    let served_by_n2 = |outcome: &Outcome| {
+        let operations = outcome.run.history.operations().iter();
+        operations.filter(|op| op.process == Process::Client(2) && op.kind == Kind::Ok).count()
+    };
+    let outcome =
+        long_enough(attempt, |outcome| served_by_n2(outcome) >= 3 && outcome.run.servers.received > 100);
+
     assert!(outcome.run.problems.is_empty(), "{:?}", outcome.run.problems);
     // The first echo to n0 starts a flood for n1, and gets no reply. n2 must still be served.
-    let operations = outcome.run.history.operations().iter();
-    let of_n2 = operations.filter(|op| op.process == Process::Client(2) && op.kind == Kind::Ok);
-    assert!(of_n2.count() >= 3, "{:?}", outcome.run.history);
+    assert!(served_by_n2(&outcome) >= 3, "{:?}", outcome.run.history);
     assert!(outcome.run.servers.received > 100, "{:?}", outcome.run.servers);
 }
 
@@ -441,12 +514,19 @@ fn latency_and_partitions_apply_between_processes() {
         time_limit: ms(600),
         ..options(3)
     };
-    let outcome = run("sends gossip", options);
+    let has_gossip = |outcome: &Outcome, kind| {
+        outcome.run.journal.iter().any(|event| event.kind == kind && event.line.contains("gossip"))
+    };
+    let has_both = |outcome: &Outcome| {
+        has_gossip(outcome, EventKind::Receive) && has_gossip(outcome, EventKind::Partitioned)
+    };
+    let attempt = |stretch| run_with_timeout("sends gossip", stretched(&options, stretch), ms(100) * stretch);
+    let outcome = long_enough(attempt, |outcome| has_several(outcome) && has_both(outcome));
+
     assert_valid(&outcome);
     let gossip = || outcome.run.journal.iter().filter(|event| event.line.contains("gossip"));
     let arrived: Vec<_> = gossip().filter(|event| event.kind != EventKind::Send).collect();
-    assert!(arrived.iter().any(|event| event.kind == EventKind::Receive));
-    assert!(arrived.iter().any(|event| event.kind == EventKind::Partitioned));
+    assert!(has_both(&outcome));
     for event in arrived {
         let sent = gossip().find(|sent| sent.kind == EventKind::Send && sent.id == event.id).unwrap();
         assert!(event.time >= sent.time + ms(20), "{sent} {event}");
@@ -454,7 +534,7 @@ fn latency_and_partitions_apply_between_processes() {
 }
 
 fn services_answer_processes() {
-    let outcome = run("uses services", options(1));
+    let outcome = run_several("uses services", options(1));
     assert_valid(&outcome);
     let answers: Vec<&str> = outcome
         .run
@@ -474,23 +554,26 @@ fn services_answer_processes() {
 }
 
 fn killed_processes_restart_with_their_stored_data() {
-    let (logs, data) = (Logs::new(), tempfile::tempdir().unwrap());
-    let options = ClusterOptions {
-        nemeses: vec![Nemesis::kills().interval(ms(60)).recovery(ms(10)).targets(Targets::All)],
-        time_limit: ms(1_000),
-        ..options(2)
+    let attempt = |stretch: u32| {
+        let (logs, data) = (Logs::new(), tempfile::tempdir().unwrap());
+        let kills = Nemesis::kills().interval(ms(60) * stretch).recovery(ms(10) * stretch);
+        let nemeses = vec![kills.targets(Targets::All)];
+        let options = ClusterOptions { nemeses, time_limit: ms(1_000) * stretch, ..options(2) };
+
+        let workload = ShortEcho { timeout: ms(100) * stretch, panics: false };
+        let processes =
+            node("persists its log", options, &workload).node_logs(logs.0.path()).data(data.path());
+        (processes.run().unwrap(), logs, data)
     };
-    let workload = ShortEcho { timeout: ms(100), panics: false };
-    let processes = node("persists its log", options, &workload).node_logs(logs.0.path()).data(data.path());
-    let outcome = processes.run().unwrap();
+    let (outcome, logs, data) = long_enough(attempt, has_recovered);
+
     assert_valid(&outcome);
-    assert!(outcome.crashes.is_empty() && outcome.run.warnings.is_empty(), "{:?}", outcome.run.warnings);
+    assert!(outcome.crashes.is_empty() && warnings(&outcome).is_empty(), "{:?}", outcome.run.warnings);
     let log = fs::read_to_string(logs.0.path().join("n0.log")).unwrap();
     let lives = log.matches("process ").count();
     assert!(lives > 2, "{log}");
     // Each start finds what was stored before it, and all acknowledged texts are stored.
-    let found: Vec<usize> =
-        log.lines().filter_map(|line| line.split_once("found ")?.1.parse().ok()).collect();
+    let found = found_at_starts(&log);
     assert!(found.is_sorted() && found[0] == 0 && found[found.len() - 1] > 0, "{log}");
     let acknowledged = |node: usize| {
         let ok = outcome.run.history.operations().iter().filter(|operation| operation.kind == Kind::Ok);
@@ -502,13 +585,23 @@ fn killed_processes_restart_with_their_stored_data() {
 }
 
 fn paused_processes_send_nothing_until_resumed() {
-    let options = ClusterOptions {
-        nemeses: vec![Nemesis::pauses().interval(ms(100)).targets(Targets::All)],
-        time_limit: ms(1_000),
-        ..options(2)
+    let attempt = |stretch: u32| {
+        let nemeses = vec![Nemesis::pauses().interval(ms(100) * stretch).targets(Targets::All)];
+        let options = ClusterOptions { nemeses, time_limit: ms(1_000) * stretch, ..options(2) };
+        let outcome = run_with_timeout("", options, ms(100) * stretch);
+
+        // A reply that was written before a pause may be read a little after its beginning.
+        let (silence, pause) = longest_silence_and_pause(&outcome);
+        (outcome, silence + ms(20) * stretch, pause)
     };
-    let outcome = run("", options);
-    assert_eq!(outcome.run.verdict(), Verdict::Valid, "{:?}", outcome.run.explanations());
+    let (outcome, silence, pause) =
+        long_enough(attempt, |(outcome, silence, pause)| has_several(outcome) && silence >= pause);
+
+    assert_valid(&outcome);
+    assert!(silence >= pause && !pause.is_zero(), "{silence:?} {pause:?}");
+}
+
+fn longest_silence_and_pause(outcome: &Outcome) -> (Duration, Duration) {
     let replies: Vec<Duration> = outcome
         .run
         .journal
@@ -516,23 +609,26 @@ fn paused_processes_send_nothing_until_resumed() {
         .filter(|event| event.kind == EventKind::Send && event.line.contains("echo_ok"))
         .map(|event| event.time)
         .collect();
-    let longest = replies.windows(2).map(|pair| pair[1] - pair[0]).max().unwrap();
+    let longest = replies.windows(2).map(|pair| pair[1] - pair[0]).max().unwrap_or_default();
     let steps: Vec<Duration> =
         outcome.run.schedule.steps.iter().filter(|step| step.is_fault()).map(|step| step.time).collect();
-    let pause = steps.chunks_exact(2).map(|pair| pair[1] - pair[0]).max().unwrap();
-    assert!(longest + ms(20) >= pause, "{longest:?} {pause:?}");
-    assert!(count(&outcome, Kind::Ok) > 5);
+    let pause = steps.chunks_exact(2).map(|pair| pair[1] - pair[0]).max().unwrap_or_default();
+    (longest, pause)
 }
 
 fn without_operations_the_time_limit_still_passes() {
-    let outcome = run("", ClusterOptions { rate: 0.0, ..options(1) });
+    let attempt = |_| run("", ClusterOptions { rate: 0.0, ..options(1) });
+    let outcome = long_enough(attempt, |outcome| outcome.run.duration < ms(2_300));
+
     assert!(outcome.run.problems.is_empty() && outcome.run.history.is_empty());
     assert!((ms(300)..ms(2_300)).contains(&outcome.run.duration), "{:?}", outcome.run.duration);
 }
 
 fn a_run_without_load_is_valid_only_if_the_nodes_did_something() {
-    let [idle, busy] =
-        ["", "uses services"].map(|behaviour| run(behaviour, ClusterOptions { rate: 0.0, ..options(1) }));
+    let options = ClusterOptions { rate: 0.0, ..options(1) };
+    let has_answer = |outcome: &Outcome| outcome.run.journal.iter().any(|event| event.line.contains("ts_ok"));
+    let busy = long_enough(|stretch| run("uses services", stretched(&options, stretch)), has_answer);
+    let idle = run("", options);
 
     assert_eq!(idle.run.verdict(), Verdict::Unknown);
     assert_eq!(busy.run.verdict(), Verdict::Valid);

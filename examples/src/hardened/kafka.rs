@@ -311,12 +311,14 @@ mod tests {
         let node = Logs::default();
         let log = vec!["message".into(); 800_000];
         node.state.borrow_mut().logs.insert("k".to_owned(), log);
-        let begun = Instant::now();
-        for _ in 0..100 {
+        let time_of_poll = |_| {
+            let begun = Instant::now();
             assert_eq!(node.poll([("k".to_owned(), 799_999)].into())["k"], [(799_999, "message".into())]);
-        }
-        // Each took over 10 ms when the skipped messages were cloned.
-        assert!(begun.elapsed() < Duration::from_millis(500), "{:?}", begun.elapsed());
+            begun.elapsed()
+        };
+        // Each took over 10 ms when the skipped messages were cloned. A busy machine delays only some.
+        let shortest = (0..100).map(time_of_poll).min().unwrap();
+        assert!(shortest < Duration::from_millis(5), "{shortest:?}");
     }
 
     #[test]

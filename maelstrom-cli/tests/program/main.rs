@@ -4,6 +4,7 @@
 
 mod bad_days;
 mod bounds;
+mod busy_machine;
 mod cli;
 mod closed_pipes;
 mod example_run;

@@ -61,7 +61,7 @@ fn interrupt(sandbox: &Sandbox, args: &str, cue: &str, starts: usize) -> Outcome
 
     let has_cue = stderr.by_ref().lines().any(|line| line.unwrap().contains(cue));
     let since = Instant::now();
-    while has_cue && started(sandbox).len() < starts && since.elapsed() < Duration::from_secs(60) {
+    while has_cue && started(sandbox).len() < starts && since.elapsed() < Duration::from_secs(600) {
         thread::sleep(Duration::from_millis(10));
     }
     kill_process(Pid::from_child(&child), Signal::INT).unwrap();

@@ -87,6 +87,8 @@ fn a_slow_diagnosis_shows_the_verdict_first_and_ends_in_time() {
     let output = sandbox.command(test.split(' ')).env("MAELSTROM_DIAGNOSIS_TIME", "1").output().unwrap();
     let [stdout, stderr] = [output.stdout, output.stderr].map(|bytes| String::from_utf8(bytes).unwrap());
 
-    assert!(stderr.starts_with("the echo test is invalid with seed 1; diagnosing\n"), "{stderr}");
+    // On a busy machine, the run itself may take long enough for a line.
+    let first = stderr.lines().find(|line| !line.ends_with(" messages/s"));
+    assert_eq!(first, Some("the echo test is invalid with seed 1; diagnosing"), "{stderr}");
     assert!(stdout.contains("it ran out of time; '--diagnosis-time' gives it more"), "{stdout}");
 }

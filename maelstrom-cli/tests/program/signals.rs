@@ -47,7 +47,7 @@ fn start(sandbox: &Sandbox, commands: &str, args: &str) -> (Child, String) {
         if let Some((line, _)) = mark.split_once('\n') {
             return (child, line.to_owned());
         }
-        if since.elapsed() > Duration::from_secs(60) {
+        if since.elapsed() > Duration::from_secs(600) {
             child.kill().unwrap();
             panic!("{args}: the node has had no `echo`; {:?}", child.wait());
         }

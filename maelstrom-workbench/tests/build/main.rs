@@ -11,7 +11,7 @@ mod reliable;
 use planting::Copy;
 
 fn main() {
-    // Cargo sets this variable when it runs the tests. They compare what a diagnosis finds, so a busy machine must not cut
+    // Cargo sets this variable when it runs the tests. They compare what a diagnosis finds, so a slow processor must not cut
     // one short.
     println!("cargo::rustc-env=MAELSTROM_DIAGNOSIS_TIME=3600");
 

@@ -2,6 +2,7 @@
 
 #![allow(clippy::unwrap_used)]
 
+mod busy_machine;
 mod bytes;
 mod causes;
 mod changes;

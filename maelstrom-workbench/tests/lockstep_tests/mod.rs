@@ -1,4 +1,5 @@
 //! Tests of programs that are this test's binary, by subject.
 
+pub(crate) mod budgets;
 pub(crate) mod compatibility;
 pub(crate) mod switches;

@@ -10,7 +10,9 @@ use maelstrom_workbench::{
 };
 use test_support::processes::assert_gone;
 
-use crate::{Logs, ShortEcho, assert_valid, ms, options, script};
+use crate::{
+    Logs, ShortEcho, assert_valid, found_at_starts, has_recovered, long_enough, ms, options, script,
+};
 
 /// A node that locks its data, as the child of a script.
 fn wrapped_node() -> NodeProgram {
@@ -19,22 +21,27 @@ fn wrapped_node() -> NodeProgram {
 }
 
 pub(crate) fn an_upgraded_node_behind_a_wrapper_gets_the_lock_of_its_data() {
-    let (logs, data) = (Logs::new(), tempfile::tempdir().unwrap());
-    let programs = Programs::new("n", wrapped_node().named("1")).upgrade("n", wrapped_node().named("2"));
-    let nemeses = [Nemesis::upgrades(), Nemesis::downgrades()].map(|it| it.interval(ms(20)).recovery(ms(30)));
-    let options = ClusterOptions { nemeses: nemeses.to_vec(), time_limit: ms(2_000), ..options(1) };
+    let attempt = |stretch: u32| {
+        let (logs, data) = (Logs::new(), tempfile::tempdir().unwrap());
+        let programs = Programs::new("n", wrapped_node().named("1")).upgrade("n", wrapped_node().named("2"));
+        let nemeses = [Nemesis::upgrades(), Nemesis::downgrades()]
+            .map(|it| it.interval(ms(20) * stretch).recovery(ms(30) * stretch));
+        let options =
+            ClusterOptions { nemeses: nemeses.to_vec(), time_limit: ms(2_000) * stretch, ..options(1) };
 
-    let workload = ShortEcho { timeout: ms(100), panics: false };
-    let processes = Processes::of(programs, options, &workload).node_logs(logs.0.path()).data(data.path());
-    let outcome = processes.run().unwrap();
+        let workload = ShortEcho { timeout: ms(100) * stretch, panics: false };
+        let processes =
+            Processes::of(programs, options, &workload).node_logs(logs.0.path()).data(data.path());
+        (processes.run().unwrap(), logs, data)
+    };
+    let (outcome, logs, _data) = long_enough(attempt, has_recovered);
 
     assert_valid(&outcome);
     assert!(NodeEvent::of(&outcome.run.history).len() > 1);
     assert_gone(&logs.processes());
 
     let log = logs.of("n0");
-    let found: Vec<usize> =
-        log.lines().filter_map(|line| line.split_once("found ")?.1.parse().ok()).collect();
+    let found = found_at_starts(&log);
     assert!(found.is_sorted() && found.last() > Some(&0), "{log}");
 }
 

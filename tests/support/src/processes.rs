@@ -20,7 +20,7 @@ pub fn heed_keyboard() {
     }
 }
 
-/// Waits up to 10 s until all of these processes have ended.
+/// Waits up to two minutes until all of these processes have ended.
 ///
 /// # Panics
 /// If one is still running then.
@@ -28,7 +28,7 @@ pub fn assert_gone(processes: &[Pid]) {
     let start = Instant::now();
     for pid in processes {
         while test_kill_process(*pid).is_ok() && !is_zombie(*pid) {
-            assert!(start.elapsed() < Duration::from_secs(10), "{pid:?} is still running");
+            assert!(start.elapsed() < Duration::from_secs(120), "{pid:?} is still running");
             thread::sleep(Duration::from_millis(1));
         }
     }

@@ -96,7 +96,7 @@ impl Sandbox {
         let mut command = Command::new(self.program);
         // As if it was installed: run by cargo, it calls itself `cargo workbench`.
         command.args(args).current_dir(self.path()).env_remove("CARGO");
-        // What a diagnosis finds must not depend on how busy the machine is.
+        // What a diagnosis finds must not depend on how fast the processor is.
         command.env("MAELSTROM_DIAGNOSIS_TIME", "3600");
         command
     }
@@ -122,9 +122,15 @@ impl Sandbox {
     }
 }
 
-/// Returns the program's stderr without the progress of a diagnosis. Whether there is any depends on the machine's speed.
+/// Returns the program's stderr without the lines of long work. Whether there are any depends on the machine's speed.
 pub fn without_progress(stderr: &str) -> String {
-    let is_progress = |line: &&str| line.ends_with("; diagnosing\n") || line.starts_with("diagnosing for ");
+    const BEGINNINGS: [&str; 3] = ["diagnosing for ", "searching for ", "note: this build is not optimised"];
+    const ENDS: [&str; 4] = ["; diagnosing\n", " messages/s\n", " s left\n", " · stopping\n"];
+
+    let is_progress = |line: &&str| {
+        BEGINNINGS.iter().any(|beginning| line.starts_with(beginning))
+            || ENDS.iter().any(|end| line.ends_with(end))
+    };
     stderr.split_inclusive('\n').filter(|line| !is_progress(line)).collect()
 }
 

@@ -1,3 +1,4 @@
+mod budgets;
 mod clocks;
 mod model_checking;
 mod nodes;
@@ -12,6 +13,7 @@ pub(crate) fn trials() -> Vec<test_support::Trial> {
     let subjects = [
         sources::trials,
         clocks::trials,
+        budgets::trials,
         reruns::trials,
         processes::trials,
         model_checking::trials,

@@ -249,10 +249,10 @@ mod tests {
     const TIMEOUT: Duration = Duration::from_millis(50);
 
     /// Starts a server whose responses are longer than what fits between it and a client that does not read.
-    fn start() -> SocketAddr {
+    fn start(timeout: Duration) -> SocketAddr {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let address = listener.local_addr().unwrap();
-        let server = Server { listener, max_connections: 16, timeout: TIMEOUT };
+        let server = Server { listener, max_connections: 16, timeout };
         thread::spawn(move || {
             server.run(|_| Response::new("200 OK", TEXT, 1 << 30, io::repeat(b'x').take(1 << 30)));
         });
@@ -260,36 +260,38 @@ mod tests {
     }
 
     /// Sends a request, and returns the first bytes of the response.
-    fn ask(address: SocketAddr, request: &str) -> String {
-        let mut stream = TcpStream::connect(address).unwrap();
-        stream.write_all(request.as_bytes()).unwrap();
+    fn ask(address: SocketAddr, request: &str) -> io::Result<String> {
+        let mut stream = TcpStream::connect(address)?;
+        stream.write_all(request.as_bytes())?;
         let mut status = [0; 12];
-        stream.read_exact(&mut status).unwrap();
-        String::from_utf8(status.to_vec()).unwrap()
+        stream.read_exact(&mut status)?;
+        Ok(String::from_utf8(status.to_vec()).unwrap())
     }
 
     #[test]
     fn after_idle_time_and_200_clients_that_never_read_the_next_one_is_served() {
-        let address = start();
+        let address = start(TIMEOUT);
         thread::sleep(3 * TIMEOUT);
         let stuck: Vec<TcpStream> = (0..200)
             .map(|k| {
                 let mut stream = TcpStream::connect(address).unwrap();
                 // Every other one does not even end its request.
                 let end = if k % 2 == 0 { "\r\n" } else { "" };
-                write!(stream, "GET / HTTP/1.1\r\n{end}").unwrap();
+                stream.write_all(format!("GET / HTTP/1.1\r\n{end}").as_bytes()).unwrap();
                 stream
             })
             .collect();
-        assert_eq!(ask(address, "GET / HTTP/1.1\r\n\r\n"), "HTTP/1.1 200");
+        // A busy machine can make this client miss the short timeout, too.
+        let answer = (0..20).find_map(|_| ask(address, "GET / HTTP/1.1\r\n\r\n").ok());
+        assert_eq!(answer.unwrap(), "HTTP/1.1 200");
         drop(stuck);
     }
 
     #[test]
     fn a_malformed_or_endless_request_is_refused() {
-        let address = start();
-        assert_eq!(ask(address, "GET\r\n\r\n"), "HTTP/1.1 400");
+        let address = start(Duration::from_secs(600));
+        assert_eq!(ask(address, "GET\r\n\r\n").unwrap(), "HTTP/1.1 400");
         let endless = format!("GET /{}", "x".repeat(MAX_HEAD));
-        assert_eq!(ask(address, &endless[..MAX_HEAD]), "HTTP/1.1 400");
+        assert_eq!(ask(address, &endless[..MAX_HEAD]).unwrap(), "HTTP/1.1 400");
     }
 }

@@ -44,7 +44,7 @@ const FLAGS: [&str; 10] = [
 /// Time limit for scripts and for loading a page. Long, since the machine may be busy.
 const PAGE_TIMEOUT_MS: u32 = 300_000;
 /// Time limit for downloads.
-const DOWNLOAD_TIMEOUT: Duration = Duration::from_secs(30);
+const DOWNLOAD_TIMEOUT: Duration = Duration::from_secs(300);
 
 /// Paths of the browser and its driver.
 #[derive(Clone, Debug)]

@@ -1,0 +1,71 @@
+//! What a thread does itself counts, and what a busy machine does to it does not.
+
+use std::{thread, time::Duration};
+
+use maelstrom::{
+    __private::own_time::{WorkTime, thread_cpu_time},
+    engine::Stopwatch,
+};
+
+/// Longer than the threshold for blocking handlers.
+const LONG: Duration = Duration::from_millis(120);
+
+fn is_said_to_block(handler: impl FnOnce()) -> bool {
+    let stopwatch = Stopwatch::new();
+    handler();
+    stopwatch.observer()(&"it");
+
+    !stopwatch.take().is_empty()
+}
+
+#[test]
+fn a_sleep_is_no_work() {
+    let end = WorkTime::now() + LONG / 2;
+    thread::sleep(LONG);
+
+    assert!(!end.remaining().is_zero());
+}
+
+#[test]
+fn a_handler_that_spins_blocks() {
+    let end = thread_cpu_time() + LONG;
+    assert!(is_said_to_block(|| while thread_cpu_time() < end {}));
+}
+
+#[cfg(target_os = "linux")]
+#[test]
+fn a_handler_that_gets_no_processor_does_not_block() {
+    use std::{
+        sync::atomic::{AtomicBool, Ordering::Relaxed},
+        time::Instant,
+    };
+
+    use rustix::thread::{CpuSet, sched_getcpu, sched_setaffinity};
+
+    let is_over = AtomicBool::new(false);
+    let handler = || {
+        let start = Instant::now();
+        while start.elapsed() < LONG {
+            thread::yield_now();
+        }
+    };
+
+    let on_a_crowded_core = || {
+        let mut core = CpuSet::new();
+        core.set(sched_getcpu());
+        sched_setaffinity(None, &core).unwrap();
+
+        // They inherit the core.
+        thread::scope(|scope| {
+            for _ in 0..4 {
+                scope.spawn(|| while !is_over.load(Relaxed) {});
+            }
+
+            let blocks = is_said_to_block(handler);
+            is_over.store(true, Relaxed);
+            blocks
+        })
+    };
+
+    assert!(!thread::scope(|scope| scope.spawn(on_a_crowded_core).join().unwrap()));
+}

@@ -224,7 +224,7 @@ impl AnyContext {
                 self.request.set(None);
             }
             None if self.expects_reply => {
-                runtime.log(format_args!("dropped a second reply to {}", self.sender))
+                runtime.log(format_args!("dropped a second reply to {}", self.sender));
             }
             None => {}
         }

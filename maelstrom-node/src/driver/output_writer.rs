@@ -132,7 +132,7 @@ mod tests {
             let mut host = Self { engine, writer: OutputWriter::new(Some(storage), pipe), directory, stdout };
             host.receive(r#"{"type":"init","msg_id":1,"node_id":"n1","node_ids":["n1"]}"#);
             host.receive(r#"{"type":"add","delta":1,"msg_id":2}"#);
-            host.writer.flush(host.engine.runtime()).unwrap();
+            host.writer.flush(host.engine.any.runtime()).unwrap();
             host.directory.take_operations();
             host
         }
@@ -157,7 +157,7 @@ mod tests {
         for _ in 0..100 {
             host.receive(r#"{"type":"add","delta":1,"msg_id":2}"#);
         }
-        host.writer.flush(host.engine.runtime()).unwrap();
+        host.writer.flush(host.engine.any.runtime()).unwrap();
         assert_eq!(host.directory.take_operations(), ["write", "sync"]);
         assert_eq!(host.written().len(), 102);
     }
@@ -166,7 +166,7 @@ mod tests {
     fn a_batch_without_writes_is_not_synced() {
         let mut host = Host::ready();
         host.receive(r#"{"type":"ping","msg_id":2}"#);
-        host.writer.flush(host.engine.runtime()).unwrap();
+        host.writer.flush(host.engine.any.runtime()).unwrap();
         assert!(host.directory.take_operations().is_empty());
         assert_eq!(host.written().len(), 3);
     }
@@ -178,7 +178,7 @@ mod tests {
             host.directory.fail_after(steps);
             host.receive(r#"{"type":"ping","msg_id":3}"#);
             host.receive(r#"{"type":"add","delta":1,"msg_id":4}"#);
-            host.writer.flush(host.engine.runtime()).unwrap_err();
+            host.writer.flush(host.engine.any.runtime()).unwrap_err();
             assert_eq!(host.written().len(), 2, "only those of earlier batches");
         }
     }

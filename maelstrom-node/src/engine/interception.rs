@@ -12,7 +12,9 @@ use std::{
     time::Duration,
 };
 
-use super::{EngineOptions, StepUses, any_engine::AnyEngine, options::HandlerObserver, stable_hasher::hash, stopwatch};
+use super::{
+    EngineOptions, StepUses, any_engine::AnyEngine, options::HandlerObserver, stable_hasher::hash, stopwatch,
+};
 use crate::{any_node::UnstartedNode, logging::Inherited};
 
 /// Intercepts the system's clocks and entropy for simulated nodes. The crate `maelstrom-deterministic` has one.

@@ -72,6 +72,7 @@ impl AnyEngine {
     }
 
     /// See [`Engine::shutdown`](super::Engine::shutdown).
+    #[expect(clippy::missing_panics_doc, reason = "a running node has a state")]
     pub fn shutdown(&mut self, now: Duration) {
         if self.is_outside_embedded() {
             return self.in_embedded(None, |engine| engine.shutdown(now));

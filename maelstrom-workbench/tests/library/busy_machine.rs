@@ -58,7 +58,11 @@ fn a_handler_that_gets_no_processor_does_not_block() {
         // They inherit the core.
         thread::scope(|scope| {
             for _ in 0..4 {
-                scope.spawn(|| while !is_over.load(Relaxed) {});
+                scope.spawn(|| {
+                    while !is_over.load(Relaxed) {
+                        std::hint::spin_loop()
+                    }
+                });
             }
 
             let blocks = is_said_to_block(handler);

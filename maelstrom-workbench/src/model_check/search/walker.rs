@@ -42,7 +42,7 @@ impl Walker {
         let (round_sender, rounds) = mpsc::channel();
 
         scope.spawn(move || {
-            panics::without_messages(|| walk_rounds(job, limits, goal_receiver, &round_sender))
+            panics::without_messages(|| walk_rounds(job, limits, goal_receiver, &round_sender));
         });
         Self { goals, rounds }
     }

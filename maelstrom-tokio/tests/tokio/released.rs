@@ -5,11 +5,10 @@ use std::{
     panic::{RefUnwindSafe, UnwindSafe},
 };
 
-use maelstrom::{
-    Context, Error, Node, Result,
-    testing::{TestNode, json},
-};
+use maelstrom::{Context, Error, Node, Result};
+use maelstrom_deterministic::ClocksAndEntropy;
 use maelstrom_tokio::{Remote, RemoteCall};
+use maelstrom_workbench::Simulation;
 
 pub(crate) fn trials() -> Vec<test_support::Trial> {
     test_support::trials![a_node_of_895d0435_reaches_its_context_from_a_task]
@@ -70,9 +69,12 @@ impl Named {
 }
 
 fn a_node_of_895d0435_reaches_its_context_from_a_task() {
-    let mut node = TestNode::<Named>::new("n1", ["n1"]);
+    let simulation = Simulation::<Named>::without_model().intercept(ClocksAndEntropy);
 
-    let reply = node.request(json!({"type": "ask"})).unwrap();
+    let simulation = simulation.scenario(async |cluster| {
+        assert_eq!(cluster.client("n0").ask().await?, ("n0".to_owned(), 3));
+        Ok(())
+    });
 
-    assert_eq!(reply, json!({"type": "ask_ok", "name": "n1", "sum": 3}));
+    simulation.run().assert_valid();
 }

@@ -126,7 +126,7 @@ fn annotations_read_the_same_messages() {
     let mut node = TestNode::<Game>::new("n1", ["n1", "n2"]);
 
     for (request, reply) in [
-        (json!({"type": "score.add", "delta": 2}), json!({"type": "score.add_ok", "total": 4})),
+        (json!({"type": "score.add", "delta": 2}), json!({"type": "add_ok", "total": 4})),
         (json!({"type": "count"}), json!({"type": "count_ok", "count": 0})),
         (json!({"type": "wait"}), json!({"type": "wait_ok"})),
         (json!({"type": "conditional"}), json!({"type": "conditional_ok"})),

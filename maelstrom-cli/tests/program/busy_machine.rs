@@ -15,7 +15,10 @@ fn before_first_echo(commands: &str) -> Sandbox {
         sandbox.path().join("mark").display()
     );
 
-    sandbox.script(&NODE.replace("ECHO", "$text").replace("read -r line; do", &hook));
+    // In a model check, `msg_id` is not the last field.
+    let node = NODE.replace("ECHO", "$text").replace(r"${id%%\}*}", r"${id%%[,\}]*}");
+
+    sandbox.script(&node.replace("read -r line; do", &hook));
     sandbox
 }
 

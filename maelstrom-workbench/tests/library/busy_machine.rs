@@ -60,7 +60,7 @@ fn a_handler_that_gets_no_processor_does_not_block() {
             for _ in 0..4 {
                 scope.spawn(|| {
                     while !is_over.load(Relaxed) {
-                        std::hint::spin_loop()
+                        std::hint::spin_loop();
                     }
                 });
             }

@@ -195,7 +195,15 @@ impl AnyContext {
     }
 
     /// Handles the result of a handler: an error or a panic becomes the reply, or is logged if no reply is expected.
+    #[inline]
     pub(crate) fn finish(&self, result: thread::Result<Result<()>>, doing: &dyn Fn() -> String) {
+        if !matches!(result, Ok(Ok(()))) {
+            self.finish_failed(result, doing);
+        }
+    }
+
+    #[cold]
+    fn finish_failed(&self, result: thread::Result<Result<()>>, doing: &dyn Fn() -> String) {
         let error = match result {
             Ok(Ok(())) => return,
             Ok(Err(error)) if self.request.get().is_some() => error,

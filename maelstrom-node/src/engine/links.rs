@@ -142,6 +142,8 @@ impl Runtime {
         }
     }
 
+    // Out of line, so that the check before it is inlined into each step.
+    #[inline(never)]
     fn send_ready_batches(&self) {
         let mut outbox = self.links.outbox.borrow_mut();
 

@@ -17,6 +17,8 @@ impl AnyEngine {
         }
     }
 
+    // Out of line, so that the check before it is inlined into each step.
+    #[inline(never)]
     fn poll_unbegun(&mut self) {
         let runtime = &self.shared.runtime;
         let next = || runtime.unbegun.borrow_mut().pop_front();
@@ -41,6 +43,8 @@ impl AnyEngine {
         }
     }
 
+    // Out of line, so that the check before it is inlined into each step.
+    #[inline(never)]
     fn poll_tasks(&mut self) {
         self.runtime().polls.set(0);
         loop {

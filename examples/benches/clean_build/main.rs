@@ -1,33 +1,52 @@
-//! What users and contributors wait for: CPU time and disk space of builds from a fresh clone.
+//! What users and contributors wait for: the CPU time of builds from a fresh clone, relative to a baseline in the same run.
 //!
-//! `cargo bench -p examples --bench clean_build [-- ROW… --commit HEAD --rounds 1]`
+//! `cargo bench -p examples --bench clean_build [-- PART… --commit HEAD --baseline 895d0435 --rounds 1]`
 //!
-//! | Row | Measures |
-//! | --- | --- |
-//! | `new` | the first `cargo test` in a crate made by `new`, relative to a crate with one turmoil test; then the tutorial's tests |
-//! | `workspace` | `cargo test --workspace --locked` |
-//! | `demo` | `cargo workbench demo`, to its last verdict |
-//! | `node` | an echo node and the workbench, relative to an echo node written by hand |
+//! | Part | Measures | Relative to |
+//! | --- | --- | --- |
+//! | `tutorial` | all commands of the tutorial, and then compiling one more node type | the baseline commit |
+//! | `demo` | `cargo workbench demo`, to its last verdict | the baseline commit |
+//! | `new` | the first `cargo test` in a crate made by `new`, with nothing to reuse | a crate with one turmoil test |
+//! | `workspace` | the README's test command, and all tests | the baseline commit |
+//! | `node` | an echo node and the workbench | an echo node written by hand |
 //!
-//! Without a name it measures all rows. `--commit` selects what is cloned, so that two runs compare two commits, and `--rounds`
-//! repeats the builds of `new` and `node`. Downloads are not measured. As a test, it only checks that the number of crates is
-//! within its limit.
+//! Without a name it measures all parts. `--rounds` repeats the builds of `new` and `node`. Downloads are not measured. As a
+//! test, it only checks that the number of crates is within its limit.
 
 #[path = "../measure/mod.rs"]
 mod measure;
 mod new_crate;
 mod node;
 mod project;
+mod tutorial;
 
 use std::{
     env, fs, io,
     path::{Path, PathBuf},
     process::{self, Command},
+    time::Duration,
 };
 
 use project::Project;
 
-const ROWS: [&str; 4] = ["new", "workspace", "demo", "node"];
+const PARTS: [&str; 5] = ["tutorial", "demo", "new", "workspace", "node"];
+
+/// The last release whose first build was optimised.
+const BASELINE: &str = "895d0435";
+
+const TESTS: [&str; 4] = ["test", "--workspace", "--locked", "--no-fail-fast"];
+
+/// Something of the baseline commit, and the same of the measured one.
+struct Pair<T> {
+    baseline: T,
+    current: T,
+}
+
+impl<T> Pair<T> {
+    fn measure<R>(&self, work: impl Fn(&T) -> io::Result<R>) -> io::Result<Pair<R>> {
+        Ok(Pair { baseline: work(&self.baseline)?, current: work(&self.current)? })
+    }
+}
 
 fn main() -> io::Result<()> {
     let checkout = Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("the package lies in its workspace");
@@ -37,61 +56,102 @@ fn main() -> io::Result<()> {
     }
 
     let scratch = Scratch::new()?;
-    let clone = clone(checkout, &scratch.0.join("clone"))?;
+    let clones = Pair {
+        baseline: clone(checkout, &commit("--baseline", BASELINE), &scratch.0.join("baseline/clone"))?,
+        current: clone(checkout, &commit("--commit", "HEAD"), &scratch.0.join("current/clone"))?,
+    };
     let rounds = measure::option("--rounds", 1).max(1);
 
     println!("\nCPU is the user and system time of cargo with all its children.\n");
-    print_row("", "CPU", "target");
-    print_row("---", "---", "---");
+    println!("| {:58} | ratio | {:>9} | {:>9} |", "", "CPU", "baseline");
+    println!("| {:58} | ---:  | {:>9} | {:>9} |", "---", "---:", "---:");
 
-    // In this order, `demo` finds nothing built, and `new` finds the program that `demo` has built.
-    if is_selected("workspace") {
-        workspace(&clone)?;
-    }
-    if is_selected("demo") {
-        demo(&clone)?;
+    if is_selected("tutorial") || is_selected("demo") {
+        with_program(&clones)?;
     }
     if is_selected("new") {
-        new_crate::measure(&clone, &scratch.0, rounds)?;
+        new_crate::measure(&clones.current, &scratch.0, rounds)?;
+    }
+    if is_selected("workspace") {
+        workspace(&clones)?;
     }
     if is_selected("node") {
-        node::measure(&clone, &scratch.0, rounds)?;
+        node::measure(&clones.current, &scratch.0, rounds)?;
     }
     Ok(())
 }
 
-fn workspace(clone: &Project) -> io::Result<()> {
-    let compiling = clone.cost(&["test", "--workspace", "--locked", "--no-run"])?.cpu;
-    let running = clone.cost(&["test", "--workspace", "--locked"])?.cpu;
+/// Measures what begins with a build of the program. That build is made once, and counted for each.
+fn with_program(clones: &Pair<Project>) -> io::Result<()> {
+    let program = clones.measure(|clone| clone.cpu(&["workbench", "--version"]))?;
+    let print_with_program = |name, rest: Pair<Duration>| {
+        print_row(name, program.current + rest.current, program.baseline + rest.baseline);
+    };
 
-    let total = (compiling + running).as_secs_f64() / 60.0;
-    let cpu = format!("{total:.1} min, {:.1} of them compiling", compiling.as_secs_f64() / 60.0);
-    print_row("`cargo test --workspace --locked`", &cpu, &clone.target_size()?);
+    if is_selected("tutorial") {
+        print_with_program("the whole tutorial, from the clone", clones.measure(tutorial::follow)?);
 
-    clone.clean()
-}
+        let tests = clones.measure(tutorial::time_of_tests)?;
+        print_row("running the tutorial's tests, once built", tests.current, tests.baseline);
 
-fn demo(clone: &Project) -> io::Result<()> {
-    let cost = clone.cost(&["workbench", "demo"])?;
-
-    let cpu = format!("{:.0} s; {:.0} s by the clock", cost.cpu.as_secs_f64(), cost.wall.as_secs_f64());
-    print_row("clone to the verdicts of `demo`", &cpu, &clone.target_size()?);
+        let node_type = clones.measure(tutorial::one_more_node_type)?;
+        print_row("compiling one more node type", node_type.current, node_type.baseline);
+    }
+    if is_selected("demo") {
+        print_with_program(
+            "`demo`, from the clone",
+            clones.measure(|clone| clone.cpu(&["workbench", "demo"]))?,
+        );
+    }
     Ok(())
 }
 
-fn print_row(name: &str, cpu: &str, size: &str) {
-    println!("| {name:42} | {cpu:44} | {size:8} |");
+fn workspace(clones: &Pair<Project>) -> io::Result<()> {
+    clones.measure(Project::clean)?;
+
+    let first = clones.measure(|clone| cpu_of_tests(clone, &TESTS))?;
+    print_row("the README's test command", first.current, first.baseline);
+
+    let deep = clones.measure(|clone| {
+        let has_deep_tests =
+            fs::read_to_string(clone.directory.join(".cargo/config.toml"))?.contains("deep-tests");
+        if has_deep_tests { cpu_of_tests(clone, &["deep-tests"]) } else { Ok(Duration::ZERO) }
+    })?;
+    print_row("all tests of the workspace", first.current + deep.current, first.baseline + deep.baseline);
+    Ok(())
 }
 
-fn is_selected(row: &str) -> bool {
-    let named: Vec<String> = env::args().filter(|argument| ROWS.contains(&argument.as_str())).collect();
-    named.is_empty() || named.iter().any(|name| name == row)
+/// Names the tests that fail, and goes on, since some of the baseline's fail on a busy machine.
+fn cpu_of_tests(clone: &Project, arguments: &[&str]) -> io::Result<Duration> {
+    let (cpu, output) = measure::children_cpu(|| clone.command(arguments).output())?;
+    let stdout = String::from_utf8_lossy(&output.stdout);
+
+    let failures: Vec<&str> = stdout.lines().filter(|line| line.ends_with("... FAILED")).collect();
+    assert!(output.status.success() || !failures.is_empty(), "{}", String::from_utf8_lossy(&output.stderr));
+
+    for failure in failures {
+        eprintln!("in {}: {failure}", clone.directory.display());
+    }
+    Ok(cpu)
 }
 
-/// Clones the selected commit, and downloads its dependencies.
-fn clone(checkout: &Path, directory: &Path) -> io::Result<Project> {
-    let commit = env::args().skip_while(|argument| argument != "--commit").nth(1);
-    let commit = commit.as_deref().unwrap_or("HEAD");
+fn print_row(name: &str, cpu: Duration, baseline: Duration) {
+    let ratio = cpu.div_duration_f64(baseline);
+    println!("| {name:58} | {ratio:5.2} | {:7.2} s | {:7.2} s |", cpu.as_secs_f64(), baseline.as_secs_f64());
+}
+
+fn is_selected(part: &str) -> bool {
+    let named: Vec<String> = env::args().filter(|argument| PARTS.contains(&argument.as_str())).collect();
+    named.is_empty() || named.iter().any(|name| name == part)
+}
+
+/// Returns the commit that follows an option on the command line.
+fn commit(option: &str, default: &str) -> String {
+    env::args().skip_while(|argument| argument != option).nth(1).unwrap_or_else(|| default.to_owned())
+}
+
+/// Clones a commit, and downloads its dependencies.
+fn clone(checkout: &Path, commit: &str, directory: &Path) -> io::Result<Project> {
     let hash = project::run(Command::new("git").args(["rev-parse", commit]).current_dir(checkout))?;
 
     project::run(Command::new("git").args(["clone", "--no-checkout"]).args([checkout, directory]))?;

@@ -1,19 +1,11 @@
-//! The first `cargo test` in a crate made by `new`, and the tutorial's tests in it.
-//!
-//! A profile can buy a shorter build with slower tests, so the two belong together.
+//! The first `cargo test` in a crate made by `new`, with nothing to reuse.
 
-use std::{fs, io, path::Path, process::Command, time::Duration};
-
-use serde_json::Value;
+use std::{io, path::Path, process::Command};
 
 use crate::{
-    measure::children_cpu,
     print_row,
-    project::{self, Project, ratio, seconds},
+    project::{self, Project, median_cpu},
 };
-
-/// The tutorial's tests are short, so the fastest of this many runs counts.
-const TUTORIAL_RUNS: usize = 20;
 
 /// The baseline has cargo's default profile.
 const TURMOIL_MANIFEST: &str = r#"
@@ -33,51 +25,25 @@ pub(crate) fn measure(clone: &Project, scratch: &Path, rounds: usize) -> io::Res
     let lock = clone.directory.join("benches/simulators/Cargo.lock");
     let turmoil = Project::create(&scratch.join("turmoil"), TURMOIL_MANIFEST, source, &lock)?;
 
-    let new = Project::at(&scratch.join("gossip"));
-    clone.cargo(&["workbench", "new", &new.directory.to_string_lossy()])?;
-    new.cargo(&["fetch"])?;
+    // Started without cargo, like an installed one, the program gives a crate no build and only the features that it needs.
+    let lean = Project::at(&scratch.join("lean"));
+    clone.cargo(&["workbench", "--version"])?;
+    let program = clone.directory.join("target/workbench/target/debug/maelstrom-workbench");
+    project::run(Command::new(program).arg("new").arg(&lean.directory))?;
 
-    let mut baseline = Vec::new();
-    let mut costs = Vec::new();
+    let full = Project::at(&scratch.join("full"));
+    clone.cargo(&["workbench", "new", &full.directory.to_string_lossy()])?;
+
+    let (mut baseline, mut of_lean, mut of_full) = (Vec::new(), Vec::new(), Vec::new());
     for _ in 0..rounds {
-        turmoil.clean()?;
-        baseline.push(turmoil.cost(&["test"])?);
-        new.clean()?;
-        costs.push(new.cost(&["test"])?);
+        for (package, costs) in [(&lean, &mut of_lean), (&turmoil, &mut baseline), (&full, &mut of_full)] {
+            package.clean()?;
+            costs.push(package.cpu(&["test"])?);
+        }
     }
 
-    let cpu = format!("{:.0} s", seconds(&baseline, |cost| cost.cpu));
-    print_row("first `cargo test` with one turmoil test", &cpu, &turmoil.target_size()?);
-
-    let times = ratio(&costs, &baseline, |cost| cost.cpu);
-    let cpu = format!("{times:.2} times that: {:.0} s", seconds(&costs, |cost| cost.cpu));
-    print_row("first `cargo test` in a new crate", &cpu, &new.target_size()?);
-
-    let tutorial = fs::read_to_string(clone.directory.join("docs/tutorial.md"))?;
-    fs::write(new.directory.join("src/main.rs"), rust_of(&tutorial))?;
-    let cpu = format!("{:.2} s", time_of_tests(&new)?.as_secs_f64());
-    print_row("running the tutorial's tests there", &cpu, "");
+    let baseline = median_cpu(&baseline);
+    print_row("first `cargo test` of an installed program's new crate", median_cpu(&of_lean), baseline);
+    print_row("`cargo test` in the tutorial's crate, after `cargo clean`", median_cpu(&of_full), baseline);
     Ok(())
-}
-
-/// Returns the Rust blocks of a page.
-fn rust_of(page: &str) -> String {
-    page.split("```").filter_map(|block| block.strip_prefix("rust\n")).collect()
-}
-
-/// Builds the package's one test program, and returns its CPU time without cargo's.
-fn time_of_tests(package: &Project) -> io::Result<Duration> {
-    let messages = package.cargo(&["test", "--no-run", "--message-format=json"])?;
-    let program = messages
-        .lines()
-        .filter_map(|line| serde_json::from_str::<Value>(line).ok())
-        .find_map(|message| message["executable"].as_str().map(str::to_owned))
-        .expect("the package has a test program");
-
-    let mut fastest = Duration::MAX;
-    for _ in 0..TUTORIAL_RUNS {
-        let (cpu, _) = children_cpu(|| project::run(Command::new(&program).current_dir(&package.directory)))?;
-        fastest = fastest.min(cpu);
-    }
-    Ok(fastest)
 }

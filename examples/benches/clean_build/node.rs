@@ -1,11 +1,11 @@
 //! Clean builds of the example `1-echo` and of the workbench, and the crates that they compile. The baseline is an echo node
 //! written by hand with serde and `serde_json` (`minimal_echo.rs`).
 
-use std::{collections::BTreeSet, io, path::Path};
+use std::{collections::BTreeSet, io, path::Path, time::Duration};
 
 use crate::{
     print_row,
-    project::{Cost, Project, ratio, seconds},
+    project::{Project, median_cpu},
 };
 
 /// Maximum number of crates that a test with a simulated cluster may compile.
@@ -62,22 +62,17 @@ pub(crate) fn measure(clone: &Project, scratch: &Path, rounds: usize) -> io::Res
 
 /// Prints the cost of each target, relative to the first.
 fn compare(profile: &str, targets: &[&Target<'_>], rounds: usize) -> io::Result<()> {
-    let mut costs: Vec<Vec<Cost>> = targets.iter().map(|_| Vec::new()).collect();
+    let mut costs: Vec<Vec<Duration>> = targets.iter().map(|_| Vec::new()).collect();
     for _ in 0..rounds {
         for (target, costs) in targets.iter().zip(&mut costs) {
             target.project.clean()?;
-            costs.push(target.project.cost(&[&["build", "--profile", profile], target.selection].concat())?);
+            costs.push(target.project.cpu(&[&["build", "--profile", profile], target.selection].concat())?);
         }
     }
 
-    for (target, measured) in targets.iter().zip(&costs) {
-        let cpu = format!(
-            "{:.2}: {:.0} s; {:.2} by the clock",
-            ratio(measured, &costs[0], |cost| cost.cpu),
-            seconds(measured, |cost| cost.cpu),
-            ratio(measured, &costs[0], |cost| cost.wall),
-        );
-        print_row(&format!("{}, {profile}", target.name), &cpu, "");
+    for (target, measured) in targets.iter().zip(&costs).skip(1) {
+        let name = format!("{}, {profile}, against {}", target.name, targets[0].name);
+        print_row(&name, median_cpu(measured), median_cpu(&costs[0]));
     }
     Ok(())
 }

@@ -4,7 +4,7 @@ use std::{
     env, fs, io,
     path::{Path, PathBuf},
     process::Command,
-    time::{Duration, Instant},
+    time::Duration,
 };
 
 use crate::measure::{children_cpu, median};
@@ -16,11 +16,6 @@ const SETTINGS: [&str; 6] =
 /// A package or a workspace.
 pub(crate) struct Project {
     pub(crate) directory: PathBuf,
-}
-
-pub(crate) struct Cost {
-    pub(crate) wall: Duration,
-    pub(crate) cpu: Duration,
 }
 
 impl Project {
@@ -47,8 +42,8 @@ impl Project {
         Ok(project)
     }
 
-    /// Runs cargo, and returns what it printed.
-    pub(crate) fn cargo(&self, arguments: &[&str]) -> io::Result<String> {
+    /// Returns a command of cargo, with the settings of a user.
+    pub(crate) fn command(&self, arguments: &[&str]) -> Command {
         let mut cargo = Command::new(env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
         for (name, _) in env::vars_os() {
             if SETTINGS.iter().any(|prefix| name.to_string_lossy().starts_with(prefix)) {
@@ -56,38 +51,28 @@ impl Project {
             }
         }
 
-        run(cargo.args(arguments).current_dir(&self.directory))
+        cargo.args(arguments).current_dir(&self.directory);
+        cargo
     }
 
-    pub(crate) fn cost(&self, arguments: &[&str]) -> io::Result<Cost> {
-        let start = Instant::now();
-        let (cpu, _) = children_cpu(|| self.cargo(arguments))?;
-        Ok(Cost { wall: start.elapsed(), cpu })
+    /// Runs cargo, and returns what it printed.
+    pub(crate) fn cargo(&self, arguments: &[&str]) -> io::Result<String> {
+        run(&mut self.command(arguments))
+    }
+
+    /// Runs cargo, and returns its CPU time with that of all its children.
+    pub(crate) fn cpu(&self, arguments: &[&str]) -> io::Result<Duration> {
+        children_cpu(|| self.cargo(arguments)).map(|(cpu, _)| cpu)
     }
 
     pub(crate) fn clean(&self) -> io::Result<()> {
         self.cargo(&["clean"]).map(drop)
     }
-
-    /// Returns the space that `target` takes on the disk, with its unit.
-    pub(crate) fn target_size(&self) -> io::Result<String> {
-        // `du` counts cargo's hard links once.
-        let output = run(Command::new("du").args(["-sk", "target"]).current_dir(&self.directory))?;
-        let kibibytes = output.split_whitespace().next().unwrap_or_default();
-        let kibibytes: u64 = kibibytes.parse().map_err(io::Error::other)?;
-
-        Ok(format!("{} MB", kibibytes * 1024 / 1_000_000))
-    }
 }
 
-/// Returns the median of one of the times of several rounds, in seconds.
-pub(crate) fn seconds(costs: &[Cost], time: fn(&Cost) -> Duration) -> f64 {
-    median(costs.iter().map(|cost| time(cost).as_secs_f64()))
-}
-
-/// Returns the median of the ratios within each round, since the speed of a machine changes between rounds.
-pub(crate) fn ratio(costs: &[Cost], baseline: &[Cost], time: fn(&Cost) -> Duration) -> f64 {
-    median(costs.iter().zip(baseline).map(|(cost, baseline)| time(cost).div_duration_f64(time(baseline))))
+/// Returns the median of the times of several rounds.
+pub(crate) fn median_cpu(times: &[Duration]) -> Duration {
+    Duration::from_secs_f64(median(times.iter().map(Duration::as_secs_f64)))
 }
 
 /// Runs a command that has to succeed, and returns what it printed.

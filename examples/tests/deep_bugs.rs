@@ -30,22 +30,26 @@ fn assert_found(name: &str) {
 }
 
 #[test]
-fn a_promise_that_a_restart_forgets_is_found() {
+#[ignore = "run by `cargo deep-tests`"]
+fn deep_a_promise_that_a_restart_forgets_is_found() {
     assert_found("Multi-Paxos: forgets promises");
 }
 
 #[test]
-fn a_reply_to_an_earlier_attempt_is_found() {
+#[ignore = "run by `cargo deep-tests`"]
+fn deep_a_reply_to_an_earlier_attempt_is_found() {
     assert_found("Multi-Paxos: counts old promises");
 }
 
 #[test]
-fn a_restart_while_the_leader_is_paused_is_found() {
+#[ignore = "run by `cargo deep-tests`"]
+fn deep_a_restart_while_the_leader_is_paused_is_found() {
     assert_found("Kafka: truncates to the watermark");
 }
 
 #[test]
-fn a_gap_that_a_new_leader_mishandles_is_found() {
+#[ignore = "run by `cargo deep-tests`"]
+fn deep_a_gap_that_a_new_leader_mishandles_is_found() {
     assert_found("Multi-Paxos: closes gaps");
 }
 

@@ -24,7 +24,7 @@ fn main() {
             _ => maelstrom::run::<Gossip>().unwrap(),
         };
     }
-    test_support::run_waiting(test_support::trials![
+    let mut trials = test_support::trials![
         all_challenges_fit_on_a_screen,
         an_unknown_challenge_is_reported_with_the_known_ones,
         invalid_arguments_are_reported_before_a_run,
@@ -37,8 +37,11 @@ fn main() {
         requests_to_a_service_are_counted,
         a_failed_handshake_ends_the_challenge,
         processes_are_the_default,
-        no_challenge_passes_a_lazy_node_without_a_word,
-    ]);
+    ];
+    let deep = test_support::trials![deep_no_challenge_passes_a_lazy_node_without_a_word];
+
+    trials.extend(deep.into_iter().map(|trial| trial.with_ignored_flag(true)));
+    test_support::run_waiting(trials);
 }
 
 /// Broadcasts each value at once, and all values periodically. With the argument `slow` it does only the latter, with
@@ -266,7 +269,7 @@ fn processes_are_the_default() {
 }
 
 /// All challenges take minutes, so they need `ALL_CHALLENGES`.
-fn no_challenge_passes_a_lazy_node_without_a_word() {
+fn deep_no_challenge_passes_a_lazy_node_without_a_word() {
     let by_workload = [
         ("echo", &["1"][..]),
         ("unique-ids", &["2"]),

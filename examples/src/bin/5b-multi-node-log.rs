@@ -99,7 +99,8 @@ mod tests {
     }
 
     #[test]
-    fn logs_are_linearizable_in_every_order() {
+    #[ignore = "run by `cargo deep-tests`"]
+    fn deep_logs_are_linearizable_in_every_order() {
         Simulation::<Logs>::model::<models::Logs>()
             .nodes(2)
             .load(|logs, random| match random.below(2) {

@@ -328,7 +328,8 @@ mod tests {
     }
 
     #[test]
-    fn values_reach_all_nodes_in_every_order() {
+    #[ignore = "run by `cargo deep-tests`"]
+    fn deep_values_reach_all_nodes_in_every_order() {
         let test = Simulation::<Broadcast>::without_model()
             .config(|_| COLLECT)
             .nodes(2)

@@ -404,7 +404,8 @@ mod tests {
     }
 
     #[test]
-    fn all_nodes_have_each_message_once_in_every_order() {
+    #[ignore = "run by `cargo deep-tests`"]
+    fn deep_all_nodes_have_each_message_once_in_every_order() {
         let send = |node: &'static str, msg: u64| {
             async move |cluster: TestCluster<Logs>| {
                 cluster.client(node).send("a".to_owned(), msg.into()).await?;

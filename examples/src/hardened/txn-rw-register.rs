@@ -151,7 +151,8 @@ mod tests {
     }
 
     #[test]
-    fn all_nodes_agree_in_every_order() {
+    #[ignore = "run by `cargo deep-tests`"]
+    fn deep_all_nodes_agree_in_every_order() {
         let write = |node: &'static str, value: u64| {
             async move |cluster: TestCluster<Registers>| {
                 let write = |key| MicroOp(Kind::W, key, Some(value));

@@ -102,7 +102,8 @@ mod tests {
     }
 
     #[test]
-    fn it_is_linearizable_in_every_order() {
+    #[ignore = "run by `cargo deep-tests`"]
+    fn deep_it_is_linearizable_in_every_order() {
         Simulation::<Proxy>::model::<KeyValue>()
             .nodes(2)
             .load(|store, random| match random.below(3) {

@@ -112,7 +112,8 @@ fn assert_lost_when<N: maelstrom::Node>(simulation: &Simulation<N>, cause: &str)
 }
 
 #[test]
-fn rare_failures_begin_at_the_event_that_caused_them() {
+#[ignore = "run by `cargo deep-tests`"]
+fn deep_rare_failures_begin_at_the_event_that_caused_them() {
     let increments = |fault: Nemesis| {
         let simulation = Simulation::<SendsIncrements>::new(PnCounter).time_limit(secs(10));
         simulation.nemesis(fault.probability(0.002).interval(secs(3)))

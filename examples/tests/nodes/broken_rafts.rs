@@ -70,7 +70,8 @@ fn a_deposed_leader_that_answers_reads_is_found_by_partitions() {
 
 /// With many keys, since a lost write to a busy key is soon overwritten.
 #[test]
-fn a_node_that_forgets_its_term_and_vote_is_found_by_kills() {
+#[ignore = "run by `cargo deep-tests`"]
+fn deep_a_node_that_forgets_its_term_and_vote_is_found_by_kills() {
     fn run<R: Rules>(seed: u64) -> Run {
         Simulation::<KvNode<R>>::new(LinKv)
             .clients_per_node(20)
@@ -110,13 +111,15 @@ fn search<R: Rules>() -> Run {
 }
 
 #[test]
-fn figure_8_is_found_by_a_search_from_what_clients_see() {
+#[ignore = "run by `cargo deep-tests`"]
+fn deep_figure_8_is_found_by_a_search_from_what_clients_see() {
     let run = search::<CountsReplicas>();
     assert!(run.explanations()[0].contains("its value could only be "), "{:#?}", run.explanations());
 }
 
 #[test]
-fn a_follower_that_truncates_on_a_late_message_is_found_by_a_search() {
+#[ignore = "run by `cargo deep-tests`"]
+fn deep_a_follower_that_truncates_on_a_late_message_is_found_by_a_search() {
     let run = search::<AlwaysTruncates>();
     assert!(run.schedule.steps.iter().any(|step| step.message_fault().is_some()));
 }
@@ -126,7 +129,8 @@ const TIME: Duration = Duration::from_secs(600);
 
 /// Figure 8 of the paper. It takes 20 steps in the right order, which random walks find.
 #[test]
-fn a_leader_that_commits_an_old_entry_by_counting_replicas_is_found_by_walks() {
+#[ignore = "run by `cargo deep-tests`"]
+fn deep_a_leader_that_commits_an_old_entry_by_counting_replicas_is_found_by_walks() {
     // The benchmark `every_order` tries more seeds, and searches beside the walks.
     let cluster = small_cluster::<CountsReplicas>();
     let result = cluster.every_order(Bounds::default().timers(25).states(1_000).walks(10_000).time(TIME));
@@ -153,7 +157,8 @@ fn commit_rule() {
 }
 
 #[test]
-fn two_leaders_in_one_term_are_found_in_every_order() {
+#[ignore = "run by `cargo deep-tests`"]
+fn deep_two_leaders_in_one_term_are_found_in_every_order() {
     let votes = small_cluster::<CountsOldVotes>().every_order(Bounds::default().timers(3));
     let forgotten = small_cluster::<ForgetsVote>().every_order(Bounds::default().timers(2).kills(1));
 
@@ -169,7 +174,8 @@ fn two_leaders_in_one_term_are_found_in_every_order() {
 
 /// With one timer, a search from the start gets no further than the first election.
 #[test]
-fn a_deposed_leader_that_answers_reads_is_found_after_an_election() {
+#[ignore = "run by `cargo deep-tests`"]
+fn deep_a_deposed_leader_that_answers_reads_is_found_after_an_election() {
     fn cluster<R: Rules>() -> Simulation<KvNode<R>> {
         Simulation::<KvNode<R>>::model::<KeyValue>().nodes(3).scenario(async |cluster| {
             cluster.client("n0").write(json!("x"), json!(1)).await?;

@@ -238,7 +238,8 @@ fn program(path: &str, nodes: &[&str], workload: impl Workload + Send + Sync + '
 }
 
 #[test]
-fn a_program_has_the_same_states_as_its_node() {
+#[ignore = "run by `cargo deep-tests`"]
+fn deep_a_program_has_the_same_states_as_its_node() {
     // It starts many processes, which takes a busy machine longer than the default minute.
     let bounds = Bounds::default().operations(1).timers(1).kills(1).time(Duration::from_secs(600));
     let of_program = program(env!("CARGO_BIN_EXE_lin-kv"), &["n0"], LinKv).every_order(bounds).unwrap();

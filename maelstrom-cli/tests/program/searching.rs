@@ -19,7 +19,8 @@ const FORGETFUL: &str = r#"
     case $line in receive*)"#;
 
 #[test]
-fn the_run_of_a_strategy_is_repeated_by_a_short_search_and_shrunk_to_its_copy() {
+#[ignore = "run by `cargo deep-tests`"]
+fn deep_the_run_of_a_strategy_is_repeated_by_a_short_search_and_shrunk_to_its_copy() {
     let sandbox = sandbox!();
     sandbox.script(&NODE.replace("case $line in receive*)", FORGETFUL).replace("ECHO", "$text$garbled"));
 

@@ -134,7 +134,8 @@ fn ctrl_c_prints_what_a_simulation_or_a_search_has_seen_and_blames_no_node() {
 }
 
 #[test]
-fn ctrl_c_keeps_a_failure_at_any_point_of_its_diagnosis() {
+#[ignore = "run by `cargo deep-tests`"]
+fn deep_ctrl_c_keeps_a_failure_at_any_point_of_its_diagnosis() {
     for mode in ["--simulate", "--shrink", "--find 9"] {
         // A run has about 20 operations: these are in its first repetition, and in later stages.
         for echoes in [30, 100, 200] {

@@ -123,7 +123,8 @@ fn the_schedule_of_a_run_replays_it_to_the_byte() {
 }
 
 #[test]
-fn only_the_faults_are_used_that_nodes_survive() {
+#[ignore = "run by `cargo deep-tests`"]
+fn deep_only_the_faults_are_used_that_nodes_survive() {
     assert_eq!(fault_names(&cluster()), ["start-hold", "stop-hold"]);
     assert_eq!(
         fault_names(&cluster().survives([Nemesis::kills()])),
@@ -150,7 +151,8 @@ fn nothing_overtakes_on_ordered_links() {
 }
 
 #[test]
-fn kills_keep_to_their_targets_and_wait_for_recovery() {
+#[ignore = "run by `cargo deep-tests`"]
+fn deep_kills_keep_to_their_targets_and_wait_for_recovery() {
     for (targets, limit) in [(Targets::One, 1), (Targets::Majority, 3)] {
         let kills = Nemesis::kills().targets(targets).recovery(ms(700));
         let (mut most, mut repeated) = (0, 0);
@@ -175,7 +177,8 @@ fn kills_keep_to_their_targets_and_wait_for_recovery() {
 }
 
 #[test]
-fn faults_keep_to_their_roles() {
+#[ignore = "run by `cargo deep-tests`"]
+fn deep_faults_keep_to_their_roles() {
     let aimed = [Nemesis::kills().targets(Targets::All), Nemesis::partitions(), Nemesis::holds()];
     let simulation = cluster().role::<Gossip>("store", 3).survives(aimed.map(|fault| fault.role("store")));
     let mut hit = BTreeSet::new();

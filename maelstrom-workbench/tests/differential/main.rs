@@ -53,7 +53,8 @@ struct Results {
 }
 
 #[test]
-fn the_model_checker_agrees_with_a_naive_enumeration_and_with_simulations() {
+#[ignore = "run by `cargo deep-tests`"]
+fn deep_the_model_checker_agrees_with_a_naive_enumeration_and_with_simulations() {
     let count = variable("PROTOCOLS", DEFAULT_PROTOCOLS);
     let first = variable("FIRST_PROTOCOL", 0);
     println!("checking {count} protocols");

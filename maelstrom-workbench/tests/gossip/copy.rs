@@ -42,7 +42,7 @@ mod protocol {
     const IS_PLANTED: bool = true;
 
     macro_rules! checks {
-        ($($check:ident),* $(,)?) => {
+        ($($(#[$attribute:meta])* $check:ident),* $(,)?) => {
             pub(super) const CHECKS: &[(&str, fn())] = &[$((stringify!($check), $check)),*];
         };
     }

@@ -15,9 +15,9 @@ mod protocol {
     const IS_PLANTED: bool = false;
 
     macro_rules! checks {
-        ($($check:ident),* $(,)?) => {
+        ($($(#[$attribute:meta])* $check:ident),* $(,)?) => {
             mod test {
-                $(#[test] fn $check() { super::$check() })*
+                $(#[test] $(#[$attribute])* fn $check() { super::$check() })*
             }
         };
     }

@@ -26,7 +26,7 @@ pub(crate) const MISTAKES: &[Mistake] = &[
         name: "an acknowledgement counts for all batches",
         right: "!numbers.contains(&sent.batch.0)",
         wrong: "numbers.is_empty()",
-        found_by: "a_state_in_pieces_arrives_in_every_order",
+        found_by: "deep_a_state_in_pieces_arrives_in_every_order",
     },
     Mistake {
         name: "a node ignores that its peer has restarted",
@@ -68,7 +68,7 @@ pub(crate) const MISTAKES: &[Mistake] = &[
         name: "changes during the transfer of a snapshot are skipped",
         right: "Self::Log(snapshot.position)",
         wrong: "Self::Log(source.log.head())",
-        found_by: "no_search_finds_a_difference",
+        found_by: "deep_no_search_finds_a_difference",
     },
     Mistake {
         name: "a detour assumes that both ends had the same from the hub",

@@ -24,9 +24,11 @@ checks![
     a_hub_relays_in_every_order,
     an_empty_node_gets_everything_back_in_every_order,
     a_late_message_of_an_earlier_life_does_no_harm_in_every_order,
-    a_state_in_pieces_arrives_in_every_order,
+    #[ignore = "run by `cargo deep-tests`"]
+    deep_a_state_in_pieces_arrives_in_every_order,
     the_loss_of_a_hub_heals_in_every_order,
-    no_search_finds_a_difference,
+    #[ignore = "run by `cargo deep-tests`"]
+    deep_no_search_finds_a_difference,
     every_graph_heals_behind_a_partition,
     a_detour_brings_what_the_hub_gave_only_to_some,
     a_detour_carries_only_the_difference,
@@ -181,7 +183,7 @@ fn a_late_message_of_an_earlier_life_does_no_harm_in_every_order() {
     twice.every_order(bounds().timers(1).kills(1).losses(1)).assert_valid();
 }
 
-fn a_state_in_pieces_arrives_in_every_order() {
+fn deep_a_state_in_pieces_arrives_in_every_order() {
     cluster(2, TINY)
         .scenario(async |cluster| Ok(cluster.client("n0").fill(0, 2).await?))
         .every_order(bounds().timers(1).kills(1).losses(1))
@@ -195,7 +197,7 @@ fn the_loss_of_a_hub_heals_in_every_order() {
         .assert_valid();
 }
 
-fn no_search_finds_a_difference() {
+fn deep_no_search_finds_a_difference() {
     let runs: u64 = env::var("RUNS").map_or(200, |runs| runs.parse().expect("`RUNS` is a number"));
     let links = [Nemesis::partitions(), Nemesis::one_way_partitions(), Nemesis::pauses()]
         .map(|it| it.interval(ms(2_000)));

@@ -50,7 +50,8 @@ fn tests(laziness: Laziness) -> Vec<(&'static str, Simulation<Lazy>)> {
 }
 
 #[test]
-fn no_timed_run_passes_a_lazy_node_without_a_word() {
+#[ignore = "run by `cargo deep-tests`"]
+fn deep_no_timed_run_passes_a_lazy_node_without_a_word() {
     for laziness in Laziness::ALL {
         for (name, test) in tests(laziness) {
             // Each of these faults has an effect, so that no warning is about them.
@@ -66,7 +67,8 @@ fn no_timed_run_passes_a_lazy_node_without_a_word() {
 }
 
 #[test]
-fn no_model_check_passes_a_lazy_node_without_a_word() {
+#[ignore = "run by `cargo deep-tests`"]
+fn deep_no_model_check_passes_a_lazy_node_without_a_word() {
     for laziness in Laziness::ALL {
         for (name, test) in tests(laziness) {
             let result = test.nodes(1).every_order(Bounds::default().operations(2));

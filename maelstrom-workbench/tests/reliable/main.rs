@@ -121,7 +121,8 @@ fn the_model_checker_finds_each_mistake_within_bounds_that_the_right_copy_passes
 }
 
 #[test]
-fn a_search_finds_each_mistake_and_none_in_the_right_copy() {
+#[ignore = "run by `cargo deep-tests`"]
+fn deep_a_search_finds_each_mistake_and_none_in_the_right_copy() {
     for (index, mistake) in MISTAKES.iter().enumerate() {
         let loses_disks = mistake.faults.contains(&Fault::DiskLoss);
 

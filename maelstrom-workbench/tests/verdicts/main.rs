@@ -48,7 +48,8 @@ struct Results {
 }
 
 #[test]
-fn verdicts_agree_with_the_known_answers() {
+#[ignore = "run by `cargo deep-tests`"]
+fn deep_verdicts_agree_with_the_known_answers() {
     let count = variable("CASES", DEFAULT_CASES);
     let first = variable("FIRST_CASE", 0);
     println!("checking {count} cases");

@@ -17,6 +17,7 @@ use maelstrom_workbench::{__private::results::PrettyJson, Value, checker::Verdic
 pub(crate) use self::{
     history::{CheckedHistory, HistoryOptions, OpenHistory, folder_of_run},
     source::Source,
+    stored_run::report as report_of_stored,
 };
 use crate::{
     Failure, Status, deprecated,

@@ -19,6 +19,9 @@ use crate::{
 /// The profile with which an installed program builds the examples.
 const DEFAULT_PROFILE: &str = if cfg!(debug_assertions) { "dev" } else { "quick" };
 
+/// Set for the tests that `demo` starts.
+const IN_DEMO: &str = "WORKBENCH_DEMO";
+
 /// Arguments of `demo`.
 #[derive(Debug, Args)]
 pub(super) struct Demo {
@@ -56,12 +59,18 @@ pub(super) fn run(demo: &Demo) -> Result<Status, Failure> {
         .arg(&workbench)
         .args([examples, "--seed", &demo.seed.to_string(), "--store"])
         .arg(&demo.store)
+        .env(IN_DEMO, "1")
         .status()
         .map_err(|error| format!("{} can't be started: {error}", runner.display()))?;
     if status.code() == Some(crate::CLOSED_PIPE.into()) {
         return Ok(Status::Interrupted(crate::SIGPIPE.into()));
     }
     Ok(Status::Judged(if status.success() { Verdict::Valid } else { Verdict::Invalid }))
+}
+
+/// Whether `demo` has started this program.
+pub(crate) fn is_running() -> bool {
+    env::var_os(IN_DEMO).is_some()
 }
 
 /// Builds `examples/demo`, and returns its path. Only cargo knows it, since the target directory can be set.

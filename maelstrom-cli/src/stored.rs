@@ -156,6 +156,11 @@ impl Stored {
         at(&self.results, &["options", name]).filter(|value| !value.is_null())
     }
 
+    /// Returns the command that repeats the run, which only `run.json` has.
+    pub(super) fn reproduce(&self) -> Option<String> {
+        member(&results::read(&self.folder.join("run.json")).ok()?, "reproduce")
+    }
+
     pub(super) fn verdict(&self) -> Verdict {
         verdict(self.results.get("valid?"))
     }

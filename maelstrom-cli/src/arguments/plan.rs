@@ -54,6 +54,8 @@ pub(crate) struct Plan {
     pub(crate) nemesis_interval_s: f64,
     pub(crate) test_count: u64,
     pub(crate) diagnosis_time: Option<Duration>,
+    /// Whether a valid run leaves its report to `serve`.
+    pub(crate) defers_report: bool,
     pub(super) source: Source,
 }
 
@@ -262,6 +264,7 @@ impl Plan {
             nemesis_interval_s,
             test_count,
             diagnosis_time,
+            defers_report: crate::demo::is_running(),
             source: Source::Arguments,
         })
     }

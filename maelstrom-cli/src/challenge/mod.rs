@@ -61,7 +61,10 @@ pub(super) fn run(arguments: &Arguments) -> Result<Status, Failure> {
     };
     let challenge = definitions::find(name).map_err(Failure::bad_argument)?;
     let plans = challenge.tests().map(|(options, _)| test::plan(&test_with(options, arguments)));
-    let plans = plans.collect::<Result<Vec<Plan>, _>>()?;
+    let mut plans = plans.collect::<Result<Vec<Plan>, _>>()?;
+    // Requests to a service are counted for the report.
+    plans[0].defers_report &= !challenge.criteria.iter().any(|it| matches!(it, Criterion::Uses { .. }));
+
     println!("challenge {}: {}\n", challenge.name, challenge.title);
     let (assessments, stopped) = attempt(challenge, &plans)?;
     print_criteria(&assessments);

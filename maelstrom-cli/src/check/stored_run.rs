@@ -32,16 +32,7 @@ pub(super) fn check(stored: &Stored, report: Option<&Path>) -> Result<Verdict, S
     if stored.unfinished.is_none() && stored.results.get("workload").is_none() {
         return Err(format!("{folder}: the run could not be started, so there is nothing to check"));
     }
-    let workload = workload::find(&stored.workload()).map_err(|unknown| unknown.to_string())?;
-    let workload = workload.create(TxnOptions::default());
-    let mut run = stored.run.clone();
-    run.check_results = judge(&*workload, &run.history, &checks(stored)?);
-
-    // Results without `during-run` have the warnings of the last check among those of the run.
-    for warning in run.check_results.iter().flat_map(|(_, check_result)| check_result.warnings()) {
-        let warning = warning.to_string();
-        run.warnings.retain(|stored| stored.text != warning);
-    }
+    let run = judged(stored)?;
 
     let headline = run.check_results.iter().find_map(|(_, result)| result.evidence().headline.as_deref());
     announce(run.verdict(), headline);
@@ -89,9 +80,32 @@ pub(super) fn check(stored: &Stored, report: Option<&Path>) -> Result<Verdict, S
     Ok(verdict)
 }
 
+/// Returns the report of a run that was stored without one.
+pub(crate) fn report(stored: &Stored, report: &Path) -> Result<ReportPage, String> {
+    let logs = LogFiles::read(&stored.folder.join("node-logs"), report);
+
+    Ok(logs.add_to(page(stored, &judged(stored)?)?))
+}
+
+/// Returns the run with the results of its checkers.
+fn judged(stored: &Stored) -> Result<RunRecord, String> {
+    let workload = workload::find(&stored.workload()).map_err(|unknown| unknown.to_string())?;
+    let workload = workload.create(TxnOptions::default());
+    let mut run = stored.run.clone();
+    run.check_results = judge(&*workload, &run.history, &checks(stored)?);
+
+    // Results without `during-run` have the warnings of the last check among those of the run.
+    for warning in run.check_results.iter().flat_map(|(_, check_result)| check_result.warnings()) {
+        let warning = warning.to_string();
+        run.warnings.retain(|stored| stored.text != warning);
+    }
+    Ok(run)
+}
+
 /// Returns the report of a run that was checked again. It has messages, but not what only reruns record.
 fn page(stored: &Stored, run: &RunRecord) -> Result<ReportPage, String> {
     let info = RunInfo {
+        reproduce: stored.reproduce(),
         is_simulated: stored.option("simulate") == Some(&true.into()),
         options: stored.results.get("options").cloned().unwrap_or_default(),
         ..RunInfo::new(&stored.workload())

@@ -1,4 +1,4 @@
-//! Reports of runs without results: still running, or aborted.
+//! Reports of runs that have none: still running, aborted, or made by `demo`.
 
 use std::{
     fmt::Display,
@@ -18,7 +18,10 @@ use maelstrom_workbench::{
 };
 
 use super::{file, wait_for_turn};
-use crate::stored::results;
+use crate::{
+    check::report_of_stored,
+    stored::{Stored, results},
+};
 
 /// The file that is generated here.
 pub(super) const REPORT: &str = "report.html";
@@ -33,8 +36,12 @@ pub(super) fn report(store: &Path, path: &str) -> io::Result<Response> {
     // This comes first: if the run ends meanwhile, the page shows it when it reloads.
     let folder = find("")?;
     let is_running = folder.is_dir() && is_running(&folder);
-    if !is_running && find("results.json").is_ok() {
-        return Err(ErrorKind::NotFound.into());
+    if !is_running && let Ok(results) = find("results.json") {
+        // Links could lead out of the store.
+        for name in ["run.json", "history.jsonl", "journal.jsonl", "schedule.json", "node-logs"] {
+            find(name)?;
+        }
+        return deferred(store, &folder, &results);
     }
 
     let header = find("run.json")?;
@@ -56,6 +63,18 @@ pub(super) fn report(store: &Path, path: &str) -> io::Result<Response> {
     }
 }
 
+/// Generates the report of a finished run, if its results say that it was left for later.
+fn deferred(store: &Path, folder: &Path, results: &Path) -> io::Result<Response> {
+    if results::read(results)?.get("report-on-demand").is_none() {
+        return Err(ErrorKind::NotFound.into());
+    }
+
+    match Stored::read(folder).and_then(|stored| report_of_stored(&stored, &folder.join(REPORT))) {
+        Ok(page) => Ok(Response::text(HTML, page.html())),
+        Err(error) => Ok(Response::failure("500 Internal Server Error", in_store(&error, store))),
+    }
+}
+
 fn data(header: RunHeader, history: &Path, journal: &Path, is_running: bool) -> io::Result<ReportData> {
     // The journal up to its current length has messages of operations that are in the history already.
     let events = open_regular(journal)?;
@@ -73,6 +92,6 @@ fn malformed(file: &Path, error: impl Display) -> io::Error {
 }
 
 /// Describes an error by the path below the store, which is all that a visitor knows.
-fn in_store(error: &io::Error, store: &Path) -> String {
+fn in_store(error: &dyn Display, store: &Path) -> String {
     error.to_string().replacen(&store.display().to_string(), "", 1)
 }

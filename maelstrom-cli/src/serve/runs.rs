@@ -53,6 +53,8 @@ struct Summary {
     seed: u64,
     options: Option<BTreeMap<String, Json>>,
     charts: Charts,
+    #[serde(rename = "report-on-demand")]
+    is_report_deferred: bool,
 }
 
 /// Latency and throughput over time, by function, and then by quantile or outcome.
@@ -90,6 +92,7 @@ impl ListedRun {
             Err(_) => Summary::default(),
         };
 
+        let generates_report = !is_over || summary.is_report_deferred;
         let (verdict, (duration, latency)) = if version.is_err_and(|error| error.is_newer()) {
             ("newer".to_owned(), (0.0, Latency::new()))
         } else if is_over {
@@ -106,8 +109,10 @@ impl ListedRun {
             options: summary.options.unwrap_or_default(),
             duration,
             latency,
-            // A run without results has a live report.
-            files: FILES.into_iter().filter(|file| has(file) || !is_over && *file == live::REPORT).collect(),
+            files: FILES
+                .into_iter()
+                .filter(|file| has(file) || generates_report && *file == live::REPORT)
+                .collect(),
         })
     }
 

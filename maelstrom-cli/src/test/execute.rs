@@ -132,10 +132,13 @@ pub(super) fn execute_with(
         && interrupted.is_none()
         && run.verdict() != Verdict::Valid
         && (diagnosing.is_requested || known.is_some() || !run.has_hit_slow_limit());
+    let is_recorded = source == Journal::Recorded && journal.is_ok();
     let (diagnosis, written) = if is_diagnosed {
         let budget = diagnosing.budget(plan, status == Status::Judged(Verdict::Invalid));
         diagnose(plan, &first.first_run(plan), known, (&store, source), budget)
-    } else if source == Journal::Recorded && journal.is_ok() {
+    } else if is_recorded && plan.defers_report && status == Status::Judged(Verdict::Valid) {
+        (Diagnosis::default(), run.write_without_report(&store, &run_info(plan)))
+    } else if is_recorded {
         (Diagnosis::default(), run.write_recorded(&store, interrupted, run_info(plan)))
     } else {
         (Diagnosis::default(), run.write(&store, interrupted, run_info(plan)))

@@ -57,6 +57,35 @@ fn one_run_is_served_by_its_name() {
 }
 
 #[test]
+fn a_valid_run_of_the_demo_gets_its_report_on_demand() {
+    let sandbox = sandbox!();
+    let test = |echo: &str, variables: &[(&str, &str)]| {
+        sandbox.node(echo);
+        let mut test =
+            sandbox.command("test -w echo --bin ./node --simulate --time-limit 3 --seed 1".split(' '));
+        test.envs(variables.iter().copied()).output().unwrap();
+        sandbox.path().join("store/latest/report.html").exists()
+    };
+    let in_demo = [("WORKBENCH_DEMO", "1")];
+
+    assert!(test("wrong", &in_demo), "a failure has its report at once");
+    assert!(test("$text", &[]));
+    let written = unpack(&sandbox.read("store/latest/report.html"));
+    assert!(!test("$text", &in_demo));
+
+    let server = Server::start(&sandbox);
+    assert_eq!(unpack(&server.get("/latest/report.html").1), written);
+    for run in runs(&server).as_array().unwrap() {
+        assert!(run["files"][0] == "report.html" && run["duration"].as_f64() > Some(0.0), "{run}");
+    }
+
+    let journal = sandbox.path().join("store/latest/journal.jsonl");
+    fs::rename(&journal, sandbox.path().join("outside")).unwrap();
+    symlink(sandbox.path().join("outside"), journal).unwrap();
+    assert_eq!(server.get("/latest/report.html").0, 404);
+}
+
+#[test]
 fn the_report_of_a_file_says_what_its_verdict_assumes() {
     let sandbox = sandbox!();
     fs::write(

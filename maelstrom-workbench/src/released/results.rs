@@ -13,6 +13,7 @@
 //!   has those warnings and differences that were noted during the run, without the checkers'
 //! - `errors` of operations [by function](crate::OperationErrors), and `latencies` in ms by function and quantile
 //! - the [figures](crate::run_report::ReportData::figures) of the report
+//! - `report-on-demand`, if `demo` has left the report to `serve`
 //! - the `seed` and the `options` that reproduce the run, and `interrupted` if a signal ended it
 //!
 //! Maelstrom's checkers `perf` and `timeline` only draw, and have no results here; the report shows the same.

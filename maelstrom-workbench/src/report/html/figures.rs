@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use super::{Charts, Delivery, Messages, Propagation, ReportData, TypeCounts};
-use crate::Value;
+use super::{Charts, Delivery, Messages, Propagation, ReportData, TypeCounts, charts::charts};
+use crate::{Value, harness::record::RunRecord};
 
 impl ReportData {
     /// Returns the figures:
@@ -20,6 +20,11 @@ impl ReportData {
         let own = [("messages", messages), ("charts", chart_figures(&self.charts))];
         Value::object(own.into_iter().chain(propagation))
     }
+}
+
+/// Returns the one figure that needs no journal.
+pub(crate) fn history_figure(run: &RunRecord) -> (String, Value) {
+    ("charts".to_owned(), chart_figures(&charts(run)))
 }
 
 fn message_figures(messages: &Messages, is_simulated: bool) -> Value {

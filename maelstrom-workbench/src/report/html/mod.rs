@@ -35,6 +35,7 @@ mod untagged_requests;
 
 pub(crate) use charts::latency_quantiles;
 pub use data::{ReportData, RunInfo};
+pub(crate) use figures::history_figure;
 pub use page::ReportPage;
 use text::escape_html;
 

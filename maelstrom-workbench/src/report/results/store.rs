@@ -34,7 +34,7 @@ use crate::{
         checker::Verdict,
         record::{Problem, ProblemKind, RunRecord},
     },
-    report::html::{LogFiles, ReportData, RunInfo},
+    report::html::{LogFiles, ReportData, RunInfo, history_figure},
 };
 
 /// The folder of the first run, in that of a rerun which is shown instead.
@@ -391,6 +391,21 @@ impl RunRecord {
     /// Like `write`.
     pub fn write_recorded(&self, store: &Store, interrupted: Option<i32>, info: RunInfo) -> io::Result<()> {
         store.write_beside_history(self, interrupted, info)
+    }
+
+    /// Like [`write_recorded`](Self::write_recorded), without what takes long and can be made later from the history and the
+    /// journal: the report with its figures of messages, and Maelstrom's files.
+    ///
+    /// # Errors
+    /// If a file can't be written.
+    pub fn write_without_report(&self, store: &Store, info: &RunInfo) -> io::Result<()> {
+        store.write_records(self)?;
+
+        let mut results = results(self, None, info);
+        if let Value::Object(members) = &mut results {
+            members.extend([history_figure(self), ("report-on-demand".to_owned(), true.into())]);
+        }
+        store.write_value("results.json", &results)
     }
 }
 

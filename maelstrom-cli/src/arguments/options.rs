@@ -184,7 +184,7 @@ pub(crate) struct Options {
     #[arg(long, value_name = "S", help_heading = OURS)]
     pub(crate) falls_silent: Option<String>,
 
-    /// Time to look for the turning point and a smaller run if a simulation fails, in seconds; 0 for neither [default: 10]
+    /// Time to look for the turning point and a smaller run if a simulation fails, in seconds; 0 for neither [default: 10 s of CPU time]
     #[arg(long, value_name = "S", help_heading = OURS)]
     pub(crate) diagnosis_time: Option<String>,
 

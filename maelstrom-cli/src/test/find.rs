@@ -35,7 +35,7 @@ pub(super) struct SearchOptions {
     #[arg(long, value_name = "MS", help_heading = SEARCH, requires = "find")]
     max_delay: Option<u32>,
 
-    /// Time limit of --find, --every-order, --seeds or --shrink [default: 60 for model checking; in real time 300, or
+    /// Time limit of --find, --every-order, --seeds or --shrink [default: 60 s of CPU time for model checking; in real time 300, or
     /// ten times --time-limit if that is more]
     #[arg(long, value_name = "SECONDS", help_heading = SEARCH, requires = "limited")]
     #[arg(value_parser = crate::arguments::search_seconds)]

@@ -82,13 +82,17 @@ fn build(
     cases: &[Case],
     mut test: impl FnMut(&Path, &Case) -> Result<(), Box<dyn Error>>,
 ) -> Result<(), Box<dyn Error>> {
+    // `cargo workbench` has compiled the libraries in a workspace of its own.
+    let manifest = env::var_os("WORKBENCH_MANIFEST").unwrap_or_else(|| env!("CARGO_MANIFEST_PATH").into());
+
     let mut cargo = Command::new(env::var_os("CARGO").unwrap_or_else(|| "cargo".into()))
         // `maelstrom-cli` is selected but not built: so common dependencies have the features that they have
         // for `cargo workbench`, and are compiled once.
         .args(["build", "-p", "examples", "-p", "maelstrom-cli", "--profile", &profile()?])
         .args(["--message-format", "json-render-diagnostics"])
         .args(cases.iter().flat_map(|(example, _)| ["--bin", example]))
-        .args(["--manifest-path", env!("CARGO_MANIFEST_PATH")])
+        .arg("--manifest-path")
+        .arg(manifest)
         // Its progress bar would overwrite the results.
         .env("CARGO_TERM_PROGRESS_WHEN", "never")
         .stdin(Stdio::null())

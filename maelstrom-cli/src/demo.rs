@@ -13,11 +13,14 @@ use serde_json::Value;
 use crate::{
     Failure, Status,
     arguments::command_line::quoted,
+    invocation::Invocation,
     origin::{self, Origin},
 };
 
 /// The profile with which an installed program builds the examples.
 const DEFAULT_PROFILE: &str = if cfg!(debug_assertions) { "dev" } else { "quick" };
+
+const DEFAULT_STORE: &str = "store";
 
 /// Set for the tests that `demo` starts.
 const IN_DEMO: &str = "WORKBENCH_DEMO";
@@ -34,7 +37,7 @@ pub(super) struct Demo {
     processes: bool,
 
     /// Directory for results
-    #[arg(long, value_name = "DIR", default_value = "store")]
+    #[arg(long, value_name = "DIR", default_value = DEFAULT_STORE)]
     store: PathBuf,
 
     /// Random seed; the same seed reproduces the simulated runs
@@ -46,9 +49,10 @@ pub(super) fn run(demo: &Demo) -> Result<Status, Failure> {
     let workbench = env::current_exe()?.canonicalize()?;
     let clone = origin::current_clone().ok_or_else(|| outside_of_clone(&workbench))?;
 
-    // With this program's own profile, the dependencies of the examples are already compiled.
+    // With this program's own profile and workspace, the dependencies of the examples are already compiled.
     let profile = origin::build_profile(&workbench).unwrap_or(DEFAULT_PROFILE);
-    let runner = build_runner(&clone, profile)?;
+    let manifest = origin::launched_manifest().unwrap_or_else(|| clone.join("Cargo.toml"));
+    let runner = build_runner(&manifest, profile)?;
 
     let examples = match (demo.all, demo.processes) {
         (true, _) => "all",
@@ -65,7 +69,12 @@ pub(super) fn run(demo: &Demo) -> Result<Status, Failure> {
     if status.code() == Some(crate::CLOSED_PIPE.into()) {
         return Ok(Status::Interrupted(crate::SIGPIPE.into()));
     }
-    Ok(Status::Judged(if status.success() { Verdict::Valid } else { Verdict::Invalid }))
+    if !status.success() {
+        return Ok(Status::Judged(Verdict::Invalid));
+    }
+
+    println!("\n{}", next_steps(&Invocation::of(&workbench).command(), &demo.store));
+    Ok(Status::Judged(Verdict::Valid))
 }
 
 /// Whether `demo` has started this program.
@@ -73,14 +82,32 @@ pub(crate) fn is_running() -> bool {
     env::var_os(IN_DEMO).is_some()
 }
 
+fn next_steps(program: &str, store: &Path) -> String {
+    let store = match store.to_string_lossy().as_ref() {
+        DEFAULT_STORE => String::new(),
+        other => format!(" --store {}", quoted(other)),
+    };
+
+    format!(
+        "\
+See the reports of these runs in your browser:
+
+  {program} serve{store}
+
+Write a node of your own, as docs/tutorial.md shows:
+
+  {program} new ../gossip"
+    )
+}
+
 /// Builds `examples/demo`, and returns its path. Only cargo knows it, since the target directory can be set.
-fn build_runner(clone: &Path, profile: &str) -> Result<PathBuf, String> {
+fn build_runner(manifest: &Path, profile: &str) -> Result<PathBuf, String> {
     let output = Command::new(env::var_os("CARGO").unwrap_or_else(|| "cargo".into()))
         // `maelstrom-cli` is selected but not built: so common dependencies have the features that they have
         // for `cargo workbench`, and are compiled once.
         .args(["build", "-p", "examples", "-p", "maelstrom-cli", "--bin", "demo", "--profile", profile])
         .args(["--message-format", "json-render-diagnostics", "--manifest-path"])
-        .arg(clone.join("Cargo.toml"))
+        .arg(manifest)
         .stderr(Stdio::inherit())
         .output()
         .map_err(|error| {

@@ -78,6 +78,11 @@ pub(crate) fn current_clone() -> Option<PathBuf> {
     env::current_dir().ok()?.ancestors().find(|directory| is_clone(directory)).map(Path::to_owned)
 }
 
+/// Returns the manifest of the workspace in which `cargo workbench` has built this program, if it has. See `launcher/main.rs`.
+pub(crate) fn launched_manifest() -> Option<PathBuf> {
+    env::var_os("WORKBENCH_MANIFEST").map(PathBuf::from)
+}
+
 /// Returns the profile of a program that is in cargo's target directory, and `None` for an installed one.
 pub(crate) fn build_profile(program: &Path) -> Option<&str> {
     let directory = program.parent().filter(|directory| directory.join(".cargo-lock").exists())?;

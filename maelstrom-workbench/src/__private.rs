@@ -17,7 +17,10 @@ pub use crate::programs::{
     shrink::{Attempt, RealTimeSearch},
 };
 pub use crate::{
-    base::{clock::AwakeInstant, deadline::Deadline, format_version, input, parallel, terminal::harmless},
+    base::{
+        clock::AwakeInstant, deadline::Deadline, format_version, input, parallel, speed::suggest_release,
+        terminal::harmless,
+    },
     diagnosis::{
         Budget, Destination, Diagnosis, Evidence, Journal, StoreError, default_diagnosis_deadline,
         repeat::{Divergence, FirstRun, Simulator},

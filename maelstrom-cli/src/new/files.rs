@@ -4,25 +4,39 @@ use std::{fs, io, path::Path};
 
 use maelstrom_workbench::workload::WorkloadEntry;
 
-use super::{launcher::Launcher, template};
-use crate::origin::Origin;
+use super::template;
+use crate::{invocation::Invocation, origin::Origin};
+
+// `cargo workbench` is built with both.
+const PROFILES: &str = include_str!("profiles.toml");
+const FOR_REAL_TIME: &str = include_str!("real_time.toml");
+
+/// The features and the optimisation of a new crate's libraries.
+#[derive(Clone, Copy)]
+pub(super) enum Libraries {
+    /// Only what its workload needs, which compiles soonest.
+    Minimal,
+    /// Those with which this program was built, so that the crate can reuse that build.
+    OfProgram,
+}
 
 pub(super) fn write(
     directory: &Path,
     name: &str,
     workload: &WorkloadEntry,
     origin: &Origin,
-    launcher: &Launcher,
+    invocation: &Invocation,
+    libraries: Libraries,
 ) -> io::Result<()> {
     fs::create_dir_all(directory.join("src"))?;
-    fs::write(directory.join("Cargo.toml"), manifest(name, workload.name, origin))?;
+    fs::write(directory.join("Cargo.toml"), manifest(name, workload.name, origin, libraries))?;
     fs::write(directory.join(".gitignore"), "/target\n/store\n")?;
     fs::write(directory.join("messages.jsonl"), template::messages(workload.node_template))?;
     fs::write(directory.join("src/main.rs"), workload.node_template)?;
 
-    if let Launcher::Alias { clone, profile } = launcher {
+    if let Invocation::Alias(clone) = invocation {
         fs::create_dir_all(directory.join(".cargo"))?;
-        fs::write(directory.join(".cargo/config.toml"), config(clone, profile))?;
+        fs::write(directory.join(".cargo/config.toml"), config(clone))?;
     }
     if let Origin::Clone(clone) = origin {
         // The same versions of dependencies are already downloaded.
@@ -31,7 +45,7 @@ pub(super) fn write(
     Ok(())
 }
 
-fn manifest(name: &str, workload: &str, origin: &Origin) -> String {
+fn manifest(name: &str, workload: &str, origin: &Origin, libraries: Libraries) -> String {
     format!(
         r#"[package]
 name = "{name}"
@@ -42,47 +56,47 @@ edition = "2024"
 maelstrom = {{ {node} }}
 serde = {{ version = "1", features = ["derive"] }}
 
-# Tests build sooner without the features that they don't use: the workloads "kafka", "lin-kv" and "txn", and
-# "programs", which runs other programs as nodes. Add one when you need it.
-[dev-dependencies]
-maelstrom-workbench = {{ {workbench}, default-features = false, features = [{feature}] }}
-
+{dev_dependencies}
 # Not part of a workspace in a directory above, whose profiles would replace these.
 [workspace]
 
-[profile.dev]
-debug = "line-tables-only"
-lto = "off"
-
-# You don't edit these, and so they build sooner and take less space.
-[profile.dev.package."*"]
-debug = false
-incremental = false
-
-# Otherwise simulations take ten times as long.
-[profile.dev.package]
-maelstrom.opt-level = 1
-maelstrom-check.opt-level = 1
-maelstrom-workbench.opt-level = 1
-serde_json.opt-level = 1
-memchr.opt-level = 1
-miniz_oxide.opt-level = 1
-rand.opt-level = 1
-chacha20.opt-level = 1
-foldhash.opt-level = 1
-siphasher.opt-level = 1
-itoa.opt-level = 1
-smol_str.opt-level = 1
-
-# The settings with which the library's benchmarks are measured.
-[profile.release]
-codegen-units = 1
-lto = "thin"
-"#,
+{profiles}"#,
+        profiles = profiles(origin, libraries),
         node = source(origin, "maelstrom-node"),
-        workbench = source(origin, "maelstrom-workbench"),
-        feature = feature_of(workload).map(toml_string).unwrap_or_default(),
+        dev_dependencies = dev_dependencies(workload, origin, libraries),
     )
+}
+
+fn profiles(origin: &Origin, libraries: Libraries) -> String {
+    match (libraries, origin) {
+        (Libraries::OfProgram, _) => [PROFILES, FOR_REAL_TIME].concat(),
+        // A profile names the runtime by its package.
+        (_, Origin::Registry { runtime }) => PROFILES.replace("\nmaelstrom.", &format!("\n{runtime}.")),
+        _ => PROFILES.to_owned(),
+    }
+}
+
+fn dev_dependencies(workload: &str, origin: &Origin, libraries: Libraries) -> String {
+    let workbench = source(origin, "maelstrom-workbench");
+
+    match libraries {
+        Libraries::Minimal => format!(
+            r#"# Tests build sooner without the features that they don't use: the workloads "kafka", "lin-kv" and "txn", and
+# "programs", which runs other programs as nodes. Add one when you need it.
+[dev-dependencies]
+maelstrom-workbench = {{ {workbench}, default-features = false, features = [{feature}] }}
+"#,
+            feature = feature_of(workload).map(toml_string).unwrap_or_default(),
+        ),
+        Libraries::OfProgram => format!(
+            r#"# These have the features of `cargo workbench`, so that its build is reused.
+[dev-dependencies]
+maelstrom-workbench = {{ {workbench} }}
+maelstrom-check = {{ {check}, default-features = false, features = ["edn"] }}
+"#,
+            check = source(origin, "maelstrom-check"),
+        ),
+    }
 }
 
 /// Returns the keys of a dependency on the package in this directory of the repository.
@@ -112,9 +126,19 @@ fn feature_of(workload: &str) -> Option<&str> {
     }
 }
 
-fn config(clone: &Path, profile: &str) -> String {
+fn config(clone: &Path) -> String {
     let manifest = clone.join("Cargo.toml").to_string_lossy().into_owned();
-    let words = ["run", "--profile", profile, "--manifest-path", &manifest, "-p", "maelstrom-cli", "--"];
+    let words = [
+        "run",
+        "--quiet",
+        "--profile",
+        "quick",
+        "--manifest-path",
+        &manifest,
+        "-p",
+        "workbench-launcher",
+        "--",
+    ];
     // A string replaces an alias in a directory above, such as the clone's own; an array would be appended to it. But
     // cargo splits a string at blanks.
     let alias = if manifest.contains(char::is_whitespace) {
@@ -145,18 +169,19 @@ mod tests {
 
     #[test]
     fn a_program_from_the_registry_depends_on_its_own_version_and_the_published_name() {
-        let manifest = manifest("node", "echo", &registry());
+        let manifest = manifest("node", "echo", &registry(), Libraries::Minimal);
 
         let version = format!("version = \"{}\"", env!("CARGO_PKG_VERSION"));
         let runtime = format!("\nmaelstrom = {{ package = \"free-name\", {version} }}\n");
         assert!(manifest.contains(&runtime), "{manifest}");
         assert!(manifest.contains(&format!("\nmaelstrom-workbench = {{ {version}, ")), "{manifest}");
+        assert!(manifest.contains("\nfree-name.debug-assertions"), "{manifest}");
     }
 
     #[test]
     fn a_program_from_git_depends_on_its_own_commit() {
         let origin = Origin::Git { url: "https://example.org/m".to_owned(), revision: "abc123".to_owned() };
-        let manifest = manifest("node", "echo", &origin);
+        let manifest = manifest("node", "echo", &origin, Libraries::Minimal);
 
         assert_source(&manifest, r#"git = "https://example.org/m", rev = "abc123""#);
     }
@@ -166,7 +191,7 @@ mod tests {
         for (workload, features) in
             [("echo", "[]"), ("kafka", r#"["kafka"]"#), ("txn-rw-register", r#"["txn"]"#)]
         {
-            let manifest = manifest("node", workload, &registry());
+            let manifest = manifest("node", workload, &registry(), Libraries::Minimal);
 
             assert!(
                 manifest.contains(&format!("default-features = false, features = {features} }}\n")),
@@ -177,9 +202,8 @@ mod tests {
 
     #[test]
     fn the_alias_is_a_string_unless_the_path_has_blanks() {
-        let alias =
-            |clone: &str| config(Path::new(clone), "quick").lines().last().unwrap_or_default().to_owned();
-        let string = r#"workbench = "run --profile quick --manifest-path /a/Cargo.toml -p maelstrom-cli --""#;
+        let alias = |clone: &str| config(Path::new(clone)).lines().last().unwrap_or_default().to_owned();
+        let string = r#"workbench = "run --quiet --profile quick --manifest-path /a/Cargo.toml -p workbench-launcher --""#;
         assert_eq!(alias("/a"), string);
         assert!(alias("/a b").contains(r#""--manifest-path","/a b/Cargo.toml","-p""#));
     }

@@ -1,7 +1,7 @@
 //! `new`: creates a crate with a node to start from.
 
+mod build_copy;
 mod files;
-mod launcher;
 mod name;
 pub(super) mod template;
 
@@ -16,8 +16,11 @@ use maelstrom_workbench::{
     workload::{self, WorkloadEntry},
 };
 
-use self::launcher::Launcher;
-use crate::{Failure, Status, arguments::command_line::quoted, challenge, origin::Origin};
+use self::{build_copy::Build, files::Libraries};
+use crate::{
+    Failure, Status, arguments::command_line::quoted, challenge, invocation::Invocation, origin::Origin,
+    style::warn,
+};
 
 /// Arguments of `new`.
 #[derive(Debug, Args)]
@@ -35,12 +38,20 @@ pub(super) fn run(new: &New) -> Result<Status, Failure> {
     let (name, workload) = check(new).map_err(Failure::BadArguments)?;
     let program = env::current_exe()?.canonicalize()?;
     let origin = Origin::of(&program)?;
-    let launcher = Launcher::new(&program, &origin);
+    let invocation = Invocation::of(&program);
+    let build = Build::of(&program);
+    let libraries = if build.is_some() { Libraries::OfProgram } else { Libraries::Minimal };
 
-    files::write(&new.path, &name, workload, &origin, &launcher)
+    files::write(&new.path, &name, workload, &origin, &invocation, libraries)
         .map_err(|error| format!("{}: the crate could not be written ({error})", new.path.display()))?;
 
-    println!("{}", next_steps(&new.path, &name, workload, &launcher.command()));
+    if let Some(Err(error)) = build.map(|build| build.copy_to(&new.path)) {
+        warn(format_args!(
+            "the compiled libraries can't be copied ({error}), so the crate will compile them again"
+        ));
+    }
+
+    println!("{}", next_steps(&new.path, &name, workload, &invocation.command()));
     println!("{}", describe_dependency(&origin));
     Ok(Status::Judged(Verdict::Valid))
 }

@@ -29,7 +29,13 @@ fn the_demo_runs_what_it_has_built_and_does_not_compile_the_program() {
     machine.write("clone/maelstrom-cli/src/main.rs", "does not compile");
 
     let output = succeed(machine.workbench("demo --seed 7").current_dir(machine.path("clone/examples")));
-    assert_eq!(output, format!("{} solutions --seed 7 --store store", machine.path(PROGRAM).display()));
+    let (runner, next_steps) = output.split_once('\n').unwrap();
+
+    let program = machine.path(PROGRAM).display().to_string();
+    assert_eq!(runner, format!("{program} solutions --seed 7 --store store"));
+    for command in ["serve\n", "new ../gossip\n"] {
+        assert!(next_steps.contains(&format!("  {program} {command}")), "{next_steps}");
+    }
 }
 
 #[test]

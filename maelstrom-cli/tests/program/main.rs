@@ -27,6 +27,7 @@ mod roles;
 mod scripts;
 mod searching;
 mod serve;
+mod shared_build;
 mod signals;
 mod stored_runs;
 mod terminal;

@@ -166,19 +166,17 @@ fn names_that_cargo_refuses_are_refused() {
 }
 
 #[test]
-fn a_new_crate_is_optimised_as_this_repository_is() {
+fn a_new_crate_has_the_release_profile_of_the_benchmarks() {
     let sandbox = sandbox!();
     assert_eq!(sandbox.run("new node").status, 0);
     let repository = Path::new(env!("CARGO_MANIFEST_DIR")).join("../Cargo.toml");
     let repository = fs::read_to_string(repository).unwrap();
 
-    for table in ["profile.dev.package", "profile.release"] {
-        let settings = |manifest: &str| {
-            let (_, rest) = manifest.split_once(&format!("\n[{table}]\n")).unwrap();
-            rest.split("\n\n").next().unwrap().trim_end().to_owned()
-        };
-        assert_eq!(settings(&sandbox.read("node/Cargo.toml")), settings(&repository));
-    }
+    let settings = |manifest: &str| {
+        let (_, rest) = manifest.split_once("\n[profile.release]\n").unwrap();
+        rest.split("\n\n").next().unwrap().trim_end().to_owned()
+    };
+    assert_eq!(settings(&sandbox.read("node/Cargo.toml")), settings(&repository));
     assert!(!repository.contains("[profile.bench"), "benchmarks have to measure what users get");
 }
 

@@ -13,14 +13,14 @@ pub(super) const SLOWDOWN: u32 = if cfg!(unoptimised) { 4 } else { 1 };
 const LONG: Duration = Duration::from_secs(10);
 
 /// Names the flag for full speed, once, if this build is not optimised and the process has computed for long.
-pub(crate) fn suggest_release() {
+pub fn suggest_release() {
     static SUGGESTION: Once = Once::new();
 
     if cfg!(unoptimised) && process_cpu_time() >= LONG {
         SUGGESTION.call_once(|| {
             write_to_terminal(
                 "note: this build is not optimised, and `--release` gives full speed: `cargo test --release` for \
-                 tests, `cargo run --release` or `cargo install` for the program",
+                 tests, `cargo workbench --release …` for the program",
             );
         });
     }

@@ -1,4 +1,4 @@
-//! The command that runs the workbench in a new crate.
+//! The command by which the user runs this program.
 
 use std::{
     env,
@@ -12,28 +12,26 @@ use crate::{
 
 const PROGRAM_NAME: &str = "maelstrom-workbench";
 
-/// How a new crate runs this program, without compiling it again.
-pub(super) enum Launcher {
-    /// By the alias `cargo workbench`, from the target directory of a clone.
-    Alias { clone: PathBuf, profile: String },
+/// How this program is run without compiling it again, also in a new crate.
+pub(crate) enum Invocation {
+    /// By the alias `cargo workbench`, as in the clone at this path.
+    Alias(PathBuf),
     /// As the program that is installed at this path.
     Installed(PathBuf),
 }
 
-impl Launcher {
-    pub(super) fn new(program: &Path, origin: &Origin) -> Self {
-        match (origin, origin::build_profile(program)) {
-            (Origin::Clone(clone), Some(profile)) => {
-                Self::Alias { clone: clone.clone(), profile: profile.to_owned() }
-            }
+impl Invocation {
+    pub(crate) fn of(program: &Path) -> Self {
+        match (Origin::of(program), origin::build_profile(program)) {
+            (Ok(Origin::Clone(clone)), Some(_)) => Self::Alias(clone),
             _ => Self::Installed(program.to_owned()),
         }
     }
 
     /// Returns the command as it is typed in a shell.
-    pub(super) fn command(&self) -> String {
+    pub(crate) fn command(&self) -> String {
         match self {
-            Self::Alias { .. } => "cargo workbench".to_owned(),
+            Self::Alias(_) => "cargo workbench".to_owned(),
             Self::Installed(program) if is_on_path(program) => PROGRAM_NAME.to_owned(),
             Self::Installed(program) => quoted(&program.to_string_lossy()).into_owned(),
         }

@@ -1,0 +1,344 @@
+//! The program `maelstrom-workbench`: tests nodes for Maelstrom from the command line.
+//!
+//! Each command is a module with its name. This is a library only so that `cargo workbench` can build it outside of its
+//! workspace, and it has no public API.
+//!
+//! Source: Maelstrom 0.2.5, as read and run.
+
+#![forbid(unsafe_code)]
+
+// It comes first, as its macros replace `println!` and the like only in the modules after it.
+#[macro_use]
+mod output;
+
+mod arguments;
+mod challenge;
+mod check;
+mod conformance;
+mod demo;
+mod deprecated;
+mod explain;
+mod invocation;
+mod list;
+mod new;
+mod origin;
+#[cfg(test)]
+mod released_arguments;
+mod serve;
+mod step;
+mod stored;
+mod style;
+mod summary;
+mod test;
+
+use std::{env, fmt, process::ExitCode};
+
+use clap::{
+    CommandFactory, Parser, Subcommand,
+    error::{ContextKind, ContextValue, ErrorKind},
+};
+use maelstrom_workbench::{
+    checker::Verdict,
+    input::printable,
+    nemesis::{FaultKind, NodeChange},
+    workload,
+};
+
+use crate::{
+    arguments::{ArgErrors, mistyped, warnings},
+    style::Style,
+};
+
+#[doc(hidden)]
+pub mod __private {
+    /// Runs the program.
+    pub fn main() -> std::process::ExitCode {
+        super::main()
+    }
+}
+
+const SIGPIPE: u8 = 13;
+/// As in shells, the status of a program that it has ended.
+const CLOSED_PIPE: u8 = 128 + SIGPIPE;
+
+/// The length of a line of an error, in characters. It may quote an argument or a file.
+const MAX_ERROR_WIDTH: usize = 1_000;
+const MAX_ERROR_LINES: usize = 100;
+
+/// How a command ends.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Status {
+    /// With the verdict on a run, or successfully.
+    Judged(Verdict),
+    /// A node did not start, or crashed.
+    Failed,
+    /// Interrupted by the signal with this number.
+    Interrupted(i32),
+}
+
+/// Why a command could not do its work.
+enum Failure {
+    /// Arguments are invalid, with a line for each error.
+    BadArguments(Vec<String>),
+    /// Anything else: a program could not be started, a file could not be read.
+    Other(String),
+}
+
+impl Failure {
+    fn bad_argument(error: impl fmt::Display) -> Self {
+        Self::BadArguments(vec![error.to_string()])
+    }
+}
+
+impl From<ArgErrors> for Failure {
+    fn from(errors: ArgErrors) -> Self {
+        Self::BadArguments(errors.into_lines())
+    }
+}
+
+impl<E: fmt::Display> From<E> for Failure {
+    fn from(error: E) -> Self {
+        Self::Other(error.to_string())
+    }
+}
+
+/// Tests nodes of distributed systems: simulates network, clients and faults, and checks the results
+#[derive(Debug, Parser)]
+#[command(name = "maelstrom-workbench", version, arg_required_else_help = true)]
+struct Cli {
+    #[command(subcommand)]
+    command: Command,
+}
+
+#[derive(Debug, Subcommand)]
+enum Command {
+    /// Create a crate with a node to start from
+    New(new::New),
+    /// Test a node program: one run, many seeds, randomized search or bounded model checking
+    Test(Box<test::Arguments>),
+    /// Test a solution of one of fly.io's challenges; without arguments, list them
+    Challenge(challenge::Arguments),
+    /// Check that a node conforms to Maelstrom's protocol
+    Conformance(conformance::Arguments),
+    /// Test the example nodes, in a clone of the repository
+    Demo(demo::Demo),
+    /// Explain the verdict of a stored run or of a history, or one of its operations
+    Explain(Box<explain::Explain>),
+    /// Open a cluster in the step debugger, in the browser
+    Step(step::Step),
+    /// Serve a page with all stored runs, or the report of one run or history, by default on this machine only
+    Serve(Box<serve::Serve>),
+    /// Check a recorded history, or check a stored run again
+    Check(Box<check::Check>),
+    /// List workloads, faults, topologies and checkers, or print the messages of a workload
+    List(list::List),
+    #[command(flatten)]
+    Deprecated(deprecated::Command),
+}
+
+fn main() -> ExitCode {
+    let words: Vec<String> = env::args_os().skip(1).map(|word| word.to_string_lossy().into_owned()).collect();
+    maelstrom_workbench::__private::raise_open_file_limit();
+    let result = run(&words);
+    maelstrom_workbench::__private::suggest_release();
+
+    if matches!(result, Ok(Status::Judged(_))) {
+        warnings::repeat();
+    }
+    let result = match output::finish() {
+        Ok(()) if output::is_cut_short() && !matches!(result, Ok(Status::Judged(_))) => {
+            return CLOSED_PIPE.into();
+        }
+        Ok(()) => result,
+        Err(error) => Err(Failure::Other(error)),
+    };
+
+    let (code, errors) = match result {
+        Ok(Status::Judged(Verdict::Valid)) => (0, Vec::new()),
+        Ok(Status::Judged(Verdict::Invalid)) => (1, Vec::new()),
+        Ok(Status::Judged(Verdict::Unknown)) => (2, Vec::new()),
+        Ok(Status::Failed) => (255, Vec::new()),
+        // As in shells: 130 for Ctrl-C.
+        Ok(Status::Interrupted(signal)) => (u8::try_from(128 + signal).unwrap_or(255), Vec::new()),
+        Err(Failure::BadArguments(errors)) => (254, errors),
+        Err(Failure::Other(error)) => (255, vec![error]),
+    };
+
+    let errors = errors.join("\n");
+    print_errors(&errors);
+    if let Some(note) = mistyped::note_on(&errors, &words) {
+        eprintln!("{note}");
+    }
+    code.into()
+}
+
+fn run(words: &[String]) -> Result<Status, Failure> {
+    let cli = Cli::try_parse();
+    if cli.is_ok() {
+        mistyped::warnings(&Cli::command(), words).into_iter().for_each(warnings::add);
+    }
+
+    match cli {
+        Ok(cli) => match cli.command {
+            Command::New(new) => new::run(&new),
+            Command::Test(arguments) => test::run(&arguments),
+            Command::Challenge(arguments) => challenge::run(&arguments),
+            Command::Conformance(arguments) => conformance::run(&arguments),
+            Command::Demo(demo) => demo::run(&demo),
+            Command::Explain(explain) => explain::run(&explain),
+            Command::Step(step) => step::run(&step),
+            Command::Serve(serve) => serve::run(&serve),
+            Command::Check(check) => check::run(&check),
+            Command::List(list) => list::run(&list),
+            Command::Deprecated(command) => deprecated::run(command),
+        },
+        Err(error) => match error.kind() {
+            ErrorKind::DisplayHelp | ErrorKind::DisplayVersion => {
+                print!("{error}");
+                Ok(Status::Judged(Verdict::Valid))
+            }
+            ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand => Err(Failure::bad_argument(error)),
+            _ => Err(Failure::bad_argument(describe(&error, words))),
+        },
+    }
+}
+
+/// Prints errors within limits. A long line keeps its end, which has the cause.
+fn print_errors(errors: &str) {
+    for line in errors.lines().take(MAX_ERROR_LINES) {
+        let starts = || line.char_indices().map(|(start, _)| start);
+        let line = match (starts().nth(MAX_ERROR_WIDTH / 2), starts().nth_back(MAX_ERROR_WIDTH / 2)) {
+            (Some(head), Some(tail)) if head < tail => format!("{}…{}", &line[..head], &line[tail..]),
+            _ => line.to_owned(),
+        };
+        eprintln!("{}", Style::of_stderr().error(&printable(&line.replace('\t', "    "))));
+    }
+
+    let more = errors.lines().skip(MAX_ERROR_LINES).count();
+    if more > 0 {
+        eprintln!("… and {more} more lines");
+    }
+}
+
+/// Returns what was probably meant by a command or an option that does not exist. `words` are the arguments.
+fn intended(error: &clap::Error, words: &[String]) -> Option<String> {
+    let context = |kind| match error.get(kind) {
+        Some(ContextValue::String(name)) => Some(name.as_str()),
+        _ => None,
+    };
+    if let Some(command) = context(ContextKind::InvalidSubcommand) {
+        // Maelstrom's `doc` writes the messages of all workloads.
+        if command == "doc" {
+            return Some("list WORKLOAD".to_owned());
+        }
+        return workload::find(command).ok().map(|_| format!("test -w {command}"));
+    }
+
+    let option = context(ContextKind::InvalidArg).filter(|_| error.kind() == ErrorKind::UnknownArgument)?;
+
+    // The program has no options of its own but `--help` and `--version`, so a command is the first word.
+    let program = Cli::command();
+    let Some(command) = words.first().and_then(|word| program.find_subcommand(word)) else {
+        return option.starts_with('-').then(|| format!("test {option} …"));
+    };
+
+    // Maelstrom's `demo` takes the options of `test`, and so does `analyze` in its earlier releases.
+    match command.get_name() {
+        "demo" if is_option_of_test(&program, option) => Some(format!("test --bin PATH {option} …")),
+        "analyze" if is_option_of_test(&program, option) => Some(format!("check {option} …")),
+        "test" => options_for_fault(option),
+        _ => None,
+    }
+}
+
+fn is_option_of_test(program: &clap::Command, option: &str) -> bool {
+    let Some(name) = option.strip_prefix("--") else { return option == "-w" };
+    let Some(test) = program.find_subcommand("test") else { return false };
+
+    test.get_arguments().any(|argument| argument.get_long() == Some(name))
+}
+
+/// Returns the options that inject a fault, given an option that is named after it, such as `--partitions`.
+fn options_for_fault(option: &str) -> Option<String> {
+    let name = option.trim_start_matches('-').trim_end_matches('s');
+    let fault = FaultKind::all().find(|fault| fault.name().trim_end_matches('s') == name)?;
+
+    let needed = match fault {
+        FaultKind::Node(NodeChange::Upgrade) => "--upgrade-to PROGRAM ",
+        FaultKind::Node(NodeChange::Join) => "--spare-nodes N ",
+        _ => "",
+    };
+    Some(format!("{needed}--nemesis {}", fault.name()))
+}
+
+/// Returns clap's error and its suggestion on one line, without the usage.
+fn describe(error: &clap::Error, words: &[String]) -> String {
+    let text = error.to_string();
+    let lines = text.lines().map(str::trim).take_while(|line| !line.starts_with("Usage:"));
+    let text = lines.filter(|line| !line.is_empty()).collect::<Vec<_>>().join(" ");
+    let text = text.split(" For more information").next().unwrap_or_default().replace(" tip: ", "; ");
+    let text = text.strip_prefix("error: ").unwrap_or(&text);
+    match intended(error, words) {
+        Some(intended) => {
+            format!("{}; did you mean `{intended}`?", text.split(';').next().unwrap_or_default())
+        }
+        None => format!("{text}; see `--help`"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use expect_test::expect;
+
+    use super::*;
+
+    #[test]
+    fn invalid_arguments_are_described_on_one_line() {
+        let describe = |line: &str| {
+            let error = Cli::try_parse_from(["workbench"].into_iter().chain(line.split(' ')));
+            let words: Vec<String> = line.split(' ').map(str::to_owned).collect();
+            format!("{line}\n  {}\n", describe(&error.expect_err("it is invalid"), &words))
+        };
+        let lines = [
+            "test --workloads echo",
+            "test --zzz",
+            "-w echo",
+            "echo --bin node",
+            "test --partitions",
+            "test --upgrade",
+            "tset",
+            "demo this",
+            "demo --time-limit 5",
+            "analyze -w echo",
+            "doc",
+            "test --bin",
+        ];
+        expect![[r#"
+            test --workloads echo
+              unexpected argument '--workloads' found; a similar argument exists: '--workload'; see `--help`
+            test --zzz
+              unexpected argument '--zzz' found; to pass '--zzz' as a value, use '-- --zzz'; see `--help`
+            -w echo
+              unexpected argument '-w' found; did you mean `test -w …`?
+            echo --bin node
+              unrecognized subcommand 'echo'; did you mean `test -w echo`?
+            test --partitions
+              unexpected argument '--partitions' found; did you mean `--nemesis partition`?
+            test --upgrade
+              unexpected argument '--upgrade' found; did you mean `--upgrade-to PROGRAM --nemesis upgrade`?
+            tset
+              unrecognized subcommand 'tset'; some similar subcommands exist: 'step', 'test'; see `--help`
+            demo this
+              unexpected argument 'this' found; see `--help`
+            demo --time-limit 5
+              unexpected argument '--time-limit' found; did you mean `test --bin PATH --time-limit …`?
+            analyze -w echo
+              unexpected argument '-w' found; did you mean `check -w …`?
+            doc
+              unrecognized subcommand 'doc'; did you mean `list WORKLOAD`?
+            test --bin
+              a value is required for '--bin <FILE>' but none was supplied; see `--help`
+        "#]]
+        .assert_eq(&lines.map(describe).concat());
+    }
+}

@@ -59,7 +59,8 @@ fn a_full_disk_costs_no_verdict() {
 }
 
 #[test]
-fn no_state_of_the_store_costs_a_verdict_in_any_mode() {
+#[ignore = "run by `cargo deep-tests`"]
+fn deep_no_state_of_the_store_costs_a_verdict_in_any_mode() {
     let modes = ["--seed 7", "--seed 7 --simulate", "--seed 7 --find 2", "--seeds 7..8"]
         .map(|mode| (format!("{mode} --time-limit 1"), "seed 7"));
     let modes = [&modes[..], &[("--every-order".to_owned(), "fails in this order")]].concat();

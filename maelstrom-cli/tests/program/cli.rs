@@ -116,7 +116,8 @@ const NUMERIC_OPTIONS: [&str; 26] = [
 ];
 
 #[test]
-fn every_numeric_option_accepts_or_refuses_extreme_values() {
+#[ignore = "run by `cargo deep-tests`"]
+fn deep_every_numeric_option_accepts_or_refuses_extreme_values() {
     let sandbox = sandbox!();
     sandbox.node("$text");
     assert_eq!(sandbox.run("test -w echo --bin node --simulate --time-limit 1 --node-count 1").status, 0);

@@ -208,7 +208,8 @@ static PROGRAMS: LazyLock<PathBuf> = LazyLock::new(|| {
 });
 
 #[test]
-fn the_node_for_each_workload_passes_and_its_comments_have_the_wire_format() {
+#[ignore = "run by `cargo deep-tests`"]
+fn deep_the_node_for_each_workload_passes_and_its_comments_have_the_wire_format() {
     let sandbox = sandbox!();
     for workload in workloads() {
         assert_eq!(sandbox.run(&format!("new {workload} -w {workload}")).status, 0);
@@ -267,7 +268,8 @@ fn fields(body: &Value) -> BTreeMap<String, String> {
 }
 
 #[test]
-fn each_complete_node_of_the_readme_passes_the_test_above_it() {
+#[ignore = "run by `cargo deep-tests`"]
+fn deep_each_complete_node_of_the_readme_passes_the_test_above_it() {
     let nodes = readme_nodes();
     assert!(!nodes.is_empty());
     for node in nodes {

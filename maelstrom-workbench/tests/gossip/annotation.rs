@@ -141,7 +141,8 @@ fn async_nodes_and_parts_gossip() {
 }
 
 #[test]
-fn a_node_without_hash_is_model_checked_by_its_debug() {
+#[ignore = "run by `cargo deep-tests`"]
+fn deep_a_node_without_hash_is_model_checked_by_its_debug() {
     Simulation::<Shop>::without_model()
         .nodes(2)
         .scenario(async |cluster| Ok(cluster.client("n1").put("egg".to_owned()).await?))

@@ -63,7 +63,8 @@ fn windows(schedule: &Schedule) -> Vec<(Duration, Duration)> {
 }
 
 #[test]
-fn gossip_tolerates_every_fault_but_kills() {
+#[ignore = "run by `cargo deep-tests`"]
+fn deep_gossip_tolerates_every_fault_but_kills() {
     for fault in [
         Nemesis::partitions(),
         Nemesis::one_way_partitions(),

@@ -107,7 +107,8 @@ fn messages_that_are_never_polled_are_found() {
 }
 
 #[test]
-fn a_leader_change_that_loses_acknowledged_messages_is_caught() {
+#[ignore = "run by `cargo deep-tests`"]
+fn deep_a_leader_change_that_loses_acknowledged_messages_is_caught() {
     let (run, text) = caught(&simulation(Mistake::ForgetsWhatIsNotCopied).seeds(0..5));
     let has_type = |word: &str| run.check_results[0].1.result().contains_key(word);
     assert!(has_type("lost-write") && has_type("inconsistent-offsets"), "{text}");

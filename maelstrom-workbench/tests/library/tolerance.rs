@@ -303,7 +303,8 @@ struct Downtimes {
 /// The runs that a diagnosis discards count too, since its findings rest on them. A property sees all of them, and knows nothing of
 /// how they came about.
 #[test]
-fn every_run_of_a_search_a_turning_point_and_shrinking_keeps_to_the_declared_kills() {
+#[ignore = "run by `cargo deep-tests`"]
+fn deep_every_run_of_a_search_a_turning_point_and_shrinking_keeps_to_the_declared_kills() {
     let (breaches, kills_seen) = (Arc::new(Mutex::new(BTreeSet::new())), Arc::new(AtomicU64::new(0)));
     let (record, count) = (Arc::clone(&breaches), Arc::clone(&kills_seen));
 

@@ -203,6 +203,12 @@ fn merge_impl(model: &Model) -> TokenStream {
                 )*
                 all
             }
+
+            fn annotate(&self, delta: &mut Self::Delta) {
+                match delta {
+                    #(#delta::#variants(delta) => <#types as #krate::gossip::Merge>::annotate(&self.#names, delta),)*
+                }
+            }
         }
     }
 }

@@ -15,6 +15,11 @@ pub(super) trait Place<T: Merge> {
     fn apply(&mut self, delta: T::Delta) -> bool;
     fn replica(&self) -> Replica;
     fn unix_time(&self) -> Duration;
+
+    /// Returns the name of this replica's shares and dots. It may outlast a restart if the state has all that was written under it.
+    fn author(&self) -> Replica {
+        self.replica()
+    }
 }
 
 /// A value within another one.
@@ -42,6 +47,10 @@ impl<'e, T: Merge> Edit<'e, T> {
     /// Returns the replica that makes the change.
     pub fn replica(&self) -> Replica {
         self.0.replica()
+    }
+
+    pub(super) fn author(&self) -> Replica {
+        self.0.author()
     }
 
     /// Returns the time of this replica's wall clock, since the Unix epoch.
@@ -82,6 +91,10 @@ where
         self.outer.replica()
     }
 
+    fn author(&self) -> Replica {
+        self.outer.author()
+    }
+
     fn unix_time(&self) -> Duration {
         self.outer.unix_time()
     }
@@ -98,6 +111,10 @@ impl<T: Merge> Place<T> for &mut Edit<'_, T> {
 
     fn replica(&self) -> Replica {
         self.0.replica()
+    }
+
+    fn author(&self) -> Replica {
+        self.0.author()
     }
 
     fn unix_time(&self) -> Duration {

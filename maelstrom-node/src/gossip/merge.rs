@@ -27,4 +27,9 @@ pub trait Merge: Default + 'static {
 
     /// Returns the whole state, as deltas.
     fn deltas(&self) -> impl Iterator<Item = Self::Delta>;
+
+    /// Adds to a delta what only this state can tell `on_change`, such as the keys that it removes. It is called just before the merge.
+    ///
+    /// What it adds is never serialized, and has no effect on a merge. A type that contains mergeable values passes the call on.
+    fn annotate(&self, _delta: &mut Self::Delta) {}
 }

@@ -61,7 +61,7 @@ impl Edit<'_, Counter> {
             return;
         }
 
-        let replica = self.replica();
+        let replica = self.author();
         let share = self.get().and_then(|counter| counter.shares.get(&replica)).copied().unwrap_or_default();
         self.apply((replica, share.changes.saturating_add(1), share.sum.saturating_add(amount.into())));
     }
@@ -104,7 +104,7 @@ impl Merge for GrowCounter {
 impl Edit<'_, GrowCounter> {
     /// Adds an amount.
     pub fn add(&mut self, amount: u64) {
-        let replica = self.replica();
+        let replica = self.author();
         let sum = self.get().and_then(|counter| counter.shares.get(&replica)).copied().unwrap_or_default();
         self.apply((replica, sum.saturating_add(amount)));
     }

@@ -33,6 +33,12 @@ where
     fn deltas(&self) -> impl Iterator<Item = Self::Delta> {
         self.iter().flat_map(|(key, value)| value.deltas().map(move |delta| (key.clone(), delta)))
     }
+
+    fn annotate(&self, (key, delta): &mut Self::Delta) {
+        if let Some(value) = self.get(key) {
+            value.annotate(delta);
+        }
+    }
 }
 
 impl<'e, K, V> Edit<'e, BTreeMap<K, V>>

@@ -48,6 +48,7 @@ struct Entries<V> {
 /// The value of a key, for a replica that updates one of its entries.
 struct InEntry<'e, V: Merge> {
     value: Edit<'e, V>,
+    replica: Replica,
     author: Replica,
 }
 
@@ -146,6 +147,14 @@ where
         // In this order, a key that was created again never has its old and its new value at once.
         removals.chain(updates)
     }
+
+    fn annotate(&self, delta: &mut Self::Delta) {
+        if let Some((key, _, delta)) = &mut delta.updated
+            && let Some(value) = self.get(key)
+        {
+            value.annotate(delta);
+        }
+    }
 }
 
 impl<'e, K, V> Edit<'e, OrMap<K, V>>
@@ -155,14 +164,15 @@ where
 {
     /// Narrows it to the value of a key. A missing key is created by the first change of its value.
     pub fn entry(self, key: K) -> Edit<'e, V> {
-        let replica = self.replica();
-        let present = self.get().and_then(|map| map.keys.get(&key)?.entry_for(&replica)).cloned();
-        let dot = present.unwrap_or_else(|| Dots::next(self.get().map(|map| &map.dots), replica.clone()));
-        let author = author_within(&dot, &replica);
+        let author = self.author();
+        let present = self.get().and_then(|map| map.keys.get(&key)?.entry_for(&author)).cloned();
+        let dot = present.unwrap_or_else(|| Dots::next(self.get().map(|map| &map.dots), author.clone()));
+        let replica = author_within(&dot, &self.replica());
+        let author = author_within(&dot, &author);
 
         let wanted = key.clone();
         let wrap = move |delta| OrMapDelta::update(key.clone(), dot.clone(), delta);
-        Edit::new(InEntry { value: self.within(move |map| map.get(&wanted), wrap), author })
+        Edit::new(InEntry { value: self.within(move |map| map.get(&wanted), wrap), replica, author })
     }
 
     /// Removes a key. Returns whether this replica had it; if not, nothing changes anywhere.
@@ -280,6 +290,10 @@ impl<V: Merge> Place<V> for InEntry<'_, V> {
     }
 
     fn replica(&self) -> Replica {
+        self.replica.clone()
+    }
+
+    fn author(&self) -> Replica {
         self.author.clone()
     }
 

@@ -98,7 +98,7 @@ impl<T: Ord + Clone + Serialize + DeserializeOwned + 'static> Edit<'_, OrSet<T>>
         let removed = self.insertions_of(&element);
         let is_new = removed.is_empty();
 
-        let dot = Dots::next(self.get().map(|set| &set.dots), self.replica());
+        let dot = Dots::next(self.get().map(|set| &set.dots), self.author());
         self.apply(OrSetDelta { inserted: Some((element, dot)), removed });
         is_new
     }

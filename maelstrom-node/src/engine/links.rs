@@ -19,7 +19,7 @@ use super::{
 use crate::{
     error::{Error, Result},
     limits::shortened,
-    reliable::{ACKNOWLEDGEMENT, BATCH, Batch, Cursor, Inbox, Outbox},
+    reliable::{ACKNOWLEDGEMENT, BATCH, Batch, Cursor, Inbox, Outbox, RoundTrips},
     wire::{Body, NodeId, RawMessage},
 };
 
@@ -28,6 +28,8 @@ pub(super) struct Links {
     outbox: RefCell<Outbox>,
     inbox: RefCell<Inbox>,
     timeouts: RefCell<Timeouts>,
+    /// By receiver. Empty in an engine with fingerprints.
+    round_trips: RefCell<BTreeMap<NodeId, RoundTrips>>,
 }
 
 /// When the batch to each receiver times out.
@@ -43,6 +45,7 @@ impl Links {
             outbox: RefCell::new(Outbox::new(seed)),
             inbox: RefCell::default(),
             timeouts: RefCell::default(),
+            round_trips: RefCell::default(),
         }
     }
 
@@ -149,8 +152,21 @@ impl Runtime {
 
         while let Some((receiver, batch, pause)) = outbox.take_ready() {
             self.send(std::slice::from_ref(&receiver), "", &batch);
-            self.set_timeout(receiver, pause + self.send_delay());
+
+            let patience = self.begin_round_trip(&receiver, &batch);
+            self.set_timeout(receiver, pause.max(patience) + self.send_delay());
         }
+    }
+
+    /// Returns the least time to wait for the acknowledgement of a batch that is sent now.
+    fn begin_round_trip(&self, receiver: &NodeId, batch: &Batch<'_>) -> Duration {
+        // The model checker has no latency to measure: it tries a timeout both before and after the acknowledgement.
+        if self.fingerprints().is_some() {
+            return Duration::ZERO;
+        }
+
+        let mut round_trips = self.links.round_trips.borrow_mut();
+        round_trips.entry(receiver.clone()).or_default().depart(batch, self.now() + self.send_delay())
     }
 
     fn receive_batch(
@@ -175,6 +191,10 @@ impl Runtime {
 
     fn receive_acknowledgement(&self, message: &RawMessage<'_>) -> Result<()> {
         let cursor = Cursor::read(&message.body.payload)?;
+        if let Some(round_trips) = self.links.round_trips.borrow_mut().get_mut(&message.src) {
+            round_trips.answer(cursor, self.now());
+        }
+
         let mut outbox = self.links.outbox.borrow_mut();
         outbox.acknowledge(self.storage(), &message.src, cursor)?;
 

@@ -9,14 +9,18 @@
 //! batch of an old one. It answers with its cursor, and changes to the other stream only when a batch names the one that it
 //! *replaces*. Whoever could learn that id has lived after the stream began, so a receiver never goes back to an older one.
 //!
+//! A batch is sent again after fixed pauses, which [`RoundTrips`] lengthens on a slow link.
+//!
 //! These files use only the public API of the crate. The workbench's test `reliable` compiles copies of them with mistakes.
 
 mod inbox;
 mod outbox;
+mod round_trips;
 mod wire;
 
 pub(crate) use self::{
     inbox::Inbox,
     outbox::Outbox,
+    round_trips::RoundTrips,
     wire::{ACKNOWLEDGEMENT, BATCH, Batch, Cursor},
 };

@@ -26,10 +26,11 @@ const MAX_BATCH_BYTES: usize = 64 << 10;
 /// The same for a receiver that seems to be away. Such a batch may be empty, and still gets an acknowledgement.
 const MAX_PROBE_BYTES: usize = 256;
 
-/// How long to wait for an acknowledgement, by the number of waits in vain. With the last, the receiver seems to be away.
+/// The least wait for an acknowledgement, by the number of waits in vain. With the last, the receiver seems to be away.
 /// They have no jitter, which the model checker could only sample.
 const PAUSES: [Duration; 4] =
-    [Duration::from_millis(300), Duration::from_millis(500), Duration::from_secs(1), Duration::from_secs(2)];
+    [Duration::from_millis(300), Duration::from_millis(500), Duration::from_secs(1), AWAY_PAUSE];
+pub(super) const AWAY_PAUSE: Duration = Duration::from_secs(2);
 
 /// The queues of a node. Its owner sends each [batch that is ready](Self::take_ready), and has a timer for each receiver that
 /// it [waits for](Self::waits_for).

@@ -451,3 +451,33 @@ fn the_model_checker_sees_what_is_not_stored() {
     assert_ne!(first.pending, second.pending);
     assert_ne!(first.pending, hashes_after(&[], 100).pending);
 }
+
+#[test]
+fn the_timeout_follows_the_round_trip_up_and_down_except_in_the_model_checker() {
+    let timeout_after = |options: EngineOptions, round_trips: &[u64]| {
+        let tell = r#"{"type":"tell","to":["n2"],"texts":["a"]}"#;
+        let mut host = Host::<Notes>::with_options(options);
+        let mut now = 10_000;
+
+        host.line(INIT);
+        host.at(now);
+
+        for (next, round_trip) in (1..).zip(round_trips) {
+            let sent: Value = serde_json::from_str(host.body(tell).last().unwrap()).unwrap();
+            let body = json!({"type": "$reliable_ack", "stream": sent["body"]["stream"], "next": next});
+
+            now += round_trip;
+            host.at(now);
+            host.line(json!({"src": "n2", "dest": "n1", "body": body}).to_string());
+        }
+
+        host.body(tell);
+        host.engine.deadline().unwrap().saturating_sub(ms(now))
+    };
+
+    assert_eq!(timeout_after(EngineOptions::new(0), &[280, 280]), ms(420));
+    assert_eq!(timeout_after(EngineOptions::new(0), &[280, 280, 10, 10]), ms(300));
+
+    // Round trips are in no fingerprint, so they must have no effect.
+    assert_eq!(timeout_after(EngineOptions::new(0).fingerprints(false), &[280, 280]), ms(300));
+}

@@ -6,6 +6,7 @@ mod copy;
 #[expect(dead_code, reason = "the build script reads the rest")]
 mod mistakes;
 mod relay;
+mod round_trips;
 mod versions;
 
 use std::{env, time::Duration};

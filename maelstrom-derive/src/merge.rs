@@ -2,7 +2,7 @@
 
 use proc_macro2::{Ident, TokenStream, TokenTree};
 use quote::{ToTokens, format_ident, quote};
-use syn::{Fields, Generics, Item, ItemStruct, Path, Type, Visibility, ext::IdentExt};
+use syn::{Fields, Generics, Item, ItemStruct, LitStr, Path, Type, Visibility, ext::IdentExt};
 
 use crate::{errors::Errors, names};
 
@@ -19,6 +19,8 @@ struct Model {
 
 struct Field {
     name: Ident,
+    /// Its name in messages and in storage.
+    wire_name: String,
     ty: Type,
     variant: Ident,
 }
@@ -33,15 +35,24 @@ fn parse(item: TokenStream, errors: &mut Errors) -> Option<Model> {
     let item = named_struct(item).map_err(|error| errors.add_result(Err(error))).ok()?;
     let krate = crate_path(&item, errors);
 
-    let mut fields = Vec::new();
+    let mut fields: Vec<Field> = Vec::new();
     for field in item.fields {
-        if let Some(attribute) = field.attrs.iter().find(|attribute| attribute.path().is_ident("merge")) {
-            errors.add(attribute, "a field has no options: keep what is not merged outside this struct");
+        let renamed = renamed(&field, errors);
+        let name = field.ident?;
+        let literal = renamed.unwrap_or_else(|| LitStr::new(&name.unraw().to_string(), name.span()));
+
+        let wire_name = literal.value();
+        if let Some(Field { name: other, .. }) = fields.iter().find(|other| other.wire_name == wire_name) {
+            errors.add(
+                &literal,
+                format!(
+                    "the deltas of `{other}` are named `{wire_name}` already: each field needs its own name"
+                ),
+            );
         }
 
-        let name = field.ident?;
         let variant = names::variant(&name.unraw().to_string(), name.span());
-        fields.push(Field { name, ty: field.ty, variant });
+        fields.push(Field { name, wire_name, ty: field.ty, variant });
     }
 
     // `for` keeps rustc from reporting a wrong field at each generated item. `field_checks` reports it once.
@@ -84,6 +95,29 @@ fn crate_path(item: &ItemStruct, errors: &mut Errors) -> Path {
         }));
     }
     krate
+}
+
+/// Reads `#[merge(rename = "name")]`.
+fn renamed(field: &syn::Field, errors: &mut Errors) -> Option<LitStr> {
+    const UNKNOWN: &str =
+        "the only option of a field is `rename = \"name\"`: keep what is not merged outside this struct";
+    let mut name = None;
+
+    for attribute in field.attrs.iter().filter(|attribute| attribute.path().is_ident("merge")) {
+        errors.add_result(attribute.parse_nested_meta(|option| {
+            if !option.path.is_ident("rename") {
+                return Err(option.error(UNKNOWN));
+            }
+            if name.is_some() {
+                return Err(
+                    option.error("a field has one `rename`: keep the name that its deltas have always had")
+                );
+            }
+            name = Some(option.value()?.parse()?);
+            Ok(())
+        }));
+    }
+    name
 }
 
 fn expand(model: &Model) -> TokenStream {
@@ -136,7 +170,7 @@ fn delta_on_the_wire(model: &Model) -> TokenStream {
 
     let private = quote!(#krate::__private);
     let variants: Vec<_> = fields.iter().map(|field| &field.variant).collect();
-    let names: Vec<_> = fields.iter().map(|field| field.name.unraw().to_string()).collect();
+    let names: Vec<_> = fields.iter().map(|field| &field.wire_name).collect();
     let indices = (0_u32..).take(fields.len());
     let delta_name = delta.to_string();
 
@@ -183,6 +217,7 @@ fn merge_impl(model: &Model) -> TokenStream {
     let variants: Vec<_> = fields.iter().map(|field| &field.variant).collect();
     let names: Vec<_> = fields.iter().map(|field| &field.name).collect();
     let types: Vec<_> = fields.iter().map(|field| &field.ty).collect();
+    let nesting = nesting_methods(model);
 
     quote! {
         #[automatically_derived]
@@ -208,6 +243,43 @@ fn merge_impl(model: &Model) -> TokenStream {
                 match delta {
                     #(#delta::#variants(delta) => <#types as #krate::gossip::Merge>::annotate(&self.#names, delta),)*
                 }
+            }
+
+            #nesting
+        }
+    }
+}
+
+/// Passes on to the fields what a map with removal asks of its values.
+fn nesting_methods(Model { krate, fields, delta, .. }: &Model) -> TokenStream {
+    let variants: Vec<_> = fields.iter().map(|field| &field.variant).collect();
+    let names: Vec<_> = fields.iter().map(|field| &field.name).collect();
+    let wire_names = fields.iter().map(|field| &field.wire_name);
+    let merges: Vec<_> =
+        fields.iter().map(|Field { ty, .. }| quote!(<#ty as #krate::gossip::Merge>)).collect();
+
+    quote! {
+        fn __effect(delta: &Self::Delta) -> #krate::gossip::__Effect {
+            match delta {
+                #(#delta::#variants(delta) => #merges::__effect(delta).under(&#wire_names),)*
+            }
+        }
+
+        fn __show(&mut self, delta: Self::Delta, amount: ::core::primitive::i128) -> ::core::primitive::bool {
+            match delta {
+                #(#delta::#variants(delta) => #merges::__show(&mut self.#names, delta, amount),)*
+            }
+        }
+
+        fn __hide(&mut self, delta: &Self::Delta, kept: ::core::primitive::usize) {
+            match delta {
+                #(#delta::#variants(delta) => #merges::__hide(&mut self.#names, delta, kept.saturating_sub(1)),)*
+            }
+        }
+
+        fn __claim(&self, delta: &mut Self::Delta) -> #krate::gossip::__Claim<Self::Delta> {
+            match delta {
+                #(#delta::#variants(delta) => #merges::__claim(&self.#names, delta).map(#delta::#variants),)*
             }
         }
     }

@@ -33,7 +33,9 @@ mod types;
 pub use maelstrom_derive::Merge;
 
 pub use self::laws::{BrokenLaw, Law, check_laws};
+#[doc(hidden)]
+pub use self::types::nesting::{Claim as __Claim, Effect as __Effect};
 pub use self::types::{
-    Counter, GrowCounter, Max, Min, OrMap, OrMapDelta, OrSet, OrSetDelta, Register, Stamp,
+    AwMap, AwMapDelta, Counter, GrowCounter, Max, Min, OrMap, OrMapDelta, OrSet, OrSetDelta, Register, Stamp,
 };
 pub use self::{edit::Edit, field::Gossip, merge::Merge, peers::Peers, replica::Replica};

@@ -26,6 +26,11 @@ impl Replica {
         &self.node
     }
 
+    /// Returns the author of content that has no history.
+    pub(super) fn nobody() -> Self {
+        Self::new("", u64::MAX)
+    }
+
     pub(super) fn life(&self) -> u64 {
         self.life
     }

@@ -2,7 +2,7 @@
 
 use std::fmt::Debug;
 
-use maelstrom::gossip::{Counter, Edit, GrowCounter, Merge, OrMap, OrSet, Register, check_laws};
+use maelstrom::gossip::{AwMap, Counter, Edit, GrowCounter, Merge, OrMap, OrSet, Register, check_laws};
 use rand::{RngExt, rngs::ChaCha8Rng};
 use serde_json::{Value, json};
 
@@ -80,6 +80,21 @@ fn a_set_takes_any_dots() {
 fn a_map_takes_any_dots() {
     check::<OrMap<u64, GrowCounter>>(
         |rng| json!([[number(rng) % 2, dot(rng), dot(rng)], ranges(rng)]),
+        |mut map, rng| {
+            map.remove(&number(rng));
+            map.entry(number(rng) % 2).add(number(rng));
+        },
+    );
+}
+
+#[test]
+#[ignore = "run by `cargo deep-tests`"]
+fn deep_an_add_wins_map_takes_any_dots_and_tallies() {
+    check::<AwMap<u64, GrowCounter>>(
+        |rng| {
+            let tally = rng.random_bool(0.8).then(|| [(); 2].map(|()| (number(rng), amount(rng))));
+            json!([ranges(rng), [number(rng) % 2, dot(rng), dot(rng), tally]])
+        },
         |mut map, rng| {
             map.remove(&number(rng));
             map.entry(number(rng) % 2).add(number(rng));

@@ -60,3 +60,19 @@ fn a_delta_of_an_unknown_field_is_refused() {
         "{error}"
     );
 }
+
+#[test]
+fn a_renamed_field_reads_and_writes_its_old_deltas() {
+    #[derive(Default, Merge)]
+    struct NewCart {
+        #[merge(rename = "total_price")]
+        cents: Counter,
+    }
+
+    let (mut old, mut new) = (Site::<Cart>::new("n1"), NewCart::default());
+    old.edit().total_price().add(3);
+    new.merge(serde_json::from_str(&json(&old.deltas[0])).unwrap());
+
+    assert_eq!(new.cents.value(), 3);
+    assert_eq!(json(&Vec::from_iter(new.deltas())), json(&old.deltas));
+}

@@ -3,9 +3,12 @@
 #![allow(clippy::unwrap_used)]
 
 mod absurd_deltas;
+mod add_wins;
 mod derive;
+mod drawn;
 mod in_a_node;
 mod ready_types;
+mod removals;
 mod specifications;
 mod support;
 mod wrong_types;

@@ -2,9 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use serde::{Serialize, Serializer};
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use serde_json::Number;
 
-use super::super::{Edit, Gossip, Merge, Replica};
+use super::{
+    super::{Edit, Gossip, Merge, Replica},
+    nesting::{Claim, Effect},
+};
 
 /// A counter that goes up and down. It serializes as its value.
 ///
@@ -36,6 +40,10 @@ impl Counter {
         i64::try_from(sum).unwrap_or(if sum < 0 { i64::MIN } else { i64::MAX })
     }
 
+    fn showing(sum: i128) -> Self {
+        Self { shares: [(Replica::nobody(), Share { changes: 0, sum })].into() }
+    }
+
     fn sum(&self) -> i128 {
         self.shares.values().map(|share| share.sum).fold(0, i128::saturating_add)
     }
@@ -50,7 +58,22 @@ impl Merge for Counter {
     }
 
     fn deltas(&self) -> impl Iterator<Item = Self::Delta> {
-        self.shares.iter().map(|(replica, share)| (replica.clone(), share.changes, share.sum))
+        authored(&self.shares).map(|(replica, share)| (replica.clone(), share.changes, share.sum))
+    }
+
+    fn __effect(&(_, _, sum): &Self::Delta) -> Effect {
+        // The editor has no share in a view, so the sum is just what it adds.
+        Effect::addition(sum)
+    }
+
+    fn __show(&mut self, _delta: Self::Delta, amount: i128) -> bool {
+        *self = Self::showing(self.sum().saturating_add(amount));
+        true
+    }
+
+    fn __claim(&self, (author, _, sum): &mut Self::Delta) -> Claim<Self::Delta> {
+        let takes_from_others = *sum < 0 && !self.shares.is_empty();
+        if takes_from_others || self.shares.contains_key(author) { Claim::Once } else { Claim::None }
     }
 }
 
@@ -81,10 +104,23 @@ impl Serialize for Counter {
     }
 }
 
+/// Reads a [copy of the content](Merge#copies-of-the-content).
+impl<'de> Deserialize<'de> for Counter {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        // Serde has no `i128` in flattened fields and tagged enums. A sum beyond 64 bits is rounded.
+        let sum = Number::deserialize(deserializer)?;
+        Ok(Self::showing(sum.as_i128().unwrap_or_else(|| sum.as_f64().unwrap_or_default() as i128)))
+    }
+}
+
 impl GrowCounter {
     /// Returns the sum of all changes that this replica knows.
     pub fn value(&self) -> u64 {
         self.shares.values().copied().fold(0, u64::saturating_add)
+    }
+
+    fn showing(sum: u64) -> Self {
+        Self { shares: [(Replica::nobody(), sum)].into() }
     }
 }
 
@@ -97,7 +133,21 @@ impl Merge for GrowCounter {
     }
 
     fn deltas(&self) -> impl Iterator<Item = Self::Delta> {
-        self.shares.iter().map(|(replica, &sum)| (replica.clone(), sum))
+        authored(&self.shares).map(|(replica, &sum)| (replica.clone(), sum))
+    }
+
+    fn __effect(&(_, sum): &Self::Delta) -> Effect {
+        Effect::addition(sum.into())
+    }
+
+    fn __show(&mut self, _delta: Self::Delta, amount: i128) -> bool {
+        let amount = u64::try_from(amount).unwrap_or(u64::MAX);
+        *self = Self::showing(self.value().saturating_add(amount));
+        true
+    }
+
+    fn __claim(&self, _delta: &mut Self::Delta) -> Claim<Self::Delta> {
+        Claim::None
     }
 }
 
@@ -122,6 +172,19 @@ impl Serialize for GrowCounter {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         self.value().serialize(serializer)
     }
+}
+
+/// Reads a [copy of the content](Merge#copies-of-the-content).
+impl<'de> Deserialize<'de> for GrowCounter {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        u64::deserialize(deserializer).map(Self::showing)
+    }
+}
+
+/// Leaves out the sum of a copy, which the shares of the original have already.
+fn authored<S>(shares: &BTreeMap<Replica, S>) -> impl Iterator<Item = (&Replica, &S)> {
+    let nobody = Replica::nobody();
+    shares.iter().filter(move |(replica, _)| **replica != nobody)
 }
 
 /// Keeps the greater share of a replica. Returns whether that is the given one.

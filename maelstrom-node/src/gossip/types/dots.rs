@@ -80,6 +80,29 @@ impl<K: Ord + Clone> Dots<K> {
         end.with_number(last_live.max(last_removed).unwrap_or(0).saturating_add(1))
     }
 
+    pub(super) fn is_live(&self, dot: &Dot) -> bool {
+        self.live_in(&[DotRange::of(dot)]).next().is_some()
+    }
+
+    /// Returns the live dots within some ranges, with their keys.
+    pub(super) fn live_in(&self, ranges: &[DotRange]) -> impl Iterator<Item = (&Dot, &K)> {
+        let insertions = ranges.iter().flat_map(|range| {
+            self.live.range((range.first.clone(), None)..).take_while(|(dot, _)| range.contains(dot))
+        });
+        insertions.filter_map(|(dot, key)| Some((dot, key.as_ref()?)))
+    }
+
+    /// Returns the keys of which these ranges have all dots, given how many each has.
+    pub(super) fn keys_ended_by(&self, ranges: &[DotRange], dots_of: impl Fn(&K) -> usize) -> Vec<K> {
+        let mut ended = BTreeMap::<_, BTreeSet<_>>::new();
+        for (dot, key) in self.live_in(ranges) {
+            ended.entry(key).or_default().insert(dot);
+        }
+
+        ended.retain(|key, dots| dots.len() == dots_of(key));
+        ended.into_keys().cloned().collect()
+    }
+
     /// Notes an insertion. Returns whether it is neither known nor removed.
     pub(super) fn insert(&mut self, dot: &Dot, key: &K) -> bool {
         !self.is_removed(dot) && self.live.insert((dot.clone(), Some(key.clone())))
@@ -139,6 +162,14 @@ impl<'de> Deserialize<'de> for Dot {
 impl DotRange {
     pub(super) fn of(dot: &Dot) -> Self {
         Self { first: dot.clone(), last_number: dot.number }
+    }
+
+    /// Returns the fewest ranges that have just these dots.
+    pub(super) fn covering(mut dots: Vec<&Dot>) -> Vec<Self> {
+        dots.sort();
+
+        let runs = dots.chunk_by(|dot, next| dot.replica == next.replica && next.number - dot.number <= 1);
+        runs.map(|run| Self { first: run[0].clone(), last_number: run[run.len() - 1].number }).collect()
     }
 
     fn contains(&self, dot: &Dot) -> bool {

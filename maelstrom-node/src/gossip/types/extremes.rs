@@ -1,6 +1,6 @@
 //! [`Max`] and [`Min`], the greatest and the least of all values.
 
-use serde::{Serialize, Serializer, de::DeserializeOwned};
+use serde::{Deserialize, Deserializer, Serialize, Serializer, de::DeserializeOwned};
 
 use super::super::{Edit, Gossip, Merge};
 
@@ -55,6 +55,12 @@ macro_rules! impl_extreme {
             #[track_caller]
             pub fn record(&mut self, value: T) -> bool {
                 self.edit().record(value)
+            }
+        }
+
+        impl<'de, T: Deserialize<'de>> Deserialize<'de> for $extreme<T> {
+            fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+                Option::deserialize(deserializer).map(Self)
             }
         }
 

@@ -4,7 +4,10 @@ use std::collections::{BTreeMap, btree_map::Entry};
 
 use serde::{Serialize, de::DeserializeOwned};
 
-use super::super::{Edit, Gossip, Merge};
+use super::{
+    super::{Edit, Gossip, Merge},
+    nesting::{Claim, Effect, hide_in},
+};
 
 /// A map whose values are merged key by key. A delta is a key and a delta of its value. A key appears with the first change of its value.
 impl<K, V> Merge for BTreeMap<K, V>
@@ -38,6 +41,22 @@ where
         if let Some(value) = self.get(key) {
             value.annotate(delta);
         }
+    }
+
+    fn __effect((key, delta): &Self::Delta) -> Effect {
+        V::__effect(delta).under(key)
+    }
+
+    fn __show(&mut self, (key, delta): Self::Delta, amount: i128) -> bool {
+        self.entry(key).or_default().__show(delta, amount)
+    }
+
+    fn __hide(&mut self, (key, delta): &Self::Delta, kept: usize) {
+        hide_in(self, key, delta, kept);
+    }
+
+    fn __claim(&self, (key, delta): &mut Self::Delta) -> Claim<Self::Delta> {
+        self.get(key).map_or(Claim::None, |value| value.__claim(delta)).map(|part| (key.clone(), part))
     }
 }
 

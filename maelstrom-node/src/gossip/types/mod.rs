@@ -1,15 +1,20 @@
 //! The ready mergeable types, each with the methods that edit it.
 
+mod aw_map;
 mod counter;
 mod dots;
 mod extremes;
 mod map;
+pub(super) mod nesting;
 mod or_map;
 mod or_set;
 mod register;
+#[cfg(feature = "schemars")]
+mod schemas;
 mod set;
 
 pub use self::{
+    aw_map::{AwMap, AwMapDelta},
     counter::{Counter, GrowCounter},
     extremes::{Max, Min},
     or_map::{OrMap, OrMapDelta},

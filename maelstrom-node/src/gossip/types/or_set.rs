@@ -4,6 +4,8 @@ use std::{
     borrow::Borrow,
     collections::{BTreeMap, BTreeSet, btree_map::Entry},
     fmt,
+    ops::RangeBounds,
+    slice,
 };
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de::DeserializeOwned};
@@ -11,6 +13,7 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer, de::DeserializeOwn
 use super::{
     super::{Edit, Gossip, Merge},
     dots::{Dot, DotRange, Dots},
+    nesting::{Claim, Effect, Path},
 };
 
 /// A set with removal: an observed-remove set. It serializes as the list of its elements.
@@ -31,6 +34,8 @@ pub struct OrSet<T> {
 pub struct OrSetDelta<T> {
     inserted: Option<(T, Dot)>,
     removed: Vec<DotRange>,
+    /// Not serialized.
+    removed_elements: Vec<T>,
 }
 
 impl<T> OrSet<T> {
@@ -45,6 +50,14 @@ impl<T> OrSet<T> {
     /// Returns the elements, in ascending order.
     pub fn iter(&self) -> impl DoubleEndedIterator<Item = &T> + ExactSizeIterator {
         self.elements.keys()
+    }
+
+    /// Returns the elements within a range, as [`BTreeSet::range`] does.
+    pub fn range<Q: Ord + ?Sized, R: RangeBounds<Q>>(&self, range: R) -> impl DoubleEndedIterator<Item = &T>
+    where
+        T: Ord + Borrow<Q>,
+    {
+        self.elements.range(range).map(|(element, _)| element)
     }
 
     /// Returns the number of elements.
@@ -81,13 +94,51 @@ impl<T: Ord + Clone + Serialize + DeserializeOwned + 'static> Merge for OrSet<T>
 
     fn deltas(&self) -> impl Iterator<Item = Self::Delta> {
         let insertions = self.elements.iter().flat_map(|(element, dots)| {
-            dots.iter()
-                .map(|dot| OrSetDelta { inserted: Some((element.clone(), dot.clone())), removed: Vec::new() })
+            dots.iter().map(|dot| OrSetDelta::new(Some((element.clone(), dot.clone())), Vec::new()))
         });
-        let removals = self.dots.removed().map(|range| OrSetDelta { inserted: None, removed: vec![range] });
+        let removals = self.dots.removed().map(|range| OrSetDelta::new(None, vec![range]));
 
         // In this order, an element that was inserted again is never missing in between.
         insertions.chain(removals)
+    }
+
+    fn annotate(&self, delta: &mut Self::Delta) {
+        delta.removed_elements =
+            self.dots.keys_ended_by(&delta.removed, |element| self.elements[element].len());
+
+        if let Some((inserted, dot)) = &delta.inserted
+            && !self.dots.is_removed(dot)
+        {
+            delta.removed_elements.retain(|element| element != inserted);
+        }
+    }
+
+    fn __effect(delta: &Self::Delta) -> Effect {
+        match delta.inserted() {
+            Some(element) => Effect::Write(Path::new()).under(element),
+            None => Effect::removal_of(delta.removed().next()),
+        }
+    }
+
+    fn __show(&mut self, delta: Self::Delta, _amount: i128) -> bool {
+        delta.inserted.is_some_and(|(element, _)| self.elements.insert(element, BTreeSet::new()).is_none())
+    }
+
+    fn __hide(&mut self, delta: &Self::Delta, _kept: usize) {
+        if let Some(element) = delta.inserted() {
+            self.elements.remove(element);
+        }
+    }
+
+    fn __claim(&self, delta: &mut Self::Delta) -> Claim<Self::Delta> {
+        let is_here = |range: &DotRange| self.dots.live_in(slice::from_ref(range)).next().is_some();
+        if delta.inserted.is_none() {
+            return Claim::whole_if(delta.removed.iter().any(is_here));
+        }
+
+        // An insertion into another entry can't stand in for those here, since that entry may end first.
+        delta.removed.retain(|range| !is_here(range));
+        Claim::None
     }
 }
 
@@ -96,10 +147,10 @@ impl<T: Ord + Clone + Serialize + DeserializeOwned + 'static> Edit<'_, OrSet<T>>
     pub fn insert(&mut self, element: T) -> bool {
         // It replaces the earlier insertions, which would pile up.
         let removed = self.insertions_of(&element);
-        let is_new = removed.is_empty();
+        let is_new = !self.get().is_some_and(|set| set.contains(&element));
 
         let dot = Dots::next(self.get().map(|set| &set.dots), self.author());
-        self.apply(OrSetDelta { inserted: Some((element, dot)), removed });
+        self.apply(OrSetDelta::new(Some((element, dot)), removed));
         is_new
     }
 
@@ -116,7 +167,24 @@ impl<T: Ord + Clone + Serialize + DeserializeOwned + 'static> Edit<'_, OrSet<T>>
         T: Borrow<Q>,
     {
         let removed = self.insertions_of(element);
-        self.apply(OrSetDelta { inserted: None, removed })
+        let present = self.get().and_then(|set| set.elements.get_key_value(element));
+        let removed_elements = present.into_iter().map(|(element, _)| element.clone()).collect();
+        self.apply(OrSetDelta { inserted: None, removed, removed_elements })
+    }
+
+    /// Removes the elements for which `keep` returns false.
+    pub fn retain(&mut self, mut keep: impl FnMut(&T) -> bool) {
+        let present = self.get().into_iter().flat_map(|set| set.iter());
+        let unwanted: Vec<_> = present.filter(|element| !keep(element)).cloned().collect();
+
+        for element in unwanted {
+            self.remove(&element);
+        }
+    }
+
+    /// Removes all elements that this replica has.
+    pub fn clear(&mut self) {
+        self.retain(|_| false);
     }
 
     fn insertions_of<Q: Ord + ?Sized>(&self, element: &Q) -> Vec<DotRange>
@@ -149,6 +217,18 @@ impl<T: Ord + Clone + Serialize + DeserializeOwned + 'static> Gossip<OrSet<T>> {
     {
         self.edit().remove(element)
     }
+
+    /// Removes the elements for which `keep` returns false.
+    #[track_caller]
+    pub fn retain(&mut self, keep: impl FnMut(&T) -> bool) {
+        self.edit().retain(keep);
+    }
+
+    /// Removes all elements that this replica has.
+    #[track_caller]
+    pub fn clear(&mut self) {
+        self.edit().clear();
+    }
 }
 
 impl<T> Default for OrSet<T> {
@@ -170,10 +250,27 @@ impl<T: Serialize> Serialize for OrSet<T> {
     }
 }
 
+/// Reads a [copy of the content](Merge#copies-of-the-content).
+impl<'de, T: Ord + Deserialize<'de>> Deserialize<'de> for OrSet<T> {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let elements = Vec::deserialize(deserializer)?.into_iter().map(|element| (element, BTreeSet::new()));
+        Ok(Self { elements: elements.collect(), dots: Dots::default() })
+    }
+}
+
 impl<T> OrSetDelta<T> {
-    /// Returns the element that it inserts. A removal does not name its element.
+    /// Returns the element that it inserts.
     pub fn inserted(&self) -> Option<&T> {
         self.inserted.as_ref().map(|(element, _)| element)
+    }
+
+    /// Returns the elements that this replica has lost by it, if it was given to `on_change`.
+    pub fn removed(&self) -> impl Iterator<Item = &T> {
+        self.removed_elements.iter()
+    }
+
+    fn new(inserted: Option<(T, Dot)>, removed: Vec<DotRange>) -> Self {
+        Self { inserted, removed, removed_elements: Vec::new() }
     }
 }
 
@@ -186,6 +283,6 @@ impl<T: Serialize> Serialize for OrSetDelta<T> {
 impl<'de, T: Deserialize<'de>> Deserialize<'de> for OrSetDelta<T> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let (inserted, removed) = Deserialize::deserialize(deserializer)?;
-        Ok(Self { inserted, removed })
+        Ok(Self::new(inserted, removed))
     }
 }

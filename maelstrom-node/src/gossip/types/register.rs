@@ -62,6 +62,14 @@ impl<T: Serialize> Serialize for Register<T> {
     }
 }
 
+/// Reads a [copy of the content](Merge#copies-of-the-content).
+impl<'de, T: Deserialize<'de>> Deserialize<'de> for Register<T> {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let stamp = Stamp { unix_micros: 0, replica: Replica::nobody() };
+        Ok(Self(Option::deserialize(deserializer)?.map(|value| (stamp, value))))
+    }
+}
+
 impl<T: PartialEq + Clone + Serialize + DeserializeOwned + 'static> Edit<'_, Register<T>> {
     /// Writes a value.
     pub fn set(&mut self, value: T) {

@@ -4,7 +4,10 @@ use std::collections::BTreeSet;
 
 use serde::{Serialize, de::DeserializeOwned};
 
-use super::super::{Edit, Gossip, Merge};
+use super::{
+    super::{Edit, Gossip, Merge},
+    nesting::{Claim, Effect, Path},
+};
 
 /// A set that only grows. A delta is an element.
 impl<T: Ord + Clone + Serialize + DeserializeOwned + 'static> Merge for BTreeSet<T> {
@@ -16,6 +19,18 @@ impl<T: Ord + Clone + Serialize + DeserializeOwned + 'static> Merge for BTreeSet
 
     fn deltas(&self) -> impl Iterator<Item = T> {
         self.iter().cloned()
+    }
+
+    fn __effect(element: &Self::Delta) -> Effect {
+        Effect::Write(Path::new()).under(element)
+    }
+
+    fn __hide(&mut self, element: &Self::Delta, _kept: usize) {
+        self.remove(element);
+    }
+
+    fn __claim(&self, _element: &mut Self::Delta) -> Claim<Self::Delta> {
+        Claim::None
     }
 }
 

@@ -1,17 +1,20 @@
 //! [`OrMap`], a map of mergeable values with removal.
 
+mod editing;
+
 use std::{
     borrow::Borrow,
     collections::{BTreeMap, BTreeSet},
     fmt,
-    time::Duration,
+    ops::RangeBounds,
 };
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de::DeserializeOwned};
 
 use super::{
-    super::{Edit, Gossip, Merge, Replica, edit::Place},
+    super::Merge,
     dots::{Dot, DotRange, Dots},
+    nesting::{Claim, Effect},
 };
 
 /// A map of mergeable values with removal: an observed-remove map. It serializes as a map of its keys and values.
@@ -21,9 +24,13 @@ use super::{
 ///   same entry, and a creation wins over a concurrent removal.**
 /// - If replicas create a key concurrently, it has several entries, and its value is their merge. A replica updates the one that it has
 ///   created, or else the first in the order of their creators.
+/// - But what removes, overwrites or updates something within the value goes to the entries that have it, so that the end of another
+///   entry does not bring it back. A subtraction goes to one entry that has the counter.
 ///
 /// A counter in it is thus the sum of all that was added to the entries that remain. Removed keys and values are not kept. What remains
 /// of them is ranges of numbers: about one for each replica and each present entry. `==` compares these too.
+///
+/// In an [`AwMap`](super::AwMap), the concurrent update survives.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct OrMap<K, V> {
     keys: BTreeMap<K, Entries<V>>,
@@ -35,21 +42,16 @@ pub struct OrMap<K, V> {
 pub struct OrMapDelta<K, D> {
     updated: Option<(K, Dot, D)>,
     removed: Vec<DotRange>,
+    /// Not serialized.
+    removed_keys: Vec<K>,
 }
 
 /// The entries of one key, by the dots that have created them.
 #[derive(Clone, Default, PartialEq, Eq, Hash)]
 struct Entries<V> {
     by_dot: BTreeMap<Dot, V>,
-    /// Their merge, if there are several.
+    /// Their merge, if there are several. A view or a copy has only this.
     merged: Option<V>,
-}
-
-/// The value of a key, for a replica that updates one of its entries.
-struct InEntry<'e, V: Merge> {
-    value: Edit<'e, V>,
-    replica: Replica,
-    author: Replica,
 }
 
 impl<K, V> OrMap<K, V> {
@@ -72,6 +74,17 @@ impl<K, V> OrMap<K, V> {
     /// Returns the keys in ascending order, with their values.
     pub fn iter(&self) -> impl DoubleEndedIterator<Item = (&K, &V)> + ExactSizeIterator {
         self.keys.iter().map(|(key, entries)| (key, entries.value()))
+    }
+
+    /// Returns the keys within a range, with their values, as [`BTreeMap::range`] does.
+    pub fn range<Q: Ord + ?Sized, R: RangeBounds<Q>>(
+        &self,
+        range: R,
+    ) -> impl DoubleEndedIterator<Item = (&K, &V)>
+    where
+        K: Ord + Borrow<Q>,
+    {
+        self.keys.range(range).map(|(key, entries)| (key, entries.value()))
     }
 
     /// Returns the number of keys.
@@ -139,7 +152,7 @@ where
     }
 
     fn deltas(&self) -> impl Iterator<Item = Self::Delta> {
-        let removals = self.dots.removed().map(|range| OrMapDelta { updated: None, removed: vec![range] });
+        let removals = self.dots.removed().map(|range| OrMapDelta::new(None, vec![range]));
         let updates = self.keys.iter().flat_map(|(key, entries)| {
             entries.by_dot.deltas().map(move |(dot, delta)| OrMapDelta::update(key.clone(), dot, delta))
         });
@@ -149,61 +162,41 @@ where
     }
 
     fn annotate(&self, delta: &mut Self::Delta) {
+        delta.removed_keys = self.dots.keys_ended_by(&delta.removed, |key| self.keys[key].by_dot.len());
+
         if let Some((key, _, delta)) = &mut delta.updated
             && let Some(value) = self.get(key)
         {
             value.annotate(delta);
         }
     }
-}
 
-impl<'e, K, V> Edit<'e, OrMap<K, V>>
-where
-    K: Ord + Clone + Serialize + DeserializeOwned + 'static,
-    V: Merge,
-{
-    /// Narrows it to the value of a key. A missing key is created by the first change of its value.
-    pub fn entry(self, key: K) -> Edit<'e, V> {
-        let author = self.author();
-        let present = self.get().and_then(|map| map.keys.get(&key)?.entry_for(&author)).cloned();
-        let dot = present.unwrap_or_else(|| Dots::next(self.get().map(|map| &map.dots), author.clone()));
-        let replica = author_within(&dot, &self.replica());
-        let author = author_within(&dot, &author);
-
-        let wanted = key.clone();
-        let wrap = move |delta| OrMapDelta::update(key.clone(), dot.clone(), delta);
-        Edit::new(InEntry { value: self.within(move |map| map.get(&wanted), wrap), replica, author })
+    fn __effect(delta: &Self::Delta) -> Effect {
+        match delta.updated() {
+            Some((key, delta)) => V::__effect(delta).under(key),
+            None => Effect::removal_of(delta.removed().next()),
+        }
     }
 
-    /// Removes a key. Returns whether this replica had it; if not, nothing changes anywhere.
-    pub fn remove<Q: Ord + ?Sized>(&mut self, key: &Q) -> bool
-    where
-        K: Borrow<Q>,
-    {
-        let entries = self.get().and_then(|map| map.keys.get(key));
-        let removed = entries.iter().flat_map(|entries| entries.by_dot.keys()).map(DotRange::of).collect();
-        self.apply(OrMapDelta { updated: None, removed })
-    }
-}
-
-impl<K, V> Gossip<OrMap<K, V>>
-where
-    K: Ord + Clone + Serialize + DeserializeOwned + 'static,
-    V: Merge,
-{
-    /// Returns the right to change the value of a key. A missing key is created by the first change of its value.
-    #[track_caller]
-    pub fn entry(&mut self, key: K) -> Edit<'_, V> {
-        self.edit().entry(key)
+    fn __show(&mut self, delta: Self::Delta, amount: i128) -> bool {
+        delta.updated.is_some_and(|(key, _, delta)| {
+            self.keys.entry(key).or_default().merged.get_or_insert_default().__show(delta, amount)
+        })
     }
 
-    /// Removes a key. Returns whether this replica had it; if not, nothing changes anywhere.
-    #[track_caller]
-    pub fn remove<Q: Ord + ?Sized>(&mut self, key: &Q) -> bool
-    where
-        K: Borrow<Q>,
-    {
-        self.edit().remove(key)
+    fn __hide(&mut self, delta: &Self::Delta, kept: usize) {
+        let Some((key, delta)) = delta.updated() else { return };
+
+        if kept == 0 {
+            self.keys.remove(key);
+        } else if let Some(Entries { merged: Some(value), .. }) = self.keys.get_mut(key) {
+            value.__hide(delta, kept - 1);
+        }
+    }
+
+    fn __claim(&self, delta: &mut Self::Delta) -> Claim<Self::Delta> {
+        let is_updated = delta.updated.as_ref().is_some_and(|(_, dot, _)| self.dots.is_live(dot));
+        Claim::whole_if(is_updated || self.dots.live_in(&delta.removed).next().is_some())
     }
 }
 
@@ -226,14 +219,33 @@ impl<K: Serialize, V: Serialize> Serialize for OrMap<K, V> {
     }
 }
 
+/// Reads a [copy of the content](Merge#copies-of-the-content).
+impl<'de, K: Ord + Deserialize<'de>, V: Deserialize<'de>> Deserialize<'de> for OrMap<K, V> {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let values = BTreeMap::<K, V>::deserialize(deserializer)?.into_iter();
+        let keys = values.map(|(key, value)| (key, Entries { by_dot: BTreeMap::new(), merged: Some(value) }));
+        Ok(Self { keys: keys.collect(), dots: Dots::default() })
+    }
+}
+
 impl<K, D> OrMapDelta<K, D> {
-    /// Returns the key that it updates, and the delta of its value. A removal does not name its key.
+    /// Returns the key that it updates, and the delta of its value.
     pub fn updated(&self) -> Option<(&K, &D)> {
         self.updated.as_ref().map(|(key, _, delta)| (key, delta))
     }
 
+    /// Returns the keys that this replica has lost by it, if it was given to `on_change`. A removal within a value is an update, whose
+    /// delta names what it removes.
+    pub fn removed(&self) -> impl Iterator<Item = &K> {
+        self.removed_keys.iter()
+    }
+
+    fn new(updated: Option<(K, Dot, D)>, removed: Vec<DotRange>) -> Self {
+        Self { updated, removed, removed_keys: Vec::new() }
+    }
+
     fn update(key: K, dot: Dot, delta: D) -> Self {
-        Self { updated: Some((key, dot, delta)), removed: Vec::new() }
+        Self::new(Some((key, dot, delta)), Vec::new())
     }
 }
 
@@ -246,7 +258,7 @@ impl<K: Serialize, D: Serialize> Serialize for OrMapDelta<K, D> {
 impl<'de, K: Deserialize<'de>, V: Deserialize<'de>> Deserialize<'de> for OrMapDelta<K, V> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let (updated, removed) = Deserialize::deserialize(deserializer)?;
-        Ok(Self { updated, removed })
+        Ok(Self::new(updated, removed))
     }
 }
 
@@ -254,21 +266,13 @@ impl<V> Entries<V> {
     fn value(&self) -> &V {
         self.merged.as_ref().or_else(|| self.by_dot.values().next()).expect("a key has an entry")
     }
-
-    /// Returns the entry that a replica updates.
-    fn entry_for(&self, replica: &Replica) -> Option<&Dot> {
-        let from_own = self.by_dot.range(Dot { replica: replica.clone(), number: 0 }..);
-        let own = from_own.map(|(dot, _)| dot).next().filter(|dot| dot.replica == *replica);
-        own.or_else(|| self.by_dot.keys().next())
-    }
 }
 
 impl<V: Merge> Entries<V> {
     fn insert(&mut self, dot: Dot, value: V) {
-        if let Some(first) = self.by_dot.values().next() {
-            let merged = self.merged.take().unwrap_or_else(|| merge_into(V::default(), first));
-            self.merged = Some(merge_into(merged, &value));
-        }
+        let present =
+            self.merged.take().or_else(|| Some(merge_into(V::default(), self.by_dot.values().next()?)));
+        self.merged = present.map(|present| merge_into(present, &value));
         self.by_dot.insert(dot, value);
     }
 }
@@ -276,29 +280,7 @@ impl<V: Merge> Entries<V> {
 /// Leaves out the merge, which follows from the entries.
 impl<V: fmt::Debug> fmt::Debug for Entries<V> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.by_dot.fmt(f)
-    }
-}
-
-impl<V: Merge> Place<V> for InEntry<'_, V> {
-    fn get(&self) -> Option<&V> {
-        self.value.get()
-    }
-
-    fn apply(&mut self, delta: V::Delta) -> bool {
-        self.value.apply(delta)
-    }
-
-    fn replica(&self) -> Replica {
-        self.replica.clone()
-    }
-
-    fn author(&self) -> Replica {
-        self.author.clone()
-    }
-
-    fn unix_time(&self) -> Duration {
-        self.value.unix_time()
+        if self.by_dot.is_empty() { self.value().fmt(f) } else { self.by_dot.fmt(f) }
     }
 }
 
@@ -307,20 +289,4 @@ fn merge_into<V: Merge>(mut merged: V, value: &V) -> V {
         merged.merge(delta);
     }
     merged
-}
-
-/// Returns the name under which a replica changes an entry.
-///
-/// It forgets a removed entry as it does in a restart, while others may still have it. So it is a new replica in each entry, or its
-/// shares of counters and its dots there would be taken for each other.
-fn author_within(entry: &Dot, replica: &Replica) -> Replica {
-    let creator = entry.replica.node().bytes().map(u64::from);
-    let words = [replica.life(), entry.replica.life(), entry.number].into_iter().chain(creator);
-
-    // An odd multiplier and a shift lose no bit, and spread each of them.
-    let life = words.fold(1, |hash: u64, word| {
-        let product = (hash ^ word).wrapping_mul(0x9e37_79b9_7f4a_7c15);
-        product ^ (product >> 29)
-    });
-    Replica::new(replica.node(), life)
 }

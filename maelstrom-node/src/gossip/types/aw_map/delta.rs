@@ -1,0 +1,142 @@
+//! [`AwMapDelta`], and the update that it carries.
+
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
+
+use super::super::{
+    dots::{Dot, DotRange},
+    nesting::Path,
+};
+
+/// A change of an [`AwMap`](super::AwMap) whose values have deltas of type `D`.
+#[derive(Debug, Clone)]
+pub struct AwMapDelta<K, D> {
+    pub(super) update: Option<Update<K, D>>,
+    pub(super) removed: Vec<DotRange>,
+
+    // The rest is not serialized.
+    /// What an edit removes, for an `AwMap` around this one.
+    pub(super) removed_path: Option<Path>,
+    pub(super) removed_keys: Vec<K>,
+    pub(super) removed_within: Vec<(K, D)>,
+}
+
+/// One write to a leaf, or the additions of one replica to a counter.
+#[derive(Debug, Clone)]
+pub(super) struct Update<K, D> {
+    pub(super) key: K,
+    pub(super) dot: Dot,
+    pub(super) delta: D,
+    pub(super) tally: Option<Tally>,
+}
+
+/// A replica's additions to a counter share a dot, so a removal has to say how many of them it has seen.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
+pub(super) struct Tally {
+    pub(super) added: Additions,
+    pub(super) removed: Additions,
+}
+
+/// The first additions under a dot.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub(super) struct Additions {
+    count: u64,
+    sum: i128,
+}
+
+impl<K, D> AwMapDelta<K, D> {
+    /// Returns the key that it updates, and the delta of its value. For a counter, that is only the last of a replica's additions.
+    pub fn updated(&self) -> Option<(&K, &D)> {
+        self.update.as_ref().filter(|update| !update.is_spent()).map(|update| (&update.key, &update.delta))
+    }
+
+    /// Returns the keys that this replica has lost by it, if it was given to `on_change`.
+    pub fn removed(&self) -> impl Iterator<Item = &K> {
+        self.removed_keys.iter()
+    }
+
+    /// Returns the elements, counters and registers that values have lost by it, at any depth, if it was given to `on_change`.
+    ///
+    /// Each is named by its key and by a delta that had written it. For a set, that is the insertion of the element.
+    pub fn removed_within(&self) -> impl Iterator<Item = (&K, &D)> {
+        self.removed_within.iter().map(|(key, delta)| (key, delta))
+    }
+
+    pub(super) fn new(update: Option<Update<K, D>>, removed: Vec<DotRange>) -> Self {
+        Self { update, removed, removed_path: None, removed_keys: Vec::new(), removed_within: Vec::new() }
+    }
+}
+
+impl<K, D> Update<K, D> {
+    /// Returns whether all of its additions are removed. Only its author knows that no more will follow.
+    pub(super) fn is_spent(&self) -> bool {
+        self.tally.is_some_and(|tally| tally.added.count <= tally.removed.count)
+    }
+
+    /// Deltas need not be `Eq` or `Ord`, so they are compared by this.
+    pub(super) fn text(&self) -> String
+    where
+        D: Serialize,
+    {
+        let mut json = serde_json::to_value(&self.delta).unwrap_or_default();
+        json.sort_all_objects();
+        json.to_string()
+    }
+
+    pub(super) fn amount(&self) -> i128 {
+        self.tally.map_or(0, |tally| tally.added.sum.saturating_sub(tally.removed.sum))
+    }
+}
+
+impl<K: Clone, D: Clone + Serialize> Update<K, D> {
+    /// Returns its join with a known update of the same dot, unless that is the known one.
+    pub(super) fn beyond(&self, known: &Self) -> Option<Self> {
+        let added = |update: &Self| update.tally.map(|tally| tally.added);
+        let is_later = added(self).cmp(&added(known)).then_with(|| self.text().cmp(&known.text())).is_gt();
+
+        let tally = self.tally.into_iter().chain(known.tally).reduce(Tally::join);
+        let latest = if is_later { self } else { known };
+        (is_later || tally != known.tally).then(|| Self { tally, ..latest.clone() })
+    }
+}
+
+impl Tally {
+    pub(super) fn plus(mut self, amount: i128) -> Self {
+        self.added.count = self.added.count.saturating_add(1);
+        self.added.sum = self.added.sum.saturating_add(amount);
+        self
+    }
+
+    fn join(self, other: Self) -> Self {
+        Self { added: self.added.max(other.added), removed: self.removed.max(other.removed) }
+    }
+}
+
+impl<K: Serialize, D: Serialize> Serialize for AwMapDelta<K, D> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let update = self.update.as_ref().map(|Update { key, dot, delta, tally }| (key, dot, delta, tally));
+
+        // Not in the order of an `OrMapDelta`, so that neither map takes the other's removals for its own.
+        (&self.removed, update).serialize(serializer)
+    }
+}
+
+impl<'de, K: Deserialize<'de>, V: Deserialize<'de>> Deserialize<'de> for AwMapDelta<K, V> {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let (removed, update): (_, Option<_>) = Deserialize::deserialize(deserializer)?;
+        Ok(Self::new(update.map(|(key, dot, delta, tally)| Update { key, dot, delta, tally }), removed))
+    }
+}
+
+impl Serialize for Tally {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        [self.added, self.removed].map(|Additions { count, sum }| (count, sum)).serialize(serializer)
+    }
+}
+
+impl<'de> Deserialize<'de> for Tally {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let pairs: [_; 2] = Deserialize::deserialize(deserializer)?;
+        let [added, removed] = pairs.map(|(count, sum)| Additions { count, sum });
+        Ok(Self { added, removed })
+    }
+}

@@ -1,0 +1,200 @@
+//! How an edit of an [`AwMap`], or of a value in it, becomes deltas.
+
+use std::{borrow::Borrow, time::Duration};
+
+use serde::{Serialize, de::DeserializeOwned};
+
+use super::{
+    super::{
+        super::{Edit, Gossip, Merge, Replica, edit::Place},
+        dots::{Dot, DotRange, Dots},
+        nesting::{Effect, Path, supersedes},
+    },
+    AwMap, AwMapDelta, Tally, Update,
+};
+
+/// The value of a key.
+struct AtKey<'e, M: Merge, K> {
+    map: Edit<'e, M>,
+    key: K,
+}
+
+impl<'e, K, V> Edit<'e, AwMap<K, V>>
+where
+    K: Ord + Clone + Serialize + DeserializeOwned + 'static,
+    V: Merge,
+{
+    /// Narrows it to the value of a key. A missing key is created by the first change of its value.
+    pub fn entry(self, key: K) -> Edit<'e, V> {
+        Edit::new(AtKey { map: self, key })
+    }
+
+    /// Removes a key. Returns whether this replica had it; if not, nothing changes anywhere.
+    pub fn remove<Q: Ord + ?Sized>(&mut self, key: &Q) -> bool
+    where
+        K: Borrow<Q>,
+    {
+        let key = self.get().and_then(|map| map.values.get_key_value(key)).map(|(key, _)| key);
+        match Effect::removal_of(key) {
+            Effect::Remove(path) => self.remove_at(path),
+            _ => false,
+        }
+    }
+
+    /// Removes the keys for which `keep` returns false.
+    pub fn retain(&mut self, mut keep: impl FnMut(&K, &V) -> bool) {
+        let present = self.get().into_iter().flat_map(|map| map.iter());
+        let unwanted: Vec<_> =
+            present.filter(|(key, value)| !keep(key, value)).map(|(key, _)| key.clone()).collect();
+
+        for key in unwanted {
+            self.remove(&key);
+        }
+    }
+
+    /// Removes all keys that this replica has.
+    pub fn clear(&mut self) {
+        self.retain(|_, _| false);
+    }
+
+    fn remove_at(&mut self, path: Path) -> bool {
+        let author = self.author();
+        let mut deltas = Vec::new();
+        let mut removed = Vec::new();
+
+        for update in self.updates_at(&path) {
+            match update.tally {
+                // Its author may have added more.
+                Some(Tally { added, .. }) if update.dot.replica != author => {
+                    let spent = Update { tally: Some(Tally { added, removed: added }), ..update.clone() };
+                    deltas.push(AwMapDelta::new(Some(spent), Vec::new()));
+                }
+                _ => removed.push(&update.dot),
+            }
+        }
+        deltas.push(AwMapDelta {
+            removed_path: Some(path.clone()),
+            ..AwMapDelta::new(None, DotRange::covering(removed))
+        });
+
+        let mut has_changed = false;
+        for delta in deltas {
+            has_changed |= self.apply(delta);
+        }
+        has_changed
+    }
+
+    /// Returns whether the value has changed.
+    fn write_at(&mut self, path: &Path, key: K, delta: V::Delta) -> bool {
+        let mut leaf = V::default();
+        let mut superseded = Vec::new();
+
+        for update in self.updates_at(path) {
+            leaf.__show(update.delta.clone(), 0);
+            if supersedes::<V>(&delta, update.delta.clone()) {
+                superseded.push(update.dot.clone());
+            }
+        }
+
+        // A repeated write gets a new dot, to survive a removal. Writes that have lost already would pile up.
+        let is_new = leaf.__show(delta.clone(), 0);
+        if !is_new && superseded.is_empty() {
+            return false;
+        }
+
+        let update = Update { key, dot: self.next_dot(), delta, tally: None };
+        self.publish(update, superseded) && is_new
+    }
+
+    fn add_at(&mut self, path: &Path, key: K, delta: V::Delta, amount: i128) -> bool {
+        let author = self.author();
+        let own = self.updates_at(path).find(|update| update.dot.replica == author);
+
+        let dot = own.map_or_else(|| self.next_dot(), |update| update.dot.clone());
+        let tally = own.and_then(|update| update.tally).unwrap_or_default().plus(amount);
+        self.publish(Update { key, dot, delta, tally: Some(tally) }, Vec::new())
+    }
+
+    /// Applies an update, and with it ends this replica's spent dots, under which it adds nothing more.
+    fn publish(&mut self, update: Update<K, V::Delta>, superseded: Vec<Dot>) -> bool {
+        let author = &update.dot.replica;
+        let first = (Dot { replica: author.clone(), number: 0 }, Path::new());
+        let from_first = self.get().into_iter().flat_map(|map| map.spent.range(&first..));
+        let spent = from_first.map(|((dot, _), _)| dot).take_while(|dot| dot.replica == *author);
+
+        let removed = DotRange::covering(spent.chain(&superseded).collect());
+        self.apply(AwMapDelta::new(Some(update), removed))
+    }
+
+    fn updates_at<'s>(&'s self, path: &'s Path) -> impl Iterator<Item = &'s Update<K, V::Delta>> {
+        self.get().into_iter().flat_map(|map| map.updates_at(path))
+    }
+
+    fn next_dot(&self) -> Dot {
+        Dots::next(self.get().map(|map| &map.dots), self.author())
+    }
+}
+
+impl<K, V> Gossip<AwMap<K, V>>
+where
+    K: Ord + Clone + Serialize + DeserializeOwned + 'static,
+    V: Merge,
+{
+    /// Returns the right to change the value of a key. A missing key is created by the first change of its value.
+    #[track_caller]
+    pub fn entry(&mut self, key: K) -> Edit<'_, V> {
+        self.edit().entry(key)
+    }
+
+    /// Removes a key. Returns whether this replica had it; if not, nothing changes anywhere.
+    #[track_caller]
+    pub fn remove<Q: Ord + ?Sized>(&mut self, key: &Q) -> bool
+    where
+        K: Borrow<Q>,
+    {
+        self.edit().remove(key)
+    }
+
+    /// Removes the keys for which `keep` returns false.
+    #[track_caller]
+    pub fn retain(&mut self, keep: impl FnMut(&K, &V) -> bool) {
+        self.edit().retain(keep);
+    }
+
+    /// Removes all keys that this replica has.
+    #[track_caller]
+    pub fn clear(&mut self) {
+        self.edit().clear();
+    }
+}
+
+impl<K, V> Place<V> for AtKey<'_, AwMap<K, V>, K>
+where
+    K: Ord + Clone + Serialize + DeserializeOwned + 'static,
+    V: Merge,
+{
+    fn get(&self) -> Option<&V> {
+        self.map.get()?.get(&self.key)
+    }
+
+    fn apply(&mut self, delta: V::Delta) -> bool {
+        match V::__effect(&delta).under(&self.key) {
+            Effect::None => false,
+            Effect::Write(path) => self.map.write_at(&path, self.key.clone(), delta),
+            Effect::Add(path, amount) => self.map.add_at(&path, self.key.clone(), delta, amount),
+            Effect::Remove(path) => self.map.remove_at(path),
+        }
+    }
+
+    fn replica(&self) -> Replica {
+        self.map.replica()
+    }
+
+    fn author(&self) -> Replica {
+        self.map.author()
+    }
+
+    fn unix_time(&self) -> Duration {
+        self.map.unix_time()
+    }
+}

@@ -1,0 +1,177 @@
+//! How an edit of an [`OrMap`], or of a value in it, becomes deltas.
+
+use std::{borrow::Borrow, time::Duration};
+
+use serde::{Serialize, de::DeserializeOwned};
+
+use super::{
+    super::{
+        super::{Edit, Gossip, Merge, Replica, edit::Place},
+        dots::{Dot, DotRange, Dots},
+        nesting::Claim,
+    },
+    Entries, OrMap, OrMapDelta,
+};
+
+/// The value of a key, for a replica that updates one of its entries.
+struct InEntry<'e, M: Merge, K> {
+    map: Edit<'e, M>,
+    key: K,
+    dot: Dot,
+}
+
+impl<'e, K, V> Edit<'e, OrMap<K, V>>
+where
+    K: Ord + Clone + Serialize + DeserializeOwned + 'static,
+    V: Merge,
+{
+    /// Narrows it to the value of a key. A missing key is created by the first change of its value.
+    pub fn entry(self, key: K) -> Edit<'e, V> {
+        let author = self.author();
+        let present = self.get().and_then(|map| map.keys.get(&key)?.entry_for(&author)).cloned();
+        let dot = present.unwrap_or_else(|| Dots::next(self.get().map(|map| &map.dots), author.clone()));
+        Edit::new(InEntry { map: self, key, dot })
+    }
+
+    /// Removes a key. Returns whether this replica had it; if not, nothing changes anywhere.
+    pub fn remove<Q: Ord + ?Sized>(&mut self, key: &Q) -> bool
+    where
+        K: Borrow<Q>,
+    {
+        let present = self.get().and_then(|map| map.keys.get_key_value(key));
+        let removed =
+            present.iter().flat_map(|(_, entries)| entries.by_dot.keys()).map(DotRange::of).collect();
+        let removed_keys = present.into_iter().map(|(key, _)| key.clone()).collect();
+        self.apply(OrMapDelta { updated: None, removed, removed_keys })
+    }
+
+    /// Removes the keys for which `keep` returns false.
+    pub fn retain(&mut self, mut keep: impl FnMut(&K, &V) -> bool) {
+        let present = self.get().into_iter().flat_map(|map| map.iter());
+        let unwanted: Vec<_> =
+            present.filter(|(key, value)| !keep(key, value)).map(|(key, _)| key.clone()).collect();
+
+        for key in unwanted {
+            self.remove(&key);
+        }
+    }
+
+    /// Removes all keys that this replica has.
+    pub fn clear(&mut self) {
+        self.retain(|_, _| false);
+    }
+}
+
+impl<K, V> Gossip<OrMap<K, V>>
+where
+    K: Ord + Clone + Serialize + DeserializeOwned + 'static,
+    V: Merge,
+{
+    /// Returns the right to change the value of a key. A missing key is created by the first change of its value.
+    #[track_caller]
+    pub fn entry(&mut self, key: K) -> Edit<'_, V> {
+        self.edit().entry(key)
+    }
+
+    /// Removes a key. Returns whether this replica had it; if not, nothing changes anywhere.
+    #[track_caller]
+    pub fn remove<Q: Ord + ?Sized>(&mut self, key: &Q) -> bool
+    where
+        K: Borrow<Q>,
+    {
+        self.edit().remove(key)
+    }
+
+    /// Removes the keys for which `keep` returns false.
+    #[track_caller]
+    pub fn retain(&mut self, keep: impl FnMut(&K, &V) -> bool) {
+        self.edit().retain(keep);
+    }
+
+    /// Removes all keys that this replica has.
+    #[track_caller]
+    pub fn clear(&mut self) {
+        self.edit().clear();
+    }
+}
+
+impl<K, V> Place<V> for InEntry<'_, OrMap<K, V>, K>
+where
+    K: Ord + Clone + Serialize + DeserializeOwned + 'static,
+    V: Merge,
+{
+    fn get(&self) -> Option<&V> {
+        self.map.get()?.get(&self.key)
+    }
+
+    fn apply(&mut self, delta: V::Delta) -> bool {
+        let filed = match self.map.get().and_then(|map| map.keys.get(&self.key)) {
+            Some(entries) if entries.by_dot.len() > 1 => entries.file(delta, &self.dot),
+            _ => vec![(self.dot.clone(), delta)],
+        };
+
+        let mut has_changed = false;
+        for (dot, delta) in filed {
+            has_changed |= self.map.apply(OrMapDelta::update(self.key.clone(), dot, delta));
+        }
+        has_changed
+    }
+
+    fn replica(&self) -> Replica {
+        author_within(&self.dot, &self.map.replica())
+    }
+
+    fn author(&self) -> Replica {
+        author_within(&self.dot, &self.map.author())
+    }
+
+    fn unix_time(&self) -> Duration {
+        self.map.unix_time()
+    }
+}
+
+impl<V: Merge> Entries<V> {
+    /// Returns the entry that a replica updates.
+    fn entry_for(&self, replica: &Replica) -> Option<&Dot> {
+        let from_own = self.by_dot.range(Dot { replica: replica.clone(), number: 0 }..);
+        let own = from_own.map(|(dot, _)| dot).next().filter(|dot| dot.replica == *replica);
+        own.or_else(|| self.by_dot.keys().next())
+    }
+
+    /// Returns the entries that a delta goes to, each with what it gets.
+    fn file(&self, mut delta: V::Delta, own: &Dot) -> Vec<(Dot, V::Delta)> {
+        let own_claim = self.by_dot.get(own).map_or(Claim::None, |value| value.__claim(&mut delta.clone()));
+        let mut holders = if matches!(own_claim, Claim::None) { Vec::new() } else { vec![own] };
+        let mut parts = Vec::new();
+
+        for (dot, value) in self.by_dot.iter().filter(|(dot, _)| *dot != own) {
+            match value.__claim(&mut delta) {
+                Claim::Whole => holders.push(dot),
+                Claim::Once if holders.is_empty() => holders.push(dot),
+                Claim::Part(part) => parts.push((dot.clone(), part)),
+                Claim::Once | Claim::None => {}
+            }
+        }
+
+        if holders.is_empty() {
+            holders.push(own);
+        }
+        holders.into_iter().map(|dot| (dot.clone(), delta.clone())).chain(parts).collect()
+    }
+}
+
+/// Returns the name under which a replica changes an entry.
+///
+/// It forgets a removed entry as it does in a restart, while others may still have it. So it is a new replica in each entry, or its
+/// shares of counters and its dots there would be taken for each other.
+fn author_within(entry: &Dot, replica: &Replica) -> Replica {
+    let creator = entry.replica.node().bytes().map(u64::from);
+    let words = [replica.life(), entry.replica.life(), entry.number].into_iter().chain(creator);
+
+    // An odd multiplier and a shift lose no bit, and spread each of them.
+    let life = words.fold(1, |hash: u64, word| {
+        let product = (hash ^ word).wrapping_mul(0x9e37_79b9_7f4a_7c15);
+        product ^ (product >> 29)
+    });
+    Replica::new(replica.node(), life)
+}

@@ -5,7 +5,9 @@
 //! duplicated messages.
 
 pub mod bank;
+pub mod cart;
 pub mod locks;
 pub mod queue;
+pub mod registry;
 pub mod two_phase_commit;
 pub mod upgrade;

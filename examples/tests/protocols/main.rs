@@ -3,7 +3,9 @@
 #![allow(clippy::unwrap_used)]
 
 mod bank;
+mod cart;
 mod locks;
 mod queue;
+mod registry;
 mod two_phase_commit;
 mod upgrade;

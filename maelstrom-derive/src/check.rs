@@ -1,10 +1,11 @@
 //! Finds conflicts between handlers.
 
 use proc_macro2::Ident;
+use syn::ext::IdentExt;
 
 use crate::{
     errors::Errors,
-    model::{EventHandler, Handler, ListedProtocol, Message, Model, Part, Stub},
+    model::{EventHandler, Handler, ListedProtocol, Message, Model, Part, PartKind, Stub},
 };
 
 /// Adds a handler to the model, unless it conflicts with another. Returns whether it was added.
@@ -104,12 +105,23 @@ pub(crate) fn push_part(model: &mut Model, part: Part, errors: &mut Errors) {
         "is also a handler, and the client would have two methods of this name: rename one"
     } else if model.events.iter().any(|event| event.variant == *variant) {
         "is also an event, and both would be the same variant of the events: rename one"
+    } else if let Some(other) = model.parts.iter().find(|other| share_storage(other, &part)) {
+        &format!(
+            "would share the name `{}`, and so its storage, with `{}`: change a name or a `rename`",
+            part.name().unraw(),
+            other.field
+        )
     } else {
         model.parts.push(part);
         return;
     };
     let kind = if has_client { "part" } else { "field" };
     errors.add(field, format_args!("the {kind} `{field}` {message}"));
+}
+
+fn share_storage(first: &Part, second: &Part) -> bool {
+    let are_nodes = first.kind == PartKind::Node && second.kind == PartKind::Node;
+    are_nodes && first.name().unraw() == second.name().unraw()
 }
 
 /// Adds a protocol, unless the client has a method of its name.

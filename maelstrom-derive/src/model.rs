@@ -108,6 +108,13 @@ pub(crate) struct Part {
     pub(crate) gossip: Option<Gossip>,
 }
 
+impl Part {
+    /// Returns the name by which the runtime knows it, and under which it is stored.
+    pub(crate) fn name(&self) -> &Ident {
+        self.gossip.as_ref().and_then(|gossip| gossip.rename.as_ref()).unwrap_or(&self.field)
+    }
+}
+
 #[derive(Clone, Copy, PartialEq)]
 pub(crate) enum PartKind {
     Node,
@@ -122,6 +129,8 @@ pub(crate) struct Gossip {
     pub(crate) options: Vec<(Ident, TokenStream)>,
     /// The method of an event with one parameter.
     pub(crate) on_change: Option<Ident>,
+    /// What messages and the storage call the field.
+    pub(crate) rename: Option<Ident>,
 }
 
 /// A method that generated code calls.

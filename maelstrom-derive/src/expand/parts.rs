@@ -97,7 +97,7 @@ pub(super) fn messages(model: &Model, names: &Names) -> impl Iterator<Item = Tok
         let kind = if part.kind == PartKind::Node { quote!(Node) } else { quote!(Module) };
         let messages = item(part, model, names, "MESSAGES");
 
-        declared::part(model, &part.field, &part.prefix, &kind, &messages)
+        declared::part(model, part.name(), &part.prefix, &kind, &messages)
     })
 }
 

@@ -3,7 +3,7 @@
 use proc_macro2::{Ident, TokenStream};
 use quote::{ToTokens, quote_spanned};
 use syn::{
-    Expr, Token,
+    Expr, LitStr, Token,
     ext::IdentExt,
     parse::{ParseStream, Result},
     token::Paren,
@@ -26,9 +26,10 @@ const OPTIONS: Options = Options {
         "timeout",
         "message_bytes",
         "buffer_bytes",
+        "rename",
     ],
     syntax: "`interval = 100ms`, `peers = Peers::Hub`, `durable`, `on_change = event`, `same_role`, `timeout = 2s`, \
-             `message_bytes = …` and `buffer_bytes = …`",
+             `message_bytes = …`, `buffer_bytes = …` and `rename = \"old\"`",
 };
 
 /// Parses `field` or `field(options)`. The field gets a part, whose messages begin with its name.
@@ -48,11 +49,11 @@ pub(super) fn field(input: ParseStream<'_>, errors: &mut Errors) -> Result<Part>
         return Err(input.error(HELP));
     }
 
-    let name = field.unraw().to_string();
-    let variant = names::variant(&name, field.span());
+    let prefix = format!("{}.", gossip.rename.as_ref().unwrap_or(&field).unraw());
+    let variant = names::variant(&field.unraw().to_string(), field.span());
     // It gets the path of the crate once all arguments are known.
     let ty = syn::parse_quote!(());
-    Ok(Part { kind: PartKind::Node, field, ty, prefix: format!("{name}."), variant, gossip: Some(gossip) })
+    Ok(Part { kind: PartKind::Node, field, ty, prefix, variant, gossip: Some(gossip) })
 }
 
 /// Reports an `on_change` that names no event with one parameter, and forgets it.
@@ -96,6 +97,10 @@ fn option(gossip: &mut Gossip, word: &Ident, input: ParseStream<'_>, errors: &mu
             set(&mut gossip.on_change, word, input.parse()?, errors);
             return Ok(());
         }
+        "rename" => {
+            set(&mut gossip.rename, word, former_name(input)?, errors);
+            return Ok(());
+        }
         "interval" | "timeout" => duration(input)?,
         _ if has_value => input.parse::<Expr>()?.into_token_stream(),
         _ => quote_spanned!(word.span()=> true),
@@ -106,4 +111,12 @@ fn option(gossip: &mut Gossip, word: &Ident, input: ParseStream<'_>, errors: &mu
     }
     gossip.options.push((word.clone(), value));
     Ok(())
+}
+
+/// Parses a string with a name that a field can have. Any other could reach into the storage of another part.
+fn former_name(input: ParseStream<'_>) -> Result<Ident> {
+    const HELP: &str = "expected the former name of the field, in quotation marks: `rename = \"old\"`";
+
+    let literal: LitStr = input.parse().map_err(|error| syn::Error::new(error.span(), HELP))?;
+    literal.parse_with(Ident::parse_any).map_err(|_| syn::Error::new(literal.span(), HELP))
 }

@@ -6,6 +6,7 @@ mod annotation;
 mod copy;
 #[expect(dead_code, reason = "the build script reads the rest")]
 mod mistakes;
+mod rename;
 mod wire;
 
 /// The checks of `protocol.rs`, on the runtime as it is.

@@ -4,6 +4,7 @@
 
 mod annotation;
 mod copy;
+mod generated;
 #[expect(dead_code, reason = "the build script reads the rest")]
 mod mistakes;
 mod rename;

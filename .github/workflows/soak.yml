@@ -13,11 +13,14 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [histories, seeds, examples, challenges, protocols, verdicts, gossip, reliable, states, libraries, tokio, limits, workspaces]
+        part: [histories, seeds, examples, challenges, protocols, verdicts, gossip, reliable, upgrade, states, libraries, tokio, limits, workspaces]
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     steps:
       - uses: actions/checkout@v5
+        with:
+          # `upgrade` builds an earlier release.
+          fetch-depth: 0
       - run: .ci/soak ${{ matrix.part }}
 
   # `maelstrom-tokio` allows one minor release of tokio. This tells whether it could allow the newest.

@@ -1,6 +1,6 @@
 //! The cost of gossip by annotation: the example `gossip-broadcast`, beside two handwritten nodes.
 //!
-//! `cargo bench -p examples --bench gossip`
+//! `cargo bench -p examples --bench gossip`; with `-- faults`, only the cost of faults
 
 use std::{collections::BTreeMap, env, ops::Range, process::Command, time::Duration};
 
@@ -22,6 +22,7 @@ mod batched;
 #[allow(dead_code, unused_imports, reason = "its `main` and its tests are not called")]
 #[path = "../../src/hardened/broadcast-fast.rs"]
 mod fast;
+mod faults;
 #[allow(dead_code, reason = "other benchmarks use the rest")]
 #[path = "../measure/mod.rs"]
 mod measure;
@@ -43,6 +44,10 @@ fn main() {
     // `cargo test` only checks that it runs.
     let scale = if measure::is_smoke_run() { 10 } else { 1 };
 
+    if env::args().any(|argument| argument == "faults") {
+        return faults::print(1);
+    }
+
     // First, since a child inherits this process's peak of memory.
     resources(scale);
 
@@ -50,6 +55,7 @@ fn main() {
     silence();
     after_a_partition(scale);
     large_cluster(scale);
+    faults::print(usize::try_from(scale).expect("it is small"));
 }
 
 fn bytes_per_value(scale: u64) {

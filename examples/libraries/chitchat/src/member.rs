@@ -77,6 +77,13 @@ impl Member {
         self.server.with_chitchat(|chitchat| chitchat.self_node_state().delete(&key)).await;
     }
 
+    /// Returns the number of keys with this prefix, in all maps.
+    #[rpc(reply(keys))]
+    pub async fn count(&self, prefix: String) -> usize {
+        let count = |state: &NodeState| state.iter_prefix(&prefix).count();
+        self.server.with_chitchat(|chitchat| chitchat.node_states().values().map(count).sum()).await
+    }
+
     /// Returns what this member knows of the map of `owner`.
     pub fn replica_of(&self, owner: &Self) -> Replica {
         let chitchat = self.server.chitchat();

@@ -128,7 +128,7 @@ fn compare<V: Drawn>() {
         let [end, other]: [AwMap<u8, V>; 2] = [(); 2].map(|()| merged_in_disorder(&deltas.concat(), rng));
         assert_specified(&end, &history, &(0..history.len()).collect(), seed);
         assert_eq!(end, other);
-        assert_eq!(json(&Vec::from_iter(end.deltas())), json(&Vec::from_iter(other.deltas())));
+        assert_eq!(json(&end.deltas().collect::<Vec<_>>()), json(&other.deltas().collect::<Vec<_>>()));
         assert_eq!(json(&through_json(&end)), json(&end));
     }
 }
@@ -176,7 +176,6 @@ fn deep_nested_maps_obey_the_laws() {
     check::<OrMap<u8, AwMap<u8, Record>>>();
 }
 
-/// The history of basho/riak_dt#93.
 #[test]
 fn an_element_survives_while_its_key_is_removed_and_made_again() {
     let [mut adder, mut remover] = ["n1", "n2"].map(Site::<AwMap<u8, OrSet<char>>>::new);
@@ -218,7 +217,7 @@ fn counters_that_another_replica_removes_do_not_pile_up() {
     }
 
     assert_eq!(
-        json(&Vec::from_iter(adder.state.deltas())),
+        json(&adder.state.deltas().collect::<Vec<_>>()),
         r#"[[[],[499,[["n1",0],500],[["n1",0],1,1],[[1,1],[1,1]]]],[[[["n1",0],1,499]],null]]"#
     );
 }

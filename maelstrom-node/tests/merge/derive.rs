@@ -74,5 +74,5 @@ fn a_renamed_field_reads_and_writes_its_old_deltas() {
     new.merge(serde_json::from_str(&json(&old.deltas[0])).unwrap());
 
     assert_eq!(new.cents.value(), 3);
-    assert_eq!(json(&Vec::from_iter(new.deltas())), json(&old.deltas));
+    assert_eq!(json(&new.deltas().collect::<Vec<_>>()), json(&old.deltas));
 }

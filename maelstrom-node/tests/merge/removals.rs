@@ -28,7 +28,9 @@ fn assert_nothing_returns<V: Drawn>() {
         }
 
         let mut editor = Site::new(["n1", "n2", "n3", "n4"][rng.random_range(0..4)]);
-        sites.iter().for_each(|site| editor.learn_from(site));
+        for site in &sites {
+            editor.learn_from(site);
+        }
 
         let mut changed = Vec::new();
         for time in clock.take(5) {
@@ -89,7 +91,7 @@ fn a_subtraction_ends_with_the_counter_that_it_takes_from() {
 }
 
 /// Compares what each delta names with what is `present` before it and not after it.
-fn assert_named<T: Drawn, N: Ord>(present: fn(&T) -> BTreeSet<N>, named: fn(&T::Delta) -> Vec<N>) {
+fn assert_named<T: Drawn, N: Ord>(present: fn(&T) -> BTreeSet<N>, removed_by: fn(&T::Delta) -> Vec<N>) {
     let mut removals = 0;
 
     for seed in 0..30 {
@@ -109,7 +111,7 @@ fn assert_named<T: Drawn, N: Ord>(present: fn(&T) -> BTreeSet<N>, named: fn(&T::
                 state.annotate(&mut delta);
                 assert_eq!(json(&delta), json(&sent));
 
-                let (before, names) = (present(state), named(&delta));
+                let (before, names) = (present(state), removed_by(&delta));
                 state.merge(delta);
                 assert!(before.difference(&present(state)).eq(&names), "seed {seed}");
                 removals += names.len();

@@ -106,8 +106,9 @@ impl Serialize for Counter {
 
 /// Reads a [copy of the content](Merge#copies-of-the-content).
 impl<'de> Deserialize<'de> for Counter {
+    #[expect(clippy::cast_possible_truncation, reason = "a sum beyond 64 bits is rounded")]
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        // Serde has no `i128` in flattened fields and tagged enums. A sum beyond 64 bits is rounded.
+        // Serde has no `i128` in flattened fields and tagged enums.
         let sum = Number::deserialize(deserializer)?;
         Ok(Self::showing(sum.as_i128().unwrap_or_else(|| sum.as_f64().unwrap_or_default() as i128)))
     }

@@ -174,7 +174,7 @@ impl<T: Ord + Clone + Serialize + DeserializeOwned + 'static> Edit<'_, OrSet<T>>
 
     /// Removes the elements for which `keep` returns false.
     pub fn retain(&mut self, mut keep: impl FnMut(&T) -> bool) {
-        let present = self.get().into_iter().flat_map(|set| set.iter());
+        let present = self.get().into_iter().flat_map(OrSet::iter);
         let unwanted: Vec<_> = present.filter(|element| !keep(element)).cloned().collect();
 
         for element in unwanted {

@@ -167,6 +167,7 @@ impl<K: Hash, V: Merge + Hash> Hash for AwMap<K, V> {
     }
 }
 
+#[expect(clippy::missing_fields_in_debug, reason = "the history has them")]
 impl<K: fmt::Debug, V: Merge + fmt::Debug> fmt::Debug for AwMap<K, V> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let removed: Vec<_> = self.dots.removed().collect();

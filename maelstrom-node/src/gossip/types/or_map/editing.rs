@@ -47,7 +47,7 @@ where
 
     /// Removes the keys for which `keep` returns false.
     pub fn retain(&mut self, mut keep: impl FnMut(&K, &V) -> bool) {
-        let present = self.get().into_iter().flat_map(|map| map.iter());
+        let present = self.get().into_iter().flat_map(OrMap::iter);
         let unwanted: Vec<_> =
             present.filter(|(key, value)| !keep(key, value)).map(|(key, _)| key.clone()).collect();
 

@@ -77,6 +77,7 @@ fn prepare(part: &Part, gossip: &Gossip, model: &Model, names: &Names) -> TokenS
     let (krate, module, field, ctx) = (&model.krate, module(part, model), &part.field, &names.ctx);
     let local = format_ident!("__{}_options", field.unraw(), span = proc_macro2::Span::mixed_site());
     let this = quote!(self);
+    let name = field.unraw().to_string();
 
     let options = gossip.options.iter().map(|(name, value)| quote!(#name: #value,));
     let on_change = on_change(gossip.on_change.as_ref(), model, names);
@@ -84,7 +85,7 @@ fn prepare(part: &Part, gossip: &Gossip, model: &Model, names: &Names) -> TokenS
 
     quote! {
         #[allow(clippy::needless_update)]
-        let #local = #krate::__private::gossip::Options { #(#options)* ..::core::default::Default::default() };
+        let #local = #krate::__private::gossip::Options { field: #name, #(#options)* ..::core::default::Default::default() };
         #call;
     }
 }

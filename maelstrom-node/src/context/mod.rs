@@ -87,6 +87,15 @@ impl<N: Node> Context<N> {
         self.runtime().identity().is_founder
     }
 
+    /// Whether all nodes can be taken to exist. A message that can wait, such as a greeting, should wait for this.
+    ///
+    /// Maelstrom ends its test if a node writes to one that it has not started yet. The runtime holds all messages back for about half a
+    /// second, which is too short on a busy machine. In a program without `MAELSTROM_DATA`, this is false for 3 s more, or until the
+    /// first message after `init`. In a simulation it is always true.
+    pub fn is_cluster_up(&self) -> bool {
+        self.runtime().is_cluster_up()
+    }
+
     /// Returns the sender of the message being handled. For a timer or an event, that is the node itself.
     pub fn sender(&self) -> &NodeId {
         &self.any.sender

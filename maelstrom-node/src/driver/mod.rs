@@ -110,12 +110,13 @@ fn run_any(node: UnstartedNode, interception: Option<&Interception>) -> Result<(
     let options = EngineOptions::new(seed)
         .unix_epoch(unix_time())
         .waker(wake.waker())
-        .stored(recovered.snapshot)
         .storage_owner(recovered.owner)
         .storage_file(storage.as_ref().map(WriteAheadLog::file_path))
         .log(write_log)
         .starts_with_cluster()
         .after_handler(stopwatch.observer());
+    let options = if storage.is_some() { options.stored(recovered.snapshot) } else { options };
+
     stdio::drive(AnyEngine::new(node, options), storage, stdout, &wake, &stopwatch)
 }
 

@@ -18,6 +18,8 @@ const BASE_STARTUP_TIME: Duration = Duration::from_millis(500);
 const STARTUP_TIME_PER_NODE: Duration = Duration::from_millis(20);
 /// Maelstrom waits 10 s for the reply to `init`, which may depend on a delayed request.
 const MAX_STARTUP_TIME: Duration = Duration::from_secs(5);
+/// How much longer the startup may take on a busy machine.
+const LATE_START: Duration = Duration::from_secs(3);
 
 /// Messages to other participants that are delayed until the cluster is up.
 #[derive(Default)]
@@ -25,6 +27,10 @@ pub(super) struct ClusterStartup {
     /// When the cluster is assumed to be up; `None` if it is.
     end: Cell<Option<Duration>>,
     delayed: RefCell<Output>,
+    /// Maelstrom gives its nodes no disks, so a node with one has another host.
+    has_disk: bool,
+    /// The time until which a participant may be late, unless a message shows that none is.
+    in_doubt_until: Cell<Duration>,
 }
 
 /// Returns how long after its `init` a node delays its messages, if it receives none.
@@ -34,9 +40,22 @@ pub fn startup_time(nodes: usize) -> Duration {
 }
 
 impl ClusterStartup {
+    pub(super) fn new(has_disk: bool) -> Self {
+        Self { has_disk, ..Self::default() }
+    }
+
     /// Starts to delay messages.
     pub(super) fn begin(&self, now: Duration, nodes: usize) {
-        self.end.set(Some(now + startup_time(nodes)));
+        let end = now + startup_time(nodes);
+        self.end.set(Some(end));
+
+        if !self.has_disk {
+            self.in_doubt_until.set(end + LATE_START);
+        }
+    }
+
+    pub(super) fn is_in_doubt(&self, now: Duration) -> bool {
+        now < self.in_doubt_until.get()
     }
 
     /// Returns the output for messages that must be delayed, or `None` if the cluster is up.
@@ -60,9 +79,16 @@ impl ClusterStartup {
         self.end.get().is_some_and(|end| end <= now)
     }
 
-    /// Sends the delayed messages, and delays no further ones.
+    /// Notes that the cluster is up.
     #[inline]
     pub(super) fn finish(&self, output: &RefCell<Output>) {
+        self.in_doubt_until.take();
+        self.release(output);
+    }
+
+    /// Sends the delayed messages, and delays no further ones.
+    #[inline]
+    pub(super) fn release(&self, output: &RefCell<Output>) {
         if self.end.get().is_some() {
             self.send_delayed(output);
         }

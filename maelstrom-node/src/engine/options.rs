@@ -23,6 +23,8 @@ pub struct EngineOptions {
     pub(super) unix_epoch: Duration,
     pub(super) waker: Waker,
     pub(super) stored: Snapshot,
+    /// Whether the host keeps what the node stores.
+    pub(super) has_disk: bool,
     pub(super) storage_owner: Option<Owner>,
     pub(super) storage_file: Option<String>,
     pub(super) log: Option<LogSink>,
@@ -45,6 +47,7 @@ impl EngineOptions {
             unix_epoch: Duration::from_secs(1_704_067_200),
             waker: Arc::new(|| {}),
             stored: Snapshot::default(),
+            has_disk: false,
             storage_owner: None,
             storage_file: None,
             log: None,
@@ -68,6 +71,7 @@ impl EngineOptions {
     #[must_use]
     pub fn stored(mut self, stored: Snapshot) -> Self {
         self.stored = stored;
+        self.has_disk = true;
         self
     }
 

@@ -107,7 +107,7 @@ impl Runtime {
             output: RefCell::default(),
             starts_with_cluster: options.starts_with_cluster,
             call_timeout: options.call_timeout,
-            startup: ClusterStartup::default(),
+            startup: ClusterStartup::new(options.has_disk),
             stored: RefCell::new(options.stored),
             storage_file: options.storage_file,
             waker: options.waker,
@@ -241,14 +241,18 @@ impl Runtime {
     pub(super) fn set_now(&self, now: Duration) {
         self.now.set(now.max(self.now.get()));
         if self.startup.is_due(self.now()) {
-            self.finish_startup();
+            self.startup.release(&self.output);
         }
     }
 
-    /// Sends the messages that were delayed because the cluster was starting.
+    /// Notes that the cluster is up, and sends the messages that were delayed.
     #[inline]
     pub(super) fn finish_startup(&self) {
         self.startup.finish(&self.output);
+    }
+
+    pub(crate) fn is_cluster_up(&self) -> bool {
+        !self.identity().is_founder || !self.startup.is_in_doubt(self.now())
     }
 
     /// Returns how long a message that is sent now is delayed.

@@ -1,13 +1,19 @@
 //! The stored copy of a durable state: its deltas, in the log of the part's storage.
 
-use maelstrom::{Error, Result, storage::Storage};
+use maelstrom::{Result, storage::Storage};
 
-use super::replicated::{Delta, Replicated, bytes_of};
+use super::{
+    Replica,
+    delta::{Delta, total_bytes},
+    store::Store,
+};
 
 /// A shorter log is not worth compacting.
-const MIN_BYTES: usize = 16 << 10;
+const MIN_BYTES: usize = 4 << 10;
+/// The key of the author's life, and of a checksum of the deltas that were not understood when that life began.
+const AUTHOR: &str = "author";
 
-#[derive(Debug, Default, Hash)]
+#[derive(Debug, Hash)]
 pub(super) struct Disk {
     bytes: usize,
     /// The size when it was last seen whether the state is much smaller.
@@ -15,36 +21,25 @@ pub(super) struct Disk {
 }
 
 impl Disk {
-    /// Merges what is stored into the state, and returns it too.
-    pub(super) fn load(storage: Storage<'_>, state: &mut dyn Replicated) -> Result<(Self, Vec<Delta>)> {
-        let mut deltas = Vec::new();
-        let mut bytes = 0;
-
-        for (index, delta) in (storage.first_index()..).zip(storage.entries::<Delta>(..)?) {
-            bytes += delta.bytes();
-
-            // Skipping it would lose an acknowledged change at the next compaction.
-            let unreadable = |error| Error::from(error).context(format_args!("reading stored delta {index}"));
-            if state.merge_json(&delta).map_err(unreadable)? {
-                deltas.push(delta);
-            }
-        }
-        Ok((Self { bytes, checked_bytes: 0 }, deltas))
+    /// Returns it with the stored deltas.
+    pub(super) fn open(storage: Storage<'_>) -> Result<(Self, Vec<Delta>)> {
+        let deltas = storage.entries(..)?;
+        Ok((Self { bytes: total_bytes(&deltas), checked_bytes: 0 }, deltas))
     }
 
     /// Stores a delta that the state has merged. No message of the node leaves before that is durable.
-    pub(super) fn store(&mut self, storage: Storage<'_>, delta: &Delta, state: &dyn Replicated) {
+    pub(super) fn store(&mut self, storage: Storage<'_>, delta: &Delta, store: &mut Store) {
         self.append(storage, delta);
 
         // The log doubles between two checks, so they take constant time per delta.
         if self.bytes > MIN_BYTES.max(2 * self.checked_bytes) {
-            self.compact(storage, &state.to_deltas());
+            self.compact(storage, &store.compact());
             self.checked_bytes = self.bytes;
         }
     }
 
     fn compact(&mut self, storage: Storage<'_>, state: &[Delta]) {
-        if 4 * bytes_of(state) > 3 * self.bytes {
+        if 4 * total_bytes(state) > 3 * self.bytes {
             return;
         }
 
@@ -61,4 +56,21 @@ impl Disk {
         storage.append(delta).expect("a delta is JSON, and the log has indices left");
         self.bytes += delta.bytes();
     }
+}
+
+/// Returns the name under which a durable replica numbers its changes.
+///
+/// It goes on under its stored name, so that counters do not grow with each start. That is safe only while it sees all its earlier
+/// changes, which after a rollback it may not.
+pub(super) fn resume_author(storage: Storage<'_>, store: &Store, me: &Replica) -> Result<Replica> {
+    let unseen = store.verbatim_checksum();
+
+    if let Some((life, unseen_before)) = storage.get::<(u64, Option<u64>)>(AUTHOR)?
+        && (unseen.is_none() || unseen == unseen_before)
+    {
+        return Ok(Replica::new(me.node(), life));
+    }
+
+    storage.put(AUTHOR, &(me.life(), unseen))?;
+    Ok(me.clone())
 }

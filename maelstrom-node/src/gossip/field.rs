@@ -11,15 +11,19 @@ use std::{
     time::Duration,
 };
 
-use maelstrom::{Context, NodeId, Part};
+use maelstrom::{Context, NodeId, Part, Result};
 
 use super::{
     Edit, Merge, Replica,
+    delta::Delta,
     edit::Place,
-    gossiper::{FirstEdit, Gossiper, OnChange, Setup},
+    gossiper::{FirstEdit, Gossiper, Setup},
     options::Options,
-    replicated::Delta,
+    state::OnChange,
+    waiters::Goal,
 };
+
+const OUTLIVES_TASKS: &str = "a field that gossips lives as long as the tasks of its node";
 
 /// A field of a node that converges with the same field of the other nodes. The node declares it as
 /// `#[maelstrom::node(gossip(field))]`.
@@ -51,8 +55,8 @@ use super::{
 ///
 /// The options are in the reference of [`node`](maelstrom::node#gossip), and the guarantees in `docs/guide/gossip.md`.
 pub struct Gossip<T: Merge> {
-    /// Empty while the part has it. It is taken back when it is needed, so not even a panic loses it.
-    state: OnceCell<Box<T>>,
+    /// Shared with the part, and given up while the part may change it. So the node reads it without a guard.
+    state: OnceCell<Rc<T>>,
     /// `None` until the node's `#[init]` has returned.
     part: Option<Rc<Part<Gossiper>>>,
     first_edit: Option<FirstEdit>,
@@ -114,10 +118,79 @@ impl<T: Merge> Gossip<T> {
         part.borrow_mut().set_peers(part.ctx(), peers);
     }
 
+    /// Waits until `count` replicas, this one included, have all that this one has now. With `durable`, they have stored it.
+    ///
+    /// The future borrows nothing. It waits as long as too few replicas answer, so limit it with [`Context::within`]. Only replicas
+    /// that this node reaches directly count. From now on it keeps links to twice as many as it needs, whatever the option `peers` says.
+    ///
+    /// # Errors
+    /// Error 13 if there are fewer members than `count`. The changes are not undone.
+    ///
+    /// # Panics
+    /// As [`edit`](Self::edit) does.
+    #[track_caller]
+    pub fn wait_for_replicas(&self, count: usize) -> impl Future<Output = Result<()>> + use<T> {
+        let part = self.part();
+        let mut gossiper = part.borrow_mut();
+
+        let position = gossiper.memory.state.log.head();
+        let done =
+            gossiper.wait_for(part.ctx(), Goal::Replicated { position, peers: count.saturating_sub(1) });
+
+        async move { done.await.expect(OUTLIVES_TASKS) }
+    }
+
+    /// Returns whether this replica has got, since its start, the states of its peers and of their peers.
+    ///
+    /// Peers that are away are not waited for, but at least one has to answer, unless there is none. Once it is true, it stays so.
+    ///
+    /// # Panics
+    /// As [`edit`](Self::edit) does.
+    #[track_caller]
+    pub fn is_caught_up(&self) -> bool {
+        self.part().borrow().memory.waiters.is_caught_up()
+    }
+
+    /// Waits until this replica [has caught up](Self::is_caught_up). The future borrows nothing.
+    ///
+    /// # Panics
+    /// As [`edit`](Self::edit) does.
+    #[track_caller]
+    pub fn wait_until_caught_up(&self) -> impl Future<Output = ()> + use<T> {
+        let part = self.part();
+        let done = part.borrow_mut().wait_for(part.ctx(), Goal::CaughtUp);
+
+        async move { done.await.expect(OUTLIVES_TASKS).expect("catching up does not fail") }
+    }
+
+    /// Returns the members that this replica knows no working path to. With `Peers::All` and `Peers::Topology`, these are its own
+    /// peers that do not answer.
+    ///
+    /// A silent cluster notices nothing. A node is away about 2.5 times the option `timeout` after the first change that it misses.
+    ///
+    /// # Panics
+    /// As [`edit`](Self::edit) does.
+    #[track_caller]
+    pub fn away_peers(&self) -> Vec<NodeId> {
+        self.part().borrow().away_peers()
+    }
+
+    /// Tells all replicas that a node has left for good, so that they stop looking for it, also after a restart.
+    ///
+    /// Its changes stay. A node that was only cut off becomes a member again with its next change or start, and is stale until then.
+    ///
+    /// # Panics
+    /// As [`edit`](Self::edit) does.
+    #[track_caller]
+    pub fn forget_peer(&mut self, node: impl Into<NodeId>) {
+        let part = self.part();
+        part.borrow_mut().forget(part.ctx(), node.into());
+    }
+
     /// Makes the part, which the node starts next.
     pub(super) fn prepare(&mut self, options: Options, on_change: Option<OnChange>) {
-        let state = self.state.take().expect("a field is prepared once");
-        let setup = Setup { state, options, on_change, first_edit: self.first_edit.take() };
+        let view = self.state.take().expect("a field is prepared once");
+        let setup = Setup { view, options, on_change, first_edit: self.first_edit.take() };
 
         self.part = Some(Rc::new(Part::new(setup)));
     }
@@ -134,13 +207,11 @@ impl<T: Merge> Gossip<T> {
         part
     }
 
-    /// Returns the part, with the state.
+    /// Returns the part, which may then change the state.
     #[track_caller]
     pub(super) fn lend(&mut self) -> &Rc<Part<Gossiper>> {
-        if self.part.is_some()
-            && let Some(state) = self.state.take()
-        {
-            self.part().borrow_mut().state = Some(state);
+        if self.part.is_some() {
+            self.state.take();
         }
         self.part()
     }
@@ -148,18 +219,22 @@ impl<T: Merge> Gossip<T> {
 
 impl<T: Merge, G: DerefMut<Target = Gossiper>> Place<T> for Whole<'_, T, G> {
     fn get(&self) -> Option<&T> {
-        let state: &dyn Any = self.gossiper.state.as_deref()?;
+        let state: &dyn Any = &**self.gossiper.memory.state.store.view();
         state.downcast_ref()
     }
 
     fn apply(&mut self, delta: T::Delta) -> bool {
         // It is merged from its JSON, so this replica gets exactly what the others get.
-        match self.gossiper.merge(self.ctx, vec![Delta::of(&delta)], None) {
-            Ok(has_changed) => has_changed,
-            Err(error) => {
-                panic!("a change of a `{}` does not survive JSON: {}", type_name::<T>(), error)
-            }
-        }
+        let written = Delta::checked(&delta)
+            .and_then(|delta| self.gossiper.write(self.ctx, delta).map_err(|error| error.to_string()));
+
+        written.unwrap_or_else(|error| {
+            panic!("a change of a `{}` does not survive JSON: {error}", type_name::<T>())
+        })
+    }
+
+    fn author(&self) -> Replica {
+        self.gossiper.memory.state.author.clone()
     }
 
     fn replica(&self) -> Replica {
@@ -173,7 +248,7 @@ impl<T: Merge, G: DerefMut<Target = Gossiper>> Place<T> for Whole<'_, T, G> {
 
 impl<T: Merge> Default for Gossip<T> {
     fn default() -> Self {
-        Self { state: OnceCell::from(Box::default()), part: None, first_edit: None }
+        Self { state: OnceCell::from(Rc::default()), part: None, first_edit: None }
     }
 }
 
@@ -182,7 +257,7 @@ impl<T: Merge> Deref for Gossip<T> {
 
     fn deref(&self) -> &T {
         self.state.get_or_init(|| {
-            let state: Box<dyn Any> = self.part().borrow_mut().state.take().expect("the part has the state");
+            let state: Rc<dyn Any> = self.part().borrow().memory.state.store.view().clone();
             state.downcast().expect("it is the state that was lent")
         })
     }

@@ -6,7 +6,11 @@ use std::{cell::RefCell, rc::Rc};
 
 use maelstrom::{Context, Node, Part};
 
-use super::{Gossip, Merge, gossiper::OnChange, replicated::Delta};
+use super::{
+    Gossip, Merge,
+    replicated::{Decoded, typed},
+    state::OnChange,
+};
 pub use super::{gossiper::Gossiper, options::Options};
 
 /// A field that `gossip(…)` can name.
@@ -76,7 +80,7 @@ pub fn prepare<N: Node, F: Field>(
     on_change: Option<MakeEvent<F::State, N>>,
 ) {
     let callback = |event: fn(_) -> N::Event| -> OnChange {
-        ctx.callback(move |deltas: Vec<Delta>| event(deltas.iter().map(Delta::read_again).collect()))
+        ctx.callback(move |deltas: Vec<Decoded>| event(deltas.into_iter().map(typed::<F::State>).collect()))
     };
     field.get_mut().prepare(options, on_change.map(callback));
 }

@@ -1,68 +1,68 @@
 //! The [part](maelstrom::Part) that gossips one field: anti-entropy by acknowledged deltas.
 //!
-//! It follows Almeida, Shoker and Baquero ("Delta state replicated data types", 2018): each change of the state is logged, each
-//! peer gets the deltas that it has not acknowledged, and one that needs more than the log has gets the whole state. As Enes and
-//! others propose ("Efficient synchronization of state-based CRDTs", 2019), only what was new is passed on, and not to its sender.
-//! Unlike theirs, it falls silent, needs no storage, and so does not merge deltas in causal order.
+//! It follows Almeida, Shoker and Baquero ("Delta state replicated data types", 2018): each change of the state is logged, and each
+//! peer gets the deltas that it has not acknowledged. As Enes and others propose ("Efficient synchronization of state-based CRDTs",
+//! 2019), only what was new is passed on, and not to its sender. Unlike theirs, it falls silent, needs no storage, and so does not
+//! merge deltas in causal order. Where the log can't tell what a peer lacks, a repair finds the difference.
 //!
 //! There are two timers, and both stop when all is acknowledged. `flush` sends new deltas. `round` sends acknowledgements that
 //! have found no batch to travel with, sends batches again, and finds the peers that are away. Neither reads a clock.
 
-use std::{collections::BTreeMap, mem, time::Duration};
+use std::{collections::BTreeMap, mem, rc::Rc, time::Duration};
 
+use futures_channel::oneshot;
 use maelstrom::{Context, Error, NodeId, Result, rand::Rng as _};
 
 use super::{
     Peers, Replica,
-    disk::Disk,
+    delta::{Delta, total_bytes},
+    detours::Search,
     link::Link,
-    log::{Entry, Log},
     options::Options,
-    outbox::{MAX_BATCHES, Numbers, Source},
-    packet::{Batch, Header, Number, Summary, Tie},
-    peers::Presence,
-    replicated::{Delta, Replicated, bytes_of},
+    outbox::Outbox,
+    packet::{Answer, Batch, Content, Header, Number, Question, Reports, Tie},
+    replicated::Replicated,
+    roster::{MAX_STRANGERS, Roster},
     sending::Acks,
+    state::{OnChange, State},
+    waiters::{Goal, Waiters},
+    window::{MAX_BATCHES, Numbers},
 };
 
 /// The key under which the peers of `set_peers` are stored. Maelstrom sends no second `topology`.
 const CHOSEN_PEERS: &str = "peers";
 /// Enough that two lives of a node differ, and few, since each message has two.
 const LIFE_BITS: u32 = 40;
-/// The number of links beyond one for each node in `init`, as for nodes that join.
-const MAX_STRANGERS: usize = 4_096;
 
 /// Gossips one field of its owner.
 #[expect(missing_debug_implementations, reason = "its field formats it")]
 pub struct Gossiper {
-    /// The owner reads the state without a guard, so it keeps it, and lends it to the part for each step.
-    pub(super) state: Option<Box<dyn Replicated>>,
     pub(super) memory: Memory,
     pub(super) options: Options,
-    on_change: Option<OnChange>,
 }
 
-pub(super) type OnChange = Box<dyn Fn(Vec<Delta>)>;
 pub(super) type FirstEdit = Box<dyn FnOnce(&mut Gossiper, &Context<Gossiper>)>;
 
 /// What the part begins with.
 #[expect(missing_debug_implementations, reason = "it is never kept")]
 pub struct Setup {
-    pub(super) state: Box<dyn Replicated>,
+    pub(super) view: Rc<dyn Replicated>,
     pub(super) options: Options,
     pub(super) on_change: Option<OnChange>,
     pub(super) first_edit: Option<FirstEdit>,
 }
 
-/// All that changes, besides the state.
+/// All that changes.
 #[derive(Debug, Hash)]
 pub(super) struct Memory {
     pub(super) me: Replica,
-    pub(super) log: Log,
+    pub(super) state: State,
+    pub(super) roster: Roster,
     pub(super) links: BTreeMap<NodeId, Link>,
+    pub(super) search: Search,
+    pub(super) waiters: Waiters,
     pub(super) numbers: Numbers,
-    chosen_peers: Option<Vec<NodeId>>,
-    disk: Option<Disk>,
+    pub(super) chosen_peers: Option<Vec<NodeId>>,
     is_flush_set: bool,
     is_round_set: bool,
 }
@@ -71,30 +71,31 @@ pub(super) struct Memory {
 impl Gossiper {
     #[init]
     fn start(ctx: &Context<Self>, setup: Setup) -> Result<Self> {
-        let Setup { mut state, options, on_change, first_edit } = setup;
+        let Setup { view, options, on_change, first_edit } = setup;
         options.check()?;
 
-        let stored = options.durable.then(|| Disk::load(ctx.storage(), &mut *state)).transpose()?;
-        let (disk, loaded) = stored.unzip();
-        let loaded = loaded.unwrap_or_default();
+        let me = Replica::new(ctx.id(), ctx.rng().next_u64() >> (u64::BITS - LIFE_BITS));
+        let role = options.same_role.then(|| ctx.id().role().to_owned());
 
         let memory = Memory {
-            me: Replica::new(ctx.id(), ctx.rng().next_u64() >> (u64::BITS - LIFE_BITS)),
-            log: if loaded.is_empty() { Log::default() } else { Log::after_loading() },
+            state: State::load(ctx, &me, view, &options, on_change)?,
+            me,
+            roster: Roster::load(ctx.storage(), ctx.others().chain([ctx.id()]).cloned().collect(), role)?,
             links: BTreeMap::new(),
+            search: Search::default(),
+            waiters: Waiters::default(),
             numbers: Numbers::default(),
             chosen_peers: ctx.storage().get(CHOSEN_PEERS)?.filter(|_| options.peers == Peers::Topology),
-            disk,
             is_flush_set: false,
             is_round_set: true,
         };
 
-        // That round greets the neighbours, which then send all that they have. A change before it greets them, too.
-        ctx.after(options.interval.min(options.round()), GossiperEvent::Round);
+        // That round greets the neighbours, which then send what this node lacks. A change before it greets them, too.
+        ctx.after(options.first_round(), GossiperEvent::Round);
 
-        let mut gossiper = Self { state: Some(state), memory, options, on_change };
+        let mut gossiper = Self { memory, options };
         gossiper.choose_links(ctx);
-        gossiper.tell_owner(loaded);
+        gossiper.end_step(ctx);
 
         if let Some(edit) = first_edit {
             edit(&mut gossiper, ctx);
@@ -103,137 +104,103 @@ impl Gossiper {
     }
 
     /// Deltas of the field with this prefix, and their acknowledgements. Only nodes send it.
-    #[message]
+    #[message(optional)]
+    #[allow(clippy::too_many_arguments, reason = "they are the fields of the message")]
     fn gossip(
         &mut self,
         ctx: &Context<Self>,
         link: Header,
         #[field(default, skip_serializing_if = Vec::is_empty)] acks: Vec<Number>,
         #[field(default, skip_serializing_if = Option::is_none)] batch: Option<Batch>,
-        #[field(default, skip_serializing_if = Option::is_none)] has: Option<Summary>,
+        #[field(default, skip_serializing_if = Option::is_none)] question: Option<Question>,
+        #[field(default, skip_serializing_if = Option::is_none)] answer: Option<Answer>,
+        #[field(default, skip_serializing_if = Option::is_none)] roster: Option<u64>,
+        #[field(default, skip_serializing_if = Vec::is_empty)] reports: Reports,
+        #[field(default, skip_serializing_if = Option::is_none)] has: Option<Vec<Delta>>,
     ) -> Result<()> {
+        // Only an earlier release reads it.
+        drop(has);
         self.admit(ctx)?;
 
-        let (header, sender) = (link, Replica::new(ctx.sender(), link.life));
-        let Self { memory: Memory { me, log, links, .. }, options, .. } = self;
+        let header = link;
+        let sender = Replica::new(ctx.sender(), header.life);
 
-        let link = links.entry(ctx.sender().clone()).or_insert_with(|| Link::new(Tie::Guest, log, options));
-        let before = link.presence();
-        link.meet(&sender, log, options);
-        link.hear(&header, &acks, me.life());
-        link.acks.extend(batch.as_ref().map(|(number, _)| *number));
-
-        // The sender of a probe or of a large batch is waiting, and so is one that has many batches under way.
-        let is_urgent = batch.as_ref().is_some_and(|(_, deltas)| {
-            deltas.is_empty()
-                || 4 * bytes_of(deltas) >= options.message_bytes
-                || 2 * link.acks.len() >= MAX_BATCHES
-        });
-        let is_last = link.is_unwanted();
-        let changes_detours =
-            link.presence() != before && (before == Presence::Away || link.tie() == Tie::Detour);
-
-        if let Some(summary) = has.filter(|_| link.outbox.is_asking()) {
-            self.resume(ctx.sender(), &summary);
-        }
-        let merged = self.merge(ctx, batch.map(|(_, deltas)| deltas).unwrap_or_default(), Some(&sender));
-
-        if is_last {
-            self.say_goodbye(ctx);
-        } else if is_urgent || header.asks {
-            self.answer(ctx, header.asks);
-        }
-        if changes_detours {
+        let has_link_changed = self.hear(&sender, &header, &acks, answer.as_ref());
+        let has_roster_changed = self.merge_roster(ctx, roster, reports);
+        if has_link_changed || has_roster_changed {
             self.choose_links(ctx);
         }
 
-        self.set_timers(ctx, ctx.sender());
+        let is_awaited = batch.is_some_and(|batch| self.merge_batch(ctx, &sender, batch) || header.is_urgent);
+        let answer = question.map(|question| self.memory.state.snapshot().answer(question));
 
-        // In the words of the runtime, by which a test of an upgrade finds incompatible messages.
-        let unreadable = |error| format!("`gossip`: the field `batch`: a delta can't be read: {error}");
-        merged.map(drop).map_err(|error| Error::malformed_request(unreadable(error)))
+        let link = self.open_link(ctx.sender());
+        let is_last = link.is_unwanted();
+        let is_due = is_awaited || header.asks || is_last && !link.acks.is_empty();
+        self.respond(ctx, is_due.then(|| Content { answer, wants_all: header.asks, ..Content::default() }));
+
+        if is_last {
+            self.memory.links.remove(ctx.sender());
+        } else if self.has_news_for(&self.memory.links[ctx.sender()]) {
+            self.set_flush(ctx);
+        }
+
+        self.end_step(ctx);
+        Ok(())
     }
 
     /// Sends new deltas: at once after a calm time, and otherwise once per interval.
     #[event]
     fn flush(&mut self, ctx: &Context<Self>) {
-        let Self { state, memory: Memory { log, links, numbers, .. }, options, .. } = self;
-        let source = Source { state: lent(state.as_deref()), log, options };
-
-        let mut has_sent = false;
-        for link in links.values_mut() {
-            has_sent |= link.outbox.fill(&source, link.peer.as_ref(), numbers);
+        let Memory { state, roster, links, numbers, .. } = &mut self.memory;
+        for link in links.values_mut().filter(|link| link.is_in_use()) {
+            link.outbox.repair_if_needed(state, link.peer.as_ref(), &self.options);
+            link.outbox.collect(state, roster, link.peer.as_ref(), numbers);
         }
-        self.send_to_all(ctx, Acks::WithBatches);
 
-        self.memory.is_flush_set = has_sent;
-        if has_sent {
+        self.memory.is_flush_set = self.send_to_all(ctx, Acks::WithBatches);
+        if self.memory.is_flush_set {
             ctx.after(self.options.interval, GossiperEvent::Flush);
         }
-        self.set_round(ctx);
+        self.end_step(ctx);
     }
 
     #[event]
     fn round(&mut self, ctx: &Context<Self>) {
-        let Memory { log, links, is_round_set, .. } = &mut self.memory;
-        *is_round_set = false;
-
-        let mut has_lost_a_peer = false;
-        for link in links.values_mut() {
-            let before = link.presence();
-            link.next_round(log);
-            has_lost_a_peer |= link.presence() != before;
+        // A greeting to a node that does not exist yet would end Maelstrom's test.
+        if !ctx.is_cluster_up() {
+            ctx.after(self.options.first_round(), GossiperEvent::Round);
+            return;
         }
 
-        if has_lost_a_peer {
+        self.memory.is_round_set = false;
+        self.memory.state.next_round();
+        self.search(ctx);
+
+        if self.age_links(ctx) {
             self.choose_links(ctx);
         }
         self.send_to_all(ctx, Acks::Alone);
 
         self.memory.links.retain(|_, link| !link.is_unwanted());
-        self.set_round(ctx);
+        self.end_step(ctx);
+    }
+
+    #[shutdown]
+    fn stop(&mut self, ctx: &Context<Self>) {
+        self.send_pending(ctx);
     }
 }
 
+/// What the field asks for.
 impl Gossiper {
-    /// Merges deltas of this replica, or of the peer `source`. Returns whether the state has changed.
-    ///
-    /// A delta that can't be read changes nothing. The others are merged, and then its error is returned.
-    pub(super) fn merge(
-        &mut self,
-        ctx: &Context<Self>,
-        deltas: Vec<Delta>,
-        source: Option<&Replica>,
-    ) -> serde_json::Result<bool> {
-        let Self { state, memory: Memory { log, disk, .. }, options, .. } = self;
-        let state = lent(state.as_deref_mut());
-        let mut new = Vec::new();
-        let mut first_error = None;
-
-        for delta in deltas {
-            match state.merge_json(&delta) {
-                Ok(true) => {
-                    if let Some(disk) = disk {
-                        disk.store(ctx.storage(), &delta, state);
-                    }
-                    log.push(Entry { delta: delta.clone(), source: source.cloned() }, options.buffer_bytes);
-                    new.push(delta);
-                }
-                Ok(false) => {}
-                Err(error) => drop(first_error.get_or_insert(error)),
-            }
-        }
-
-        let has_changed = !new.is_empty();
-        if has_changed {
+    /// Merges a change of this replica. Returns whether the node sees a change.
+    pub(super) fn write(&mut self, ctx: &Context<Self>, delta: Delta) -> serde_json::Result<bool> {
+        let merged = self.memory.state.write(ctx, delta)?;
+        if merged.is_new {
             self.set_flush(ctx);
         }
-        self.tell_owner(new);
-
-        match first_error {
-            Some(error) => Err(error),
-            None => Ok(has_changed),
-        }
+        Ok(merged.is_visible)
     }
 
     pub(super) fn set_peers(&mut self, ctx: &Context<Self>, peers: Vec<NodeId>) {
@@ -246,9 +213,29 @@ impl Gossiper {
         self.memory.chosen_peers = Some(peers);
 
         self.choose_links(ctx);
-        self.set_round(ctx);
+        self.end_step(ctx);
     }
 
+    pub(super) fn forget(&mut self, ctx: &Context<Self>, node: NodeId) {
+        self.memory.roster.forget(node);
+
+        self.choose_links(ctx);
+        self.end_step(ctx);
+    }
+
+    pub(super) fn wait_for(&mut self, ctx: &Context<Self>, goal: Goal) -> oneshot::Receiver<Result<()>> {
+        let wanted_peers = self.memory.waiters.wanted_peers();
+        let done = self.memory.waiters.add(goal);
+
+        if self.memory.waiters.wanted_peers() > wanted_peers {
+            self.choose_links(ctx);
+        }
+        self.end_step(ctx);
+        done
+    }
+}
+
+impl Gossiper {
     /// Refuses a new link if there are too many, so that no input takes memory without a limit.
     fn admit(&self, ctx: &Context<Self>) -> Result<()> {
         let links = &self.memory.links;
@@ -263,72 +250,90 @@ impl Gossiper {
         Ok(())
     }
 
-    fn tell_owner(&self, deltas: Vec<Delta>) {
-        if let Some(on_change) = self.on_change.as_ref().filter(|_| !deltas.is_empty()) {
-            on_change(deltas);
-        }
+    /// Updates the link to the sender of a message. Returns whether that matters for routing.
+    fn hear(&mut self, sender: &Replica, header: &Header, acks: &[Number], answer: Option<&Answer>) -> bool {
+        let before = self.open_link(sender.node()).status();
+
+        let Memory { me, state, roster, links, .. } = &mut self.memory;
+        let link = links.get_mut(sender.node()).expect("it was opened");
+        link.meet(sender, &state.log, || Outbox::new(&state.log, roster, &self.options));
+        link.hear(header, acks, answer, me.life());
+
+        link.status() != before
     }
 
-    /// Makes the links that this node wants now. Each other one stays until its peer does not want it either.
-    fn choose_links(&mut self, ctx: &Context<Self>) {
-        let mut ties = self.wanted_ties(ctx);
-        let Self { memory: Memory { log, links, .. }, options, .. } = self;
-
-        for (node, link) in links.iter_mut() {
-            link.set_tie(ties.remove(node).unwrap_or(Tie::Guest));
+    /// Returns whether the roster has changed.
+    fn merge_roster(&mut self, ctx: &Context<Self>, checksum: Option<u64>, reports: Reports) -> bool {
+        for (node, report) in reports {
+            self.memory.roster.merge(node, report);
         }
-        for (node, tie) in ties {
-            links.entry(node).or_insert(Link::new(Tie::Guest, log, options)).set_tie(tie);
-        }
+        let has_learnt = self.spread_reports(ctx, Some(ctx.sender()));
 
-        if links.values().any(|link| link.outbox.can_fill(log, options)) {
+        if let Some(checksum) = checksum {
+            self.memory.roster.compare(checksum);
+        }
+        self.spread_reports(ctx, None) || has_learnt
+    }
+
+    /// Returns whether the sender is waiting: after a probe, a large batch, or many batches.
+    fn merge_batch(&mut self, ctx: &Context<Self>, sender: &Replica, (number, deltas): Batch) -> bool {
+        let acks = &mut self.open_link(sender.node()).acks;
+        acks.push(number);
+
+        let is_awaited = 2 * acks.len() >= MAX_BATCHES
+            || deltas.is_empty()
+            || 4 * total_bytes(&deltas) >= self.options.message_bytes;
+
+        if self.memory.state.receive(ctx, deltas, sender) {
             self.set_flush(ctx);
         }
+        is_awaited
     }
 
-    fn wanted_ties(&self, ctx: &Context<Self>) -> BTreeMap<NodeId, Tie> {
-        let Self { memory: Memory { links, chosen_peers, .. }, options, .. } = self;
+    /// Lets a round pass on all links. Returns whether a peer is newly away.
+    fn age_links(&mut self, ctx: &Context<Self>) -> bool {
+        let Memory { state, links, waiters, .. } = &mut self.memory;
+        let mut has_lost_a_peer = false;
 
-        if let Some(peers) = chosen_peers {
-            let others = peers.iter().filter(|node| *node != ctx.id());
-            return others.map(|node| (node.clone(), Tie::Neighbour)).collect();
+        for (node, link) in links {
+            let was_away = link.is_away();
+            link.next_round(&state.log, waiters.is_caught_up());
+
+            let is_lost = link.is_away() && !was_away;
+            has_lost_a_peer |= is_lost;
+
+            if is_lost
+                && link.tie() == Tie::Neighbour
+                && link.peer.is_none()
+                && node.role() != ctx.id().role()
+            {
+                ctx.log(format_args!(
+                    "gossip of `{}`: {node} has never answered; if its role has no such field, add the option `same_role`",
+                    self.options.field
+                ));
+            }
         }
-
-        let has_state = |node: &&NodeId| !options.same_role || node.role() == ctx.id().role();
-        let nodes = ctx.others().filter(has_state).chain([ctx.id()]).collect();
-        options.peers.ties(ctx.id(), nodes, |node| links.get(node).map_or(Presence::Unknown, Link::presence))
+        has_lost_a_peer
     }
 
-    pub(super) fn link(&mut self, node: &NodeId) -> &mut Link {
-        self.memory.links.get_mut(node).expect("the node has a link")
-    }
-
-    /// Sets the timers that a message of `sender` has given work.
-    fn set_timers(&mut self, ctx: &Context<Self>, sender: &NodeId) {
-        let Memory { log, links, .. } = &self.memory;
-
-        if links.get(sender).is_some_and(|link| link.outbox.can_fill(log, &self.options)) {
-            self.set_flush(ctx);
-        }
-        self.set_round(ctx);
-    }
-
-    fn set_flush(&mut self, ctx: &Context<Self>) {
+    pub(super) fn set_flush(&mut self, ctx: &Context<Self>) {
         if !mem::replace(&mut self.memory.is_flush_set, true) {
             ctx.after(Duration::ZERO, GossiperEvent::Flush);
         }
     }
 
-    fn set_round(&mut self, ctx: &Context<Self>) {
-        let Memory { links, is_round_set, .. } = &mut self.memory;
+    /// Wakes the handlers that have waited for this step, and sets the next round if there is work for it.
+    fn end_step(&mut self, ctx: &Context<Self>) {
+        let Memory { state, links, search, waiters, is_round_set, .. } = &mut self.memory;
+        waiters.wake(links, search);
+        if *is_round_set {
+            return;
+        }
 
-        if !*is_round_set && !links.values().all(Link::is_at_rest) {
+        let is_at_rest = waiters.is_caught_up() && search.is_over() && state.is_at_rest();
+        if !is_at_rest || !links.values().all(Link::is_at_rest) {
             *is_round_set = true;
             ctx.after(self.options.round(), GossiperEvent::Round);
         }
     }
-}
-
-pub(super) fn lent<S>(state: Option<S>) -> S {
-    state.expect("the owner lends the state for each step")
 }

@@ -3,15 +3,12 @@
 use super::{
     Replica,
     log::{Log, Position},
-    options::Options,
     outbox::Outbox,
-    packet::{Header, Number, Tie},
-    peers::Presence,
+    packet::{Answer, Header, Number, Tie, Transfer},
 };
 
 /// A peer that has to be watched is probed after this many rounds without a message.
 const QUIET_ROUNDS: u8 = 3;
-const MAX_MARKS: usize = 32;
 
 #[derive(Debug, Hash)]
 pub(super) struct Link {
@@ -20,37 +17,50 @@ pub(super) struct Link {
     pub(super) outbox: Outbox,
     /// The batches that have arrived since the last message to the peer.
     pub(super) acks: Vec<Number>,
+    /// Whether the peer has acknowledged anything, so that the link has worked both ways.
+    pub(super) is_confirmed: bool,
+    /// How much of the peer's state has arrived here.
+    pub(super) received: Transfer,
+    /// The positions at which the transfer to the peer is [`Transfer::Own`] and [`Transfer::Complete`].
+    own_at: Position,
+    complete_at: Option<Position>,
     mine: Tie,
     theirs: Tie,
-    /// The latest position of the peer, and the one up to which this replica has its state.
+    /// The latest position of the peer.
     head: Position,
-    known: Position,
-    marks: Vec<Mark>,
-    is_busy: bool,
+    /// The first position of a peer of an earlier release, which does not say when its transfer is complete.
+    first_head: Option<Position>,
+    needs_watching: bool,
     quiet_rounds: u8,
 }
 
-/// The peer's state at `theirs` includes this replica's at `mine`.
-///
-/// So a third replica that has the first also has the second, and a detour to it needs only the deltas since then.
-#[derive(Debug, Hash)]
-struct Mark {
-    theirs: Position,
-    mine: Position,
+/// All that routing needs to know of a link.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Status {
+    /// The peer has acknowledged nothing for a while.
+    Away,
+    /// It works both ways, and is no part of the graph. So it can serve as a detour.
+    Spare {
+        is_wanted: bool,
+    },
+    Ordinary,
 }
 
 impl Link {
-    pub(super) fn new(mine: Tie, log: &Log, options: &Options) -> Self {
+    pub(super) fn new(outbox: Outbox) -> Self {
         Self {
             peer: None,
-            outbox: Outbox::new(log, options),
+            outbox,
             acks: Vec::new(),
-            mine,
+            is_confirmed: false,
+            received: Transfer::Partial,
+            own_at: 0,
+            complete_at: None,
+            mine: Tie::Guest,
             theirs: Tie::Guest,
             head: 0,
-            known: 0,
-            marks: Vec::new(),
-            is_busy: false,
+            first_head: None,
+            needs_watching: false,
             quiet_rounds: 0,
         }
     }
@@ -63,133 +73,128 @@ impl Link {
     pub(super) fn set_tie(&mut self, tie: Tie) {
         if self.mine != tie {
             self.mine = tie;
-            self.outbox.probe();
+            self.outbox.window.probe();
         }
     }
 
-    pub(super) fn presence(&self) -> Presence {
-        match self.peer {
-            _ if self.outbox.is_away() => Presence::Away,
-            Some(_) => Presence::Present,
-            None => Presence::Unknown,
+    pub(super) fn status(&self) -> Status {
+        if self.is_away() {
+            Status::Away
+        } else if self.is_confirmed && self.mine != Tie::Neighbour {
+            Status::Spare { is_wanted: self.is_in_use() }
+        } else {
+            Status::Ordinary
         }
     }
 
-    /// Begins again if a message comes from another replica than the last. That one has none of what the last acknowledged.
+    pub(super) fn is_away(&self) -> bool {
+        self.outbox.window.is_away()
+    }
+
+    /// Whether deltas flow on it: one end wants it, and the peer is not away.
+    pub(super) fn is_in_use(&self) -> bool {
+        (self.mine != Tie::Guest || self.theirs != Tie::Guest) && !self.is_away()
+    }
+
+    /// Whether it can be dropped. The other end of an extra link comes back by itself.
+    pub(super) fn is_unwanted(&self) -> bool {
+        let is_given_up = match self.theirs {
+            Tie::Neighbour => false,
+            Tie::Extra => self.is_away(),
+            Tie::Guest => self.peer.is_some() || self.is_away(),
+        };
+        self.mine == Tie::Guest && is_given_up
+    }
+
+    /// Begins again if a message comes from another replica than the last. That one may lack what the last acknowledged.
     ///
     /// A late message of an earlier replica causes this too. Then the answer to the probe comes from the living one.
-    pub(super) fn meet(&mut self, sender: &Replica, log: &Log, options: &Options) {
+    pub(super) fn meet(&mut self, sender: &Replica, log: &Log, new_outbox: impl FnOnce() -> Outbox) {
         if self.peer.as_ref().is_some_and(|peer| peer != sender) {
-            *self = Self::new(self.mine, log, options);
-            self.outbox.probe();
+            *self = Self { mine: self.mine, ..Self::new(new_outbox()) };
+            self.outbox.window.probe();
         }
-        self.peer = Some(sender.clone());
+
+        if self.peer.replace(sender.clone()).is_none() {
+            self.own_at = log.head();
+        }
     }
 
     /// Takes in what a message says about the link. `my_life` is that of this replica.
-    pub(super) fn hear(&mut self, header: &Header, acks: &[Number], my_life: u64) {
+    pub(super) fn hear(&mut self, header: &Header, acks: &[Number], answer: Option<&Answer>, my_life: u64) {
         self.theirs = header.tie;
         self.quiet_rounds = 0;
 
         // A message that was overtaken says nothing about the peer's later deltas.
         if header.head >= self.head {
             self.head = header.head;
-            self.is_busy = header.is_busy;
+            self.needs_watching = header.needs_watching;
         }
 
         if header.your_life == Some(my_life) {
-            self.known = self.known.max(header.known);
-            self.outbox.acknowledge(acks);
-        }
-        self.mark();
-    }
+            let transfer = header.transfer.unwrap_or_else(|| self.transfer_by_position(header));
 
-    pub(super) fn header(&self, me: &Replica, log: &Log, is_busy: bool) -> Header {
-        Header {
-            life: me.life(),
-            your_life: self.peer.as_ref().map(Replica::life),
-            head: log.head(),
-            known: self.outbox.known(),
-            tie: self.mine,
-            is_busy,
-            asks: self.outbox.is_asking(),
+            self.received = self.received.max(transfer);
+            self.is_confirmed |= !acks.is_empty();
+            self.outbox.acknowledge(acks, answer);
         }
     }
 
-    pub(super) fn next_round(&mut self, log: &Log) {
+    /// Returns how much of the state the peer has. `has_all_others` tells whether the other peers have sent theirs.
+    pub(super) fn transferred(&mut self, log: &Log, has_all_others: bool) -> Transfer {
+        if has_all_others && self.peer.is_some() {
+            self.complete_at.get_or_insert(log.head());
+        }
+
+        let known = self.outbox.known();
+        if self.complete_at.is_some_and(|position| position <= known) {
+            Transfer::Complete
+        } else if self.own_at <= known {
+            Transfer::Own
+        } else {
+            Transfer::Partial
+        }
+    }
+
+    pub(super) fn next_round(&mut self, log: &Log, is_caught_up: bool) {
         self.outbox.next_round(log);
+        if self.outbox.window.is_waiting() {
+            return;
+        }
 
-        if self.is_watched() && !self.outbox.is_waiting() {
-            self.quiet_rounds += 1;
-        }
-        if self.quiet_rounds >= QUIET_ROUNDS {
+        self.quiet_rounds += u8::from(self.is_watched());
+
+        // Only an answer tells that a transfer is over.
+        if self.quiet_rounds >= QUIET_ROUNDS || !is_caught_up && self.awaits(Transfer::Complete) {
             self.quiet_rounds = 0;
-            self.outbox.probe();
+            self.outbox.window.probe();
         }
+    }
+
+    /// Whether the peer is yet to send this much of its state.
+    pub(super) fn awaits(&self, transfer: Transfer) -> bool {
+        self.is_in_use() && self.received < transfer
     }
 
     /// Whether it needs no further round.
     pub(super) fn is_at_rest(&self) -> bool {
-        self.acks.is_empty() && !self.outbox.is_waiting() && !self.is_watched()
+        self.acks.is_empty() && !self.outbox.window.is_waiting() && !self.is_watched()
     }
 
-    /// Whether neither end wants it. The other end of a detour comes back by itself.
-    pub(super) fn is_unwanted(&self) -> bool {
-        let is_given_up = match self.theirs {
-            Tie::Neighbour => false,
-            Tie::Detour => self.outbox.is_away(),
-            Tie::Guest => self.peer.is_some() || self.outbox.is_away(),
-        };
-        self.mine == Tie::Guest && is_given_up
-    }
-
-    /// Whether the peer may lack deltas.
+    /// Whether deltas are on their way to the peer.
     pub(super) fn is_behind(&self, log: &Log) -> bool {
-        self.outbox.known() < log.head()
-    }
-
-    /// Returns the peer's line in a summary.
-    pub(super) fn summary(&self) -> Option<(Replica, Position)> {
-        self.peer.clone().zip(Some(self.known).filter(|known| *known > 0))
-    }
-
-    /// Returns the position of this replica that the peer's state at `theirs` includes.
-    pub(super) fn included_in(&self, theirs: Position) -> Position {
-        self.marks.iter().rfind(|mark| mark.theirs <= theirs).map_or(0, |mark| mark.mine)
+        self.is_in_use() && self.outbox.known() < log.head()
     }
 
     /// Whether silence could hide something that this end has to act on.
     fn is_watched(&self) -> bool {
         // Only a neighbour greets after a restart.
-        let may_be_forgotten = self.mine != Tie::Guest && self.theirs != Tie::Neighbour;
-        // If a busy peer fails, it is up to its neighbours to pass the deltas on.
-        may_be_forgotten || self.is_busy || self.outbox.is_asking()
+        let may_be_forgotten = self.mine == Tie::Neighbour && self.theirs != Tie::Neighbour;
+        may_be_forgotten || self.needs_watching
     }
 
-    fn mark(&mut self) {
-        let mine = self.outbox.known();
-        if mine <= self.included_in(self.head) {
-            return;
-        }
-
-        self.marks.pop_if(|last| last.theirs == self.head);
-        self.marks.push(Mark { theirs: self.head, mine });
-
-        if self.marks.len() > MAX_MARKS {
-            self.drop_a_mark(mine);
-        }
-    }
-
-    /// Drops the mark whose gap is the smallest for its age. Then a detour repeats only a small share of what it has to carry.
-    fn drop_a_mark(&mut self, latest: Position) {
-        let cost = |index: &usize| {
-            let gap = self.marks[index + 1].mine - self.marks[index - 1].mine;
-            let age = latest - self.marks[index + 1].mine;
-
-            (u128::from(gap) << u64::BITS) / (u128::from(age) + 1)
-        };
-
-        let cheapest = (1..self.marks.len() - 1).min_by_key(cost).expect("there are many");
-        self.marks.remove(cheapest);
+    fn transfer_by_position(&mut self, header: &Header) -> Transfer {
+        let first_head = *self.first_head.get_or_insert(header.head);
+        if header.known >= first_head { Transfer::Complete } else { Transfer::Partial }
     }
 }

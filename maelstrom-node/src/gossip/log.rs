@@ -2,7 +2,10 @@
 
 use std::collections::VecDeque;
 
-use super::{Replica, replicated::Delta};
+use super::{
+    Replica,
+    delta::{Delta, Fidelity},
+};
 
 /// The number of changes of a replica so far. It names the state that the replica had then; at 0 that is empty.
 pub(super) type Position = u64;
@@ -11,27 +14,22 @@ pub(super) type Position = u64;
 const ENTRY_BYTES: usize = 64;
 
 /// One log serves all peers, each of which has a position in it. So a peer that is away costs no memory of its own.
-#[derive(Debug, Default, Hash)]
+#[derive(Debug, Hash)]
 pub(super) struct Log {
     /// The position before the first entry.
     start: Position,
     entries: VecDeque<Entry>,
     /// The size of their deltas.
     bytes: usize,
+    max_bytes: usize,
 }
 
 #[derive(Debug, Hash)]
 pub(super) struct Entry {
     pub(super) delta: Delta,
+    pub(super) fidelity: Fidelity,
     /// The peer that has sent it, and so does not need it.
     pub(super) source: Option<Replica>,
-}
-
-/// The whole state at a position, for peers that need more than the log has.
-#[derive(Debug, Hash)]
-pub(super) struct Snapshot {
-    pub(super) position: Position,
-    pub(super) deltas: Vec<Delta>,
 }
 
 impl Entry {
@@ -41,9 +39,19 @@ impl Entry {
 }
 
 impl Log {
-    /// Returns the log of a state that is not empty from the beginning.
-    pub(super) fn after_loading() -> Self {
-        Self { start: 1, ..Self::default() }
+    /// Returns an empty log, which takes up to this much memory.
+    pub(super) fn new(max_bytes: usize) -> Self {
+        Self { start: 0, entries: VecDeque::new(), bytes: 0, max_bytes }
+    }
+
+    /// Notes that the state is not empty at the beginning.
+    pub(super) fn skip_loaded_state(&mut self) {
+        self.start = 1;
+    }
+
+    /// Returns the first position that it covers.
+    pub(super) fn start(&self) -> Position {
+        self.start
     }
 
     /// Returns the position of the present state.
@@ -67,12 +75,12 @@ impl Log {
         self.entries.range(index..)
     }
 
-    /// Adds an entry, and drops the oldest ones beyond `max_bytes` of memory.
-    pub(super) fn push(&mut self, entry: Entry, max_bytes: usize) {
+    /// Adds an entry, and drops the oldest ones beyond its memory.
+    pub(super) fn push(&mut self, entry: Entry) {
         self.bytes += entry.delta.bytes();
         self.entries.push_back(entry);
 
-        while self.bytes + ENTRY_BYTES * self.entries.len() > max_bytes
+        while self.bytes + ENTRY_BYTES * self.entries.len() > self.max_bytes
             && let Some(oldest) = self.entries.pop_front()
         {
             self.bytes -= oldest.delta.bytes();

@@ -5,10 +5,13 @@
 // | Job | Files |
 // | --- | --- |
 // | what a node sees | `field`, `edit`, `merge`, `replica`, `types`; `options` and `generated` serve the annotation |
-// | the protocol | `gossiper` is the part; it has a `link` with an `outbox` for each of its `peers`, and sends a `packet` |
-// | more of that part | `sending` makes its messages, and `resuming` finds what the peer of a new link lacks |
-// | what it keeps | `replicated` is the state without its type, `log` has its recent deltas, and `disk` a durable copy |
+// | the part | `gossiper` has the handlers, `sending` makes each `packet`, and `waiters` wakes the node's handlers |
+// | what it keeps | `state` puts each `delta` into the `store` (of a `replicated` type), the `log` and the `disk` |
+// | what a peer gets | its `link` has an `outbox` with a `window`; a `repair` compares a `snapshot` with the peer's `sketch` |
+// | who the peers are | `routing` takes the members from the `roster`, their graph from `peers`, and adds `detours` |
 
+mod delta;
+mod detours;
 mod disk;
 mod edit;
 mod field;
@@ -23,11 +26,19 @@ mod outbox;
 mod packet;
 mod peers;
 mod recording;
+mod repair;
 mod replica;
 mod replicated;
-mod resuming;
+mod roster;
+mod routing;
 mod sending;
+mod sketch;
+mod snapshot;
+mod state;
+mod store;
 mod types;
+mod waiters;
+mod window;
 
 #[doc = include_str!("../../docs/merge.md")]
 pub use maelstrom_derive::Merge;

@@ -9,6 +9,8 @@ use super::Peers;
 /// The options of one field. Generated code sets them, by the names of the annotation.
 #[derive(Clone, Debug)]
 pub struct Options {
+    /// The name of the field, for the log.
+    pub field: &'static str,
     /// The least time between two batches of new deltas.
     pub interval: Duration,
     /// The least time until a batch is sent again.
@@ -21,13 +23,14 @@ pub struct Options {
     pub durable: bool,
     /// The most bytes of deltas in one message, unless it has only one.
     pub message_bytes: usize,
-    /// The most memory for recent deltas. A peer that lacks older ones gets the whole state.
+    /// The most memory for recent deltas. For a peer that lacks older ones, the states are compared.
     pub buffer_bytes: usize,
 }
 
 impl Default for Options {
     fn default() -> Self {
         Self {
+            field: "",
             interval: Duration::from_millis(150),
             timeout: Duration::from_secs(1),
             peers: Peers::Tree(32),
@@ -43,6 +46,16 @@ impl Options {
     /// The longest that an acknowledgement waits for a batch to travel with. Links count time in these rounds.
     pub(super) fn round(&self) -> Duration {
         self.timeout / 2
+    }
+
+    /// The time from the start until the greeting.
+    pub(super) fn first_round(&self) -> Duration {
+        self.interval.min(self.round())
+    }
+
+    /// A state of up to this size is cheaper to send than to ask about.
+    pub(super) fn small_bytes(&self) -> usize {
+        self.message_bytes / 256
     }
 
     pub(super) fn check(&self) -> Result<()> {

@@ -1,279 +1,193 @@
-//! What one peer has yet to get: deltas are cut into batches, and each batch is sent until it is acknowledged.
-//!
-//! The receiver merges batches in any order, and keeps no account of them. All of that is here, at the sender.
+//! [`Outbox`], what one peer has yet to get: new changes from the log, what a repair finds, and reports.
 
-use std::rc::Rc;
+use std::{
+    collections::{BTreeSet, VecDeque},
+    mem,
+};
+
+use maelstrom::NodeId;
 
 use super::{
     Replica,
-    log::{Log, Position, Snapshot},
+    delta::{Delta, take_batch},
+    log::{Log, Position},
     options::Options,
-    packet::{Batch, Number},
-    replicated::{Delta, Replicated, bytes_of},
+    packet::{Answer, Number},
+    repair::Repair,
+    roster::Roster,
+    state::State,
+    window::{Lane, Load, Numbers, Window},
 };
-
-/// A batch is sent again after this many rounds, of which the first may be short.
-const ROUNDS_TO_RESEND: u8 = 3;
-/// A peer is away after this many rounds without an acknowledgement. So one lost message does not suffice.
-const ROUNDS_TO_AWAY: u8 = 5;
-
-/// No new batch is cut while this many are unacknowledged, or as many bytes as this many full messages have.
-/// A larger delta counts as one of these.
-pub(super) const MAX_BATCHES: usize = 64;
-const MAX_FULL_MESSAGES: usize = 4;
-
-/// A state below this share of a message is cheaper to send than to ask about.
-const SMALL_SHARE: usize = 256;
 
 #[derive(Debug, Hash)]
 pub(super) struct Outbox {
-    cursor: Cursor,
-    unacknowledged: Vec<Sent>,
-    /// The rounds for which an acknowledgement has been due.
-    waited: u8,
-    /// Whether the peer has to get a new batch, even if there are no deltas.
-    must_probe: bool,
-}
-
-/// Where the next batch begins.
-#[derive(Debug, Hash)]
-enum Cursor {
-    /// That is not known until the peer has said what it has.
-    Asking,
-    /// At this delta of a snapshot.
-    Snapshot(Rc<Snapshot>, usize),
-    Log(Position),
-}
-
-#[derive(Debug, Hash)]
-struct Sent {
-    batch: Batch,
-    /// The position that the peer has once it has all earlier batches.
+    pub(super) window: Window,
+    /// The position up to which the state is on its way. `None` until a repair begins.
+    cursor: Option<Position>,
+    /// The changes between the position `follows` and the cursor that are in no batch yet.
+    changes: VecDeque<Delta>,
     follows: Position,
-    rounds_left: u8,
+    repair: Option<Repair>,
+    /// The position of the last repair that was finished.
+    repaired: Position,
+    /// The nodes whose latest report is in no batch yet.
+    pub(super) unreported: BTreeSet<NodeId>,
 }
-
-/// What batches are cut from.
-pub(super) struct Source<'s> {
-    pub(super) state: &'s dyn Replicated,
-    pub(super) log: &'s Log,
-    pub(super) options: &'s Options,
-}
-
-/// Hands out the numbers of a replica's batches.
-#[derive(Debug, Default, Hash)]
-pub(super) struct Numbers(Number);
 
 impl Outbox {
     /// Returns the outbox for a peer of which nothing is known.
-    pub(super) fn new(log: &Log, options: &Options) -> Self {
-        let is_small = log.is_whole_within(options.message_bytes / SMALL_SHARE);
-        let cursor = if is_small { Cursor::Log(0) } else { Cursor::Asking };
-
-        Self { cursor, unacknowledged: Vec::new(), waited: 0, must_probe: !is_small }
+    pub(super) fn new(log: &Log, roster: &Roster, options: &Options) -> Self {
+        Self {
+            window: Window::new(),
+            cursor: log.is_whole_within(options.small_bytes()).then_some(0),
+            changes: VecDeque::new(),
+            follows: 0,
+            repair: None,
+            repaired: 0,
+            unreported: roster.reported().cloned().collect(),
+        }
     }
 
     /// Returns the position up to which the peer is known to have the state.
     pub(super) fn known(&self) -> Position {
-        let in_flight = self.unacknowledged.iter().filter(|sent| !sent.is_probe());
-        in_flight.map(|sent| sent.follows).fold(self.cursor.position(), Position::min)
-    }
-
-    pub(super) fn is_asking(&self) -> bool {
-        matches!(self.cursor, Cursor::Asking)
-    }
-
-    pub(super) fn is_away(&self) -> bool {
-        self.waited >= ROUNDS_TO_AWAY
-    }
-
-    /// Whether it has sent something, or is about to, that needs an acknowledgement.
-    pub(super) fn is_waiting(&self) -> bool {
-        self.must_probe || !self.unacknowledged.is_empty()
-    }
-
-    /// Returns the snapshot that it is sending.
-    pub(super) fn snapshot(&self) -> Option<&Rc<Snapshot>> {
-        match &self.cursor {
-            Cursor::Snapshot(snapshot, _) => Some(snapshot),
-            Cursor::Asking | Cursor::Log(_) => None,
+        match (self.cursor, self.window.loads(Lane::Changes).next()) {
+            _ if self.repair.is_some() => self.repaired,
+            (None, _) => self.repaired,
+            (_, Some(Load::Changes { follows, .. })) => *follows,
+            _ if !self.changes.is_empty() => self.follows,
+            (Some(cursor), _) => cursor,
         }
     }
 
-    /// Goes on with the deltas since a position that the peer has.
-    pub(super) fn resume_at(&mut self, position: Position) {
-        self.cursor = Cursor::Log(position);
+    pub(super) fn owes_reports(&self) -> bool {
+        !self.unreported.is_empty() || !self.window.is_empty(Lane::Reports)
     }
 
-    /// Goes on with the whole state.
-    pub(super) fn resume_with(&mut self, snapshot: Rc<Snapshot>) {
-        self.cursor = Cursor::Snapshot(snapshot, 0);
+    /// Whether the next interval has something to do.
+    pub(super) fn has_news(&self, log: &Log, peer: Option<&Replica>) -> bool {
+        self.needs_repair(log, peer) || self.uncollected_since(log).is_some() || self.can_report()
     }
 
-    pub(super) fn probe(&mut self) {
-        self.must_probe = true;
-    }
+    /// Takes the changes and reports since the last interval.
+    pub(super) fn collect(
+        &mut self,
+        state: &State,
+        roster: &Roster,
+        peer: Option<&Replica>,
+        numbers: &mut Numbers,
+    ) {
+        if let Some(cursor) = self.uncollected_since(&state.log) {
+            // A delta does not go back to where it came from (Enes and others).
+            let entries = state.log.since(cursor).filter(|entry| !entry.is_from(peer));
 
-    pub(super) fn acknowledge(&mut self, numbers: &[Number]) {
-        let before = self.unacknowledged.len();
-        self.unacknowledged.retain(|sent| !numbers.contains(&sent.batch.0));
+            self.changes = state.store.join(entries).into();
+            self.follows = cursor;
+            self.cursor = Some(state.log.head());
+        }
 
-        if self.unacknowledged.len() < before {
-            self.waited = 0;
+        if self.can_report() {
+            let reports = roster.reports(mem::take(&mut self.unreported));
+            self.window.add(Load::Reports(reports), numbers);
         }
     }
 
-    pub(super) fn next_round(&mut self, log: &Log) {
-        if self.unacknowledged.is_empty() {
+    /// Begins a repair if the log does not have all that the peer may lack.
+    pub(super) fn repair_if_needed(&mut self, state: &mut State, peer: Option<&Replica>, options: &Options) {
+        if !self.needs_repair(&state.log, peer) {
             return;
         }
 
-        self.waited = ROUNDS_TO_AWAY.min(self.waited + 1);
-        for sent in &mut self.unacknowledged {
-            sent.rounds_left = sent.rounds_left.saturating_sub(1);
+        let snapshot = state.snapshot();
+        self.cursor = Some(snapshot.position);
+        self.repair = Some(Repair::new(snapshot, options.small_bytes()));
+    }
+
+    /// Cuts batches, as far as there is room for them.
+    pub(super) fn fill(&mut self, message_bytes: usize, numbers: &mut Numbers) {
+        while !self.changes.is_empty() && self.window.has_room(Lane::Changes, message_bytes) {
+            let deltas = take_batch(&mut self.changes, message_bytes);
+            self.window.add(Load::Changes { deltas, follows: self.follows }, numbers);
         }
 
-        if self.is_away() {
-            self.must_probe |= !self.unacknowledged.iter().any(Sent::is_probe);
+        let Some(repair) = &mut self.repair else { return };
+        while self.window.has_room(Lane::Repair, message_bytes) {
+            let load = match repair.unasked.pop() {
+                Some(slice) => Load::Question(slice.clone(), repair.snapshot.question(slice)),
+                None if self.window.questions().next().is_some() || repair.is_done() => break,
+                None => Load::Missing(take_batch(repair.missing(), message_bytes)),
+            };
+            self.window.add(load, numbers);
+        }
+        self.end_finished_repair();
+    }
 
-            // Otherwise each peer that is away could keep a snapshot of its own in memory.
-            if self.snapshot().is_some_and(|snapshot| !log.covers(snapshot.position)) {
-                self.cursor = Cursor::Asking;
+    /// A question is acknowledged at once, with its answer. So no message acknowledges two.
+    pub(super) fn acknowledge(&mut self, numbers: &[Number], answer: Option<&Answer>) {
+        for &number in numbers {
+            if let Some(Load::Question(slice, _)) = self.window.acknowledge(number) {
+                self.repair.as_mut().expect("its questions end with a repair").learn(slice, answer);
             }
         }
+        self.end_finished_repair();
     }
 
-    /// Whether [`fill`](Self::fill) has something to do.
-    pub(super) fn can_fill(&self, log: &Log, options: &Options) -> bool {
-        let has_more = match self.cursor {
-            Cursor::Asking => false,
-            Cursor::Snapshot(..) => true,
-            Cursor::Log(position) => position < log.head(),
-        };
-        let size = |sent: &Sent| bytes_of(&sent.batch.1).min(options.message_bytes);
-        let bytes = || self.unacknowledged.iter().map(size).sum::<usize>();
+    pub(super) fn next_round(&mut self, log: &Log) {
+        self.window.next_round();
 
-        has_more
-            && !self.is_away()
-            && self.unacknowledged.len() < MAX_BATCHES
-            && bytes() < MAX_FULL_MESSAGES * options.message_bytes
+        // Otherwise each peer that is away could keep a snapshot of its own in memory.
+        if self.window.is_away() && self.covered_cursor(log).is_none() {
+            self.window.clear(Lane::Repair);
+            self.repair = None;
+            self.changes = VecDeque::new();
+            self.cursor = None;
+        }
     }
 
-    /// Cuts new batches, as far as there is room for them. Returns whether there were any.
-    pub(super) fn fill(
-        &mut self,
-        source: &Source<'_>,
-        peer: Option<&Replica>,
-        numbers: &mut Numbers,
-    ) -> bool {
-        let before = self.unacknowledged.len();
+    /// Returns all that the peer may lack, for a node that stops and can't wait for answers.
+    pub(super) fn take_pending(&mut self, state: &mut State, peer: Option<&Replica>) -> VecDeque<Delta> {
+        if self.cursor.is_some_and(|cursor| !state.log.covers(cursor)) {
+            return state.store.compact().into();
+        }
 
-        while self.can_fill(source.log, source.options) {
-            let follows = self.cursor.position();
-            let deltas = self.cursor.advance(source, peer);
+        let mut pending = mem::take(&mut self.changes);
+        let in_flight = self.window.loads(Lane::Changes).chain(self.window.loads(Lane::Repair));
+        pending.extend(in_flight.flat_map(Load::deltas).cloned());
 
-            if !deltas.is_empty() {
-                self.add(deltas, follows, numbers);
+        let entries = state.log.since(self.cursor.unwrap_or(state.log.start()));
+        pending.extend(state.store.join(entries.filter(|it| !it.is_from(peer))));
+
+        if let Some(repair) = &mut self.repair {
+            for slice in self.window.questions().chain(mem::take(&mut repair.unasked)) {
+                repair.send_whole(slice);
             }
-            self.must_probe |= self.is_asking();
+            pending.append(repair.missing());
         }
-        self.unacknowledged.len() > before
+        pending
     }
 
-    /// Returns the batches to send now. A peer that is away gets only a probe.
-    pub(super) fn take_due(&mut self, numbers: &mut Numbers) -> Vec<Batch> {
-        if self.must_probe {
-            // The acknowledgement of an older probe would not show that the peer has seen the present header.
-            self.unacknowledged.retain(|sent| !sent.is_probe());
-            self.add(Vec::new(), 0, numbers);
-        }
-
-        let is_away = self.is_away();
-        let is_due = |sent: &&mut Sent| sent.rounds_left == 0 && (sent.is_probe() || !is_away);
-        let send = |sent: &mut Sent| {
-            sent.rounds_left = ROUNDS_TO_RESEND;
-            sent.batch.clone()
-        };
-        self.unacknowledged.iter_mut().filter(is_due).map(send).collect()
+    /// A peer that was never heard may not exist, and is not worth a snapshot.
+    fn needs_repair(&self, log: &Log, peer: Option<&Replica>) -> bool {
+        peer.is_some() && self.repair.is_none() && self.covered_cursor(log).is_none()
     }
 
-    fn add(&mut self, deltas: Vec<Delta>, follows: Position, numbers: &mut Numbers) {
-        numbers.0 += 1;
-        self.unacknowledged.push(Sent { batch: (numbers.0, deltas), follows, rounds_left: 0 });
-        self.must_probe = false;
+    fn covered_cursor(&self, log: &Log) -> Option<Position> {
+        self.cursor.filter(|cursor| log.covers(*cursor))
     }
-}
 
-impl Cursor {
-    /// Returns the position up to which all of the state is in batches.
-    fn position(&self) -> Position {
-        match self {
-            Self::Log(position) => *position,
-            Self::Asking | Self::Snapshot(..) => 0,
+    /// While the link is slower than the changes, they stay in the log. The more are collected at once, the more are superseded.
+    fn uncollected_since(&self, log: &Log) -> Option<Position> {
+        self.covered_cursor(log).filter(|cursor| self.changes.is_empty() && *cursor < log.head())
+    }
+
+    fn can_report(&self) -> bool {
+        !self.unreported.is_empty() && self.window.is_empty(Lane::Reports)
+    }
+
+    fn end_finished_repair(&mut self) {
+        let is_acknowledged = self.window.is_empty(Lane::Repair);
+
+        if let Some(repair) = self.repair.take_if(|repair| is_acknowledged && repair.is_done()) {
+            self.repaired = repair.snapshot.position;
         }
     }
-
-    /// Moves past the deltas of one message, and returns them.
-    fn advance(&mut self, source: &Source<'_>, peer: Option<&Replica>) -> Vec<Delta> {
-        let max_bytes = source.options.message_bytes;
-
-        match self {
-            Self::Snapshot(snapshot, next) => {
-                let (deltas, count) = take(snapshot.deltas[*next..].iter().map(Some), max_bytes);
-                *next += count;
-
-                if *next == snapshot.deltas.len() {
-                    *self = Self::Log(snapshot.position);
-                }
-                deltas
-            }
-            Self::Log(position) if source.log.covers(*position) => {
-                // A delta does not go back to where it came from (Enes and others).
-                let entries = source.log.since(*position);
-                let unknown = entries.map(|entry| (!entry.is_from(peer)).then_some(&entry.delta));
-
-                let (deltas, count) = take(unknown, max_bytes);
-                *position += count as u64;
-                joined(deltas, source.state)
-            }
-            Self::Log(_) | Self::Asking => {
-                *self = Self::Asking;
-                Vec::new()
-            }
-        }
-    }
-}
-
-impl Sent {
-    fn is_probe(&self) -> bool {
-        self.batch.1.is_empty()
-    }
-}
-
-/// Takes deltas up to a size, but at least one. Returns them, and how many items that has used.
-fn take<'d>(items: impl Iterator<Item = Option<&'d Delta>>, max_bytes: usize) -> (Vec<Delta>, usize) {
-    let mut deltas = Vec::new();
-    let mut bytes = 0;
-    let mut count = 0;
-
-    for item in items {
-        bytes += item.map_or(0, Delta::bytes);
-        if bytes > max_bytes && !deltas.is_empty() {
-            break;
-        }
-
-        deltas.extend(item.cloned());
-        count += 1;
-    }
-    (deltas, count)
-}
-
-/// Of a hundred steps of a counter, only the last has to travel.
-fn joined(deltas: Vec<Delta>, state: &dyn Replicated) -> Vec<Delta> {
-    if deltas.len() < 2 {
-        return deltas;
-    }
-
-    let joined = state.join(&deltas);
-    if bytes_of(&joined) < bytes_of(&deltas) { joined } else { deltas }
 }

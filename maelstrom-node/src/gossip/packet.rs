@@ -1,58 +1,99 @@
 //! What the one message of the protocol consists of. `docs/wire.md` shows its JSON.
 
+use maelstrom::{Bytes, NodeId};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-use super::{Replica, log::Position, replicated::Delta};
+use super::{delta::Delta, log::Position, roster::Report};
 
 /// The number of a batch. A replica uses each once, whichever peer gets it.
 pub(super) type Number = u64;
 
+/// The number of batches whose acknowledgement nothing waits for.
+pub(super) const UNTRACKED: Number = 0;
+
 /// Deltas that the receiver acknowledges by their number. A batch without deltas is a *probe*.
 pub(super) type Batch = (Number, Vec<Delta>);
 
-/// The states of other replicas that a replica is known to include.
-pub(super) type Summary = Vec<(Replica, Position)>;
+/// The first and the last id of some deltas, and a checksum of the sender's ids in that range.
+pub(super) type Question = (u64, u64, u64);
+
+/// The number of ids in the range of a question. Unless there are none or the checksum fits, a sketch of them follows.
+pub(super) type Answer = (usize, Option<Bytes>);
+
+pub(super) type Reports = Vec<(NodeId, Report)>;
+
+/// What a message has besides its header and its acknowledgements.
+#[derive(Default)]
+pub(super) struct Content {
+    pub(super) batch: Option<Batch>,
+    pub(super) reports: Reports,
+    pub(super) question: Option<Question>,
+    pub(super) answer: Option<Answer>,
+    /// Tells a peer of an earlier release, which [asks](Header::asks), to send its whole state.
+    pub(super) wants_all: bool,
+}
 
 /// Why one end has a link.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) enum Tie {
     /// It always wants the link, and so greets the other end after a restart.
     Neighbour,
-    /// It wants the link while some node is away.
-    Detour,
+    /// It wants the link for now: as a detour, or to count replicas.
+    Extra,
     /// It only serves the other end.
+    #[default]
     Guest,
 }
 
+/// How much of the sender's state the receiver has got since they met.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub(super) enum Transfer {
+    Partial,
+    /// All that the sender had then. The sender may have just started too.
+    Own,
+    /// Also what the sender's other peers had.
+    Complete,
+}
+
 /// What every message says about its link.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, Default)]
 pub struct Header {
-    /// The [life](Replica) of the sender.
+    /// The [life](super::Replica) of the sender.
     pub(super) life: u64,
-    /// The life of the receiver that `known` and the acknowledgements are meant for.
+    /// The life of the receiver that `transfer` and the acknowledgements are meant for.
     pub(super) your_life: Option<u64>,
     /// The position of the sender's state.
     pub(super) head: Position,
-    /// The position up to which the receiver has the sender's state.
-    pub(super) known: Position,
     pub(super) tie: Tie,
-    /// Whether the sender has deltas that another of its peers has not acknowledged.
-    pub(super) is_busy: bool,
-    /// Whether the sender needs a [`Summary`].
+    pub(super) transfer: Option<Transfer>,
+    /// Whether the receiver has to notice if the sender fails, since others depend on that.
+    pub(super) needs_watching: bool,
+    /// Whether a handler waits for the acknowledgement.
+    pub(super) is_urgent: bool,
+    /// Only from an earlier release, in place of `transfer`: the position up to which the receiver has the sender's state.
+    pub(super) known: Position,
+    /// Only from an earlier release: whether the sender waits to be told what the receiver has.
     pub(super) asks: bool,
+}
+
+const TIES: [(Tie, char); 2] = [(Tie::Extra, 'd'), (Tie::Guest, 'g')];
+const TRANSFERS: [(Transfer, char); 3] =
+    [(Transfer::Partial, '0'), (Transfer::Own, '1'), (Transfer::Complete, '2')];
+
+impl Content {
+    pub(super) fn batch(number: Number, deltas: Vec<Delta>) -> Self {
+        Self { batch: Some((number, deltas)), ..Self::default() }
+    }
 }
 
 /// It is most of a typical message, so it is a list, and its flags are letters.
 impl Serialize for Header {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let flags = [
-            (self.asks, 'a'),
-            (self.is_busy, 'b'),
-            (self.tie == Tie::Detour, 'd'),
-            (self.tie == Tie::Guest, 'g'),
-        ];
-        let flags: String =
-            flags.into_iter().filter_map(|(is_set, letter)| is_set.then_some(letter)).collect();
+        let flags = [(self.needs_watching, 'b'), (self.is_urgent, 'u')]
+            .into_iter()
+            .chain(TIES.map(|(tie, letter)| (self.tie == tie, letter)))
+            .chain(TRANSFERS.map(|(transfer, letter)| (self.transfer == Some(transfer), letter)));
+        let flags: String = flags.filter_map(|(is_set, letter)| is_set.then_some(letter)).collect();
 
         (self.life, self.your_life, self.head, self.known, flags).serialize(serializer)
     }
@@ -63,21 +104,20 @@ impl<'de> Deserialize<'de> for Header {
         let (life, your_life, head, known, flags): (_, _, _, _, String) =
             Deserialize::deserialize(deserializer)?;
 
-        let tie = if flags.contains('d') {
-            Tie::Detour
-        } else if flags.contains('g') {
-            Tie::Guest
-        } else {
-            Tie::Neighbour
-        };
         Ok(Self {
             life,
             your_life,
             head,
+            tie: find_flag(&TIES, &flags).unwrap_or(Tie::Neighbour),
+            transfer: find_flag(&TRANSFERS, &flags),
+            needs_watching: flags.contains('b'),
+            is_urgent: flags.contains('u'),
             known,
-            tie,
-            is_busy: flags.contains('b'),
             asks: flags.contains('a'),
         })
     }
+}
+
+fn find_flag<T: Copy>(meanings: &[(T, char)], flags: &str) -> Option<T> {
+    meanings.iter().find(|(_, letter)| flags.contains(*letter)).map(|(meaning, _)| *meaning)
 }

@@ -1,111 +1,72 @@
-//! The state and its deltas as the protocol sees them: without their types.
-//!
-//! So one copy of the protocol serves all types, and it knows the size of each delta.
+//! The state as the protocol sees it: without its type. So one copy of the protocol serves all types.
 
-use std::{
-    any::{Any, type_name},
-    error::Error as _,
-    fmt,
-    hash::{Hash, Hasher},
-    rc::Rc,
-};
+use std::any::Any;
 
-use maelstrom::storage::Json;
-use serde::{Deserialize, Deserializer, Serialize, Serializer, de::DeserializeOwned};
-use serde_json::value::{RawValue, to_raw_value};
+use super::{Merge, delta::Delta};
 
-use super::Merge;
-
-/// A delta as JSON.
-#[derive(Clone)]
-pub struct Delta(Rc<RawValue>);
+/// A [`Merge::Delta`] of the state's type.
+pub(super) type Decoded = Box<dyn Any>;
 
 /// Any [`Merge`].
 pub(super) trait Replicated: Any {
-    fn merge_json(&mut self, delta: &Delta) -> serde_json::Result<bool>;
+    /// Returns a delta in this version's type, and as this version would write it.
+    fn decode(&self, delta: &Delta) -> serde_json::Result<(Decoded, Delta)>;
+
+    /// Merges a delta. If that changes the state, it adds the delta to `changes`, for `on_change`.
+    fn merge_decoded(&mut self, delta: Decoded, changes: Option<&mut Vec<Decoded>>) -> bool;
+
+    /// Merges a delta that was decoded before.
+    fn merge_again(&mut self, delta: &Delta) -> bool;
 
     fn to_deltas(&self) -> Vec<Delta>;
 
-    /// Returns deltas with the same effect as these, without those that others supersede.
-    fn join(&self, deltas: &[Delta]) -> Vec<Delta>;
+    /// Returns an empty state of the same type.
+    fn empty(&self) -> Box<dyn Replicated>;
+
+    fn duplicate(&self) -> Box<dyn Replicated>;
 }
 
 impl<T: Merge> Replicated for T {
-    fn merge_json(&mut self, delta: &Delta) -> serde_json::Result<bool> {
-        Ok(self.merge(delta.read()?))
+    fn decode(&self, delta: &Delta) -> serde_json::Result<(Decoded, Delta)> {
+        let decoded: T::Delta = delta.decode()?;
+        let copy = Delta::encode(&decoded);
+
+        Ok((Box::new(decoded), copy))
+    }
+
+    fn merge_decoded(&mut self, delta: Decoded, changes: Option<&mut Vec<Decoded>>) -> bool {
+        let mut delta = typed::<T>(delta);
+        let Some(changes) = changes else { return self.merge(delta) };
+
+        self.annotate(&mut delta);
+        let has_changed = self.merge(delta.clone());
+        if has_changed {
+            changes.push(Box::new(delta));
+        }
+        has_changed
+    }
+
+    fn merge_again(&mut self, delta: &Delta) -> bool {
+        self.merge(delta.decode().expect("it was decoded before"))
     }
 
     fn to_deltas(&self) -> Vec<Delta> {
-        self.deltas().map(|delta| Delta::of(&delta)).collect()
+        self.deltas().map(|delta| Delta::encode(&delta)).collect()
     }
 
-    fn join(&self, deltas: &[Delta]) -> Vec<Delta> {
-        let mut joined = T::default();
-        for delta in deltas {
-            joined.merge(delta.read_again());
+    fn empty(&self) -> Box<dyn Replicated> {
+        Box::new(T::default())
+    }
+
+    fn duplicate(&self) -> Box<dyn Replicated> {
+        let mut copy = T::default();
+        for delta in self.deltas() {
+            copy.merge(delta);
         }
-        joined.to_deltas()
+        Box::new(copy)
     }
 }
 
-impl Delta {
-    /// # Panics
-    /// If it is no JSON, such as a map with tuples as keys. That is a mistake in its type.
-    pub(super) fn of<D: Serialize>(delta: &D) -> Self {
-        match write_delta(delta) {
-            Ok(json) => Self(json.into()),
-            Err(error) => panic!("a delta of type `{}` can't be written as JSON: {error}", type_name::<D>()),
-        }
-    }
-
-    fn read<D: DeserializeOwned>(&self) -> serde_json::Result<D> {
-        serde_json::from_str(self.0.get())
-    }
-
-    /// Reads a delta that was merged.
-    pub(super) fn read_again<D: DeserializeOwned>(&self) -> D {
-        self.read().expect("it was read before")
-    }
-
-    /// Returns its size in a message, with the comma.
-    pub(super) fn bytes(&self) -> usize {
-        self.0.get().len() + 1
-    }
-}
-
-/// Returns the JSON of a delta, or why it has none.
-pub(super) fn write_delta<D: Serialize>(delta: &D) -> Result<Box<RawValue>, String> {
-    to_raw_value(delta).map_err(|error| {
-        // The runtime's serializer names the remedy. It also refuses more, so it only explains.
-        let explained = Json::of(delta).err();
-        explained.as_ref().and_then(|explained| explained.source()).unwrap_or(&error).to_string()
-    })
-}
-
-pub(super) fn bytes_of(deltas: &[Delta]) -> usize {
-    deltas.iter().map(Delta::bytes).sum()
-}
-
-impl fmt::Debug for Delta {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.0.get().fmt(f)
-    }
-}
-
-impl Hash for Delta {
-    fn hash<H: Hasher>(&self, hasher: &mut H) {
-        self.0.get().hash(hasher);
-    }
-}
-
-impl Serialize for Delta {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        self.0.serialize(serializer)
-    }
-}
-
-impl<'de> Deserialize<'de> for Delta {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        Box::<RawValue>::deserialize(deserializer).map(|json| Self(json.into()))
-    }
+pub(super) fn typed<T: Merge>(delta: Decoded) -> T::Delta {
+    *delta.downcast().expect("a state of this type has decoded it")
 }

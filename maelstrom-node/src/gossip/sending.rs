@@ -5,8 +5,11 @@ use std::mem;
 use maelstrom::{Context, NodeId};
 
 use super::{
+    Replica,
+    delta::take_batch,
     gossiper::{Gossiper, Memory},
-    packet::{Batch, Summary},
+    link::Link,
+    packet::{Content, Header, Number, Transfer, UNTRACKED},
 };
 
 /// When acknowledgements are sent.
@@ -16,59 +19,149 @@ pub(super) enum Acks {
     Alone,
 }
 
+/// What the header of one link says about all of them.
+#[derive(Clone, Copy)]
+struct Survey {
+    /// The number of peers to which deltas are on their way.
+    behind: usize,
+    /// The number of peers that are yet to send their state.
+    awaited: usize,
+    owes_reports: bool,
+}
+
 impl Gossiper {
-    /// Acknowledges the present message at once.
-    pub(super) fn answer(&mut self, ctx: &Context<Self>, with_summary: bool) {
-        let summary = with_summary.then(|| self.summary());
-        let behind = self.count_behind();
+    /// Sends an answer to the present message, if there is one, and the batches for which that message has made room.
+    pub(super) fn respond(&mut self, ctx: &Context<Self>, answer: Option<Content>) {
+        self.fill(ctx.sender());
+        let due = self.open_link(ctx.sender()).outbox.window.take_due();
 
-        self.send(ctx, ctx.sender(), behind, None, summary);
-    }
-
-    /// Drops the link to the present message's sender.
-    pub(super) fn say_goodbye(&mut self, ctx: &Context<Self>) {
-        if !self.link(ctx.sender()).acks.is_empty() {
-            self.answer(ctx, false);
-        }
-        self.memory.links.remove(ctx.sender());
-    }
-
-    pub(super) fn send_to_all(&mut self, ctx: &Context<Self>, acks: Acks) {
-        let behind = self.count_behind();
-        let nodes: Vec<NodeId> = self.memory.links.keys().cloned().collect();
-
-        for node in &nodes {
-            let Memory { links, numbers, .. } = &mut self.memory;
-            let batches = links.get_mut(node).map(|link| link.outbox.take_due(numbers)).unwrap_or_default();
-
-            for batch in batches {
-                self.send(ctx, node, behind, Some(batch), None);
-            }
-            if acks == Acks::Alone && !self.link(node).acks.is_empty() {
-                self.send(ctx, node, behind, None, None);
+        if answer.is_some() || !due.is_empty() {
+            let survey = self.survey();
+            for content in answer.into_iter().chain(due) {
+                self.send(ctx, ctx.sender(), survey, content);
             }
         }
     }
 
-    /// Sends one message, with all acknowledgements for its receiver. `behind` peers may lack deltas.
-    fn send(
-        &mut self,
+    /// Returns whether it has sent more than probes and acknowledgements.
+    pub(super) fn send_to_all(&mut self, ctx: &Context<Self>, acks: Acks) -> bool {
+        let survey = self.survey();
+        let mut has_sent_news = false;
+
+        for node in &self.linked_nodes() {
+            self.fill(node);
+
+            let link = self.memory.links.get_mut(node).expect("the node has a link");
+            link.outbox.window.add_probe(&mut self.memory.numbers);
+
+            let mut due = link.outbox.window.take_due();
+            if due.is_empty() && acks == Acks::Alone && !link.acks.is_empty() {
+                due.push(Content::default());
+            }
+
+            for content in due {
+                has_sent_news |= !content.reports.is_empty() || content.question.is_some();
+                has_sent_news |= content.batch.as_ref().is_some_and(|(_, deltas)| !deltas.is_empty());
+                self.send(ctx, node, survey, content);
+            }
+        }
+        has_sent_news
+    }
+
+    /// Sends each peer all that it may lack, once.
+    pub(super) fn send_pending(&mut self, ctx: &Context<Self>) {
+        let survey = self.survey();
+
+        for node in &self.linked_nodes() {
+            let link = self.memory.links.get_mut(node).expect("the node has a link");
+            let mut pending = link.outbox.take_pending(&mut self.memory.state, link.peer.as_ref());
+
+            // The outbox no longer tells what the peer has.
+            let header = Header { transfer: Some(Transfer::Partial), ..self.header(node, survey) };
+
+            while !pending.is_empty() {
+                let deltas = take_batch(&mut pending, self.options.message_bytes);
+                self.transmit(ctx, node, header, Vec::new(), Content::batch(UNTRACKED, deltas));
+            }
+        }
+    }
+
+    /// Probes the unreachable members whose turn it is. An answer makes a spare link, which routing then finds.
+    pub(super) fn search(&mut self, ctx: &Context<Self>) {
+        let header = Header { life: self.memory.me.life(), ..Header::default() };
+
+        for node in self.memory.search.next_turn() {
+            if !self.memory.links.contains_key(&node) {
+                self.transmit(ctx, &node, header, Vec::new(), Content::batch(UNTRACKED, Vec::new()));
+            }
+        }
+    }
+
+    pub(super) fn has_news_for(&self, link: &Link) -> bool {
+        link.is_in_use() && link.outbox.has_news(&self.memory.state.log, link.peer.as_ref())
+    }
+
+    fn linked_nodes(&self) -> Vec<NodeId> {
+        self.memory.links.keys().cloned().collect()
+    }
+
+    fn fill(&mut self, node: &NodeId) {
+        if let Some(link) = self.memory.links.get_mut(node).filter(|link| link.is_in_use()) {
+            link.outbox.fill(self.options.message_bytes, &mut self.memory.numbers);
+        }
+    }
+
+    /// Sends one message on a link, with all acknowledgements for its receiver.
+    fn send(&mut self, ctx: &Context<Self>, to: &NodeId, survey: Survey, content: Content) {
+        let header = self.header(to, survey);
+        let acks = mem::take(&mut self.open_link(to).acks);
+
+        self.transmit(ctx, to, header, acks, content);
+    }
+
+    fn transmit(
+        &self,
         ctx: &Context<Self>,
         to: &NodeId,
-        behind: usize,
-        batch: Option<Batch>,
-        has: Option<Summary>,
+        header: Header,
+        acks: Vec<Number>,
+        content: Content,
     ) {
-        let acks = mem::take(&mut self.link(to).acks);
-        let Memory { me, log, links, .. } = &self.memory;
-        let link = &links[to];
+        let Content { batch, reports, question, answer, wants_all } = content;
+        let is_introduced = self.memory.links.get(to).is_some_and(|link| link.is_confirmed);
+        let roster = (!is_introduced).then(|| self.memory.roster.checksum());
 
-        let is_busy = self.options.peers.heals() && behind > usize::from(link.is_behind(log));
-        ctx.peer(to).gossip(link.header(me, log, is_busy), acks, batch, has);
+        ctx.peer(to).gossip(header, acks, batch, question, answer, roster, reports, wants_all.then(Vec::new));
     }
 
-    fn count_behind(&self) -> usize {
-        let Memory { log, links, .. } = &self.memory;
-        links.values().filter(|link| link.is_behind(log)).count()
+    fn header(&mut self, to: &NodeId, survey: Survey) -> Header {
+        let Memory { me, state, roster, links, search, waiters, .. } = &mut self.memory;
+        let link = links.get_mut(to).expect("the node has a link");
+
+        // If a relay fails, it is up to its peers to find another way.
+        let is_relaying = survey.owes_reports || survey.behind > usize::from(link.is_behind(&state.log));
+        let awaits_others = search.is_promising() || survey.awaited > usize::from(link.awaits(Transfer::Own));
+        let has_all_others = waiters.is_caught_up() || !awaits_others;
+
+        Header {
+            life: me.life(),
+            your_life: link.peer.as_ref().map(Replica::life),
+            head: state.log.head(),
+            tie: link.tie(),
+            transfer: Some(link.transferred(&state.log, has_all_others)),
+            needs_watching: is_relaying && self.options.peers.heals() || roster.starts_alone(),
+            is_urgent: waiters.need_acks(),
+            ..Header::default()
+        }
+    }
+
+    fn survey(&self) -> Survey {
+        let Memory { state, links, .. } = &self.memory;
+
+        Survey {
+            behind: links.values().filter(|link| link.is_behind(&state.log)).count(),
+            awaited: links.values().filter(|link| link.awaits(Transfer::Own)).count(),
+            owes_reports: links.values().any(|link| link.is_in_use() && link.outbox.owes_reports()),
+        }
     }
 }

@@ -32,7 +32,8 @@ fn copy_reliable() {
 }
 
 fn copy_gossip() {
-    let modules = "disk edit field generated gossiper link log options outbox packet peers replica replicated resuming sending";
+    let modules = "delta detours disk edit field generated gossiper link log options outbox packet peers repair replica replicated \
+                   roster routing sending sketch snapshot state store waiters window";
     let mut copy = Copy::of("gossip", modules);
 
     for mistake in gossip::MISTAKES {

@@ -20,6 +20,7 @@ struct Shop {
     cart: Gossip<OrSet<String>>,
     visits: Gossip<Counter>,
     inserted: Vec<String>,
+    removed: Vec<String>,
 }
 
 #[maelstrom::node(gossip(cart(on_change = cart_changed, interval = 20ms), visits(peers = Peers::All)))]
@@ -44,6 +45,7 @@ impl Shop {
     #[event]
     fn cart_changed(&mut self, deltas: Vec<maelstrom::gossip::OrSetDelta<String>>) {
         self.inserted.extend(deltas.iter().filter_map(|delta| delta.inserted().cloned()));
+        self.removed.extend(deltas.iter().flat_map(maelstrom::gossip::OrSetDelta::removed).cloned());
     }
 }
 
@@ -76,6 +78,7 @@ fn counters_and_removals_stay_right_when_a_node_restarts_empty() {
         .nodes(3)
         .time_limit(10 * SETTLED)
         .scenario(script)
+        .eventually("the hub was told of the removal", |nodes| nodes[0].removed == ["egg"])
         .seeds(0..5)
         .run()
         .assert_valid();

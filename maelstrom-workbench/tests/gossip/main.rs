@@ -8,6 +8,8 @@ mod generated;
 #[expect(dead_code, reason = "the build script reads the rest")]
 mod mistakes;
 mod rename;
+mod verbatim;
+mod waiting;
 mod wire;
 
 /// The checks of `protocol.rs`, on the runtime as it is.

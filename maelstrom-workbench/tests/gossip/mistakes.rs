@@ -24,8 +24,8 @@ pub(crate) const MISTAKES: &[Mistake] = &[
     },
     Mistake {
         name: "an acknowledgement counts for all batches",
-        right: "!numbers.contains(&sent.batch.0)",
-        wrong: "numbers.is_empty()",
+        right: "self.unacknowledged.remove(index)",
+        wrong: "std::mem::take(&mut self.unacknowledged).remove(index)",
         found_by: "deep_a_state_in_pieces_arrives_in_every_order",
     },
     Mistake {
@@ -36,8 +36,8 @@ pub(crate) const MISTAKES: &[Mistake] = &[
     },
     Mistake {
         name: "a late message of an earlier life has the last word",
-        right: "*self = Self::new(self.mine, log, options);\n            self.outbox.probe()",
-        wrong: "*self = Self::new(self.mine, log, options)",
+        right: "*self = Self { mine: self.mine, ..Self::new(new_outbox()) };\n            self.outbox.window.probe()",
+        wrong: "*self = Self { mine: self.mine, ..Self::new(new_outbox()) }",
         found_by: "a_late_message_of_an_earlier_life_does_no_harm_in_every_order",
     },
     Mistake {
@@ -48,7 +48,7 @@ pub(crate) const MISTAKES: &[Mistake] = &[
     },
     Mistake {
         name: "a durable change is not stored",
-        right: "disk.store(ctx.storage(), &delta, state)",
+        right: "disk.store(ctx.storage(), &delta, &mut self.store)",
         wrong: "()",
         found_by: "a_durable_change_survives_in_every_order",
     },
@@ -60,26 +60,26 @@ pub(crate) const MISTAKES: &[Mistake] = &[
     },
     Mistake {
         name: "nobody watches a hub that has deltas to pass on",
-        right: "may_be_forgotten || self.is_busy",
+        right: "may_be_forgotten || self.needs_watching",
         wrong: "may_be_forgotten",
         found_by: "the_loss_of_a_hub_heals_in_every_order",
     },
     Mistake {
-        name: "changes during the transfer of a snapshot are skipped",
-        right: "Self::Log(snapshot.position)",
-        wrong: "Self::Log(source.log.head())",
-        found_by: "deep_no_search_finds_a_difference",
+        name: "changes since a snapshot are skipped",
+        right: "Some(snapshot.position)",
+        wrong: "Some(state.log.head())",
+        found_by: "a_shared_snapshot_misses_no_change",
     },
     Mistake {
         name: "a detour assumes that both ends had the same from the hub",
-        right: "link.included_in(theirs)",
-        wrong: "link.included_in(Position::MAX)",
+        right: "checksum(ids) != their_checksum",
+        wrong: "false",
         found_by: "a_detour_brings_what_the_hub_gave_only_to_some",
     },
     Mistake {
         name: "a detour carries the whole state",
-        right: "position.unwrap_or(0)",
-        wrong: "0",
+        right: "repair.snapshot.bytes <= small_bytes",
+        wrong: "true",
         found_by: "a_detour_carries_only_the_difference",
     },
     Mistake {
@@ -89,9 +89,27 @@ pub(crate) const MISTAKES: &[Mistake] = &[
         found_by: "a_delta_crosses_each_link_of_a_tree_once",
     },
     Mistake {
-        name: "a node that has joined relies on a greeting",
-        right: "self.mine != Tie::Guest && self.theirs != Tie::Neighbour",
+        name: "only its neighbours know of a node that has joined",
+        right: "their_checksum != self.checksum",
         wrong: "false",
         found_by: "a_node_that_joins_is_not_forgotten",
+    },
+    Mistake {
+        name: "nobody watches the only founder",
+        right: "roster.starts_alone()",
+        wrong: "false",
+        found_by: "the_only_founder_is_found_again",
+    },
+    Mistake {
+        name: "always the same node looks for an unreachable one",
+        right: "(self.turn + 1) % period",
+        wrong: "0",
+        found_by: "any_path_is_enough",
+    },
+    Mistake {
+        name: "a slow peer is away again and again",
+        right: "self.patience.saturating_mul(2)",
+        wrong: "self.patience",
+        found_by: "a_slow_network_falls_silent",
     },
 ];

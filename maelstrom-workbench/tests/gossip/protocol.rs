@@ -10,7 +10,7 @@ use maelstrom::{Context, NodeId};
 use maelstrom_workbench::{
     Bounds, Run, ScenarioError, Simulation, TestCluster,
     journal::EventKind,
-    nemesis::{Nemesis, Targets},
+    nemesis::{Fault, Nemesis, Targets},
     network::Distribution,
     topology::Topology,
     workload::Broadcast,
@@ -37,6 +37,11 @@ checks![
     a_delta_crosses_each_link_of_a_tree_once,
     a_node_that_joins_is_not_forgotten,
     chosen_peers_outlive_a_restart,
+    the_only_founder_is_found_again,
+    any_path_is_enough,
+    a_slow_network_falls_silent,
+    a_shared_snapshot_misses_no_change,
+    a_durable_restart_costs_what_was_missed,
 ];
 
 #[derive(Clone, Copy, Debug, Hash)]
@@ -319,8 +324,12 @@ fn a_late_detour_carries_only_the_difference() {
         Ok(())
     }));
 
-    let to_n3 = sent.iter().filter(|sent| sent.link == ["n1", "n3"]).map(|sent| sent.deltas).sum::<usize>();
-    assert!((100..300).contains(&to_n3), "n3 gets {to_n3} deltas, of which it lacks 100");
+    // Either of the two can get them from n1, and pass them on.
+    for node in ["n2", "n3"] {
+        let on_detours = sent.iter().filter(|sent| sent.link[0] != "n0" && sent.link[1] == node);
+        let deltas = on_detours.map(|sent| sent.deltas).sum::<usize>();
+        assert!((100..300).contains(&deltas), "{node} gets {deltas} deltas, of which it lacks 100");
+    }
 }
 
 fn a_peer_that_was_away_gets_the_state_in_pieces() {
@@ -359,7 +368,7 @@ fn a_delta_crosses_each_link_of_a_tree_once() {
 }
 
 fn a_node_that_joins_is_not_forgotten() {
-    gossip_of(cluster(2, HUB).spare_nodes("n", 1).time_limit(ms(60_000)).scenario(async |cluster| {
+    gossip_of(cluster(2, HUB).falls_silent(ms(5_000)).spare_nodes("n", 1).time_limit(ms(60_000)).scenario(async |cluster| {
         cluster.client("n1").broadcast(1).await?;
         cluster.join("n2").await;
         cluster.sleep(ms(5_000)).await;
@@ -388,4 +397,88 @@ fn chosen_peers_outlive_a_restart() {
     let later = sent.iter().filter(|sent| sent.time > ms(3_000));
     let links: BTreeSet<String> = later.map(|sent| sent.link.join(" ")).collect();
     assert_eq!(Vec::from_iter(links), ["n0 n1", "n1 n0", "n1 n2", "n2 n1", "n2 n3", "n3 n2"]);
+}
+
+fn the_only_founder_is_found_again() {
+    gossip_of(cluster(1, HUB).spare_nodes("n", 1).time_limit(ms(60_000)).scenario(async |cluster| {
+        cluster.join("n1").await;
+        cluster.client("n1").broadcast(1).await?;
+        cluster.sleep(ms(10_000)).await;
+
+        cluster.lose_disk("n0").await;
+        Ok(())
+    }));
+}
+
+/// All links are cut but those of one line through the nodes.
+fn any_path_is_enough() {
+    const NODES: usize = 7;
+
+    for peers in [Peers::All, Peers::Hub, Peers::tree(1), Peers::tree(2), Peers::random(2)] {
+        for stride in 1..NODES {
+            let place = move |node: usize| (node * stride + 2) % NODES;
+            let far_from = move |node| (0..NODES).filter(|other| place(*other).abs_diff(place(node)) > 1).collect();
+            let line = cluster(NODES, Tuning { peers, ..HUB }).latency(ms(10)).falls_silent(ms(8_000));
+
+            gossip_of(line.time_limit(ms(90_000)).scenario(async move |cluster| {
+                cluster.sleep(ms(3_000)).await;
+                let blocked = (0..NODES).map(|node| (node, far_from(node))).collect();
+                cluster.inject(Fault::StartOneWay { blocked }).await;
+
+                cluster.client("n3").fill(0, 100).await?;
+                cluster.sleep(ms(40_000)).await;
+
+                for node in cluster.nodes() {
+                    assert_eq!(len_at(&cluster, node).await?, 100, "{node} in {peers:?} with the stride {stride}");
+                }
+                Ok(())
+            }));
+        }
+    }
+}
+
+fn a_slow_network_falls_silent() {
+    for latency in [900, 1_500, 3_000] {
+        let slow = cluster(5, HUB).latency(ms(latency)).falls_silent(ms(90_000));
+        gossip_of(slow.scenario(async |cluster| Ok(cluster.client("n1").fill(0, 1_000).await?)));
+    }
+}
+
+fn a_shared_snapshot_misses_no_change() {
+    gossip_of(cluster(3, HUB).latency(ms(10)).time_limit(ms(60_000)).scenario(async |cluster| {
+        cluster.client("n0").fill(100, 2_000).await?;
+        cluster.sleep(ms(5_000)).await;
+
+        // The second node greets while the hub still has the snapshot for the first.
+        for element in 0..20 {
+            match element {
+                0 => cluster.lose_disk("n1").await,
+                3 => cluster.lose_disk("n2").await,
+                _ => cluster.client("n0").broadcast(element).await?,
+            }
+            cluster.sleep(ms(100)).await;
+        }
+        Ok(())
+    }));
+}
+
+fn a_durable_restart_costs_what_was_missed() {
+    for missed in [0, 1, 15, 100] {
+        let sent = gossip_of(cluster(2, DURABLE).time_limit(ms(60_000)).scenario(async move |cluster| {
+            cluster.client("n1").fill(1 << 40, 5_000).await?;
+            cluster.sleep(ms(5_000)).await;
+
+            cluster.kill("n0").await;
+            cluster.client("n1").fill(0, missed).await?;
+            cluster.sleep(ms(5_000)).await;
+            cluster.restart().await;
+            Ok(())
+        }));
+
+        let later = || sent.iter().filter(|sent| sent.time > ms(9_000));
+        let bytes = later().map(|sent| sent.bytes as u64).sum::<u64>();
+
+        assert_eq!(later().map(|sent| sent.deltas as u64).sum::<u64>(), missed);
+        assert!(bytes < 5_000 + 250 * missed, "{bytes} bytes for {missed} elements");
+    }
 }

@@ -59,7 +59,11 @@ fn a_malformed_delta_is_logged_and_changes_nothing() {
     );
 
     assert_eq!(*node.state().seen, BTreeSet::from([1, 4]));
-    assert!(node.logs().concat().contains("a delta can't be read: invalid type: string \"two\""));
+    assert!(
+        node.logs()
+            .concat()
+            .contains("a delta can't be read, and is kept for other versions: invalid type: string \"two\"")
+    );
 
     // Sending it again would not help.
     node.advance(Duration::from_millis(500));
@@ -77,7 +81,14 @@ fn no_header_or_summary_makes_a_node_fail() {
     for (index, flags) in (0..27 * 4).zip(["", "ab", "d", "g"].into_iter().cycle()) {
         let [a, b, c] = [1, 3, 9].map(|digit| numbers[index / 4 / digit % 3]);
         let has = json!([[["n1", life], b], [["n0", a], c]]);
-        node.send("n0", json!({"type": "total.gossip", "link": [a, life, b, c, flags], "acks": [b], "batch": [c, []], "has": has}));
+        let reports = json!([["n1", [a, b, ["n0", "n1"], ["n9"]]], ["n0", [b, c, ["n1"], ["n0", "n1"]]]]);
+        let sketch = "A/z9".repeat([0, 1, 192][index % 3]);
+        let acks = Vec::from_iter((0..=index as u64).chain([b]));
+
+        node.send("n0", json!({
+            "type": "total.gossip", "link": [a, life, b, c, flags], "acks": acks, "batch": [c, []], "has": has,
+            "question": [a, b, c], "answer": [c, sketch], "roster": a, "reports": reports,
+        }));
         node.advance(Duration::from_millis(200));
     }
 

@@ -3,7 +3,7 @@
 use std::fmt::{self, Debug};
 
 use super::{
-    super::{Merge, replicated::write_delta},
+    super::{Merge, delta::write_delta},
     merged,
 };
 

@@ -44,6 +44,10 @@ pub(super) enum Subject {
         kind: String,
         sender: String,
     },
+    /// A change of the gossiped field with this name.
+    Delta {
+        field: String,
+    },
     /// `before` is the version that the node had before its present one.
     Stored {
         place: String,
@@ -58,6 +62,7 @@ impl Finding {
             Subject::OneWay { kind, .. } | Subject::Request { kind, .. } | Subject::Reply { kind, .. } => {
                 kind.clone()
             }
+            Subject::Delta { field } => field.clone(),
             Subject::Stored { place, .. } => without_numbers(place),
         };
 
@@ -86,6 +91,12 @@ impl Finding {
 
     fn remedy(&self) -> &'static str {
         match (&self.flaw, &self.subject) {
+            (flaw, Subject::Delta { .. }) if flaw.is_addition() => {
+                "the node keeps it and passes it on, but sees it only in a version that can read it"
+            }
+            (Flaw::Invalid { .. }, Subject::Delta { .. }) => {
+                "a delta can't be read as another type: keep the type, and add another field beside it"
+            }
             (Flaw::UnknownType, Subject::OneWay { .. }) => {
                 "if nodes may ignore it, mark it `#[message(optional)]`, or give them a `#[fallback]`; if it was \
                  renamed, let both sides read both names with `#[message(alias = \"…\")]`"
@@ -126,6 +137,7 @@ impl fmt::Display for Finding {
             Subject::OneWay { kind, sender } => write!(f, "the message `{kind}` from {sender}"),
             Subject::Request { kind, sender } => write!(f, "the request `{kind}` from {sender}"),
             Subject::Reply { kind, sender } => write!(f, "the reply `{kind}` from {sender}"),
+            Subject::Delta { field } => write!(f, "a delta of the gossiped field `{field}`"),
             Subject::Stored { place, before: Some(before) } => write!(f, "{place} after running as {before}"),
             Subject::Stored { place, before: None } => f.write_str(place),
         }?;

@@ -6,6 +6,8 @@
 //! | the fields of a request, a reply, or the detail of an error | problem | both nodes claim to know the type |
 //! | a request of an unknown type | explanation | that is how a new version finds out what its peer supports |
 //! | … and the sender passes the error on to a client | problem | it was not prepared for it |
+//! | a gossiped delta | problem | the node can't see data that it has a place for |
+//! | … because of an unknown variant or field | explanation | gossip keeps it for the versions that know it |
 //! | a stored value | warning | the node may discard it on purpose |
 //! | a value in a service | explanation | the node may read it again, as another type |
 //! | … and a handler or `init` fails with either error | problem | it needed the value |
@@ -167,6 +169,9 @@ impl Watch {
             && let Some(finding) = self.dropped(sender, kind, refused.flaw)
         {
             Some(finding)
+        } else if let Some((field, flaw)) = symptom::bad_delta(text) {
+            let weight = if flaw.is_addition() { Weight::Explanation } else { Weight::Problem };
+            Some(self.finding(weight, Subject::Delta { field: field.to_owned() }, flaw))
         } else if text.starts_with("failed while ") || text.starts_with("panicked while ") {
             // A timer may probe with `?` until its peer is upgraded.
             self.failure(text).or_else(|| self.unhandled_refusal(text, Weight::Warning))

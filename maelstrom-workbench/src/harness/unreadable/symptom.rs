@@ -28,6 +28,9 @@ pub(super) struct BadMessage<'t> {
 const SERDE_ERRORS: [&str; 5] =
     ["missing field", "unknown ", "invalid ", "duplicate field", "data did not match"];
 
+/// How serde's errors begin that another version causes by adding to a type.
+const ADDITIONS: [&str; 3] = ["unknown variant", "unknown field", "data did not match any variant"];
+
 /// Reads the error with which the runtime refuses a message.
 pub(super) fn refusal(text: &str) -> Option<BadMessage<'_>> {
     if let Some(rest) = text.strip_prefix("this node has no handler for ") {
@@ -79,8 +82,27 @@ pub(super) fn bad_value(text: &str) -> Option<(String, Flaw)> {
     };
 
     let field = context.rsplit_once(": the field ").and_then(|(_, rest)| quoted(rest));
-    let reason = reason.rsplit_once(" at line ").map_or(reason, |(reason, _)| reason);
+    let reason = without_position(reason);
     Some((place, flaw_at(field.map_or("", |(field, _)| field), reason)))
+}
+
+/// Reads the log line of a gossiped delta that can't be read. Returns the name of its field as well.
+pub(super) fn bad_delta(line: &str) -> Option<(&str, Flaw)> {
+    let (field, rest) = quoted(line.strip_prefix("gossip of ")?)?;
+    let reason = rest.strip_prefix(": a delta can't be read, and is kept for other versions: ")?;
+
+    Some((field, flaw_at("", without_position(reason))))
+}
+
+impl Flaw {
+    /// Whether the writer only has a variant or a field that the reader lacks.
+    pub(super) fn is_addition(&self) -> bool {
+        matches!(self, Self::Invalid { reason, .. } if ADDITIONS.iter().any(|it| reason.starts_with(it)))
+    }
+}
+
+fn without_position(reason: &str) -> &str {
+    reason.rsplit_once(" at line ").map_or(reason, |(reason, _)| reason)
 }
 
 fn flaw(text: &str) -> Flaw {

@@ -1,0 +1,185 @@
+//! Link-state routing around broken links: whom this node reaches, which detours that takes, and whom it looks for.
+//!
+//! The working links of the graph divide the members into components. Detours join these in a fixed order, as in Kruskal's
+//! algorithm, and one that joins nothing is dropped. Nodes with the same reports thus agree on them.
+
+use std::collections::BTreeMap;
+
+use maelstrom::NodeId;
+
+use super::{
+    link::{Link, Status},
+    peers::Edge,
+    roster::{Roster, index_in},
+};
+
+/// A node probes no more unreachable members in one round.
+const MAX_PROBES: usize = 8;
+/// It probes the same one at most once in this many rounds.
+const MIN_PERIOD: usize = 3;
+/// The rounds that the answer to a probe may take.
+const ROUNDS_TO_ANSWER: usize = 2;
+
+/// What one node knows of the cluster. Nodes are indices of `members`.
+pub(super) struct Map<'m> {
+    pub(super) me: usize,
+    pub(super) members: &'m [NodeId],
+    pub(super) roster: &'m Roster,
+    pub(super) links: &'m BTreeMap<NodeId, Link>,
+}
+
+/// The search for a way to the members that no working path leads to.
+///
+/// The reachable nodes take turns, so an unreachable one gets about one probe in a round, and in time one from each.
+#[derive(Debug, Default, Hash)]
+pub(super) struct Search {
+    pub(super) unreachable: Vec<NodeId>,
+    reachable: usize,
+    /// This node's place among the reachable ones. Leaves come first, since a broken link most likely ends at a hub.
+    place: usize,
+    turn: usize,
+    /// The rounds until each unreachable member has had the time to answer a probe.
+    promising_rounds: usize,
+}
+
+/// A union-find structure.
+struct Components(Vec<usize>);
+
+impl Map<'_> {
+    /// Returns the other ends of the detours that this node needs, and updates its search.
+    pub(super) fn route(&self, graph: &[Edge], search: &mut Search) -> Vec<NodeId> {
+        let mut components = Components((0..self.members.len()).collect());
+        for &edge in graph.iter().filter(|edge| self.works(**edge)) {
+            components.join(edge);
+        }
+
+        let mut needed = Vec::new();
+        for edge in self.detours().into_iter().filter(|edge| self.works(*edge)) {
+            if components.join(edge) {
+                needed.extend(edge.other_end(self.me).map(|node| self.members[node].clone()));
+            }
+        }
+
+        let own = components.root(self.me);
+        let (reachable, unreachable): (Vec<usize>, Vec<usize>) =
+            (0..self.members.len()).rev().partition(|node| components.root(*node) == own);
+
+        let place = reachable.iter().filter(|node| **node > self.me).count();
+        let unreachable: Vec<NodeId> =
+            unreachable.into_iter().map(|node| self.members[node].clone()).collect();
+
+        search.update(unreachable, reachable.len(), place);
+        needed
+    }
+
+    /// Returns the spare links of this node, and the detours that both their ends report.
+    fn detours(&self) -> Vec<Edge> {
+        let mut detours = Vec::new();
+
+        for (index, node) in self.members.iter().enumerate().filter(|(index, _)| *index != self.me) {
+            if self.links.get(node).is_some_and(|link| matches!(link.status(), Status::Spare { .. })) {
+                detours.push(Edge::new(self.me, index));
+            }
+
+            let mutual =
+                self.reported_detours(node).iter().filter(|end| self.reported_detours(end).contains(node));
+            let ends = mutual.filter_map(|end| index_in(self.members, end));
+            detours
+                .extend(ends.filter(|end| index < *end && *end != self.me).map(|end| Edge::new(index, end)));
+        }
+
+        detours.sort_unstable();
+        detours
+    }
+
+    fn works(&self, edge: Edge) -> bool {
+        if let Some(peer) = edge.other_end(self.me) {
+            return !self.is_away(peer);
+        }
+
+        let Edge(one, other) = edge;
+        let is_broken = self.reports_away(one, other) || self.reports_away(other, one);
+        !is_broken && !self.seems_down(one) && !self.seems_down(other)
+    }
+
+    /// A silent neighbour counts as down until it reports the broken link too. Otherwise each of its other links would be relied on
+    /// until it had timed out, one after another.
+    fn seems_down(&self, node: usize) -> bool {
+        self.reports_away(self.me, node) && !self.reports_away(node, self.me)
+    }
+
+    fn is_away(&self, node: usize) -> bool {
+        self.links.get(&self.members[node]).is_some_and(Link::is_away)
+    }
+
+    fn reports_away(&self, reporter: usize, node: usize) -> bool {
+        self.roster
+            .report(&self.members[reporter])
+            .is_some_and(|report| report.away.contains(&self.members[node]))
+    }
+
+    fn reported_detours(&self, node: &NodeId) -> &[NodeId] {
+        self.roster.report(node).map_or(&[], |report| &report.detours)
+    }
+}
+
+impl Search {
+    pub(super) fn is_over(&self) -> bool {
+        self.unreachable.is_empty()
+    }
+
+    /// Whether some unreachable members may just not have been asked yet.
+    pub(super) fn is_promising(&self) -> bool {
+        self.promising_rounds > 0
+    }
+
+    /// Returns the nodes to probe in this round.
+    pub(super) fn next_turn(&mut self) -> Vec<NodeId> {
+        if self.is_over() {
+            return Vec::new();
+        }
+
+        self.promising_rounds = self.promising_rounds.saturating_sub(1);
+
+        let period = self.period();
+        let first = (self.turn + period - self.place) % period;
+        self.turn = (self.turn + 1) % period;
+
+        self.unreachable.iter().skip(first).step_by(period).cloned().collect()
+    }
+
+    fn update(&mut self, unreachable: Vec<NodeId>, reachable: usize, place: usize) {
+        let has_grown = unreachable.len() > self.unreachable.len();
+        *self = Self { unreachable, reachable, place, ..*self };
+
+        if self.is_over() {
+            *self = Self::default();
+        } else if has_grown {
+            self.promising_rounds = self.period().div_ceil(reachable) + ROUNDS_TO_ANSWER;
+        }
+    }
+
+    /// Returns the number of rounds in which this node probes all unreachable members.
+    fn period(&self) -> usize {
+        self.reachable.max(self.unreachable.len().div_ceil(MAX_PROBES)).max(MIN_PERIOD)
+    }
+}
+
+impl Components {
+    fn root(&mut self, mut node: usize) -> usize {
+        while self.0[node] != node {
+            self.0[node] = self.0[self.0[node]];
+            node = self.0[node];
+        }
+        node
+    }
+
+    /// Returns whether the ends were apart.
+    fn join(&mut self, Edge(one, other): Edge) -> bool {
+        let one = self.root(one);
+        let other = self.root(other);
+
+        self.0[other] = one;
+        one != other
+    }
+}

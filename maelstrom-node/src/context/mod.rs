@@ -89,9 +89,9 @@ impl<N: Node> Context<N> {
 
     /// Whether all nodes can be taken to exist. A message that can wait, such as a greeting, should wait for this.
     ///
-    /// Maelstrom ends its test if a node writes to one that it has not started yet. The runtime holds all messages back for about half a
-    /// second, which is too short on a busy machine. In a program without `MAELSTROM_DATA`, this is false for 3 s more, or until the
-    /// first message after `init`. In a simulation it is always true.
+    /// Maelstrom ends its test if a node writes to one that it has not started yet. So the runtime holds all messages back for about half a
+    /// second, and this is false meanwhile. That is too short on a busy machine, so in a program without `MAELSTROM_DATA` it stays false for
+    /// 3 s more. The first message after `init` ends both waits.
     pub fn is_cluster_up(&self) -> bool {
         self.runtime().is_cluster_up()
     }

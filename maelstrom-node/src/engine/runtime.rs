@@ -252,7 +252,8 @@ impl Runtime {
     }
 
     pub(crate) fn is_cluster_up(&self) -> bool {
-        !self.identity().is_founder || !self.startup.is_in_doubt(self.now())
+        let may_be_early = self.identity().is_founder && self.startup.is_in_doubt(self.now());
+        self.send_delay().is_zero() && !may_be_early
     }
 
     /// Returns how long a message that is sent now is delayed.

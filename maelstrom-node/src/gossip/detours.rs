@@ -3,7 +3,7 @@
 //! The working links of the graph divide the members into components. Detours join these in a fixed order, as in Kruskal's
 //! algorithm, and one that joins nothing is dropped. Nodes with the same reports thus agree on them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use maelstrom::NodeId;
 
@@ -34,8 +34,8 @@ pub(super) struct Map<'m> {
 #[derive(Debug, Default, Hash)]
 pub(super) struct Search {
     pub(super) unreachable: Vec<NodeId>,
-    reachable: usize,
-    /// This node's place among the reachable ones. Leaves come first, since a broken link most likely ends at a hub.
+    searchers: usize,
+    /// This node's place among the searchers. Leaves come first, since a broken link most likely ends at a hub.
     place: usize,
     turn: usize,
     /// The rounds until each unreachable member has had the time to answer a probe.
@@ -48,27 +48,34 @@ struct Components(Vec<usize>);
 impl Map<'_> {
     /// Returns the other ends of the detours that this node needs, and updates its search.
     pub(super) fn route(&self, graph: &[Edge], search: &mut Search) -> Vec<NodeId> {
+        let suspects = self.suspects(graph);
+
         let mut components = Components((0..self.members.len()).collect());
-        for &edge in graph.iter().filter(|edge| self.works(**edge)) {
+        for &edge in graph.iter().filter(|edge| self.works(**edge, &suspects)) {
             components.join(edge);
         }
 
         let mut needed = Vec::new();
-        for edge in self.detours().into_iter().filter(|edge| self.works(*edge)) {
+        for edge in self.detours().into_iter().filter(|edge| self.works(*edge, &suspects)) {
             if components.join(edge) {
                 needed.extend(edge.other_end(self.me).map(|node| self.members[node].clone()));
             }
         }
 
         let own = components.root(self.me);
-        let (reachable, unreachable): (Vec<usize>, Vec<usize>) =
+        let (mut searchers, unreachable): (Vec<usize>, Vec<usize>) =
             (0..self.members.len()).rev().partition(|node| components.root(*node) == own);
 
-        let place = reachable.iter().filter(|node| **node > self.me).count();
+        // The others suspect nobody, and so may miss nobody.
+        if !suspects.is_empty() {
+            searchers.retain(|node| self.has_lost_a_neighbour(*node));
+        }
+
+        let place = searchers.iter().filter(|node| **node > self.me).count();
         let unreachable: Vec<NodeId> =
             unreachable.into_iter().map(|node| self.members[node].clone()).collect();
 
-        search.update(unreachable, reachable.len(), place);
+        search.update(unreachable, searchers.len(), place);
         needed
     }
 
@@ -92,20 +99,36 @@ impl Map<'_> {
         detours
     }
 
-    fn works(&self, edge: Edge) -> bool {
+    fn works(&self, edge: Edge, suspects: &BTreeSet<usize>) -> bool {
         if let Some(peer) = edge.other_end(self.me) {
             return !self.is_away(peer);
         }
 
         let Edge(one, other) = edge;
         let is_broken = self.reports_away(one, other) || self.reports_away(other, one);
-        !is_broken && !self.seems_down(one) && !self.seems_down(other)
+        !is_broken && !suspects.contains(&one) && !suspects.contains(&other)
     }
 
-    /// A silent neighbour counts as down until it reports the broken link too. Otherwise each of its other links would be relied on
-    /// until it had timed out, one after another.
-    fn seems_down(&self, node: usize) -> bool {
-        self.reports_away(self.me, node) && !self.reports_away(node, self.me)
+    /// Returns the nodes that a neighbour reports as away, and that have not reported this link themselves.
+    ///
+    /// A node that has lost a neighbour takes them to be down. Otherwise it would rely on each of their other links until that had
+    /// timed out, one after another. The other nodes suspect nobody, so that one broken link does not alarm them all.
+    fn suspects(&self, graph: &[Edge]) -> BTreeSet<usize> {
+        if !self.has_lost_a_neighbour(self.me) {
+            return BTreeSet::new();
+        }
+
+        let suspect = |&Edge(one, other)| match (self.reports_away(one, other), self.reports_away(other, one))
+        {
+            (true, false) => Some(other),
+            (false, true) => Some(one),
+            _ => None,
+        };
+        graph.iter().filter_map(suspect).collect()
+    }
+
+    fn has_lost_a_neighbour(&self, node: usize) -> bool {
+        self.roster.report(&self.members[node]).is_some_and(|report| !report.away.is_empty())
     }
 
     fn is_away(&self, node: usize) -> bool {
@@ -148,20 +171,20 @@ impl Search {
         self.unreachable.iter().skip(first).step_by(period).cloned().collect()
     }
 
-    fn update(&mut self, unreachable: Vec<NodeId>, reachable: usize, place: usize) {
+    fn update(&mut self, unreachable: Vec<NodeId>, searchers: usize, place: usize) {
         let has_grown = unreachable.len() > self.unreachable.len();
-        *self = Self { unreachable, reachable, place, ..*self };
+        *self = Self { unreachable, searchers, place, ..*self };
 
         if self.is_over() {
             *self = Self::default();
         } else if has_grown {
-            self.promising_rounds = self.period().div_ceil(reachable) + ROUNDS_TO_ANSWER;
+            self.promising_rounds = self.period().div_ceil(searchers) + ROUNDS_TO_ANSWER;
         }
     }
 
     /// Returns the number of rounds in which this node probes all unreachable members.
     fn period(&self) -> usize {
-        self.reachable.max(self.unreachable.len().div_ceil(MAX_PROBES)).max(MIN_PERIOD)
+        self.searchers.max(self.unreachable.len().div_ceil(MAX_PROBES)).max(MIN_PERIOD)
     }
 }
 

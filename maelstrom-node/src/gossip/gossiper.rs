@@ -167,7 +167,7 @@ impl Gossiper {
 
     #[event]
     fn round(&mut self, ctx: &Context<Self>) {
-        // A greeting to a node that does not exist yet would end Maelstrom's test.
+        // A greeting to a node that does not exist yet would end Maelstrom's test. Nor is a peer to blame for held messages.
         if !ctx.is_cluster_up() {
             ctx.after(self.options.first_round(), GossiperEvent::Round);
             return;

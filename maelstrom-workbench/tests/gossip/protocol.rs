@@ -39,6 +39,7 @@ checks![
     chosen_peers_outlive_a_restart,
     the_only_founder_is_found_again,
     any_path_is_enough,
+    the_halves_of_a_large_cluster_settle,
     a_slow_network_falls_silent,
     a_shared_snapshot_misses_no_change,
     a_durable_restart_costs_what_was_missed,
@@ -481,4 +482,30 @@ fn a_durable_restart_costs_what_was_missed() {
         assert_eq!(later().map(|sent| sent.deltas as u64).sum::<u64>(), missed);
         assert!(bytes < 5_000 + 250 * missed, "{bytes} bytes for {missed} elements");
     }
+}
+
+/// The runtime holds the first messages of so many nodes for longer than a peer may be silent.
+fn the_halves_of_a_large_cluster_settle() {
+    const NODES: usize = 120;
+    let large = cluster(NODES, Tuning { peers: Peers::tree(32), ..HUB }).latency(ms(5)).time_limit(ms(60_000));
+
+    let sent = gossip_of(large.scenario(async |cluster| {
+        let leaves: Vec<&str> = cluster.nodes()[NODES / 2..].iter().map(NodeId::as_str).collect();
+        cluster.sleep(ms(10_000)).await;
+        cluster.partition([&leaves[..]]).await;
+
+        cluster.client("n1").broadcast(1).await?;
+        cluster.client(leaves[0]).broadcast(2).await?;
+        cluster.sleep(ms(15_000)).await;
+
+        for node in cluster.nodes() {
+            assert_eq!(len_at(&cluster, node).await?, 1, "{node}");
+        }
+        cluster.sleep(ms(10_000)).await;
+        Ok(())
+    }));
+
+    let count_within = |start, end| sent.iter().filter(|sent| (ms(start)..ms(end)).contains(&sent.time)).count();
+    assert!(count_within(0, 10_000) < 10 * NODES, "the start takes a few messages for each link");
+    assert!(count_within(32_000, 35_000) < 3 * 4 * NODES, "a node sends a few probes in a second");
 }

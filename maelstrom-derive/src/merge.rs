@@ -245,6 +245,13 @@ fn merge_impl(model: &Model) -> TokenStream {
                 }
             }
 
+            const NESTING: #krate::gossip::Nesting<Self> = #krate::__private::nesting::of();
+        }
+
+        #[automatically_derived]
+        impl #parameters #krate::__private::nesting::Nested for #name #arguments #bounds {
+            type Delta = #delta #arguments;
+
             #nesting
         }
     }
@@ -255,31 +262,31 @@ fn nesting_methods(Model { krate, fields, delta, .. }: &Model) -> TokenStream {
     let variants: Vec<_> = fields.iter().map(|field| &field.variant).collect();
     let names: Vec<_> = fields.iter().map(|field| &field.name).collect();
     let wire_names = fields.iter().map(|field| &field.wire_name);
-    let merges: Vec<_> =
-        fields.iter().map(|Field { ty, .. }| quote!(<#ty as #krate::gossip::Merge>)).collect();
+    let types: Vec<_> = fields.iter().map(|field| &field.ty).collect();
+    let nesting = quote!(#krate::__private::nesting);
 
     quote! {
-        fn __effect(delta: &Self::Delta) -> #krate::gossip::__Effect {
+        fn effect(delta: &Self::Delta) -> #nesting::Effect {
             match delta {
-                #(#delta::#variants(delta) => #merges::__effect(delta).under(&#wire_names),)*
+                #(#delta::#variants(delta) => #nesting::effect::<#types>(delta).under(&#wire_names),)*
             }
         }
 
-        fn __show(&mut self, delta: Self::Delta, amount: ::core::primitive::i128) -> ::core::primitive::bool {
+        fn show(&mut self, delta: Self::Delta, amount: ::core::primitive::i128) -> ::core::primitive::bool {
             match delta {
-                #(#delta::#variants(delta) => #merges::__show(&mut self.#names, delta, amount),)*
+                #(#delta::#variants(delta) => #nesting::show::<#types>(&mut self.#names, delta, amount),)*
             }
         }
 
-        fn __hide(&mut self, delta: &Self::Delta, kept: ::core::primitive::usize) {
+        fn hide(&mut self, delta: &Self::Delta, kept: ::core::primitive::usize) {
             match delta {
-                #(#delta::#variants(delta) => #merges::__hide(&mut self.#names, delta, kept.saturating_sub(1)),)*
+                #(#delta::#variants(delta) => #nesting::hide::<#types>(&mut self.#names, delta, kept.saturating_sub(1)),)*
             }
         }
 
-        fn __claim(&self, delta: &mut Self::Delta) -> #krate::gossip::__Claim<Self::Delta> {
+        fn claim(&self, delta: &mut Self::Delta) -> #nesting::Claim<Self::Delta> {
             match delta {
-                #(#delta::#variants(delta) => #merges::__claim(&self.#names, delta).map(#delta::#variants),)*
+                #(#delta::#variants(delta) => #nesting::claim::<#types>(&self.#names, delta).map(#delta::#variants),)*
             }
         }
     }

@@ -65,6 +65,11 @@ pub mod gossip {
     pub use crate::gossip::generated::*;
 }
 
+/// What `#[derive(Merge)]` needs to pass on to the fields what a map with removal asks.
+pub mod nesting {
+    pub use crate::gossip::nesting::{Claim, Effect, Nested, claim, effect, hide, of, show};
+}
+
 /// The module of a node imports these, so that an annotation in another block gets an error with the fix. They would be
 /// ambiguous beside macros of other `*` imports, so `event`, which `tracing` has, and `status` are left out.
 pub mod stray_annotations {

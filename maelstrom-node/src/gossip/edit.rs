@@ -20,6 +20,11 @@ pub(super) trait Place<T: Merge> {
     fn author(&self) -> Replica {
         self.replica()
     }
+
+    /// Returns whether this version reads only a part of some deltas, so that keys and elements that look equal may differ.
+    fn is_partial(&self) -> bool {
+        false
+    }
 }
 
 /// A value within another one.
@@ -51,6 +56,15 @@ impl<'e, T: Merge> Edit<'e, T> {
 
     pub(super) fn author(&self) -> Replica {
         self.0.author()
+    }
+
+    pub(super) fn is_partial(&self) -> bool {
+        self.0.is_partial()
+    }
+
+    /// Returns whether the keys and elements of an author are surely what they seem. Only then a write may replace or continue them.
+    pub(super) fn understands(&self, author: &Replica) -> bool {
+        !self.is_partial() || *author == self.author()
     }
 
     /// Returns the time of this replica's wall clock, since the Unix epoch.
@@ -95,6 +109,10 @@ where
         self.outer.author()
     }
 
+    fn is_partial(&self) -> bool {
+        self.outer.is_partial()
+    }
+
     fn unix_time(&self) -> Duration {
         self.outer.unix_time()
     }
@@ -115,6 +133,10 @@ impl<T: Merge> Place<T> for &mut Edit<'_, T> {
 
     fn author(&self) -> Replica {
         self.0.author()
+    }
+
+    fn is_partial(&self) -> bool {
+        self.0.is_partial()
     }
 
     fn unix_time(&self) -> Duration {

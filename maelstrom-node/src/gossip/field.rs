@@ -241,6 +241,10 @@ impl<T: Merge, G: DerefMut<Target = Gossiper>> Place<T> for Whole<'_, T, G> {
         self.gossiper.memory.me.clone()
     }
 
+    fn is_partial(&self) -> bool {
+        self.gossiper.memory.state.store.is_partial()
+    }
+
     fn unix_time(&self) -> Duration {
         self.ctx.unix_time()
     }

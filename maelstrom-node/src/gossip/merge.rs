@@ -2,7 +2,7 @@
 
 use serde::{Serialize, de::DeserializeOwned};
 
-use super::types::nesting::{Claim, Effect, Path, supersedes};
+use super::types::nesting::Nesting;
 
 /// State that replicas change independently, and that is equal once they have merged the same deltas.
 ///
@@ -31,6 +31,9 @@ pub trait Merge: Default + 'static {
     /// One small change, such as an element of a set. It is never split between messages.
     type Delta: Clone + Serialize + DeserializeOwned + 'static;
 
+    /// How a map with removal looks into a value of this type. The ready types and the derive set it; leave it out of your own.
+    const NESTING: Nesting<Self> = Nesting::LEAF;
+
     /// Adds a change. Returns whether the state has changed.
     fn merge(&mut self, delta: Self::Delta) -> bool;
 
@@ -41,30 +44,4 @@ pub trait Merge: Default + 'static {
     ///
     /// What it adds is never serialized, and has no effect on a merge. A type that contains mergeable values passes the call on.
     fn annotate(&self, _delta: &mut Self::Delta) {}
-
-    // The rest is for the maps with removal: see `types/nesting.rs`. The provided methods make a type a leaf.
-
-    /// Returns what a delta does that an edit of a view has made.
-    #[doc(hidden)]
-    fn __effect(_delta: &Self::Delta) -> Effect {
-        Effect::Write(Path::new())
-    }
-
-    /// Adds a write to a view, or `amount` to the counter that the delta leads to. Returns whether the leaf has changed.
-    #[doc(hidden)]
-    fn __show(&mut self, delta: Self::Delta, _amount: i128) -> bool {
-        self.merge(delta)
-    }
-
-    /// Takes the leaf that a delta leads to out of a view, with the keys on its path but for the first `kept` steps.
-    #[doc(hidden)]
-    fn __hide(&mut self, _delta: &Self::Delta, _kept: usize) {
-        *self = Self::default();
-    }
-
-    /// Returns how much of a delta belongs in this entry of an `OrMap`. It may take out what no other entry should get.
-    #[doc(hidden)]
-    fn __claim(&self, delta: &mut Self::Delta) -> Claim<Self::Delta> {
-        Claim::whole_if(self.deltas().any(|earlier| supersedes::<Self>(delta, earlier)))
-    }
 }

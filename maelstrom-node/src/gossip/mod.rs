@@ -44,8 +44,8 @@ mod window;
 pub use maelstrom_derive::Merge;
 
 pub use self::laws::{BrokenLaw, Law, check_laws};
-#[doc(hidden)]
-pub use self::types::nesting::{Claim as __Claim, Effect as __Effect};
+pub(crate) use self::types::nesting;
+pub use self::types::nesting::Nesting;
 pub use self::types::{
     AwMap, AwMapDelta, Counter, GrowCounter, Max, Min, OrMap, OrMapDelta, OrSet, OrSetDelta, Register, Stamp,
 };

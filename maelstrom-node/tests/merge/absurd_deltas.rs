@@ -92,8 +92,9 @@ fn a_map_takes_any_dots() {
 fn deep_an_add_wins_map_takes_any_dots_and_tallies() {
     check::<AwMap<u64, GrowCounter>>(
         |rng| {
-            let tally = rng.random_bool(0.8).then(|| [(); 2].map(|()| (number(rng), amount(rng))));
-            json!([ranges(rng), [number(rng) % 2, dot(rng), dot(rng), tally]])
+            let tally = rng.random_bool(0.8).then(|| (number(rng), amount(rng)));
+            let undone = rng.random_bool(0.8).then(|| (dot(rng), (number(rng), amount(rng))));
+            json!([ranges(rng), [number(rng) % 2, dot(rng), dot(rng), tally], undone])
         },
         |mut map, rng| {
             map.remove(&number(rng));

@@ -218,6 +218,6 @@ fn counters_that_another_replica_removes_do_not_pile_up() {
 
     assert_eq!(
         json(&adder.state.deltas().collect::<Vec<_>>()),
-        r#"[[[],[499,[["n1",0],500],[["n1",0],1,1],[[1,1],[1,1]]]],[[[["n1",0],1,499]],null]]"#
+        r#"[[[],null,[[["n1",0],500],[1,1]]],[[],[499,[["n1",0],500],[["n1",0],1,1],[1,1]],null],[[[["n1",0],1,499]],null,null]]"#
     );
 }

@@ -11,4 +11,5 @@ mod ready_types;
 mod removals;
 mod specifications;
 mod support;
+mod versions;
 mod wrong_types;

@@ -221,10 +221,24 @@ fn deltas_keep_their_form() {
     );
     assert_eq!(
         form::<OrSet<u8>>(|site| site.edit().extend([4, 4])),
-        r#"[[[4,[["n1",7],1]],[]],[[4,[["n1",7],2]],[[["n1",7],1,1]]]]"#
+        r#"[[[4,[["n1",7],1]],[]],[[4,[["n1",7],2]],[]],[null,[[["n1",7],1,1]]]]"#
     );
     assert_eq!(
         form::<OrMap<u8, Max<u8>>>(|site| _ = site.edit().entry(3).record(4)),
         r#"[[[3,[["n1",7],1],4],[]]]"#
     );
+}
+
+/// Earlier releases write this form.
+#[test]
+fn an_insertion_may_carry_the_removal_of_what_it_replaces() {
+    let text = r#"[[[4,[["n1",7],1]],[]],[[4,[["n1",7],2]],[[["n1",7],1,1]]]]"#;
+    let mut set = OrSet::<u8>::default();
+    for delta in serde_json::from_str::<Vec<_>>(text).unwrap() {
+        set.merge(delta);
+    }
+
+    let mut site = Site::<OrSet<u8>>::in_life("n1", 7);
+    site.edit().extend([4, 4]);
+    assert_eq!(set, site.state);
 }

@@ -7,7 +7,7 @@ use serde_json::Number;
 
 use super::{
     super::{Edit, Gossip, Merge, Replica},
-    nesting::{Claim, Effect},
+    nesting::{self, Claim, Effect, Nested, Nesting},
 };
 
 /// A counter that goes up and down. It serializes as its value.
@@ -53,6 +53,8 @@ impl Merge for Counter {
     /// A replica, the number of its changes, and their sum.
     type Delta = (Replica, u64, i128);
 
+    const NESTING: Nesting<Self> = nesting::of();
+
     fn merge(&mut self, (replica, changes, sum): Self::Delta) -> bool {
         raise(&mut self.shares, replica, Share { changes, sum })
     }
@@ -60,18 +62,26 @@ impl Merge for Counter {
     fn deltas(&self) -> impl Iterator<Item = Self::Delta> {
         authored(&self.shares).map(|(replica, share)| (replica.clone(), share.changes, share.sum))
     }
+}
 
-    fn __effect(&(_, _, sum): &Self::Delta) -> Effect {
+impl Nested for Counter {
+    type Delta = <Self as Merge>::Delta;
+
+    fn effect(&(_, _, sum): &Self::Delta) -> Effect {
         // The editor has no share in a view, so the sum is just what it adds.
         Effect::addition(sum)
     }
 
-    fn __show(&mut self, _delta: Self::Delta, amount: i128) -> bool {
+    fn show(&mut self, _delta: Self::Delta, amount: i128) -> bool {
         *self = Self::showing(self.sum().saturating_add(amount));
         true
     }
 
-    fn __claim(&self, (author, _, sum): &mut Self::Delta) -> Claim<Self::Delta> {
+    fn hide(&mut self, _delta: &Self::Delta, _kept: usize) {
+        self.shares.clear();
+    }
+
+    fn claim(&self, (author, _, sum): &mut Self::Delta) -> Claim<Self::Delta> {
         let takes_from_others = *sum < 0 && !self.shares.is_empty();
         if takes_from_others || self.shares.contains_key(author) { Claim::Once } else { Claim::None }
     }
@@ -129,6 +139,8 @@ impl Merge for GrowCounter {
     /// A replica, and the sum of its changes.
     type Delta = (Replica, u64);
 
+    const NESTING: Nesting<Self> = nesting::of();
+
     fn merge(&mut self, (replica, sum): Self::Delta) -> bool {
         raise(&mut self.shares, replica, sum)
     }
@@ -136,18 +148,26 @@ impl Merge for GrowCounter {
     fn deltas(&self) -> impl Iterator<Item = Self::Delta> {
         authored(&self.shares).map(|(replica, &sum)| (replica.clone(), sum))
     }
+}
 
-    fn __effect(&(_, sum): &Self::Delta) -> Effect {
+impl Nested for GrowCounter {
+    type Delta = <Self as Merge>::Delta;
+
+    fn effect(&(_, sum): &Self::Delta) -> Effect {
         Effect::addition(sum.into())
     }
 
-    fn __show(&mut self, _delta: Self::Delta, amount: i128) -> bool {
+    fn show(&mut self, _delta: Self::Delta, amount: i128) -> bool {
         let amount = u64::try_from(amount).unwrap_or(u64::MAX);
         *self = Self::showing(self.value().saturating_add(amount));
         true
     }
 
-    fn __claim(&self, _delta: &mut Self::Delta) -> Claim<Self::Delta> {
+    fn hide(&mut self, _delta: &Self::Delta, _kept: usize) {
+        self.shares.clear();
+    }
+
+    fn claim(&self, _delta: &mut Self::Delta) -> Claim<Self::Delta> {
         Claim::None
     }
 }

@@ -172,6 +172,16 @@ impl DotRange {
         runs.map(|run| Self { first: run[0].clone(), last_number: run[run.len() - 1].number }).collect()
     }
 
+    /// Removes its dots from a map.
+    pub(super) fn remove_from<V>(&self, map: &mut BTreeMap<Dot, V>) {
+        let from_first = map.range(&self.first..).map(|(dot, _)| dot);
+        let within: Vec<_> = from_first.take_while(|dot| self.contains(dot)).cloned().collect();
+
+        for dot in within {
+            map.remove(&dot);
+        }
+    }
+
     fn contains(&self, dot: &Dot) -> bool {
         dot.replica == self.first.replica && (self.first.number..=self.last_number).contains(&dot.number)
     }

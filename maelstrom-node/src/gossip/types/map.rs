@@ -6,7 +6,7 @@ use serde::{Serialize, de::DeserializeOwned};
 
 use super::{
     super::{Edit, Gossip, Merge},
-    nesting::{Claim, Effect, hide_in},
+    nesting::{self, Claim, Effect, Nested, Nesting, hide_in},
 };
 
 /// A map whose values are merged key by key. A delta is a key and a delta of its value. A key appears with the first change of its value.
@@ -16,6 +16,8 @@ where
     V: Merge,
 {
     type Delta = (K, V::Delta);
+
+    const NESTING: Nesting<Self> = nesting::of();
 
     fn merge(&mut self, (key, delta): Self::Delta) -> bool {
         match self.entry(key) {
@@ -42,21 +44,31 @@ where
             value.annotate(delta);
         }
     }
+}
 
-    fn __effect((key, delta): &Self::Delta) -> Effect {
-        V::__effect(delta).under(key)
+impl<K, V> Nested for BTreeMap<K, V>
+where
+    K: Ord + Clone + Serialize + DeserializeOwned + 'static,
+    V: Merge,
+{
+    type Delta = <Self as Merge>::Delta;
+
+    fn effect((key, delta): &Self::Delta) -> Effect {
+        nesting::effect::<V>(delta).under(key)
     }
 
-    fn __show(&mut self, (key, delta): Self::Delta, amount: i128) -> bool {
-        self.entry(key).or_default().__show(delta, amount)
+    fn show(&mut self, (key, delta): Self::Delta, amount: i128) -> bool {
+        nesting::show(self.entry(key).or_default(), delta, amount)
     }
 
-    fn __hide(&mut self, (key, delta): &Self::Delta, kept: usize) {
+    fn hide(&mut self, (key, delta): &Self::Delta, kept: usize) {
         hide_in(self, key, delta, kept);
     }
 
-    fn __claim(&self, (key, delta): &mut Self::Delta) -> Claim<Self::Delta> {
-        self.get(key).map_or(Claim::None, |value| value.__claim(delta)).map(|part| (key.clone(), part))
+    fn claim(&self, (key, delta): &mut Self::Delta) -> Claim<Self::Delta> {
+        self.get(key)
+            .map_or(Claim::None, |value| nesting::claim(value, delta))
+            .map(|part| (key.clone(), part))
     }
 }
 

@@ -5,7 +5,7 @@ mod counter;
 mod dots;
 mod extremes;
 mod map;
-pub(super) mod nesting;
+pub(crate) mod nesting;
 mod or_map;
 mod or_set;
 mod register;

@@ -1,10 +1,10 @@
-//! What the maps with removal ask of their values, through the hidden methods of [`Merge`].
+//! What the maps with removal ask of their values, through [`Merge::NESTING`].
 //!
-//! A value is a tree of fields, keys and elements. Its *leaves* are elements, counters, and all types that keep the provided methods.
+//! A value is a tree of fields, keys and elements. Its *leaves* are elements, counters, and all types that keep the provided constant.
 //!
 //! An `AwMap` keeps the history of all leaves itself. Its values are *views*: they have content, but no dots and no shares.
 
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, fmt};
 
 use serde::Serialize;
 
@@ -12,6 +12,35 @@ use super::super::Merge;
 
 /// The way from a value to something within it, as the JSON of each field, key and element.
 pub(in super::super) type Path = Vec<String>;
+
+/// How a map with removal looks into its values: the type of [`Merge::NESTING`].
+///
+/// It finds the fields, keys and elements of the ready types and of derived structs. The deltas of any other type are kept and removed
+/// whole.
+pub struct Nesting<T: Merge> {
+    effect: fn(&T::Delta) -> Effect,
+    show: fn(&mut T, T::Delta, i128) -> bool,
+    hide: fn(&mut T, &T::Delta, usize),
+    claim: fn(&T, &mut T::Delta) -> Claim<T::Delta>,
+}
+
+/// A type that the maps can look into.
+pub trait Nested {
+    /// Its [`Merge::Delta`]. With `Merge` as a supertrait, rustc would report a missing `Default` once more.
+    type Delta;
+
+    /// Returns what a delta does that an edit of a view has made.
+    fn effect(delta: &Self::Delta) -> Effect;
+
+    /// Adds a write to a view, or `amount` to the counter that the delta leads to. Returns whether the leaf has changed.
+    fn show(&mut self, delta: Self::Delta, amount: i128) -> bool;
+
+    /// Takes the leaf that a delta leads to out of a view, with the keys on its path but for the first `kept` steps.
+    fn hide(&mut self, delta: &Self::Delta, kept: usize);
+
+    /// Returns how much of a delta belongs in this entry of an `OrMap`. It may take out what no other entry should get.
+    fn claim(&self, delta: &mut Self::Delta) -> Claim<Self::Delta>;
+}
 
 /// What a delta does to a view.
 #[derive(Debug)]
@@ -39,6 +68,21 @@ pub enum Claim<D> {
     Once,
     /// This entry needs that delta, wherever the whole one goes.
     Part(D),
+}
+
+impl<T: Merge> Nesting<T> {
+    pub(in super::super) const LEAF: Self = Self {
+        effect: |_| Effect::Write(Path::new()),
+        show: |view, delta, _| view.merge(delta),
+        hide: |view, _, _| *view = T::default(),
+        claim: |value, delta| Claim::whole_if(value.deltas().any(|earlier| supersedes::<T>(delta, earlier))),
+    };
+}
+
+impl<T: Merge> fmt::Debug for Nesting<T> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Nesting").finish_non_exhaustive()
+    }
 }
 
 impl Effect {
@@ -77,18 +121,43 @@ impl<D> Claim<D> {
     }
 }
 
+/// Returns the [`Merge::NESTING`] of a type that the maps can look into.
+pub const fn of<T: Merge + Nested<Delta = <T as Merge>::Delta>>() -> Nesting<T> {
+    Nesting { effect: T::effect, show: T::show, hide: T::hide, claim: T::claim }
+}
+
+/// Is [`Nested::effect`] for any type.
+pub fn effect<T: Merge>(delta: &T::Delta) -> Effect {
+    (T::NESTING.effect)(delta)
+}
+
+/// Is [`Nested::show`] for any type.
+pub fn show<T: Merge>(view: &mut T, delta: T::Delta, amount: i128) -> bool {
+    (T::NESTING.show)(view, delta, amount)
+}
+
+/// Is [`Nested::hide`] for any type.
+pub fn hide<T: Merge>(view: &mut T, delta: &T::Delta, kept: usize) {
+    (T::NESTING.hide)(view, delta, kept);
+}
+
+/// Is [`Nested::claim`] for any type.
+pub fn claim<T: Merge>(value: &T, delta: &mut T::Delta) -> Claim<T::Delta> {
+    (T::NESTING.claim)(value, delta)
+}
+
 /// Returns whether a write leaves nothing of an earlier one to the same leaf.
 pub(in super::super) fn supersedes<V: Merge>(later: &V::Delta, earlier: V::Delta) -> bool {
     let mut view = V::default();
-    view.__show(later.clone(), 0);
-    !view.__show(earlier, 0)
+    show(&mut view, later.clone(), 0);
+    !show(&mut view, earlier, 0)
 }
 
-/// Is `Merge::__hide` for a map.
+/// Is [`Nested::hide`] for a map.
 pub(super) fn hide_in<K: Ord, V: Merge>(map: &mut BTreeMap<K, V>, key: &K, delta: &V::Delta, kept: usize) {
     if kept == 0 {
         map.remove(key);
     } else if let Some(value) = map.get_mut(key) {
-        value.__hide(delta, kept - 1);
+        hide(value, delta, kept - 1);
     }
 }

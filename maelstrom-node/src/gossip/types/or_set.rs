@@ -13,7 +13,7 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer, de::DeserializeOwn
 use super::{
     super::{Edit, Gossip, Merge},
     dots::{Dot, DotRange, Dots},
-    nesting::{Claim, Effect, Path},
+    nesting::{self, Claim, Effect, Nested, Nesting, Path},
 };
 
 /// A set with removal: an observed-remove set. It serializes as the list of its elements.
@@ -36,6 +36,8 @@ pub struct OrSetDelta<T> {
     removed: Vec<DotRange>,
     /// Not serialized.
     removed_elements: Vec<T>,
+    /// Whether it removes only what an insertion has replaced. Not serialized.
+    is_replacement: bool,
 }
 
 impl<T> OrSet<T> {
@@ -73,6 +75,8 @@ impl<T> OrSet<T> {
 
 impl<T: Ord + Clone + Serialize + DeserializeOwned + 'static> Merge for OrSet<T> {
     type Delta = OrSetDelta<T>;
+
+    const NESTING: Nesting<Self> = nesting::of();
 
     fn merge(&mut self, delta: Self::Delta) -> bool {
         let has_removed = self.dots.remove(delta.removed, |dot, element| {
@@ -112,27 +116,31 @@ impl<T: Ord + Clone + Serialize + DeserializeOwned + 'static> Merge for OrSet<T>
             delta.removed_elements.retain(|element| element != inserted);
         }
     }
+}
 
-    fn __effect(delta: &Self::Delta) -> Effect {
+impl<T: Ord + Clone + Serialize + DeserializeOwned + 'static> Nested for OrSet<T> {
+    type Delta = <Self as Merge>::Delta;
+
+    fn effect(delta: &Self::Delta) -> Effect {
         match delta.inserted() {
             Some(element) => Effect::Write(Path::new()).under(element),
             None => Effect::removal_of(delta.removed().next()),
         }
     }
 
-    fn __show(&mut self, delta: Self::Delta, _amount: i128) -> bool {
+    fn show(&mut self, delta: Self::Delta, _amount: i128) -> bool {
         delta.inserted.is_some_and(|(element, _)| self.elements.insert(element, BTreeSet::new()).is_none())
     }
 
-    fn __hide(&mut self, delta: &Self::Delta, _kept: usize) {
+    fn hide(&mut self, delta: &Self::Delta, _kept: usize) {
         if let Some(element) = delta.inserted() {
             self.elements.remove(element);
         }
     }
 
-    fn __claim(&self, delta: &mut Self::Delta) -> Claim<Self::Delta> {
+    fn claim(&self, delta: &mut Self::Delta) -> Claim<Self::Delta> {
         let is_here = |range: &DotRange| self.dots.live_in(slice::from_ref(range)).next().is_some();
-        if delta.inserted.is_none() {
+        if delta.inserted.is_none() && !delta.is_replacement {
             return Claim::whole_if(delta.removed.iter().any(is_here));
         }
 
@@ -146,11 +154,17 @@ impl<T: Ord + Clone + Serialize + DeserializeOwned + 'static> Edit<'_, OrSet<T>>
     /// Adds an element. Returns whether it is new to this replica.
     pub fn insert(&mut self, element: T) -> bool {
         // It replaces the earlier insertions, which would pile up.
-        let removed = self.insertions_of(&element);
+        let earlier = self.insertions_of(&element).filter(|dot| self.understands(&dot.replica));
+        let replaced: Vec<_> = earlier.map(DotRange::of).collect();
         let is_new = !self.get().is_some_and(|set| set.contains(&element));
 
         let dot = Dots::next(self.get().map(|set| &set.dots), self.author());
-        self.apply(OrSetDelta::new(Some((element, dot)), removed));
+        self.apply(OrSetDelta::new(Some((element, dot)), Vec::new()));
+
+        // Apart, as in `deltas`, so that another version finds the text of the insertion again.
+        if !replaced.is_empty() {
+            self.apply(OrSetDelta { is_replacement: true, ..OrSetDelta::new(None, replaced) });
+        }
         is_new
     }
 
@@ -166,10 +180,10 @@ impl<T: Ord + Clone + Serialize + DeserializeOwned + 'static> Edit<'_, OrSet<T>>
     where
         T: Borrow<Q>,
     {
-        let removed = self.insertions_of(element);
+        let removed = self.insertions_of(element).map(DotRange::of).collect();
         let present = self.get().and_then(|set| set.elements.get_key_value(element));
         let removed_elements = present.into_iter().map(|(element, _)| element.clone()).collect();
-        self.apply(OrSetDelta { inserted: None, removed, removed_elements })
+        self.apply(OrSetDelta { removed_elements, ..OrSetDelta::new(None, removed) })
     }
 
     /// Removes the elements for which `keep` returns false.
@@ -187,12 +201,12 @@ impl<T: Ord + Clone + Serialize + DeserializeOwned + 'static> Edit<'_, OrSet<T>>
         self.retain(|_| false);
     }
 
-    fn insertions_of<Q: Ord + ?Sized>(&self, element: &Q) -> Vec<DotRange>
+    fn insertions_of<Q: Ord + ?Sized>(&self, element: &Q) -> impl Iterator<Item = &Dot>
     where
         T: Borrow<Q>,
     {
         let dots = self.get().and_then(|set| set.elements.get(element));
-        dots.into_iter().flatten().map(DotRange::of).collect()
+        dots.into_iter().flatten()
     }
 }
 
@@ -270,7 +284,7 @@ impl<T> OrSetDelta<T> {
     }
 
     fn new(inserted: Option<(T, Dot)>, removed: Vec<DotRange>) -> Self {
-        Self { inserted, removed, removed_elements: Vec::new() }
+        Self { inserted, removed, removed_elements: Vec::new(), is_replacement: false }
     }
 }
 

@@ -6,12 +6,14 @@ use serde::{Serialize, de::DeserializeOwned};
 
 use super::{
     super::{Edit, Gossip, Merge},
-    nesting::{Claim, Effect, Path},
+    nesting::{self, Claim, Effect, Nested, Nesting, Path},
 };
 
 /// A set that only grows. A delta is an element.
 impl<T: Ord + Clone + Serialize + DeserializeOwned + 'static> Merge for BTreeSet<T> {
     type Delta = T;
+
+    const NESTING: Nesting<Self> = nesting::of();
 
     fn merge(&mut self, element: T) -> bool {
         self.insert(element)
@@ -20,16 +22,24 @@ impl<T: Ord + Clone + Serialize + DeserializeOwned + 'static> Merge for BTreeSet
     fn deltas(&self) -> impl Iterator<Item = T> {
         self.iter().cloned()
     }
+}
 
-    fn __effect(element: &Self::Delta) -> Effect {
+impl<T: Ord + Clone + Serialize + DeserializeOwned + 'static> Nested for BTreeSet<T> {
+    type Delta = <Self as Merge>::Delta;
+
+    fn effect(element: &Self::Delta) -> Effect {
         Effect::Write(Path::new()).under(element)
     }
 
-    fn __hide(&mut self, element: &Self::Delta, _kept: usize) {
+    fn show(&mut self, element: T, _amount: i128) -> bool {
+        self.insert(element)
+    }
+
+    fn hide(&mut self, element: &Self::Delta, _kept: usize) {
         self.remove(element);
     }
 
-    fn __claim(&self, _element: &mut Self::Delta) -> Claim<Self::Delta> {
+    fn claim(&self, _element: &mut Self::Delta) -> Claim<Self::Delta> {
         Claim::None
     }
 }

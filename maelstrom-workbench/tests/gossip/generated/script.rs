@@ -172,7 +172,7 @@ impl<'c> Script<'c> {
         path.truncate(1 + self.random.index(DEPTH));
 
         // An old node removes only what it understands.
-        if matches!(path.last(), Some(Within::OrMap(_))) && !self.old.contains(&node) {
+        if matches!(path.last(), Some(Within::OrMap(_) | Within::AwMap(_))) && !self.old.contains(&node) {
             self.settle();
             self.steps.push(Step::Change(node, Change::RemoveKey(path)));
             self.settle();
@@ -306,7 +306,15 @@ impl<'c> Script<'c> {
 }
 
 fn draw_place(random: &mut Stream) -> Place {
-    let containers = [Within::Struct, Within::Map(0), Within::Map(1), Within::OrMap(0), Within::OrMap(1)];
+    let containers = [
+        Within::Struct,
+        Within::Map(0),
+        Within::Map(1),
+        Within::OrMap(0),
+        Within::OrMap(1),
+        Within::AwMap(0),
+        Within::AwMap(1),
+    ];
     let leaves = [Leaf::Set, Leaf::OrSet, Leaf::Keys, Leaf::Register, Leaf::Max, Leaf::Counter];
 
     Place { path: (0..DEPTH).map(|_| one_of(random, &containers)).collect(), leaf: one_of(random, &leaves) }

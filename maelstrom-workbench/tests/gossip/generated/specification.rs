@@ -19,6 +19,7 @@ pub(super) enum Within {
     Struct,
     Map(u8),
     OrMap(u8),
+    AwMap(u8),
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -55,7 +56,7 @@ pub(super) enum Change {
     Write(Place, Value),
     /// Removes the element with this number from an `OrSet`, if the node sees it.
     RemoveElement(Place, i64),
-    /// Removes the key of an `OrMap` with which the path ends. No other change is concurrent with it.
+    /// Removes the key of an `OrMap` or an `AwMap` with which the path ends. No other change is concurrent with it.
     RemoveKey(Vec<Within>),
 }
 

@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use maelstrom::gossip::{Counter, Edit, GrowCounter, Max, Merge, OrMap, OrSet, Register};
+use maelstrom::gossip::{AwMap, Counter, Edit, GrowCounter, Max, Merge, OrMap, OrSet, Register};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 
 use super::specification::{Change, Facts, Leaf, Mode, Place, Value, Within};
@@ -26,10 +26,11 @@ pub(super) trait Piece: Merge {
 trait Element: Ord + Clone + Serialize + DeserializeOwned + From<Value> + Into<Value> + 'static {}
 
 #[derive(Default, Merge)]
-pub(super) struct Containers<P> {
+pub(super) struct Containers<P: Merge> {
     field: P,
     map: BTreeMap<u8, P>,
     or_map: OrMap<u8, P>,
+    aw_map: AwMap<u8, P>,
 }
 
 #[derive(Default, Merge)]
@@ -70,11 +71,16 @@ impl<P: Piece> Piece for Containers<P> {
             edit.or_map().remove(key);
             return;
         }
+        if let ([Within::AwMap(key)], Change::RemoveKey(_)) = (path, change) {
+            edit.aw_map().remove(key);
+            return;
+        }
 
         let inner = match path[0] {
             Within::Struct => edit.field(),
             Within::Map(key) => edit.map().entry(key),
             Within::OrMap(key) => edit.or_map().entry(key),
+            Within::AwMap(key) => edit.aw_map().entry(key),
         };
         P::change(inner, &path[1..], change);
     }
@@ -82,8 +88,10 @@ impl<P: Piece> Piece for Containers<P> {
     fn list(&self, path: &[Within], facts: &mut Facts) {
         let of_map = self.map.iter().map(|(key, piece)| (Within::Map(*key), piece));
         let of_or_map = self.or_map.iter().map(|(key, piece)| (Within::OrMap(*key), piece));
+        let of_aw_map = self.aw_map.iter().map(|(key, piece)| (Within::AwMap(*key), piece));
 
-        for (within, piece) in of_map.chain(of_or_map).chain([(Within::Struct, &self.field)]) {
+        for (within, piece) in of_map.chain(of_or_map).chain(of_aw_map).chain([(Within::Struct, &self.field)])
+        {
             piece.list(&[path, &[within]].concat(), facts);
         }
     }

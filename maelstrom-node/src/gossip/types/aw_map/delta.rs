@@ -12,6 +12,8 @@ use super::super::{
 pub struct AwMapDelta<K, D> {
     pub(super) update: Option<Update<K, D>>,
     pub(super) removed: Vec<DotRange>,
+    /// The additions that a removal has seen. It names no key, of which its version may read only a part.
+    pub(super) undone: Option<(Dot, Additions)>,
 
     // The rest is not serialized.
     /// What an edit removes, for an `AwMap` around this one.
@@ -33,6 +35,7 @@ pub(super) struct Update<K, D> {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
 pub(super) struct Tally {
     pub(super) added: Additions,
+    /// What the map knows to be undone. Not serialized.
     pub(super) removed: Additions,
 }
 
@@ -61,8 +64,19 @@ impl<K, D> AwMapDelta<K, D> {
         self.removed_within.iter().map(|(key, delta)| (key, delta))
     }
 
+    pub(super) fn undoing(dot: &Dot, additions: Additions) -> Self {
+        Self { undone: Some((dot.clone(), additions)), ..Self::new(None, Vec::new()) }
+    }
+
     pub(super) fn new(update: Option<Update<K, D>>, removed: Vec<DotRange>) -> Self {
-        Self { update, removed, removed_path: None, removed_keys: Vec::new(), removed_within: Vec::new() }
+        Self {
+            update,
+            removed,
+            undone: None,
+            removed_path: None,
+            removed_keys: Vec::new(),
+            removed_within: Vec::new(),
+        }
     }
 }
 
@@ -88,14 +102,14 @@ impl<K, D> Update<K, D> {
 }
 
 impl<K: Clone, D: Clone + Serialize> Update<K, D> {
-    /// Returns its join with a known update of the same dot, unless that is the known one.
-    pub(super) fn beyond(&self, known: &Self) -> Option<Self> {
+    /// Returns whether it replaces a known update of the same dot.
+    pub(super) fn is_later_than(&self, known: &Self) -> bool {
         let added = |update: &Self| update.tally.map(|tally| tally.added);
-        let is_later = added(self).cmp(&added(known)).then_with(|| self.text().cmp(&known.text())).is_gt();
+        added(self).cmp(&added(known)).then_with(|| self.text().cmp(&known.text())).is_gt()
+    }
 
-        let tally = self.tally.into_iter().chain(known.tally).reduce(Tally::join);
-        let latest = if is_later { self } else { known };
-        (is_later || tally != known.tally).then(|| Self { tally, ..latest.clone() })
+    pub(super) fn without(&self, removed: Additions) -> Self {
+        Self { tally: self.tally.map(|tally| Tally { removed, ..tally }), ..self.clone() }
     }
 }
 
@@ -105,10 +119,6 @@ impl Tally {
         self.added.sum = self.added.sum.saturating_add(amount);
         self
     }
-
-    fn join(self, other: Self) -> Self {
-        Self { added: self.added.max(other.added), removed: self.removed.max(other.removed) }
-    }
 }
 
 impl<K: Serialize, D: Serialize> Serialize for AwMapDelta<K, D> {
@@ -116,27 +126,39 @@ impl<K: Serialize, D: Serialize> Serialize for AwMapDelta<K, D> {
         let update = self.update.as_ref().map(|Update { key, dot, delta, tally }| (key, dot, delta, tally));
 
         // Not in the order of an `OrMapDelta`, so that neither map takes the other's removals for its own.
-        (&self.removed, update).serialize(serializer)
+        (&self.removed, update, &self.undone).serialize(serializer)
     }
 }
 
 impl<'de, K: Deserialize<'de>, V: Deserialize<'de>> Deserialize<'de> for AwMapDelta<K, V> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let (removed, update): (_, Option<_>) = Deserialize::deserialize(deserializer)?;
-        Ok(Self::new(update.map(|(key, dot, delta, tally)| Update { key, dot, delta, tally }), removed))
+        let (removed, update, undone): (_, Option<_>, _) = Deserialize::deserialize(deserializer)?;
+        let update = update.map(|(key, dot, delta, tally)| Update { key, dot, delta, tally });
+        Ok(Self { undone, ..Self::new(update, removed) })
     }
 }
 
 impl Serialize for Tally {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        [self.added, self.removed].map(|Additions { count, sum }| (count, sum)).serialize(serializer)
+        self.added.serialize(serializer)
     }
 }
 
 impl<'de> Deserialize<'de> for Tally {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let pairs: [_; 2] = Deserialize::deserialize(deserializer)?;
-        let [added, removed] = pairs.map(|(count, sum)| Additions { count, sum });
-        Ok(Self { added, removed })
+        Ok(Self { added: Additions::deserialize(deserializer)?, removed: Additions::default() })
+    }
+}
+
+impl Serialize for Additions {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        (self.count, self.sum).serialize(serializer)
+    }
+}
+
+impl<'de> Deserialize<'de> for Additions {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let (count, sum) = Deserialize::deserialize(deserializer)?;
+        Ok(Self { count, sum })
     }
 }

@@ -8,7 +8,7 @@ use super::{
     super::{
         super::{Edit, Gossip, Merge, Replica, edit::Place},
         dots::{Dot, DotRange, Dots},
-        nesting::{Effect, Path, supersedes},
+        nesting::{self, Effect, Path, supersedes},
     },
     AwMap, AwMapDelta, Tally, Update,
 };
@@ -66,8 +66,7 @@ where
             match update.tally {
                 // Its author may have added more.
                 Some(Tally { added, .. }) if update.dot.replica != author => {
-                    let spent = Update { tally: Some(Tally { added, removed: added }), ..update.clone() };
-                    deltas.push(AwMapDelta::new(Some(spent), Vec::new()));
+                    deltas.push(AwMapDelta::undoing(&update.dot, added));
                 }
                 _ => removed.push(&update.dot),
             }
@@ -86,24 +85,27 @@ where
 
     /// Returns whether the value has changed.
     fn write_at(&mut self, path: &Path, key: K, delta: V::Delta) -> bool {
-        let mut leaf = V::default();
-        let mut superseded = Vec::new();
-
-        for update in self.updates_at(path) {
-            leaf.__show(update.delta.clone(), 0);
-            if supersedes::<V>(&delta, update.delta.clone()) {
-                superseded.push(update.dot.clone());
-            }
-        }
+        let understood = || self.updates_at(path).filter(|update| self.understands(&update.dot.replica));
+        let superseded = understood().filter(|update| supersedes::<V>(&delta, update.delta.clone()));
+        let superseded: Vec<_> = superseded.map(|update| update.dot.clone()).collect();
 
         // A repeated write gets a new dot, to survive a removal. Writes that have lost already would pile up.
-        let is_new = leaf.__show(delta.clone(), 0);
-        if !is_new && superseded.is_empty() {
+        let is_new = Self::adds_to(self.updates_at(path), &delta);
+        if !is_new && superseded.is_empty() && !Self::adds_to(understood(), &delta) {
             return false;
         }
 
         let update = Update { key, dot: self.next_dot(), delta, tally: None };
         self.publish(update, superseded) && is_new
+    }
+
+    /// Returns whether a write changes the leaf that these updates make.
+    fn adds_to<'u>(updates: impl Iterator<Item = &'u Update<K, V::Delta>>, delta: &V::Delta) -> bool {
+        let mut leaf = V::default();
+        for update in updates {
+            nesting::show(&mut leaf, update.delta.clone(), 0);
+        }
+        nesting::show(&mut leaf, delta.clone(), 0)
     }
 
     fn add_at(&mut self, path: &Path, key: K, delta: V::Delta, amount: i128) -> bool {
@@ -115,7 +117,7 @@ where
         self.publish(Update { key, dot, delta, tally: Some(tally) }, Vec::new())
     }
 
-    /// Applies an update, and with it ends this replica's spent dots, under which it adds nothing more.
+    /// Applies an update, and then ends this replica's spent dots, under which it adds nothing more.
     fn publish(&mut self, update: Update<K, V::Delta>, superseded: Vec<Dot>) -> bool {
         let author = &update.dot.replica;
         let first = (Dot { replica: author.clone(), number: 0 }, Path::new());
@@ -123,7 +125,13 @@ where
         let spent = from_first.map(|((dot, _), _)| dot).take_while(|dot| dot.replica == *author);
 
         let removed = DotRange::covering(spent.chain(&superseded).collect());
-        self.apply(AwMapDelta::new(Some(update), removed))
+        let has_changed = self.apply(AwMapDelta::new(Some(update), Vec::new()));
+
+        // Apart, as in `deltas`, so that another version finds the text of the update again.
+        if !removed.is_empty() {
+            self.apply(AwMapDelta::new(None, removed));
+        }
+        has_changed
     }
 
     fn updates_at<'s>(&'s self, path: &'s Path) -> impl Iterator<Item = &'s Update<K, V::Delta>> {
@@ -178,7 +186,7 @@ where
     }
 
     fn apply(&mut self, delta: V::Delta) -> bool {
-        match V::__effect(&delta).under(&self.key) {
+        match nesting::effect::<V>(&delta).under(&self.key) {
             Effect::None => false,
             Effect::Write(path) => self.map.write_at(&path, self.key.clone(), delta),
             Effect::Add(path, amount) => self.map.add_at(&path, self.key.clone(), delta, amount),
@@ -192,6 +200,10 @@ where
 
     fn author(&self) -> Replica {
         self.map.author()
+    }
+
+    fn is_partial(&self) -> bool {
+        self.map.is_partial()
     }
 
     fn unix_time(&self) -> Duration {

@@ -18,7 +18,7 @@ use std::{
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 pub use self::delta::AwMapDelta;
-use self::delta::{Tally, Update};
+use self::delta::{Additions, Tally, Update};
 use super::{
     super::Merge,
     dots::{Dot, Dots},
@@ -77,6 +77,8 @@ pub struct AwMap<K, V: Merge> {
     values: BTreeMap<K, V>,
     leaves: BTreeMap<Path, Leaf<K, V::Delta>>,
     spent: BTreeMap<(Dot, Path), Update<K, V::Delta>>,
+    /// The removed additions of dots that have not ended, or not yet arrived.
+    undone: BTreeMap<Dot, Additions>,
     dots: Dots<Path>,
 }
 
@@ -148,6 +150,7 @@ impl<K, V: Merge> Default for AwMap<K, V> {
             values: BTreeMap::new(),
             leaves: BTreeMap::new(),
             spent: BTreeMap::new(),
+            undone: BTreeMap::new(),
             dots: Dots::default(),
         }
     }
@@ -155,7 +158,10 @@ impl<K, V: Merge> Default for AwMap<K, V> {
 
 impl<K: PartialEq, V: Merge + PartialEq> PartialEq for AwMap<K, V> {
     fn eq(&self, other: &Self) -> bool {
-        self.values == other.values && self.dots == other.dots && self.history() == other.history()
+        self.values == other.values
+            && self.dots == other.dots
+            && self.undone == other.undone
+            && self.history() == other.history()
     }
 }
 
@@ -163,7 +169,7 @@ impl<K: Eq, V: Merge + Eq> Eq for AwMap<K, V> {}
 
 impl<K: Hash, V: Merge + Hash> Hash for AwMap<K, V> {
     fn hash<H: Hasher>(&self, hasher: &mut H) {
-        (&self.values, &self.dots, self.history()).hash(hasher);
+        (&self.values, &self.dots, &self.undone, self.history()).hash(hasher);
     }
 }
 
@@ -174,6 +180,7 @@ impl<K: fmt::Debug, V: Merge + fmt::Debug> fmt::Debug for AwMap<K, V> {
         f.debug_struct("AwMap")
             .field("keys", &self.values)
             .field("updates", &self.history())
+            .field("undone", &self.undone)
             .field("removed", &removed)
             .finish()
     }

@@ -8,7 +8,7 @@ use super::{
     super::{
         super::{Edit, Gossip, Merge, Replica, edit::Place},
         dots::{Dot, DotRange, Dots},
-        nesting::Claim,
+        nesting::{self, Claim, Effect},
     },
     Entries, OrMap, OrMapDelta,
 };
@@ -28,7 +28,8 @@ where
     /// Narrows it to the value of a key. A missing key is created by the first change of its value.
     pub fn entry(self, key: K) -> Edit<'e, V> {
         let author = self.author();
-        let present = self.get().and_then(|map| map.keys.get(&key)?.entry_for(&author)).cloned();
+        let present = self.get().and_then(|map| map.keys.get(&key)?.entry_for(&author));
+        let present = present.filter(|dot| self.understands(&dot.replica)).cloned();
         let dot = present.unwrap_or_else(|| Dots::next(self.get().map(|map| &map.dots), author.clone()));
         Edit::new(InEntry { map: self, key, dot })
     }
@@ -105,8 +106,14 @@ where
     }
 
     fn apply(&mut self, delta: V::Delta) -> bool {
+        // The other entries may have keys that only look like this one.
+        let stays_own =
+            self.is_partial() && matches!(nesting::effect::<V>(&delta), Effect::Write(_) | Effect::Add(..));
+
         let filed = match self.map.get().and_then(|map| map.keys.get(&self.key)) {
-            Some(entries) if entries.by_dot.len() > 1 => entries.file(delta, &self.dot),
+            Some(entries) if entries.by_dot.keys().any(|dot| *dot != self.dot) && !stays_own => {
+                entries.file(delta, &self.dot)
+            }
             _ => vec![(self.dot.clone(), delta)],
         };
 
@@ -125,6 +132,10 @@ where
         author_within(&self.dot, &self.map.author())
     }
 
+    fn is_partial(&self) -> bool {
+        self.map.is_partial()
+    }
+
     fn unix_time(&self) -> Duration {
         self.map.unix_time()
     }
@@ -140,12 +151,13 @@ impl<V: Merge> Entries<V> {
 
     /// Returns the entries that a delta goes to, each with what it gets.
     fn file(&self, mut delta: V::Delta, own: &Dot) -> Vec<(Dot, V::Delta)> {
-        let own_claim = self.by_dot.get(own).map_or(Claim::None, |value| value.__claim(&mut delta.clone()));
+        let own_claim =
+            self.by_dot.get(own).map_or(Claim::None, |value| nesting::claim(value, &mut delta.clone()));
         let mut holders = if matches!(own_claim, Claim::None) { Vec::new() } else { vec![own] };
         let mut parts = Vec::new();
 
         for (dot, value) in self.by_dot.iter().filter(|(dot, _)| *dot != own) {
-            match value.__claim(&mut delta) {
+            match nesting::claim(value, &mut delta) {
                 Claim::Whole => holders.push(dot),
                 Claim::Once if holders.is_empty() => holders.push(dot),
                 Claim::Part(part) => parts.push((dot.clone(), part)),
@@ -153,7 +165,8 @@ impl<V: Merge> Entries<V> {
             }
         }
 
-        if holders.is_empty() {
+        // A removal from other entries creates none.
+        if holders.is_empty() && (parts.is_empty() || self.by_dot.contains_key(own)) {
             holders.push(own);
         }
         holders.into_iter().map(|dot| (dot.clone(), delta.clone())).chain(parts).collect()

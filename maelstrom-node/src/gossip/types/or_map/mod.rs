@@ -14,7 +14,7 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer, de::DeserializeOwn
 use super::{
     super::Merge,
     dots::{Dot, DotRange, Dots},
-    nesting::{Claim, Effect},
+    nesting::{self, Claim, Effect, Nested, Nesting},
 };
 
 /// A map of mergeable values with removal: an observed-remove map. It serializes as a map of its keys and values.
@@ -31,6 +31,12 @@ use super::{
 /// of them is ranges of numbers: about one for each replica and each present entry. `==` compares these too.
 ///
 /// In an [`AwMap`](super::AwMap), the concurrent update survives.
+///
+/// # Upgrades
+///
+/// A version that reads only a part of some deltas can't tell whether two keys are equal, so it writes only to entries that it creates.
+/// It can remove a key that it reads in part, but nothing within the value of that key: newer versions would keep the value, and get
+/// the shortened key with an empty one. An `AwMap` has no such limit.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct OrMap<K, V> {
     keys: BTreeMap<K, Entries<V>>,
@@ -145,6 +151,8 @@ where
 {
     type Delta = OrMapDelta<K, V::Delta>;
 
+    const NESTING: Nesting<Self> = nesting::of();
+
     fn merge(&mut self, delta: Self::Delta) -> bool {
         let has_removed = self.merge_removal(delta.removed);
         let has_updated = delta.updated.is_some_and(|(key, dot, delta)| self.merge_update(key, dot, delta));
@@ -170,31 +178,39 @@ where
             value.annotate(delta);
         }
     }
+}
 
-    fn __effect(delta: &Self::Delta) -> Effect {
+impl<K, V> Nested for OrMap<K, V>
+where
+    K: Ord + Clone + Serialize + DeserializeOwned + 'static,
+    V: Merge,
+{
+    type Delta = <Self as Merge>::Delta;
+
+    fn effect(delta: &Self::Delta) -> Effect {
         match delta.updated() {
-            Some((key, delta)) => V::__effect(delta).under(key),
+            Some((key, delta)) => nesting::effect::<V>(delta).under(key),
             None => Effect::removal_of(delta.removed().next()),
         }
     }
 
-    fn __show(&mut self, delta: Self::Delta, amount: i128) -> bool {
+    fn show(&mut self, delta: Self::Delta, amount: i128) -> bool {
         delta.updated.is_some_and(|(key, _, delta)| {
-            self.keys.entry(key).or_default().merged.get_or_insert_default().__show(delta, amount)
+            nesting::show(self.keys.entry(key).or_default().merged.get_or_insert_default(), delta, amount)
         })
     }
 
-    fn __hide(&mut self, delta: &Self::Delta, kept: usize) {
+    fn hide(&mut self, delta: &Self::Delta, kept: usize) {
         let Some((key, delta)) = delta.updated() else { return };
 
         if kept == 0 {
             self.keys.remove(key);
         } else if let Some(Entries { merged: Some(value), .. }) = self.keys.get_mut(key) {
-            value.__hide(delta, kept - 1);
+            nesting::hide(value, delta, kept - 1);
         }
     }
 
-    fn __claim(&self, delta: &mut Self::Delta) -> Claim<Self::Delta> {
+    fn claim(&self, delta: &mut Self::Delta) -> Claim<Self::Delta> {
         let is_updated = delta.updated.as_ref().is_some_and(|(_, dot, _)| self.dots.is_live(dot));
         Claim::whole_if(is_updated || self.dots.live_in(&delta.removed).next().is_some())
     }

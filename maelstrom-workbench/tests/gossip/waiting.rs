@@ -224,8 +224,8 @@ fn all_see_who_is_away_until_one_forgets_it() {
         let report = test.falls_silent(secs(1)).run();
         report.assert_valid();
 
-        let sent = report.runs()[0].journal.iter().filter(|event| event.kind == EventKind::Send);
-        let last = sent.filter(|event| event.line.contains(r#""dest":"n0""#)).last().unwrap();
+        let mut sent = report.runs()[0].journal.iter().filter(|event| event.kind == EventKind::Send);
+        let last = sent.rfind(|event| event.line.contains(r#""dest":"n0""#)).unwrap();
         assert!(last.time < secs(20), "{peers:?}: {last}");
     }
 }

@@ -83,7 +83,7 @@ fn no_header_or_summary_makes_a_node_fail() {
         let has = json!([[["n1", life], b], [["n0", a], c]]);
         let reports = json!([["n1", [a, b, ["n0", "n1"], ["n9"]]], ["n0", [b, c, ["n1"], ["n0", "n1"]]]]);
         let sketch = "A/z9".repeat([0, 1, 192][index % 3]);
-        let acks = Vec::from_iter((0..=index as u64).chain([b]));
+        let acks: Vec<u64> = (0..=index as u64).chain([b]).collect();
 
         node.send("n0", json!({
             "type": "total.gossip", "link": [a, life, b, c, flags], "acks": acks, "batch": [c, []], "has": has,

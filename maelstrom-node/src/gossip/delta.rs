@@ -97,11 +97,15 @@ pub(super) fn take_batch(queue: &mut VecDeque<Delta>, max_bytes: usize) -> Vec<D
 }
 
 /// Returns a hash that is the same at all nodes.
-#[expect(deprecated, reason = "its successor may change with any release of Rust")]
 pub(super) fn stable_hash(text: &str) -> u64 {
-    let mut hasher = std::hash::SipHasher::new();
+    let mut hasher = stable_hasher();
     hasher.write(text.as_bytes());
     hasher.finish()
+}
+
+#[expect(deprecated, reason = "its successor may change with any release of Rust")]
+pub(super) fn stable_hasher() -> impl Hasher {
+    std::hash::SipHasher::new()
 }
 
 /// Whether a copy has all that the original says.

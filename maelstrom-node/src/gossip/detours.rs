@@ -31,7 +31,7 @@ pub(super) struct Map<'m> {
 /// The search for a way to the members that no working path leads to.
 ///
 /// The reachable nodes take turns, so an unreachable one gets about one probe in a round, and in time one from each.
-#[derive(Debug, Default, Hash)]
+#[derive(Default, Hash)]
 pub(super) struct Search {
     pub(super) unreachable: Vec<NodeId>,
     searchers: usize,

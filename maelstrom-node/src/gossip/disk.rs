@@ -13,7 +13,7 @@ const MIN_BYTES: usize = 4 << 10;
 /// The key of the author's life, and of a checksum of the deltas that were not understood when that life began.
 const AUTHOR: &str = "author";
 
-#[derive(Debug, Hash)]
+#[derive(Hash)]
 pub(super) struct Disk {
     bytes: usize,
     /// The size when it was last seen whether the state is much smaller.

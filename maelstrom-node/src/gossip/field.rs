@@ -15,7 +15,7 @@ use maelstrom::{Context, NodeId, Part, Result};
 
 use super::{
     Edit, Merge, Replica,
-    delta::Delta,
+    delta::{Delta, stable_hasher},
     edit::Place,
     gossiper::{FirstEdit, Gossiper, Setup},
     options::Options,
@@ -267,15 +267,16 @@ impl<T: Merge> Deref for Gossip<T> {
     }
 }
 
-/// Formats the state. The flag `-` adds what the protocol remembers, by which the model checker tells states apart.
+/// Formats the state. The flag `-` adds a hash of what the protocol remembers, by which the model checker tells states apart.
 impl<T: Merge + fmt::Debug> fmt::Debug for Gossip<T> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let state: &T = self;
+        let Some(part) = self.part.as_ref().filter(|_| f.sign_minus()) else { return state.fmt(f) };
 
-        match &self.part {
-            Some(part) if f.sign_minus() => (state, &part.borrow().memory).fmt(f),
-            _ => state.fmt(f),
-        }
+        // As text, it would take half the time of a model check.
+        let mut hasher = stable_hasher();
+        part.borrow().memory.hash(&mut hasher);
+        (state, hasher.finish()).fmt(f)
     }
 }
 

@@ -53,7 +53,7 @@ pub struct Setup {
 }
 
 /// All that changes.
-#[derive(Debug, Hash)]
+#[derive(Hash)]
 pub(super) struct Memory {
     pub(super) me: Replica,
     pub(super) state: State,

@@ -10,7 +10,7 @@ use super::{
 /// A peer that has to be watched is probed after this many rounds without a message.
 const QUIET_ROUNDS: u8 = 3;
 
-#[derive(Debug, Hash)]
+#[derive(Hash)]
 pub(super) struct Link {
     /// The replica at the other end, once it was heard. All below but `mine` is about that replica only.
     pub(super) peer: Option<Replica>,

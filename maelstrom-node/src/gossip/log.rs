@@ -14,7 +14,7 @@ pub(super) type Position = u64;
 const ENTRY_BYTES: usize = 64;
 
 /// One log serves all peers, each of which has a position in it. So a peer that is away costs no memory of its own.
-#[derive(Debug, Hash)]
+#[derive(Hash)]
 pub(super) struct Log {
     /// The position before the first entry.
     start: Position,
@@ -24,7 +24,7 @@ pub(super) struct Log {
     max_bytes: usize,
 }
 
-#[derive(Debug, Hash)]
+#[derive(Hash)]
 pub(super) struct Entry {
     pub(super) delta: Delta,
     pub(super) fidelity: Fidelity,

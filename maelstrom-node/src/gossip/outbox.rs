@@ -19,7 +19,7 @@ use super::{
     window::{Lane, Load, Numbers, Window},
 };
 
-#[derive(Debug, Hash)]
+#[derive(Hash)]
 pub(super) struct Outbox {
     pub(super) window: Window,
     /// The position up to which the state is on its way. `None` until a repair begins.

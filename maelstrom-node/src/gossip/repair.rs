@@ -15,7 +15,7 @@ use super::{
 /// The least number of pieces into which a slice is split.
 const MIN_PIECES: usize = 4;
 
-#[derive(Debug, Hash)]
+#[derive(Hash)]
 pub(super) struct Repair {
     pub(super) snapshot: Rc<Snapshot>,
     /// The slices that are yet to be asked about.

@@ -9,7 +9,7 @@ use super::{
     sketch::Sketch,
 };
 
-#[derive(Debug, Hash)]
+#[derive(Hash)]
 pub(super) struct Snapshot {
     pub(super) position: Position,
     pub(super) bytes: usize,

@@ -2,7 +2,6 @@
 
 use std::{
     collections::BTreeSet,
-    fmt,
     hash::{Hash, Hasher},
     mem,
     rc::Rc,
@@ -29,7 +28,7 @@ const STALE_SHARE: usize = 16;
 
 pub(super) type OnChange = Box<dyn Fn(Vec<Decoded>)>;
 
-#[derive(Debug, Hash)]
+#[derive(Hash)]
 pub(super) struct State {
     pub(super) store: Store,
     pub(super) log: Log,
@@ -40,7 +39,7 @@ pub(super) struct State {
 }
 
 /// A snapshot takes a pass over the state, so the comparisons with all peers share one.
-#[derive(Debug, Hash)]
+#[derive(Hash)]
 struct CachedSnapshot {
     snapshot: Rc<Snapshot>,
     changed_bytes: usize,
@@ -188,12 +187,6 @@ impl Owner {
                 error.to_string()
             ));
         }
-    }
-}
-
-impl fmt::Debug for Owner {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(self.field)
     }
 }
 

@@ -5,7 +5,6 @@
 
 use std::{
     collections::{BTreeMap, BTreeSet},
-    fmt,
     hash::{Hash, Hasher},
     mem,
     rc::Rc,
@@ -151,22 +150,12 @@ impl Store {
             self.compact();
         }
     }
-
-    /// Returns what the model checker can't see in the view.
-    fn hidden(&self) -> impl Hash + fmt::Debug {
-        let understood = self.understood.as_deref().map(Replicated::to_deltas);
-        (understood, &self.verbatim, &self.originals)
-    }
 }
 
-impl fmt::Debug for Store {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.hidden().fmt(f)
-    }
-}
-
+/// Hashes what the model checker can't see in the view.
 impl Hash for Store {
     fn hash<H: Hasher>(&self, hasher: &mut H) {
-        self.hidden().hash(hasher);
+        let understood = self.understood.as_deref().map(Replicated::to_deltas);
+        (understood, &self.verbatim, &self.originals, self.max_originals).hash(hasher);
     }
 }

@@ -2,7 +2,6 @@
 
 use std::{
     collections::BTreeMap,
-    fmt,
     hash::{Hash, Hasher},
     mem,
 };
@@ -12,7 +11,7 @@ use maelstrom::{Error, NodeId, Result};
 
 use super::{detours::Search, link::Link, log::Position, packet::Transfer};
 
-#[derive(Debug, Default, Hash)]
+#[derive(Default, Hash)]
 pub(super) struct Waiters {
     waiting: Vec<Waiter>,
     /// The most peers that any handler has waited for.
@@ -22,7 +21,7 @@ pub(super) struct Waiters {
     pub(super) members: usize,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Hash)]
+#[derive(Clone, Copy, PartialEq, Hash)]
 pub(super) enum Goal {
     CaughtUp,
     /// This many peers have the state at this position.
@@ -103,12 +102,6 @@ impl Waiters {
 fn has_caught_up(links: &BTreeMap<NodeId, Link>) -> bool {
     let has_a_source = links.is_empty() || links.values().any(|link| link.received == Transfer::Complete);
     has_a_source && !links.values().any(|link| link.awaits(Transfer::Complete))
-}
-
-impl fmt::Debug for Waiter {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        (self.goal, self.done.is_canceled()).fmt(f)
-    }
 }
 
 impl Hash for Waiter {

@@ -19,7 +19,7 @@ const ROUNDS_TO_AWAY: u8 = 5;
 pub(super) const MAX_BATCHES: usize = 64;
 const MAX_FULL_MESSAGES: usize = 4;
 
-#[derive(Debug, Hash)]
+#[derive(Hash)]
 pub(super) struct Window {
     unacknowledged: Vec<Sent>,
     /// The rounds for which an acknowledgement has been due.
@@ -31,7 +31,7 @@ pub(super) struct Window {
 }
 
 /// What a batch carries.
-#[derive(Debug, Hash)]
+#[derive(Hash)]
 pub(super) enum Load {
     Probe,
     /// The peer has the position `follows` once it has all earlier changes.
@@ -53,7 +53,7 @@ pub(super) enum Lane {
     Reports,
 }
 
-#[derive(Debug, Hash)]
+#[derive(Hash)]
 struct Sent {
     number: Number,
     load: Load,
@@ -62,7 +62,7 @@ struct Sent {
 }
 
 /// Hands out the numbers of a replica's batches.
-#[derive(Debug, Default, Hash)]
+#[derive(Default, Hash)]
 pub(super) struct Numbers(Number);
 
 impl Window {

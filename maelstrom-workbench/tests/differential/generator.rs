@@ -25,12 +25,13 @@ const LONG_INTERVAL: Grains = 23;
 const AGES: [Grains; 5] = [2, 2, 5, 10, 50];
 
 /// The idioms, with what they need.
-const IDIOMS: [Idiom; 19] = [
+const IDIOMS: [Idiom; 20] = [
     Idiom { theme: None, waits: false, triggers: false, draw: update },
     Idiom { theme: None, waits: false, triggers: false, draw: read },
     Idiom { theme: None, waits: false, triggers: false, draw: guard },
     Idiom { theme: Some(Theme::Messages), waits: false, triggers: true, draw: send },
     Idiom { theme: Some(Theme::Gossip), waits: false, triggers: false, draw: use_gossip },
+    Idiom { theme: Some(Theme::Gossip), waits: true, triggers: false, draw: await_gossip },
     Idiom { theme: Some(Theme::Timers), waits: false, triggers: true, draw: set_timer },
     Idiom { theme: Some(Theme::Deferral), waits: false, triggers: false, draw: release },
     Idiom { theme: Some(Theme::Clocks), waits: false, triggers: false, draw: keep_time },
@@ -248,8 +249,8 @@ impl Generator<'_> {
             Some(Feature::Gossip) => {
                 protocol.handlers[0].insert(0, Spread);
 
-                // A field can't be changed before its node has started.
-                protocol.on_init.retain(|instruction| !matches!(instruction, Spread));
+                // A field can only be read before its node has started.
+                protocol.on_init.retain(|instruction| !matches!(instruction, Spread | InspectSpread));
             }
             _ => {}
         }
@@ -442,7 +443,11 @@ fn send(generator: &mut Generator<'_>) -> Handler {
 }
 
 fn use_gossip(generator: &mut Generator<'_>) -> Handler {
-    vec![generator.pick(&[Spread, CountSpread])]
+    vec![generator.pick(&[Spread, CountSpread, InspectSpread])]
+}
+
+fn await_gossip(generator: &mut Generator<'_>) -> Handler {
+    generator.across(AwaitSpread)
 }
 
 fn set_timer(generator: &mut Generator<'_>) -> Handler {

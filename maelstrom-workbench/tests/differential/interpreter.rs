@@ -286,6 +286,14 @@ impl<'f, N: Interpreter> Frame<'f, N> {
                 let count = self.node.spread().borrow().len();
                 self.locals.value = u8::try_from(count).expect("there are few values") % VALUES;
             }
+            Instruction::InspectSpread => {
+                let spread = self.node.spread().borrow();
+                self.locals.value = u8::from(spread.is_caught_up() && spread.away_peers().is_empty());
+            }
+            Instruction::AwaitSpread => {
+                let replicated = self.node.spread().borrow().wait_for_replicas(2);
+                replicated.await.expect("there are two nodes");
+            }
             Instruction::After(delay, handler) => {
                 self.witness().event_set(|| ctx.now(), delay);
                 ctx.after(duration(delay), N::alarm_event(delay, handler, self.locals));

@@ -130,6 +130,10 @@ pub(crate) enum Instruction {
     Spread,
     /// Sets the value to the size of that set.
     CountSpread,
+    /// Sets the value by whether that set has caught up, and by the peers that are away.
+    InspectSpread,
+    /// Waits until the other node has that set.
+    AwaitSpread,
     After(Grains, HandlerId),
     /// Completes the oldest deferred reply with the value.
     Release,

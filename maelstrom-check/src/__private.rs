@@ -14,7 +14,12 @@ pub use crate::{
         compact::{CompactCollect, CompactSort},
         format, model, quantile,
         receiver::{Receiver, check_receiver},
+        result::Cause,
     },
     history::{Outline, moment::Moment, operation::ONE_WAY, version},
-    rule::{self, unobserved::unobserved},
+    rule::{
+        self,
+        tally::{Asked, Outcome, Outcomes, Tally},
+        unobserved::unobserved,
+    },
 };

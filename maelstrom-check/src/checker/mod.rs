@@ -19,7 +19,7 @@ mod numbering;
 pub mod quantile;
 #[cfg(feature = "edn")]
 mod queue;
-mod result;
+pub(crate) mod result;
 mod set_full;
 #[cfg(feature = "edn")]
 mod setup;

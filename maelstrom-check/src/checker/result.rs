@@ -68,11 +68,24 @@ pub struct CheckResult {
 
 /// The cause of a verdict, for code that depends on it. Causes that only people need are in the explanation alone.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Cause {
+pub enum Cause {
+    /// The checker can't judge the history at all.
+    CheckerFailed,
+    /// The search for a linearization has used up its budget.
+    SearchExhausted,
+    /// A reply is malformed, or says that the node does not know the request.
+    WrongReply,
     /// The checker needs a read that is marked as final, and none succeeded.
     NoFinalRead,
     /// A share of the operations had to succeed, but not all. So no single one shows the failure.
     SmallShare,
+}
+
+impl Cause {
+    /// Whether a result has this cause.
+    pub fn explains(self, result: &CheckResult) -> bool {
+        result.cause == Some(self)
+    }
 }
 
 impl CheckResult {
@@ -97,7 +110,10 @@ impl CheckResult {
     pub fn failed(error: impl Into<CheckError>) -> Self {
         let CheckError { text, operation } = error.into();
         let evidence = operation.map(|index| Evidence::of([index])).unwrap_or_default();
-        Self::new(Verdict::Unknown, [("error", text.as_str().into())]).explain(Some(text)).prove(evidence)
+        Self::new(Verdict::Unknown, [("error", text.as_str().into())])
+            .explain(Some(text))
+            .caused_by(Some(Cause::CheckerFailed))
+            .prove(evidence)
     }
 
     /// Adds a field.

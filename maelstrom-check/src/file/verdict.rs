@@ -105,7 +105,7 @@ impl HistoryFile {
         let last = self.history.last();
         let names_last = last.is_some_and(|last| result.evidence().operations.contains(&last.index));
 
-        let explanation = match entry.filter(|_| result.result().contains_key("error")) {
+        let explanation = match entry.filter(|_| result.cause() == Some(Cause::CheckerFailed)) {
             Some(position) => format!("{}: {explanation}", self.place_in_file(position)),
             None if self.syntax == Syntax::Text && result.cause() == Some(Cause::NoFinalRead) => {
                 format!("{explanation}; a log does not say which reads are final, so check the history.edn")

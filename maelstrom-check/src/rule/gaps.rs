@@ -1,13 +1,11 @@
 //! The evidence that a history lacks.
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    fmt,
-};
+use std::fmt;
 
+use super::tally::{Outcome, Outcomes, Tally};
 use crate::{
-    checker::{EXEMPT, Options, Verdict, format, model::is_error_about_state},
-    history::{History, Kind, Operation, Process},
+    checker::{Options, Verdict, format},
+    history::History,
     registry::Workload,
 };
 
@@ -74,9 +72,6 @@ pub enum Gap {
     },
 }
 
-/// An invocation, and its completion if it has one.
-type Call<'h> = (&'h Operation, Option<&'h Operation>);
-
 impl Gap {
     /// The best verdict that a history with this gap can have. If that is valid, the gap is worth a warning.
     pub fn verdict(&self) -> Verdict {
@@ -132,130 +127,72 @@ impl fmt::Display for Gap {
 
 /// Returns the evidence that a history of the workload with this name lacks.
 pub fn gaps(workload: &str, history: &History, options: &Options) -> Vec<Gap> {
-    of_workload(Workload::find(workload), history, options)
+    Tally::from_history(history).gaps(workload, options)
 }
 
-/// Like [`gaps`]. The workload is `None` if it is a user's own.
-pub(super) fn of_workload(workload: Option<&Workload>, history: &History, options: &Options) -> Vec<Gap> {
-    let mut by_f: BTreeMap<&str, Vec<Call<'_>>> = BTreeMap::new();
-    for call @ (invocation, _) in history.outline().invocations() {
-        if !EXEMPT.contains(&invocation.f.as_str()) && !invocation.is_one_way() {
-            by_f.entry(&invocation.f).or_default().push(call);
+impl Tally {
+    /// Returns the evidence that these operations of the workload with this name lack.
+    pub fn gaps(&self, workload: &str, options: &Options) -> Vec<Gap> {
+        self.gaps_in(Workload::find(workload), options)
+    }
+
+    /// The workload is `None` if it is a user's own.
+    pub(super) fn gaps_in(&self, workload: Option<&Workload>, options: &Options) -> Vec<Gap> {
+        let functions = self.by_function();
+
+        let mut gaps = Vec::new();
+        for (f, outcomes) in &functions {
+            if !options.may_fail && !outcomes.has_success() {
+                gaps.push(self.without_success(workload, f, outcomes, options));
+            } else if !options.interrupted {
+                gaps.extend(self.missing_finals(f));
+            }
         }
-    }
 
-    let mut gaps = Vec::new();
-    for (f, calls) in &by_f {
-        if !options.may_fail && !calls.iter().any(is_success) {
-            gaps.push(without_success(workload, f, calls, history, options));
-        } else if !options.interrupted {
-            gaps.extend(missing_finals(f, calls, history));
+        if options.may_fail {
+            return gaps;
         }
-    }
-
-    if options.may_fail {
-        return gaps;
-    }
-    if by_f.is_empty() {
-        gaps.push(Gap::Empty);
-    } else if let Some(workload) = workload
-        && !by_f.contains_key(workload.write)
-    {
-        gaps.push(Gap::NeverInvoked(workload.write.to_owned()));
-    }
-    gaps
-}
-
-/// Returns the nodes of a run without faults that served nobody in time.
-pub(super) fn timed_out_nodes(history: &History) -> Vec<Gap> {
-    if has_faults(history) {
-        return Vec::new();
-    }
-
-    let mut by_node: BTreeMap<&str, Vec<&Operation>> = BTreeMap::new();
-    for completion in history.outline().invocations().filter_map(|(_, completion)| completion) {
-        if let Some(node) = history.node_of(completion.process).filter(|_| sends_request(completion)) {
-            by_node.entry(node).or_default().push(completion);
+        if functions.is_empty() {
+            gaps.push(Gap::Empty);
+        } else if let Some(workload) = workload
+            && !functions.contains_key(workload.write)
+        {
+            gaps.push(Gap::NeverInvoked(workload.write.to_owned()));
         }
+        gaps
     }
 
-    let is_timeout = |completion: &&Operation| completion.error_name() == Some("net-timeout");
-    by_node.retain(|_, completions| {
-        completions.len() >= MIN_SILENT_REQUESTS && completions.iter().all(is_timeout)
-    });
-
-    let gap = |(node, completions): (&str, Vec<&Operation>)| Gap::TimedOut {
-        node: node.to_owned(),
-        count: completions.len(),
-        example: completions[0].index,
-    };
-    by_node.into_iter().map(gap).collect()
-}
-
-/// A client of a log crashes, and goes back to the beginning, without asking its node.
-fn sends_request(operation: &Operation) -> bool {
-    let is_local =
-        EXEMPT.contains(&operation.f.as_str()) || operation.further.contains_key("seek-to-beginning?");
-    !is_local && !operation.is_one_way()
-}
-
-fn has_faults(history: &History) -> bool {
-    history.outline().operations().iter().any(|entry| entry.process == Process::Nemesis)
-}
-
-/// Whether any operation succeeded.
-pub(super) fn has_success(history: &History) -> bool {
-    history.outline().invocations().any(|call| is_success(&call))
-}
-
-fn is_success((_, completion): &Call<'_>) -> bool {
-    completion.is_some_and(|completion| completion.kind == Kind::Ok)
-}
-
-/// Classifies the calls of a function, of which there are some, and none succeeded.
-fn without_success(
-    workload: Option<&Workload>,
-    f: &str,
-    calls: &[Call<'_>],
-    history: &History,
-    options: &Options,
-) -> Gap {
-    let completions = || calls.iter().filter_map(|(_, completion)| *completion);
-
-    // An indefinite error is no witness, not even `crash`: a right node may pass one on.
-    let witness = completions().find(|completion| {
-        matches!(completion.error_name(), Some("malformed-reply" | "malformed-request" | "not-supported"))
-    });
-
-    // In a user's own workload, its model or checker decides which refusals are right.
-    let may_refuse = workload.is_none_or(|workload| workload.may_refuse(f));
-    let is_refused = completions().filter_map(Operation::error_name).any(is_error_about_state);
-    if may_refuse && is_refused && witness.is_none() && has_success(history) {
-        return Gap::OnlyRefused(f.to_owned());
+    /// Returns the nodes that were asked, and never replied in time.
+    pub fn silent_nodes(&self) -> impl Iterator<Item = (&str, Outcomes)> {
+        let nodes = self.by(|asked| asked.node.as_deref());
+        nodes.into_iter().filter(|(_, outcomes)| outcomes.best == Outcome::NoReply)
     }
 
-    let failed = completions().filter(|completion| completion.kind == Kind::Fail).count();
-    Gap::Unserved {
-        f: f.to_owned(),
-        failed,
-        indeterminate: calls.len() - failed,
-        example: completions().next().unwrap_or(calls[0].0).index,
+    fn without_success(
+        &self,
+        workload: Option<&Workload>,
+        f: &str,
+        outcomes: &Outcomes,
+        options: &Options,
+    ) -> Gap {
+        let Outcomes { count, failed, example, witness, .. } = *outcomes;
+
+        // In a user's own workload, its model or checker decides which refusals are right.
+        let may_refuse = workload.is_none_or(|workload| workload.may_refuse(f));
+        if may_refuse && outcomes.is_served() && witness.is_none() && self.total().has_success() {
+            return Gap::OnlyRefused(f.to_owned());
+        }
+
         // A later operation might have succeeded.
-        witness: witness.filter(|_| !options.interrupted).map(|completion| completion.index),
+        let witness = witness.filter(|_| !options.interrupted);
+        Gap::Unserved { f: f.to_owned(), failed, indeterminate: count - failed, example, witness }
     }
-}
 
-fn missing_finals(f: &str, calls: &[Call<'_>], history: &History) -> Option<Gap> {
-    let finals = || calls.iter().filter(|(invocation, _)| invocation.is_final);
-    let node = |(invocation, _): &Call<'_>| {
-        history.node_of(invocation.process).map_or_else(|| invocation.process.to_string(), str::to_owned)
-    };
+    fn missing_finals(&self, f: &str) -> Option<Gap> {
+        let mut nodes = self.by(|asked| asked.node.as_deref().filter(|_| asked.is_final && asked.f == f));
+        nodes.retain(|_, outcomes| !outcomes.has_success());
 
-    let served: BTreeSet<String> = finals().filter(|call| is_success(call)).map(node).collect();
-    let unserved = || finals().filter(|call| !served.contains(&node(call)));
-
-    let (invocation, completion) = unserved().next()?;
-    let example = completion.unwrap_or(invocation).index;
-    let nodes: BTreeSet<String> = unserved().map(node).collect();
-    Some(Gap::NoFinal { f: f.to_owned(), nodes: nodes.into_iter().collect(), example })
+        let example = nodes.values().map(|outcomes| outcomes.example).min()?;
+        Some(Gap::NoFinal { f: f.to_owned(), nodes: nodes.into_keys().map(str::to_owned).collect(), example })
+    }
 }

@@ -5,18 +5,20 @@
 
 mod gaps;
 mod recorded;
+pub(crate) mod tally;
 pub(crate) mod unobserved;
 
 #[cfg(feature = "edn")]
 pub(crate) use self::recorded::judge_recorded;
+use self::tally::{Outcomes, Tally};
 pub use self::{
     gaps::{Gap, MIN_SILENT_REQUESTS, gaps},
     recorded::judge_history,
 };
 use crate::{
     COMMON_CHECKERS, Quirk,
-    checker::{CheckResult, Divergence, Evidence, Options, Verdict, Warning, format},
-    history::History,
+    checker::{Cause, CheckResult, Divergence, Evidence, Options, Verdict, Warning, format},
+    history::{History, Process},
 };
 
 /// The checker whose result has the gaps of a run.
@@ -51,7 +53,7 @@ pub fn judge_run(
 
 /// Whether the result of this name shows wrong behaviour. Maelstrom's `stats` is also invalid without any.
 pub fn has_witness(name: &str, result: &CheckResult) -> bool {
-    result.verdict() == Verdict::Invalid && (name != STATS || result.result().contains_key(WITNESS))
+    result.verdict() == Verdict::Invalid && (name != STATS || result.cause() == Some(Cause::WrongReply))
 }
 
 /// Returns why Maelstrom's verdict over all checkers differs from ours; nothing if it is the same.
@@ -74,11 +76,19 @@ pub fn divergences(results: &[(String, CheckResult)]) -> Vec<&Divergence> {
 }
 
 fn gaps_of_run(workload: &str, history: &History, options: &Options) -> Vec<Gap> {
-    let mut gaps = gaps(workload, history, options);
+    let tally = Tally::from_history(history);
+    let mut gaps = tally.gaps(workload, options);
 
-    // Any other gap says more precisely what these nodes did not serve.
-    if !options.interrupted && gaps.iter().all(|gap| gap.verdict() == Verdict::Valid) {
-        gaps.extend(gaps::timed_out_nodes(history));
+    // Any other gap says more precisely what silent nodes did not serve.
+    let has_faults = history.outline().operations().iter().any(|entry| entry.process == Process::Nemesis);
+    if options.interrupted || has_faults || gaps.iter().any(|gap| gap.verdict() != Verdict::Valid) {
+        return gaps;
+    }
+
+    for (node, Outcomes { count, example, .. }) in tally.silent_nodes() {
+        if count >= MIN_SILENT_REQUESTS {
+            gaps.push(Gap::TimedOut { node: node.to_owned(), count, example });
+        }
     }
     gaps
 }
@@ -105,6 +115,7 @@ fn apply(stats: &CheckResult, gaps: &[Gap]) -> CheckResult {
     let example = witness.or_else(|| missing.iter().find_map(|gap| gap.example()));
     result
         .explain(Some(format::list(&missing, "and")))
+        .caused_by(witness.map(|_| Cause::WrongReply))
         .prove(example.map(Evidence::example).unwrap_or_default())
 }
 

@@ -1,13 +1,10 @@
 //! The verdict on a recorded history, of which nothing else is known.
 
-use std::collections::BTreeSet;
-
-use super::{Gap, STATS, apply, divergences, gaps, unobserved::unobserved, warning};
+use super::{Gap, STATS, Tally, apply, divergences, tally::Outcome, unobserved::unobserved, warning};
 use crate::{
     UnknownName, check,
     checker::{
-        CheckError, CheckResult, EXEMPT, Options, Verdict, check_availability, check_stats, format,
-        model::is_error_about_state,
+        Cause, CheckError, CheckResult, EXEMPT, Options, Verdict, check_availability, check_stats, format,
     },
     history::{History, Kind, Operation},
     registry::Workload,
@@ -42,13 +39,14 @@ pub(crate) fn judge_recorded(
     let name = workload.name();
     let mut invocations = history.outline().invocations().map(|(invocation, _)| invocation);
     let foreign = invocations.find(|invocation| !workload.has_function(&invocation.f));
-    if let Some(Operation { f, index, .. }) = foreign.filter(|_| !own.result().contains_key("error")) {
+    if let Some(Operation { f, index, .. }) = foreign.filter(|_| own.cause() != Some(Cause::CheckerFailed)) {
         let text = format!("`{f}` is not an operation of {name}: is this another workload's history?");
         return CheckResult::failed(CheckError::malformed(*index, text));
     }
 
+    let tally = Tally::from_history(history);
     let (tolerated, missing) = match own.verdict() {
-        Verdict::Valid => sorted_gaps(workload, history, options),
+        Verdict::Valid => sorted_gaps(workload, history, &tally, options),
         _ => Default::default(),
     };
 
@@ -69,7 +67,7 @@ pub(crate) fn judge_recorded(
     let (_, own) = &results[0];
 
     // Knossos calls such a history valid, so its owner may wonder.
-    let is_idle = own.verdict() == Verdict::Valid && !gaps::has_success(history);
+    let is_idle = own.verdict() == Verdict::Valid && !tally.total().has_success();
     let remark = if is_idle { "; the checker by itself found nothing wrong" } else { "" };
 
     CheckResult::new(worst.verdict(), own.result().clone())
@@ -97,17 +95,22 @@ fn stats(missing: &[Gap], history: &History, options: &Options) -> CheckResult {
 }
 
 /// Returns the gaps that are worth a warning, and those that make the verdict unknown.
-fn sorted_gaps(workload: &Workload, history: &History, options: &Options) -> (Vec<Gap>, Vec<Gap>) {
-    let has_success = gaps::has_success(history);
-    let mut all = gaps::of_workload(Some(workload), history, options);
+fn sorted_gaps(
+    workload: &Workload,
+    history: &History,
+    tally: &Tally,
+    options: &Options,
+) -> (Vec<Gap>, Vec<Gap>) {
+    let has_success = tally.total().has_success();
+    let mut all = tally.gaps_in(Some(workload), options);
     if has_success {
-        all.extend(unfinished(workload, history));
+        all.extend(unfinished(workload, history, tally));
     }
 
-    let finals = history.outline().operations().iter().filter(|operation| operation.is_final);
-    let finals: BTreeSet<&str> = finals.map(|operation| operation.f.as_str()).collect();
     all.into_iter().partition(|gap| match gap {
-        Gap::Unserved { f, .. } => has_success && !finals.contains(f.as_str()),
+        Gap::Unserved { f, .. } => {
+            has_success && tally.sum(|asked| asked.is_final && asked.f == f).count == 0
+        }
         gap => gap.verdict() == Verdict::Valid,
     })
 }
@@ -116,22 +119,22 @@ fn sorted_gaps(workload: &Workload, history: &History, options: &Options) -> (Ve
 ///
 /// They may have happened or not, and many of Jepsen's histories end with some. That leaves evidence missing only if no other
 /// operation stands in for one of them.
-fn unfinished(workload: &Workload, history: &History) -> Option<Gap> {
-    let is_ok = |completion: Option<&Operation>| completion.is_some_and(|it| it.kind == Kind::Ok);
-    let successes =
-        || history.outline().invocations().filter(|(_, completion)| is_ok(*completion)).map(|(it, _)| it);
-    let refusals =
-        history.outline().client_operations().map(|(_, it)| it).filter(|it| is_refusal(workload, it));
-    let served: BTreeSet<&str> = successes().chain(refusals).map(|entry| entry.f.as_str()).collect();
-    let last_read = successes().rfind(|invocation| Some(&*invocation.f) == workload.final_read);
+fn unfinished(workload: &Workload, history: &History, tally: &Tally) -> Option<Gap> {
+    let last_read = history.outline().invocations().rfind(|(invocation, completion)| {
+        Some(&*invocation.f) == workload.final_read && completion.is_some_and(|it| it.kind == Kind::Ok)
+    });
 
     let lacks = |invocation: &Operation| {
-        if !served.contains(&*invocation.f) {
+        // Knossos's files have no errors, so a `cas` that just fails was refused.
+        let others = tally.sum(|asked| asked.f == invocation.f);
+        let is_refused =
+            others.is_served() || others.best == Outcome::DefiniteError && others.error.is_none();
+        if !(others.has_success() || is_refused && workload.may_refuse(&invocation.f)) {
             return Some(format!("no other `{}` succeeded", invocation.f));
         }
 
         let read = workload.final_read?;
-        let is_followed = last_read.is_some_and(|last| last.is_final || last.index > invocation.index);
+        let is_followed = last_read.is_some_and(|(last, _)| last.is_final || last.index > invocation.index);
         (!is_followed).then(|| format!("the history ends before a final {read}"))
     };
 
@@ -150,11 +153,4 @@ fn unfinished(workload: &Workload, history: &History) -> Option<Gap> {
         history.at_place(first),
     );
     Some(Gap::Unfinished { example: first.index, text, is_needed: missing.is_some() })
-}
-
-/// Whether an entry is an answer that the state may have called for, like a `cas` that fails. Knossos's files have no errors.
-fn is_refusal(workload: &Workload, entry: &Operation) -> bool {
-    workload.may_refuse(&entry.f)
-        && entry.kind == Kind::Fail
-        && entry.error_name().is_none_or(is_error_about_state)
 }

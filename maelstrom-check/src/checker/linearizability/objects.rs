@@ -10,7 +10,7 @@ use super::{
 };
 use crate::{
     Value,
-    checker::{CheckError, CheckResult, Evidence, LinearizationFailure, Verdict, format},
+    checker::{Cause, CheckError, CheckResult, Evidence, LinearizationFailure, Verdict, format},
     history::{History, Kind},
 };
 
@@ -85,7 +85,8 @@ pub(super) fn check_objects<'o, 'h: 'o, D: Sync, S: Specification>(
         explanation = Some(text.clone() + &format::others(others, "key", &format!("{is} {so} as well")));
     }
     let result = CheckResult::new(verdict, fields(&results, verdict)).explain(explanation).prove(evidence);
-    Ok((result, results))
+    let cause = (verdict == Verdict::Unknown).then_some(Cause::SearchExhausted);
+    Ok((result.caused_by(cause), results))
 }
 
 /// Checks so many objects, with so many calls each. Those that stay undecided are checked again with what the others have

@@ -1,0 +1,182 @@
+//! The tally of how operations have ended. Every mode asks it whether a test has shown enough.
+
+use std::collections::BTreeMap;
+
+use smol_str::SmolStr;
+
+use crate::{
+    Value,
+    checker::{EXEMPT, model::is_error_about_state},
+    history::{History, Kind, Operation},
+};
+
+/// How an operation has ended, from the least evidence to the most.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Outcome {
+    /// No reply came in time.
+    #[default]
+    NoReply,
+    /// It got an error after which it may have happened.
+    IndefiniteError,
+    /// It got an error after which it has not happened.
+    DefiniteError,
+    /// It got an error about the state, such as a failed precondition. That is an answer, too.
+    Refused,
+    /// It succeeded.
+    Succeeded,
+}
+
+/// Who was asked for what.
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Asked {
+    /// The function.
+    pub f: SmolStr,
+    /// The node, if one was asked and is known.
+    pub node: Option<SmolStr>,
+    /// The version of the node. Histories do not tell, so there it is 0.
+    pub version: usize,
+    /// Whether the operation is of the final phase.
+    pub is_final: bool,
+}
+
+/// The outcomes of some operations. Single ones are given by their indices.
+#[derive(Clone, Debug, Default)]
+pub struct Outcomes {
+    /// The number of operations.
+    pub count: usize,
+    /// The number of those that have not happened.
+    pub failed: usize,
+    /// The best outcome.
+    pub best: Outcome,
+    /// An error with that outcome.
+    pub error: Option<Value>,
+    /// The first operation.
+    pub example: usize,
+    /// A reply that is malformed, or says that the node does not know the request.
+    pub witness: Option<usize>,
+}
+
+/// The outcomes of operations, by function, node and version.
+#[derive(Clone, Debug, Default)]
+pub struct Tally(BTreeMap<Asked, Outcomes>);
+
+impl Tally {
+    /// Counts the operations of one history.
+    pub fn from_history(history: &History) -> Self {
+        let mut tally = Self::default();
+        tally.add_history(history);
+        tally
+    }
+
+    /// Adds the operations of a history that have an outcome. One-way messages and crashes of clients have none.
+    pub fn add_history(&mut self, history: &History) {
+        for (invocation, completion) in history.outline().invocations() {
+            if EXEMPT.contains(&invocation.f.as_str()) || invocation.is_one_way() {
+                continue;
+            }
+
+            let end = completion.unwrap_or(invocation);
+            let node = asked_node(history, invocation, end);
+            let asked = Asked { f: invocation.f.clone(), node, version: 0, is_final: invocation.is_final };
+            self.add(asked, &Outcomes::single(end.kind, end.error.as_ref(), end.index));
+        }
+    }
+
+    /// Adds operations.
+    pub fn add(&mut self, asked: Asked, outcomes: &Outcomes) {
+        self.0.entry(asked).or_default().add(outcomes);
+    }
+
+    /// Sums up the operations that `is_counted` accepts.
+    pub fn sum(&self, is_counted: impl Fn(&Asked) -> bool) -> Outcomes {
+        self.by(|asked| is_counted(asked).then_some(())).remove(&()).unwrap_or_default()
+    }
+
+    /// Sums up all operations.
+    pub fn total(&self) -> Outcomes {
+        self.sum(|_| true)
+    }
+
+    /// Sums up each group of operations, and leaves out those without a group.
+    pub fn by<'t, G: Ord>(&'t self, group: impl Fn(&'t Asked) -> Option<G>) -> BTreeMap<G, Outcomes> {
+        let mut groups: BTreeMap<G, Outcomes> = BTreeMap::new();
+        for (asked, outcomes) in &self.0 {
+            if let Some(group) = group(asked) {
+                groups.entry(group).or_default().add(outcomes);
+            }
+        }
+        groups
+    }
+
+    /// Sums up each function.
+    pub fn by_function(&self) -> BTreeMap<&str, Outcomes> {
+        self.by(|asked| Some(asked.f.as_str()))
+    }
+}
+
+impl Outcomes {
+    /// Classifies one operation by its last entry.
+    pub fn single(kind: Kind, error: Option<&Value>, index: usize) -> Self {
+        let name = error.and_then(|error| error.as_list().and_then(<[_]>::first).unwrap_or(error).as_str());
+        let best = match (kind, name) {
+            (Kind::Ok, _) => Outcome::Succeeded,
+            (Kind::Invoke, _) | (_, Some("net-timeout")) => Outcome::NoReply,
+            (_, Some(name)) if is_error_about_state(name) => Outcome::Refused,
+            (Kind::Fail, _) => Outcome::DefiniteError,
+            (Kind::Info, _) => Outcome::IndefiniteError,
+        };
+
+        // An indefinite error is no witness, not even `crash`: a correct node may pass one on.
+        let is_witness = matches!(name, Some("malformed-reply" | "malformed-request" | "not-supported"));
+        let witness = is_witness.then_some(index);
+        let failed = usize::from(kind == Kind::Fail);
+
+        Self { count: 1, failed, best, error: error.cloned(), example: index, witness }
+    }
+
+    /// Whether any succeeded.
+    pub fn has_success(&self) -> bool {
+        self.best == Outcome::Succeeded
+    }
+
+    /// Whether there are operations, and none succeeded.
+    pub fn lacks_success(&self) -> bool {
+        self.count > 0 && !self.has_success()
+    }
+
+    /// Whether any succeeded, or was refused for the state.
+    pub fn is_served(&self) -> bool {
+        self.best >= Outcome::Refused
+    }
+
+    /// Returns the error of the best outcome, for people.
+    pub fn describe_error(&self) -> String {
+        let error = self.error.as_ref().filter(|_| self.best != Outcome::NoReply);
+        error.map_or("no reply".to_owned(), Value::to_string)
+    }
+
+    fn add(&mut self, other: &Self) {
+        if other.best > self.best {
+            self.best = other.best;
+            self.error.clone_from(&other.error);
+        }
+        if self.count == 0 || other.example < self.example {
+            self.example = other.example;
+        }
+
+        self.witness = self.witness.into_iter().chain(other.witness).min();
+        self.count += other.count;
+        self.failed += other.failed;
+    }
+}
+
+fn asked_node(history: &History, invocation: &Operation, end: &Operation) -> Option<SmolStr> {
+    // A client of a log goes back to the beginning without asking its node.
+    if end.further.contains_key("seek-to-beginning?") {
+        return None;
+    }
+
+    // A file need not name nodes. Each has a final operation, whose process then stands for it.
+    let node = history.node_of(invocation.process).map(SmolStr::from);
+    node.or_else(|| invocation.is_final.then(|| invocation.process.to_string().into()))
+}

@@ -91,12 +91,13 @@ pub(super) fn run(test: &Test, runs: u64, options: &SearchOptions) -> Result<Sta
         transcribed.run.all_warnings().iter().for_each(warn);
         if signal.is_some() {
             println!(
-                "no failure in {runs} runs, after which the search with seed {} was interrupted",
+                "{}, after which the search with seed {} was interrupted",
+                coverage.summary(),
                 plan.cluster.seed
             );
         } else {
             reruns::spot_check(&transcribed.first_run(&plan), runs);
-            println!("no failure in {runs} runs");
+            println!("{}", coverage.summary());
         }
         Style::of_stdout().prose(&coverage.to_string()).lines().for_each(|line| println!("  {line}"));
         return Ok(signal.map_or(Status::Judged(Verdict::Valid), Status::Interrupted));

@@ -23,14 +23,14 @@ pub(crate) enum Doubt {
     BlockedScript(ScriptKind),
     /// A property has asked for the time.
     NoCommonTime { property: String },
-    /// A liveness property needs the whole load.
+    /// A liveness property does not hold in the empty trace.
     StarvedProperty { property: String },
     /// The model specifies nothing for a call.
     UnhandledByModel { call: Op, reply: Option<Value> },
     /// A call lacks the field by which operations are independent.
     MissingKey { f: String, field: String },
     /// No operation of this function was served in any history.
-    NeverServed { f: String, error: Option<Value> },
+    NeverServed { f: String, error: String },
     /// A node replied to no request in any history.
     SilentNode { node: String },
     /// A version or a role did not serve the requests that it got. The text says which.
@@ -112,8 +112,8 @@ impl fmt::Display for Doubt {
             ),
             Self::StarvedProperty { property } => write!(
                 out,
-                "\"{property}\" was not checked: it holds after the test's load and changes of nodes, but not without \
-                 them, and a trace may lack these. Use a scenario, or leave it to timed runs"
+                "\"{property}\" was not checked: it does not hold after a trace without the test's load and changes of \
+                 nodes. Either it needs them, or the nodes are wrong. Check it with a scenario alone, or in timed runs"
             ),
             Self::UnhandledByModel { call: Op { f, value, .. }, reply } => {
                 let fields = if value.is_null() { String::new() } else { format!(" {value}") };
@@ -124,7 +124,6 @@ impl fmt::Display for Doubt {
                 write!(out, "`{f}` has no field `{field}`, by which operations are independent")
             }
             Self::NeverServed { f, error } => {
-                let error = error.as_ref().map_or("no reply".to_owned(), Value::to_string);
                 write!(
                     out,
                     "no `{f}` succeeded in any trace ({error}). Is this the node's workload? Does it need \

@@ -2,6 +2,7 @@
 
 use std::{cell::OnceCell, sync::Arc};
 
+use maelstrom_check::__private::Outcomes;
 use serde::Deserialize;
 use serde_json::json;
 
@@ -11,8 +12,9 @@ use super::{
 };
 use crate::{
     Value,
+    base::history::Kind,
     base::journal::message_kind,
-    harness::{operation::op_of_call, reply::body_of, workload::Op},
+    harness::{operation::Completion, operation::op_of_call, reply::body_of, workload::Op},
     model_check::trace::Label,
 };
 
@@ -209,6 +211,18 @@ impl Messages {
         let timeout = self.intern_as(&line, None, Role::Timeout).expect("both participants exist");
         self.timeouts.insert(request, timeout);
         timeout
+    }
+
+    /// Classifies a request by its reply, if it has one.
+    pub(super) fn outcome(&self, reply: Option<MessageId>) -> Outcomes {
+        let reply = reply.map(|reply| self.get(reply)).filter(|reply| reply.role != Role::Timeout);
+
+        match reply.map(|reply| Completion::of_call(reply.body())) {
+            None => Outcomes::single(Kind::Invoke, None, 0),
+            Some(Completion::Ok(_)) => Outcomes::single(Kind::Ok, None, 0),
+            Some(Completion::Fail { error }) => Outcomes::single(Kind::Fail, Some(&error), 0),
+            Some(Completion::Info { error }) => Outcomes::single(Kind::Info, error.as_ref(), 0),
+        }
     }
 
     pub(super) fn known_timeout(&self, request: MessageId) -> Option<MessageId> {

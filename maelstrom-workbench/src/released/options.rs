@@ -121,6 +121,7 @@ impl From<ClusterOptions> for RunConfig {
             scenario: options.scenario,
             recovers: options.recovers,
             quick_checks: options.quick_checks,
+            only_properties: None,
             limits: options.limits,
             compat: options.compat,
             observer: options.observer,

@@ -10,12 +10,11 @@ use maelstrom::{
 use super::{
     Operations, Simulation, TestDefinition,
     load::{self, Draw},
-    node_states::DeclaredRule,
     runner::engine,
 };
 use crate::{
     diagnosis::repeat::{Divergence, FirstRun},
-    harness::{node::StartNode, properties::When},
+    harness::node::StartNode,
     model_check::{
         self, Bounds, Digest, Exploration, NodeIndex, Oracle, Plan, Script, Scripts, Setup, TestSpec,
         debugger::{self, ByHand, last_good_time, replay_or_debug},
@@ -146,28 +145,18 @@ impl TestDefinition {
 
         let origins =
             if self.has_no_load() { None } else { self.test_spec().origins(self.oracle(), bounds).ok() };
-        let origins = origins.unwrap_or_default();
+        let origins = self.distinct_origins(origins.unwrap_or_default());
         assert!(
             !origins.is_empty() || !self.scripts.is_empty() && !self.has_administration(),
             "model checking needs scenarios, or a load with operations"
         );
         self.check_setup();
 
-        let create_setup = &|bounds, origins: &[Origin]| self.setup(bounds, origins);
-        let mut result = model_check::check(Plan { create_setup, origins: &origins, bounds });
+        let mut result = self.with_fair_liveness(&|test| {
+            let create_setup = &|bounds, origins: &[Origin]| test.setup(bounds, origins);
+            model_check::check(Plan { create_setup, origins: &origins, bounds })
+        });
         result.ignored_options = self.ignored_options();
-
-        if let Some(name) = result.failure.as_ref().and_then(|failure| self.starved_property(&failure.run)) {
-            let mut others = self.clone();
-            for property in &mut others.properties {
-                // It stays in the list, since it may be all that the test checks.
-                if property.when == When::Eventually && property.name == name {
-                    property.rule = DeclaredRule::Holds(Arc::new(|_| true));
-                }
-            }
-
-            return others.every_order(bounds).without_liveness_property(&name);
-        }
 
         if let Some(failure) = &result.failure
             && debugger::is_requested()
@@ -186,7 +175,7 @@ impl TestDefinition {
 
     fn in_order(&self, order: &str) -> Exploration {
         match order.parse() {
-            Ok(trace) => self.replay(&trace),
+            Ok(trace) => self.with_fair_liveness(&|test| test.replay(&trace)),
             Err(error) => Exploration::unsupported(self.workload().name(), error),
         }
     }
@@ -241,7 +230,12 @@ impl TestDefinition {
         replay_or_debug(&|bounds| self.setup_of_trace(trace, bounds, &mut Transcriber::default()), trace)
     }
 
-    fn setup_of_trace(&self, trace: &Trace, bounds: Bounds, transcriber: &mut Transcriber) -> Setup {
+    pub(super) fn setup_of_trace(
+        &self,
+        trace: &Trace,
+        bounds: Bounds,
+        transcriber: &mut Transcriber,
+    ) -> Setup {
         let setup_of = |test: &Self| test.setup(bounds, trace.origin_of_scripts().as_slice());
         let Some(Origin::TimedRun { seed, strategy, until }) = trace.origin else {
             // The steps after a timed run merge no states, so they suit any node.
@@ -289,9 +283,14 @@ impl TestDefinition {
             }
         };
 
+        let mut properties = self.checked_properties();
+        for property in &mut properties {
+            property.needs_scenarios = self.needing_scenarios.contains(&property.name);
+        }
+
         Setup {
             node_type: format!("`{}`", self.roles.own().versions[0].path),
-            properties: self.checked_properties(),
+            properties,
             fingerprint: self.fingerprint.clone(),
             ..setup
         }
@@ -306,7 +305,7 @@ impl TestDefinition {
         }
     }
 
-    fn test_spec(&self) -> TestSpec {
+    pub(super) fn test_spec(&self) -> TestSpec {
         let workload = match &self.operations {
             Operations::Workload(workload) => Arc::clone(workload),
             Operations::Typed(typed) => Arc::new(typed.clone()),

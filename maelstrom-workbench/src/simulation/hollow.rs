@@ -1,27 +1,16 @@
 //! Warnings about what a test declares and its timed runs do not do. Without them a pass would seem to say more than it does.
 
-use std::collections::BTreeSet;
-
-use maelstrom_check::__private::model::error_about_state;
-
 use super::{Operations, TestDefinition};
-use crate::{
-    base::history::{Kind, Operation},
-    harness::{
-        checker::Verdict,
-        record::{RunRecord, Warning},
-        schedule::Scheduled,
-    },
-};
+use crate::harness::record::Warning;
 
 /// The workloads of Maelstrom that have consistency models begin so. A user's own checker may read them, too.
 const TRANSACTIONS: &str = "txn-";
 
 impl TestDefinition {
     /// Returns the warnings that a run gets from its test.
-    pub(super) fn hollow_warnings(&self, run: &RunRecord) -> Vec<Warning> {
+    pub(super) fn hollow_warnings(&self) -> Vec<Warning> {
         let texts = self.unused_options().into_iter().chain(self.unused_options_of_faults());
-        texts.chain(self.unserved_beside_scenarios(run)).map(Warning::remark).collect()
+        texts.map(Warning::remark).collect()
     }
 
     /// Returns the warnings of a test that runs its seeds, but has options of a search.
@@ -83,32 +72,5 @@ impl TestDefinition {
                 .unused_options()
                 .map(move |name| format!("`{name}` has no effect on the fault `{nemesis}`"))
         })
-    }
-
-    /// A scenario decides which of its operations have to succeed, so the rule for verdicts demands none of its run. That must
-    /// not hide that a model had nothing to check, or that no operation of a load succeeded of one type.
-    fn unserved_beside_scenarios(&self, run: &RunRecord) -> Vec<String> {
-        if !self.checks().may_fail || run.verdict() != Verdict::Valid {
-            return Vec::new();
-        }
-
-        let entries = || run.history.outline().client_operations().map(|(_, entry)| entry);
-        let is_served =
-            |entry: &&Operation| entry.kind == Kind::Ok || error_about_state(entry.error.as_ref()).is_some();
-        let served: BTreeSet<&str> = entries().filter(is_served).map(|entry| &*entry.f).collect();
-        let requested: BTreeSet<&str> =
-            entries().filter(|entry| !entry.is_one_way()).map(|entry| &*entry.f).collect();
-
-        let is_model_idle = self.specification.is_some() && served.is_empty();
-        let is_of_load = |f: &str| {
-            run.schedule
-                .steps
-                .iter()
-                .any(|step| matches!(&step.action, Scheduled::Op { op, .. } if op.f == f))
-        };
-        let succeeded = |f: &str| entries().any(|entry| entry.kind == Kind::Ok && entry.f == f);
-
-        let unserved = requested.into_iter().filter(|f| is_model_idle || is_of_load(f) && !succeeded(f));
-        unserved.map(|f| format!("no `{f}` succeeded, so its effect is untested")).collect()
     }
 }

@@ -80,7 +80,7 @@ pub(super) fn generator(draw: Draw) -> Box<dyn Generator> {
 
 /// Returns a function that makes one draw: any one-way messages, and then a call. The call itself is dropped: its request is
 /// what a client sends.
-fn drawing(draw: Draw) -> impl FnMut(&mut Stream) -> VecDeque<Op> {
+pub(super) fn drawing(draw: Draw) -> impl FnMut(&mut Stream) -> VecDeque<Op> {
     let node = NodeId::from("n0");
     let options = EngineOptions::new(0).call_timeout(UNSET_TIMEOUT);
     let (mut engine, ctx) = Participant::start(&"c0".into(), std::slice::from_ref(&node), options);

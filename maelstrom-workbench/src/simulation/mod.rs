@@ -29,8 +29,9 @@ mod ready_properties;
 mod report;
 mod roles;
 mod runner;
+mod samples;
 mod scenario;
-mod starved_traces;
+mod trace_liveness;
 
 #[cfg(test)]
 mod strategy_tests;

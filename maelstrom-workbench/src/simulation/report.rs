@@ -30,10 +30,7 @@ use crate::{
     model_check::{debugger, trace::reproduce::debugger_command},
     released::{Run, Shrunk},
     report::{html::RunInfo, results::Store},
-    timed::{
-        search::{Coverage, has_success},
-        transcript::Transcript,
-    },
+    timed::{search::Coverage, transcript::Transcript},
 };
 
 /// The effort for the turning point after a randomized search, which may have taken many runs anyway.
@@ -185,8 +182,10 @@ assert_eq!(report.bytes().by_type()[0].name, \"gossip\");
         let caller = Location::caller();
         let (valid, others): (Vec<_>, Vec<_>) =
             self.runs.iter().partition(|run| run.verdict() == Verdict::Valid);
+        let has_valid_run =
+            !valid.is_empty() || self.searched.as_ref().is_some_and(|it| it.coverage.has_valid_run);
         let is_accepted =
-            self.verdict() != Verdict::Invalid && others.len() <= max_undecided && !valid.is_empty();
+            self.verdict() != Verdict::Invalid && others.len() <= max_undecided && has_valid_run;
 
         if let Some((seed, warnings)) = &self.warnings {
             for warning in warnings {
@@ -205,8 +204,9 @@ assert_eq!(report.bytes().by_type()[0].name, \"gossip\");
                 harmless(&reasons.join("; "))
             );
         }
-        if let Some(Searched { runs, coverage, .. }) = &self.searched {
-            println!("no failure in {runs} runs\n  {}", coverage.to_string().replace('\n', "\n  "));
+        if let Some(Searched { coverage, .. }) = &self.searched {
+            coverage.excused().for_each(|warning| warn_visibly(self.test.seeds.start, &warning));
+            println!("{}\n  {}", coverage.summary(), coverage.to_string().replace('\n', "\n  "));
         }
         if let Some(name) = self.unreached() {
             let runs = self.searched.as_ref().map_or(self.runs.len() as u64, |searched| searched.runs);
@@ -263,7 +263,10 @@ assert_eq!(report.bytes().by_type()[0].name, \"gossip\");
             (seeds, format!("{failed} of {} seeds failed", self.runs.len()))
         };
         let verdict = match run.verdict() {
-            _ if self.searched.is_some() && run.problems.is_empty() && !has_success(run) => {
+            _ if self.searched.is_some()
+                && run.problems.is_empty()
+                && run.tally().total().lacks_success() =>
+            {
                 "inconclusive, as no operation succeeded,"
             }
             Verdict::Invalid => "invalid",

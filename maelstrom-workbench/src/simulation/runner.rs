@@ -253,8 +253,11 @@ impl TestDefinition {
         let mut run = self.host(config, &stopwatch, handlers.clone()).run(&self.checks(), transcriber);
         transcriber.handlers = handlers.map(|handlers| handlers.coverage(&self.roles));
         run.warnings.extend(self.unused_declarations());
-        run.warnings.extend(self.hollow_warnings(&run));
+        run.warnings.extend(self.hollow_warnings());
         run.warnings.extend(stopwatch.take().iter().map(Warning::remark));
+        if self.checks().may_fail && run.verdict() == Verdict::Valid {
+            run.warn_of_unserved_operations(self.specification.is_some());
+        }
 
         suggest_release();
         run
@@ -329,7 +332,11 @@ impl TestDefinition {
         }
         if has_properties {
             let roster = host.cluster.roster.clone();
-            host.properties = Some(PropertyChecks::new(&self.checked_properties(), roster, step_handlers));
+            let mut properties = self.checked_properties();
+            if let Some(names) = &host.cluster.config.only_properties {
+                properties.retain(|property| names.iter().any(|name| **name == *property.name));
+            }
+            host.properties = Some(PropertyChecks::new(&properties, roster, step_handlers));
         }
         host
     }

@@ -11,7 +11,7 @@ use crate::{
         observer::RunObserver,
         properties::QuietTime,
         recovery::RECOVERY_TIME,
-        schedule::{Schedule, Step},
+        schedule::Schedule,
         tolerance::Tolerance,
         workload::Workload,
     },
@@ -67,6 +67,8 @@ pub struct RunConfig {
     pub recovers: bool,
     /// Whether checks are [quick](crate::checker::Options::quick).
     pub quick_checks: bool,
+    /// The names of the properties that are checked, if not all. No other may end a control run before its question is answered.
+    pub only_properties: Option<Vec<String>>,
     /// The limits at which a run ends as invalid.
     pub limits: RunLimits,
     /// Whether to do exactly what Maelstrom does, including its quirks.
@@ -125,6 +127,7 @@ impl RunConfig {
             scenario: false,
             recovers: false,
             quick_checks: false,
+            only_properties: None,
             limits: RunLimits::default(),
             compat: false,
             observer: None,
@@ -158,15 +161,6 @@ impl RunConfig {
             schedule: Some(Arc::new(schedule)),
             ..self.clone()
         }
-    }
-
-    /// Returns the configuration of a control run: the cluster of a schedule with only these steps. It shows what a property
-    /// needs, so nobody reads its journal or its explanations.
-    pub(crate) fn control(&self, like: &Schedule, steps: Vec<Step>, end: Option<Duration>) -> Self {
-        let Schedule { seed, concurrency, latency, .. } = *like;
-        let schedule = Schedule { seed, nodes: like.nodes.clone(), concurrency, latency, steps, end };
-
-        Self { seed, journal: false, quick_checks: true, ..self.replaying(schedule) }
     }
 
     /// How long a client of a workload waits for a reply.

@@ -6,11 +6,13 @@
 //! | [`cluster`] | a run without its nodes: phases, clients, and faults on top of the network |
 //! | [`host`] | the event loop of a simulation, which steps nodes and their disks |
 //! | [`transcript`] | a digest of each step, by which reruns are compared |
+//! | [`control`] | reruns that tell whether a failure is due to the load |
 //! | [`strategy`] | ways to choose the load and the faults of a run, a file for each |
 //! | [`search`] | randomized search: the order of its runs, and what they have covered |
 
 pub(crate) mod cluster;
 pub(crate) mod config;
+pub(crate) mod control;
 pub(crate) mod host;
 pub(crate) mod search;
 pub(crate) mod strategy;

@@ -174,7 +174,7 @@ fn a_large_load_is_enumerated_in_part_and_sampled() {
         let result = register(false, values).every_order(Bounds::default().operations(2));
 
         assert_verdict(&result, Verdict::Valid, "client scripts of up to 2 operations from a small domain");
-        assert_verdict(&result, Verdict::Valid, "200 random client scripts");
+        assert_verdict(&result, Verdict::Valid, "32 random client scripts");
     }
 }
 

@@ -12,6 +12,7 @@ mod client_scripts;
 mod clocks;
 mod compatibility;
 mod every_order;
+mod excuses;
 mod explanation_times;
 mod explanations;
 mod faults;

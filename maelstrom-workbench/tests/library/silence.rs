@@ -66,11 +66,14 @@ fn slow_adds(delay: Duration) -> Simulation<SlowAdds> {
 fn a_kind_of_request_that_is_never_answered_is_invalid() {
     let problem = "no node replied to any of 6 `add` requests, though there were no faults";
     assert_eq!(outcome(&slow_adds(NEVER).run_seed(0)), (Verdict::Invalid, vec![problem]));
+}
 
+#[test]
+fn a_model_does_not_tell_whether_a_request_may_block() {
     let typed = Simulation::<SlowAdds>::model::<Counter>().config(|_| NEVER).nodes(1).time_limit(secs(30));
     let typed = typed
         .load(|counter, random| if random.coin() { counter.add(0).into() } else { counter.read().into() });
-    assert_eq!(outcome(&typed.run_seed(0)), (Verdict::Invalid, vec![problem]));
+    assert_eq!(outcome(&typed.run_seed(0)), (Verdict::Unknown, vec![]));
 }
 
 #[test]

@@ -15,12 +15,13 @@ use maelstrom_workbench::{
 };
 
 use crate::{
+    added_properties,
     coverage::{self, note},
     declared::Allowance,
     draw::Draw,
     evidence,
     limits::Limits,
-    protocol::{Clients, Facts, Protocol},
+    protocol::{Facts, Protocol},
     protocols,
     rule::{Disagreement, Rule},
     subject::Subject,
@@ -95,12 +96,21 @@ impl Case {
             self.guarded("the replays of a shrunk run", || self.check_replays_of_shrunk(shrunk));
         }
 
-        if self.turn == Turn::Right && self.facts.clients != Clients::WholeLoad {
+        if self.turn == Turn::Right {
             self.guarded("the right one in every order", || self.check_right_in_every_order());
         }
         self.guarded("the wrong one in every order", || self.check_wrong_in_every_order(shrunk.as_ref()));
+        self.guarded("one more property", || self.check_added_property());
 
         self.disagreements.take()
+    }
+
+    fn check_added_property(&self) {
+        let disagreement = match self.turn {
+            Turn::Right => added_properties::check(&*self.right, Some(&self.limits), self.test.seed),
+            _ => added_properties::check(&*self.wrong, self.facts.shown_within.as_ref(), self.test.seed),
+        };
+        self.disagreements.borrow_mut().extend(disagreement);
     }
 
     fn check_right_with_seed(&self) {

@@ -12,6 +12,7 @@
 //! | what has to hold | `case` has the `rule`s, and asks `declared` about schedules, and `evidence` about single runs |
 //! | the test's own evidence | `coverage` lists what has to occur |
 
+mod added_properties;
 mod case;
 mod coverage;
 mod declared;

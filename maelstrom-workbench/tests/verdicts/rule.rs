@@ -23,6 +23,10 @@ pub(crate) enum Rule {
     FailureReplays,
     /// A failure is shrunk, and the shrunk run gives only its reasons.
     SameReasons,
+    /// A test that fails still does with one more property.
+    NoPropertyHidesAnother,
+    /// A property that always holds changes no verdict.
+    TruePropertyChangesNothing,
     /// The workbench does not panic.
     NoPanic,
 }

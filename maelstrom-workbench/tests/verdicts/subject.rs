@@ -9,6 +9,7 @@ use maelstrom_workbench::{
 };
 
 use crate::{
+    added_properties::Added,
     coverage::using,
     limits::Limits,
     test::{ClientCount, Declared, Extra, RECOVERY_TIME, Test},
@@ -18,6 +19,7 @@ use crate::{
 pub(crate) trait Subject {
     /// Returns it with the options of a test.
     fn tested_by(&self, test: &Test) -> Box<dyn Subject>;
+    fn with_property(&self, added: Added) -> Box<dyn Subject>;
 
     fn simulate(&self, seed: u64) -> Run;
     fn search(&self, runs: u64) -> Report;
@@ -39,6 +41,10 @@ impl<N: Node> Subject for Simulation<N> {
 
         Box::new(using!(simulation.seeds(test.seed..test.seed + 1)))
     }
+
+    fn with_property(&self, added: Added) -> Box<dyn Subject> {
+ Box::new(added.to(self.clone()))
+}
 
     fn simulate(&self, seed: u64) -> Run {
         using!(self.run_seed(seed))

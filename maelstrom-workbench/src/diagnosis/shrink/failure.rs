@@ -2,12 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use maelstrom_check::__private::rule::has_witness;
+use maelstrom_check::__private::{Cause, rule::has_witness};
 
 use crate::{
     Value,
     harness::{
-        checker::{CheckResult, Evidence, Verdict},
+        checker::{CheckResult, Evidence},
         record::{ProblemKind, RunRecord},
     },
 };
@@ -42,10 +42,15 @@ impl Failure {
         }
     }
 
-    /// Whether a smaller run fails in the same way, and has no problem that is new. Shrinking would have caused that.
+    /// Whether a smaller run fails in the same way, and has no problem that is new: shrinking would have caused that. Each
+    /// liveness property still has to fail, or one would hide another.
     pub(crate) fn is_alone_in(&self, run: &RunRecord) -> bool {
-        let is_known = |kind| matches!(self, Self::Problems(kinds) if kinds.contains(kind));
-        self.is_in(run) && run.problems.iter().all(|problem| is_known(&problem.kind))
+        let Self::Problems(kinds) = self else { return self.is_in(run) };
+        let mut liveness = kinds.iter().filter(|kind| matches!(kind, ProblemKind::Liveness(_)));
+
+        self.is_in(run)
+            && run.problems.iter().all(|problem| kinds.contains(&problem.kind))
+            && liveness.all(|kind| run.has_problem(kind))
     }
 
     /// Whether another run fails in the same way, or the same checker gave up its search for a linearization. Most such histories
@@ -53,8 +58,7 @@ impl Failure {
     pub(crate) fn is_likely_in(&self, run: &RunRecord) -> bool {
         let gave_up = |(name, result): &(String, CheckResult)| {
             matches!(self, Self::Checker(checker, _) if checker == name)
-                && result.verdict() == Verdict::Unknown
-                && result.result().contains_key("keys")
+                && Cause::SearchExhausted.explains(result)
         };
         self.is_in(run) || run.check_results.iter().any(gave_up)
     }

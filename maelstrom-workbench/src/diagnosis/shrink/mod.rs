@@ -95,7 +95,7 @@ pub(crate) fn shrink(
     rerun: TranscribedRerun<'_>,
 ) -> Option<(Shrunk, Transcript)> {
     let failure = Failure::of(original)?;
-    let scope = Scope::of(original, config, |control| rerun(control).map(|(run, _)| run));
+    let scope = Scope::from_control_runs(original, config, |control| rerun(control).map(|(run, _)| run));
 
     let mut search = Search {
         failure,

@@ -1,7 +1,5 @@
 //! What a smaller run may leave out, so that only the bug makes it fail.
 
-use std::time::Duration;
-
 use maelstrom_check::__private::needs_all_operations;
 
 use crate::{
@@ -12,11 +10,8 @@ use crate::{
         schedule::{Schedule, Scheduled, Step},
         tolerance::{Strain, Tolerance},
     },
-    timed::config::RunConfig,
+    timed::{config::RunConfig, control::ControlRuns},
 };
-
-/// By how much the time of one and the same failure can differ between two runs, as other messages draw other latencies.
-const MARGIN: Duration = Duration::from_millis(50);
 
 /// The schedules that may stand for a failing run: none is harder on the nodes than the test allows, or lacks the load that
 /// a property needs.
@@ -36,7 +31,7 @@ pub(crate) struct Scope {
 
 impl Scope {
     /// `rerun` makes a control run, if one is needed.
-    pub(crate) fn of(
+    pub(crate) fn from_control_runs(
         original: &RunRecord,
         config: &RunConfig,
         mut rerun: impl FnMut(RunConfig) -> Option<RunRecord>,
@@ -46,31 +41,10 @@ impl Scope {
             |kind: &ProblemKind| matches!(kind, ProblemKind::Property(_) | ProblemKind::Liveness(_));
         let lacks_progress = kinds.clone().any(ProblemKind::is_lack_of_progress);
 
-        let mut without_faults = |operations, end| {
-            let control = config.control(&original.schedule, operations, Some(end));
-            rerun(control).map(|control| control.problems)
-        };
-
-        let keeps_load = match original.problems.first() {
-            None => original.check_results.iter().any(|(_, result)| needs_all_operations(result)),
-            // What happens in a run with nothing in it needs no operation, and no time.
-            Some(_) if lacks_progress => {
-                without_faults(Vec::new(), Duration::ZERO).is_none_or(|problems| !problems.is_empty())
-            }
-            // If an invariant fails sooner without the load, it is the load that upholds it. A fault at the very beginning can
-            // break it just as soon; then it does not fail with the load alone.
-            Some(first) if is_of_property(&first.kind) => {
-                let schedule = &original.schedule;
-                let at_rest = without_faults(Vec::new(), schedule.length()).unwrap_or_default();
-                let load: Vec<Step> = operations(schedule).cloned().collect();
-                let has_both = !load.is_empty() && load.len() < schedule.steps.len();
-
-                at_rest.iter().any(|problem| problem.time + MARGIN < first.time)
-                    || !at_rest.is_empty()
-                        && has_both
-                        && without_faults(load, schedule.length()).is_some_and(|problems| problems.is_empty())
-            }
-            Some(_) => false,
+        let mut controls = ControlRuns { run: original, config, rerun: &mut rerun };
+        let keeps_load = match &original.problems[..] {
+            [] => original.check_results.iter().any(|(_, result)| needs_all_operations(result)),
+            problems => problems.iter().any(|problem| controls.needs_load(problem)),
         };
 
         Self {
@@ -128,6 +102,8 @@ fn changes(schedule: &Schedule) -> impl Iterator<Item = &Scheduled> {
 
 #[cfg(test)]
 mod tests {
+    use std::time::Duration;
+
     use super::*;
     use crate::harness::nemesis::{Fault, Nemesis};
 
@@ -148,7 +124,7 @@ mod tests {
     fn a_scenario_may_not_stretch_a_fault_that_was_moved_forward() {
         let config =
             RunConfig { nemeses: vec![Nemesis::pauses().interval(ms(200))], ..RunConfig::new(["n0"]) };
-        let scope = Scope::of(&paused(ms(600), ms(700)), &config, |_| None);
+        let scope = Scope::from_control_runs(&paused(ms(600), ms(700)), &config, |_| None);
         let has = |run: RunRecord| scope.has_as_played(&run.schedule, &run);
 
         assert!(has(paused(ms(300), ms(700))));

@@ -2,10 +2,8 @@
 //!
 //! `docs/checkers.md` in the repository says what each of them accepts.
 
-mod blocking;
 mod model_node;
 
-pub(crate) use blocking::is_non_blocking;
 #[cfg(feature = "kafka")]
 pub use maelstrom_check::checker::check_kafka;
 #[cfg(feature = "lin-kv")]

@@ -10,7 +10,6 @@ use maelstrom_check::__private::{Receiver, check_receiver};
 
 use super::{
     CheckError, CheckResult, Options,
-    blocking::with_non_blocking,
     model::{Numbers, Reply, Request, State, StateMachine},
 };
 use crate::{
@@ -51,8 +50,7 @@ pub fn check_model<M: Model>(
     options: &Options,
 ) -> CheckResult {
     let start: fn() -> Box<dyn Receiver> = || Box::new(ModelNode::<M>::new());
-    let result = check_receiver(history, start, independent_by, options);
-    with_non_blocking(result, history, start)
+    check_receiver(history, start, independent_by, options)
 }
 
 /// A model that is running, with a number for each of its states. The first state is 0.

@@ -53,6 +53,8 @@ pub(crate) struct Property {
     pub(crate) rule: Rule,
     /// Whether it uses more than the states of the nodes that are up.
     pub(crate) sees_cluster: bool,
+    /// Whether it is a liveness property that holds only once the scenarios have done their work.
+    pub(crate) needs_scenarios: bool,
 }
 
 /// Evaluates the properties of a test in the scenes that a scheduler shows it.
@@ -111,7 +113,8 @@ impl Monitor {
         self.of_kind(When::Eventually).next().is_some()
     }
 
-    /// Evaluates the properties. Fails if an invariant does not hold, or if a property panics.
+    /// Evaluates the properties. Fails if an invariant does not hold, or if a property panics. Before the end, a liveness
+    /// property that panics just does not hold yet.
     pub(crate) fn observe(
         &mut self,
         scene: &Scene<'_>,
@@ -125,12 +128,19 @@ impl Monitor {
                 continue;
             }
 
-            if watched.is_convergence() {
-                watched.compare(scene, memory, moment, matches!(moment, Moment::End))?;
-                continue;
-            }
+            let is_end = matches!(moment, Moment::End);
+            let result = if watched.is_convergence() {
+                watched.compare(scene, memory, moment, is_end).map(|()| None)
+            } else {
+                watched.evaluate(scene, memory, moment)
+            };
 
-            let Some(holds) = watched.evaluate(scene, memory, moment)? else { continue };
+            let holds = match result {
+                Ok(None) => continue,
+                Ok(Some(holds)) => holds,
+                Err(_) if watched.property.when == When::Eventually && !is_end => false,
+                Err(panic) => return Err(panic),
+            };
             let property = &watched.property;
             if property.when == When::Always && !holds {
                 return Err(property.violation(ViolationKind::Invariant, moment));
@@ -160,8 +170,13 @@ impl Monitor {
         &mut self,
         scene: &Scene<'_>,
         memories: &[Memory],
+        is_scenario_cut_short: bool,
     ) -> Result<(), PropertyViolation> {
         for (watched, memory) in self.watched.iter_mut().zip(memories) {
+            if is_scenario_cut_short && watched.property.needs_scenarios {
+                continue;
+            }
+
             if watched.is_convergence() {
                 watched.compare(scene, memory, Moment::EndOfTrace, true)?;
                 watched.lapse.take().map_or(Ok(()), Err)?;
@@ -266,7 +281,7 @@ impl Property {
         let unseen: Vec<String> = scene.not_up().filter(|_| !self.sees_cluster).map(str::to_owned).collect();
 
         // `nodes[0]` is fine in a cluster of one node, which is up whenever it makes a step.
-        if !unseen.is_empty() && !moment.is_step() {
+        if !unseen.is_empty() && (!moment.is_step() || self.when == When::Sometimes) {
             return Ok(None);
         }
         Err(self.violation(ViolationKind::Panic { location, message, unseen }, moment))

@@ -1,13 +1,14 @@
 //! The verdict of a run, and the results of its checkers.
 
-use maelstrom_check::__private::rule;
+use maelstrom_check::__private::{Cause, Tally, rule};
 
-use super::RunRecord;
+use super::{RunRecord, Warning};
 use crate::{
     Difference, Quirk,
     base::history::History,
     harness::{
         checker::{self, CheckResult, Options, Verdict},
+        schedule::Scheduled,
         workload::Workload,
     },
 };
@@ -29,6 +30,37 @@ impl RunRecord {
     /// Returns the warnings of the cluster and of the checkers.
     pub fn all_warnings(&self) -> Vec<String> {
         all_warnings(self.warnings.iter().map(ToString::to_string).collect(), &self.check_results)
+    }
+
+    pub(crate) fn tally(&self) -> Tally {
+        Tally::from_history(&self.history)
+    }
+
+    /// Whether its history ends a search. Among thousands of runs of a correct node, some serve too little or are too hard to
+    /// check. Availability is required only under the faults that the test has given.
+    pub(crate) fn has_wrong_history(&self, is_as_given: bool) -> bool {
+        self.check_results.iter().any(|(name, result)| match (name.as_str(), result.verdict()) {
+            ("availability", _) if !is_as_given => false,
+            ("workload", Verdict::Unknown) => {
+                let finals = self.tally().sum(|asked| asked.is_final && asked.node.is_some());
+                Cause::CheckerFailed.explains(result) || finals.lacks_success()
+            }
+            _ => rule::has_witness(name, result),
+        })
+    }
+
+    /// A scenario decides which of its operations have to succeed. That must not hide that a model had nothing to check, or that
+    /// one type of a load never succeeded.
+    pub(crate) fn warn_of_unserved_operations(&mut self, has_model: bool) {
+        let tally = self.tally();
+        let is_model_idle = has_model && !tally.total().is_served();
+
+        for (f, _) in tally.by_function().into_iter().filter(|(_, outcomes)| !outcomes.has_success()) {
+            let mut load = self.schedule.steps.iter().map(|step| &step.action);
+            if is_model_idle || load.any(|action| matches!(action, Scheduled::Op { op, .. } if op.f == f)) {
+                self.warnings.push(Warning::remark(format!("no `{f}` succeeded, so its effect is untested")));
+            }
+        }
     }
 
     /// Whether a checker warns that it lacks some kind of operation. Another run of the same test may have that.

@@ -284,6 +284,15 @@ impl Histories {
         (self.scripts.len() - self.scenarios..self.scripts.len()).contains(&client.index())
     }
 
+    /// Whether a scenario has given up, or waits for a reply that a fault may have taken. Without a fault, it is the nodes that
+    /// keep it waiting.
+    pub(super) fn is_scenario_cut_short(&self, id: HistoryId, is_disturbed: bool) -> bool {
+        self.clients().filter(|client| self.is_scenario(*client)).any(|client| {
+            let script = self.scripts[client.index()].state(self.history(id).clients[client.index()].script);
+            !script.is_finished && (is_disturbed || script.failure.is_some())
+        })
+    }
+
     /// Returns a client whose script has reached its end in no history.
     pub(super) fn unfinished_client(&self) -> Option<ClientIndex> {
         let mut scripted = self.clients().take(self.scripts.len());

@@ -10,7 +10,7 @@ use std::{borrow::Cow, collections::BTreeMap, rc::Rc, time::Duration};
 use maelstrom::__private::StatusWatch;
 use maelstrom_check::__private::{CompactCollect, CompactSort};
 
-pub(super) use self::verdict::{is_served, missing_evidence, missing_in_replay};
+pub(super) use self::verdict::{missing_evidence, missing_in_replay};
 use super::{
     bounds::ClientPlacement,
     ids::{Address, ClientIndex, MessageId},

@@ -1,17 +1,13 @@
 //! The check of a recorded trace.
 //!
 //! A trace can end at any step, so it needs no share of successful operations: the search as a whole needs
-//! [evidence](crate::model_check::histories::Evidence). Of the [rule for verdicts](rule), what concerns
+//! [evidence](crate::model_check::histories::Evidence). Of the rule for verdicts, what concerns
 //! final operations holds for each trace.
 
-use maelstrom_check::__private::{
-    model::error_about_state,
-    rule::{self, Gap},
-};
+use maelstrom_check::__private::{Cause, rule::Gap};
 
 use crate::{
-    Value,
-    base::history::{History, Kind},
+    base::history::History,
     harness::{
         checker::Verdict,
         operation::malformed_reason,
@@ -27,23 +23,22 @@ pub(super) fn check(setup: &Setup, run: &mut RunRecord, is_interrupted: bool) {
     let options = if is_interrupted { setup.test.checks.interrupted(true) } else { setup.test.checks };
     run.check_results = vec![("workload".to_owned(), setup.workload().check(&run.history, &options))];
 
-    let problem = malformed_reply(setup, &run.history).or_else(|| gap(setup, &run.history, Verdict::Invalid));
+    let problem = malformed_reply(setup, &run.history).or_else(|| gap(setup, run, Verdict::Invalid));
     run.problems.extend(problem.map(|text| Problem::new(run.duration, ProblemKind::WrongReply, text)));
 }
 
 /// Returns why a checked trace that is not invalid is not valid either, however it goes on.
 pub(crate) fn missing_evidence(setup: &Setup, run: &RunRecord) -> Option<String> {
     let entries = run.history.operations();
-    let has_success = entries.iter().any(|entry| entry.kind == Kind::Ok);
     let has_failed_final = entries.iter().any(|entry| entry.is_final && entry.error.is_some());
 
     // A checker is also undecided if too little has happened yet, which a longer trace makes up for.
     let undecided = run.check_results.iter().map(|(_, result)| result).find(|result| {
-        let is_error = has_success && result.result().contains_key("error");
+        let is_error = Cause::CheckerFailed.explains(result) && run.tally().total().has_success();
         is_error || has_failed_final && result.verdict() == Verdict::Unknown
     });
 
-    gap(setup, &run.history, Verdict::Unknown).or_else(|| Some(undecided?.explanation()?.to_owned()))
+    gap(setup, run, Verdict::Unknown).or_else(|| Some(undecided?.explanation()?.to_owned()))
 }
 
 /// Returns why a replayed trace is not valid, though nothing in it failed. No other trace makes up for it.
@@ -54,8 +49,7 @@ pub(crate) fn missing_in_replay(setup: &Setup, run: &RunRecord, steps: usize) ->
         return None;
     }
 
-    let mut entries = run.history.operations().iter().filter(|entry| !entry.is_final);
-    if !entries.any(|entry| is_served(entry.kind, entry.error.as_ref())) {
+    if !run.tally().sum(|asked| !asked.is_final).is_served() {
         return Some("no operation succeeded in this trace".to_owned());
     }
 
@@ -65,19 +59,15 @@ pub(crate) fn missing_in_replay(setup: &Setup, run: &RunRecord, steps: usize) ->
     Some(undecided.explanation().unwrap_or("the checker can't decide this trace").to_owned())
 }
 
-/// Whether a node served an operation that ended in this way: it succeeded, or its error is about the state.
-pub(crate) fn is_served(kind: Kind, error: Option<&Value>) -> bool {
-    kind == Kind::Ok || error_about_state(error).is_some()
-}
-
 /// Describes the first gap with this verdict that no further step could close.
-fn gap(setup: &Setup, history: &History, verdict: Verdict) -> Option<String> {
+fn gap(setup: &Setup, run: &RunRecord, verdict: Verdict) -> Option<String> {
+    let history = &run.history;
     if !matches!(setup.oracle, Oracle::EveryHistory) {
         return None;
     }
 
     let is_final = |f: &str| history.operations().iter().any(|entry| entry.is_final && entry.f == f);
-    let gaps = rule::gaps(setup.name(), history, &setup.test.checks);
+    let gaps = run.tally().gaps(setup.name(), &setup.test.checks);
 
     gaps.into_iter().filter(|gap| gap.verdict() == verdict).find_map(|gap| match &gap {
         Gap::Unserved { f, example, witness, .. } if is_final(f) => {

@@ -118,7 +118,7 @@ impl<'s> FairRun<'s> {
 
     /// Returns a hash of all that decides what follows.
     pub(super) fn digest(&self) -> Digest {
-        Digest::of((self.digest_of_servers(), self.state.history))
+        Digest::of((self.digest_of_servers(), self.state.history, self.state.budget.is_disturbed))
     }
 
     fn digest_of_servers(&self) -> Digest {

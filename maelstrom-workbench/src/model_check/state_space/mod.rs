@@ -75,6 +75,8 @@ pub(crate) struct StateSpace {
     pub(super) has_synchronized_clocks: bool,
     /// How much less time passes at the other nodes then. With any, their timers for the same time do not fire yet.
     pub(super) clock_lag: Duration,
+    /// Whether clocks that are synchronized advance one after the other just now. No property may see them differ.
+    are_clocks_advancing: bool,
     pub(super) has_ordered_links: bool,
     pub(super) merging: Merging,
     /// The least number of clients without a script.
@@ -170,6 +172,7 @@ impl StateSpace {
             defect_of_warm_up: None,
             has_synchronized_clocks: setup.bounds.has_synchronized_clocks,
             clock_lag: Duration::ZERO,
+            are_clocks_advancing: false,
             has_ordered_links,
             merging,
             min_spare_clients,

@@ -167,9 +167,10 @@ impl StateSpace {
             return Ok(());
         }
 
+        let is_cut_short = self.histories.is_scenario_cut_short(state.history, state.budget.is_disturbed);
         let mut past = self.pasts.all[state.past.index()].clone();
         self.evaluate(state, &mut past, None, |monitor, scene, memories| {
-            monitor.check_liveness(scene, memories)
+            monitor.check_liveness(scene, memories, is_cut_short)
         })
     }
 

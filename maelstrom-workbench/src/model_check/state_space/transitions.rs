@@ -133,6 +133,7 @@ impl StateSpace {
     /// Changes a state into the one after a choice.
     #[inline]
     pub(crate) fn apply(&mut self, state: &mut State, choice: Choice) -> Applied {
+        self.are_clocks_advancing = self.has_synchronized_clocks;
         let mut applied = self.apply_alone(state, choice.action, self.in_version(choice.outcome));
 
         if self.has_synchronized_clocks && !applied.elapsed.is_zero() {
@@ -142,7 +143,12 @@ impl StateSpace {
             for other in self.node_indices().map(Address::Node).filter(|other| Some(*other) != actor) {
                 applied.is_ignored &= self.step_server(state, other, wait).is_ignored;
             }
+            if !applied.is_ignored {
+                self.observe_step(state);
+            }
         }
+
+        self.are_clocks_advancing = false;
         applied
     }
 
@@ -285,7 +291,7 @@ impl StateSpace {
             }
         }
 
-        if !is_ignored {
+        if !is_ignored && (!self.are_clocks_advancing || step.elapsed().is_zero()) {
             self.observe_step(state);
         }
         Applied { is_ignored, outcomes: step.outcomes, elapsed: step.elapsed() }

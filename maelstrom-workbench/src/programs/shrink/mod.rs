@@ -73,7 +73,7 @@ impl<'w> RealTimeSearch<'w> {
             workload,
             symptom,
             // Programs have no properties or scenarios, which would need a control run.
-            scope: Scope::of(original, config, |_| None),
+            scope: Scope::from_control_runs(original, config, |_| None),
             best,
             is_smaller: false,
             tries: BTreeMap::new(),

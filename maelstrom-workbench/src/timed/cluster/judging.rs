@@ -7,7 +7,7 @@ use super::state::FailingOperations;
 use crate::{
     base::history::{History, Operation},
     harness::{
-        checker::{CheckResult, Options, Verdict, is_non_blocking},
+        checker::{CheckResult, Options, Verdict},
         possible_cause::PossibleCause,
         properties::PropertyViolation,
         record::{Problem, ProblemKind, RunRecord, Warning, judge},
@@ -32,17 +32,13 @@ impl RunRecord {
         let check_results = judge(cluster.workload, &cluster.run.history, &checks);
 
         if !checks.compat {
-            // Requests of Maelstrom's workloads never block. Of any other protocol only a model can tell.
-            let never_block = cluster.has_maelstroms_workload();
-            cluster.report_silent_nodes(|kind| {
-                never_block || check_results.iter().any(|(_, result)| is_non_blocking(result, kind))
-            });
+            cluster.report_silent_nodes();
             cluster.report_only_crashes();
         }
         cluster.report_mistakes();
 
-        // A run with a problem may have ended before it could recover.
-        if cluster.run.problems.is_empty() {
+        // Liveness is judged only at the end of a whole run.
+        if cluster.run.problems.is_empty() && !cluster.is_interrupted() {
             let (time, clock) = (cluster.run.duration, cluster.run.clock());
             let problem = |unmet: &PropertyViolation| Problem::new(time, unmet.kind(), unmet.describe(clock));
             cluster.run.problems.extend(unmet.iter().map(problem));

@@ -351,9 +351,9 @@ impl<'w> Cluster<'w> {
     }
 
     /// Reports the nodes, and the types of requests, that gave no reply to any of several requests, though there were no
-    /// faults. Only the types count for which a reply `is_due`: others may rightly block, as a request for a lock does.
-    pub(crate) fn report_silent_nodes(&mut self, is_due: impl Fn(&str) -> bool) {
-        if self.is_interrupted() || !self.fault_kinds.is_empty() {
+    /// faults. Outside Maelstrom's workloads a request may rightly block, as one for a lock does.
+    pub(crate) fn report_silent_nodes(&mut self) {
+        if self.is_interrupted() || !self.fault_kinds.is_empty() || !self.has_maelstroms_workload() {
             return;
         }
 
@@ -369,7 +369,7 @@ impl<'w> Cluster<'w> {
             }
             Silent::Kind(kind) => (None, format!("no node replied to any of {count} `{kind}` requests")),
         };
-        let silences: Vec<_> = self.silence.silent(sent_by, is_due).into_iter().map(describe).collect();
+        let silences: Vec<_> = self.silence.silent(sent_by).into_iter().map(describe).collect();
 
         for (node, text) in silences {
             let text = format!("{text}, though there were no faults");

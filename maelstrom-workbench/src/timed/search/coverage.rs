@@ -1,10 +1,17 @@
 //! What the runs of a search have covered.
 
-use std::{collections::BTreeSet, fmt};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fmt,
+};
 
 use super::round::Rounds;
 use crate::{
-    harness::{checker::format, handler_coverage::HandlerCoverage, record::RunRecord},
+    harness::{
+        checker::{Verdict, format},
+        handler_coverage::HandlerCoverage,
+        record::RunRecord,
+    },
     timed::transcript::Transcript,
 };
 
@@ -16,6 +23,9 @@ pub struct Coverage {
     sometimes: Vec<String>,
     reached: BTreeSet<String>,
     handlers: HandlerCoverage,
+    pub(crate) has_valid_run: bool,
+    /// The number of excused runs, by what has failed in them. They cover nothing.
+    excused: BTreeMap<String, usize>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -36,8 +46,33 @@ impl Coverage {
         if let Some(counted) = self.strategies.iter_mut().find(|counted| counted.name == strategy) {
             counted.runs += 1;
         }
+        self.has_valid_run |= run.verdict() == Verdict::Valid;
         self.reached.extend(run.reached.iter().cloned());
         self.handlers.add(&transcript.handlers);
+    }
+
+    pub(super) fn add_excused(&mut self, expectation: String) {
+        *self.excused.entry(expectation).or_default() += 1;
+    }
+
+    /// Returns a sentence for each expectation whose failures were excused.
+    pub(crate) fn excused(&self) -> impl Iterator<Item = String> {
+        self.excused.iter().map(|(expectation, runs)| {
+            let runs = format::count(*runs, "varied run");
+            format!("the search skipped {runs} in which {expectation} failed, since that may have been due to their load")
+        })
+    }
+
+    /// Returns the verdict on a search without a failure: `no failure in 100 runs`, and how many more were skipped.
+    pub fn summary(&self) -> String {
+        let runs: u64 = self.strategies.iter().map(|strategy| strategy.runs).sum();
+
+        match self.excused.values().sum::<usize>() {
+            0 => format!("no failure in {runs} runs"),
+            skipped => format!(
+                "no failure in {runs} runs, but {skipped} more failed under another load than the test's"
+            ),
+        }
     }
 
     /// Sets the properties that have to hold sometimes.
@@ -87,7 +122,7 @@ impl fmt::Display for Coverage {
             }
         }
 
-        for line in self.handlers.lines() {
+        for line in self.excused().chain(self.handlers.lines()) {
             write!(f, "\n{line}")?;
         }
 

@@ -1,22 +1,21 @@
 //! Randomized search: many runs, whose load and faults several strategies choose, all derived from one seed.
 
 mod coverage;
-mod judging;
+mod excuses;
 mod progress;
 mod round;
-mod starvation;
 
 use std::{
     collections::BTreeSet,
     io,
     ops::ControlFlow,
-    sync::{Mutex, PoisonError},
+    sync::{Mutex, OnceLock, PoisonError},
     time::Duration,
 };
 
+use self::excuses::Excuse;
+pub(crate) use self::round::Rounds;
 pub use self::{coverage::Coverage, round::RUNS_PER_ROUND};
-pub(crate) use self::{judging::has_success, round::Rounds};
-use self::{judging::has_wrong_history, starvation::has_only_excused_problems};
 use crate::{
     base::{
         clock::AwakeInstant,
@@ -79,8 +78,6 @@ struct Findings {
     /// The numbers of the runs that were skipped, as they are neither valid nor wrong. Strategies that react starve some
     /// runs on purpose, so theirs do not count.
     undecided: BTreeSet<u64>,
-    /// The numbers of the runs whose failure their strategy may have [caused](starvation).
-    excused: BTreeSet<u64>,
     has_success: bool,
     /// Whether a signal has kept a run from being made.
     is_interrupted: bool,
@@ -94,6 +91,8 @@ struct Findings {
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Rank {
     Failure,
+    /// An invariant was violated, perhaps because of the load.
+    Doubtful,
     ValidAsGiven,
     /// Its warning would be wrong if another run has these operations.
     LacksOperations,
@@ -102,7 +101,7 @@ enum Rank {
 }
 
 impl Findings {
-    fn add(&mut self, number: u64, strategy: &Named, run: Attempt) {
+    fn add(&mut self, number: u64, strategy: &Named, run: Attempt, excuse: Option<Excuse>) {
         if run.as_ref().is_err_and(|error| error.kind() == io::ErrorKind::Interrupted) {
             self.is_interrupted = true;
             return;
@@ -110,16 +109,17 @@ impl Findings {
 
         self.runs += 1;
         let is_as_given = strategy == PLAIN;
-        let is_excused = self.excused.contains(&number);
-        let is_wrong = |run: &RunRecord| !run.problems.is_empty() || has_wrong_history(run, is_as_given);
+        let is_excused = excuse.is_some();
+        let is_wrong = |run: &RunRecord| !run.problems.is_empty() || run.has_wrong_history(is_as_given);
 
         let rank = match &run {
-            Ok((run, transcript)) if is_excused || !is_wrong(run) => {
+            Ok(_) if excuse.as_ref().is_some_and(|excuse| excuse.is_doubtful) => Rank::Doubtful,
+            Ok(_) if is_excused => Rank::Undecided,
+            Ok((run, transcript)) if !is_wrong(run) => {
                 self.coverage.add(strategy.name, run, transcript);
-                self.has_success |= has_success(run);
+                self.has_success = self.has_success || !run.tally().total().lacks_success();
 
                 match run.verdict() {
-                    _ if is_excused => Rank::Undecided,
                     Verdict::Valid if is_as_given && run.lacks_operations() => Rank::LacksOperations,
                     Verdict::Valid if is_as_given => Rank::ValidAsGiven,
                     Verdict::Valid => Rank::ValidVaried,
@@ -129,6 +129,9 @@ impl Findings {
             _ => Rank::Failure,
         };
 
+        if let Some(excuse) = excuse {
+            self.coverage.add_excused(excuse.expectation);
+        }
         if let (Rank::ValidAsGiven | Rank::LacksOperations, Ok((run, _))) = (rank, &run) {
             self.unused_faults.add(run);
         }
@@ -153,7 +156,7 @@ impl Findings {
     }
 
     fn conclude(self, rounds: &Rounds<'_>) -> io::Result<Found> {
-        let Self { mut runs, coverage, undecided, excused, unused_faults, best, .. } = self;
+        let Self { mut runs, coverage, undecided, unused_faults, best, .. } = self;
         let (rank, number, run) = best.ok_or(io::ErrorKind::Interrupted)?;
         let (mut run, transcript) = run?;
         run.warnings.retain(|warning| unused_faults.confirm(warning));
@@ -168,17 +171,11 @@ impl Findings {
                 "the search skipped {skipped}, the first with seed {seed}{varied}"
             )));
         }
-        if rank != Rank::Failure && !excused.is_empty() {
-            run.warnings.push(Warning::remark(format!(
-                "the search skipped {} in which a property or a scenario failed, since that may have been due to their load: it \
-                 was smaller or greater than the test's own",
-                count(excused.len(), "varied run")
-            )));
-        }
         if rank != Rank::Failure {
+            run.warnings.extend(coverage.excused().map(Warning::remark));
             run.reached = coverage.reached();
         }
-        if matches!(rank, Rank::Failure | Rank::Undecided) {
+        if matches!(rank, Rank::Failure | Rank::Doubtful | Rank::Undecided) {
             runs = number + 1;
         }
 
@@ -215,7 +212,6 @@ pub fn find(
         coverage: Coverage::new(&rounds),
         progress: ProgressLines::new(start),
         undecided: BTreeSet::new(),
-        excused: BTreeSet::new(),
         has_success: false,
         is_interrupted: false,
         unused_faults: UnusedFaults::default(),
@@ -223,20 +219,23 @@ pub fn find(
     });
     let lock = || findings.lock().unwrap_or_else(PoisonError::into_inner);
 
+    let own_load = OnceLock::new();
     let make = |number| {
-        let (strategy, varied) = (rounds.strategy_of(number), rounds.config_of(number));
-        let rerun = |config| run(config).map(|(control, _)| control);
+        let strategy = rounds.strategy_of(number);
+        let varied = rounds.config_of(number);
+        let mut excuse = None;
 
         let attempt = without_messages(|| {
-            let (record, transcript) = run(varied.clone())?;
+            let (mut record, transcript) = run(varied.clone())?;
 
-            let may_be_excused = strategy != PLAIN && !has_wrong_history(&record, false);
-            if may_be_excused && has_only_excused_problems(&record, [config, &varied], &rerun)? {
-                lock().excused.insert(number);
+            // The first run has the options as given, and ends before any other begins.
+            let own_load = own_load.get_or_init(|| record.schedule.clone());
+            if strategy != PLAIN {
+                excuse = Excuse::apply(&mut record, [config, &varied], own_load, run)?;
             }
             Ok((record, transcript))
         });
-        lock().add(number, strategy, attempt);
+        lock().add(number, strategy, attempt, excuse);
     };
     let work = |number| {
         let is_late = search.time_limit.is_some_and(|limit| start.elapsed() >= limit);

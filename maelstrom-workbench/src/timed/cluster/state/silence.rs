@@ -68,16 +68,11 @@ impl Silence {
         kinds.filter(|kind| !self.answered.contains(*kind)).collect()
     }
 
-    /// Returns what was silent, with its number of requests, if there are enough and the first was sent by `sent_by`. Only
-    /// the types count for which a reply `is_due`.
-    pub(crate) fn silent(
-        &self,
-        sent_by: Duration,
-        is_due: impl Fn(&str) -> bool,
-    ) -> Vec<(Silent<'_>, usize)> {
+    /// Returns what was silent, with its number of requests, if there are enough and the first was sent by `sent_by`.
+    pub(crate) fn silent(&self, sent_by: Duration) -> Vec<(Silent<'_>, usize)> {
         let mut times: BTreeMap<Silent<'_>, Vec<Duration>> = BTreeMap::new();
 
-        for request in self.unanswered.values().filter(|request| is_due(&request.kind)) {
+        for request in self.unanswered.values() {
             if !self.repliers.contains(&request.node) {
                 times.entry(Silent::Node(request.node)).or_default().push(request.sent);
             }

@@ -1,0 +1,105 @@
+//! Control runs, which tell whether a failure is due to the load of a run, and not to its nodes.
+//!
+//! Properties and scenarios are written for the test's own load. A search varies that load, and shrinking takes it away. Then "a
+//! seat is sold" fails without any bug, and so does an invariant that requests uphold, as they renew a lease.
+
+use std::{collections::BTreeSet, time::Duration};
+
+use super::config::RunConfig;
+use crate::harness::{
+    nemesis::{FaultStep, NodeChange},
+    record::{Problem, ProblemKind, RunRecord},
+    schedule::{Schedule, Scheduled, Step},
+};
+
+/// By how much the time of one and the same failure can differ between two runs, as other messages draw other latencies.
+const MARGIN: Duration = Duration::from_millis(50);
+
+/// The control runs of one failing run. Each looks for one problem alone, so that no property excuses another.
+pub(crate) struct ControlRuns<'r> {
+    pub(crate) run: &'r RunRecord,
+    pub(crate) config: &'r RunConfig,
+    /// Returns `None` if no run can be made.
+    pub(crate) rerun: &'r mut dyn FnMut(RunConfig) -> Option<RunRecord>,
+}
+
+impl ControlRuns<'_> {
+    /// Whether correct nodes may have this problem if they get fewer operations than in the run.
+    pub(crate) fn needs_load(&mut self, problem: &Problem) -> bool {
+        let kind = &problem.kind;
+        if !kind.is_lack_of_progress() && !matches!(kind, ProblemKind::Property(_)) {
+            return false;
+        }
+        let Some(idle_failure) = self.run_idle(kind) else { return false };
+
+        // A timer may break an invariant with or without a load. Then the load has not put the failure off.
+        kind.is_lack_of_progress()
+            || idle_failure + MARGIN < problem.time
+            || self.run_load_only(kind).is_none()
+    }
+
+    /// Whether a run of a search may have this problem only because it lacks the load of the test, which is `own_load`.
+    pub(crate) fn lacks_load(&mut self, kind: &ProblemKind, own_load: &Schedule) -> bool {
+        let own_load = Schedule { end: Some(self.config.time_limit), ..without_faults(own_load) };
+        if own_load.steps.is_empty() || self.run_idle(kind).is_none() {
+            return false;
+        }
+        // More load can't undo a violation, and a scenario decides when its run ends.
+        if !kind.is_lack_of_progress() || self.config.scenario {
+            return self.run_load_only(kind).is_some();
+        }
+
+        // Nodes that are stuck fail although the whole load follows. Nodes that lose their progress fail although it came first.
+        let varied = &self.run.schedule;
+        self.run_in_turn(kind, varied, &own_load).is_none()
+            && self.run_in_turn(kind, &own_load, varied).is_none()
+    }
+
+    fn run_idle(&mut self, kind: &ProblemKind) -> Option<Duration> {
+        // Progress that needs no load needs no main phase either.
+        let end =
+            if kind.is_lack_of_progress() { Duration::ZERO } else { self.run.schedule.length() + MARGIN };
+        self.time_of_failure(kind, Schedule { end: Some(end), ..Schedule::default() })
+    }
+
+    fn run_load_only(&mut self, kind: &ProblemKind) -> Option<Duration> {
+        self.time_of_failure(kind, without_faults(&self.run.schedule))
+    }
+
+    /// Runs two schedules, with a recovery between them.
+    fn run_in_turn(&mut self, kind: &ProblemKind, first: &Schedule, second: &Schedule) -> Option<Duration> {
+        let mut steps = first.steps.clone();
+        let begun = first.faults().filter(|(_, step)| matches!(step, FaultStep::Begin(_)));
+        for fault in begun.map(|(_, step)| step.kind()).collect::<BTreeSet<_>>() {
+            steps.push(Step { time: first.length(), action: Scheduled::Fault(FaultStep::End(fault)) });
+        }
+
+        let start = first.length() + self.config.time_to_recover();
+        steps.extend(second.steps.iter().map(|step| Step { time: start + step.time, ..step.clone() }));
+
+        let end = Some(start + second.length());
+        self.time_of_failure(kind, Schedule { steps, end, ..self.run.schedule.clone() })
+    }
+
+    /// Runs a schedule in the cluster of the failing run.
+    fn time_of_failure(&mut self, kind: &ProblemKind, schedule: Schedule) -> Option<Duration> {
+        let Schedule { seed, concurrency, ref nodes, .. } = self.run.schedule;
+        let schedule = Schedule { seed, concurrency, nodes: nodes.clone(), ..schedule };
+        let only_properties = Some(kind.property().map(str::to_owned).into_iter().collect());
+
+        let time_limit = self.config.time_limit.max(schedule.length());
+        let replay = RunConfig { time_limit, ..self.config.replaying(schedule) };
+        let control =
+            (self.rerun)(RunConfig { seed, only_properties, journal: false, quick_checks: true, ..replay })?;
+        control.problems.iter().find(|problem| problem.kind == *kind).map(|problem| problem.time)
+    }
+}
+
+/// Upgrades, joins and leaves stay, since a property may wait for them as it waits for operations.
+fn without_faults(schedule: &Schedule) -> Schedule {
+    let load = schedule.steps.iter().filter(|step| match step.action {
+        Scheduled::Fault(FaultStep::Node(change, _)) => change != NodeChange::DiskLoss,
+        _ => !step.is_fault(),
+    });
+    Schedule { steps: load.cloned().collect(), end: Some(schedule.length() + MARGIN), ..Schedule::default() }
+}

@@ -1,0 +1,64 @@
+//! Failures that a search does not count, since the load that it has chosen may be their cause.
+
+use std::io;
+
+use super::Attempt;
+use crate::{
+    harness::{
+        checker::CheckResult,
+        record::{ProblemKind, RunRecord},
+        schedule::Schedule,
+    },
+    timed::{config::RunConfig, control::ControlRuns},
+};
+
+pub(super) struct Excuse {
+    /// What has failed, for people.
+    pub(super) expectation: String,
+    /// Whether the search can no longer be valid: a run has violated an invariant, and no control run can tell whose fault that is.
+    pub(super) is_doubtful: bool,
+}
+
+impl Excuse {
+    /// Makes a failing run unknown if its `varied` load may explain each of its problems.
+    pub(super) fn apply(
+        run: &mut RunRecord,
+        [given, varied]: [&RunConfig; 2],
+        own_load: &Schedule,
+        make_run: &dyn Fn(RunConfig) -> Attempt,
+    ) -> io::Result<Option<Self>> {
+        if run.problems.is_empty() || run.has_wrong_history(false) {
+            return Ok(None);
+        }
+
+        let mut error = None;
+        let rerun = &mut |config| Some(make_run(config).map_err(|it| error = Some(it)).ok()?.0);
+        let mut controls = ControlRuns { run, config: given, rerun };
+
+        let is_overloaded = varied.tolerance().exceeds_load(&given.tolerance(), &run.schedule);
+        let counted = run.problems.iter().position(|problem| {
+            !problem.kind.is_of_test() || !is_overloaded && !controls.lacks_load(&problem.kind, own_load)
+        });
+        error.map_or(Ok(()), Err)?;
+
+        if let Some(counted) = counted {
+            run.problems.swap(0, counted);
+            return Ok(None);
+        }
+
+        let problem = std::mem::take(&mut run.problems).remove(0);
+        let advice = if is_overloaded {
+            "the run had more operations than the test's own. If that is no excuse, raise `rate` or `time_limit`"
+        } else {
+            "that also happens in an idle cluster, and the search has varied the load. If that is no excuse, lower `rate`"
+        };
+        run.check_results
+            .insert(0, ("load".to_owned(), CheckResult::failed(format!("{}; but {advice}", problem.text))));
+
+        let name = problem.kind.property().map(|name| format!("\"{name}\""));
+        Ok(Some(Self {
+            expectation: name.unwrap_or_else(|| "a scenario or a limit".to_owned()),
+            is_doubtful: matches!(problem.kind, ProblemKind::Property(_)),
+        }))
+    }
+}

@@ -28,7 +28,7 @@ pub(crate) const MAP: usize = 11 * (size_of::<String>() + size_of::<Value>()) + 
 pub(crate) const FIELD: usize = 2 * (size_of::<String>() + size_of::<Value>()) + ALLOCATION;
 
 /// An entry with its pairing and its line, in lists that grow by a quarter.
-const ENTRY: usize = (size_of::<Operation>() + 32) * 5 / 4;
+pub(crate) const ENTRY: usize = (size_of::<Operation>() + 32) * 5 / 4;
 
 /// The memory that a byte of JSON can take once it is parsed. The worst text is `{"":{"":…`.
 const MAX_EXPANSION: usize = (MAP + FIELD) / 4;
@@ -80,6 +80,12 @@ impl Budget {
         Ok(())
     }
 
+    /// Returns the bytes that the values of so many entries have taken.
+    #[cfg(feature = "edn")]
+    pub(crate) fn spent_on_values(&self, entries: usize) -> usize {
+        self.spent.saturating_sub(entries * ENTRY)
+    }
+
     /// Adds a value that an entry got afterwards. If there was no room for it, the next entry is refused.
     #[cfg(feature = "edn")]
     pub(crate) fn spend_on_copy(&mut self, value: &Value) {
@@ -92,20 +98,69 @@ pub(crate) fn fits_into_memory(bytes: usize) -> bool {
     bytes <= MIN_MEMORY || bytes <= *MEMORY
 }
 
+/// Fails unless a checker may take so many more bytes now.
+#[cfg(feature = "edn")]
+pub(crate) fn check_room(bytes: usize) -> Result<(), String> {
+    if bytes <= MIN_MEMORY {
+        return Ok(());
+    }
+
+    let left = room();
+    if bytes <= left {
+        return Ok(());
+    }
+    Err(format!(
+        "checking the history may need {} MB of memory, but {} MB are left of the limit here; check a part of it",
+        bytes.div_ceil(MB),
+        left / MB
+    ))
+}
+
+/// Returns the bytes that one search may take.
+pub(crate) fn of_search() -> usize {
+    (*MEMORY / 2).min(1 << 30)
+}
+
+/// Returns how many searches fit at a time, each with a thread and its part of the heap.
+pub(crate) fn parallel_searches() -> usize {
+    (room() / (of_search() + 256 * MB)).max(1)
+}
+
 pub(crate) fn entry_too_long() -> String {
     format!("no entry ends within {} MB, which is the limit for one", MAX_ENTRY_BYTES / MB)
 }
 
-/// The limit on this machine. It leaves room for the checkers. Only Linux has these files, and only it enforces `ulimit -v`.
+/// The limit of a history on this machine. It leaves room for the checkers.
 static MEMORY: LazyLock<usize> = LazyLock::new(|| {
-    let address_space = number_after("/proc/self/limits", "Max address space").map(|bytes| bytes / 3);
-    let machine = number_after("/proc/meminfo", "MemTotal:").map(|kilobytes| kilobytes * 1024 / 2);
-    let groups = fs::read_to_string("/proc/self/cgroup").unwrap_or_default();
-    let container = limit_of_groups(Path::new("/sys/fs/cgroup"), &groups).map(|bytes| bytes / 2);
+    let shares = [address_space().map(|bytes| bytes / 3), physical_memory().map(|bytes| bytes / 2)];
 
-    let least = [address_space, machine, container].into_iter().flatten().fold(MAX_MEMORY, u64::min);
+    let least = shares.into_iter().flatten().fold(MAX_MEMORY, u64::min);
     usize::try_from(least).unwrap_or(usize::MAX / 3).max(MIN_MEMORY)
 });
+
+/// Returns the bytes that the process has not taken yet.
+fn room() -> usize {
+    let left = |limit: Option<u64>, label| {
+        Some(limit?.saturating_sub(number_after("/proc/self/status", label)? * 1024))
+    };
+
+    let least =
+        [left(address_space(), "VmSize:"), left(physical_memory(), "VmRSS:")].into_iter().flatten().min();
+    least.and_then(|bytes| bytes.try_into().ok()).unwrap_or(usize::MAX)
+}
+
+/// Only Linux has these files, and only it enforces `ulimit -v`.
+fn address_space() -> Option<u64> {
+    number_after("/proc/self/limits", "Max address space")
+}
+
+/// Returns that of the machine, or of the container.
+fn physical_memory() -> Option<u64> {
+    let machine = number_after("/proc/meminfo", "MemTotal:").map(|kilobytes| kilobytes * 1024);
+    let groups = fs::read_to_string("/proc/self/cgroup").unwrap_or_default();
+
+    machine.into_iter().chain(limit_of_groups(Path::new("/sys/fs/cgroup"), &groups)).min()
+}
 
 /// Returns the lowest limit of memory among a process's control groups and those above them. Slurm and systemd set theirs far
 /// below the root. `groups` has lines such as `0::/path` in version 2, and `4:memory:/path` in version 1.

@@ -23,9 +23,42 @@ pub(super) struct List {
 pub(super) fn run(list: &List) -> Result<Status, Failure> {
     match &list.workload {
         None => print_all(),
-        Some(name) => print_messages(workload::find(name).map_err(Failure::bad_argument)?),
+        Some(name) => match OF_FILES.iter().find(|workload| workload.name == name) {
+            Some(workload) => print_operations(workload),
+            None => print_messages(workload::find(name).map_err(Failure::bad_argument)?),
+        },
     }
     Ok(Status::Judged(Verdict::Valid))
+}
+
+/// A workload that only recorded histories have.
+struct FileWorkload {
+    name: &'static str,
+    about: &'static str,
+    operations: &'static [&'static str],
+    advice: &'static str,
+}
+
+const OF_FILES: [FileWorkload; 2] = [
+    FileWorkload {
+        name: "bank",
+        about: "transfers between accounts keep the total",
+        operations: &["transfer {:from 0, :to 1, :amount 5}", "read nil → {0 95, 1 5}, or [95 5]"],
+        advice: "Give its setup with --total, --accounts and --negative-balances.",
+    },
+    FileWorkload {
+        name: "queue",
+        about: "what is enqueued comes out, and nothing else",
+        operations: &["enqueue element", "dequeue nil → element, or nil", "drain nil → [element …]"],
+        advice: "End the test with a drain, since only that can show a loss.",
+    },
+];
+
+fn print_operations(FileWorkload { name, about, operations, advice }: &FileWorkload) {
+    println!("{name}: {about}\n\n    {}\n", operations.join("\n    "));
+    println!(
+        "These are the operations of a history for `check -w {name} FILE`; `test` does not run them.\n{advice}"
+    );
 }
 
 /// The fields that the messages of all workloads have.
@@ -52,6 +85,9 @@ fn print_all() {
     for entry in &WORKLOADS {
         println!("  {:<16} {}", entry.name, entry.about);
     }
+    for entry in &OF_FILES {
+        println!("  {:<16} {} (`check` only)", entry.name, entry.about);
+    }
     println!("\nFaults (--nemesis)");
     for kind in FaultKind::all() {
         println!("  {:<16} {}", kind.name(), kind.about());
@@ -61,9 +97,5 @@ fn print_all() {
         "Latency distributions (--latency-dist): {}",
         Distribution::NAMES.map(|(name, _)| name).join(" ")
     );
-    println!("\nCheckers (check -w)");
-    println!(
-        "  those of the workloads above, and bank queue {}",
-        COMMON_CHECKERS.map(|(name, _)| name).join(" ")
-    );
+    println!("Further checkers (check -w): {}", COMMON_CHECKERS.map(|(name, _)| name).join(" "));
 }

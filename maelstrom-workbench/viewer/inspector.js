@@ -101,13 +101,15 @@ function turningPoint() {
 }
 
 function summary() {
-  const successful = report.operations.filter((operation) => operation.outcome === "ok").length;
+  // The page may have only some of the operations, but its charts count all.
+  const rates = report.charts.rate.filter((line) => line.outcome === "ok").flatMap((line) => line.per_s);
+  const successful = Math.round((rates.reduce((sum, rate) => sum + rate, 0) * report.charts.bucket) / 1e6);
   const { messages_per_operation: perOperation, messages: all, propagation } = report;
   const reached = propagation?.all.find(([quantile]) => quantile === 0.5);
   const rate = perOperation ? `, ${perOperation.toFixed(1)} between nodes for each operation` : "";
   const bytes = report.bytes?.["per-op"];
   return [
-    `${plural(successful, "operation")} of ${report.operations.length} successful`,
+    `${plural(successful, "operation")} of ${report.operation_count} successful`,
     ...(report.file ? [] : [plural(all.total, "message") + rate]),
     ...(bytes ? [`${bytes.toFixed(0)} bytes between nodes for each operation`] : []),
     ...(reached ? [`half of the values had reached all nodes after ${duration(reached[1])}`] : []),

@@ -147,10 +147,10 @@ export class Plot extends Drawing {
 
     for (const fault of report.faults.filter((fault) => fault.node == null)) {
       const [from, to] = this.edges(fault.start, fault.end);
-      if (to <= from) continue;
+      if (to < from) continue;
 
       const reach = this.content.reach?.(fault) ?? [[TOP, this.bottom]];
-      for (const [top, bottom] of [[0, TOP], ...reach]) c.rect(from, top, to - from, bottom - top);
+      for (const [top, bottom] of [[0, TOP], ...reach]) c.rect(from, top, Math.max(to - from, 2), bottom - top);
 
       // The number of a step may be at its beginning.
       [3, 14].some((indent) => {

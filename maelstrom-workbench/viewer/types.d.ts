@@ -58,6 +58,7 @@ export interface Report {
   propagation: Propagation | null;
   turning_point: string;
   headline: string;
+  operation_count: number;
   story: Step[];
   logs: { time: Time; node: string; text: string }[];
   log_files: LogFile[];

@@ -2,7 +2,7 @@
 //!
 //! Source: Maelstrom 0.2.5, as read and run.
 
-use super::{CheckResult, Evidence, Options, Verdict, format};
+use super::{CheckResult, Evidence, Options, Verdict, evidence::explain_all, format};
 use crate::{
     Value,
     history::{History, Kind, Operation},
@@ -30,7 +30,17 @@ pub fn check_echo(history: &History, _: &Options) -> CheckResult {
     };
     let verdict = if wrong.is_empty() { Verdict::Valid } else { Verdict::Invalid };
     let result = CheckResult::new(verdict, [("errors", wrong.iter().map(error).collect())]);
-    let Some((invocation, completion)) = wrong.first() else { return result };
+
+    let (first_kind, other_kind): (Vec<_>, Vec<_>) =
+        wrong.iter().copied().partition(|(_, it)| it.kind == wrong[0].1.kind);
+    let kinds = [first_kind, other_kind].map(|wrong| explain(history, &wrong));
+
+    let (explanation, evidence) = explain_all(kinds.into_iter().flatten()).unzip();
+    result.explain(explanation).prove(evidence.unwrap_or_default())
+}
+
+fn explain(history: &History, wrong: &[(&Operation, &Operation)]) -> Option<(String, Evidence)> {
+    let (invocation, completion) = wrong.first()?;
     let process = history.describe_process(invocation.process);
     let (sent, at) = (format::value(&invocation.value), history.moment(invocation));
     let outcome = match (completion.kind, completion.value.get("echo"), &completion.error) {
@@ -40,7 +50,7 @@ pub fn check_echo(history: &History, _: &Options) -> CheckResult {
         (_, None, _) => format!("got a reply without `echo`: {}", format::value(&completion.value)),
     };
     let others = format::others(wrong.len() - 1, "request", "went wrong as well");
-    result
-        .explain(Some(format!("{process} sent {sent} at {at} and {outcome}{others}")))
-        .prove(Evidence::of([invocation.index]).about(&invocation.value).titled("wrong echo"))
+
+    let evidence = Evidence::of([invocation.index]).about(&invocation.value).titled("wrong echo");
+    Some((format!("{process} sent {sent} at {at} and {outcome}{others}"), evidence))
 }

@@ -24,6 +24,12 @@ pub struct Evidence {
     pub headline: Option<String>,
 }
 
+/// Returns one explanation of all kinds of anomalies that were found, with the evidence of the first.
+pub(super) fn explain_all(kinds: impl IntoIterator<Item = (String, Evidence)>) -> Option<(String, Evidence)> {
+    let (texts, evidence): (Vec<_>, Vec<_>) = kinds.into_iter().unzip();
+    Some((super::format::findings(texts), evidence.into_iter().next()?))
+}
+
 impl Evidence {
     #[doc(hidden)]
     pub fn of(operations: impl IntoIterator<Item = usize>) -> Self {

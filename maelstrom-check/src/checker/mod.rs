@@ -33,6 +33,8 @@ pub use availability::{RequiredAvailability, check_availability};
 pub(crate) use bank::{check_bank, check_bank_with};
 pub use consistency::{ConsistencyModels, UnknownModel};
 pub use counter::check_counter;
+#[cfg(feature = "edn")]
+pub(crate) use counter::check_counter_from;
 pub use echo::check_echo;
 pub use evidence::{
     Cycle, Edge, Evidence, Interval, LegalOrder, LinearizationFailure, Next, Placement, State, Suspect,

@@ -248,6 +248,18 @@ impl CheckError {
         Self::malformed(entry.index, format!("`{}` {verb} with {value}; expected {expected}", entry.f))
     }
 
+    /// Returns what to say of a result that is not understood, if the history is invalid without it.
+    #[cfg(feature = "edn")]
+    pub(crate) fn as_assumption(&self, history: &crate::history::History) -> String {
+        let position = self.operation.and_then(|index| history.position(index));
+        let place = position.map(|it| history.at_place(&history.entry(it))).unwrap_or_default();
+
+        format!(
+            "an operation whose result is not understood has an unknown outcome, like the one{place}: {}",
+            self.text
+        )
+    }
+
     /// Creates the error for an entry whose function is none of the `expected` ones of a workload.
     #[cfg(feature = "edn")]
     pub(super) fn function(entry: &Operation, workload: &str, expected: &str) -> Self {

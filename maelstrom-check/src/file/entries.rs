@@ -16,6 +16,9 @@ use crate::{
 /// The fields that a verdict depends on.
 pub(super) const FIELDS: [&str; 7] = ["index", "time", "process", "type", "f", "value", "final?"];
 
+const NESTED_DRAIN: &str = "; a drain with its dequeues recorded inside it, as in Jepsen's Disque test, is not checked: \
+                            give their elements as the value of the drain";
+
 type Fields = BTreeMap<String, Value>;
 
 /// An entry as a file has it.
@@ -154,7 +157,7 @@ impl Entries {
     /// as null.
     fn check_for_misplaced_result(&self, read: &Operation) -> Result<(), String> {
         if read.kind != Kind::Ok
-            || !matches!(read.f.as_str(), "read" | "get" | "dequeue" | "generate")
+            || !matches!(read.f.as_str(), "read" | "get" | "dequeue" | "drain" | "generate")
             || read.further.is_empty()
         {
             return Ok(());
@@ -206,7 +209,8 @@ impl Entries {
         let is_in_order = operations.last().is_none_or(|last| last.index < index);
         match last {
             Some(last) if is_in_order && operations[last].kind == Kind::Invoke => {
-                format!(" (see line {})", self.lines[last])
+                let of_drain = if operations[last].f == "drain" { NESTED_DRAIN } else { "" };
+                format!(" (see line {}){of_drain}", self.lines[last])
             }
             _ => String::new(),
         }

@@ -1,6 +1,6 @@
 //! Histories in which each key is an object of its own, for checkers that know only one.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::shape::pair;
 use crate::{
@@ -11,7 +11,8 @@ use crate::{
 
 /// Checks the entries of each key, without the key, as a history. They keep their indices.
 ///
-/// The result has the `results` by key and the invalid keys as `failures`, as in Jepsen. It explains the first of the worst.
+/// The result has the `results` by key and the invalid keys as `failures`, as in Jepsen. It explains the first of the worst,
+/// and each key that has another kind of anomaly.
 pub(super) fn check_each_key(history: &History, check: impl Fn(&mut History) -> CheckResult) -> CheckResult {
     let mut entries: BTreeMap<&Value, Vec<(&Operation, &Value)>> = BTreeMap::new();
     for (_, entry) in history.client_operations() {
@@ -37,11 +38,48 @@ pub(super) fn check_each_key(history: &History, check: impl Fn(&mut History) -> 
     fields.extend(worst.result().get("error").map(|error| ("error", error.clone())));
 
     CheckResult::new(verdict, fields)
-        .explain(worst.explanation().map(|text| of_key(key, text)))
+        .explain(explain_invalid(&results).or_else(|| Some(of_key(key, worst.explanation()?))))
         .caused_by(worst.cause())
         .prove(worst.evidence().clone())
         .assume(worst.assumptions().iter().map(|text| of_key(key, text)))
         .warn(first_warnings(&results))
+}
+
+fn explain_invalid(results: &[(&Value, CheckResult)]) -> Option<String> {
+    let mut explained = BTreeSet::new();
+    let mut texts = Vec::new();
+    let mut others = 0;
+
+    for (key, result) in results.iter().filter(|(_, result)| result.verdict() == Verdict::Invalid) {
+        let kinds = kinds_of_anomalies(result);
+
+        if kinds.is_subset(&explained) {
+            others += 1;
+        } else {
+            explained.extend(kinds);
+            texts.extend(result.explanation().map(|text| of_key(key, text)));
+        }
+    }
+    (!texts.is_empty())
+        .then(|| format::findings(texts) + &format::others(others, "key", "went wrong as well"))
+}
+
+/// Returns the fields in which an invalid result has its anomalies.
+fn kinds_of_anomalies(result: &CheckResult) -> BTreeSet<&str> {
+    let mut kinds = BTreeSet::new();
+
+    for (name, value) in result.result() {
+        match (name.as_str(), value) {
+            ("errors", Value::Object(by_kind)) => kinds.extend(by_kind.keys().map(String::as_str)),
+            (name @ "errors", Value::List(_)) => kinds.extend([name]),
+            (name @ ("lost-count" | "unexpected-count"), count) if count.as_i64() != Some(0) => {
+                kinds.extend([name])
+            }
+            _ => {}
+        }
+    }
+
+    if kinds.is_empty() { BTreeSet::from(["valid?"]) } else { kinds }
 }
 
 fn part_of(whole: &History, entries: Vec<(&Operation, &Value)>) -> History {

@@ -1,69 +1,202 @@
-//! Whether a history may be invalid only because its object did not start as null, 0 or empty.
+//! What an object began with, which a file does not say.
+//!
+//! It is taken to be null, 0 or empty. If the history is invalid then, but its first reads suggest another start, it is checked
+//! again from there. Only what is wrong from that start too makes it invalid.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::shape::pair;
 use crate::{
     Value,
-    checker::{CheckResult, Verdict, format},
+    checker::{CheckResult, Evidence, Options, Verdict, check_counter_from, format},
     history::{History, Kind, Operation},
 };
 
-/// Returns the assumption to state with the result for a history with keys, if another first value might change its verdict.
-pub(super) fn assumption(history: &History, result: &CheckResult) -> Option<String> {
-    let invalid_keys = result.result().get("failures")?.as_list().filter(|keys| !keys.is_empty())?;
-    let (success, value) = seen_at_first(history, &invalid_keys.iter().collect())?;
-    let (value, place) = (format::value(value), history.at_place(success));
+/// The number of first values that are tried. Each takes a search.
+const MAX_TRIALS: usize = 3;
 
-    Some(format!(
-        "a register starts as null, but an operation that began before the first write ended saw {value}{place}; if that is the \
-         first value, give it with `--initial-value`"
-    ))
+/// Checks registers with keys. `check` gets the first value of some keys, and that of all others.
+pub(super) fn check_registers(
+    history: &History,
+    check: impl Fn(&BTreeMap<&Value, &Value>, &Value) -> CheckResult,
+) -> CheckResult {
+    let mut best = check(&BTreeMap::new(), &Value::Null);
+    if best.verdict() != Verdict::Invalid {
+        return best;
+    }
+
+    let mut sightings = early_sightings(history);
+    if sightings.iter().any(|it| it.origin == Origin::Start && it.value.is_null()) {
+        return best;
+    }
+
+    let failures = best.result().get("failures").and_then(Value::as_list).unwrap_or_default();
+    let failures: BTreeSet<&Value> = failures.iter().collect();
+    let keys = || sightings.iter().map(|it| it.key);
+    let mut by_key: BTreeMap<_, _> =
+        keys().filter(|key| !failures.contains(key)).map(|key| (key, &Value::Null)).collect();
+
+    sightings.retain(|it| failures.contains(it.key) && !it.value.is_null());
+    sightings.sort_by_key(|it| it.origin);
+    for sighting in sightings.iter().filter(|it| it.origin == Origin::Start) {
+        by_key.entry(sighting.key).or_insert(sighting.value);
+    }
+
+    let of_failed_write = sightings.iter().find(|it| it.origin == Origin::FailedWrite);
+    best = best
+        .assume(of_failed_write.map(|it| format!("a register starts as null, but {}", it.describe(history))));
+
+    let mut tried = BTreeSet::new();
+    let trials = sightings.iter().filter(|it| it.origin != Origin::FailedWrite && tried.insert(it.value));
+
+    for sighting in trials.take(MAX_TRIALS) {
+        let result = check(&by_key, sighting.value);
+        let seen = sighting.describe(history);
+
+        if result.verdict() != Verdict::Invalid {
+            let text = format!("the history is wrong if a register starts as null, but {seen}");
+            return undecided(&result, text, sighting.success);
+        }
+        if first_wrong(&result) > first_wrong(&best) {
+            best = result.assume([format!("a register starts with what is first seen in it: {seen}")]);
+        }
+    }
+    best
 }
 
-/// Returns the assumption to state for an invalid set or counter, if a read found something before the first add began.
-pub(super) fn of_collection(history: &History, result: &CheckResult) -> Option<String> {
-    if result.verdict() != Verdict::Invalid {
-        return None;
-    }
+/// Checks a set or a counter. `check` takes it to start empty, or at 0.
+pub(super) fn check_collection(
+    history: &History,
+    options: &Options,
+    check: impl Fn(&History) -> CheckResult,
+) -> CheckResult {
+    let usual = check(history);
 
     let mut early = history.outline().client_operations().take_while(|(_, entry)| entry.f == "read");
-    let (position, _) = early.find(|(_, entry)| entry.kind == Kind::Ok)?;
-    let seen = &history.entry(position).value;
+    let first = early.find(|(_, entry)| entry.kind == Kind::Ok);
+    let Some((position, _)) = first.filter(|_| usual.verdict() == Verdict::Invalid) else { return usual };
+    let read = history.entry(position);
 
-    let start = match seen {
-        Value::Integer(_) if seen.as_i64() != Some(0) => "a counter starts at 0",
-        Value::List(elements) if !elements.is_empty() => "a set starts empty",
-        _ => return None,
+    let (start, result) = match (&read.value, read.value.as_i64()) {
+        (_, Some(sum)) if sum != 0 => {
+            ("a counter starts at 0", check_counter_from(sum.into(), history, options))
+        }
+        (Value::List(elements), _) if !elements.is_empty() => {
+            let Some(rest) = without_first_elements(history, elements) else { return usual };
+            ("a set starts empty", check(&rest))
+        }
+        _ => return usual,
     };
-    Some(format!(
-        "{start}, but {} was read before anything was added; if that is the first value, begin the history by adding it",
-        format::value(seen)
-    ))
+
+    let seen = format!(
+        "{} was read{}, before anything was added",
+        format::value(&read.value),
+        history.at_place(&read)
+    );
+    if result.verdict() == Verdict::Invalid {
+        return result.assume([format!("{seen}, so that is the first value")]);
+    }
+
+    let text = format!(
+        "the history is wrong if {start}, but {seen}; if that is the first value, begin the history by adding it"
+    );
+    undecided(&result, text, &read)
 }
 
-/// Returns an operation that found a value other than null in one of these keys, and that value. It may be the key's first.
-fn seen_at_first<'h>(history: &'h History, keys: &BTreeSet<&Value>) -> Option<(&'h Operation, &'h Value)> {
-    // For each key, the index from which on it has surely been written.
+fn undecided(result: &CheckResult, text: String, read: &Operation) -> CheckResult {
+    CheckResult::new(Verdict::Unknown, result.result().clone())
+        .explain(Some(text))
+        .prove(Evidence::of([read.index]))
+}
+
+fn first_wrong(result: &CheckResult) -> Option<usize> {
+    result.evidence().linearization_failure.as_ref().map(|failure| failure.index)
+}
+
+/// Returns the history of a set without these elements. `None` if they can't have been there all along: a read lacks one, or a
+/// client adds one.
+fn without_first_elements(history: &History, elements: &[Value]) -> Option<History> {
+    let elements: BTreeSet<&Value> = elements.iter().collect();
+    let mut rest = History::with_capacity(history.len());
+    rest.name_like(history);
+
+    for entry in history.entries() {
+        let mut entry = entry.into_owned();
+
+        if entry.f == "read" && entry.kind == Kind::Ok {
+            let (first, added): (Vec<_>, _) =
+                entry.value.as_list()?.iter().cloned().partition(|it| elements.contains(it));
+            entry.value = (first.len() >= elements.len()).then_some(Value::List(added))?;
+        } else if entry.f != "read" && elements.contains(&entry.value) {
+            return None;
+        }
+        rest.push(entry).expect("only values have changed");
+    }
+    Some(rest)
+}
+
+/// A value that an operation found in a register which had not surely been written when it began.
+struct Sighting<'h> {
+    success: &'h Operation,
+    key: &'h Value,
+    value: &'h Value,
+    origin: Origin,
+}
+
+/// Where such a value may come from. The first is the best sign of a first value.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Origin {
+    /// No write of it had begun.
+    Start,
+    Write,
+    /// That the write took effect is far more likely than a start with this very value, unless it is 0.
+    FailedWrite,
+}
+
+impl Sighting<'_> {
+    fn describe(&self, history: &History) -> String {
+        format!(
+            "an operation that began before the first write ended saw {}{}; give the first value with `--initial-value`",
+            format::value(self.value),
+            history.at_place(self.success)
+        )
+    }
+}
+
+fn early_sightings(history: &History) -> Vec<Sighting<'_>> {
+    let mut sightings = Vec::new();
+    let mut origins: BTreeMap<(&Value, &Value), Origin> = BTreeMap::new();
+    // For each key, the position from which on it has surely been written.
     let mut written: BTreeMap<&Value, usize> = BTreeMap::new();
 
-    for (invocation, completion) in history.invocations() {
-        let Some(success) = completion.filter(|it| it.kind == Kind::Ok) else { continue };
-        let Some((key, value)) = pair(&success.value).filter(|(key, _)| keys.contains(key)) else { continue };
-
-        let since = written.entry(key).or_insert(usize::MAX);
-        let seen = match success.f.as_str() {
-            "read" => Some(value),
-            "cas" => pair(value).map(|(from, _)| from),
-            _ => None,
+    for (position, entry) in history.client_operations() {
+        let Some((key, value)) = pair(&entry.value) else { continue };
+        let other = history.other_half(position);
+        let (seen, new) = match entry.f.as_str() {
+            "read" => (Some(value), None),
+            "cas" => pair(value).unzip(),
+            _ => (None, Some(value)),
         };
-        if invocation.index < *since && seen.is_some_and(|seen| !seen.is_null()) {
-            return Some(success).zip(seen);
+
+        if let (Kind::Invoke, Some(new)) = (entry.kind, new) {
+            if other.is_none_or(|end| history.operations()[end].kind != Kind::Fail) {
+                origins.insert((key, new), Origin::Write);
+            } else if entry.f == "write" && !new.is_null() && new.as_i64() != Some(0) {
+                origins.entry((key, new)).or_insert(Origin::FailedWrite);
+            }
+        }
+        if entry.kind != Kind::Ok {
+            continue;
         }
 
-        if success.f != "read" {
-            *since = success.index.min(*since);
+        let is_early = written.get(key).is_none_or(|since| other < Some(*since));
+        if let Some(value) = seen.filter(|_| is_early) {
+            let origin = origins.get(&(key, value)).copied().unwrap_or(Origin::Start);
+            sightings.push(Sighting { success: entry, key, value, origin });
+        }
+        if new.is_some() {
+            written.entry(key).or_insert(position);
         }
     }
-    None
+    sightings
 }

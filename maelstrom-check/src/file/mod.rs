@@ -11,6 +11,7 @@ mod initial_value;
 mod input;
 mod json;
 mod layout;
+mod memory;
 mod recognition;
 mod shape;
 mod single_object;
@@ -60,6 +61,8 @@ pub struct HistoryFile {
     history: History,
     /// The line on which each entry begins.
     lines: Vec<usize>,
+    /// The memory of the values, once they are unpacked.
+    bytes_of_values: usize,
     /// Whether all entries of clients have a time.
     has_times: bool,
     /// Whether all entries of clients have an index.
@@ -112,6 +115,7 @@ impl HistoryFile {
 
         let has_times = !entries.lacks_times && entries.latest > 0;
         let file = Self {
+            bytes_of_values: entries.budget().spent_on_values(entries.history.len()),
             history: entries.history,
             lines: entries.lines,
             has_times,

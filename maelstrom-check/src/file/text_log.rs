@@ -12,7 +12,7 @@ use super::{
     entries::Entries,
     input::{Input, is_in_line},
 };
-use crate::{history::ReadError, limits::Budget};
+use crate::{checker::format, history::ReadError, limits::Budget};
 
 /// The namespaces that log operations, in earlier and later releases of Jepsen.
 const LOGGERS: [&str; 2] = ["jepsen.util", "jepsen.print"];
@@ -20,11 +20,15 @@ const LOGGERS: [&str; 2] = ["jepsen.util", "jepsen.print"];
 /// What Jepsen logs once for each test.
 const START_OF_TEST: &str = "Running test";
 
+/// What Jepsen logs on the line before the exception that has ended a test: in `core.clj`, and in `cli.clj`.
+const CRASHES: [&str; 2] = ["Test crashed!", "Jepsen broke. Here's why:"];
+
 const EXPECTED: &str = "expected a process, a type, a function and a value, such as `0 :ok :read 3`";
 
 pub(super) fn read(input: &mut Input<'_>, entries: &mut Entries) -> Result<(), ReadError> {
     let first_line = input.line();
     let mut is_log = None;
+    let mut has_begun = false;
     // An error is printed as it is, so the lines after it may be its stack trace.
     let mut is_after_error = false;
 
@@ -38,6 +42,11 @@ pub(super) fn read(input: &mut Input<'_>, entries: &mut Entries) -> Result<(), R
             if is_second_test {
                 return Err(line.error("a second test begins; check the log of each by itself"));
             }
+
+            if entries.is_empty() && CRASHES.iter().any(|words| text.contains(words)) {
+                return Err(line.error(&crash_in_setup(input)?));
+            }
+            has_begun |= text.contains(START_OF_TEST);
 
             let is_broken = entry.is_some_and(has_type) || !is_log && !is_after_error;
             if is_broken {
@@ -53,11 +62,30 @@ pub(super) fn read(input: &mut Input<'_>, entries: &mut Entries) -> Result<(), R
         input.end_entry();
     }
 
+    if entries.is_empty() && has_begun {
+        return Err(ReadError::new(
+            first_line,
+            "the log has no operations: the run ended in its set-up, or did not log them",
+        ));
+    }
     if entries.is_empty() {
         let text = "not a history: expected EDN or JSON with a map for each entry, or a log of Jepsen with operations";
         return Err(ReadError::new(first_line, text));
     }
     Ok(())
+}
+
+/// Describes the crash whose exception is on the next line.
+fn crash_in_setup(input: &mut Input<'_>) -> Result<String, ReadError> {
+    let text = "the run crashed in its set-up, before any operation";
+    let Some(line) = next_line(input)? else { return Ok(text.to_owned()) };
+
+    let exception = String::from_utf8_lossy(&line.bytes);
+    let cause = exception.trim_start_matches("clojure.lang.ExceptionInfo: ");
+    // The node's output would follow.
+    let cause = cause.split_once(". Before crashing").map_or(cause, |(cause, _)| cause);
+
+    Ok(format!("{text}: {}", format::truncated(cause, 300).replace(char::is_control, " ")))
 }
 
 struct Line {

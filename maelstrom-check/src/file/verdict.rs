@@ -50,9 +50,11 @@ impl HistoryFile {
             Err(error) => return Ok(self.finish(CheckResult::failed(error))),
         };
 
+        // Maelstrom's workloads start with nothing.
+        let is_start_known = options.compat || self.run.workload.is_some();
         let setup = self.setup.clone();
         let judge = |history: &mut History| match &reading {
-            Some(reading) => judge(history, reading, &setup, options),
+            Some(reading) => judge(history, reading, &setup, is_start_known),
             // The common checkers look at no values.
             None => checker(history, options),
         };
@@ -89,6 +91,8 @@ impl HistoryFile {
                 "the history is of a lock, which is free at first; `--initial-value` is for registers".into(),
             );
         }
+
+        self.check_room(reading.shape)?;
         if object == Object::Register && !has_keys {
             SingleObject::Register.add_key(&mut self.history);
         }
@@ -133,23 +137,26 @@ impl HistoryFile {
     }
 }
 
-fn judge(history: &mut History, reading: &Reading, setup: &Setup, options: &Options) -> CheckResult {
-    let Reading { workload, shape, assumptions } = reading;
+fn judge(history: &mut History, reading: &Reading, setup: &Setup, is_start_known: bool) -> CheckResult {
+    let Reading { workload, shape, assumptions, odd_result, options } = reading;
 
     let check = |history: &mut History| match shape.object {
         Object::Register => {
-            check_registers(history, (!shape.has_keys).then_some(SingleObject::Register), setup, options)
+            let initial = setup.initial_value.as_ref().or(is_start_known.then_some(&Value::Null));
+            check_registers(history, (!shape.has_keys).then_some(SingleObject::Register), initial, options)
         }
         Object::Lock => check_lock(history, options),
-        Object::Set | Object::Counter => {
-            let result = workload.check(history, options);
-            let assumption = initial_value::of_collection(history, &result);
-            result.assume(assumption)
+        Object::Set | Object::Counter if !is_start_known => {
+            initial_value::check_collection(history, options, |history| workload.check(history, options))
         }
         Object::Bank => check_bank_with(setup, history),
         _ => workload.check(history, options),
     };
     let own = if shape.is_split() { check_each_key(history, check) } else { check(history) };
+
+    if let Some(error) = odd_result.as_ref().filter(|_| own.verdict() != Verdict::Invalid) {
+        return CheckResult::failed(error.clone());
+    }
 
     let workload = if shape.object == Object::Lock { &LOCK } else { workload };
     judge_recorded(workload, own.assume(assumptions.iter().cloned()), history, options)
@@ -159,16 +166,24 @@ fn judge(history: &mut History, reading: &Reading, setup: &Setup, options: &Opti
 fn check_registers(
     history: &History,
     object: Option<SingleObject>,
-    setup: &Setup,
+    initial: Option<&Value>,
     options: &Options,
 ) -> CheckResult {
-    let initial = setup.initial_value.as_ref();
-    let result = check_recorded_registers(object, initial.unwrap_or(&Value::Null), history, options);
+    let result = match initial {
+        Some(initial) => check_recorded_registers(object, &|_| initial, history, options),
+        None => initial_value::check_registers(history, |by_key, other| {
+            check_recorded_registers(
+                object,
+                &|key| by_key.get(key).copied().unwrap_or(other),
+                history,
+                options,
+            )
+        }),
+    };
 
-    let of_start = initial.is_none().then(|| initial_value::assumption(history, &result)).flatten();
     let of_reads =
         (result.verdict() == Verdict::Invalid && reads_have_arguments(history)).then(|| OF_READS.to_owned());
-    result.assume(of_start).assume(of_reads)
+    result.assume(of_reads)
 }
 
 /// Whether a history with keys has reads, and each is invoked with a value.
@@ -181,7 +196,7 @@ fn reads_have_arguments(history: &History) -> bool {
 fn check_lock(history: &mut History, options: &Options) -> CheckResult {
     // Only the search needs a key. Whether there was enough to check is asked of `acquire` and `release`.
     SingleObject::Lock.add_key(history);
-    let result = check_recorded_registers(Some(SingleObject::Lock), &Value::Null, history, options);
+    let result = check_recorded_registers(Some(SingleObject::Lock), &|_| &Value::Null, history, options);
     single_object::restore_lock(history);
 
     let assumption = (result.verdict() == Verdict::Invalid).then(|| OF_LOCKS.to_owned());

@@ -81,6 +81,19 @@ impl Value {
         self.as_integer().and_then(Integer::as_i64)
     }
 
+    /// Returns a whole amount, however a database has typed it: `5`, `5.0`, or the decimal `5M` of EDN.
+    #[cfg(feature = "edn")]
+    pub(crate) fn as_amount(&self) -> Option<i64> {
+        /// From here on, a float may have been rounded.
+        const INEXACT: f64 = 9_007_199_254_740_992.0;
+
+        match self {
+            Self::Float(float) if float.abs() < INEXACT => float.to_string().parse().ok(),
+            Self::String(decimal) => decimal.strip_suffix('M')?.parse().ok(),
+            _ => self.as_i64(),
+        }
+    }
+
     /// Returns the string, if it is one.
     #[inline]
     pub fn as_str(&self) -> Option<&str> {

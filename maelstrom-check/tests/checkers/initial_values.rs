@@ -63,12 +63,13 @@ proptest! {
     }
 
     #[test]
-    fn a_history_that_a_first_value_makes_valid_says_what_was_assumed(lines in lines()) {
+    fn a_history_that_a_first_value_makes_valid_is_invalid_only_by_a_failed_write(lines in lines()) {
         let result = check_lines("lin-kv", &Setup::default(), &lines);
         let is_valid_from = |value| check_lines("lin-kv", &starting_as(value), &lines).verdict() == Verdict::Valid;
 
         if result.verdict() == Verdict::Invalid && (0..3).any(is_valid_from) {
             prop_assert_eq!(result.assumptions().len(), 1);
+            prop_assert!(lines.contains(":fail :write") && !is_valid_from(0));
         }
     }
 }

@@ -7,6 +7,7 @@ mod busy_objects;
 mod evidence;
 mod file_errors;
 mod file_forms;
+mod file_guesses;
 mod file_places;
 mod file_values;
 mod file_verdicts;

@@ -29,6 +29,7 @@ const CHECKED: &[(&str, &[&str], &str)] = &[
     ("sets", &["g-set"], "add [0 1]; add [1 2]; read [0 nil] -> [0 #{1}]; read [1 nil] -> [1 [2]]"),
     ("broadcast", &["broadcast"], "broadcast 1; read nil -> [1]"),
     ("counter", COUNTERS, "add 1; add 2; read! nil -> 3"),
+    ("counter that starts as nil", COUNTERS, "read nil; add 1; read! nil -> 1"),
     ("counter that goes down", COUNTERS, "add 1; add -2; read! nil -> -1"),
     ("counter with steps", COUNTERS, "incr nil; inc 5; decr 2; read! nil -> 4"),
     ("counters", COUNTERS, "add [0 1]; increment [1 2]; read! [0 nil] -> [0 1]; read! [1 nil] -> [1 2]"),
@@ -112,7 +113,7 @@ const REFUSED: &[(&str, &str)] = &[
     ("sets with reads that lack keys", "add [7 1]; read nil -> [7 #{1}]"),
     ("sets with results that lack keys", "add [0 1]; add [0 2]; add [0 3]; read [0 nil] -> [1 2 3]"),
     ("counter without final reads", "add 1; read nil -> 1"),
-    ("counter that starts as nil", "read nil; add 1; read! nil -> 1"),
+    ("counter with fractions", "add 1; read! nil -> 1.5"),
     ("counter without amounts", "add nil; read! nil -> 1"),
     ("counter with results", "add 1; add 1 -> 2; read! nil -> 2"),
     ("ledger", "transfer [0 10]; transfer [0 -9]"),
@@ -229,7 +230,7 @@ fn values_that_do_not_tell_the_workload_leave_several() {
     for (operations, candidates) in [
         ("add 1", &["g-counter", "g-set", "pn-counter"][..]),
         ("txn [[:r 1 nil]]", &["txn-list-append", "txn-rw-register"]),
-        ("read nil", &["broadcast", "g-set", "lin-kv"]),
+        ("read nil", &["broadcast", "g-set", "lin-kv", "bank"]),
         ("read nil -> {0 5, 1 5}", &["bank"]),
         ("add 1; read nil -> 1", &["g-counter"]),
         ("add -1; read nil -> -1", &["pn-counter"]),
@@ -245,8 +246,8 @@ fn what_a_verdict_rests_on_is_stated() {
         ("pn-counter", "decr nil; read! nil -> -1", "`decr 5` means `add -5`, and `decr nil` means `add -1`"),
         ("lin-kv", "acquire nil; acquire nil", "semaphores and reentrant locks are not checked"),
         ("lin-kv", "write 1; write 2; read 1", "reads that look up a value"),
-        ("g-counter", "read nil -> 9; add 1; read! nil -> 10", "a counter starts at 0, but 9 was read"),
-        ("g-set", "read nil -> [9]; add 1; read nil -> [1 9]", "a set starts empty, but [9] was read"),
+        ("g-counter", "read nil -> 9; add 1; read! nil -> 11", "9 was read at line 2, before anything"),
+        ("g-set", "read nil -> [9]; add 1; read nil -> [9]", "[9] was read at line 2, before anything"),
     ] {
         let result = check(workload, operations);
         assert!(result.assumptions().iter().any(|text| text.contains(assumption)), "{}", texts(&result));

@@ -3,6 +3,8 @@
 use std::{fs, os::unix::fs::symlink};
 
 use expect_test::expect;
+use maelstrom_check::{HistoryFile, checker::CheckResult};
+use maelstrom_workbench::{__private::html::HistoryOrigin, run_report::ReportPage};
 use test_support::{sandbox, sandbox::Sandbox, server::Server};
 
 /// A write skew, which is not serializable.
@@ -206,6 +208,33 @@ fn an_operation_of_a_file_is_explained_by_the_number_that_explanations_give_it()
     "#]].assert_eq(&said.map(|(history, operation)| explain(history, operation)).concat());
 }
 
+#[test]
+fn list_describes_the_workloads_of_files() {
+    for (workload, operation) in [("bank", "transfer {"), ("queue", "drain nil")] {
+        assert!(sandbox!().run(&format!("list {workload}")).stdout.contains(operation));
+    }
+}
+
+#[test]
+fn a_report_has_the_faults_of_its_file_from_line_to_line() {
+    for (actions, expected) in [
+        ("start start stop stop stop stop start", &[(1, Some(4)), (7, None)][..]),
+        ("kill start-partition start stop-partition start", &[(1, Some(3)), (2, Some(4))]),
+        ("pause stop-node resume start-node resume", &[(1, Some(3)), (2, Some(4))]),
+        ("bump-clock corrupt corrupt reset-clock", &[(1, Some(4)), (2, Some(3))]),
+    ] {
+        let lines: Vec<_> = actions.split(' ').map(|f| format!(":nemesis :info :{f} nil")).collect();
+        let file = HistoryFile::read(lines.join("\n").as_bytes()).unwrap();
+
+        let (history, unit) = file.timeline();
+        let origin = HistoryOrigin { name: String::new(), unit };
+        let page = ReportPage::of_history(history, "lin-kv", CheckResult::failed("it is empty"), origin);
+
+        let faults = page.data().faults.iter().map(|it| (it.start / 1000, it.end.map(|end| end / 1000)));
+        assert_eq!(faults.collect::<Vec<_>>(), expected, "{actions}");
+    }
+}
+
 /// Only Linux enforces `ulimit -v`.
 #[cfg(target_os = "linux")]
 mod with_little_memory {
@@ -255,6 +284,30 @@ mod with_little_memory {
 
         let outcome = check(64, "lin-kv", &source);
         assert_eq!(outcome.status, 0, "{}", outcome.stderr);
+    }
+
+    #[test]
+    #[ignore = "run by `cargo deep-tests`"]
+    fn deep_a_history_that_only_just_fits_aborts_no_checker() {
+        let list = (100..500).map(|n| format!("&{n}")).collect::<Vec<_>>().join(" ");
+
+        // Each `&` becomes the number of the operation.
+        for (workload, count, call, result, status) in [
+            ("bank", 2_400, "read nil", "read [LIST]", 1),
+            ("g-set", 2_400, "read nil", "read [LIST -&]", 1),
+            ("queue", 2_400, "drain nil", "drain [LIST]", 2),
+            ("kafka", 1_200, "assign [LIST]", "assign [LIST]", 2),
+            ("echo", 2_200, "echo [LIST]", "echo {}", 2),
+            ("txn-list-append", 2_200, "txn [[:r & nil]]", "txn [[:r & [LIST]]]", 2),
+            ("g-counter", 45_000, "add [& 1]", "add [& 1]", 2),
+            ("lin-kv", 45_000, "read [& nil]", "read [& 1]", 2),
+        ] {
+            let source = format!("seq {count} | sed 's/.*/0 :invoke :{call}\\n0 :ok :{result}/'");
+
+            let outcome = check(100, workload, &source.replace("LIST", &list));
+            assert_eq!(outcome.status, status, "{workload}: {}", outcome.stderr);
+            assert_eq!(outcome.stderr.contains("MB of memory"), status == 2, "{workload}");
+        }
     }
 
     #[test]

@@ -5,10 +5,12 @@
 
 mod operations;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
-use self::operations::{Bank, Read, shown};
-use super::{CheckError, CheckResult, Evidence, Options, Setup, Verdict, Warning, format};
+use self::operations::{Bank, Read, Timing, shown};
+use super::{
+    CheckError, CheckResult, Evidence, Options, Setup, Verdict, Warning, evidence::explain_all, format,
+};
 use crate::{Quirk, Value, history::History};
 
 /// The checker of `bank`, for a test whose setup is not known.
@@ -24,10 +26,11 @@ pub(crate) fn check_bank_with(setup: &Setup, history: &History) -> CheckResult {
 struct Checker<'h> {
     history: &'h History,
     setup: &'h Setup,
-    accounts: Option<BTreeSet<&'h str>>,
     bank: Bank<'h>,
-    /// The given total, or else the most frequent one.
+    /// The given total, or else the one that the reads suggest.
     total: Option<i128>,
+    /// Whether that is given, or was read before any transfer. If not, the reads with another total may be the right ones.
+    is_total_known: bool,
 }
 
 /// What is wrong with a read.
@@ -41,19 +44,23 @@ enum Anomaly<'r> {
 
 impl<'h> Checker<'h> {
     fn new(setup: &'h Setup, history: &'h History) -> Result<Self, CheckError> {
-        let accounts = setup.accounts.as_ref().map(|accounts| accounts.iter().map(String::as_str).collect());
-        let bank = Bank::of(history, accounts.as_ref())?;
-        let total = setup.total.map(i128::from).or_else(|| most_frequent_total(&bank.reads));
+        let bank = Bank::of(history, setup.accounts.as_deref())?;
 
-        Ok(Self { history, setup, accounts, bank, total })
+        let early = || bank.reads.iter().filter(|read| read.timing == Timing::BeforeTransfers);
+        let known = setup.total.map(i128::from).or_else(|| most_frequent_total(early()));
+        let total =
+            known.or_else(|| settled_total(&bank.reads)).or_else(|| most_frequent_total(bank.reads.iter()));
+
+        Ok(Self { history, setup, bank, total, is_total_known: known.is_some() })
     }
 
     fn result(&self) -> CheckResult {
         let reads = &self.bank.reads;
-        let wrong: Vec<_> = reads.iter().filter_map(|read| Some((read, self.anomaly(read)?))).collect();
+        let wrong: Vec<_> =
+            reads.iter().filter_map(|read| Some((read, self.anomalies(read).next()?))).collect();
 
-        let (verdict, reason) = match wrong.first() {
-            Some((read, anomaly)) => (Verdict::Invalid, Some(self.explain(read, *anomaly, wrong.len() - 1))),
+        let (verdict, reason) = match self.explain_each_kind() {
+            Some(witness) => (Verdict::Invalid, Some(witness)),
             None => self.doubt().map_or((Verdict::Valid, None), |doubt| (Verdict::Unknown, Some(doubt))),
         };
         let (explanation, evidence) = reason.unzip();
@@ -71,23 +78,33 @@ impl<'h> Checker<'h> {
             .assume(self.assumptions())
     }
 
-    fn anomaly<'r>(&self, read: &'r Read<'_>) -> Option<Anomaly<'r>> {
-        let is_unexpected =
-            |account: &&String| self.accounts.as_ref().is_some_and(|all| !all.contains(account.as_str()));
-        if let Some(account) = read.balances.keys().find(is_unexpected) {
-            return Some(Anomaly::UnexpectedAccount(account));
-        }
-        if let Some((account, _)) = read.balances.iter().find(|(_, balance)| balance.is_none()) {
-            return Some(Anomaly::NilBalance(account));
-        }
+    /// Returns what is wrong with a read. As in Jepsen, the result counts it by the first of these.
+    fn anomalies<'r>(&self, read: &'r Read<'_>) -> impl Iterator<Item = Anomaly<'r>> {
+        let wrong_total = read.total.zip(self.total).filter(|(found, expected)| found != expected);
+        let overdrawn = read.overdrawn.as_ref().filter(|_| self.setup.negative_balances == Some(false));
 
-        let (found, expected) = read.total().zip(self.total)?;
-        if found != expected {
-            return Some(Anomaly::WrongTotal { found, expected });
-        }
+        let all = [
+            read.unexpected.as_deref().map(Anomaly::UnexpectedAccount),
+            read.nil.as_deref().map(Anomaly::NilBalance),
+            wrong_total.map(|(found, expected)| Anomaly::WrongTotal { found, expected }),
+            overdrawn.map(|(account, balance)| Anomaly::NegativeBalance(account, *balance)),
+        ];
+        all.into_iter().flatten()
+    }
 
-        let (account, balance) = read.overdrawn().filter(|_| self.setup.negative_balances == Some(false))?;
-        Some(Anomaly::NegativeBalance(account, balance))
+    fn explain_each_kind(&self) -> Option<(String, Evidence)> {
+        // The first case of each kind, and the number of the others.
+        let mut kinds: Vec<(&Read<'_>, Anomaly<'_>, usize)> = Vec::new();
+
+        for read in &self.bank.reads {
+            for anomaly in self.anomalies(read) {
+                match kinds.iter_mut().find(|(_, first, _)| first.name() == anomaly.name()) {
+                    Some((.., others)) => *others += 1,
+                    None => kinds.push((read, anomaly, 0)),
+                }
+            }
+        }
+        explain_all(kinds.into_iter().map(|(read, anomaly, others)| self.explain(read, anomaly, others)))
     }
 
     fn explain(&self, read: &Read<'_>, anomaly: Anomaly<'_>, others: usize) -> (String, Evidence) {
@@ -106,7 +123,7 @@ impl<'h> Checker<'h> {
             }
             // The two reads are a witness, whichever of them is right.
             Anomaly::WrongTotal { found, expected } => {
-                let usual = self.bank.reads.iter().find(|other| other.total() == Some(expected));
+                let usual = self.bank.reads.iter().find(|other| other.total == Some(expected));
                 let usual = usual.expect("a total that is not given is that of a read");
 
                 evidence.operations.push(usual.completion.index);
@@ -114,7 +131,9 @@ impl<'h> Checker<'h> {
             }
         };
 
-        let others = format::others(others, "read", "went wrong");
+        let may_be_right = matches!(anomaly, Anomaly::WrongTotal { .. }) && !self.is_total_known;
+        let others =
+            format::others(others, "read", if may_be_right { "differed from that" } else { "went wrong" });
         (format!("{} {finding}{others}", self.describe(read)), evidence)
     }
 
@@ -126,7 +145,8 @@ impl<'h> Checker<'h> {
         };
 
         if self.setup.negative_balances.is_none()
-            && let Some((read, (account, balance))) = reads.iter().find_map(|it| Some((it, it.overdrawn()?)))
+            && let Some((read, (account, balance))) =
+                reads.iter().find_map(|it| Some((it, it.overdrawn.as_ref()?)))
         {
             let text = format!(
                 "has a balance of {balance} in account {}, which only some tests allow; give `--negative-balances \
@@ -147,6 +167,9 @@ impl<'h> Checker<'h> {
 
         match &reads[..] {
             [] => Some(("no `read` succeeded, so no total was checked".to_owned(), Evidence::default())),
+            [first, ..] if self.total.is_none() => {
+                Some(about(first, "has no account, and nor has any other; give `--total`".to_owned()))
+            }
             [only] if self.setup.total.is_none() => Some(about(
                 only,
                 "is the only one, so its total can't be compared; give `--total`".to_owned(),
@@ -158,26 +181,21 @@ impl<'h> Checker<'h> {
     /// Returns an account that may be unexpected, with a read of it. One that transfers name may come and go, as some banks
     /// delete an account while it is empty.
     fn stray_account(&self) -> Option<(&Read<'h>, &str)> {
-        if self.accounts.is_some() {
+        if self.setup.accounts.is_some() {
             return None;
         }
 
-        let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
-        for account in self.bank.reads.iter().flat_map(|read| read.balances.keys()) {
-            *counts.entry(account).or_default() += 1;
-        }
-        counts.retain(|account, count| *count < self.bank.reads.len() && !self.bank.named.contains(*account));
+        let Bank { reads, named, seen, .. } = &self.bank;
+        let (account, sightings) =
+            seen.iter().find(|(account, it)| it.count < reads.len() && !named.contains(*account))?;
 
-        let (account, _) = counts.pop_first()?;
-        let read = self.bank.reads.iter().find(|read| read.balances.contains_key(account))?;
-        Some((read, account))
+        Some((&reads[sightings.first], account))
     }
 
     fn unobserved(&self) -> Option<Warning> {
         let text = "all reads have the same balances, so a bank that transfers nothing would pass, too";
-        let is_constant = self.bank.reads.windows(2).all(|pair| pair[0].balances == pair[1].balances);
 
-        is_constant.then(|| Warning::new(Quirk::SuccessOfEachKind, text, 1))
+        (!self.bank.has_changed).then(|| Warning::new(Quirk::SuccessOfEachKind, text, 1))
     }
 
     fn assumptions(&self) -> Vec<String> {
@@ -186,12 +204,12 @@ impl<'h> Checker<'h> {
         let mut assumptions = Vec::new();
 
         if self.setup.total.is_none() {
-            let agreeing = reads.iter().filter(|read| read.total() == Some(total)).count();
+            let agreeing = reads.iter().filter(|read| read.total == Some(total)).count();
             let all = format::count(reads.len(), "read");
             assumptions
                 .push(format!("the total is {total}, as in {agreeing} of {all}; `--total` gives another"));
         }
-        if self.accounts.is_none() {
+        if self.setup.accounts.is_none() {
             assumptions
                 .push("each account that was read is one of the bank's; `--accounts` lists them".to_owned());
         }
@@ -225,15 +243,25 @@ impl Anomaly<'_> {
     }
 }
 
-/// Of totals that are equally frequent, returns the one that was read first.
-fn most_frequent_total(reads: &[Read<'_>]) -> Option<i128> {
-    let totals = || reads.iter().filter_map(Read::total);
+/// Returns the first total that was read while no transfer was in flight, if the next read confirms it. Money that vanishes later
+/// stays away, so that most reads may be wrong.
+fn settled_total(reads: &[Read<'_>]) -> Option<i128> {
+    let mut reads =
+        reads.iter().filter(|read| !read.is_empty).skip_while(|read| read.timing == Timing::Concurrent);
+    let (first, next) = (reads.next()?, reads.next()?);
+
+    first.total.filter(|_| first.total == next.total)
+}
+
+/// Of totals that are equally frequent, returns the one that was read first. A read without accounts suggests none.
+fn most_frequent_total<'r>(reads: impl Iterator<Item = &'r Read<'r>>) -> Option<i128> {
+    let totals: Vec<i128> = reads.filter(|read| !read.is_empty).filter_map(|read| read.total).collect();
 
     let mut counts: BTreeMap<i128, usize> = BTreeMap::new();
-    for total in totals() {
+    for &total in &totals {
         *counts.entry(total).or_default() += 1;
     }
-    totals().rev().max_by_key(|total| counts[total])
+    totals.into_iter().rev().max_by_key(|total| counts[total])
 }
 
 /// Returns for each kind of anomaly its count, and the indices of its first and last read.

@@ -9,10 +9,10 @@ use crate::{
 
 /// Judges a history exactly as Maelstrom does.
 pub(super) fn check(history: &History) -> Result<CheckResult, CheckError> {
-    let finals = FinalReads::of(history, false)?;
+    let finals = FinalReads::of(0, history, false)?;
     let unread = || Warning::new(Quirk::UncheckedCounterReads, "no final read succeeded", 1);
     let unread = finals.reads.is_empty().then(unread);
-    Ok(finals.check(history).warn(unread).warn(early_reads(history).map(|(warning, _)| warning)))
+    Ok(finals.check(history).warn(unread).warn(early_reads(0, history).map(|(warning, _)| warning)))
 }
 
 /// Returns Maelstrom's verdict, if it differs from ours. `unchecked` says which reads that it does not check decided ours.

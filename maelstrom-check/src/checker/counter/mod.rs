@@ -23,16 +23,21 @@ use crate::{
 /// Maelstrom's checker does not look at earlier reads, is valid without final ones (quirk Q-21), and ignores adds without a
 /// completion.
 pub fn check_counter(history: &History, options: &Options) -> CheckResult {
-    let result = if options.compat { compat::check(history) } else { check(history) };
+    check_counter_from(0, history, options)
+}
+
+/// Like [`check_counter`], for a counter that has the value `start` at first. Maelstrom's has none but 0.
+pub(crate) fn check_counter_from(start: i128, history: &History, options: &Options) -> CheckResult {
+    let result = if options.compat { compat::check(history) } else { check(start, history) };
     result.unwrap_or_else(CheckResult::failed)
 }
 
-fn check(history: &History) -> Result<CheckResult, CheckError> {
-    let finals = FinalReads::of(history, true)?;
+fn check(start: i128, history: &History) -> Result<CheckResult, CheckError> {
+    let finals = FinalReads::of(start, history, true)?;
     let mut result = finals.check(history);
     let mut divergence = None;
     if finals.wrong.is_empty() {
-        if let Some((Warning { text, count, .. }, evidence)) = early_reads(history) {
+        if let Some((Warning { text, count, .. }, evidence)) = early_reads(start, history) {
             let text = text + &format::others(count - 1, "read", "went wrong as well");
             result = finals.result(Verdict::Invalid).explain(Some(text)).prove(evidence);
             divergence = Some("it does not look at reads before the final phase");
@@ -42,6 +47,9 @@ fn check(history: &History) -> Result<CheckResult, CheckError> {
             result = result.caused_by(Some(Cause::NoFinalRead));
             divergence = Some(text);
         }
+    } else if let Some((early, _)) = early_reads(start, history) {
+        let text = result.explanation().map(|text| format::findings([text.to_owned(), early.to_string()]));
+        result = result.explain(text);
     }
     let divergence = compat::divergence(history, result.verdict(), divergence)?;
     Ok(result.diverge(divergence))
@@ -56,8 +64,8 @@ struct FinalReads<'h> {
 
 impl<'h> FinalReads<'h> {
     /// Finds the final reads. Adds without a completion can have happened if `has_open_adds`.
-    fn of(history: &'h History, has_open_adds: bool) -> Result<Self, CheckError> {
-        let sums = possible_sums(history, has_open_adds)?;
+    fn of(start: i128, history: &'h History, has_open_adds: bool) -> Result<Self, CheckError> {
+        let sums = possible_sums(start, history, has_open_adds)?;
         let operations = history.client_operations().map(|(_, operation)| operation);
         let is_read = |it: &&Operation| it.kind == Kind::Ok && it.f == "read" && it.is_final;
         let reads: Vec<_> = operations.filter(is_read).collect();
@@ -103,9 +111,9 @@ impl<'h> FinalReads<'h> {
 }
 
 /// Returns the sums of the acknowledged adds with any of the indeterminate ones.
-fn possible_sums(history: &History, has_open_adds: bool) -> Result<Sums, CheckError> {
+fn possible_sums(start: i128, history: &History, has_open_adds: bool) -> Result<Sums, CheckError> {
     let too_large = || CheckError::from("the sums of the adds do not fit 128 bits");
-    let mut sum = 0_i128;
+    let mut sum = start;
     // Equal adds are taken together, and those of the same size one after the other.
     let mut indeterminate: BTreeMap<(u128, bool, i128), usize> = BTreeMap::new();
     for (position, add) in history.client_operations().filter(|(_, operation)| operation.f == "add") {
@@ -155,8 +163,8 @@ fn explain(history: &History, read: &Operation, sum: &Integer, sums: &Sums, othe
 }
 
 /// Finds the reads before the final phase that no choice of adds explains. Describes the first one.
-fn early_reads(history: &History) -> Option<(Warning, Evidence)> {
-    let (mut low, mut high) = (0_i128, 0_i128);
+fn early_reads(start: i128, history: &History) -> Option<(Warning, Evidence)> {
+    let (mut low, mut high) = (start, start);
     let mut first = None;
     let mut count = 0;
     for (position, operation) in history.client_operations() {

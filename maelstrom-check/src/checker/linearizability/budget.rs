@@ -1,5 +1,7 @@
 //! How much searches may do, and how the objects of a history share it.
 
+use crate::limits;
+
 /// What a search may still use. Nothing here is a time, so that verdicts do not depend on the machine.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Budget {
@@ -10,9 +12,9 @@ pub(super) struct Budget {
 }
 
 impl Default for Budget {
-    /// Some seconds, and a GiB.
+    /// Some seconds, and a GiB, unless memory is scarce.
     fn default() -> Self {
-        Self { steps: 400_000_000, bytes: 1 << 30 }
+        Self { steps: 400_000_000, bytes: limits::of_search() as u64 }
     }
 }
 

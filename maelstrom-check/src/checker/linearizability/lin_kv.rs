@@ -37,13 +37,13 @@ pub fn check_lin_kv(history: &History, options: &Options) -> CheckResult {
     check(history, options, budget(options)).unwrap_or_else(CheckResult::failed)
 }
 
-/// Like [`check_lin_kv`], for registers that have the value `initial` at first. With an `object`, the history has one key that
+/// Like [`check_lin_kv`], for registers with an `initial` value by key. With an `object`, the history has one key that
 /// stands for it, and explanations speak of the object.
 #[cfg(feature = "edn")]
-pub(crate) fn check_recorded_registers(
+pub(crate) fn check_recorded_registers<'h>(
     object: Option<SingleObject>,
-    initial: &Value,
-    history: &History,
+    initial: &dyn Fn(&Value) -> &'h Value,
+    history: &'h History,
     options: &Options,
 ) -> CheckResult {
     Register::of_history(history, object, initial)
@@ -137,7 +137,7 @@ mod tests {
     #[test]
     fn an_undecided_single_register_has_no_key_in_its_error() {
         let history = history(300, (0..300).rev(), 0);
-        let keys = Register::of_history(&history, Some(SingleObject::Register), &Value::Null).unwrap();
+        let keys = Register::of_history(&history, Some(SingleObject::Register), &|_| &Value::Null).unwrap();
         let total = Budget { steps: 1_000, bytes: 1 << 30 };
         let budget = SharedBudget { total, per_object: 0, per_call: 0, is_quick: false };
 

@@ -12,6 +12,7 @@ use crate::{
     Value,
     checker::{Cause, CheckError, CheckResult, Evidence, LinearizationFailure, Verdict, format},
     history::{History, Kind},
+    limits,
 };
 
 /// An object, such as the register of a key, with the calls on it.
@@ -192,8 +193,11 @@ fn in_parallel<'i, T: Sync, R: Send>(
     const MIN_PARALLEL_SIZE: usize = 30_000;
 
     // Counting the cores reads files, which takes longer than checking a short history.
-    let cores =
-        if size < MIN_PARALLEL_SIZE { 1 } else { thread::available_parallelism().map_or(1, usize::from) };
+    let cores = if size < MIN_PARALLEL_SIZE {
+        1
+    } else {
+        thread::available_parallelism().map_or(1, usize::from).min(limits::parallel_searches())
+    };
     if cores == 1 {
         return items.iter().map(work).collect();
     }

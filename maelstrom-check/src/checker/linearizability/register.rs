@@ -96,22 +96,22 @@ impl Access {
 impl<'h> Register<'h> {
     /// Returns the registers of all keys that occur in a history, with their calls.
     pub(super) fn of_keys(history: &'h History) -> Result<Vec<Object<'h, Self>>, CheckError> {
-        Self::of_history(history, None, &NULL)
+        Self::of_history(history, None, &|_| &NULL)
     }
 
-    /// Like [`of_keys`](Self::of_keys), for registers that start as `initial`. With `single`, the history has one key, which
+    /// Like [`of_keys`](Self::of_keys), for registers with an `initial` value by key. With `single`, the history has one key, which
     /// stands for that object.
     pub(super) fn of_history(
         history: &'h History,
         single: Option<SingleObject>,
-        initial: &'h Value,
+        initial: &dyn Fn(&Value) -> &'h Value,
     ) -> Result<Vec<Object<'h, Self>>, CheckError> {
         let mut registers: BTreeMap<&Value, Object<'h, Self>> = BTreeMap::new();
         for (position, operation) in history.client_operations() {
             let (key, _) = pair(history, operation)?;
             let object = registers.entry(key).or_insert_with(|| {
                 let mut values = Numbers::default();
-                values.number(initial);
+                values.number(initial(key));
                 let null = values.number(&NULL);
 
                 let data = Self { key, single, values, null, accesses: Numbers::default() };

@@ -6,7 +6,7 @@
 mod operations;
 
 use self::operations::{Element, Queue};
-use super::{CheckResult, Evidence, Options, Verdict, format};
+use super::{CheckResult, Evidence, Options, Verdict, evidence::explain_all, format};
 use crate::{
     Value,
     history::{History, Operation},
@@ -82,7 +82,11 @@ impl<'h> Findings<'h> {
     }
 
     fn result(&self) -> CheckResult {
-        let witness = self.explain_unexpected().or_else(|| self.explain_loss());
+        let witness = explain_all(self.explain_unexpected().chain(self.explain_loss()));
+        if let (None, Some(error)) = (&witness, &self.queue.odd_result) {
+            return CheckResult::failed(error.clone());
+        }
+
         let (verdict, reason) = match witness {
             Some(witness) => (Verdict::Invalid, Some(witness)),
             None => self.doubt().map_or((Verdict::Valid, None), |doubt| (Verdict::Unknown, Some(doubt))),
@@ -93,6 +97,7 @@ impl<'h> Findings<'h> {
             .explain(explanation)
             .prove(evidence.unwrap_or_default())
             .assume(self.assumption())
+            .assume(self.queue.odd_result.as_ref().map(|error| error.as_assumption(self.history)))
     }
 
     /// Returns the missed elements, if they are more than indeterminate operations can have taken.
@@ -101,8 +106,25 @@ impl<'h> Findings<'h> {
         if may_be_taken { &[] } else { &self.missed }
     }
 
-    fn explain_unexpected(&self) -> Option<(String, Evidence)> {
-        let (value, delivery) = first(&self.unexpected)?;
+    /// Explains the elements that came before their enqueue, in spite of its failure, and without any.
+    fn explain_unexpected(&self) -> impl Iterator<Item = (String, Evidence)> {
+        let mut kinds: [Vec<Case<'h>>; 3] = Default::default();
+        let [early, failed, invented] = &mut kinds;
+
+        for case @ (value, _) in &self.unexpected {
+            match &self.queue.elements[value] {
+                element if !element.possible.is_empty() => early.push(*case),
+                element if !element.failed.is_empty() => failed.push(*case),
+                _ => invented.push(*case),
+            }
+        }
+
+        kinds.sort_by_key(|cases| first(cases).map(|(_, delivery)| delivery.index));
+        kinds.into_iter().filter_map(|cases| self.explain_deliveries(&cases))
+    }
+
+    fn explain_deliveries(&self, cases: &[Case<'h>]) -> Option<(String, Evidence)> {
+        let (value, delivery) = first(cases)?;
         let element = &self.queue.elements[value];
 
         let (enqueue, reason) = match (element.possible.first(), element.failed.first()) {
@@ -116,7 +138,7 @@ impl<'h> Findings<'h> {
         };
 
         let shown = format::value(value);
-        let others = format::others(self.unexpected.len() - 1, "element", "came unexpectedly");
+        let others = format::others(cases.len() - 1, "element", "came unexpectedly");
         let text = format!("{shown} was delivered to {}, but {reason}{others}", self.describe(delivery));
 
         let evidence = Evidence::of([delivery].iter().chain(enqueue).map(|entry| entry.index));

@@ -21,6 +21,8 @@ pub(super) struct Queue<'h> {
     pub(super) open_dequeues: usize,
     /// Whether a drain has an unknown outcome. It may have taken all elements.
     pub(super) has_open_drain: bool,
+    /// The first result that is not understood. With one, the history is not valid.
+    pub(super) odd_result: Option<CheckError>,
 }
 
 /// The operations on one value, which may be in the queue several times.
@@ -51,7 +53,7 @@ impl<'h> Queue<'h> {
             }
         }
 
-        queue.check_types()?;
+        queue.odd_result = queue.set_aside_other_types();
         Ok(queue)
     }
 
@@ -93,11 +95,11 @@ impl<'h> Queue<'h> {
 
         let values = match &completion.value {
             _ if completion.kind == Kind::Fail => return Ok(()),
-            Value::List(values) if is_drain => values,
+            Value::List(values) if is_drain => values.as_slice(),
+            Value::Null => &[][..],
             _ if is_drain => {
                 return Err(CheckError::shape(completion, "the drained elements, `[element …]`"));
             }
-            Value::Null => return Ok(()),
             value => slice::from_ref(value),
         };
 
@@ -110,19 +112,34 @@ impl<'h> Queue<'h> {
         Ok(())
     }
 
-    /// Fails if a result has another type than all elements. A batch, an envelope or `:empty` is no invention of the queue.
-    fn check_types(&self) -> Result<(), CheckError> {
+    /// Takes results of another type than all elements for dequeues of unknown outcome, and returns the error for the first. A
+    /// batch, an envelope or `:empty` is no invention of the queue.
+    fn set_aside_other_types(&mut self) -> Option<CheckError> {
         let enqueued = || self.elements.iter().filter(|(_, it)| it.attempts() > 0).map(|(value, _)| *value);
-        let Some(example) = enqueued().next() else { return Ok(()) };
+        let expected = format!("what is enqueued, such as {}", format::value(enqueued().next()?));
+
         let types: HashSet<_> = enqueued().map(mem::discriminant).collect();
+        let is_odd = |value: &Value| !types.contains(&mem::discriminant(value));
+        let odd = || self.elements.iter().filter(|(value, _)| is_odd(value));
 
-        let odd = self.elements.iter().filter(|(value, _)| !types.contains(&mem::discriminant(**value)));
-        let Some(first) = odd.flat_map(|(_, it)| &it.deliveries).min_by_key(|it| it.index) else {
-            return Ok(());
-        };
+        let first = *odd().flat_map(|(_, it)| &it.deliveries).min_by_key(|it| it.index)?;
+        self.open_dequeues +=
+            odd().map(|(value, it)| most_elements_in(value) * it.deliveries.len()).sum::<usize>();
+        self.elements.retain(|value, _| !is_odd(value));
 
-        let expected = format!("what is enqueued, such as {}", format::value(example));
-        Err(CheckError::shape(first, &expected))
+        Some(CheckError::shape(first, &expected))
+    }
+}
+
+/// Returns how many elements a result that is not understood may stand for.
+fn most_elements_in(value: &Value) -> usize {
+    match value {
+        Value::Null | Value::Bool(false) => 0,
+        Value::String(word) if ["empty", "exhausted"].contains(&word.as_str()) => 0,
+        Value::String(text) => text.split([' ', ',']).count(),
+        Value::List(values) => values.iter().map(most_elements_in).sum(),
+        Value::Object(fields) => fields.values().map(most_elements_in).sum(),
+        _ => 1,
     }
 }
 

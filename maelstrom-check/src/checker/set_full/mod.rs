@@ -11,7 +11,7 @@ use std::{cmp::Reverse, collections::BTreeMap};
 use elements::{Element, Elements, Outcome};
 use unexpected::Finding;
 
-use super::{CheckResult, Evidence, Options, Verdict, Warning, format};
+use super::{CheckResult, Evidence, Options, Verdict, Warning, evidence::explain_all, format};
 use crate::{
     Value,
     checker::{
@@ -66,9 +66,8 @@ fn check(history: &History, elements: Elements<'_>, errors: Vec<Finding>, option
     let mut late: Vec<_> = stable.iter().copied().filter(|&(_, latency)| latency > 0).collect();
 
     let unexpected: usize = errors.iter().map(|(warning, _)| warning.count).sum();
-    let mut errors = errors.into_iter();
-    let error = if options.compat { None } else { errors.next() };
-    let verdict = if !lost.is_empty() || error.is_some() {
+    let (errors, warnings) = if options.compat { (Vec::new(), errors) } else { (errors, Vec::new()) };
+    let verdict = if !lost.is_empty() || !errors.is_empty() {
         Verdict::Invalid
     } else if stable.is_empty() || !not_yet_read.is_empty() {
         Verdict::Unknown
@@ -89,12 +88,12 @@ fn check(history: &History, elements: Elements<'_>, errors: Vec<Finding>, option
             (Some(text), Evidence::default())
         }
         Verdict::Invalid => {
-            let (text, evidence) = match error {
-                Some((Warning { text, count, .. }, evidence)) => {
-                    (text + &format::others(count - 1, "value", "should not have been read either"), evidence)
-                }
-                None => explain_lost(history, &lost),
-            };
+            let unexpected = errors.into_iter().map(|(Warning { text, count, .. }, evidence)| {
+                (text + &format::others(count - 1, "value", "should not have been read either"), evidence)
+            });
+            let loss = (!lost.is_empty()).then(|| explain_lost(history, &lost));
+
+            let (text, evidence) = explain_all(unexpected.chain(loss)).expect("there is an anomaly");
             (Some(text), evidence)
         }
     };
@@ -129,7 +128,7 @@ fn check(history: &History, elements: Elements<'_>, errors: Vec<Finding>, option
     CheckResult::new(verdict, fields)
         .explain(explanation)
         .prove(evidence)
-        .warn(errors.map(|(warning, _)| warning))
+        .warn(warnings.into_iter().map(|(warning, _)| warning))
         .diverge(compat::divergence(verdict, &sorted, !lost.is_empty()))
 }
 

@@ -6,7 +6,11 @@ use crate::{
     Quirk, Value,
     checker::{Evidence, Warning, format},
     history::{History, Kind},
+    limits::fits_into_memory,
 };
+
+/// An element in a hash table that is growing, with room for a short text.
+const BYTES_PER_ELEMENT: usize = 8 * size_of::<Value>();
 
 /// Reads with unexpected elements, by kind.
 #[derive(Debug, Default)]
@@ -60,7 +64,9 @@ impl UnexpectedElements {
         if self.first.as_ref().is_none_or(|(first, _)| read < *first) {
             self.first = Some((read, value.clone()));
         }
-        if !self.all.contains(value) {
+
+        // The verdict needs only the first, so the count may stop short.
+        if !self.all.contains(value) && fits_into_memory(self.all.len() * BYTES_PER_ELEMENT) {
             self.all.insert(value.clone());
         }
     }

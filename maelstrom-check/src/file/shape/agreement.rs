@@ -61,6 +61,9 @@ impl Shape {
 
     /// Finds that every read has a collection where only single values are written, or the reverse.
     fn other_results(self, history: &History, setup: &Setup) -> Option<Disagreement> {
+        if self.object == Object::Counter {
+            return self.no_sums(history);
+        }
         if !matches!(self.object, Object::Register | Object::Set) && !self.has_transactions() {
             return None;
         }
@@ -108,6 +111,16 @@ impl Shape {
         let is_of_all_writes = is_register && !has_collections;
         let hint = if is_of_all_writes { OF_ALL_WRITES } else { "" };
         Some(Disagreement::of_result(&history.entry(first), &(expected + hint)))
+    }
+
+    /// Finds that all reads of a counter are nil.
+    fn no_sums(self, history: &History) -> Option<Disagreement> {
+        let entries = history.outline().client_operations().map(|(_, entry)| entry);
+        let mut reads = entries.filter(|entry| entry.kind == Kind::Ok && entry.f == "read").peekable();
+
+        let first = *reads.peek()?;
+        let are_nil = reads.all(|read| self.without_key(&read.value).is_some_and(Value::is_null));
+        are_nil.then(|| Disagreement::of_result(first, "an integer in at least one read"))
     }
 
     /// Returns the values or elements that an operation writes.

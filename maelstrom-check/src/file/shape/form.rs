@@ -52,11 +52,14 @@ pub(super) const GRANTED: Form =
 pub(super) const ELEMENT: Form =
     Form::new("element", |value| !value.is_null()).noting(", where an element is not nil");
 pub(super) const ELEMENT_OR_NIL: Form = Form { text: "element", ..ANY };
-pub(super) const ELEMENTS: Form = Form::new("[element …]", |value| value.as_list().is_some());
+const ELEMENTS: Form = Form::new("[element …]", |value| value.as_list().is_some());
 pub(super) const ELEMENTS_OR_NIL: Form =
     Form { fits: |value| value.is_null() || value.as_list().is_some(), ..ELEMENTS };
 
-pub(super) const INTEGER: Form = Form::new("integer", |value| value.as_integer().is_some());
+pub(super) const INTEGER: Form =
+    Form::new("integer", |value| value.as_integer().is_some() || value.as_amount().is_some());
+pub(super) const INTEGER_OR_NIL: Form =
+    Form { fits: |value| value.is_null() || (INTEGER.fits)(value), ..INTEGER };
 
 /// By how much a counter goes up or down; nil stands for 1.
 pub(super) const STEP: Form =
@@ -128,13 +131,12 @@ fn has_only(value: &Value, is_allowed: fn(&str, &Value) -> bool) -> bool {
 }
 
 fn are_balances(value: &Value) -> bool {
-    let is_balance = |balance: &Value| balance.is_null() || balance.as_i64().is_some();
+    let is_balance = |balance: &Value| balance.is_null() || balance.as_amount().is_some();
 
     match value {
         Value::Object(balances) => balances.values().all(is_balance),
-        // Older suites number the accounts from 0.
         Value::List(balances) => balances.iter().all(is_balance),
-        _ => false,
+        other => other.is_null(),
     }
 }
 

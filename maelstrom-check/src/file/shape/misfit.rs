@@ -54,10 +54,13 @@ impl Shape {
             return Some(Misfit { position: invoked, problem: Problem::Value(function.arguments) });
         }
 
-        // The outline lacks long lists, which are worth unpacking only if null does not fit in their place.
+        // The outline lacks long lists, which are worth unpacking only if null does not fit in their place, or if a
+        // list does not.
         let completed = completed?;
         let problem = |result: &Value| self.problem_of_result(function, invoked, &invocation.value, result);
-        problem(&entries[completed].value)?;
+        if self.object != Object::Counter {
+            problem(&entries[completed].value)?;
+        }
         problem(&history.entry(completed).value).map(|problem| Misfit { position: completed, problem })
     }
 

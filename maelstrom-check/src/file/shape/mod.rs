@@ -2,20 +2,25 @@
 //!
 //! `table` declares the shapes with the forms of `form`. `misfit` compares each operation with a shape, and `agreement` the
 //! operations with each other. `translation` rewrites what fits, and `foreign` names the tests that don't.
+//! `odd_results` lets the rest of a history be checked if only a few results don't fit.
 
 mod agreement;
 mod foreign;
 mod form;
 mod misfit;
+mod odd_results;
 mod table;
 mod translation;
 
 use std::cmp::Reverse;
 
-use self::misfit::{Misfit, invocations};
 pub(super) use self::{
     form::pair,
     table::{Object, Shape},
+};
+use self::{
+    misfit::{Misfit, invocations},
+    odd_results::OddResults,
 };
 use super::HistoryFile;
 use crate::{
@@ -28,6 +33,10 @@ pub(super) struct Reading {
     pub(super) workload: &'static Workload,
     pub(super) shape: Shape,
     pub(super) assumptions: Vec<String>,
+    /// Why the history is refused unless it is invalid: some results were set aside.
+    pub(super) odd_result: Option<CheckError>,
+    /// Those to check it with.
+    pub(super) options: Options,
 }
 
 impl HistoryFile {
@@ -42,20 +51,47 @@ impl HistoryFile {
         let name = workload.name();
         let found = self.shape(name);
 
-        let shape = if options.compat && !workload.is_only_of_jepsen() {
-            let Some(shape) = found.filter(|shape| !shape.is_split()) else {
-                return Ok(Reading { workload, shape: Shape::all_of(name)[0], assumptions: Vec::new() });
-            };
-            shape
+        let shape = Shape::all_of(name)[0];
+        let mut reading =
+            Reading { workload, shape, assumptions: Vec::new(), odd_result: None, options: *options };
+
+        if options.compat && !workload.is_only_of_jepsen() {
+            let Some(shape) = found.filter(|shape| !shape.is_split()) else { return Ok(reading) };
+            reading.shape = shape;
         } else {
-            let shape = found.ok_or_else(|| self.refusal(name))?;
-            if let Some(sign) = shape.disagreement(&self.history, &self.setup) {
-                return Err(error(sign.index, &sign.describe(name), self.hint_at_workloads()));
+            match found {
+                Some(shape) => reading.shape = shape,
+                None => self.set_aside_odd_results(&mut reading)?,
             }
-            shape
+
+            if let Some(sign) = reading.shape.disagreement(&self.history, &self.setup) {
+                let of_sign = || error(sign.index, &sign.describe(name), self.hint_at_workloads());
+                return Err(reading.odd_result.unwrap_or_else(of_sign));
+            }
+        }
+
+        reading.assumptions.extend(reading.shape.translate(&mut self.history, options));
+        Ok(reading)
+    }
+
+    /// Gives a history without a shape the nearest one. Fails if more than a few results are in the way, or it is of another test.
+    fn set_aside_odd_results(&mut self, reading: &mut Reading) -> Result<(), CheckError> {
+        let name = reading.workload.name();
+        let shape = self.nearest_shape(name);
+        let refusal = self.refusal(name, shape);
+
+        let is_own = || self.fitting_workloads().is_empty() && foreign::test_of(&self.history).is_none();
+        let Some(odd) = OddResults::find(shape, &self.history).filter(|_| is_own()) else {
+            return Err(refusal);
         };
 
-        Ok(Reading { workload, shape, assumptions: shape.translate(&mut self.history) })
+        reading.shape = shape;
+        reading.options.interrupted |= odd.may_have_missing_values(&self.history);
+        reading.assumptions.push(refusal.as_assumption(&self.history));
+        reading.odd_result = Some(refusal);
+
+        odd.set_aside(&mut self.history);
+        Ok(())
     }
 
     /// Whether [`understand`](Self::understand) would succeed.
@@ -98,12 +134,15 @@ impl HistoryFile {
         points.sum()
     }
 
-    /// Returns the error for a history without a shape: the first entry that lacks the nearest one, as the rarer form is the
-    /// likely mistake.
-    fn refusal(&self, workload: &str) -> CheckError {
+    fn nearest_shape(&self, workload: &str) -> Shape {
         let nearest =
             Shape::all_of(workload).into_iter().min_by_key(|shape| Reverse(self.nearness_to(*shape)));
-        let shape = nearest.expect("each workload has a shape");
+        nearest.expect("each workload has a shape")
+    }
+
+    /// Returns the error for a history without a shape: the first entry that lacks the nearest one, as the rarer form is the
+    /// likely mistake.
+    fn refusal(&self, workload: &str, shape: Shape) -> CheckError {
         let misfit = shape.misfits(&self.history).next().expect("the history has no shape");
 
         let text = shape.describe(misfit, workload, &self.history, |position| self.place(position));

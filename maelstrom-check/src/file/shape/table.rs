@@ -76,7 +76,7 @@ const BROADCAST: &[Function] = &[Function::new("broadcast", form::ELEMENT, Repea
 
 const COUNTER: &[Function] = &[
     Function::new("add", form::INTEGER, Repeats),
-    Function::new("read", form::BLANK, Returns(form::INTEGER)),
+    Function::new("read", form::BLANK, Returns(form::INTEGER_OR_NIL)),
     Function::step(&["inc", "incr", "increment"], |step| step.as_i64().unwrap_or(1).into()),
     Function::step(&["dec", "decr", "decrement"], |step| (-step.as_i64().unwrap_or(1)).into()),
 ];
@@ -89,7 +89,7 @@ const BANK: &[Function] = &[
 const QUEUE: &[Function] = &[
     Function::new("enqueue", form::ELEMENT, Repeats),
     Function::new("dequeue", form::NIL, Returns(form::ELEMENT_OR_NIL)),
-    Function::new("drain", form::NIL, Returns(form::ELEMENTS)),
+    Function::new("drain", form::NIL, Returns(form::ELEMENTS_OR_NIL)),
 ];
 
 const GENERATOR: &[Function] = &[Function::new("generate", form::BLANK, Returns(form::ANY))];

@@ -2,16 +2,20 @@
 
 use std::collections::BTreeMap;
 
-use super::table::{Function, Shape, Success};
+use super::{
+    form::pair,
+    table::{Function, Object, Shape, Success},
+};
 use crate::{
     Value,
+    checker::Options,
     history::{History, Kind, Operation, Process},
 };
 
 impl Shape {
     /// Gives each function its usual name, and each completion without a result the value of its invocation. Returns the
     /// assumptions that this makes.
-    pub(super) fn translate(self, history: &mut History) -> Vec<String> {
+    pub(super) fn translate(self, history: &mut History, options: &Options) -> Vec<String> {
         let mut renamed = BTreeMap::new();
 
         for position in 0..history.len() {
@@ -33,7 +37,38 @@ impl Shape {
             self.rename(entry, function);
         }
 
-        renamed.into_iter().map(|(f, function)| meaning(&f, function)).collect()
+        let of_nil = if self.object == Object::Counter && !options.compat {
+            self.make_integers(history)
+        } else {
+            None
+        };
+        renamed.into_iter().map(|(f, function)| meaning(&f, function)).chain(of_nil).collect()
+    }
+
+    /// Makes the amounts of a counter integers. Returns the assumption that this makes, if any.
+    fn make_integers(self, history: &mut History) -> Option<String> {
+        let mut has_nil = false;
+
+        for entry in history.outline_mut().iter_mut().filter(|entry| entry.process != Process::Nemesis) {
+            let value = self.without_key_mut(&mut entry.value);
+
+            if let Some(amount) = value.as_amount() {
+                *value = amount.into();
+            } else if value.is_null() && entry.kind == Kind::Ok {
+                *value = 0.into();
+                has_nil = true;
+            }
+        }
+        has_nil.then(|| "a counter that is read as nil does not exist yet, and is 0".to_owned())
+    }
+
+    fn without_key_mut(self, value: &mut Value) -> &mut Value {
+        let has_key = self.has_keys && pair(value).is_some();
+
+        match (has_key, value) {
+            (true, Value::List(pair)) => &mut pair[1],
+            (_, value) => value,
+        }
     }
 
     /// Gives a completion the value of its invocation, unless it has a result. In its place programs write nil, or an error.
@@ -56,10 +91,8 @@ impl Shape {
         entry.f = function.name.into();
         let Some(translate) = function.translate else { return };
 
-        match &mut entry.value {
-            Value::List(pair) if self.has_keys && pair.len() == 2 => pair[1] = translate(&pair[1]),
-            value => *value = translate(value),
-        }
+        let value = self.without_key_mut(&mut entry.value);
+        *value = translate(value);
     }
 }
 

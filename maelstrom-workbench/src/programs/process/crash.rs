@@ -2,7 +2,7 @@
 
 use std::{fmt, path::PathBuf};
 
-use super::stack_trace::{StackTrace, is_cause};
+use super::stack_trace::{StackTrace, follows_cause, is_cause};
 use crate::{base::history::without_numbers, timed::cluster::excerpt};
 
 /// The number of last lines of stdout in a description, and of lines of stderr before a stack trace.
@@ -60,7 +60,8 @@ impl Crash {
 
     /// Returns the error that the node has logged, if it has.
     fn cause<'c>(&'c self, trace: &'c StackTrace) -> Option<&'c str> {
-        let last_line = || self.stderr.iter().rev().find(|line| is_cause(line.as_bytes()));
+        let lines = || self.stderr.iter().rev().filter(|line| is_cause(line.as_bytes()));
+        let last_line = || lines().find(|line| !follows_cause(line.as_bytes())).or_else(|| lines().next());
 
         match self.exit {
             Exit::Status(0) => Some("a node has to keep reading its input until it is killed"),

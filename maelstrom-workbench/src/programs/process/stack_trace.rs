@@ -8,6 +8,7 @@ use super::lines::excerpt;
 const MAX_LINES: usize = 24;
 
 const PYTHON: &str = "Traceback (most recent call last):";
+const CLOJURE: &str = "Execution error ";
 
 /// The beginning of the last stack trace, and of whatever followed it.
 #[derive(Debug, Default)]
@@ -36,8 +37,15 @@ impl StackTrace {
         if self.lines.len() < MAX_LINES {
             self.lines.push(excerpt(line));
         }
-        if self.cause.is_none() && !is_pointer && is_cause(line) {
-            self.cause = Some(excerpt(line).trim().to_owned());
+
+        match &mut self.cause {
+            None if !is_pointer && is_cause(line) => self.cause = Some(excerpt(line).trim().to_owned()),
+            Some(cause) if self.length == 2 => {
+                if let Some(message) = message_below(cause, &excerpt(line)) {
+                    *cause = format!("{}: {}", cause.trim_end_matches('.'), message.trim());
+                }
+            }
+            _ => {}
         }
     }
 
@@ -51,9 +59,14 @@ impl StackTrace {
     }
 }
 
-/// Whether a line is the first of a trace of Go, Python, Java, .NET, Rust or Ruby, or of a fatal error of Rust or Node.js.
+/// Returns the message of an error whose first line has only its type, as in C++ and Clojure.
+fn message_below<'l>(first: &str, second: &'l str) -> Option<&'l str> {
+    if first.starts_with(CLOJURE) { Some(second) } else { second.strip_prefix("  what():") }
+}
+
+/// Whether a line is the first of a trace, or of a fatal error.
 fn begins_trace(line: &[u8]) -> bool {
-    const PREFIXES: [&str; 8] = [
+    const PREFIXES: &[&str] = &[
         "panic: ",
         "fatal error: ",
         PYTHON,
@@ -62,13 +75,31 @@ fn begins_trace(line: &[u8]) -> bool {
         "fatal runtime error: ",
         "memory allocation of ",
         "FATAL ERROR: ",
+        CLOJURE,
+        // PHP and OCaml.
+        "PHP Fatal error: ",
+        "PHP Parse error: ",
+        "Fatal error: ",
+        // C++.
+        "terminate called ",
+        "libc++abi: terminating",
+        // Elixir, Julia, Deno and Babashka.
+        "** (",
+        "ERROR: LoadError: ",
+        "error: Uncaught ",
+        "Message:  ",
     ];
 
     let starts_with = |prefix: &str| line.starts_with(prefix.as_bytes());
     let contains = |part: &str| memchr::memmem::find(line, part.as_bytes()).is_some();
 
-    PREFIXES.into_iter().any(starts_with)
+    PREFIXES.iter().copied().any(starts_with)
         || starts_with("thread '") && contains(" panicked at ")
+        // Zig, Swift, C's `assert`, and sanitizers.
+        || starts_with("thread ") && contains(" panic: ")
+        || contains(": Fatal error: ")
+        || line.ends_with(b"' failed.") && contains(": Assertion ")
+        || starts_with("==") && contains("==ERROR: ")
         || line.ends_with(b"Error)") && contains(".rb:")
         || line.ends_with(b")") && is_cause(line) && (contains(":in `") || contains(":in '"))
 }
@@ -84,6 +115,29 @@ fn is_pointer(line: &[u8]) -> bool {
 pub(super) fn is_cause(line: &[u8]) -> bool {
     let is_indented = line.first().is_none_or(u8::is_ascii_whitespace);
     !is_indented && !line.ends_with(b":")
+}
+
+/// Whether a line is a frame that is not indented, or what a runtime or its launcher writes after any error.
+pub(super) fn follows_cause(line: &[u8]) -> bool {
+    const PREFIXES: &[&str] = &[
+        "at ",
+        "Raised at ",
+        "Called from ",
+        "Calls: ",
+        "Execution halted",
+        "Execution of ",
+        "BEGIN failed--",
+        "Compilation failed in require",
+        "in expression starting at ",
+        "<asynchronous suspension>",
+        "Crash dump is being written",
+        "exit status ",
+        "Node.js v",
+        "Bun v",
+    ];
+
+    let is_numbered = matches!(line, [b'#', b'0'..=b'9', ..]);
+    is_numbered || PREFIXES.iter().any(|prefix| line.starts_with(prefix.as_bytes()))
 }
 
 #[cfg(test)]

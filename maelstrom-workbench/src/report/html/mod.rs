@@ -6,6 +6,7 @@
 //! | `operations`, `charts`, `steps` | what clients and nodes did |
 //! | `messages`, `sample`, `causality`, `propagation` | the messages that fit, and what caused them |
 //! | `headline`, `story` | the failure in one line, and the steps that led to it |
+//! | `recorded_faults` | the faults in the history of a file |
 //! | `log_files` | the ends of the logs of nodes |
 //! | `labels`, `menu` | short names and kinds, so that the viewer has to read no sentence |
 //! | `page`, `scripts` | all that in one file, with the modules of `viewer` |
@@ -26,6 +27,7 @@ mod messages;
 mod operations;
 mod page;
 mod propagation;
+mod recorded_faults;
 mod sample;
 mod scripts;
 mod steps;

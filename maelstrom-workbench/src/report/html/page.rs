@@ -11,7 +11,7 @@ use super::{
     evidence::Focus,
     labels::Labels,
     menu::Menu,
-    scripts,
+    recorded_faults, scripts,
     steps::{self, ShownStatus},
 };
 use crate::{
@@ -123,7 +123,8 @@ impl ReportPage {
         run.check_results.push(("workload".to_owned(), result));
 
         let info = RunInfo { is_simulated: false, ..RunInfo::new(workload) };
-        Self { file: Some(file), ..run.page(run.report_data(info)) }
+        let data = ReportData { faults: recorded_faults::windows(&run.history), ..run.report_data(info) };
+        Self { file: Some(file), ..run.page(data) }
     }
 
     /// The data that it shows.

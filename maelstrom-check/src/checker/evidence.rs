@@ -24,10 +24,16 @@ pub struct Evidence {
     pub headline: Option<String>,
 }
 
-/// Returns one explanation of all kinds of anomalies that were found, with the evidence of the first.
-pub(super) fn explain_all(kinds: impl IntoIterator<Item = (String, Evidence)>) -> Option<(String, Evidence)> {
+/// Returns one explanation of all kinds of anomalies that were found. The first gives the headline.
+pub(crate) fn explain_all(kinds: impl IntoIterator<Item = (String, Evidence)>) -> Option<(String, Evidence)> {
     let (texts, evidence): (Vec<_>, Vec<_>) = kinds.into_iter().unzip();
-    Some((super::format::findings(texts), evidence.into_iter().next()?))
+
+    let evidence = evidence.into_iter().reduce(|mut all, mut next| {
+        next.operations.retain(|index| !all.operations.contains(index));
+        all.operations.append(&mut next.operations);
+        all
+    })?;
+    Some((texts.join("; also, "), evidence))
 }
 
 impl Evidence {

@@ -105,11 +105,6 @@ pub(crate) fn others(others: usize, noun: &str, verb: &str) -> String {
     if others == 0 { String::new() } else { format!("; {} {verb}", count(others, &format!("other {noun}"))) }
 }
 
-/// Joins the explanations of different kinds of anomalies.
-pub(crate) fn findings(texts: impl IntoIterator<Item = String>) -> String {
-    texts.into_iter().collect::<Vec<_>>().join("; also, ")
-}
-
 /// Formats a list: `a`, `a and b`, `a, b and c`.
 pub fn list<T: fmt::Display>(items: &[T], and: &str) -> String {
     match items {

@@ -36,6 +36,8 @@ pub use counter::check_counter;
 #[cfg(feature = "edn")]
 pub(crate) use counter::check_counter_from;
 pub use echo::check_echo;
+#[cfg(feature = "edn")]
+pub(crate) use evidence::explain_all;
 pub use evidence::{
     Cycle, Edge, Evidence, Interval, LegalOrder, LinearizationFailure, Next, Placement, State, Suspect,
     Transaction,

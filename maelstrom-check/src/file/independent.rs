@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::shape::pair;
 use crate::{
     Value,
-    checker::{CheckResult, Verdict, Warning, format},
+    checker::{CheckResult, Evidence, Verdict, Warning, explain_all, format},
     history::{History, Operation},
 };
 
@@ -37,17 +37,22 @@ pub(super) fn check_each_key(history: &History, check: impl Fn(&mut History) -> 
     ];
     fields.extend(worst.result().get("error").map(|error| ("error", error.clone())));
 
+    let (explanation, evidence) = explain_invalid(&results).or_else(|| explain(key, worst)).unzip();
     CheckResult::new(verdict, fields)
-        .explain(explain_invalid(&results).or_else(|| Some(of_key(key, worst.explanation()?))))
+        .explain(explanation)
         .caused_by(worst.cause())
-        .prove(worst.evidence().clone())
+        .prove(evidence.unwrap_or_default())
         .assume(worst.assumptions().iter().map(|text| of_key(key, text)))
         .warn(first_warnings(&results))
 }
 
-fn explain_invalid(results: &[(&Value, CheckResult)]) -> Option<String> {
+fn explain(key: &Value, result: &CheckResult) -> Option<(String, Evidence)> {
+    Some((of_key(key, result.explanation()?), result.evidence().clone()))
+}
+
+fn explain_invalid(results: &[(&Value, CheckResult)]) -> Option<(String, Evidence)> {
     let mut explained = BTreeSet::new();
-    let mut texts = Vec::new();
+    let mut findings = Vec::new();
     let mut others = 0;
 
     for (key, result) in results.iter().filter(|(_, result)| result.verdict() == Verdict::Invalid) {
@@ -57,11 +62,12 @@ fn explain_invalid(results: &[(&Value, CheckResult)]) -> Option<String> {
             others += 1;
         } else {
             explained.extend(kinds);
-            texts.extend(result.explanation().map(|text| of_key(key, text)));
+            findings.extend(explain(key, result));
         }
     }
-    (!texts.is_empty())
-        .then(|| format::findings(texts) + &format::others(others, "key", "went wrong as well"))
+
+    let (text, evidence) = explain_all(findings)?;
+    Some((text + &format::others(others, "key", "went wrong as well"), evidence))
 }
 
 /// Returns the fields in which an invalid result has its anomalies.

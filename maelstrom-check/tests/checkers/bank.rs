@@ -159,7 +159,7 @@ fn each_finding_names_its_read_and_what_was_assumed() {
           assumed: each account that was read is one of the bank's; `--accounts` lists them
         valid: -
           warning: all reads have the same balances, so a bank that transfers nothing would pass, too
-        invalid: the read by process 1 that ended at line 4 has a total of 8, but the bank has 10; 1 other read went wrong
+        invalid: the read by process 1 that ended at line 4 has a total of 8, but the bank has 10; also, the read by process 1 that ended at line 6 has nil for the balance of account 1
         invalid: the read by process 1 that ended at line 4 has nil for the balance of account 0
         invalid: the read by process 1 that ended at line 4 has a balance of -1 in account 0
         invalid: the read by process 1 that ended at line 4 has account 9, which the bank does not have
@@ -186,6 +186,6 @@ fn other_shapes_are_refused_by_name() {
         unknown: line 1: `deposit` is not an operation of the workload bank; expected transfer or read; no other workload has that function either
         unknown: line 2: `read` completes with [7,{"0":5,"1":5}]; expected `{account integer, …}` for the workload bank; the history fits the workloads broadcast and g-set: name one with -w
         unknown: line 2: `read` completes with {"0":4.5,"1":5.5}; expected `{account integer, …}` for the workload bank
-        unknown: line 2: `read` completes with null; expected `{account integer, …}` for the workload bank; the history fits the workloads broadcast, g-set and lin-kv: name one with -w
+        unknown: the read by process 1 that ended at line 2 is nil, and so is any other; give `--total`
     "#]].assert_eq(&said.concat());
 }

@@ -90,8 +90,7 @@ fn the_first_value_is_mentioned_only_where_it_may_matter() {
     ];
 
     expect![[r#"
-        invalid: process 1 read 0 from the register between line 1 and line 2, but given the operations before and during it, its value could only be null
-          assumed: a register starts as null, but an operation that began before the first write ended saw 0 at line 2; if that is the first value, give it with `--initial-value`
+        unknown: the history is wrong if a register starts as null, but an operation that began before the first write ended saw 0 at line 2; give the first value with `--initial-value`
         valid: -
           warning: no `write` was invoked, so there was little to check: add operations
         invalid: process 1 read 0 from the register between line 1 and line 2, but given the operations before and during it, its value could only be 1

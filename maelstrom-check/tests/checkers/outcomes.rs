@@ -101,7 +101,7 @@ fn reads_of_values_that_were_never_added_are_invalid_and_duplicates_are_warnings
         "value 1, whose add failed, was read by process 1 at 70 ms",
     ];
     assert_eq!(check_result.verdict(), Invalid);
-    expect!["value 0, which no client had added yet, was read by process 2 at 10 ms; 2 other values should not have been read either"].assert_eq(check_result.explanation().unwrap());
+    expect!["value 0, which no client had added yet, was read by process 2 at 10 ms; 2 other values should not have been read either; also, value 1, whose add failed, was read by process 1 at 70 ms"].assert_eq(check_result.explanation().unwrap());
     assert_eq!(warnings(&check_result), [expected[2], expected[0]]);
     expect!["Maelstrom would say valid: it does not ask whether a value was added (quirk Q-19)"]
         .assert_eq(&maelstrom_would(&check_result).join("\n"));
@@ -208,7 +208,7 @@ fn a_failed_echo_is_invalid_and_one_without_an_answer_is_not() {
          3 invoke echo \"d\"",
     );
     assert_eq!(check_result.verdict(), Invalid);
-    expect![[r#"process 0 sent "a" at 0 ms and was refused; 1 other request went wrong as well"#]]
+    expect![[r#"process 0 sent "a" at 0 ms and was refused; also, process 1 sent "b" at 20 ms and got a reply without `echo`: {"type":"echo_ok"}"#]]
         .assert_eq(check_result.explanation().unwrap());
     assert_eq!(check_result.result()["errors"].as_list().map(<[_]>::len), Some(2));
 }

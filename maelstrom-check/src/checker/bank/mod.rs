@@ -46,10 +46,13 @@ impl<'h> Checker<'h> {
     fn new(setup: &'h Setup, history: &'h History) -> Result<Self, CheckError> {
         let bank = Bank::of(history, setup.accounts.as_deref())?;
 
+        let has_empty_read = bank.reads.iter().any(|read| read.is_empty && !read.completion.value.is_null());
         let early = || bank.reads.iter().filter(|read| read.timing == Timing::BeforeTransfers);
         let known = setup.total.map(i128::from).or_else(|| most_frequent_total(early()));
-        let total =
-            known.or_else(|| settled_total(&bank.reads)).or_else(|| most_frequent_total(bank.reads.iter()));
+        let total = known
+            .or_else(|| settled_total(&bank.reads))
+            .or_else(|| most_frequent_total(bank.reads.iter()))
+            .or(has_empty_read.then_some(0));
 
         Ok(Self { history, setup, bank, total, is_total_known: known.is_some() })
     }
@@ -168,7 +171,7 @@ impl<'h> Checker<'h> {
         match &reads[..] {
             [] => Some(("no `read` succeeded, so no total was checked".to_owned(), Evidence::default())),
             [first, ..] if self.total.is_none() => {
-                Some(about(first, "has no account, and nor has any other; give `--total`".to_owned()))
+                Some(about(first, "is nil, and so is any other; give `--total`".to_owned()))
             }
             [only] if self.setup.total.is_none() => Some(about(
                 only,

@@ -8,7 +8,9 @@ mod sums;
 use std::collections::BTreeMap;
 
 use self::sums::Sums;
-use super::{Cause, CheckError, CheckResult, Evidence, Options, Verdict, Warning, format};
+use super::{
+    Cause, CheckError, CheckResult, Evidence, Options, Verdict, Warning, evidence::explain_all, format,
+};
 use crate::{
     Integer, Quirk, Value,
     history::{History, Kind, Operation},
@@ -47,9 +49,11 @@ fn check(start: i128, history: &History) -> Result<CheckResult, CheckError> {
             result = result.caused_by(Some(Cause::NoFinalRead));
             divergence = Some(text);
         }
-    } else if let Some((early, _)) = early_reads(start, history) {
-        let text = result.explanation().map(|text| format::findings([text.to_owned(), early.to_string()]));
-        result = result.explain(text);
+    } else if let Some((early, evidence)) = early_reads(start, history) {
+        let of_finals = result.explanation().map(|text| (text.to_owned(), result.evidence().clone()));
+        let (text, evidence) =
+            explain_all(of_finals.into_iter().chain([(early.to_string(), evidence)])).unzip();
+        result = result.explain(text).prove(evidence.unwrap_or_default());
     }
     let divergence = compat::divergence(history, result.verdict(), divergence)?;
     Ok(result.diverge(divergence))

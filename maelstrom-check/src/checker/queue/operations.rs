@@ -119,13 +119,18 @@ impl<'h> Queue<'h> {
         let expected = format!("what is enqueued, such as {}", format::value(enqueued().next()?));
 
         let types: HashSet<_> = enqueued().map(mem::discriminant).collect();
-        let is_odd = |value: &Value| !types.contains(&mem::discriminant(value));
-        let odd = || self.elements.iter().filter(|(value, _)| is_odd(value));
+        let of_other_type =
+            self.elements.iter().filter(|(value, _)| !types.contains(&mem::discriminant(**value)));
+        let odd: BTreeMap<_, _> =
+            of_other_type.flat_map(|(_, it)| &it.deliveries).map(|it| (it.index, *it)).collect();
+        let (_, first) = odd.first_key_value()?;
 
-        let first = *odd().flat_map(|(_, it)| &it.deliveries).min_by_key(|it| it.index)?;
-        self.open_dequeues +=
-            odd().map(|(value, it)| most_elements_in(value) * it.deliveries.len()).sum::<usize>();
-        self.elements.retain(|value, _| !is_odd(value));
+        // Of a drain that has such a part, only the enqueued elements are understood.
+        for (value, element) in self.elements.iter_mut().filter(|(_, it)| it.attempts() == 0) {
+            let before = element.deliveries.len();
+            element.deliveries.retain(|it| !odd.contains_key(&it.index));
+            self.open_dequeues += most_elements_in(value) * (before - element.deliveries.len());
+        }
 
         Some(CheckError::shape(first, &expected))
     }

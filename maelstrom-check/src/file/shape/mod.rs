@@ -80,7 +80,10 @@ impl HistoryFile {
         let shape = self.nearest_shape(name);
         let refusal = self.refusal(name, shape);
 
-        let is_own = || self.fitting_workloads().is_empty() && foreign::test_of(&self.history).is_none();
+        let is_own = || {
+            !self.fitting_workloads().iter().any(|other| self.has_write_of(other))
+                && foreign::test_of(&self.history).is_none()
+        };
         let Some(odd) = OddResults::find(shape, &self.history).filter(|_| is_own()) else {
             return Err(refusal);
         };

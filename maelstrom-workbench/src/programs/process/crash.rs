@@ -169,6 +169,29 @@ mod tests {
     use super::*;
 
     #[test]
+    fn the_cause_is_the_error_and_not_what_follows_it() {
+        for log in [
+            "PHP Fatal error:  Uncaught Error: alas in n.php:9\nStack trace:\n#0 {main}\n  thrown in n.php",
+            "Exception: alas in n.php:9\nStack trace:\n#0 n.php(3): f()\n#1 {main}",
+            "terminate called after throwing an instance of 'std::runtime_error'\n  what():  alas",
+            "Execution error (ExceptionInfo) at n/f (n.clj:3).\nalas\n\nFull report at:\nclojure-1.edn",
+            "Fatal error: exception Failure(alas)\nRaised at Stdlib.failwith",
+            "thread 7 panic: alas\nn.zig:3:5: 0x1 in main (n)\n    f();\n    ^",
+            "alas at n.pl line 1.\nBEGIN failed--compilation aborted at n.pl line 1.",
+            "Error in f() : alas\nCalls: main -> f\nExecution halted",
+            "lua: n.lua:1: alas\nstack traceback:\n\t[C]: in ?",
+        ] {
+            let stderr: Vec<_> = log.lines().map(str::to_owned).collect();
+            let mut trace = StackTrace::default();
+            log.lines().for_each(|line| trace.push(line.as_bytes()));
+
+            let crash =
+                Crash { node: "n1".to_owned(), exit: Exit::Status(1), stdout: Vec::new(), stderr, log: None };
+            assert!(crash.headline(None, &trace).contains("alas"), "{log}");
+        }
+    }
+
+    #[test]
     fn errors_are_told_apart_by_their_kind_whatever_follows_them() {
         let kind = |log: String| {
             let stderr = log.lines().map(str::to_owned).collect();

@@ -5,7 +5,7 @@ use std::{fmt::Write, fs};
 use maelstrom_check::__private::format;
 pub(super) use maelstrom_workbench::__private::harmless_line as printable;
 use maelstrom_workbench::{
-    __private::{WarningKind, results},
+    __private::{RunRecord, Telling, WarningKind, results},
     OperationErrors, Value,
     checker::Verdict,
     run_report::RunInfo,
@@ -46,8 +46,24 @@ fn maelstroms_results(plan: &Plan, outcome: &Outcome) -> Option<String> {
     Some(format!("\n{}\n", lines.join("\n")))
 }
 
-/// Adds the turning point and the shrunk run of an invalid simulation.
-fn add_diagnosis(lines: &mut Lines, plan: &Plan, Outcome { run, status, diagnosis, store, .. }: &Outcome) {
+/// Adds what has led to the verdict, in the order of time: in the shrunk run, if there is one.
+fn add_story(lines: &mut Lines, Outcome { run, diagnosis, .. }: &Outcome) {
+    if run.set_up_failed {
+        // The results for an empty history do not matter.
+        lines.rows("because", &run.problems.iter().map(|problem| &problem.text).collect::<Vec<_>>());
+    } else if let Some(shrunk) = &diagnosis.shrunk {
+        lines.row("shrunk", &shrunk.to_string());
+        lines.rows("before shrinking", &run.failures_beyond(&shrunk.run));
+    } else if run.verdict() == Verdict::Invalid {
+        lines.row("steps", &run.told_steps(Telling::Excerpt).join("\n"));
+        lines.rows("because", &run.conclusions(&run.reasons()));
+    } else {
+        lines.rows("because", &run.reasons());
+    }
+}
+
+/// Adds the turning point of an invalid simulation, and what its diagnosis lacks.
+fn add_diagnosis(lines: &mut Lines, plan: &Plan, Outcome { run, status, diagnosis, .. }: &Outcome) {
     let is_interrupted = matches!(status, Status::Interrupted(_));
     let is_invalid = *status != Status::Failed && run.verdict() == Verdict::Invalid;
 
@@ -69,29 +85,42 @@ fn add_diagnosis(lines: &mut Lines, plan: &Plan, Outcome { run, status, diagnosi
         lines.row("diagnosis", "it ran out of time; `--diagnosis-time` gives it more");
     }
 
-    let Some(shrunk) = &diagnosis.shrunk else {
-        if !is_interrupted {
+    match (&diagnosis.shrunk, &diagnosis.store_error) {
+        (None, _) if !is_interrupted => {
             lines.row(
                 "shrunk",
                 "no smaller run was found that fails in the same way; `--shrink` searches longer",
             );
         }
-        return;
-    };
+        (Some(_), Some(error)) => eprintln!("{error}"),
+        _ => {}
+    }
+}
 
-    lines.row("shrunk", &shrunk.to_string());
-    if let Some(error) = &diagnosis.store_error {
-        eprintln!("{error}");
-    } else {
-        let command = command_line::for_workbench(&plan.of_shrunk(shrunk, store), shrunk.run.seed);
-        lines.verbatim("reproduce it", &command);
+fn add_measurements(lines: &mut Lines, plan: &Plan, run: &RunRecord) {
+    lines.rows("errors", &OperationErrors::of(&run.history));
+    if run.set_up_failed {
+        return;
+    }
+
+    let results = results::results(run, None, &RunInfo::default());
+    let operations = run.history.outline().invocations().count();
+    lines.row("availability", &availability(&results, operations));
+    lines.row("messages", &messages(&results));
+    lines.rows("traffic", run.bytes().filter(|bytes| bytes.total() > 0).as_slice());
+    if let Some(latencies) = stable_latencies(&results) {
+        lines.row("stable after", &latencies);
+        let mean = plan.cluster.latency.mean.as_millis();
+        if mean > 0 && !plan.cluster.compat {
+            // in Maelstrom, a message waits for the one before it, and not for partitions.
+            lines.row("", &format!("(in Maelstrom up to {mean} ms less, and time-outs may come earlier)"));
+        }
     }
 }
 
 /// Returns the summary, which begins with the verdict.
 pub(super) fn figures(plan: &Plan, outcome: &Outcome) -> String {
     let (run, test) = (&outcome.run, &plan.test);
-    let results = results::results(run, None, &RunInfo::default());
     let mut lines = Lines::default();
     let host = if test.simulate { "simulated" } else { "processes" };
     let nodes = count(plan.cluster.nodes.len(), "node");
@@ -103,33 +132,16 @@ pub(super) fn figures(plan: &Plan, outcome: &Outcome) -> String {
         (verdict_colour, &verdict(outcome)),
         &format!("{caveat} ({nodes}, {host}, seed {})", run.seed),
     );
-    if run.set_up_failed {
-        // The results for an empty history do not matter.
-        lines.rows("because", &run.problems.iter().map(|problem| &problem.text).collect::<Vec<_>>());
-    } else {
-        lines.rows("because", &run.reasons());
-    }
+    add_story(&mut lines, outcome);
     add_diagnosis(&mut lines, plan, outcome);
     lines.rows("warnings", &[warnings::for_summary(), run.all_warnings()].concat());
     if run.verdict() == Verdict::Valid {
-        // Otherwise they are among the reasons.
+        // Otherwise they are among the steps or the reasons.
         lines.rows("changes", run.faults.summary_of_changes(u64::MAX).as_slice());
     }
-    lines.rows("errors", &OperationErrors::of(&run.history));
-    if !run.set_up_failed {
-        let operations = run.history.outline().invocations().count();
-        lines.row("availability", &availability(&results, operations));
-        lines.row("messages", &messages(&results));
-        lines.rows("traffic", run.bytes().filter(|bytes| bytes.total() > 0).as_slice());
-        if let Some(latencies) = stable_latencies(&results) {
-            lines.row("stable after", &latencies);
-            let mean = plan.cluster.latency.mean.as_millis();
-            if mean > 0 && !plan.cluster.compat {
-                // in Maelstrom, a message waits for the one before it, and not for partitions.
-                lines
-                    .row("", &format!("(in Maelstrom up to {mean} ms less, and time-outs may come earlier)"));
-            }
-        }
+    // They are of the whole run, which `explain` and the report have.
+    if outcome.diagnosis.shrunk.is_none() {
+        add_measurements(&mut lines, plan, run);
     }
     lines.rows("Maelstrom would", &run.differences());
     // A warning says why one is missing.

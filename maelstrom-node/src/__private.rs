@@ -29,7 +29,7 @@ pub use crate::{
         Surroundings, UnrunHandlers, any_engine::AnyEngine, cluster_startup::startup_time,
         interception::NodeThreads, observation::skip_backoffs,
     },
-    logging::is_silenced,
+    logging::{is_silenced, panic_sites::PanicSites},
 };
 // For `maelstrom-tokio`, and for the hosts that refuse its nodes.
 pub use crate::{

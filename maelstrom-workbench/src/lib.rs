@@ -82,6 +82,7 @@ pub use self::{
         network::{self, topology},
         observer::RunObserver,
         possible_cause::{PossibleCause, StaleAnswer},
+        properties::with_values,
         record::{MessageBytes, MinorityActivity, NodeState, TypeBytes, judge},
         schedule::ParseScheduleError,
         service, workload,

@@ -19,7 +19,7 @@ const CONTROLS: [(&str, Key, &str); 7] = [
     ("#whole", Key::Enter, "time.start === time.first && time.end === time.last"),
     ("#even", Key::Space, "!time.isEven"),
     ("#help summary", Key::Enter, "by('help').open"),
-    (".story .link", Key::Enter, "selection.item?.id === selectionOf(report.story[0]).id"),
+    (".story li:nth-child(2) .link", Key::Enter, "selection.item?.id === selectionOf(report.story[1]).id"),
     ("[data-tab=results]", Key::Enter, "!by('tab-results').hidden"),
 ];
 

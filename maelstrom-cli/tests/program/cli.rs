@@ -289,7 +289,7 @@ fn a_failing_run_is_shrunk_and_can_be_reproduced() {
     let story: Vec<&str> = outcome.stdout.lines().skip_while(|line| !line.starts_with("shrunk")).collect();
     assert!(story[0].starts_with("shrunk           the same failure with 1 of "), "{}", outcome.stdout);
     assert!(story[0].contains(" 0 of 1 faults, 1 of 3 nodes and 1 of 3 clients"), "{}", outcome.stdout);
-    assert!(story[1].contains("  0.00 s  process 0 (at n"), "{}", outcome.stdout);
+    assert!(story[1].contains("  0.000 s  process 0 (at n"), "{}", outcome.stdout);
     // `explain` prints the same lines, and the report is that of the smaller run.
     let explained = sandbox.run("explain").stdout;
     assert!(explained.contains(&story[..3].join("\n")), "{explained}");
@@ -298,8 +298,7 @@ fn a_failing_run_is_shrunk_and_can_be_reproduced() {
         ["report", "report-whole"].map(|name| sandbox.read(&format!("store/latest/{name}.html")));
     assert!(report.contains("<canvas") && whole.contains("<canvas") && report.len() < whole.len());
 
-    let again = story.iter().find_map(|line| line.strip_prefix("reproduce it     maelstrom-workbench "));
-    let outcome = sandbox.run(again.unwrap());
+    let outcome = sandbox.run(&sandbox.shrunk_command());
     assert_eq!(outcome.status, 1, "{}", outcome.stderr);
     assert!(outcome.stdout.contains("1 node, simulated, seed 3"), "{}", outcome.stdout);
 }
@@ -309,9 +308,8 @@ fn a_shrunk_run_of_named_nodes_is_reproduced() {
     let sandbox = sandbox!();
     sandbox.node("always this");
 
-    let stdout = sandbox.run("test --simulate -w echo --bin node -n n7 -n n8 --time-limit 1 --seed 3").stdout;
-    let command = stdout.lines().find_map(|line| line.strip_prefix("reproduce it     maelstrom-workbench "));
-    let outcome = sandbox.run(command.unwrap());
+    sandbox.run("test --simulate -w echo --bin node -n n7 -n n8 --time-limit 1 --seed 3");
+    let outcome = sandbox.run(&sandbox.shrunk_command());
 
     assert_eq!(outcome.status, 1, "{}", outcome.stderr);
     assert!(outcome.stdout.contains("1 node, simulated, seed 3"), "{}", outcome.stdout);

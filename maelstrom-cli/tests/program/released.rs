@@ -85,7 +85,7 @@ fn runs_with_changed_nodes_and_traces_of_version_2_are_explained() {
             "invalid (3 nodes, simulated, seed 2345255906)",
             "from 0 % at 0.000 s to 94 % at 3.599 s",
             "5 of 35 operations, 2 of 6 faults, 3 of 3 nodes",
-            "n1 lost its disk at 1.13 s",
+            "1.133 s  n1 lost its disk",
             "35 operations: ok 19, failed 14, indeterminate 2",
             "sent 469, received 429, lost 0, partitioned 31, receiver down 9",
             "n0 was killed and stayed down from 0.00 s to 0.26 s and from 2.26 s to 2.62 s",

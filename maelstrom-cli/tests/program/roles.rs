@@ -207,7 +207,7 @@ fn the_commands_of_a_failure_repeat_it_and_its_shrunk_run() {
     // An upgrade and an echo, with two entries each.
     assert_eq!(shrunk.lines().count(), 4, "{shrunk}");
 
-    let command = command_after("reproduce it", &outcome);
+    let command = &sandbox.shrunk_command();
     assert!(command.contains(" --only-nodes idle0,store"), "{command}");
     assert_eq!(run_to(1, &sandbox, command).stderr, "");
     assert_eq!(history(""), shrunk);

@@ -28,7 +28,7 @@ fn deep_the_run_of_a_strategy_is_repeated_by_a_short_search_and_shrunk_to_its_co
         "test -w echo --bin node --node-count 2 --time-limit 4 --seed 1 --survives duplicate --find 30";
     let found = sandbox.run(test);
     assert_eq!(found.status, 1, "{}{}", found.stdout, found.stderr);
-    assert_eq!(found.stdout.matches("a copy of 'told' from ").count(), 2, "{}", found.stdout);
+    assert_eq!(found.stdout.matches("a copy of 'told' from ").count(), 1, "{}", found.stdout);
 
     let history = |folder: &str| sandbox.read(&format!("store/latest/{folder}history.jsonl"));
     let (whole, shrunk) = (history(""), history("shrunk/"));
@@ -38,7 +38,7 @@ fn deep_the_run_of_a_strategy_is_repeated_by_a_short_search_and_shrunk_to_its_co
         let mut rows = found.stdout.lines().filter_map(|line| line.strip_prefix(label));
         rows.find_map(|row| row.trim().strip_prefix("maelstrom-workbench ")).unwrap()
     };
-    assert_eq!(sandbox.run(command("reproduce it")).status, 1);
+    assert_eq!(sandbox.run(&sandbox.shrunk_command()).status, 1);
     assert_eq!(history(""), shrunk);
 
     assert!(command("reproduce").contains(" --survives duplicate --find "), "{}", found.stdout);

@@ -61,8 +61,9 @@ fn a_simulation_keeps_them_when_it_is_shrunk_and_reproduced() {
     assert_eq!(outcome.status, 1, "{}{}", outcome.stdout, outcome.stderr);
 
     let commands: Vec<&str> = outcome.stdout.lines().filter(|line| line.starts_with("reproduce")).collect();
-    assert_eq!(commands.len(), 2, "{}", outcome.stdout);
+    assert_eq!(commands.len(), 1, "{}", outcome.stdout);
     assert!(commands.iter().all(|command| command.contains(waits)), "{commands:?}");
+    assert!(sandbox.shrunk_command().contains(waits));
 
     let results: serde_json::Value =
         serde_json::from_str(&sandbox.read("store/latest/shrunk/results.json")).unwrap();

@@ -365,11 +365,32 @@ impl fmt::Debug for AnyEngine {
 }
 
 /// Names the handler of an event, given its `Debug` text. Observers seldom ask for the name.
+///
+/// The alternate form has the method, after its parts: `election.time_out` for `Election(TimeOut)`.
 struct EventName<'e>(&'e str);
 
 impl fmt::Display for EventName<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let variant = self.0.split(|c: char| !c.is_alphanumeric() && c != '_').next().unwrap_or_default();
-        write!(f, "the event `{variant}`")
+        let is_in_name =
+            |letter: char| letter.is_alphanumeric() || letter == '_' || f.alternate() && letter == '(';
+        let variant = self.0.split(|letter| !is_in_name(letter)).next().unwrap_or_default();
+        if !f.alternate() {
+            return write!(f, "the event `{variant}`");
+        }
+
+        let variants = variant.split('(').take_while(|name| name.starts_with(char::is_alphabetic));
+        write!(f, "the event `{}`", variants.map(snake_case).collect::<Vec<_>>().join("."))
     }
+}
+
+fn snake_case(variant: &str) -> String {
+    let mut name = String::new();
+
+    for letter in variant.chars() {
+        if letter.is_uppercase() && !name.is_empty() {
+            name.push('_');
+        }
+        name.extend(letter.to_lowercase());
+    }
+    name
 }

@@ -5,6 +5,8 @@ use std::cell::Cell;
 #[cfg(feature = "tracing")]
 use tracing_core::{Dispatch, dispatcher};
 
+use super::panic_sites::PanicSites;
+
 thread_local! {
     static IS_SILENCED: Cell<bool> = const { Cell::new(false) };
 }
@@ -35,6 +37,7 @@ impl Drop for Silence {
 /// The settings of a thread.
 pub(crate) struct Inherited {
     is_silenced: bool,
+    panic_sites: Option<PanicSites>,
     #[cfg(feature = "tracing")]
     subscriber: Dispatch,
 }
@@ -43,6 +46,7 @@ impl Inherited {
     pub(crate) fn from_this_thread() -> Self {
         Self {
             is_silenced: is_silenced(),
+            panic_sites: PanicSites::current(),
             #[cfg(feature = "tracing")]
             subscriber: dispatcher::get_default(Dispatch::clone),
         }
@@ -53,6 +57,10 @@ impl Inherited {
         let _silence = Silence::set(self.is_silenced);
         #[cfg(feature = "tracing")]
         let _subscriber = dispatcher::set_default(&self.subscriber);
-        work()
+
+        match &self.panic_sites {
+            Some(sites) => sites.during(work),
+            None => work(),
+        }
     }
 }

@@ -7,6 +7,7 @@ mod filter;
 mod inherited;
 #[cfg(feature = "log")]
 mod logger;
+pub(crate) mod panic_sites;
 #[cfg(any(feature = "log", feature = "tracing"))]
 mod scope;
 #[cfg(feature = "tracing")]

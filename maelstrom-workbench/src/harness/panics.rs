@@ -7,6 +7,8 @@ use std::{
     sync::Once,
 };
 
+use maelstrom::__private::PanicSites;
+
 thread_local! {
     static IS_QUIET: Cell<bool> = const { Cell::new(false) };
     static LAST_LOCATION: RefCell<String> = const { RefCell::new(String::new()) };
@@ -18,20 +20,33 @@ pub(crate) fn without_messages<T>(work: impl FnOnce() -> T) -> T {
     maelstrom::logging::silenced(|| without_panic_messages(work))
 }
 
-fn without_panic_messages<T>(work: impl FnOnce() -> T) -> T {
+/// Prints only the first panic at each place. A handler can panic in each request of each seed, and the run counts those.
+pub(crate) fn once_at_each<T>(sites: &PanicSites, work: impl FnOnce() -> T) -> T {
+    install_hook();
+    sites.during(work)
+}
+
+fn install_hook() {
     static HOOK: Once = Once::new();
     HOOK.call_once(|| {
         let print = panic::take_hook();
         panic::set_hook(Box::new(move |info| {
             let location = info.location().map(ToString::to_string).unwrap_or_default();
-            LAST_LOCATION.replace(location);
+            LAST_LOCATION.replace(location.clone());
             maelstrom::__private::first_panic::note(info);
+
             // An intercepted node runs on a thread of its own, which inherits only the latter.
-            if !IS_QUIET.get() && !maelstrom::__private::is_silenced() {
+            let is_quiet = IS_QUIET.get() || maelstrom::__private::is_silenced();
+            if !is_quiet && PanicSites::current().is_none_or(|sites| sites.insert(location)) {
                 print(info);
             }
         }));
     });
+}
+
+fn without_panic_messages<T>(work: impl FnOnce() -> T) -> T {
+    install_hook();
+
     let was_quiet = IS_QUIET.replace(true);
     let result = work();
     IS_QUIET.set(was_quiet);

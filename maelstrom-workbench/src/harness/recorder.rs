@@ -13,7 +13,7 @@ use crate::{
     Value,
     base::{
         history::{Kind, Operation, Process, nanos::nanos},
-        journal::{Event, EventKind, Trigger},
+        journal::{Event, EventKind, Trigger, carried_types},
     },
     harness::{
         nemesis::{
@@ -111,12 +111,15 @@ impl Recorder<'_> {
     }
 
     /// Records that a fault has hit the message with this id.
-    pub(crate) fn message_hit(&mut self, fault: MessageFault, id: u64) {
-        self.nemesis_entries(fault.fate.name(), Value::Null, fault.details(Some(id)), Further::new());
+    pub(crate) fn message_hit(&mut self, fault: MessageFault, id: u64, line: &str) {
+        let carries = carried_types(&fault.kind, line);
+        let further =
+            carries.iter().map(|types| (MessageEvent::CARRIES.to_owned(), types.as_str().into())).collect();
+        self.nemesis_entries(fault.fate.name(), Value::Null, fault.details(Some(id)), further);
 
         // The id has taken the place of the count.
         let fault = MessageFault { skip: 0, ..fault };
-        self.run.faults.messages.push(MessageEvent { time: self.history_time(), id, fault });
+        self.run.faults.messages.push(MessageEvent { time: self.history_time(), id, fault, carries });
     }
 
     /// Records that a message was sent, delivered or lost. `line` [has its id](line_with_id).

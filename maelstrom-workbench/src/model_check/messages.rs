@@ -12,9 +12,15 @@ use super::{
 };
 use crate::{
     Value,
-    base::history::Kind,
-    base::journal::message_kind,
-    harness::{operation::Completion, operation::op_of_call, reply::body_of, workload::Op},
+    base::{
+        history::Kind,
+        journal::{carried_types, message_kind},
+    },
+    harness::{
+        operation::{Completion, op_of_call},
+        reply::body_of,
+        workload::Op,
+    },
     model_check::trace::Label,
 };
 
@@ -264,6 +270,9 @@ impl Message {
             let kind = message_kind(&self.line);
             if !self.src.is_client() && kind.starts_with(&label.kind) {
                 label.kind = kind.into_owned();
+            }
+            if let Some(types) = carried_types(&label.kind, &self.line) {
+                label.kind.extend(["/", &types]);
             }
             Box::new(label)
         })

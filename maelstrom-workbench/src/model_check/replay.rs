@@ -57,6 +57,8 @@ struct Replay {
     recording: Recording,
     /// The steps that were made.
     steps: Vec<TraceStep>,
+    /// Those of each step.
+    effects: Vec<Vec<String>>,
 }
 
 impl Replay {
@@ -66,7 +68,7 @@ impl Replay {
 
         let state = space.initial_state();
         let recording = Recording::new(&mut space, &state);
-        Self { space, state, recording, steps: Vec::new() }
+        Self { space, state, recording, steps: Vec::new(), effects: Vec::new() }
     }
 
     fn run(mut self, trace: &Trace) -> Replayed {
@@ -85,7 +87,7 @@ impl Replay {
         };
         result.depth = self.steps.len();
 
-        let Self { mut space, state, recording, steps } = self;
+        let Self { mut space, state, recording, steps, effects } = self;
         let mut run = if result.doubt.is_none() {
             recording.into_ended_run(&mut space, &state)
         } else {
@@ -93,7 +95,7 @@ impl Replay {
         };
         if run.verdict() == Verdict::Invalid {
             run.warnings.extend(space.take_warnings(true).into_iter().map(Warning::remark));
-            result.failure = Some(FailingOrder::new(&Trace { steps, ..space.empty_trace() }, run));
+            result.failure = Some(FailingOrder::new(&Trace { steps, ..space.empty_trace() }, effects, run));
         } else if result.doubt.is_none() {
             let reason = missing_in_replay(&space.setup, &run, result.depth);
             let untimed =
@@ -121,7 +123,7 @@ impl Replay {
     }
 
     fn follow(&mut self, trace: &Trace) -> Result<(), ImpossibleStep> {
-        let Self { space, state, recording, steps } = self;
+        let Self { space, state, recording, steps, effects } = self;
 
         space.check_start(trace)?;
         if let Err(violation) = space.check(state) {
@@ -138,6 +140,7 @@ impl Replay {
                 .map_err(|error| ImpossibleStep::of_request(trace, position, error))?;
 
             recording.add_transition(space, &transition);
+            effects.push(space.effects_of(&transition));
             steps.push(transition.step);
             if transition.violation.is_some() {
                 return Ok(());

@@ -1,6 +1,10 @@
 //! The result of a model check or a replay, and how a test fails with it.
 
-use std::{fmt, fs, io, path::PathBuf, time::Duration};
+use std::{
+    fmt, fs, io,
+    path::{self, PathBuf},
+    time::Duration,
+};
 
 use super::{Bounds, coverage::Coverage, doubt::Doubt, search::Audit};
 use crate::{
@@ -9,7 +13,7 @@ use crate::{
         checker::{Verdict, format::count},
         record::{RunRecord, Warning},
     },
-    model_check::trace::{Trace, Version, reproduce},
+    model_check::trace::{EFFECT_MARK, Trace, Version, reproduce},
     report::{html::RunInfo, results::Store},
 };
 
@@ -67,6 +71,10 @@ pub struct FailingOrder {
     pub run: RunRecord,
     /// Whether the trace passes if all nodes [share one clock](Bounds::synchronized_clocks).
     pub needs_clock_drift: bool,
+    /// Whether it has failed each time that it was run.
+    pub(super) does_repeat: bool,
+    /// Each step as it was found, with the replies and the handlers of timers that its line lacks.
+    effects: Vec<(String, Vec<String>)>,
     /// The number of lines before the first step.
     header: usize,
     version: Option<Version>,
@@ -88,7 +96,7 @@ pub(super) struct ScriptCount {
 }
 
 impl FailingOrder {
-    pub(super) fn new(trace: &Trace, run: RunRecord) -> Self {
+    pub(super) fn new(trace: &Trace, effects: Vec<Vec<String>>, run: RunRecord) -> Self {
         let reason = match run.problems.first() {
             Some(problem) => problem.text.clone(),
             None => run.explanations().into_iter().next().unwrap_or_default(),
@@ -101,6 +109,8 @@ impl FailingOrder {
             is_shortest: false,
             run,
             needs_clock_drift: false,
+            does_repeat: true,
+            effects: trace.steps.iter().map(ToString::to_string).zip(effects).collect(),
             header: trace.header().len(),
             version: trace.version,
         }
@@ -205,9 +215,7 @@ impl Exploration {
         assert!(!failure.steps.is_empty(), "{text}");
 
         let stored = self.store(failure).unwrap_or_else(|error| format!("the run can't be stored ({error})"));
-        let debugger =
-            reproduce::debugger_command().map(|command| format!("{command}\n  ")).unwrap_or_default();
-        panic!("{text}\n  {debugger}{stored}");
+        panic!("{text}\n  {stored}");
     }
 
     /// Stores a counterexample and its run. Returns the lines that say where they are.
@@ -217,11 +225,12 @@ impl Exploration {
         let reproduce = Some("`.in_order(…)` with the lines of `steps.txt`".to_owned());
         failure.run.write(&store, None, RunInfo { reproduce, ..RunInfo::new(&self.name) })?;
 
-        let test = reproduce::test_of_file(&steps).trim_end().replace('\n', "\n    ");
-        Ok(format!(
-            "reproduce with this test (to keep it, copy the file):\n    {test}\n  report: {}",
-            store.report().display()
-        ))
+        let steps = path::absolute(steps)?.display().to_string();
+        let mut lines =
+            vec![format!("reproduce: `.in_order(include_str!({steps:?}))`; to keep it, copy the file")];
+        lines.extend(reproduce::debugger_command());
+        lines.push(format!("report: {}", store.report().display()));
+        Ok(lines.join("\n  "))
     }
 
     fn write_counterexample(&self, f: &mut fmt::Formatter<'_>, failure: &FailingOrder) -> fmt::Result {
@@ -233,10 +242,16 @@ impl Exploration {
         for line in header {
             writeln!(f, "   0. {line}")?;
         }
-        for (number, step) in (1..).zip(steps) {
+        for (number, step) in (1_usize..).zip(steps) {
             writeln!(f, "{number:>4}. {step}")?;
+
+            // A user may have edited the steps.
+            let unchanged = failure.effects.get(number - 1).filter(|(found, _)| found == step);
+            for effect in unchanged.into_iter().flat_map(|(_, effects)| effects) {
+                writeln!(f, "      {EFFECT_MARK} {effect}")?;
+            }
         }
-        write!(f, "  so {}", failure.reason)?;
+        write!(f, "  so {}", failure.run.with_client_names(&failure.reason).replace('\n', "\n    "))?;
 
         // A value that a node can't read is a warning before `init` fails with it.
         let headline = failure.reason.lines().next().filter(|_| failure.reason.contains('\n'));
@@ -244,6 +259,9 @@ impl Exploration {
 
         for warning in failure.run.warnings.iter().filter(is_new) {
             write!(f, "\n  {warning}")?;
+        }
+        if !failure.does_repeat && self.doubt.is_none() {
+            write!(f, "\n  {}", Doubt::Unconfirmed { reason: None })?;
         }
         if failure.needs_clock_drift {
             f.write_str(

@@ -1,6 +1,6 @@
 //! The nodes, clients, properties and bounds of one model check.
 
-use std::{any::Any, collections::BTreeSet, error::Error, fmt, sync::Arc};
+use std::{any::Any, collections::BTreeSet, error::Error, fmt, rc::Rc, sync::Arc};
 
 use super::{
     bounds::{Bounds, ClientPlacement},
@@ -16,7 +16,10 @@ use crate::{
     },
     harness::{checker::Options, node::StartNode, properties::Property, workload::Workload},
     model_check::trace::{Origin, Sample, WarmUp},
-    timed::{config::RunConfig, host::Prefix},
+    timed::{
+        config::RunConfig,
+        host::{HandlerNames, Prefix},
+    },
 };
 
 /// The default of [`Setup::max_running`].
@@ -39,6 +42,8 @@ pub(crate) struct TestSpec {
 pub(crate) struct Setup {
     pub(crate) test: TestSpec,
     pub(crate) start_node: StartNode,
+    /// Where its nodes tell which handlers they run.
+    pub(crate) handlers: Rc<HandlerNames>,
     /// The node's type, as messages to the user name it if the cluster has no other.
     pub(crate) node_type: String,
     /// The maximum number of copies of each node that are kept running, each in another state.
@@ -123,6 +128,7 @@ impl Setup {
         Self {
             test,
             start_node,
+            handlers: Rc::default(),
             node_type: "the node".to_owned(),
             max_running: MAX_RUNNING,
             audit_steps: AUDIT_STEPS,

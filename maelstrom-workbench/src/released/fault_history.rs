@@ -161,7 +161,7 @@ impl MessageEvent {
     }
 
     fn to_inner(self) -> inner::MessageEvent {
-        inner::MessageEvent { time: self.time, id: self.id, fault: self.fault.into() }
+        inner::MessageEvent { time: self.time, id: self.id, fault: self.fault.into(), carries: None }
     }
 }
 

@@ -2,6 +2,8 @@
 
 use std::{collections::BTreeSet, fmt, ops::Range, sync::Arc, time::Duration};
 
+use maelstrom::__private::PanicSites;
+
 use super::{
     load::Draw,
     node_states::DeclaredProperty,
@@ -50,6 +52,8 @@ pub(super) struct TestDefinition {
     pub(super) availability: Option<RequiredAvailability>,
     pub(super) consistency_models: ConsistencyModels,
     pub(super) allowed: BTreeSet<Quirk>,
+    /// The panics that its runs have printed.
+    pub(super) panic_sites: PanicSites,
 }
 
 /// The operations of clients, and how they are checked.
@@ -86,6 +90,7 @@ impl TestDefinition {
             availability: None,
             consistency_models: ConsistencyModels::default(),
             allowed: BTreeSet::new(),
+            panic_sites: PanicSites::default(),
         }
     }
 

@@ -24,6 +24,7 @@ use crate::{
     report::findings::TurningPoint,
     timed::{
         config::RunConfig,
+        host::HandlerNames,
         host::{Scenario, ScenarioControls},
         transcript::Transcriber,
     },
@@ -265,9 +266,12 @@ impl TestDefinition {
     fn setup(&self, bounds: Bounds, origins: &[Origin]) -> Setup {
         let roles = self.roles.clone();
         let names = self.config.nodes.clone();
+        let handlers = Rc::<HandlerNames>::default();
+        let of_nodes = Rc::clone(&handlers);
         let start_node: StartNode = Rc::new(move |start| {
+            let handlers = Rc::clone(&of_nodes);
             let options = EngineOptions::new(start.untimed_seed()).fingerprints(bounds.has_unique_ids());
-            Ok(roles.create(&names, start, options))
+            Ok(roles.create(&names, start, options.after_handler(move |name| handlers.add(name))))
         });
 
         let setup = match &self.operations {
@@ -289,6 +293,7 @@ impl TestDefinition {
         }
 
         Setup {
+            handlers,
             node_type: format!("`{}`", self.roles.own().versions[0].path),
             properties,
             fingerprint: self.fingerprint.clone(),

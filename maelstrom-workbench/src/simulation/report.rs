@@ -24,7 +24,7 @@ use crate::{
     },
     harness::{
         checker::Verdict,
-        record::{MessageBytes, RunRecord, UnusedFaults, WarningKind, is_lack_of_operations, lines_of},
+        record::{MessageBytes, RunRecord, Telling, UnusedFaults, WarningKind, is_lack_of_operations},
         unseen_errors::UnseenErrors,
     },
     model_check::{debugger, trace::reproduce::debugger_command},
@@ -163,10 +163,10 @@ assert_eq!(report.bytes().by_type()[0].name, \"gossip\");
     /// Fails the test unless every run is valid, and would be so under Maelstrom, too.
     ///
     /// # Panics
-    /// If not, with the seed, the event at which failure became inevitable, a smaller run that fails in the same way, if one is found
-    /// soon, the reasons, how to reproduce the run, and the path of a report in `tmp` of cargo's target directory. It is the smaller run's report, and links to
-    /// that of the whole run. Its folder is a [stored run](crate::results). If the run does not repeat, the message has the first step
-    /// that differs instead of all that takes a rerun. An invalid run is shown rather than an undecided one.
+    /// If not, with the seed, the steps of a smaller run that fails in the same way, the reasons, how to reproduce the run, and
+    /// the path of a report in `tmp` of cargo's target directory. It is the smaller run's report, and links to that of the whole
+    /// run. Its folder is a [stored run](crate::results). If the run does not repeat, the message has the first step that differs
+    /// instead of all that takes a rerun. An invalid run is shown rather than an undecided one.
     #[track_caller]
     pub fn assert_valid(&self) {
         self.assert_valid_or_undecided(0);
@@ -410,20 +410,31 @@ pub(super) fn warn_visibly(seed: u64, warning: &dyn fmt::Display) {
 /// Returns the lines that explain a failing run.
 fn findings(run: &RunRecord, diagnosis: &Diagnosis, remarks: Vec<String>, reproduce: &str) -> Vec<String> {
     let Diagnosis { turning_point, shrunk, warning, evidence, .. } = diagnosis;
+    let whole = evidence.as_ref().map_or(run, |evidence| &evidence.run);
     let mut lines = Vec::new();
 
-    lines.extend(turning_point.as_ref().map(ToString::to_string));
-    lines.extend(remarks);
     if let Some(shrunk) = shrunk {
         lines.extend(shrunk.to_string().lines().map(str::to_owned));
-        lines.push("in the whole run".to_owned());
+        lines.extend(unseen_errors(&shrunk.run));
+
+        let before = whole
+            .failures_beyond(&shrunk.run)
+            .into_iter()
+            .chain(turning_point.as_ref().map(ToString::to_string));
+        lines.extend(before.map(|text| format!("before shrinking, {text}")));
+    } else {
+        // No step is to blame for a lack of evidence.
+        let told = match whole.verdict() {
+            Verdict::Invalid => whole.story(Telling::Excerpt, &whole.reasons()),
+            _ => whole.explanations(),
+        };
+        lines.extend(told.iter().flat_map(|text| text.lines()).map(|line| format!("  {line}")));
+        lines.extend(OperationErrors::of(&whole.history).iter().map(|errors| format!("  {errors}")));
+        lines.extend(unseen_errors(whole));
+        lines.extend(turning_point.as_ref().map(ToString::to_string));
     }
 
-    let shown = evidence.as_ref().map_or(run, |evidence| &evidence.run);
-    let errors = OperationErrors::of(&shown.history);
-    lines.extend(lines_of(&shown.reasons()).iter().map(|reason| format!("  {}", reason.join("\n      "))));
-    lines.extend(errors.iter().map(|error| format!("  {error}")));
-    lines.extend(unseen_errors(shown));
+    lines.extend(remarks);
     lines.extend(warning.iter().map(|warning| format!("warning: {warning}")));
 
     match evidence {

@@ -28,7 +28,7 @@ use crate::{
         checker::{Options, Verdict},
         nemesis::{FaultKind, check_fitness},
         node::{NodeStart, SimulatedNode, node_seed},
-        panics::without_messages,
+        panics::{once_at_each, without_messages},
         properties::When,
         record::{RunRecord, Warning},
         schedule::Schedule,
@@ -172,7 +172,7 @@ impl TestDefinition {
     }
 
     fn run_transcribed(&self, config: RunConfig, mut transcriber: Transcriber) -> (RunRecord, Transcript) {
-        let mut run = self.run_with(config.clone(), &mut transcriber);
+        let mut run = once_at_each(&self.panic_sites, || self.run_with(config.clone(), &mut transcriber));
         let (transcript, _) = run.transcribe_end(transcriber);
 
         if self.check_determinism {

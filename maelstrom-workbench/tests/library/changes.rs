@@ -136,7 +136,7 @@ fn a_lost_disk_is_found_shrunk_and_named() {
 
     assert_eq!(changes(&shrunk.run), [NodeChange::DiskLoss]);
     assert_eq!(shrunk.run.schedule.nodes.len(), 3, "with fewer, it would not be a minority");
-    assert_eq!(shrunk.to_string().matches("lost its disk at").count(), 1, "{shrunk}");
+    assert_eq!(shrunk.to_string().matches("lost its disk").count(), 1, "{shrunk}");
 }
 
 /// A durable store of one node.

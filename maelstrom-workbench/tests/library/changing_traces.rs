@@ -270,7 +270,7 @@ fn what_another_version_can_not_read_is_named_with_its_field() {
            2. store0 is upgraded
            3. coordinator0 → store0: put {"value":1}
           so store0 (Strict) can't read the request `put` from coordinator0 (Coordinator): the field `owner` is missing
-          make the field an `Option`, or give it a default, with `#[field(default)]` on a parameter and `#[serde(default)]` in a type; if it was renamed, add `alias = "…"` there"#]].assert_eq(&strict.in_order(&steps).to_string());
+              make the field an `Option`, or give it a default, with `#[field(default)]` on a parameter and `#[serde(default)]` in a type; if it was renamed, add `alias = "…"` there"#]].assert_eq(&strict.in_order(&steps).to_string());
 
     let forgetful = with_store::<Store<0>>().upgrade::<Store<0>, Forgetful>();
     let failure = forgetful.every_order(two_operations()).failure.unwrap();

@@ -42,9 +42,11 @@ fn the_shortest_failing_order_is_described() {
     expect![[r#"
         the Register test fails in this order of 3 steps, and in no shorter one:
            1. c1 → n0: write {"value":2}
+              ↳ n0 → c1: write_ok
            2. n0 is killed, and restarts
            3. c1 → n0: read
-          so process 0 (at n0) got {"value":0} from `read` at 3 ms, but given the operations before and during it, the reply could only be {"value":2}; up to there, the history would be linearizable without the `write {"value":2}` by process 0 (at n0) that ended at 1 ms
+              ↳ n0 → c1: read_ok {"value":0}
+          so c1 (at n0) got {"value":0} from `read` at 3 ms, but given the operations before and during it, the reply could only be {"value":2}; up to there, the history would be linearizable without the `write {"value":2}` by c1 (at n0) that ended at 1 ms
           33 states were searched"#]].assert_eq(&result.to_string());
 }
 

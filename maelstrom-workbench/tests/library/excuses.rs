@@ -78,7 +78,8 @@ fn a_property_that_needs_the_load_hides_no_invariant() {
 
 #[test]
 fn a_search_that_starves_a_contender_says_so_with_its_verdict() {
-    let test = contenders().rate(10.0).time_limit(secs(20)).latency(ms(5)).load(|node, _| node.take_turn().into());
+    let test =
+        contenders().rate(10.0).time_limit(secs(20)).latency(ms(5)).load(|node, _| node.take_turn().into());
     let report = test.eventually("all have led", |nodes| nodes.iter().all(|node| node.has_led)).find(100);
     assert_eq!(report.verdict(), Verdict::Valid, "{:?}", report.runs()[0].explanations());
 
@@ -86,7 +87,10 @@ fn a_search_that_starves_a_contender_says_so_with_its_verdict() {
     let counted: u64 = coverage.runs_by_strategy().map(|(_, runs)| runs).sum();
     assert_eq!(
         coverage.summary(),
-        format!("no failure in {counted} runs, but {} more failed under another load than the test's", 100 - counted)
+        format!(
+            "no failure in {counted} runs, but {} more failed under another load than the test's",
+            100 - counted
+        )
     );
 }
 
@@ -124,7 +128,10 @@ fn a_liveness_property_may_panic_until_the_end() {
 
     test().eventually("equal", |nodes| *nodes[0].values == *nodes[1].values).run().assert_valid();
     test().eventually("one", |nodes| *nodes[0].values.first().unwrap() == 1).run().assert_valid();
-    assert_eq!(test().eventually("third", |nodes| nodes[2].additions > 0).run().violated_property(), Some("third"));
+    assert_eq!(
+        test().eventually("third", |nodes| nodes[2].additions > 0).run().violated_property(),
+        Some("third")
+    );
 }
 
 #[test]
@@ -137,7 +144,11 @@ fn a_scenario_that_is_cut_short_fails_only_properties_that_do_not_need_it() {
     let kill = Bounds::default().kills(1);
 
     assert_verdict(&test.every_order(kill), Verdict::Valid, "\"both spread\" was not checked where a fault");
-    assert_fails(&test.clone().eventually("both or none", |nodes| nodes[0].values.len() != 1), kill, "both or none");
+    assert_fails(
+        &test.clone().eventually("both or none", |nodes| nodes[0].values.len() != 1),
+        kill,
+        "both or none",
+    );
     assert_fails(&test.eventually("it is counted", |nodes| nodes[0].additions == 1), kill, "it is counted");
 }
 

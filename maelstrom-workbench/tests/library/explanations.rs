@@ -80,13 +80,9 @@ fn a_failing_assertion_has_the_errors_that_clients_got() {
     expect![[r#"
         the broadcast test is invalid with seed 0 (1 of 1 seeds failed)
           the same failure with 1 of 56 operations, 1 of 5 nodes and 1 of 5 clients (found in 5 runs)
-            10.00 s  process 0 (at n4): read → info after 1.1 ms: malformed reply: it has the field `values` instead of `messages`
+            10.000 s  process 0 (at n4): read → info after 1.1 ms: malformed reply: it has the field `values` instead of `messages`
             so no `read` succeeded: 0 failed, 1 indeterminate
-          in the whole run
-            clients tried to add 29 values, but none was read
-            no `broadcast` succeeded: 29 failed, 0 indeterminate and no `read` succeeded: 0 failed, 27 indeterminate
-            29 of 29 `broadcast` did not succeed: 29 × error 12 (malformed-request): `broadcast`: the field `value` is missing
-            27 of 27 `read` did not succeed: 27 × malformed reply: it has the field `values` instead of `messages`"#]]
+          before shrinking, 29 of 29 `broadcast` did not succeed: 29 × error 12 (malformed-request): `broadcast`: the field `value` is missing"#]]
     .assert_eq(&assertion(|| report.assert_valid()));
 }
 
@@ -124,14 +120,11 @@ fn a_failing_assertion_begins_with_a_smaller_run() {
     expect![[r#"
         the broadcast test is invalid with seed 0 (10 of 10 seeds failed)
           the same failure with 3 of 416 operations, 1 of 3 faults, 2 of 5 nodes and 2 of 5 clients (found in 31 runs)
-            a partition separated n3 from n4 from 0.00 s to 0.11 s
-            0.00 s  process 0 (at n3): broadcast 0 → ok after 1.3 ms
-            10.11 s  process 0 (at n3): read → ok [0] after 2.4 ms
-            10.11 s  process 1 (at n4): read → ok [] after 0.5 ms
-            so value 0, acknowledged to process 0 (at n3) at 2.4 ms, was missing from the final read that process 1 (at n4) began at 10.11 s (it is in 1 of 2 final reads)
-          in the whole run
-            value 0, acknowledged to process 3 (at n3) at 134 ms, was missing from the final read that process 4 (at n4) began at 29.98 s (it is in 4 of 5 final reads); 182 other values lost as well
-            a partition separated n4 from n0, n1, n2 and n3 from 0.00 s to 14.62 s and from 15.16 s to 15.87 s
-            a partition separated n3 and n4 from n0, n1 and n2 from 16.57 s to 19.98 s"#]].assert_eq(&text);
+             0.001 s  a partition separated n3 from n4
+             0.001 s  process 0 (at n3): broadcast 0 → ok after 1.3 ms
+             0.114 s  the partition healed
+            10.114 s  process 0 (at n3): read → ok [0] after 2.4 ms
+            10.114 s  process 1 (at n4): read → ok [] after 0.5 ms
+            so value 0, acknowledged to process 0 (at n3) at 2.4 ms, was missing from the final read that process 1 (at n4) began at 10.11 s (it is in 1 of 2 final reads)"#]].assert_eq(&text);
     assert_eq!(assertion(|| report.assert_valid()), text, "the same seed gives the same story");
 }

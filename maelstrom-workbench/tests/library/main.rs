@@ -53,6 +53,7 @@ mod simulation;
 mod single_messages;
 mod statuses;
 mod step_files;
+mod stories;
 mod support;
 mod timeout_orders;
 mod tolerance;

@@ -178,7 +178,11 @@ impl Failure {
         assert!(results.to_string().contains(DOES_NOT_REPEAT), "{results}");
 
         // The terminal and the folder speak of the same run.
-        self.assert_says(results["explanation"][0].as_str().unwrap().lines().next().unwrap());
+        // The terminal leaves out the addresses of clients.
+        let reason = results["explanation"][0].as_str().unwrap().lines().next().unwrap();
+        for part in reason.split(" from c") {
+            self.assert_says(part.trim_start_matches(|digit: char| digit.is_ascii_digit()));
+        }
     }
 }
 

@@ -55,9 +55,11 @@ fn the_steps_of_a_lost_value_have_the_messages_that_were_stopped() {
     assert_steps(
         &SHRUNK,
         &expect![[r#"
-        1 ms, operation: n3: broadcast 0 → ok
-        1 ms, message: `gossip` with 0 from n3 to n4 was partitioned, and not sent again
-        10088 ms, operation: n4: read misses 0"#]],
+            1 ms, run: a partition separated n4 from n2 and n3
+            1 ms, operation: n3: broadcast 0 → ok
+            1 ms, message: `gossip` with 0 from n3 to n4 was partitioned, and not sent again
+            88 ms, run: the partition healed
+            10088 ms, operation: n4: read misses 0"#]],
     );
 }
 

@@ -273,10 +273,10 @@ fn an_error_that_is_passed_on_twice_is_blamed_on_the_ends_of_its_request() {
 #[test]
 fn the_panics_of_one_handler_are_counted_in_a_failure() {
     let chain = Simulation::<Relay>::new(GSet).nodes(1).role::<Relay>("middle", 1).role::<Relay>("store", 1);
-    let report = chain.time_limit(Duration::from_secs(5)).run();
+    let report = chain.time_limit(Duration::from_secs(5)).diagnosis_time(Duration::ZERO).run();
     let text = *std::panic::catch_unwind(|| report.assert_valid()).unwrap_err().downcast::<String>().unwrap();
 
     assert!(report.runs()[0].problems.len() > 5);
-    assert_eq!(text.matches("store0 panicked while").count(), 2, "in the shrunk and the whole run: {text}");
+    assert_eq!(text.matches("store0 panicked while").count(), 1, "{text}");
     assert!(text.contains("more like that"), "{text}");
 }

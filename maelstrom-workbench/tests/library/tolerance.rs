@@ -253,10 +253,12 @@ fn a_search_skips_the_runs_that_it_has_starved_or_overloaded() {
         .nemesis(Nemesis::upgrades().interval(ms(300)).recovery(ms(400)))
         .eventually("all are upgraded", |nodes| nodes.iter().all(|node| node.flaw == Flaw::None));
 
-    for (test, verdict) in [(starved, Verdict::Valid), (overloaded, Verdict::Unknown), (not_upgraded, Verdict::Valid)] {
+    for (test, verdict) in
+        [(starved, Verdict::Valid), (overloaded, Verdict::Unknown), (not_upgraded, Verdict::Valid)]
+    {
         let report = test.find(60);
         assert_eq!(report.verdict(), verdict, "{:?}", report.runs()[0].explanations());
- report.assert_valid_or_undecided(1);
+        report.assert_valid_or_undecided(1);
 
         let warnings = &report.runs()[0].warnings;
         assert!(warnings.iter().any(|text| text.contains("may have been due to their load")), "{warnings:?}");
@@ -272,7 +274,9 @@ fn the_model_checker_names_a_property_that_its_traces_starve() {
     let starved = check("none is empty", |nodes| sizes(nodes).all(|size| size > 0));
     assert_eq!(starved.verdict(), Verdict::Unknown, "{starved}");
     assert!(
-        starved.to_string().contains("\"none is empty\" was not checked: it does not hold after a trace without")
+        starved
+            .to_string()
+            .contains("\"none is empty\" was not checked: it does not hold after a trace without")
     );
 
     assert_eq!(check("pigs fly", |_| false).verdict(), Verdict::Unknown);

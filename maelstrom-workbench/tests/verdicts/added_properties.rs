@@ -71,9 +71,14 @@ pub(crate) fn check(test: &dyn Subject, limits: Option<&Limits>, seed: u64) -> O
             }
 
             // No trace has the whole load, so such a property must not take the place of a counterexample.
-            let blames_it = results[1].failure.as_ref().is_some_and(|it| it.steps.len() <= 1 && it.reason.contains(NAME));
+            let blames_it =
+                results[1].failure.as_ref().is_some_and(|it| it.steps.len() <= 1 && it.reason.contains(NAME));
             let is_hidden = blames_it && !run.schedule.steps.iter().all(maelstrom_workbench::Step::is_fault);
-            ("every_order", results[0].verdict(), if is_hidden { Verdict::Unknown } else { results[1].verdict() })
+            (
+                "every_order",
+                results[0].verdict(),
+                if is_hidden { Verdict::Unknown } else { results[1].verdict() },
+            )
         }
         _ => {
             let again = extended.simulate(seed);

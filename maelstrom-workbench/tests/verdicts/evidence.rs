@@ -72,7 +72,9 @@ pub(crate) fn new_reason(whole: &Run, shrunk: &Shrunk) -> Option<String> {
     let checkers = shrunk.run.check_results.iter().filter(|(checker, _)| has_passed(checker));
     let findings = checkers.filter_map(|(_, result)| result.explanation());
 
-    let mut first_lines = problems.chain(findings).filter_map(|reason| reason.lines().next());
+    // A description names clients in its own way.
+    let mut first_lines =
+        problems.chain(findings).filter_map(|reason| reason.lines().next()?.split("` from c").next());
     first_lines.find(|reason| description.contains(reason)).map(str::to_owned)
 }
 

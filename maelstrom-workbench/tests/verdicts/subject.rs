@@ -43,8 +43,8 @@ impl<N: Node> Subject for Simulation<N> {
     }
 
     fn with_property(&self, added: Added) -> Box<dyn Subject> {
- Box::new(added.to(self.clone()))
-}
+        Box::new(added.to(self.clone()))
+    }
 
     fn simulate(&self, seed: u64) -> Run {
         using!(self.run_seed(seed))

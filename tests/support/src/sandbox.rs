@@ -116,6 +116,12 @@ impl Sandbox {
         fs::read_to_string(self.path().join(path)).unwrap()
     }
 
+    /// Returns the arguments that repeat the latest run's shrunk run.
+    pub fn shrunk_command(&self) -> String {
+        let log = self.read("store/latest/shrunk/jepsen.log");
+        log.lines().find_map(|line| line.strip_prefix("maelstrom-workbench ")).unwrap().to_owned()
+    }
+
     /// Reads the results of the latest run.
     pub fn results(&self) -> Value {
         self.read("store/latest/results.json").parse().unwrap()

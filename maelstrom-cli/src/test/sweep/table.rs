@@ -222,5 +222,7 @@ fn failure(record: &Record, label: &str) -> String {
     let Record { seed, again, .. } = record;
     let style = Style::of_stdout();
     let verdict = style.verdict(record.verdict(), &record.verdict().to_string());
-    format!("\nseed {seed} is {verdict}: {}{stored}\n  {label}: {again}", style.prose(&printable(why)))
+    let why: Vec<String> = why.lines().map(|line| style.prose(&printable(line))).collect();
+
+    format!("\nseed {seed} is {verdict}: {}{stored}\n  {label}: {again}", why.join("\n    "))
 }

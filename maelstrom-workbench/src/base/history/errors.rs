@@ -46,9 +46,9 @@ pub struct ErrorCount {
 pub struct OperationError {
     /// Its name in the history, such as `malformed-request`, `net-timeout` or `malformed-reply`.
     pub name: String,
-    /// The code of an error reply, if it is one of Maelstrom's.
+    /// The code of an error reply, if the history tells it.
     pub code: Option<i64>,
-    /// The text of the error reply, or what is wrong with the reply.
+    /// The text of the error reply, after the `detail` of a typed error; or what is wrong with the reply.
     pub text: String,
 }
 
@@ -102,6 +102,7 @@ impl OperationErrors {
 
 impl OperationError {
     /// Returns the error of a completion. In histories it is a name, or a list that begins with a name and a text.
+    /// The other fields of the reply can follow.
     pub(crate) fn of(completion: &Operation) -> Self {
         let plain = |value: &Value| match value {
             Value::Null => String::new(),
@@ -114,7 +115,15 @@ impl OperationError {
             _ => String::new(),
         };
         let (name, text) = (part(0), part(1));
-        Self { code: code_of(&name), name, text }
+
+        let fields = completion.error.as_ref().and_then(|error| error.as_list()?.get(2));
+        let field = |field| fields.filter(|_| name != MALFORMED_REPLY)?.get(field);
+        let text = match field("detail").map(plain) {
+            Some(detail) if text.is_empty() || text == detail => detail,
+            Some(detail) => format!("{detail}: {text}"),
+            None => text,
+        };
+        Self { code: code_of(&name).or_else(|| field("code")?.as_i64()), name, text }
     }
 }
 
@@ -142,6 +151,7 @@ impl fmt::Display for OperationError {
         match (&*self.name, self.code) {
             (NO_REPLY, _) => f.write_str("no reply in time")?,
             (MALFORMED_REPLY, _) => f.write_str("malformed reply")?,
+            (name, Some(code)) if code_of(name).is_none() => write!(f, "error {code}")?,
             (name, Some(code)) => write!(f, "error {code} ({name})")?,
             ("", None) => f.write_str("no reason given")?,
             (name, None) => write!(f, "error `{name}`")?,

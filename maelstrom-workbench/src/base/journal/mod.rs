@@ -2,6 +2,7 @@
 
 mod kind;
 mod parse;
+mod reliable;
 
 use std::{
     borrow::Cow,
@@ -15,8 +16,11 @@ use std::{
 use serde::Deserialize;
 
 pub use self::kind::message_kind;
-pub(crate) use self::kind::{Clues, Heading, is_client, leading_type, message_type};
 use self::parse::Parser;
+pub(crate) use self::{
+    kind::{Clues, Heading, is_client, leading_type, message_type},
+    reliable::{RELIABLE, carried_types, message_name, types_in},
+};
 use crate::base::{
     format_version::{Format, without_bom},
     history::nanos::nanos,
@@ -84,10 +88,12 @@ impl From<Cause> for Trigger {
     }
 }
 
-/// Returns the [kind](message_kind), the sender and the receiver of a message, with `?` for what it lacks.
+/// Returns the [name](message_name), the sender and the receiver of a message, with `?` for what it lacks.
 pub(crate) fn summary(line: &str) -> [String; 3] {
     let Heading { src, dest, kind } = Heading::of(line);
-    [kind, src, dest].map(Cow::into_owned)
+    let name = carried_types(&kind, line).map_or(kind, Cow::Owned);
+
+    [name, src, dest].map(Cow::into_owned)
 }
 
 impl EventKind {

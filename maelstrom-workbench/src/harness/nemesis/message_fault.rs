@@ -50,6 +50,8 @@ pub struct MessageEvent {
     pub id: u64,
     /// The fault. That of a copy has the exact age of the message.
     pub fault: MessageFault,
+    /// The types in the message, if it is a batch of reliable ones.
+    pub(crate) carries: Option<String>,
 }
 
 impl MessageFault {
@@ -130,9 +132,13 @@ impl Fate {
 }
 
 impl MessageEvent {
+    /// The field of its entry in a history that has what it [`carries`](Self::carries).
+    pub(crate) const CARRIES: &str = "carries";
+
     /// Describes it without its own time: `` `vote` from n1 to n0 was dropped ``.
     pub fn what(&self) -> String {
         let MessageFault { from, to, kind, fate, .. } = &self.fault;
+        let kind = self.carries.as_deref().unwrap_or(kind);
 
         match *fate {
             Fate::Drop => format!("`{kind}` from {from} to {to} was dropped"),

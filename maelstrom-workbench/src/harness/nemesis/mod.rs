@@ -5,7 +5,7 @@
 //! | [`kind`], [`partition`], [`link_faults`], [`message_fault`] | what can happen |
 //! | [`step`], [`details`] | one step of a fault, and its form in schedules |
 //! | [`fitness`], [`fault_generator`] | whether a [`Nemesis`] fits a cluster, and the steps that it draws |
-//! | [`log`], [`windows`], [`node_event`] | what has happened in a run, and how reports describe it |
+//! | [`log`], [`windows`], [`node_event`], [`told`] | what has happened in a run, and how reports describe it |
 
 mod details;
 mod fault_generator;
@@ -17,6 +17,7 @@ mod message_fault;
 mod node_event;
 mod partition;
 mod step;
+mod told;
 mod windows;
 
 use std::{fmt, str::FromStr, time::Duration};
@@ -25,6 +26,7 @@ pub(crate) use self::{
     details::links_to_json,
     fault_generator::FaultGenerator,
     partition::{isolation, links_among_members, separation},
+    told::FaultSubject,
     windows::windows,
 };
 pub use self::{

@@ -114,7 +114,7 @@ pub(crate) fn windows<'f, T: Copy>(
 }
 
 impl Effect {
-    fn of(fault: &Fault, nodes: &[String]) -> Vec<Self> {
+    pub(super) fn of(fault: &Fault, nodes: &[String]) -> Vec<Self> {
         let name = |node: &usize| nodes[*node].clone();
         let names = |list: &[usize]| -> Vec<String> { list.iter().map(name).collect() };
         match fault {

@@ -11,10 +11,12 @@ mod difference;
 mod memory;
 mod scene;
 mod traffic;
+mod values;
 mod violation;
 
 use std::sync::Arc;
 
+pub use self::values::with_values;
 use self::{convergence::Convergence, violation::ViolationKind};
 pub(crate) use self::{
     convergence::Replicas,
@@ -66,6 +68,8 @@ struct Watched {
     property: Property,
     /// Whether it held when it was last evaluated.
     holds: bool,
+    /// What it [said](with_values) then.
+    values: Option<String>,
     /// What it is if it does not hold again.
     lapse: Option<PropertyViolation>,
     /// Whether it has asked for the time in a scene that has none.
@@ -78,6 +82,7 @@ impl Monitor {
         let watch = |property| Watched {
             property,
             holds: false,
+            values: None,
             lapse: None,
             lacks_time: false,
             convergence: Convergence::default(),
@@ -143,7 +148,9 @@ impl Monitor {
             };
             let property = &watched.property;
             if property.when == When::Always && !holds {
-                return Err(property.violation(ViolationKind::Invariant, moment));
+                return Err(property
+                    .violation(ViolationKind::Invariant, moment)
+                    .showing(watched.values.take()));
             }
 
             if watched.holds && !holds {
@@ -159,9 +166,11 @@ impl Monitor {
     pub(crate) fn unmet_liveness(&self) -> impl Iterator<Item = PropertyViolation> {
         let unmet = self.of_kind(When::Eventually).filter(|watched| !watched.holds);
 
-        unmet.map(|Watched { property, lapse, .. }| {
+        unmet.map(|Watched { property, lapse, values, .. }| {
             let kind = ViolationKind::Liveness { since: None };
-            lapse.clone().unwrap_or(PropertyViolation { name: Arc::clone(&property.name), kind, after: None })
+            let never_held =
+                PropertyViolation { name: Arc::clone(&property.name), kind, after: None, values: None };
+            lapse.clone().unwrap_or(never_held).showing(values.clone())
         })
     }
 
@@ -184,7 +193,10 @@ impl Monitor {
                 && watched.evaluate(scene, &memory.clone(), Moment::EndOfTrace)? == Some(false)
             {
                 let kind = ViolationKind::Liveness { since: None };
-                return Err(watched.property.violation(kind, Moment::EndOfTrace));
+                return Err(watched
+                    .property
+                    .violation(kind, Moment::EndOfTrace)
+                    .showing(watched.values.take()));
             }
         }
         Ok(())
@@ -231,7 +243,9 @@ impl Watched {
         moment: Moment<'_>,
     ) -> Result<Option<bool>, PropertyViolation> {
         let Rule::Holds(holds) = &self.property.rule else { return Ok(None) };
-        let result = self.property.guarded(scene, moment, || holds(scene, memory));
+        let (result, values) =
+            values::collect(|| self.property.guarded(scene, moment, || holds(scene, memory)));
+        self.values = values;
 
         // All that it remembers from then on may rest on a time that is none.
         if scene.time.is_none() && memory.has_read_time.get() {
@@ -284,10 +298,10 @@ impl Property {
         if !unseen.is_empty() && (!moment.is_step() || self.when == When::Sometimes) {
             return Ok(None);
         }
-        Err(self.violation(ViolationKind::Panic { location, message, unseen }, moment))
+        Err(self.violation(ViolationKind::Panic { location: location.into(), message, unseen }, moment))
     }
 
     fn violation(&self, kind: ViolationKind, moment: Moment<'_>) -> PropertyViolation {
-        PropertyViolation { name: Arc::clone(&self.name), kind, after: Some(moment.into()) }
+        PropertyViolation { name: Arc::clone(&self.name), kind, after: Some(moment.into()), values: None }
     }
 }

@@ -9,7 +9,7 @@ use maelstrom_check::__private::CompactSort;
 
 use super::violation::{PropertyViolation, ViolationKind};
 use crate::{
-    base::journal::message_kind,
+    base::journal::message_name,
     harness::{
         checker::format::{count, truncated},
         record::TRAFFIC_STOPS,
@@ -44,7 +44,7 @@ pub(crate) struct TrafficWatch {
     /// The beginning of the recovery.
     calm_since: Duration,
     messages: usize,
-    /// The messages of each [kind](message_kind). All traffic of a library is often of one type.
+    /// The messages of each [name](message_name). All traffic of a library is often of one type.
     kinds: BTreeMap<String, usize>,
     /// The messages from each sender to each receiver.
     links: BTreeMap<(String, String), usize>,
@@ -109,7 +109,7 @@ impl TrafficWatch {
         }
 
         self.messages += 1;
-        *self.kinds.entry(message_kind(line).into_owned()).or_default() += 1;
+        *self.kinds.entry(message_name(line).into_owned()).or_default() += 1;
         *self.links.entry((src.to_owned(), dest.to_owned())).or_default() += 1;
         self.example.get_or_insert_with(|| (time, truncated(line, MAX_EXAMPLE)));
     }
@@ -133,7 +133,7 @@ impl TrafficWatch {
             format!("the first, after {delay:.3}s: {example}"),
         ];
         let kind = ViolationKind::Traffic(lines.join("\n"));
-        Some((*time, PropertyViolation { name: TRAFFIC_STOPS.into(), kind, after: None }))
+        Some((*time, PropertyViolation { name: TRAFFIC_STOPS.into(), kind, after: None, values: None }))
     }
 
     /// Returns the warning that some messages went on and did not count, if any did.

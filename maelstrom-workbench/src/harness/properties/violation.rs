@@ -42,6 +42,8 @@ pub(crate) struct PropertyViolation {
     pub(super) kind: ViolationKind,
     /// It is `None` for a liveness property that never held, and for traffic that goes on.
     pub(super) after: Option<Cause>,
+    /// What the property has [said](super::with_values) about it.
+    pub(super) values: Option<Box<str>>,
 }
 
 /// A [`Moment`] that is kept.
@@ -63,7 +65,7 @@ pub(super) enum ViolationKind {
     /// With the messages that go on.
     Traffic(String),
     Panic {
-        location: String,
+        location: Box<str>,
         message: String,
         /// The members that were not among the states that it got.
         unseen: Vec<String>,
@@ -102,6 +104,10 @@ impl PropertyViolation {
         }
     }
 
+    pub(super) fn showing(self, values: Option<String>) -> Self {
+        Self { values: values.map(Into::into), ..self }
+    }
+
     /// Returns it with the description of a step in place of the last one of its trace.
     pub(crate) fn in_step(&self, step: String) -> Self {
         match self.after {
@@ -126,6 +132,15 @@ impl From<Moment<'_>> for Cause {
 impl PropertyViolation {
     /// Returns its text, with any time by this clock.
     pub(crate) fn describe(&self, clock: HistoryClock) -> String {
+        let headline = self.headline(clock);
+
+        match &self.values {
+            Some(values) => format!("{headline}\nvalues: {values}"),
+            None => headline,
+        }
+    }
+
+    fn headline(&self, clock: HistoryClock) -> String {
         let name = &self.name;
         let after = match &self.after {
             Some(Cause::EndOfTrace) => "the last step",

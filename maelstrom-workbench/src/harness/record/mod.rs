@@ -7,10 +7,14 @@ mod problem;
 mod read_back;
 mod reasons;
 mod status;
+mod story;
 mod unused_faults;
 mod verdict;
 
-use std::{collections::VecDeque, time::Duration};
+use std::{
+    collections::{BTreeMap, VecDeque},
+    time::Duration,
+};
 
 use maelstrom::engine::LogLine;
 use maelstrom_check::checker::CheckResult;
@@ -20,7 +24,6 @@ pub(crate) use self::{
     clock::{HistoryClock, HistoryTime},
     problem::{Gist, Limit, ProblemKind, TRAFFIC_STOPS},
     read_back::read_back_differences,
-    reasons::lines_of,
     status::{StatusChange, with_statuses},
     unused_faults::UnusedFaults,
     verdict::{all_warnings, differences, is_lack_of_operations, per_operation, verdict},
@@ -30,6 +33,7 @@ pub use self::{
     minority::MinorityActivity,
     problem::{Problem, Warning, WarningKind},
     reasons::Reason,
+    story::Telling,
     verdict::judge,
 };
 use super::possible_cause::PossibleCause;
@@ -76,6 +80,9 @@ pub struct RunRecord {
     pub(crate) byte_counter: Option<ByteCounter>,
     /// The operations of clients, with their results.
     pub history: History,
+    /// The addresses of the processes whose clients call several nodes, and so are several processes: those of
+    /// scenarios and of traces.
+    pub(crate) client_names: BTreeMap<u64, String>,
     /// The operations and faults of the main phase.
     pub schedule: Schedule,
     /// The faults that took effect.

@@ -176,8 +176,10 @@ fn fault_of_message(entry: &Operation) -> Option<MessageEvent> {
 
     let id = entry.value.get("id")?.as_i64()?.try_into().ok()?;
     let fault = MessageFault::from_details(&entry.f, &entry.value).ok()?;
+    let carries =
+        entry.further.get(MessageEvent::CARRIES).and_then(|types| types.as_str()).map(str::to_owned);
 
-    Some(MessageEvent { time: entry.time, id, fault })
+    Some(MessageEvent { time: entry.time, id, fault, carries })
 }
 
 #[cfg(test)]

@@ -11,11 +11,15 @@ use serde::{Deserialize, Serialize};
 use crate::{
     base::history::{nanos::nanos, without_numbers},
     harness::{
+        checker::format::count,
         nemesis::{Effect, FaultWindows},
         possible_cause::PossibleCause,
         record::{HistoryTime, MinorityActivity, Problem, RunRecord, minority::minorities},
     },
 };
+
+/// The number of different problems that are printed. The text of a panic can have any data.
+const MAX_PROBLEMS: usize = 5;
 
 /// One reason why a run is not valid.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -39,6 +43,13 @@ pub enum Reason {
     PossibleCause(PossibleCause),
     /// A fault that ended before the failure shows. What nodes have agreed on may have gone wrong then.
     EarlierFault(FaultWindows),
+}
+
+impl Reason {
+    /// Whether it only says which faults there were.
+    pub(super) fn is_fault(&self) -> bool {
+        matches!(self, Self::Fault(_) | Self::EarlierFault(_) | Self::Changes(_) | Self::SingleMessages(_))
+    }
 }
 
 impl RunRecord {
@@ -83,14 +94,20 @@ impl RunRecord {
 
 /// Returns the lines of these reasons. Of problems that differ only in their numbers, such as the panics of one handler, it
 /// has the first, and how many there are.
-pub(crate) fn lines_of<'r>(reasons: impl IntoIterator<Item = &'r Reason>) -> Vec<Vec<String>> {
+pub(super) fn lines_of<'r>(reasons: impl IntoIterator<Item = &'r Reason>) -> Vec<Vec<String>> {
     let mut groups: Vec<(&Reason, usize)> = Vec::new();
     let mut group_of: BTreeMap<String, usize> = BTreeMap::new();
+    let mut unlisted = 0;
 
     for reason in reasons {
         let group = match reason {
             Reason::Problem(problem) => {
-                *group_of.entry(without_numbers(&problem.text)).or_insert(groups.len())
+                let gist = without_numbers(&problem.text);
+                if group_of.len() == MAX_PROBLEMS && !group_of.contains_key(&gist) {
+                    unlisted += 1;
+                    continue;
+                }
+                *group_of.entry(gist).or_insert(groups.len())
             }
             _ => groups.len(),
         };
@@ -105,7 +122,8 @@ pub(crate) fn lines_of<'r>(reasons: impl IntoIterator<Item = &'r Reason>) -> Vec
         lines.extend((further > 0).then(|| format!("… and {further} more like that")));
         lines
     };
-    groups.into_iter().map(lines).collect()
+    let rest = (unlisted > 0).then(|| vec![format!("the report has {}", count(unlisted, "more problem"))]);
+    groups.into_iter().map(lines).chain(rest).collect()
 }
 
 impl fmt::Display for Reason {
@@ -148,7 +166,7 @@ fn hits(fault: &Effect, nodes: &[&String]) -> bool {
 ///
 /// The time is from the beginning of the operations that show the failure, or that may be wrong, to their end, in ns. Where
 /// they do not tell when it began, it is from the beginning of the run. Without such operations it ends with the last problem.
-fn suspicion(run: &RunRecord) -> (RangeInclusive<u64>, bool) {
+pub(super) fn suspicion(run: &RunRecord) -> (RangeInclusive<u64>, bool) {
     let mut results = run.check_results.iter().map(|(_, check_result)| check_result);
     let needs_majority = results.clone().any(|check_result| check_result.evidence().needs_majority());
     let Some(check_result) = results.find(|check_result| check_result.explanation().is_some()) else {

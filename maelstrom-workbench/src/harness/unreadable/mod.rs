@@ -26,7 +26,7 @@ use self::{
     symptom::{BadMessage, Flaw},
 };
 use crate::base::{
-    journal::is_client,
+    journal::{RELIABLE, is_client},
     layout::{Layout, role_of},
 };
 
@@ -39,15 +39,11 @@ const MAX_TYPE: usize = 200;
 const MAX_TEXT: usize = 4_000;
 /// The field that `#[message(optional)]` adds.
 const OPTIONAL: &str = "$optional";
-/// The type of a batch of `#[message(reliable)]`s.
-const RELIABLE: &str = "$reliable";
 
 /// Watches the input and the output of one node for things that it can't read.
 #[derive(Clone, Debug)]
 pub(crate) struct Watch {
     node: Peer,
-    /// The version that it had before.
-    before: Option<SmolStr>,
     /// The latest messages from other nodes.
     received: VecDeque<Received>,
     /// The types of the requests that it got from clients.
@@ -58,9 +54,11 @@ pub(crate) struct Watch {
 
 /// A node, with the name of its version, or an empty one if that is unknown.
 #[derive(Clone, Debug)]
-struct Peer {
+pub(crate) struct Peer {
     name: SmolStr,
     version: SmolStr,
+    /// The other versions that it has had, the latest one last.
+    earlier: Vec<SmolStr>,
 }
 
 #[derive(Clone, Debug)]
@@ -69,6 +67,8 @@ struct Received {
     kind: SmolStr,
     msg_id: Option<u64>,
     is_optional: bool,
+    /// Whether it is reliable, and so may have waited in its sender's storage.
+    was_queued: bool,
     /// If it is an error that refuses a request of an unknown type: that type.
     refused: Option<SmolStr>,
 }
@@ -88,8 +88,7 @@ impl Watch {
 
     pub(crate) fn new(name: &str) -> Self {
         Self {
-            node: Peer { name: name.into(), version: SmolStr::default() },
-            before: None,
+            node: Peer::new(name),
             received: VecDeque::new(),
             operations: BTreeSet::new(),
             requests: BTreeSet::new(),
@@ -100,16 +99,22 @@ impl Watch {
     pub(crate) fn started(&mut self, version: &str) {
         if self.node.version != version {
             let before = std::mem::replace(&mut self.node.version, version.into());
-            self.before = (!before.is_empty()).then_some(before);
+            self.node.earlier.retain(|earlier| earlier != version);
+            self.node.earlier.extend((!before.is_empty()).then_some(before));
         }
     }
 
-    /// Notes a message for the node. If its sender is a node, `version` returns the name of the version that has sent it.
-    pub(crate) fn received(&mut self, line: &str, version: impl FnOnce(&str) -> Option<SmolStr>) {
+    /// Returns the node as the sender of what it sends now.
+    pub(crate) fn sender(&self) -> Peer {
+        self.node.clone()
+    }
+
+    /// Notes a message for the node. If its sender is a node, `sender` returns it as it was when it sent that.
+    pub(crate) fn received(&mut self, line: &str, sender: impl FnOnce(&str) -> Option<Peer>) {
         let Ok(message) = RawMessage::from_line(line) else { return };
         let kind = SmolStr::new(cut(message.kind(), MAX_TYPE));
 
-        let Some(version) = version(&message.src) else {
+        let Some(sender) = sender(&message.src) else {
             if is_client(&message.src) && self.operations.len() < MAX_OPERATIONS {
                 self.operations.insert(kind);
             }
@@ -118,7 +123,6 @@ impl Watch {
 
         let error = error_in(&message);
         let refused = error.as_ref().and_then(|error| symptom::unknown_type_within(error.text()));
-        let sender = Peer { name: message.src.as_str().into(), version };
 
         // Each message of a batch is handled, and logged, as if it had come alone.
         if kind == RELIABLE {
@@ -129,6 +133,7 @@ impl Watch {
                     kind,
                     msg_id: None,
                     is_optional,
+                    was_queued: true,
                     refused: None,
                 });
             }
@@ -139,6 +144,7 @@ impl Watch {
             kind,
             msg_id: message.body.msg_id.filter(|_| message.expects_reply()),
             is_optional: is_optional(&message.body.payload),
+            was_queued: false,
             refused: refused.map(|kind| cut(kind, MAX_TYPE).into()),
         });
     }
@@ -199,7 +205,9 @@ impl Watch {
         // A handler that has forwarded the message as a request fails with the same text.
         let is_excused =
             flaw == Flaw::UnknownType && (message.is_optional || self.refusal_of(kind).is_some());
-        let subject = Subject::OneWay { kind: kind.to_owned(), sender: message.sender.describe() };
+        let sender =
+            if message.was_queued { message.sender.describe_writers() } else { message.sender.describe() };
+        let subject = Subject::OneWay { kind: kind.to_owned(), sender };
         (!is_excused).then(|| self.finding(Weight::Problem, subject, flaw))
     }
 
@@ -263,7 +271,7 @@ impl Watch {
 
     fn bad_value(&self, text: &str, weight: Weight) -> Option<Finding> {
         let (place, flaw) = symptom::bad_value(text)?;
-        let before = self.before.as_ref().map(SmolStr::to_string);
+        let before = self.node.earlier.last().map(SmolStr::to_string);
         Some(self.finding(weight, Subject::Stored { place, before }, flaw))
     }
 
@@ -291,6 +299,19 @@ impl Watch {
 }
 
 impl Peer {
+    /// A node whose version is unknown.
+    pub(crate) fn new(name: &str) -> Self {
+        Self { name: name.into(), version: SmolStr::default(), earlier: Vec::new() }
+    }
+
+    /// Names all versions that can have written what it has stored.
+    fn describe_writers(&self) -> String {
+        if self.earlier.is_empty() {
+            return self.describe();
+        }
+        format!("{} ({}, or queued while it was {})", self.name, self.version, self.earlier.join(" or "))
+    }
+
     /// Returns `n1 (Old)`.
     fn describe(&self) -> String {
         match &*self.version {

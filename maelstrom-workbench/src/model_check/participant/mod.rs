@@ -106,6 +106,8 @@ pub(crate) struct Shown {
     /// Its `Debug` text.
     pub(crate) state: Option<String>,
     pub(crate) status: Option<String>,
+    /// The handlers that timers have run in its last step.
+    pub(crate) fired: Vec<String>,
 }
 
 /// What happens to a participant in a step.

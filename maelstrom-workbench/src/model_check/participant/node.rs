@@ -49,6 +49,8 @@ pub(crate) struct RunningNode {
     unreadable: Option<Unreadable>,
     /// Those of its last step.
     findings: Vec<Finding>,
+    /// The handlers that timers have run in its last step.
+    fired: Vec<String>,
 }
 
 /// How a step begins.
@@ -66,6 +68,7 @@ impl RunningNode {
             init: plan.init.clone(),
             unreadable: Unreadable::new(&plan),
             findings: Vec::new(),
+            fired: Vec::new(),
             plan,
             next_start,
             node: None,
@@ -210,7 +213,7 @@ impl RunningNode {
             _ if self.node.is_some() => unreadable.started(&self.plan, self.next_start.version),
             _ => {}
         }
-        Unreadable::sent(&self.plan, self.next_start.version, output);
+        unreadable.sent(&self.plan, output);
         self.findings = unreadable.findings(output);
 
         match self.findings.iter().position(|finding| finding.weight == Weight::Problem) {
@@ -236,7 +239,11 @@ impl Participant for RunningNode {
         output.clear();
 
         let before = self.unix_time();
-        if let Err(error) = self.handle(Beginning { name, outcome }, event) {
+        self.plan.setup.handlers.reset(matches!(event, StepInput::Timers(_)));
+        let handled = self.handle(Beginning { name, outcome }, event);
+        self.fired = self.plan.setup.handlers.take();
+
+        if let Err(error) = handled {
             self.node = None;
             return Err(Failure::Process(error));
         }
@@ -319,7 +326,7 @@ impl Participant for RunningNode {
 
         // A program tells its status with its state.
         let state = node.debug_state().ok().flatten();
-        Shown { state, status: node.status() }
+        Shown { state, status: node.status(), fired: self.fired.clone() }
     }
 }
 

@@ -6,12 +6,12 @@ use maelstrom::engine::Output;
 
 use super::NodePlan;
 use crate::{
-    harness::unreadable::{Finding, Runtime, Watch, version_name},
+    harness::unreadable::{Finding, Peer, Runtime, Watch, version_name},
     model_check::hashing::{Digest, FastMap},
 };
 
 /// The version that has last sent each message. It only serves texts, so it is no part of any state.
-pub(crate) type SenderVersions = RefCell<FastMap<Digest, usize>>;
+pub(crate) type SenderVersions = RefCell<FastMap<Digest, Peer>>;
 
 /// The watch of one node.
 pub(super) struct Unreadable(Watch);
@@ -30,16 +30,19 @@ impl Unreadable {
     /// Notes a message. If that is from a timed run, the version of its sender is unknown.
     pub(super) fn received(&mut self, plan: &NodePlan, line: &str) {
         self.0.received(line, |src| {
-            let version = plan.sender_versions.borrow().get(&Digest::of(line)).copied();
-            let name = version.map(|version| version_name(&plan.setup.test.config.layout, src, version));
+            let sender = plan.sender_versions.borrow().get(&Digest::of(line)).cloned();
 
-            plan.setup.nodes().iter().any(|node| node == src).then(|| name.unwrap_or_default())
+            plan.setup
+                .nodes()
+                .iter()
+                .any(|node| node == src)
+                .then(|| sender.unwrap_or_else(|| Peer::new(src)))
         });
     }
 
     /// Notes the version in which a node has sent the messages of a step.
-    pub(super) fn sent(plan: &NodePlan, version: usize, output: &Output) {
-        let messages = output.messages().map(|(_, line)| (Digest::of(line), version));
+    pub(super) fn sent(&self, plan: &NodePlan, output: &Output) {
+        let messages = output.messages().map(|(_, line)| (Digest::of(line), self.0.sender()));
         plan.sender_versions.borrow_mut().extend(messages);
     }
 

@@ -433,6 +433,7 @@ impl Recording {
     fn begin_process(&mut self, space: &StateSpace, client: Address, node: usize) -> u64 {
         let process = self.free_process(client, node);
         self.owners.insert(process, client);
+        self.run.client_names.insert(process, space.messages.name(client).to_owned());
 
         // The processes of a prefix keep their nodes only while the number of clients stays.
         if space.setup.prefix.is_none() {

@@ -12,13 +12,17 @@ use crate::{
 const CLOCK_LAG: Duration = Duration::from_micros(1);
 /// The number of timers of a trace that are tried to be left out, in all combinations.
 const MAX_OPTIONAL_TIMERS: usize = 5;
+/// How often a trace is run before a claim rests on its outcome. Nodes that pass or fail by chance then seem to need
+/// drifting clocks at most once in 4¹⁰ times.
+const REPETITIONS: usize = 10;
 
 /// Makes these choices in a live run. Returns its trace, history and journal if it fails.
 pub(super) fn confirm(space: &mut StateSpace, choices: &[Choice]) -> Option<FailingOrder> {
     // A counterexample that was found in time is worth a few more runs.
     without_limits(space, |space| {
         let mut failure = record(space, choices).1?;
-        failure.needs_clock_drift = passes_with_one_clock(space, choices);
+        failure.does_repeat = (0..REPETITIONS).all(|_| space.walk(follow(choices)).is_some());
+        failure.needs_clock_drift = failure.does_repeat && passes_with_one_clock(space, choices);
         Some(failure)
     })
 }
@@ -33,7 +37,13 @@ pub(super) fn fails_in_replay(plan: Plan<'_>, failure: &FailingOrder) -> bool {
     let trace = failure.trace();
     let setup = |bounds| (plan.create_setup)(bounds, trace.origin.as_slice());
 
-    replay(&setup, &trace).result.failure.is_some_and(|again| again.reason == failure.reason)
+    let Some(again) = replay(&setup, &trace).result.failure else { return false };
+
+    // The values that a property shows may be in the order of a hash map.
+    match (failure.run.problems.first(), again.run.problems.first()) {
+        (Some(first), Some(second)) if first.kind.property().is_some() => first.kind == second.kind,
+        _ => again.reason == failure.reason,
+    }
 }
 
 fn record(space: &mut StateSpace, choices: &[Choice]) -> (Trace, Option<FailingOrder>) {
@@ -43,10 +53,12 @@ fn record(space: &mut StateSpace, choices: &[Choice]) -> (Trace, Option<FailingO
     space.live(|space, initial| {
         let mut recording = Recording::new(space, &initial);
         let mut trace = space.empty_trace();
+        let mut effects = Vec::new();
 
         let result = space.walk_from(initial, follow(choices), |space, state: &mut State, choice| {
             let transition = space.take(state, choice);
             recording.add_transition(space, &transition);
+            effects.push(space.effects_of(&transition));
             trace.steps.push(transition.step);
         });
 
@@ -56,7 +68,7 @@ fn record(space: &mut StateSpace, choices: &[Choice]) -> (Trace, Option<FailingO
             run.warnings.extend(space.take_warnings(true).into_iter().map(Warning::remark));
 
             // The search has its own test of histories, but only the checker's finding is a witness.
-            (run.verdict() == Verdict::Invalid).then(|| FailingOrder::new(&trace, run))
+            (run.verdict() == Verdict::Invalid).then(|| FailingOrder::new(&trace, effects, run))
         });
         (trace, failure)
     })
@@ -74,6 +86,7 @@ fn passes_with_one_clock(space: &mut StateSpace, choices: &[Choice]) -> bool {
         space.clock_lag = lag;
         with_fewer_timers(choices).all(|choices| space.walk(follow(&choices)).is_none())
     });
+    let passes = passes && (0..REPETITIONS).all(|_| space.walk(follow(choices)).is_none());
 
     space.has_synchronized_clocks = false;
     space.clock_lag = Duration::ZERO;

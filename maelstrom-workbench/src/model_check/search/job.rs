@@ -128,7 +128,7 @@ impl Findings {
         self.failure = confirm(space, &counterexample.choices);
         match &mut self.failure {
             // A recovery that begins with messages still in flight may fail sooner.
-            Some(failure) => failure.is_shortest = !space.has_recoveries(),
+            Some(failure) => failure.is_shortest = failure.does_repeat && !space.has_recoveries(),
             None => self.doubt = Some(Doubt::Unconfirmed { reason: None }),
         }
     }

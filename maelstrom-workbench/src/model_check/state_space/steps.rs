@@ -8,6 +8,7 @@ use crate::{
         input::{excerpt, listed},
         layout::NodeChange,
     },
+    harness::checker::format,
     model_check::{
         Address, NodeIndex,
         bounds::ClientPlacement,
@@ -73,6 +74,19 @@ impl StateSpace {
             shown,
             violation: self.check(state).err(),
         }
+    }
+
+    /// Returns what the line of a step does not say: which timers have fired, and the replies that clients got in it.
+    pub(crate) fn effects_of(&self, transition: &Transition) -> Vec<String> {
+        let fired = &transition.shown.fired;
+        let timers = (!fired.is_empty()).then(|| format!("it handles {}", format::list(fired, "and")));
+
+        // A reply to a remote client is a step of its own.
+        let is_local = self.setup.bounds.clients == ClientPlacement::Local;
+        let sent = transition.sent.iter().map(|message| self.messages.get(*message));
+        let replies = sent.filter(|message| is_local && message.dest.is_client());
+
+        timers.into_iter().chain(replies.map(|reply| reply.label().to_string())).collect()
     }
 
     pub(crate) fn show(&mut self, state: &State, node: NodeIndex) -> Shown {

@@ -17,6 +17,9 @@ use crate::{
 /// The size of a file with steps, in MiB.
 pub const MAX_STEPS_FILE_MIB: u64 = 16;
 
+/// What begins a printed line that tells an effect of the step above it. A reader skips such a line.
+pub(crate) const EFFECT_MARK: char = '↳';
+
 /// Reads steps, and writes them as a search does. For the fuzz target.
 ///
 /// # Errors

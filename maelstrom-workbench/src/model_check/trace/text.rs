@@ -3,7 +3,8 @@
 use std::{fmt, str::FromStr, time::Duration};
 
 use super::{
-    Caption, Fate, Label, Origin, Outcome, Sample, Settings, Trace, TraceEvent, TraceStep, Version, WarmUp,
+    Caption, EFFECT_MARK, Fate, Label, Origin, Outcome, Sample, Settings, Trace, TraceEvent, TraceStep,
+    Version, WarmUp,
     typed::{canonical_body, split_at_arrow, with_plain_spaces, without_number},
 };
 use crate::{
@@ -48,7 +49,7 @@ impl Reader {
 
         let numbered = with_plain_spaces(line);
         let line = without_number(&numbered);
-        if line.is_empty() || self.read_header(number, line)? {
+        if line.is_empty() || line.starts_with(EFFECT_MARK) || self.read_header(number, line)? {
             return Ok(());
         }
 

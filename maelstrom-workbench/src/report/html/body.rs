@@ -9,7 +9,7 @@ use serde::{
 use serde_json::value::RawValue;
 
 use super::{compact_json::compact_json, text};
-use crate::base::journal::Clues;
+use crate::base::journal::{Clues, RELIABLE, types_in};
 
 /// The length of a body, and of a name, in bytes.
 const MAX_TEXT: usize = 160;
@@ -65,6 +65,11 @@ impl<'l> Line<'l> {
         }
         clues.add_variants([&self.src, &self.dest], &mut kind);
 
+        if kind == RELIABLE
+            && let Some(types) = self.field("messages").and_then(types_in)
+        {
+            kind.to_mut().extend(["/", &types]);
+        }
         text::cut(&kind, MAX_TEXT)
     }
 

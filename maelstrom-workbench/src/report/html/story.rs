@@ -9,7 +9,7 @@ use super::{Delivery, MessageRow, Operation, ReportData, micros, text};
 use crate::{
     base::journal::Cause,
     harness::{
-        nemesis::{Fate, MessageEvent, MessageFault},
+        nemesis::{Fate, FaultSubject, MessageEvent, MessageFault},
         possible_cause::PossibleCause,
         record::{MinorityActivity, Problem, Reason, RunRecord},
     },
@@ -54,7 +54,9 @@ pub(super) fn story(run: &RunRecord, data: &ReportData) -> Vec<StoryStep> {
         return Vec::new();
     }
     // Of steps at the same time, the first ones here come first.
-    let mut steps: Vec<StoryStep> = run.problems.iter().map(|it| problem(run, data, it)).collect();
+    let mut kinds = BTreeSet::new();
+    let problems = run.problems.iter().filter(|problem| kinds.insert(&problem.kind)).take(MAX_STEPS);
+    let mut steps: Vec<StoryStep> = problems.map(|it| problem(run, data, it)).collect();
     steps.extend(reasons.iter().filter_map(|reason| possible_cause(data, reason)));
     steps.extend(data.evidence.iter().filter_map(|index| operation(data, *index)));
     steps.extend(stale_write(data));
@@ -65,6 +67,11 @@ pub(super) fn story(run: &RunRecord, data: &ReportData) -> Vec<StoryStep> {
     if steps.is_empty() {
         steps.extend(errors(data));
     }
+    if data.info.shrunk.is_some() {
+        steps.truncate(MAX_STEPS);
+        return with_all_faults(run, data, steps);
+    }
+
     let end = steps.iter().map(|step| step.time).max().unwrap_or(data.end);
     let mut faults: Vec<_> =
         reasons.iter().filter(|_| !is_explained).flat_map(|reason| faults(reason, end)).collect();
@@ -80,35 +87,64 @@ pub(super) fn story(run: &RunRecord, data: &ReportData) -> Vec<StoryStep> {
     steps
 }
 
+/// Completes the steps of a shrunk run. The failure needs all faults that it has kept.
+fn with_all_faults(run: &RunRecord, data: &ReportData, others: Vec<StoryStep>) -> Vec<StoryStep> {
+    let faults = run.faults.told(&run.history, &run.schedule.nodes).into_iter().map(|fault| {
+        let target = match fault.subject {
+            FaultSubject::Cluster => StoryTarget::Run,
+            FaultSubject::Node(node) => StoryTarget::Node(node),
+            FaultSubject::Message(event) => target_of_hit(data, event),
+        };
+        StoryStep { time: micros(fault.time), text: fault.text, target }
+    });
+
+    let mut steps: Vec<StoryStep> = faults.chain(others).collect();
+    steps.compact_sort_by_key(|step| step.time);
+    steps
+}
+
+fn target_of_hit(data: &ReportData, event: &MessageEvent) -> StoryTarget {
+    let MessageFault { to, fate, .. } = &event.fault;
+
+    // The arrow of a message ends where the original has arrived, and not its copy.
+    let is_at_node = matches!(fate, Fate::Copy(_)) && data.nodes.iter().any(|node| node == to);
+    if is_at_node { StoryTarget::Node(to.to_string()) } else { StoryTarget::Message(event.id) }
+}
+
 /// Returns the steps of the faults that hit single messages up to a time.
 fn single_messages(run: &RunRecord, data: &ReportData, end: i64) -> impl Iterator<Item = StoryStep> {
-    let step = |event: &MessageEvent| {
-        let MessageFault { to, fate, .. } = &event.fault;
-
-        // The arrow of a message ends where the original has arrived, and not its copy.
-        let is_at_node = matches!(fate, Fate::Copy(_)) && data.nodes.iter().any(|node| node == to);
-        let target =
-            if is_at_node { StoryTarget::Node(to.to_string()) } else { StoryTarget::Message(event.id) };
-        StoryStep { time: micros(event.time), text: event.what(), target }
+    let step = |event: &MessageEvent| StoryStep {
+        time: micros(event.time),
+        text: event.what(),
+        target: target_of_hit(data, event),
     };
     run.faults.messages.iter().map(step).filter(move |step| step.time <= end)
 }
 
-/// Returns the step of a problem such as a malformed reply, with the message that was sent or delivered then, or else
-/// with the node that failed.
+/// Returns the step of a problem such as a malformed reply, with the message that was delivered then, or else sent.
+/// Unless there is exactly one, it has the node that failed.
 fn problem(run: &RunRecord, data: &ReportData, problem: &Problem) -> StoryStep {
     let time = i64::try_from(problem.time.as_micros()).unwrap_or(i64::MAX)
         - i64::try_from(run.history_start.as_micros()).unwrap_or(i64::MAX);
 
     // Both times were rounded to µs.
     let is_then = |other: i64| (other - time).abs() <= 1;
-    let is_near = |message: &MessageRow<'_>| is_then(message.sent()) || message.ended().is_some_and(is_then);
-    let named = data.messages.rows().filter(is_near).find(|message| problem.text.contains(message.src()));
+    let is_at = |node: &str| problem.failed_node.as_ref().is_none_or(|failed| failed == node);
+    let delivered = data.messages.rows().filter(|it| {
+        it.delivery() == Delivery::Received && it.ended().is_some_and(is_then) && is_at(it.dest())
+    });
 
-    let target = match (named, &problem.failed_node) {
-        (Some(message), _) => StoryTarget::Message(message.id()),
-        (None, Some(node)) => StoryTarget::Node(node.clone()),
-        (None, None) => StoryTarget::Run,
+    let mut messages: Vec<u64> = delivered.map(MessageRow::id).collect();
+    if messages.is_empty() {
+        messages.extend(
+            data.messages.rows().filter(|it| is_then(it.sent()) && is_at(it.src())).map(MessageRow::id),
+        );
+    }
+
+    let target = match (&messages[..], &problem.failed_node) {
+        ([only], _) => StoryTarget::Message(*only),
+        (_, Some(node)) => StoryTarget::Node(node.clone()),
+        (_, None) => StoryTarget::Run,
     };
     StoryStep { time, text: problem.text.clone(), target }
 }

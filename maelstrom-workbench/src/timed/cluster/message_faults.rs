@@ -53,7 +53,11 @@ impl Cluster<'_> {
 
         let message = message.clone();
         let age = self.now.saturating_sub(message.at);
-        self.recorder().message_hit(MessageFault { fate: Fate::Copy(age), ..fault }, message.id);
+        self.recorder().message_hit(
+            MessageFault { fate: Fate::Copy(age), ..fault },
+            message.id,
+            &message.line,
+        );
 
         self.log(EventKind::Receive, message.id, None, &message.line);
         self.deliver(message, actions);
@@ -83,7 +87,7 @@ impl Cluster<'_> {
         let fate = hit.fate;
         let id = self.network.next_id;
 
-        self.recorder().message_hit(hit, id);
+        self.recorder().message_hit(hit, id, message);
 
         let delay = if let Fate::Delay(latency) = fate { latency } else { Duration::ZERO };
         self.disturb_until(self.now + delay);

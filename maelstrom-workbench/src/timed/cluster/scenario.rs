@@ -78,6 +78,7 @@ impl Cluster<'_> {
         let worker = (workers - nodes..workers).find(|worker| worker % nodes == dest.0);
         let mut processes = (worker.expect("each node has one") as u64..).step_by(workers);
         let process = processes.find(|process| scenario.busy.insert(*process)).expect("there are enough");
+        self.run.client_names.insert(process, self.network.name(address).to_string());
 
         let (msg_id, op) = (integer(&body, "msg_id"), op_of_call(body));
         let Some(msg_id) = msg_id else {

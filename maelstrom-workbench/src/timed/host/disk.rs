@@ -76,13 +76,18 @@ impl SimulatedDisk {
         self.unsynced.clear();
     }
 
-    /// Loses unsynced writes when the node is killed. Some of the first ones may have reached the disk.
-    pub(super) fn crash(&mut self) {
-        if !self.unsynced.is_empty() {
-            let kept = self.random.index(self.unsynced.len() + 1);
-            self.unsynced.truncate(kept);
-            self.sync();
+    /// Loses unsynced writes when the node is killed. Some of the first ones may have reached the disk. Returns
+    /// whether any was lost.
+    pub(super) fn crash(&mut self) -> bool {
+        let written = self.unsynced.len();
+        if written == 0 {
+            return false;
         }
+
+        let kept = self.random.index(written + 1);
+        self.unsynced.truncate(kept);
+        self.sync();
+        kept < written
     }
 }
 
@@ -135,10 +140,11 @@ mod tests {
             for k in 1..=3 {
                 disk.write(batch(&format!(r#"[["append", {k}]]"#))).unwrap();
             }
-            disk.crash();
+            let has_lost = disk.crash();
             assert!(disk.is_synced());
             let log: Vec<&str> = disk.stored().log().iter().map(Json::as_str).collect();
             assert_eq!(log, ["0", "1", "2", "3"][..log.len()]);
+            assert_eq!(has_lost, log.len() < 4);
             kept[log.len() - 1] += 1;
         }
         assert!(kept.iter().all(|count| *count > 50), "{kept:?}");

@@ -131,6 +131,9 @@ impl<'h> Host<'h> {
         let unmet = properties.as_ref().map(|properties| properties.conclude(&mut cluster.run));
         let mut run = RunRecord::judge_with_liveness(cluster, checks, &unmet.unwrap_or_default());
 
+        if let Some(properties) = &properties {
+            properties.name_lost_writes(&mut run);
+        }
         if run.problems.is_empty() {
             run.warnings.extend(properties.iter().flat_map(PropertyChecks::hollow_warnings));
         }
@@ -317,7 +320,11 @@ impl<'h> Host<'h> {
         hosted.timer = None;
         hosted.unsent.clear();
         hosted.undelivered.clear();
-        hosted.disk.crash();
+        if hosted.disk.crash()
+            && let Some(checks) = &mut self.properties
+        {
+            checks.lost_writes.insert(node, self.now);
+        }
         if let Some(statuses) = &mut self.statuses {
             statuses.forget(node);
         }

@@ -2,6 +2,7 @@
 
 use std::{
     cell::RefCell,
+    collections::BTreeMap,
     fmt::{self, Write},
     rc::Rc,
     time::Duration,
@@ -30,6 +31,8 @@ pub(crate) struct PropertyChecks {
     handlers: Rc<StepHandlers>,
     /// The length of the history when it was last looked at. `None` before the start.
     known_entries: Option<usize>,
+    /// When a kill has last lost a write of each node.
+    pub(super) lost_writes: BTreeMap<usize, Duration>,
 }
 
 /// The names of the handlers that have run in the current step, one on each line.
@@ -39,13 +42,31 @@ pub(crate) struct StepHandlers(RefCell<String>);
 impl PropertyChecks {
     pub(crate) fn new(properties: &[Property], roster: Roster, handlers: Rc<StepHandlers>) -> Self {
         let monitor = Monitor::new(properties);
-        Self { memories: monitor.empty_memories(), monitor, roster, handlers, known_entries: None }
+        Self {
+            memories: monitor.empty_memories(),
+            monitor,
+            roster,
+            handlers,
+            known_entries: None,
+            lost_writes: BTreeMap::new(),
+        }
     }
 
     /// Adds to a run the properties that it has reached. Returns the liveness properties that do not hold at its end.
     pub(super) fn conclude(&self, run: &mut RunRecord) -> Vec<PropertyViolation> {
         run.reached.extend(self.monitor.reached().map(str::to_owned));
         self.monitor.unmet_liveness().collect()
+    }
+
+    /// Adds to the failure of a property the writes that kills have lost. Only a property can see a state that is not synced.
+    pub(super) fn name_lost_writes(&self, run: &mut RunRecord) {
+        let clock = run.clock();
+        let Some(problem) = run.problems.iter_mut().find(|it| it.kind.property().is_some()) else { return };
+
+        for (&node, &time) in &self.lost_writes {
+            let (node, time) = (&run.schedule.nodes[node], clock.read(time));
+            write!(problem.text, "\nthe kill of {node} {time} lost a write that was not synced yet, and that only properties had seen").expect("a string accepts everything");
+        }
     }
 
     /// Returns the warnings about properties that had nothing to check.
@@ -56,10 +77,10 @@ impl PropertyChecks {
 
 impl StepHandlers {
     pub(crate) fn add(&self, handler: &dyn fmt::Display) {
-        writeln!(self.0.borrow_mut(), "{handler}").expect("a string accepts everything");
+        writeln!(self.0.borrow_mut(), "{handler:#}").expect("a string accepts everything");
     }
 
-    /// Describes the step: "n1 handled `vote` from n2", "n1 handled the event `Tick`".
+    /// Describes the step: "n1 handled `vote` from n2", "n1 handled the event `tick`".
     fn describe(&self, node: &str, input: &NodeInput) -> String {
         if let NodeInput::Message(message) = input {
             let [kind, src, _] = summary(message);

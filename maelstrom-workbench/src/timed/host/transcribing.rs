@@ -16,7 +16,7 @@ use crate::{
     timed::transcript::{Actor, Beginning, EngineStep},
 };
 
-/// The handlers that have run in the current step of a rerun. A program in lock step does not tell them.
+/// The handlers that have run in the current step of a rerun or a trace. A program in lock step does not tell them.
 #[derive(Default)]
 pub(crate) struct HandlerNames {
     is_wanted: Cell<bool>,
@@ -27,11 +27,15 @@ impl HandlerNames {
     #[inline]
     pub(crate) fn add(&self, handler: &dyn fmt::Display) {
         if self.is_wanted.get() {
-            self.add_name(handler.to_string());
+            self.add_name(format!("{handler:#}"));
         }
     }
 
-    pub(super) fn reset(&self, is_wanted: bool) {
+    pub(crate) fn take(&self) -> Vec<String> {
+        self.names.take()
+    }
+
+    pub(crate) fn reset(&self, is_wanted: bool) {
         self.is_wanted.set(is_wanted);
         self.names.borrow_mut().clear();
     }
@@ -94,7 +98,7 @@ impl Host<'_> {
     }
 }
 
-/// Describes a step: "n1 handled the event `Tick`", "n1 handled `read_ok` from lin-kv, in `add`".
+/// Describes a step: "n1 handled the event `tick`", "n1 handled `read_ok` from lin-kv, in `add`".
 fn describe(node: &str, input: &NodeInput, handlers: &[String]) -> String {
     let NodeInput::Message(message) = input else {
         let handlers = if handlers.is_empty() { "a timer".to_owned() } else { format::list(handlers, "and") };

@@ -3,14 +3,12 @@
 
 use std::collections::BTreeMap;
 
-use smol_str::SmolStr;
-
 use crate::{
     base::{journal::message_kind, layout::Layout},
     harness::{
         network::InFlight,
         record::ProblemKind,
-        unreadable::{Finding, Runtime, Watch, Weight, version_name},
+        unreadable::{Finding, Peer, Runtime, Watch, Weight, version_name},
         unseen_errors::UnseenErrors,
     },
     timed::cluster::Cluster,
@@ -33,8 +31,8 @@ pub(crate) struct Unreadable {
 #[derive(Debug)]
 struct WatchedNode {
     watch: Watch,
-    /// Each start: the number of the network's next message then, and the name of the version.
-    starts: Vec<(u64, SmolStr)>,
+    /// Each start: the number of the network's next message then, and the node with its version.
+    starts: Vec<(u64, Peer)>,
 }
 
 impl Unreadable {
@@ -61,15 +59,17 @@ impl Cluster<'_> {
             let version =
                 version_name(&self.config.layout, &self.config.nodes[node], self.roster.version(node));
             nodes[node].watch.started(&version);
-            nodes[node].starts.push((self.network.next_id, version));
+
+            let sender = nodes[node].watch.sender();
+            nodes[node].starts.push((self.network.next_id, sender));
         }
 
         // The sender may have been upgraded while the message was in flight.
-        let version = self.network.is_node(message.src).then(|| {
+        let sender = self.network.is_node(message.src).then(|| {
             let start = nodes[message.src.0].starts.iter().rfind(|(first, _)| *first <= message.id);
-            start.map(|(_, version)| version.clone()).unwrap_or_default()
+            start.map_or_else(|| Peer::new(&self.config.nodes[message.src.0]), |(_, sender)| sender.clone())
         });
-        nodes[node].watch.received(&message.line, |_| version);
+        nodes[node].watch.received(&message.line, |_| sender);
     }
 
     /// Examines a message that a node has sent.

@@ -1,0 +1,43 @@
+//! The names of reliable messages, which travel in batches of one type.
+
+use std::borrow::Cow;
+
+use maelstrom::{RawMessage, RawPayload};
+
+use super::message_kind;
+
+/// The type of a batch of `#[message(reliable)]`s.
+pub(crate) const RELIABLE: &str = "$reliable";
+
+/// The number of different types that name a batch.
+const MAX_TYPES: usize = 4;
+
+/// Returns what explanations call a message: its [kind](message_kind), or the types that it [carries](carried_types).
+/// Schedules and strategies rely on the kind.
+pub(crate) fn message_name(line: &str) -> Cow<'_, str> {
+    let kind = message_kind(line);
+    carried_types(&kind, line).map_or(kind, Cow::Owned)
+}
+
+/// Returns the types in a message of this kind, as `debit+credit`, if it is a batch that has any.
+pub(crate) fn carried_types(kind: &str, line: &str) -> Option<String> {
+    if kind != RELIABLE {
+        return None;
+    }
+
+    let message = RawMessage::from_line(line).ok()?;
+    types_in(message.body.payload.get("messages")?.get())
+}
+
+/// The same, given the batch's field `messages`.
+pub(crate) fn types_in(messages: &str) -> Option<String> {
+    let payloads: Vec<RawPayload<'_>> = serde_json::from_str(messages).ok()?;
+
+    let mut types = Vec::new();
+    for kind in payloads.iter().map(RawPayload::kind) {
+        if types.len() < MAX_TYPES && !types.contains(&kind) {
+            types.push(kind);
+        }
+    }
+    (!types.is_empty()).then(|| types.join("+"))
+}

@@ -1,0 +1,111 @@
+//! The faults of a run as steps of its story, for the terminal and for the report.
+
+use std::collections::{BTreeMap, VecDeque};
+
+use maelstrom_check::__private::{CompactSort, format};
+
+use super::{Effect, FaultKind, FaultLog, FaultStep, MessageEvent};
+use crate::base::history::{History, Process};
+
+/// The beginning or the end of a fault, a change of a node, or the fate of a message.
+pub(crate) struct ToldFault<'l> {
+    /// In ns by the history's clock.
+    pub(crate) time: u64,
+    /// Its position in the history, which orders what happens at one time.
+    pub(crate) position: usize,
+    pub(crate) text: String,
+    pub(crate) subject: FaultSubject<'l>,
+}
+
+/// What a fault hits.
+pub(crate) enum FaultSubject<'l> {
+    Cluster,
+    Node(String),
+    Message(&'l MessageEvent),
+}
+
+/// The positions of the nemesis's entries in a history, by their time and name.
+struct Positions<'h>(BTreeMap<(u64, &'h str), VecDeque<usize>>);
+
+impl FaultLog {
+    /// Returns all that has happened, in order. `history` and `nodes` are the run's.
+    pub(crate) fn told(&self, history: &History, nodes: &[String]) -> Vec<ToldFault<'_>> {
+        let mut positions = Positions::of(history);
+        let mut told = self.lasting_told(&mut positions, nodes);
+
+        told.extend(self.changes.iter().map(|event| ToldFault {
+            time: event.time,
+            position: positions.take(event.time, event.change.name()),
+            text: event.what(),
+            subject: FaultSubject::Node(event.node.clone()),
+        }));
+        told.extend(self.messages.iter().map(|event| ToldFault {
+            time: event.time,
+            position: positions.take(event.time, event.fault.fate.name()),
+            text: event.what(),
+            subject: FaultSubject::Message(event),
+        }));
+
+        told.compact_sort_by_key(|fault| (fault.time, fault.position));
+        told
+    }
+
+    fn lasting_told(&self, positions: &mut Positions<'_>, nodes: &[String]) -> Vec<ToldFault<'_>> {
+        let mut active: BTreeMap<FaultKind, Vec<Effect>> = BTreeMap::new();
+        let mut told = Vec::new();
+
+        for &(time, ref step) in &self.lasting {
+            let position = positions.take(time, step.name());
+            let (effects, describe): (_, fn(&Effect) -> String) = match step {
+                FaultStep::Begin(fault) => {
+                    let effects = Effect::of(fault, nodes);
+                    active.entry(fault.kind()).or_default().extend(effects.iter().cloned());
+                    (effects, Effect::beginning)
+                }
+                FaultStep::End(kind) => (active.remove(kind).unwrap_or_default(), recovery),
+                _ => continue,
+            };
+
+            let subject = match &effects[..] {
+                [] => continue,
+                [only] => {
+                    only.node().map_or(FaultSubject::Cluster, |node| FaultSubject::Node(node.to_owned()))
+                }
+                _ => FaultSubject::Cluster,
+            };
+            let mut texts: Vec<String> = effects.iter().map(describe).collect();
+            texts.dedup();
+            told.push(ToldFault { time, position, text: format::list(&texts, "and"), subject });
+        }
+        told
+    }
+}
+
+impl<'h> Positions<'h> {
+    fn of(history: &'h History) -> Self {
+        let entries = history.outline().operations().iter().enumerate();
+        let mut positions = Self(BTreeMap::new());
+
+        // Each step has two entries.
+        for (position, entry) in entries.filter(|(_, entry)| entry.process == Process::Nemesis).step_by(2) {
+            positions.0.entry((entry.time, &entry.f)).or_default().push_back(position);
+        }
+        positions
+    }
+
+    fn take(&mut self, time: u64, name: &'h str) -> usize {
+        self.0.get_mut(&(time, name)).and_then(VecDeque::pop_front).unwrap_or_default()
+    }
+}
+
+/// Describes the end of an effect to a reader who knows its beginning.
+fn recovery(effect: &Effect) -> String {
+    match effect {
+        Effect::Partition(_) | Effect::Blocked { .. } => "the partition healed".to_owned(),
+        Effect::Held { .. } | Effect::HeldBetween(_) => "the held messages were released".to_owned(),
+        Effect::Killed(node) => format!("{node} restarted"),
+        Effect::Paused(node) => format!("{node} resumed"),
+        Effect::WrongClock { node, .. } => format!("the clock of {node} was right again"),
+        Effect::Messages(_) => format!("no more {effect}"),
+    }
+}

@@ -1,0 +1,217 @@
+//! A failing run in words: one list of its operations and faults in the order of time, and then what is wrong.
+
+use std::{cmp::Reverse, collections::BTreeSet, time::Duration};
+
+use maelstrom_check::__private::CompactSort;
+
+use super::{
+    Reason, RunRecord,
+    reasons::{lines_of, suspicion},
+};
+use crate::{
+    base::{
+        history::{Kind, Operation, OperationError, OperationErrors, Process, nanos::nanos},
+        journal::is_client,
+    },
+    harness::{checker::format, nemesis::FaultSubject},
+};
+
+/// How much of a run its story tells.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Telling {
+    /// It was shrunk, so each step may matter.
+    Shrunk,
+    /// Only the operations that show the failure, and the last steps before it.
+    Excerpt,
+}
+
+/// A line of the list.
+struct ToldStep {
+    /// In ns by the history's clock.
+    time: u64,
+    /// Its position in the history.
+    position: usize,
+    text: String,
+}
+
+impl Telling {
+    fn max_operations(self) -> usize {
+        match self {
+            Self::Shrunk => 12,
+            Self::Excerpt => 4,
+        }
+    }
+
+    /// The beginning and the end of a fault are two steps.
+    fn max_steps_of_faults(self) -> usize {
+        match self {
+            Self::Shrunk => 40,
+            Self::Excerpt => 6,
+        }
+    }
+}
+
+impl RunRecord {
+    /// Returns the [steps](Self::told_steps), and the [conclusions](Self::conclusions) of these reasons.
+    pub(crate) fn story(&self, telling: Telling, reasons: &[Reason]) -> Vec<String> {
+        let mut lines = self.told_steps(telling);
+
+        for (number, text) in self.conclusions(reasons).iter().enumerate() {
+            let word = if number == 0 { "so" } else { "and" };
+            lines.extend(format!("{word} {}", text.replace('\n', "\n  ")).lines().map(str::to_owned));
+        }
+        lines
+    }
+
+    /// Returns a line for each operation and each fault, in the order of time. If some are left out, the first line
+    /// counts them.
+    pub fn told_steps(&self, telling: Telling) -> Vec<String> {
+        let (operations_until, faults_until) = match telling {
+            // Final reads follow a panic, and explain nothing about it.
+            Telling::Shrunk if !self.problems.is_empty() => (self.time_of_failure(), u64::MAX),
+            Telling::Shrunk => (u64::MAX, u64::MAX),
+            Telling::Excerpt => (self.time_of_failure(), self.time_of_failure()),
+        };
+        let (mut steps, further_operations) =
+            self.operation_steps(operations_until, telling.max_operations());
+        let (faults, further_faults) = self.fault_steps(faults_until, telling.max_steps_of_faults());
+
+        steps.extend(faults);
+        steps.compact_sort_by_key(|step| (step.time, step.position));
+
+        let seconds = |step: &ToldStep| format!("{:.3} s", Duration::from_nanos(step.time).as_secs_f64());
+        let width = steps.last().map_or(0, |last| seconds(last).len());
+        let line =
+            |step: &ToldStep| format!("{:>width$}  {}", seconds(step), self.with_client_names(&step.text));
+
+        omission(further_operations, further_faults).into_iter().chain(steps.iter().map(line)).collect()
+    }
+
+    /// Returns the texts of the reasons that are no steps. A problem that repeats is there once.
+    pub fn conclusions(&self, reasons: &[Reason]) -> Vec<String> {
+        let texts = lines_of(reasons.iter().filter(|reason| !reason.is_fault()));
+        texts.iter().map(|lines| self.with_client_names(&lines.join("\n"))).collect()
+    }
+
+    /// Returns what is wrong in this run and not in its shrunk one, which keeps one failure: the first problem of
+    /// another kind, and the errors of functions that never succeeded.
+    pub fn failures_beyond(&self, shrunk: &Self) -> Vec<String> {
+        let problem = self.problems.iter().find(|problem| !shrunk.has_problem(&problem.kind));
+        let headline = problem.map(|problem| self.with_client_names(problem.headline_and_details().0));
+
+        let shown = OperationErrors::of(&shrunk.history);
+        let mut unserved = OperationErrors::of(&self.history);
+        unserved.retain(|function| {
+            let failed: usize = function.errors.iter().map(|error| error.count).sum();
+            failed == function.operations && shown.iter().all(|other| other.f != function.f)
+        });
+
+        headline.into_iter().chain(unserved.iter().map(ToString::to_string)).collect()
+    }
+
+    /// Gives each client one name in a text. Checkers know only processes, and nodes only addresses.
+    pub(crate) fn with_client_names(&self, text: &str) -> String {
+        let mut text = self.without_addresses_of_processes(text);
+
+        for (&process, name) in &self.client_names {
+            text = text.replace(&format!("{} (at ", Process::Client(process)), &format!("{name} (at "));
+        }
+        text
+    }
+
+    /// Shortens `` `add` from c7 `` to `` `add` ``, unless the steps call a client `c7`.
+    fn without_addresses_of_processes(&self, text: &str) -> String {
+        let mut pieces = text.split("` from ");
+        let mut shorter = pieces.next().unwrap_or_default().to_owned();
+
+        for piece in pieces {
+            let end = piece.find(|letter: char| !letter.is_alphanumeric()).unwrap_or(piece.len());
+            let (sender, rest) = piece.split_at(end);
+            let is_named = self.client_names.values().chain(&self.schedule.nodes).any(|name| name == sender);
+
+            shorter.extend(if is_client(sender) && !is_named { ["`", rest] } else { ["` from ", piece] });
+        }
+        shorter
+    }
+
+    /// Returns when the first problem occurred, or else when the history showed the failure.
+    fn time_of_failure(&self) -> u64 {
+        match self.problems.first() {
+            Some(problem) => nanos(problem.time.saturating_sub(self.history_start)),
+            None => *suspicion(self).0.end(),
+        }
+    }
+
+    /// Returns the operations that a checker blames and then the last ones, and the number of the others.
+    fn operation_steps(&self, until: u64, max: usize) -> (Vec<ToldStep>, usize) {
+        let history = &self.history;
+        let evidence = self.check_results.iter().flat_map(|(_, result)| &result.evidence().operations);
+        let blamed: BTreeSet<usize> = evidence
+            .filter_map(|index| history.position(*index))
+            .flat_map(|position| [position, history.other_half(position).unwrap_or(position)])
+            .collect();
+
+        let entries = history.outline().client_operations();
+        let mut invocations: Vec<_> =
+            entries.filter(|(_, entry)| entry.kind == Kind::Invoke && entry.time <= until).collect();
+        invocations.compact_sort_by_key(|(position, _)| Reverse((blamed.contains(position), *position)));
+
+        let step = |&(position, invocation): &(usize, &Operation)| {
+            let client = history.describe_process(invocation.process);
+            let outcome = self.outcome(invocation, history.completion(invocation).as_deref());
+            let text = format!("{client}: {}{} → {outcome}", invocation.f, value_of(invocation));
+            ToldStep { time: invocation.time, position, text }
+        };
+        (invocations.iter().take(max).map(step).collect(), invocations.len().saturating_sub(max))
+    }
+
+    /// Returns the last steps of faults, and the number of the others. Those of single messages are left out first.
+    fn fault_steps(&self, until: u64, max: usize) -> (Vec<ToldStep>, usize) {
+        let mut faults = self.faults.told(&self.history, &self.schedule.nodes);
+        faults.retain(|fault| fault.time <= until);
+        faults.compact_sort_by_key(|fault| !matches!(fault.subject, FaultSubject::Message(_)));
+
+        let further = faults.len().saturating_sub(max);
+        let last = faults.into_iter().skip(further);
+        (last.map(|it| ToldStep { time: it.time, position: it.position, text: it.text }).collect(), further)
+    }
+
+    /// `ok [0,3] after 20 ms`.
+    fn outcome(&self, invocation: &Operation, completion: Option<&Operation>) -> String {
+        let Some(completion) = completion else { return "not completed".to_owned() };
+        let took = format::time(completion.time.saturating_sub(invocation.time));
+
+        match completion.kind {
+            _ if completion.is_one_way() => "sent, one-way".to_owned(),
+            Kind::Ok if completion.value != invocation.value => {
+                format!("ok{} after {took}", value_of(completion))
+            }
+            Kind::Ok => format!("ok after {took}"),
+            kind => format!("{kind} after {took}: {}", self.error_in_brief(completion)),
+        }
+    }
+
+    fn error_in_brief(&self, completion: &Operation) -> String {
+        let mut error = OperationError::of(completion);
+
+        // The reply to a panic has its text, which the conclusion gives.
+        let mut failures = self.problems.iter().filter(|problem| problem.failed_node.is_some());
+        if failures.any(|problem| problem.text.contains(&error.text)) {
+            error.text.clear();
+        }
+        error.to_string().replace('\n', " ")
+    }
+}
+
+fn value_of(operation: &Operation) -> String {
+    if operation.value.is_null() { String::new() } else { format!(" {}", format::value(&operation.value)) }
+}
+
+/// Says what a list lacks, if anything.
+fn omission(operations: usize, faults: usize) -> Option<String> {
+    let counts = [(operations, "more operation"), (faults, "more fault event")].into_iter();
+    let lacking: Vec<String> =
+        counts.filter(|(count, _)| *count > 0).map(|(count, noun)| format::count(count, noun)).collect();
+
+    (!lacking.is_empty()).then(|| format!("(the report has {})", lacking.join(" and ")))
+}

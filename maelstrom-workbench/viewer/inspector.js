@@ -109,7 +109,7 @@ function summary() {
   const rate = perOperation ? `, ${perOperation.toFixed(1)} between nodes for each operation` : "";
   const bytes = report.bytes?.["per-op"];
   return [
-    `${plural(successful, "operation")} of ${report.operation_count} successful`,
+    `${plural(successful, "operation")} of ${report.operation_count.toLocaleString("en")} successful`,
     ...(report.file ? [] : [plural(all.total, "message") + rate]),
     ...(bytes ? [`${bytes.toFixed(0)} bytes between nodes for each operation`] : []),
     ...(reached ? [`half of the values had reached all nodes after ${duration(reached[1])}`] : []),

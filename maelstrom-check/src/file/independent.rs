@@ -79,7 +79,7 @@ fn kinds_of_anomalies(result: &CheckResult) -> BTreeSet<&str> {
             ("errors", Value::Object(by_kind)) => kinds.extend(by_kind.keys().map(String::as_str)),
             (name @ "errors", Value::List(_)) => kinds.extend([name]),
             (name @ ("lost-count" | "unexpected-count"), count) if count.as_i64() != Some(0) => {
-                kinds.extend([name])
+                kinds.extend([name]);
             }
             _ => {}
         }

@@ -3,7 +3,10 @@
 //! It is taken to be null, 0 or empty. If the history is invalid then, but its first reads suggest another start, it is checked
 //! again from there. Only what is wrong from that start too makes it invalid.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    cmp::Reverse,
+    collections::{BTreeMap, BTreeSet},
+};
 
 use super::shape::pair;
 use crate::{
@@ -30,8 +33,7 @@ pub(super) fn check_registers(
         return best;
     }
 
-    let failures = best.result().get("failures").and_then(Value::as_list).unwrap_or_default();
-    let failures: BTreeSet<&Value> = failures.iter().collect();
+    let failures: BTreeSet<&Value> = invalid_keys(&best).iter().collect();
     let keys = || sightings.iter().map(|it| it.key);
     let mut by_key: BTreeMap<_, _> =
         keys().filter(|key| !failures.contains(key)).map(|key| (key, &Value::Null)).collect();
@@ -57,7 +59,7 @@ pub(super) fn check_registers(
             let text = format!("the history is wrong if a register starts as null, but {seen}");
             return undecided(&result, text, sighting.success);
         }
-        if first_wrong(&result) > first_wrong(&best) {
+        if progress(&result) > progress(&best) {
             best = result.assume([format!("a register starts with what is first seen in it: {seen}")]);
         }
     }
@@ -109,8 +111,14 @@ fn undecided(result: &CheckResult, text: String, read: &Operation) -> CheckResul
         .prove(Evidence::of([read.index]))
 }
 
-fn first_wrong(result: &CheckResult) -> Option<usize> {
-    result.evidence().linearization_failure.as_ref().map(|failure| failure.index)
+/// Returns how much of an invalid history is right: up to which entry, and in all but how many keys.
+fn progress(result: &CheckResult) -> (Option<usize>, Reverse<usize>) {
+    let first_wrong = result.evidence().linearization_failure.as_ref().map(|failure| failure.index);
+    (first_wrong, Reverse(invalid_keys(result).len()))
+}
+
+fn invalid_keys(result: &CheckResult) -> &[Value] {
+    result.result().get("failures").and_then(Value::as_list).unwrap_or_default()
 }
 
 /// Returns the history of a set without these elements. `None` if they can't have been there all along: a read lacks one, or a

@@ -11,21 +11,21 @@ use crate::{Value, checker::CheckError, history::History, limits};
 /// The bytes that a checker takes beside the history, if all operations are wrong. They are measured, and rounded up.
 struct Cost {
     per_entry: usize,
-    per_byte_of_values: usize,
+    copies_of_values: usize,
     per_key: usize,
 }
 
 impl HistoryFile {
     /// Fails unless there is room to check a history of this shape.
     pub(super) fn check_room(&self, shape: Shape) -> Result<(), CheckError> {
-        let Cost { per_entry, per_byte_of_values, per_key } = Cost::of(shape);
+        let Cost { per_entry, copies_of_values, per_key } = Cost::of(shape);
         let whole = self.history.len() * limits::ENTRY + self.bytes_of_values;
 
         // The history of a key is a copy of the unpacked one. So is the history in the order of its times.
         let copies = 2 * usize::from(shape.is_split()) + usize::from(self.out_of_order.is_some());
         let parts = [
             (self.history.len(), per_entry),
-            (self.bytes_of_values, per_byte_of_values),
+            (self.bytes_of_values, copies_of_values),
             (count_keys(&self.history, shape), per_key),
             (whole, copies),
         ];
@@ -37,7 +37,7 @@ impl HistoryFile {
 
 impl Cost {
     fn of(shape: Shape) -> Self {
-        let (per_entry, per_byte_of_values) = match shape.object {
+        let (per_entry, copies_of_values) = match shape.object {
             // They look at one read at a time.
             Object::Set | Object::Bank => (200, 0),
             Object::Counter | Object::Generator => (150, 1),
@@ -49,9 +49,14 @@ impl Cost {
             Object::Queue => (250, 10),
         };
 
-        // Any other key has a result of its own.
-        let per_key = if shape.object == Object::Logs { 1_000 } else { 11_000 };
-        Self { per_entry, per_byte_of_values, per_key }
+        let per_key = match shape.object {
+            Object::Logs => 1_000,
+            // A counterexample for each of two first values.
+            Object::Register => 18_000,
+            // A result of its own.
+            _ => 11_000,
+        };
+        Self { per_entry, copies_of_values, per_key }
     }
 }
 

@@ -176,21 +176,23 @@ fn a_result_does_not_repeat_a_long_key_without_end() {
 #[test]
 fn times_out_of_order_are_refused_only_if_the_verdict_depends_on_them() {
     // By its times the read overlaps the write, by its lines it comes after it.
-    let judge = |read| {
+    let judge = |read, later| {
         let text = format!(
             "{{:time 10 :process 0 :type :invoke :f :write :value 1}}
              {{:time 40 :process 0 :type :ok :f :write :value 1}}
              {{:time 20 :process 1 :type :invoke :f :read}}
-             {{:time 50 :process 1 :type :ok :f :read :value {read}}}"
+             {{:time 50 :process 1 :type :ok :f :read :value {read}}}
+             {{:time 60 :process 1 :type :invoke :f :read}}
+             {{:time 70 :process 1 :type :ok :f :read :value {later}}}"
         );
         judge_text("lin-kv", &text)
     };
 
-    assert_eq!(judge("1"), "valid: \n");
-    assert!(judge("2").starts_with("invalid: "));
+    assert_eq!(judge("1", 1), "valid: \n");
+    assert!(judge("2", 2).starts_with("invalid: "));
     expect![[r#"
         unknown: h: line 3: the time goes back, and that matters: the history is invalid in the order of its entries, but valid in the order of their times; sort the entries by time, or remove the times
-    "#]].assert_eq(&judge("nil"));
+    "#]].assert_eq(&judge("nil", 1));
 }
 
 #[test]

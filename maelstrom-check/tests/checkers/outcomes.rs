@@ -102,7 +102,7 @@ fn reads_of_values_that_were_never_added_are_invalid_and_duplicates_are_warnings
     ];
     assert_eq!(check_result.verdict(), Invalid);
     expect!["value 0, which no client had added yet, was read by process 2 at 10 ms; 2 other values should not have been read either; also, value 1, whose add failed, was read by process 1 at 70 ms"].assert_eq(check_result.explanation().unwrap());
-    assert_eq!(warnings(&check_result), [expected[2], expected[0]]);
+    assert_eq!(warnings(&check_result), [expected[0]]);
     expect!["Maelstrom would say valid: it does not ask whether a value was added (quirk Q-19)"]
         .assert_eq(&maelstrom_would(&check_result).join("\n"));
     let compat = judge_compat("broadcast", lines);

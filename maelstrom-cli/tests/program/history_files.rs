@@ -83,8 +83,8 @@ fn a_register_starts_as_null_unless_its_first_value_is_given() {
     let history = "0 :invoke :read nil\n0 :ok :read 0\n0 :invoke :write 1\n0 :ok :write 1\n";
 
     let assumed = sandbox.run_with("check -", history);
-    assert_eq!(assumed.status, 1);
-    assert!(assumed.stderr.contains("\nassumed: a register starts as null"), "{}", assumed.stderr);
+    assert_eq!(assumed.status, 2);
+    assert!(assumed.stderr.contains("if a register starts as null"), "{}", assumed.stderr);
 
     let given = sandbox.run_with("check -w lin-kv --initial-value 0 -", history);
     assert_eq!((given.status, given.stderr.as_str()), (0, ""));

@@ -91,9 +91,9 @@ fn check(history: &History, elements: Elements<'_>, errors: Vec<Finding>, option
             let unexpected = errors.into_iter().map(|(Warning { text, count, .. }, evidence)| {
                 (text + &format::others(count - 1, "value", "should not have been read either"), evidence)
             });
-            let loss = (!lost.is_empty()).then(|| explain_lost(history, &lost));
+            let missing = (!lost.is_empty()).then(|| explain_lost(history, &lost));
 
-            let (text, evidence) = explain_all(unexpected.chain(loss)).expect("there is an anomaly");
+            let (text, evidence) = explain_all(unexpected.chain(missing)).expect("there is an anomaly");
             (Some(text), evidence)
         }
     };

@@ -141,19 +141,6 @@ impl Exploration {
         self
     }
 
-    /// Notes that a property was judged only in the traces whose scenarios have ended.
-    pub(crate) fn with_whole_scenarios_for(mut self, name: &str) -> Self {
-        if self.failure.is_none() {
-            self.warnings
-                .push(format!("\"{name}\" was not checked where a fault or an error cut a scenario short"));
-        }
-        self
-    }
-
-    pub(crate) fn is_replay(&self) -> bool {
-        matches!(self.mode, Mode::Replay)
-    }
-
     /// Notes that a signal has ended the search. A counterexample stands, unless it may be due to a step that was cut off.
     #[cfg(feature = "programs")]
     pub(crate) fn interrupted(mut self, has_cut_off_step: bool) -> Self {

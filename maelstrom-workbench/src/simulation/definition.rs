@@ -32,8 +32,6 @@ pub(super) struct TestDefinition {
     /// The loads in the node's types.
     pub(super) loads: Vec<Draw>,
     pub(super) properties: Vec<DeclaredProperty>,
-    /// The liveness properties that a model check has found to need the work of the scenarios.
-    pub(super) needing_scenarios: Vec<Arc<str>>,
     /// Creates the model for the model checker.
     pub(super) specification: Option<fn() -> Specification>,
     pub(super) fingerprint: Option<HashState>,
@@ -76,7 +74,6 @@ impl TestDefinition {
             scripts: Vec::new(),
             loads: Vec::new(),
             properties: Vec::new(),
-            needing_scenarios: Vec::new(),
             specification: None,
             fingerprint: None,
             roles,

@@ -176,7 +176,7 @@ impl TestDefinition {
 
     fn in_order(&self, order: &str) -> Exploration {
         match order.parse() {
-            Ok(trace) => self.with_fair_liveness(&|test| test.replay(&trace)),
+            Ok(trace) => self.replay(&trace),
             Err(error) => Exploration::unsupported(self.workload().name(), error),
         }
     }
@@ -287,15 +287,10 @@ impl TestDefinition {
             }
         };
 
-        let mut properties = self.checked_properties();
-        for property in &mut properties {
-            property.needs_scenarios = self.needing_scenarios.contains(&property.name);
-        }
-
         Setup {
             handlers,
             node_type: format!("`{}`", self.roles.own().versions[0].path),
-            properties,
+            properties: self.checked_properties(),
             fingerprint: self.fingerprint.clone(),
             ..setup
         }

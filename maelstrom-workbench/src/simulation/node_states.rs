@@ -64,7 +64,6 @@ impl DeclaredProperty {
             name: Arc::clone(&self.name),
             rule,
             sees_cluster: self.sight == Sight::Cluster,
-            needs_scenarios: false,
         }
     }
 }

@@ -5,41 +5,63 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::{TestDefinition, load};
 use crate::model_check::trace::Origin;
 
-/// A number with this many digits is likely meant to be unique.
-const DIGITS_OF_AN_ID: usize = 7;
+/// A number from here on is taken for a unique id, unless several seeds draw it.
+const LEAST_ID: u128 = 1_000_000;
 /// Of scripts that differ only in their ids, this many are searched. A node may choose a shard by an id.
 const SAMPLES_PER_SHAPE: usize = 3;
 
 impl TestDefinition {
     /// Leaves out the samples that repeat earlier ones.
-    pub(super) fn distinct_origins(&self, mut origins: Vec<Origin>) -> Vec<Origin> {
+    pub(super) fn distinct_origins(&self, origins: Vec<Origin>) -> Vec<Origin> {
         let Some(mut draw) = load::mixed(&self.loads).map(load::drawing) else { return origins };
         let nodes = self.test_spec().nodes_with_clients();
-        let mut by_shape: BTreeMap<Vec<String>, BTreeSet<Vec<String>>> = BTreeMap::new();
 
-        origins.retain(|origin| {
-            let Origin::Sample(sample) = origin else { return true };
+        let mut seeds_of_numbers: BTreeMap<u128, BTreeSet<u64>> = BTreeMap::new();
+        let mut all_scripts = vec![Vec::new(); origins.len()];
+        for (origin, scripts) in origins.iter().zip(&mut all_scripts) {
+            let Origin::Sample(sample) = origin else { continue };
 
-            let mut scripts = Vec::new();
             for (client, nodes) in sample.nodes_of_clients(&nodes).into_iter().enumerate() {
                 let mut random = sample.stream(client);
                 let calls: Vec<_> = nodes.iter().map(|node| (node.index(), draw(&mut random))).collect();
                 scripts.push(format!("{calls:?}"));
             }
+            for number in large_numbers(scripts) {
+                seeds_of_numbers.entry(number).or_default().insert(sample.seed);
+            }
 
             // It makes no difference which client has which script.
-            let mut shape: Vec<String> = scripts.iter().map(|script| without_ids(script)).collect();
-            shape.sort();
             scripts.sort();
+        }
 
-            let alike = by_shape.entry(shape).or_default();
-            alike.len() < SAMPLES_PER_SHAPE && alike.insert(scripts)
-        });
-        origins
+        let mut by_shape: BTreeMap<Vec<String>, BTreeSet<Vec<String>>> = BTreeMap::new();
+        let mut distinct = Vec::new();
+        for (origin, scripts) in origins.into_iter().zip(all_scripts) {
+            let mut ids = large_numbers(&scripts);
+            ids.retain(|number| seeds_of_numbers[number].len() == 1);
+
+            let alike = by_shape.entry(with_ranks(scripts.clone(), &ids)).or_default();
+            if alike.len() < SAMPLES_PER_SHAPE && alike.insert(scripts) {
+                distinct.push(origin);
+            }
+        }
+        distinct
     }
 }
 
-fn without_ids(script: &str) -> String {
-    let parts = script.split_inclusive(|letter: char| !letter.is_ascii_digit());
-    parts.filter(|part| part.len() <= DIGITS_OF_AN_ID).collect()
+fn large_numbers(scripts: &[String]) -> BTreeSet<u128> {
+    let digits = scripts.iter().flat_map(|script| script.split(|letter: char| !letter.is_ascii_digit()));
+    digits.filter_map(|digits| digits.parse().ok()).filter(|number| *number >= LEAST_ID).collect()
+}
+
+/// Replaces each id by its rank, since nodes may compare ids.
+fn with_ranks(mut scripts: Vec<String>, ids: &BTreeSet<u128>) -> Vec<String> {
+    for script in &mut scripts {
+        for (rank, id) in ids.iter().rev().enumerate() {
+            *script = script.replace(&id.to_string(), &format!("#{rank}"));
+        }
+    }
+
+    scripts.sort();
+    scripts
 }

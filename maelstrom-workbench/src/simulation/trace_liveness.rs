@@ -1,6 +1,6 @@
 //! Liveness properties that a trace can't judge, since it lacks what they wait for.
 //!
-//! A trace has any few operations of a load, or none, and a fault may cut its scenarios short. "A seat is sold" then fails for a
+//! A trace has any few operations of a load, or none, and need not have an upgrade. "A seat is sold" then fails for a
 //! correct node, too. The empty trace tells such a property from one like "all nodes agree".
 
 use std::sync::Arc;
@@ -13,29 +13,24 @@ use crate::{
 };
 
 impl TestDefinition {
-    /// Makes a search or a replay. If that has failed a property that its trace can't judge, it is made again without that demand.
+    /// Makes a search. If that has failed a property that its trace can't judge, it is made again without that property.
     pub(super) fn with_fair_liveness(&self, check: &dyn Fn(&Self) -> Exploration) -> Exploration {
         let result = check(self);
         let Some(failure) = &result.failure else { return result };
         let Some(ProblemKind::Liveness(name)) = failure.run.problems.first().map(|it| &it.kind) else {
             return result;
         };
-        let mut lenient = self.clone();
 
         let layout = self.layout();
         let has_optional_work =
             !self.has_no_load() || layout.has_upgrades() || !layout.spare_nodes.is_empty();
-        if has_optional_work && !result.is_replay() && self.clone().fails_empty_trace(name, failure) {
-            lenient.properties.retain(|property| property.when != When::Eventually || property.name != *name);
-            return lenient.with_fair_liveness(check).without_liveness_property(name);
+        if !has_optional_work || !self.clone().fails_empty_trace(name, failure) {
+            return result;
         }
 
-        let is_open = !self.scripts.is_empty() && !self.needing_scenarios.contains(name);
-        if is_open && (Self { scripts: Vec::new(), ..self.clone() }).fails_empty_trace(name, failure) {
-            lenient.needing_scenarios.push(Arc::clone(name));
-            return lenient.with_fair_liveness(check).with_whole_scenarios_for(name);
-        }
-        result
+        let mut others = self.clone();
+        others.properties.retain(|property| property.when != When::Eventually || property.name != *name);
+        others.with_fair_liveness(check).without_liveness_property(name)
     }
 
     /// Whether this property alone fails without the steps of a counterexample. Replicas never need an operation to converge.

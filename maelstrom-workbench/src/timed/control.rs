@@ -5,7 +5,7 @@
 
 use std::{collections::BTreeSet, time::Duration};
 
-use super::config::RunConfig;
+use super::config::{RunConfig, RunLimits};
 use crate::harness::{
     nemesis::{FaultStep, NodeChange},
     record::{Problem, ProblemKind, RunRecord},
@@ -88,7 +88,11 @@ impl ControlRuns<'_> {
         let only_properties = Some(kind.property().map(str::to_owned).into_iter().collect());
 
         let time_limit = self.config.time_limit.max(schedule.length());
-        let replay = RunConfig { time_limit, ..self.config.replaying(schedule) };
+
+        // It has up to two loads and two recoveries.
+        let limits =
+            RunLimits { messages: self.config.limits.messages.saturating_mul(3), ..self.config.limits };
+        let replay = RunConfig { time_limit, limits, ..self.config.replaying(schedule) };
         let control =
             (self.rerun)(RunConfig { seed, only_properties, journal: false, quick_checks: true, ..replay })?;
         control.problems.iter().find(|problem| problem.kind == *kind).map(|problem| problem.time)

@@ -135,21 +135,50 @@ fn a_liveness_property_may_panic_until_the_end() {
 }
 
 #[test]
-fn a_scenario_that_is_cut_short_fails_only_properties_that_do_not_need_it() {
+fn liveness_is_not_judged_of_a_scenario_that_is_cut_short() {
     let test = sets().scenario(async |cluster| {
         cluster.client("n0").add(1).await?;
         Ok(cluster.client("n1").add(2).await?)
     });
-    let test = test.eventually("both spread", |nodes| nodes.iter().all(|node| node.values.len() == 2));
+    let test = test.eventually("both or none", |nodes| nodes[0].values.len() != 1);
     let kill = Bounds::default().kills(1);
 
-    assert_verdict(&test.every_order(kill), Verdict::Valid, "\"both spread\" was not checked where a fault");
-    assert_fails(
-        &test.clone().eventually("both or none", |nodes| nodes[0].values.len() != 1),
-        kill,
-        "both or none",
-    );
+    assert_verdict(&test.every_order(kill), Verdict::Unknown, "\"both or none\" was not judged where");
     assert_fails(&test.eventually("it is counted", |nodes| nodes[0].additions == 1), kill, "it is counted");
+}
+
+#[test]
+fn a_scenario_that_ignores_an_error_is_not_cut_short() {
+    let test = sets().scenario(async |cluster| {
+        let _ = cluster.client("n0").add(1).await;
+        Ok(())
+    });
+
+    assert_fails(
+        &test.eventually("it is added", |nodes| nodes[0].values.len() == 1),
+        Bounds::default().kills(1),
+        "it is added",
+    );
+}
+
+#[test]
+fn a_liveness_property_that_panics_without_operations_needs_the_load() {
+    let test = sets().load(|node, _| node.add(1).into());
+    let test = test.eventually("one", |nodes| *nodes[0].values.first().unwrap() == 1);
+
+    assert_verdict(
+        &test.every_order(Bounds::default().operations(1)),
+        Verdict::Unknown,
+        "\"one\" was not checked",
+    );
+}
+
+#[test]
+fn large_constants_are_not_taken_for_ids() {
+    let test = sets().nodes(1).load(|node, random| node.add(u64::MAX - random.below(8)).into());
+    let result = test.always("true", |_| true).every_order(Bounds::default().operations(1));
+
+    assert_verdict(&result, Verdict::Valid, " 8 random client scripts");
 }
 
 #[test]

@@ -55,8 +55,6 @@ pub(crate) struct Property {
     pub(crate) rule: Rule,
     /// Whether it uses more than the states of the nodes that are up.
     pub(crate) sees_cluster: bool,
-    /// Whether it is a liveness property that holds only once the scenarios have done their work.
-    pub(crate) needs_scenarios: bool,
 }
 
 /// Evaluates the properties of a test in the scenes that a scheduler shows it.
@@ -175,31 +173,35 @@ impl Monitor {
     }
 
     /// Evaluates the liveness properties alone, for a scheduler whose observations are not those of one run.
+    ///
+    /// If a scenario was cut short, a property may be waiting for the rest of it. Then its name is returned, and is no violation.
+    /// Replicas have to converge after any operations.
     pub(crate) fn check_liveness(
         &mut self,
         scene: &Scene<'_>,
         memories: &[Memory],
         is_scenario_cut_short: bool,
-    ) -> Result<(), PropertyViolation> {
-        for (watched, memory) in self.watched.iter_mut().zip(memories) {
-            if is_scenario_cut_short && watched.property.needs_scenarios {
-                continue;
-            }
+    ) -> Result<Option<Arc<str>>, PropertyViolation> {
+        let mut unjudged = None;
 
+        for (watched, memory) in self.watched.iter_mut().zip(memories) {
             if watched.is_convergence() {
                 watched.compare(scene, memory, Moment::EndOfTrace, true)?;
                 watched.lapse.take().map_or(Ok(()), Err)?;
-            } else if watched.property.when == When::Eventually
-                && watched.evaluate(scene, &memory.clone(), Moment::EndOfTrace)? == Some(false)
-            {
-                let kind = ViolationKind::Liveness { since: None };
-                return Err(watched
-                    .property
-                    .violation(kind, Moment::EndOfTrace)
-                    .showing(watched.values.take()));
+            } else if watched.property.when == When::Eventually {
+                match watched.evaluate(scene, &memory.clone(), Moment::EndOfTrace) {
+                    Ok(Some(true) | None) => {}
+                    _ if is_scenario_cut_short => unjudged = Some(Arc::clone(&watched.property.name)),
+                    Err(panic) => return Err(panic),
+                    Ok(Some(false)) => {
+                        let kind = ViolationKind::Liveness { since: None };
+                        let violation = watched.property.violation(kind, Moment::EndOfTrace);
+                        return Err(violation.showing(watched.values.take()));
+                    }
+                }
             }
         }
-        Ok(())
+        Ok(unjudged)
     }
 
     /// Returns the names of the reachability properties that have held.
@@ -298,7 +300,13 @@ impl Property {
         if !unseen.is_empty() && (!moment.is_step() || self.when == When::Sometimes) {
             return Ok(None);
         }
-        Err(self.violation(ViolationKind::Panic { location: location.into(), message, unseen }, moment))
+        let kind = ViolationKind::Panic {
+            when: self.when,
+            location: location.into(),
+            message: message.into(),
+            unseen,
+        };
+        Err(self.violation(kind, moment))
     }
 
     fn violation(&self, kind: ViolationKind, moment: Moment<'_>) -> PropertyViolation {

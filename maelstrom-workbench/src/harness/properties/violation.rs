@@ -2,6 +2,7 @@
 
 use std::{error::Error, fmt, sync::Arc, time::Duration};
 
+use super::When;
 use crate::{
     base::layout::NodeChange,
     harness::{
@@ -65,8 +66,9 @@ pub(super) enum ViolationKind {
     /// With the messages that go on.
     Traffic(String),
     Panic {
+        when: When,
         location: Box<str>,
-        message: String,
+        message: Box<str>,
         /// The members that were not among the states that it got.
         unseen: Vec<String>,
     },
@@ -98,7 +100,9 @@ impl PropertyViolation {
         let name = Arc::clone(&self.name);
 
         match self.kind {
-            ViolationKind::Liveness { .. } | ViolationKind::Divergence(_) => ProblemKind::Liveness(name),
+            ViolationKind::Liveness { .. }
+            | ViolationKind::Divergence(_)
+            | ViolationKind::Panic { when: When::Eventually, .. } => ProblemKind::Liveness(name),
             ViolationKind::Traffic(_) => ProblemKind::Traffic,
             _ => ProblemKind::Property(name),
         }
@@ -150,10 +154,10 @@ impl PropertyViolation {
 
         match &self.kind {
             ViolationKind::Invariant => format!("the invariant \"{name}\" is violated after {after}"),
-            ViolationKind::Panic { location, message, unseen } if unseen.is_empty() => {
+            ViolationKind::Panic { location, message, unseen, .. } if unseen.is_empty() => {
                 format!("\"{name}\" panicked at {location}, after {after}: {message}")
             }
-            ViolationKind::Panic { location, message, unseen } => {
+            ViolationKind::Panic { location, message, unseen, .. } => {
                 let unseen = with_was(unseen);
                 format!("\"{name}\" panicked at {location}, after {after}, while {unseen} not up: {message}")
             }

@@ -60,6 +60,7 @@ use crate::{
 const UNSCRIPTED_CLIENTS: usize = 20;
 
 /// The tables to which the ids in a [`State`] refer. They grow as transitions are taken.
+#[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 pub(crate) struct StateSpace {
     pub(crate) setup: Rc<Setup>,
     /// That of the current scripts.

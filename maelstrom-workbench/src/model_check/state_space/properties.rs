@@ -169,9 +169,18 @@ impl StateSpace {
 
         let is_cut_short = self.histories.is_scenario_cut_short(state.history, state.budget.is_disturbed);
         let mut past = self.pasts.all[state.past.index()].clone();
-        self.evaluate(state, &mut past, None, |monitor, scene, memories| {
+        let unjudged = self.evaluate(state, &mut past, None, |monitor, scene, memories| {
             monitor.check_liveness(scene, memories, is_cut_short)
-        })
+        })?;
+
+        if let Some(name) = unjudged.filter(|_| self.missing_evidence.is_none()) {
+            let reason = format!(
+                "\"{name}\" was not judged where an error cuts a scenario short: let the scenario retry or ignore the error. \
+                 The property does not hold"
+            );
+            self.missing_evidence = Some(reason.into());
+        }
+        Ok(())
     }
 
     /// Returns the warnings about properties that had nothing to check in any state so far.
@@ -234,13 +243,13 @@ impl StateSpace {
     }
 
     /// Calls `check` with the scene of a state, in which a fault may have just hit a node.
-    fn evaluate(
+    fn evaluate<T>(
         &mut self,
         state: &State,
         past: &mut Past,
         fault: Option<&NodeFault>,
-        check: impl FnOnce(&mut Monitor, &Scene<'_>, &mut [Memory]) -> Result<(), PropertyViolation>,
-    ) -> Result<(), Defect> {
+        check: impl FnOnce(&mut Monitor, &Scene<'_>, &mut [Memory]) -> Result<T, PropertyViolation>,
+    ) -> Result<T, Defect> {
         let roster = self.rosters.get(state.roster);
         let empty = Snapshot::default();
         let mut members = Vec::new();

@@ -6,7 +6,7 @@ use super::Attempt;
 use crate::{
     harness::{
         checker::CheckResult,
-        record::{ProblemKind, RunRecord},
+        record::{Problem, ProblemKind, RunRecord},
         schedule::Schedule,
     },
     timed::{config::RunConfig, control::ControlRuns},
@@ -15,7 +15,7 @@ use crate::{
 pub(super) struct Excuse {
     /// What has failed, for people.
     pub(super) expectation: String,
-    /// Whether the search can no longer be valid: a run has violated an invariant, and no control run can tell whose fault that is.
+    /// Whether the search can no longer be valid: no control run has shown that the load is the cause.
     pub(super) is_doubtful: bool,
 }
 
@@ -36,9 +36,20 @@ impl Excuse {
         let mut controls = ControlRuns { run, config: given, rerun };
 
         let is_overloaded = varied.tolerance().exceeds_load(&given.tolerance(), &run.schedule);
-        let counted = run.problems.iter().position(|problem| {
-            !problem.kind.is_of_test() || !is_overloaded && !controls.lacks_load(&problem.kind, own_load)
-        });
+        let mut counted = None;
+        let mut doubtful = None;
+
+        for (position, Problem { kind, .. }) in run.problems.iter().enumerate() {
+            let lacks_load = kind.is_of_test() && controls.lacks_load(kind, own_load);
+            let is_explained =
+                lacks_load && kind.is_lack_of_progress() || matches!(kind, ProblemKind::Limit(_));
+
+            if !(lacks_load || is_overloaded && kind.is_of_test()) {
+                counted.get_or_insert(position);
+            } else if !is_explained {
+                doubtful.get_or_insert(position);
+            }
+        }
         error.map_or(Ok(()), Err)?;
 
         if let Some(counted) = counted {
@@ -46,7 +57,7 @@ impl Excuse {
             return Ok(None);
         }
 
-        let problem = std::mem::take(&mut run.problems).remove(0);
+        let problem = std::mem::take(&mut run.problems).remove(doubtful.unwrap_or(0));
         let advice = if is_overloaded {
             "the run had more operations than the test's own. If that is no excuse, raise `rate` or `time_limit`"
         } else {
@@ -58,7 +69,7 @@ impl Excuse {
         let name = problem.kind.property().map(|name| format!("\"{name}\""));
         Ok(Some(Self {
             expectation: name.unwrap_or_else(|| "a scenario or a limit".to_owned()),
-            is_doubtful: matches!(problem.kind, ProblemKind::Property(_)),
+            is_doubtful: doubtful.is_some(),
         }))
     }
 }

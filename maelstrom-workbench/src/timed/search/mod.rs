@@ -91,7 +91,7 @@ struct Findings {
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Rank {
     Failure,
-    /// An invariant was violated, perhaps because of the load.
+    /// It has failed, perhaps because of the load.
     Doubtful,
     ValidAsGiven,
     /// Its warning would be wrong if another run has these operations.

@@ -10,13 +10,20 @@
 pub use crate::file::times::places;
 pub use crate::{
     checker::{
+        answer::Answer,
         availability::needs_all_operations,
         compact::{CompactCollect, CompactSort},
         format, model, quantile,
         receiver::{Receiver, check_receiver},
         result::Cause,
     },
-    history::{Outline, moment::Moment, operation::ONE_WAY, version},
+    history::{
+        Outline,
+        moment::Moment,
+        operation::ONE_WAY,
+        senders::{sender_of, set_sender},
+        version,
+    },
     rule::{
         self,
         tally::{Asked, Outcome, Outcomes, Tally},

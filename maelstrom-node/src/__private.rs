@@ -26,8 +26,12 @@ pub use crate::{
     driver::run_intercepted,
     engine::{
         DeclaredHandler, Interception, NodeThread, RuntimeHashes, StateHash, StatusWatch, StepUses,
-        Surroundings, UnrunHandlers, any_engine::AnyEngine, cluster_startup::startup_time,
-        interception::NodeThreads, observation::skip_backoffs,
+        Surroundings, UnrunHandlers,
+        any_engine::AnyEngine,
+        cluster_startup::startup_time,
+        inspection::{Circumstance, awaits_reply, has_read_sender, read_circumstance, restore, stored},
+        interception::NodeThreads,
+        observation::skip_backoffs,
     },
     logging::{is_silenced, panic_sites::PanicSites},
 };

@@ -50,9 +50,9 @@ pub(crate) use kafka::has_unrecorded_polls;
 pub use linearizability::lin_kv::check_lin_kv;
 #[doc(hidden)]
 pub use linearizability::model;
-pub(crate) use linearizability::receiver;
 #[cfg(feature = "edn")]
 pub(crate) use linearizability::{SingleObject, check_recorded_registers};
+pub(crate) use linearizability::{answer, receiver};
 #[cfg(feature = "edn")]
 pub(crate) use queue::check_queue;
 pub(crate) use result::Cause;

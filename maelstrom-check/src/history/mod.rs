@@ -8,6 +8,7 @@ pub(crate) mod moment;
 pub(crate) mod operation;
 mod outline;
 mod packed;
+pub(crate) mod senders;
 pub(crate) mod simple_lines;
 #[doc(hidden)]
 pub mod version;
@@ -48,6 +49,8 @@ pub struct History {
     open: HashMap<Process, usize>,
     /// The name of the node that each client talks to, if known.
     nodes: Vec<String>,
+    /// The address from which each process sends, if known.
+    senders: HashMap<Process, String>,
     /// Set while it is checked as a file.
     places: Option<Arc<Places>>,
 }

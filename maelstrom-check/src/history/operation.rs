@@ -26,7 +26,8 @@ pub struct Operation {
     pub value: Value,
     /// Whether it belongs to the final phase, in which clients read the final state (`final?`).
     pub is_final: bool,
-    /// Why it did not succeed: the name of the error, or `[name, text]`. For a reply that is malformed,
+    /// Why it did not succeed: the name of the error, `[name, text]`, or for a typed call `[name, text, data]`.
+    /// For a reply that is malformed,
     /// `["malformed-reply", reason, body]`.
     pub error: Option<Value>,
     /// Other fields by name, such as `seek-to-beginning?`.

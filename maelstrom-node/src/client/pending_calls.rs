@@ -55,6 +55,10 @@ impl PendingCalls {
         }
     }
 
+    pub(crate) fn contains(&self, msg_id: u64) -> bool {
+        self.calls.borrow().contains_key(&msg_id)
+    }
+
     pub(crate) fn len(&self) -> usize {
         self.calls.borrow().len()
     }

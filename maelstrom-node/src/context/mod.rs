@@ -27,7 +27,12 @@ pub use self::{
     timers::{Every, Timer},
 };
 use crate::{
-    any_node::shared_state, engine::Runtime, node::Node, part::NodeState, storage::Storage, wire::NodeId,
+    any_node::shared_state,
+    engine::{Runtime, inspection::Circumstance},
+    node::Node,
+    part::NodeState,
+    storage::Storage,
+    wire::NodeId,
 };
 
 /// A handler's access to its node: identity, clock, random generator, storage, and everything that can be sent.
@@ -52,6 +57,11 @@ impl<N: Node> Context<N> {
         self.any.runtime()
     }
 
+    fn reading(&self, circumstance: Circumstance) -> &Runtime {
+        self.runtime().read_circumstance.set(Some(circumstance));
+        self.runtime()
+    }
+
     /// Puts the state of this part into its cell, where its tasks find it.
     pub(crate) fn keep_state(&self, state: N::State) -> Rc<<N::State as NodeState<N>>::Cell> {
         self.any.shared.state.replace(shared_state::<N>(&state));
@@ -63,17 +73,19 @@ impl<N: Node> Context<N> {
 
     /// Returns the name of this node.
     pub fn id(&self) -> &NodeId {
-        &self.runtime().identity().id
+        &self.reading(Circumstance::Names).identity().id
     }
 
     /// Returns the names of all nodes of the cluster, including this one, in the order of the `init` message.
     pub fn node_ids(&self) -> &[NodeId] {
-        &self.runtime().identity().node_ids
+        &self.reading(Circumstance::Names).identity().node_ids
     }
 
     /// Returns the names of the other nodes.
     pub fn others(&self) -> impl Iterator<Item = &NodeId> + Clone {
-        self.node_ids().iter().filter(|id| *id != self.id())
+        // A model may ask: a single node has no others, whatever its name.
+        let identity = self.runtime().identity();
+        identity.node_ids.iter().filter(|id| **id != identity.id)
     }
 
     /// Returns the names of the nodes with this [role](NodeId::role), in order: `store0`, `store1`, … for `"store"`.
@@ -98,12 +110,13 @@ impl<N: Node> Context<N> {
 
     /// Returns the sender of the message being handled. For a timer or an event, that is the node itself.
     pub fn sender(&self) -> &NodeId {
+        self.runtime().has_read_sender.set(true);
         &self.any.sender
     }
 
     /// Returns the time since the node was started. It does not change while a handler runs, up to its next `.await`.
     pub fn now(&self) -> Duration {
-        let now = self.runtime().now();
+        let now = self.reading(Circumstance::Clock).now();
         if let Some(fingerprints) = self.runtime().fingerprints() {
             fingerprints.time_read(now);
         }
@@ -113,7 +126,7 @@ impl<N: Node> Context<N> {
     /// Returns the time since the Unix epoch by the node's wall clock, which may be wrong in a simulation. It does not
     /// change while a handler runs, up to its next `.await`.
     pub fn unix_time(&self) -> Duration {
-        let time = self.runtime().unix_time();
+        let time = self.reading(Circumstance::Clock).unix_time();
         if let Some(fingerprints) = self.runtime().fingerprints() {
             fingerprints.clock_read(time);
         }
@@ -131,7 +144,7 @@ impl<N: Node> Context<N> {
     /// }
     /// ```
     pub fn rng(&self) -> Rng<'_> {
-        Rng(self.runtime())
+        Rng(self.reading(Circumstance::Chance))
     }
 
     /// Returns a new ULID: 48 bits of time and 80 random bits. It is unique without coordination, and sorted by time.

@@ -218,6 +218,11 @@ impl AnyEngine {
         }
     }
 
+    /// Whether messages wait for the cluster to be up.
+    pub fn holds_messages(&self) -> bool {
+        self.runtime().startup.deadline().is_some()
+    }
+
     pub fn outcome(&self) -> Option<&Result<()>> {
         self.outcome.as_ref()
     }

@@ -7,6 +7,7 @@
 // `interception.rs` runs the steps of a node through an `Interceptor`, and `observation.rs` tells the model checker what they
 // have used. `status.rs` asks a node for its status. `coverage.rs` lists the handlers that a node declares.
 // `links.rs` sends and receives reliable messages. `embedded.rs` drives tokio within a node.
+// `inspection.rs` serves the models and clients of tests.
 
 #[allow(missing_docs, reason = "its methods are documented with those of `Engine`")]
 pub(crate) mod any_engine;
@@ -18,6 +19,7 @@ pub(crate) mod embedded;
 pub(crate) mod event_fields;
 mod fingerprint;
 mod input;
+pub(crate) mod inspection;
 pub(crate) mod interception;
 mod lifecycle;
 mod links;

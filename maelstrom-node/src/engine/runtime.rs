@@ -18,6 +18,7 @@ use super::{
     backlog::Backlog,
     cluster_startup::ClusterStartup,
     fingerprint::Fingerprints,
+    inspection::Circumstance,
     links::Links,
     options::{HandlerObserver, LogSink, Waker},
     output::{Ids, MAX_KEPT_BYTES, complete_body},
@@ -49,7 +50,7 @@ pub(crate) struct Runtime {
     pub(crate) call_timeout: Duration,
     pub(super) startup: ClusterStartup,
     /// The stored data, including what `output` has of it.
-    stored: RefCell<Snapshot>,
+    pub(super) stored: RefCell<Snapshot>,
     /// The path of the file that has it, for errors.
     storage_file: Option<String>,
     pub(crate) waker: Waker,
@@ -77,6 +78,9 @@ pub(crate) struct Runtime {
     pub(crate) parts: RefCell<Vec<Weak<Shared>>>,
     /// Whether an injector was ever made. Most nodes have none, and need not take a lock in each step.
     pub(crate) uses_injectors: Cell<bool>,
+    /// What handlers have read, which decides whether the node can be a model.
+    pub(crate) read_circumstance: Cell<Option<Circumstance>>,
+    pub(crate) has_read_sender: Cell<bool>,
     /// Only engines that look for equal states have them.
     fingerprints: Option<Rc<Fingerprints>>,
     /// Only the engines of a randomized search have them.
@@ -126,6 +130,8 @@ impl Runtime {
             polls: Cell::default(),
             parts: RefCell::default(),
             unrun_handlers: options.unrun_handlers,
+            read_circumstance: Cell::new(None),
+            has_read_sender: Cell::new(false),
             uses_injectors: Cell::new(false),
             fingerprints: options.fingerprints.map(|are_replies_duplicated| {
                 Rc::new(Fingerprints::new(are_replies_duplicated, options.seed))

@@ -42,6 +42,11 @@ pub(crate) trait SimulatedNode {
         None
     }
 
+    /// See [`AnyEngine::holds_messages`]. A program does not tell.
+    fn holds_messages(&self) -> bool {
+        false
+    }
+
     /// Whether it keeps threads, of which this process has too many.
     fn is_short_of_threads(&self) -> bool {
         false
@@ -100,6 +105,10 @@ impl SimulatedNode for AnyEngine {
 
     fn state(&self) -> Option<&dyn Any> {
         self.node()
+    }
+
+    fn holds_messages(&self) -> bool {
+        Self::holds_messages(self)
     }
 
     fn is_short_of_threads(&self) -> bool {

@@ -3,7 +3,7 @@
 //! An operation is either one of a workload, which writes its request and reads its reply, or a *call* in the
 //! node's own types, whose values are the fields of its messages.
 
-use super::reply::{ErrorClass, ErrorReply, type_of};
+use super::reply::{ErrorClass, ErrorReply, answer_of, type_of};
 use crate::{
     Difference, Value,
     base::history::{Kind, MALFORMED_REPLY, NO_REPLY, Operation, declared_fields},
@@ -62,10 +62,15 @@ impl Invocation {
 impl Completion {
     /// Returns the completion of a call, given the body of its reply.
     pub(crate) fn of_call(reply: Value) -> Self {
-        match ErrorReply::of(&reply) {
-            Some(error) => Self::of_error(error),
-            None => Self::Ok(declared_fields(reply)),
+        let Some(error) = ErrorReply::of(&reply) else { return Self::Ok(declared_fields(reply)) };
+        let mut completion = Self::of_error(error);
+
+        if let Self::Fail { error: Value::List(parts) } | Self::Info { error: Some(Value::List(parts)) } =
+            &mut completion
+        {
+            parts.extend(Some(answer_of(reply).data).filter(|data| !data.is_null()));
         }
+        completion
     }
 
     pub(crate) fn kind(&self) -> Kind {

@@ -53,6 +53,11 @@ impl Recorder<'_> {
         index
     }
 
+    /// Records the address from which a process sends.
+    pub(crate) fn sender(&mut self, process: u64, address: &str) {
+        maelstrom_check::__private::set_sender(&mut self.run.history, Process::Client(process), address);
+    }
+
     /// Records the completion of an operation. Unless it succeeded, it keeps the value of its invocation.
     pub(crate) fn complete(&mut self, process: u64, op: &Op, completion: Completion, further: Further) {
         let kind = completion.kind();

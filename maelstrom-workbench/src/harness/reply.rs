@@ -1,11 +1,11 @@
 //! The meaning of a reply: a success, or one of three classes of errors.
 
 use maelstrom::ErrorCode;
-use maelstrom_check::__private::model::is_error_about_state;
+use maelstrom_check::__private::{Answer, model::is_error_about_state};
 use serde::Deserialize;
 
 use super::envelope::usual_body;
-use crate::Value;
+use crate::{Value, base::history::declared_fields};
 
 /// What an error says about its operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -56,6 +56,19 @@ impl<'b> ErrorReply<'b> {
     pub(crate) fn to_recorded(self) -> Value {
         Value::List(vec![self.code.name().into(), self.text.clone()])
     }
+}
+
+/// Returns what is compared of the body of a reply to a call.
+pub(crate) fn answer_of(mut body: Value) -> Answer {
+    let code = ErrorReply::of(&body).map(|error| error.code);
+
+    if let (Some(code), Value::Object(fields)) = (code, &mut body) {
+        fields.remove("text");
+        if !matches!(code, ErrorCode::Other(0..)) {
+            fields.remove("code");
+        }
+    }
+    Answer { error: code.map(ErrorCode::name), data: declared_fields(body) }
 }
 
 /// Returns the body of a message, or `None` if the line is no message.

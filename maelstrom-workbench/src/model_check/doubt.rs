@@ -27,6 +27,8 @@ pub(crate) enum Doubt {
     StarvedProperty { property: String },
     /// The model specifies nothing for a call.
     UnhandledByModel { call: Op, reply: Option<Value> },
+    /// The model does what no specification may. The text says what.
+    UnfitModel(String),
     /// A call lacks the field by which operations are independent.
     MissingKey { f: String, field: String },
     /// No operation of this function was served in any history.
@@ -133,7 +135,7 @@ impl fmt::Display for Doubt {
             Self::SilentNode { node } => {
                 write!(out, "{node} replied to no request in any trace. Does it need `timers`?")
             }
-            Self::UnservingNodes(text) => out.write_str(text),
+            Self::UnservingNodes(text) | Self::UnfitModel(text) => out.write_str(text),
             #[cfg(feature = "programs")]
             Self::Interrupted => out.write_str("the orders that it had not tried may fail"),
             Self::Limit(limit) => limit.fmt(out),

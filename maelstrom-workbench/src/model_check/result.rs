@@ -48,7 +48,7 @@ pub struct Exploration {
     pub(super) hint: Option<String>,
     pub(super) doubt: Option<Doubt>,
     /// What makes a valid result say little.
-    pub(super) warnings: Vec<String>,
+    pub(crate) warnings: Vec<String>,
     /// `None` for a replay, and with a counterexample.
     pub(super) coverage: Option<Coverage>,
     /// The options of the test that only timed runs use.

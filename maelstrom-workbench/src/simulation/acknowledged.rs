@@ -4,6 +4,7 @@ use std::{any::type_name, fmt};
 
 use serde::de::DeserializeOwned;
 
+use super::names::{Lookups, Named};
 use crate::{
     Value,
     base::history::{Kind, Operation, Process},
@@ -19,15 +20,20 @@ pub struct Acknowledged<'c> {
     run: &'c RunRecord,
     /// The position of its completion.
     position: usize,
+    lookups: &'c Lookups,
 }
 
 impl<'c> Acknowledged<'c> {
     /// Returns those of a run with this function.
-    pub(super) fn all(run: &'c RunRecord, f: &'c str) -> impl DoubleEndedIterator<Item = Self> + Clone {
+    pub(super) fn all(
+        run: &'c RunRecord,
+        f: &'c str,
+        lookups: &'c Lookups,
+    ) -> impl DoubleEndedIterator<Item = Self> + Clone {
         let entries = run.history.outline().operations().iter().enumerate();
         let successes = entries.filter(move |(_, entry)| entry.kind == Kind::Ok && entry.f == f);
 
-        successes.map(move |(position, _)| Self { run, position })
+        successes.map(move |(position, _)| Self { run, position, lookups })
     }
 
     /// The name of the node that was asked.
@@ -61,7 +67,7 @@ impl<'c> Acknowledged<'c> {
     /// If that is no `T`. A field that is missing is `None` as an `Option`.
     #[track_caller]
     pub fn request_field<T: DeserializeOwned>(self, name: &str) -> T {
-        read_field(&self.invocation().value, name)
+        self.read_field(Named::RequestField, &self.invocation().value, name)
     }
 
     /// Returns a field of its [reply](Self::reply).
@@ -70,7 +76,19 @@ impl<'c> Acknowledged<'c> {
     /// If that is no `T`. A field that is missing is `None` as an `Option`.
     #[track_caller]
     pub fn reply_field<T: DeserializeOwned>(self, name: &str) -> T {
-        read_field(&self.run.history.entry(self.position).value, name)
+        self.read_field(Named::ReplyField, &self.run.history.entry(self.position).value, name)
+    }
+
+    #[track_caller]
+    fn read_field<T: DeserializeOwned>(self, named: Named, value: &Value, name: &str) -> T {
+        let field = value.get(name);
+        self.lookups.note(named, name, field.is_some());
+        if let Some(field) = field {
+            return read(field);
+        }
+
+        let Ok(none) = serde_json::from_str("null") else { panic!("{value} has no field `{name}`") };
+        none
     }
 
     fn invocation(self) -> &'c Operation {
@@ -95,14 +113,4 @@ fn read<T: DeserializeOwned>(value: &Value) -> T {
         Ok(read) => read,
         Err(error) => panic!("{value} is no `{}`: {error}", type_name::<T>()),
     }
-}
-
-#[track_caller]
-fn read_field<T: DeserializeOwned>(value: &Value, name: &str) -> T {
-    if let Some(field) = value.get(name) {
-        return read(field);
-    }
-
-    let Ok(none) = serde_json::from_str("null") else { panic!("{value} has no field `{name}`") };
-    none
 }

@@ -8,7 +8,11 @@ use maelstrom::{
 };
 use serde::de::DeserializeOwned;
 
-use super::{acknowledged::Acknowledged, roles::short_type_name};
+use super::{
+    acknowledged::Acknowledged,
+    names::{Lookups, Named},
+    roles::short_type_name,
+};
 use crate::{
     base::layout::role_of,
     harness::properties::{Condition, Member, Memory, Scene},
@@ -21,6 +25,7 @@ pub struct ClusterView<'c> {
     pub(super) memory: &'c Memory,
     /// Those of all roles and versions.
     pub(super) types: &'c [TypeId],
+    pub(super) lookups: &'c Lookups,
 }
 
 /// A member of a cluster, which is up, down or starting.
@@ -28,12 +33,17 @@ pub struct ClusterView<'c> {
 pub struct NodeView<'c> {
     member: &'c Member<'c>,
     types: &'c [TypeId],
+    lookups: &'c Lookups,
 }
 
 impl<'c> ClusterView<'c> {
     /// Returns the members, of every role and version, in their order. Nodes that have not joined, or have left, are none.
     pub fn nodes(self) -> impl ExactSizeIterator<Item = NodeView<'c>> + Clone {
-        self.scene.members.iter().map(move |member| NodeView { member, types: self.types })
+        self.scene.members.iter().map(move |member| NodeView {
+            member,
+            types: self.types,
+            lookups: self.lookups,
+        })
     }
 
     /// Returns the nodes of this type that are up, with their names.
@@ -47,9 +57,18 @@ impl<'c> ClusterView<'c> {
     }
 
     /// Returns the operations with this function, such as `"write"`, of whose success clients have learnt, in that order.
-    /// They are those of the history, so the calls of a scenario beside a workload are not among them.
+    /// They are those of the history, so the calls of a scenario beside a workload are not among them. A run in which
+    /// there is none has a warning.
+    ///
+    /// # Panics
+    /// If the test is in the node's own types, and no role or version handles such a request.
+    #[track_caller]
     pub fn acknowledged(self, f: &'c str) -> impl DoubleEndedIterator<Item = Acknowledged<'c>> + Clone {
-        self.scene.runs.iter().flat_map(move |run| Acknowledged::all(run, f))
+        assert!(self.lookups.may_be_operation(f), "no role or version has an operation `{f}`");
+
+        let all = self.scene.runs.iter().flat_map(move |run| Acknowledged::all(run, f, self.lookups));
+        self.lookups.note(Named::Operation, f, all.clone().next().is_some());
+        all
     }
 
     /// Returns the virtual time since the beginning of the run.
@@ -127,7 +146,10 @@ impl<'c> NodeView<'c> {
     /// If the value is no `T`.
     #[track_caller]
     pub fn stored<T: DeserializeOwned>(self, key: &str) -> Option<T> {
-        Some(self.read(self.storage().get(key)?))
+        let value = self.storage().get(key);
+        self.lookups.note(Named::StoredKey, key, value.is_some());
+
+        Some(self.read(value?))
     }
 
     /// Returns the entries of the log in its [storage](Self::storage).

@@ -1,11 +1,14 @@
 //! A test as the builder collects it, whatever the type of its node.
 
-use std::{collections::BTreeSet, fmt, ops::Range, sync::Arc, time::Duration};
+use std::{any::TypeId, collections::BTreeSet, fmt, ops::Range, sync::Arc, time::Duration};
+
+use maelstrom_check::WORKLOAD_CHECKERS;
 
 use maelstrom::__private::PanicSites;
 
 use super::{
     load::Draw,
+    names::Lookups,
     node_states::DeclaredProperty,
     roles::{NodeType, Role, Roles},
 };
@@ -13,7 +16,9 @@ use crate::{
     Quirk,
     harness::{
         checker::{ConsistencyModels, RequiredAvailability},
+        nemesis::FaultKind,
         network::SIMULATED_HOP,
+        schedule::Schedule,
         workload::{Typed, Workload},
     },
     model_check::{HashState, Specification},
@@ -35,6 +40,9 @@ pub(super) struct TestDefinition {
     /// Creates the model for the model checker.
     pub(super) specification: Option<fn() -> Specification>,
     pub(super) fingerprint: Option<HashState>,
+    /// The types that it covers, with their names.
+    pub(super) fingerprinted: Vec<(TypeId, &'static str)>,
+    pub(super) lookups: Arc<Lookups>,
     pub(super) roles: Roles,
     /// Its layout lacks what follows from the roles.
     pub(super) config: RunConfig,
@@ -76,6 +84,8 @@ impl TestDefinition {
             properties: Vec::new(),
             specification: None,
             fingerprint: None,
+            fingerprinted: Vec::new(),
+            lookups: Arc::default(),
             roles,
             config,
             clients_per_node: Some(1),
@@ -97,6 +107,22 @@ impl TestDefinition {
             Operations::Workload(workload) => &**workload,
             Operations::Typed(typed) => typed,
         }
+    }
+
+    /// Whether Maelstrom has its workload and its options, and the faults of this run.
+    pub(super) fn could_run_in_maelstrom(&self, run: &Schedule) -> bool {
+        let Operations::Workload(workload) = &self.operations else { return false };
+        let RunConfig { client_timeout, recovery_time, .. } = &self.config;
+
+        let own = self.roles.own();
+        let are_nodes_alike = self.roles.iter().count() == 1 && own.versions.len() == 1 && own.spares == 0;
+
+        WORKLOAD_CHECKERS.iter().any(|(name, _)| *name == workload.name())
+            && are_nodes_alike
+            && self.scripts.is_empty()
+            && run.faults().all(|(_, step)| step.kind() == FaultKind::Partition)
+            && client_timeout.is_none()
+            && recovery_time.is_none()
     }
 
     /// Whether only scenarios have operations.

@@ -1,6 +1,11 @@
 //! A `Simulation` in the model checker: searched, replayed, or opened in the step debugger.
 
-use std::{any::Any, hash::Hash, rc::Rc, sync::Arc};
+use std::{
+    any::{Any, TypeId},
+    hash::Hash,
+    rc::Rc,
+    sync::Arc,
+};
 
 use maelstrom::{
     Node,
@@ -10,6 +15,7 @@ use maelstrom::{
 use super::{
     Operations, Simulation, TestDefinition,
     load::{self, Draw},
+    roles::short_type_name,
     runner::engine,
 };
 use crate::{
@@ -66,7 +72,8 @@ Simulation::<Register>::model::<Model>()
     #[track_caller]
     #[doc(alias = "model_check")]
     pub fn every_order(&self, bounds: Bounds) -> released::Exploration {
-        self.test.every_order(bounds).into()
+        let test = self.test.with_new_lookups();
+        test.with_unmatched_names(test.every_order(bounds)).into()
     }
 
     /// Gives the model checker an exact fingerprint of a node: states are merged if this returns equal values,
@@ -113,6 +120,7 @@ Simulation::<Register>::model::<Model>()
         };
 
         self.test.fingerprint = Some(Arc::new(hash));
+        self.test.fingerprinted.push((TypeId::of::<M>(), short_type_name::<M>()));
         self
     }
 
@@ -132,7 +140,8 @@ Simulation::<Register>::model::<Model>()
     #[track_caller]
     #[doc(alias = "replay")]
     pub fn in_order(&self, order: &str) -> released::Exploration {
-        self.test.in_order(order).into()
+        let test = self.test.with_new_lookups();
+        test.with_unmatched_names(test.in_order(order)).into()
     }
 }
 
@@ -189,7 +198,8 @@ impl TestDefinition {
     ) -> Divergence {
         let run = first.run;
         let until = last_good_time(run, turning_point);
-        let origin = Origin::TimedRun { seed: run.seed, strategy: self.strategy, until };
+        let has_own_clients = self.layout().has_calls || self.scripts.len() > 1;
+        let origin = Origin::TimedRun { seed: run.seed, strategy: self.strategy, until, has_own_clients };
         let trace = Trace::starting_at(Some(origin));
 
         let bounds = Bounds::default().without_limits();
@@ -238,13 +248,14 @@ impl TestDefinition {
         transcriber: &mut Transcriber,
     ) -> Setup {
         let setup_of = |test: &Self| test.setup(bounds, trace.origin_of_scripts().as_slice());
-        let Some(Origin::TimedRun { seed, strategy, until }) = trace.origin else {
+        let Some(Origin::TimedRun { seed, strategy, until, has_own_clients }) = trace.origin else {
             // The steps after a timed run merge no states, so they suit any node.
             self.check_nodes_are_supported();
             return setup_of(self);
         };
 
         let mut test = Self { strategy, ..self.clone() };
+        test.config.layout.has_former_rules = !has_own_clients;
         let config = test.config_of(seed, true);
 
         // A schedule has its own nodes.
@@ -252,12 +263,13 @@ impl TestDefinition {
         test.config.nodes.clone_from(&names);
         let setup = setup_of(&test);
 
+        let holds = config.has_maelstroms_habits();
         let prefix = self.host(config, &Stopwatch::new(), None).run_until(until, transcriber);
 
         // The nodes repeat their past, so they have to draw what they drew in the timed run.
         let roles = self.roles.clone();
         let start_node: StartNode =
-            Rc::new(move |start| Ok(engine(&roles, start, &names, seed, |options| options)));
+            Rc::new(move |start| Ok(engine(&roles, start, &names, seed, holds, |options| options)));
 
         let scripts = vec![Scripts { clients: Vec::new(), origin: trace.origin }];
         Setup { start_node, prefix: Some(prefix), scripts, ..setup }

@@ -5,7 +5,7 @@ use std::any::TypeId;
 use maelstrom::Node;
 
 use super::{
-    Simulation, TestDefinition,
+    Operations, Simulation, TestDefinition,
     node_states::{DeclaredRule, Sight},
     roles::{NodeType, Role, short_type_name},
 };
@@ -116,7 +116,8 @@ impl TestDefinition {
     /// Returns what the cluster is made of.
     pub(super) fn layout(&self) -> Layout {
         let has_administration = self.has_administration();
-        Layout { has_administration, ..self.roles.layout(&self.config.layout) }
+        let has_calls = matches!(self.operations, Operations::Typed(_));
+        Layout { has_administration, has_calls, ..self.roles.layout(&self.config.layout) }
     }
 
     /// Panics if a property would stop seeing nodes when they are upgraded, and then hold of none.

@@ -5,7 +5,7 @@
 //! | --- | --- |
 //! | [`definition`], [`roles`], [`layout`] | what a test is; the one place that creates simulated nodes; roles and versions |
 //! | [`typed`], [`load`], [`scenario`] | models, loads and scenarios in a node's own types |
-//! | [`properties`], [`node_states`], [`cluster_view`], [`acknowledged`] | properties, and what they see |
+//! | [`properties`], [`node_states`], [`cluster_view`], [`acknowledged`], [`names`] | properties, what they see, and names that match nothing |
 //! | [`runner`], [`every_order`], [`diagnosis`] | seeds and searches; the model checker; shrinking on request |
 //! | [`report`], [`hollow`] | the runs of a test, and how it fails; what a pass has not tested |
 
@@ -21,6 +21,7 @@ mod interception;
 mod layout;
 mod load;
 
+mod names;
 mod node_handlers;
 mod node_states;
 

@@ -4,7 +4,7 @@ use std::{any::TypeId, fmt, sync::Arc};
 
 use maelstrom::Node;
 
-use super::{ClusterView, roles::Roles};
+use super::{ClusterView, names::Lookups, roles::Roles};
 use crate::harness::properties::{Memory, Property, Replicas, Rule, Scene, When};
 
 /// The states of all nodes that are up, of whatever type: see [`always_across`](crate::Simulation::always_across).
@@ -51,12 +51,15 @@ impl<'s> NodeStates<'s> {
 
 impl DeclaredProperty {
     /// Returns it for a cluster with these roles.
-    pub(super) fn for_roles(&self, roles: &Roles) -> Property {
+    pub(super) fn for_roles(&self, roles: &Roles, lookups: &Arc<Lookups>) -> Property {
         let types: Vec<TypeId> =
             roles.iter().flat_map(|role| &role.versions).map(|version| version.id).collect();
+        let lookups = Arc::clone(lookups);
         let rule = match self.rule.clone() {
-            DeclaredRule::Holds(holds) => Rule::Holds(Arc::new(in_scene(holds, types))),
-            DeclaredRule::Converges(replicas) => Rule::Converges(Arc::new(in_scene(replicas, types))),
+            DeclaredRule::Holds(holds) => Rule::Holds(Arc::new(in_scene(holds, types, lookups))),
+            DeclaredRule::Converges(replicas) => {
+                Rule::Converges(Arc::new(in_scene(replicas, types, lookups)))
+            }
         };
 
         Property {
@@ -75,6 +78,10 @@ impl fmt::Debug for NodeStates<'_> {
     }
 }
 
-fn in_scene<T>(of_cluster: OfCluster<T>, types: Vec<TypeId>) -> impl Fn(&Scene<'_>, &Memory) -> T {
-    move |scene, memory| of_cluster(ClusterView { scene, memory, types: &types })
+fn in_scene<T>(
+    of_cluster: OfCluster<T>,
+    types: Vec<TypeId>,
+    lookups: Arc<Lookups>,
+) -> impl Fn(&Scene<'_>, &Memory) -> T {
+    move |scene, memory| of_cluster(ClusterView { scene, memory, types: &types, lookups: &lookups })
 }

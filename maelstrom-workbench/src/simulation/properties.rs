@@ -144,6 +144,6 @@ impl TestDefinition {
 
     /// Returns the properties as schedulers check them.
     pub(super) fn checked_properties(&self) -> Vec<Property> {
-        self.properties.iter().map(|property| property.for_roles(&self.roles)).collect()
+        self.properties.iter().map(|property| property.for_roles(&self.roles, &self.lookups)).collect()
     }
 }

@@ -218,9 +218,10 @@ assert_eq!(report.bytes().by_type()[0].name, \"gossip\");
         for run in valid {
             if let Some(difference) = self.unaccepted_difference(run) {
                 panic!(
-                    "seed {} of the {} test is valid here, but Maelstrom would {difference}; `.allow(…)` accepts that",
+                    "seed {} of the {} test is valid here, but Maelstrom would {difference}; `.allow(Quirk::{:?})` accepts that",
                     run.seed,
-                    self.workload()
+                    self.workload(),
+                    difference.quirk
                 );
             }
         }
@@ -240,6 +241,11 @@ assert_eq!(report.bytes().by_type()[0].name, \"gossip\");
 
     /// Returns what Maelstrom would have held against a valid run.
     fn unaccepted_difference(&self, run: &Run) -> Option<Difference> {
+        let schedule = run.schedule.clone().into();
+        if !self.test.could_run_in_maelstrom(&schedule) {
+            return None;
+        }
+
         let stricter = run.check_results.iter().flat_map(|(_, check_result)| {
             let verdict = check_result.verdict();
             check_result.maelstrom_would().iter().filter(move |divergence| verdict < divergence.verdict)

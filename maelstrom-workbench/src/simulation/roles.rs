@@ -6,7 +6,7 @@ use std::{
 };
 
 use maelstrom::{
-    __private::{AnyEngine, Embedded, Interception, UnrunHandlers, UnstartedNode},
+    __private::{AnyEngine, Embedded, Interception, Messages, UnrunHandlers, UnstartedNode},
     Node,
     engine::EngineOptions,
 };
@@ -46,6 +46,7 @@ pub(super) struct NodeType {
     pub(super) name: &'static str,
     pub(super) path: &'static str,
     pub(super) handlers: fn() -> UnrunHandlers,
+    pub(super) messages: &'static Messages,
     embedded: Option<&'static Embedded>,
     configure: Arc<Configure>,
 }
@@ -171,6 +172,7 @@ impl NodeType {
             name: short_type_name::<N>(),
             path: type_name::<N>(),
             handlers: UnrunHandlers::of::<N>,
+            messages: N::MESSAGES,
             embedded: Embedded::of::<N>(),
             configure: Arc::new(configure),
         }

@@ -250,8 +250,10 @@ impl TestDefinition {
         // It only finds handlers that block.
         let stopwatch = Stopwatch::new();
         let handlers = transcriber.handlers.is_some().then(NodeHandlers::default);
-        let mut run = self.host(config, &stopwatch, handlers.clone()).run(&self.checks(), transcriber);
+        let test = self.with_new_lookups();
+        let mut run = test.host(config, &stopwatch, handlers.clone()).run(&self.checks(), transcriber);
         transcriber.handlers = handlers.map(|handlers| handlers.coverage(&self.roles));
+        run.warnings.extend(test.lookups.warnings(Some(&run)).into_iter().map(Warning::remark));
         run.warnings.extend(self.unused_declarations());
         run.warnings.extend(self.hollow_warnings());
         run.warnings.extend(stopwatch.take().iter().map(Warning::remark));
@@ -272,6 +274,16 @@ impl TestDefinition {
         checks
     }
 
+    /// Whether its runs end with a recovery. Only a workload's checker is content with the last reply.
+    fn recovers(&self) -> bool {
+        let is_only_workload = matches!(self.operations, Operations::Workload(_))
+            && self.properties.is_empty()
+            && self.scripts.is_empty();
+        let ends_early = is_only_workload || self.config.compat || self.config.layout.has_former_rules;
+
+        self.config.recovers || !ends_early
+    }
+
     pub(super) fn config_of(&self, seed: u64, journal: bool) -> RunConfig {
         let rate = if self.has_no_load() { 0.0 } else { self.config.rate };
         let scenario = !self.scripts.is_empty();
@@ -287,6 +299,7 @@ impl TestDefinition {
             seed,
             journal,
             scenario,
+            recovers: self.recovers(),
             layout: self.layout(),
             ..self.config.clone()
         };
@@ -303,6 +316,7 @@ impl TestDefinition {
         unrun: Option<NodeHandlers>,
     ) -> Host<'_> {
         let (seed, names, stopwatch) = (config.seed, config.nodes.clone(), stopwatch.clone());
+        let holds = config.has_maelstroms_habits();
 
         let (step_handlers, has_properties) = (Rc::<StepHandlers>::default(), !self.properties.is_empty());
         let handled = Rc::clone(&step_handlers);
@@ -320,15 +334,15 @@ impl TestDefinition {
             };
             let unrun =
                 unrun.as_ref().map(|unrun| unrun.of(self.roles.type_of(&names[start.node], start.version)));
-            Ok(engine(&self.roles, start, &names, seed, |options| {
+            Ok(engine(&self.roles, start, &names, seed, holds, |options| {
                 options.after_handler(after_handler).unrun_handlers(unrun)
             }))
         };
         let host = Host::new(config, self.workload(), Box::new(start));
         let mut host = host.expect("an engine always starts");
         host.handlers = handlers;
-        if let Some(client) = host.cluster.scenario_client() {
-            host.scenario = Some(ScenarioRun::new(&self.scripts, client, &host.cluster.config));
+        if let Some(clients) = host.cluster.connect_scenarios(self.scripts.len()) {
+            host.scenario = Some(ScenarioRun::new(&self.scripts, &clients, &host.cluster.config));
         }
         if has_properties {
             let roster = host.cluster.roster.clone();
@@ -361,16 +375,17 @@ impl EndedRuns {
     }
 }
 
-/// Returns a node of a run with this seed.
+/// Returns a node of a run with this seed, which `holds` back its first messages or not.
 pub(super) fn engine(
     roles: &Roles,
     start: NodeStart,
     names: &[String],
     seed: u64,
+    holds: bool,
     further: impl FnOnce(EngineOptions) -> EngineOptions,
 ) -> Box<dyn SimulatedNode> {
     let options = EngineOptions::new(node_seed(seed, &names[start.node], start.restarts));
-    roles.create(names, start, further(options.starts_with_cluster()))
+    roles.create(names, start, further(if holds { options.starts_with_cluster() } else { options }))
 }
 
 impl TestDefinition {

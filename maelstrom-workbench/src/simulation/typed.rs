@@ -80,8 +80,8 @@ Simulation::<Register>::model::<Model>()
     }
 
     /// Adds a scenario: an async function over the cluster, in virtual time. It calls nodes with their typed clients, and
-    /// causes faults by hand. All its requests and one-way messages are operations of the history. The run ends with the scenario, unless there
-    /// is a load.
+    /// causes faults by hand. All its requests and one-way messages are operations of the history. Each scenario is a client
+    /// with its own address. The main phase ends with the last of them, unless there is a load, and the recovery follows.
     ///
     /// Beside a [workload](Self::new), its requests are administration, such as `add_node`, and not in the history.
     ///

@@ -168,6 +168,11 @@ impl RunConfig {
         self.client_timeout.unwrap_or_else(|| workload.timeout(&self.latency))
     }
 
+    /// Whether nodes hold back their first messages, and a client is replaced after an operation of unknown outcome.
+    pub(crate) fn has_maelstroms_habits(&self) -> bool {
+        self.compat || !self.layout.has_calls || self.layout.has_former_rules
+    }
+
     /// The time that the cluster has to recover.
     pub(crate) fn time_to_recover(&self) -> Duration {
         let to_hear_silence = self.silent_within.unwrap_or_default().saturating_mul(2);

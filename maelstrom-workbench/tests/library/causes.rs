@@ -99,6 +99,6 @@ fn a_pause_ends_with_a_kill() {
 
     assert_eq!(
         reasons,
-        ["n0 was paused from 0.00 s to 1.00 s", "n0 was killed and stayed down from 1.00 s on"]
+        ["n0 was paused from 0.00 s to 1.00 s", "n0 was killed and stayed down from 1.000 s to 1.001 s"]
     );
 }

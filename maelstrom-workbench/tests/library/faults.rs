@@ -522,7 +522,8 @@ fn a_late_reply_is_accepted_only_if_the_test_allows_it() {
     let refused = std::panic::catch_unwind(|| report.assert_valid()).unwrap_err();
     let text = refused.downcast_ref::<String>().unwrap();
     assert!(
-        text.contains("stop listening to") && text.contains("(quirk Q-05); `.allow(…)` accepts that"),
+        text.contains("stop listening to")
+            && text.contains("(quirk Q-05); `.allow(Quirk::LateReply)` accepts that"),
         "{text}"
     );
 }

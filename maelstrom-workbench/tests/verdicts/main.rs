@@ -22,6 +22,7 @@ mod limits;
 mod protocol;
 mod protocols;
 mod rule;
+mod runs;
 mod subject;
 mod test;
 

@@ -7,6 +7,7 @@
 // quickly, and its `moves.rs` argues why no order is lost. `budget.rs` shares steps among keys. `legal_order.rs` finds the order
 // that a report draws.
 
+pub(crate) mod answer;
 mod budget;
 #[cfg(feature = "lin-kv")]
 mod compat;

@@ -7,6 +7,7 @@ use std::{
 
 pub use super::specification::{Numbers, State};
 use super::{
+    answer::Returned,
     budget::{Budget, SharedBudget},
     model_run::ModelRun,
     objects::{Object, check_objects},
@@ -16,7 +17,7 @@ use super::{
 use crate::{
     Value,
     checker::{CheckError, CheckResult, Options, format},
-    history::{History, Kind},
+    history::{History, Kind, Process, senders::sender_of},
 };
 
 /// A running sequential specification, which can be put into any state that it has been in. It starts in state 0.
@@ -75,8 +76,8 @@ pub(super) fn check(
     independent_by: Option<&str>,
     options: &Options,
 ) -> CheckResult {
-    let check = || {
-        let objects = objects(history, independent_by, &ignored_messages(history, start)?)?;
+    let check = |senders: Senders| {
+        let objects = objects(history, independent_by, &ignored_messages(history, start)?, senders)?;
         // Few objects are hard to check, and each needs some thousand replies of the model.
         let total = Budget::default();
         let budget =
@@ -84,15 +85,21 @@ pub(super) fn check(
         let run = |exchanges| ModelRun::new(exchanges, start());
         check_objects(history, &objects, run, budget).map(|(result, _)| result)
     };
-    check().unwrap_or_else(CheckResult::failed)
+
+    // Few models ask for the sender. For the others, equal calls of different clients can replace each other in the search.
+    check(|_, _| None).or_else(|_| check(sender_of)).unwrap_or_else(CheckResult::failed)
 }
+
+/// Returns the sender that the model is told for a process.
+type Senders = fn(&History, Process) -> Option<&str>;
 
 /// A request and its reply.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub(super) struct Exchange<'h> {
     pub(super) request: Request<'h>,
-    /// The fields of the reply, or the name of an error about the state. `None` if it is unknown.
-    pub(super) returned: Option<Result<&'h Value, &'h str>>,
+    pub(super) sender: Option<&'h str>,
+    /// `None` if it is unknown. If it is no result, the exchange only compares it, and has no effect.
+    pub(super) returned: Option<Returned<'h>>,
     pub(super) is_one_way: bool,
 }
 
@@ -106,7 +113,13 @@ fn ignored_messages<'h>(history: &'h History, start: Start<'_>) -> Result<BTreeS
     for (_, entry) in history.client_operations().filter(|(_, entry)| entry.is_one_way()) {
         let message = Request { f: &entry.f, fields: &entry.value };
 
-        if seen.insert(message.f) && !start().receive(0, message)? {
+        if !seen.insert(message.f) {
+            continue;
+        }
+
+        let mut machine = start();
+        machine.set_sender(sender_of(history, entry.process));
+        if !machine.receive(0, message)? {
             ignored.insert(message.f);
         }
     }
@@ -117,6 +130,7 @@ fn objects<'h>(
     history: &'h History,
     independent_by: Option<&str>,
     ignored: &BTreeSet<&str>,
+    senders: Senders,
 ) -> Result<Vec<Object<'h, Exchanges<'h>>>, CheckError> {
     static ALL: Value = Value::Null;
     let mut objects: BTreeMap<&Value, Object<'h, Exchanges<'h>>> = BTreeMap::new();
@@ -144,17 +158,21 @@ fn objects<'h>(
         });
         let completed = history.other_half(invoked);
         let completion = completed.map(|completed| &history.operations()[completed]);
-        let (returned, outcome) = match completion.map(|completion| (completion.kind, completion)) {
-            Some((Kind::Ok, completion)) => (Some(Ok(&completion.value)), Kind::Ok),
-            Some((Kind::Fail, completion)) => match error_about_state(completion.error.as_ref()) {
-                Some(name) => (Some(Err(name)), Kind::Ok),
-                None => (None, Kind::Fail),
-            },
-            _ => (None, Kind::Info),
-        };
+        let returned = completion.and_then(Returned::of);
+
         let request = Request { f: &invocation.f, fields: &invocation.value };
-        let effect = object.data.number(Exchange { request, returned, is_one_way });
-        object.add(effect, outcome, invoked, completed);
+        let sender = senders(history, invocation.process);
+        let mut add = |returned, outcome| {
+            let effect = object.data.number(Exchange { request, sender, returned, is_one_way });
+            object.add(effect, outcome, invoked, completed);
+        };
+
+        if returned.is_some() {
+            add(returned, Kind::Ok);
+        }
+        if !returned.is_some_and(Returned::is_result) {
+            add(None, completion.map_or(Kind::Info, |completion| completion.kind));
+        }
     }
     Ok(objects.into_values().collect())
 }

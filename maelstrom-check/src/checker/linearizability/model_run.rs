@@ -6,7 +6,8 @@ use std::{
 };
 
 use super::{
-    model::{Exchange, Exchanges, Reply},
+    answer::{Answer, Returned},
+    model::{Exchange, Exchanges},
     receiver::Receiver,
     specification::{Effect, Specification, State, one_of},
 };
@@ -27,10 +28,6 @@ pub(super) struct ModelRun<'o, 'h> {
     error: RefCell<Option<CheckError>>,
 }
 
-fn borrowed(reply: &Reply) -> Result<&Value, &str> {
-    reply.as_ref().map_err(|name| *name)
-}
-
 impl<'o, 'h> ModelRun<'o, 'h> {
     pub(super) fn new(exchanges: &'o Exchanges<'h>, machine: Box<dyn Receiver>) -> Self {
         let machine = RefCell::new(machine);
@@ -38,18 +35,19 @@ impl<'o, 'h> ModelRun<'o, 'h> {
     }
 
     /// Returns what the model replies in a state, and leaves it in the next one.
-    fn try_reply(&self, effect: Effect, state: State) -> Result<Reply, CheckError> {
-        let Exchange { request, is_one_way, .. } = self.exchanges.get(effect);
+    fn try_reply(&self, effect: Effect, state: State) -> Result<Answer, CheckError> {
+        let Exchange { request, sender, is_one_way, .. } = self.exchanges.get(effect);
         let mut machine = self.machine.borrow_mut();
+        machine.set_sender(sender);
 
         if is_one_way {
-            machine.receive(state, request).map(|_| Ok(Value::Null))
+            machine.receive(state, request).map(|_| Answer::default())
         } else {
-            machine.reply(state, request)
+            machine.answer(state, request)
         }
     }
 
-    fn reply(&self, effect: Effect, state: State) -> Reply {
+    fn reply(&self, effect: Effect, state: State) -> Answer {
         self.try_reply(effect, state).expect("the search has tried this, and would have ended with an error")
     }
 }
@@ -61,7 +59,8 @@ impl Specification for ModelRun<'_, '_> {
         }
         *steps += REPLY_COST;
         let next = match (self.try_reply(effect, state), self.exchanges.get(effect).returned) {
-            (Ok(reply), Some(returned)) if returned != borrowed(&reply) => None,
+            (Ok(reply), Some(returned)) if !returned.fits(reply.borrowed()) => None,
+            (Ok(_), _) if self.is_read_only(effect) => Some(state),
             (Ok(_), _) => Some(self.machine.borrow_mut().next_state()),
             (Err(error), _) => {
                 *self.error.borrow_mut() = Some(error);
@@ -72,9 +71,9 @@ impl Specification for ModelRun<'_, '_> {
         next
     }
 
-    /// It is not known of a handler.
-    fn is_read_only(&self, _: Effect) -> bool {
-        false
+    /// It is not known of a handler. A refusal is only compared.
+    fn is_read_only(&self, effect: Effect) -> bool {
+        self.exchanges.get(effect).returned.is_some_and(|returned| !returned.is_result())
     }
 
     fn value(&self, state: State) -> Value {
@@ -86,7 +85,7 @@ impl Specification for ModelRun<'_, '_> {
         let request = exchange.request;
         match exchange.returned {
             None => format!("sent {request}"),
-            Some(returned) => format!("got {} from {request}", describe(returned)),
+            Some(returned) => format!("got {returned} from {request}"),
         }
     }
 
@@ -99,33 +98,26 @@ impl Specification for ModelRun<'_, '_> {
         let request = exchange.request;
 
         match exchange.returned {
-            None | Some(Ok(Value::Null)) => request.to_string(),
-            Some(Ok(fields)) => format!("{request} → {}", format::value(fields)),
-            Some(Err(name)) => format!("{request} → {name}"),
+            None | Some(Returned { error: None, data: Value::Null }) => request.to_string(),
+            Some(Returned { error: None, data: fields }) => format!("{request} → {}", format::value(fields)),
+            Some(Returned { error: Some(name), .. }) => format!("{request} → {name}"),
         }
     }
 
     fn alternatives(&self, effect: Effect, states: &BTreeSet<State>) -> String {
-        let replies: BTreeSet<Reply> =
+        let replies: BTreeSet<Answer> =
             states.iter().map(|state| self.reply(effect, *state)).compact_collect();
-        format!("the reply could only be {}", one_of(replies.iter().map(|reply| describe(borrowed(reply)))))
+        format!("the reply could only be {}", one_of(replies.iter().map(Answer::borrowed)))
     }
 
     fn conflict(&self, effect: Effect, state: State) -> String {
-        let returned = self.exchanges.get(effect).returned.map_or_else(|| "no reply".to_owned(), describe);
+        let returned =
+            self.exchanges.get(effect).returned.map_or_else(|| "no reply".to_owned(), |it| it.to_string());
         let reply = self.reply(effect, state);
-        format!("it got {returned}, and the reply would be {}", describe(borrowed(&reply)))
+        format!("it got {returned}, and the reply would be {}", reply.borrowed())
     }
 
     fn error(&self) -> Option<CheckError> {
         self.error.borrow().clone()
-    }
-}
-
-fn describe(reply: Result<&Value, &str>) -> String {
-    match reply {
-        Ok(Value::Null) => "an empty reply".to_owned(),
-        Ok(fields) => format::value(fields),
-        Err(name) => format!("the error `{name}`"),
     }
 }

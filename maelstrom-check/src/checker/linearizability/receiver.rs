@@ -1,6 +1,9 @@
 //! Sequential specifications that also get the one-way messages of clients.
 
-use super::model::{self, Reply, Request, State, StateMachine};
+use super::{
+    answer::Answer,
+    model::{self, Reply, Request, State, StateMachine},
+};
 use crate::{
     Value,
     checker::{CheckError, CheckResult, Options},
@@ -14,6 +17,20 @@ pub trait Receiver: StateMachine {
     /// # Errors
     /// If that handler fails.
     fn receive(&mut self, state: State, message: Request<'_>) -> Result<bool, CheckError>;
+
+    /// Like [`reply`](StateMachine::reply), with the data of an error.
+    ///
+    /// # Errors
+    /// If the specification does not cover the request.
+    fn answer(&mut self, state: State, request: Request<'_>) -> Result<Answer, CheckError> {
+        Ok(match self.reply(state, request)? {
+            Ok(data) => Answer { error: None, data },
+            Err(name) => Answer { error: Some(name), data: Value::Null },
+        })
+    }
+
+    /// Sets the client from which the next messages come. Without one, a machine that needs it fails.
+    fn set_sender(&mut self, _sender: Option<&str>) {}
 }
 
 /// Starts a machine in its first state.

@@ -1,23 +1,34 @@
 //! Models: nodes as sequential specifications of any protocol.
 
-use std::{fmt::Write, hash::Hash, rc::Rc, time::Duration};
+use std::{
+    collections::BTreeMap,
+    fmt::Write,
+    hash::{Hash, Hasher},
+    rc::Rc,
+    time::Duration,
+};
 
 use maelstrom::{
+    __private::{Circumstance, has_read_sender, read_circumstance, restore, stored},
     ErrorCode, Node,
     engine::{Engine, EngineOptions, Output},
+    storage::Snapshot,
 };
-use maelstrom_check::__private::{Receiver, check_receiver};
+use maelstrom_check::__private::{Answer, Receiver, check_receiver, sender_of};
 
 use super::{
-    CheckError, CheckResult, Options,
-    model::{Numbers, Reply, Request, State, StateMachine},
+    CheckError, CheckResult, Options, Verdict,
+    model::{Numbers, Reply, Request, State, StateMachine, is_error_about_state},
 };
 use crate::{
     Value,
-    base::history::{History, declared_fields},
+    base::{
+        history::{History, Kind, Operation},
+        journal::is_client,
+    },
     harness::{
         handshake::init_line,
-        reply::{ErrorReply, body_of},
+        reply::{ErrorReply, answer_of, body_of},
     },
 };
 
@@ -25,7 +36,8 @@ use crate::{
 /// if it did the same.
 ///
 /// Every `#[maelstrom::node]` without `async` handlers is a model if it derives `Clone`, `PartialEq`, `Eq` and `Hash`. Its
-/// replies may depend on the requests before only, not on time or chance.
+/// replies may depend on the requests so far and on their senders, and it may use its storage. If it reads a clock or the names
+/// of nodes, draws a random number, has a timer, or sends to a node or a service, the verdict is unknown and says so.
 #[diagnostic::on_unimplemented(
     message = "`{Self}` cannot be a model",
     label = "not a model",
@@ -42,6 +54,10 @@ impl<M: Node<State = M, Config = ()> + Clone + Eq + Hash> Model for M {}
 /// Errors about the state (codes 20, 21 and 22) have to be those of the model. After other definite errors the operation did
 /// not happen, and after all others it may have. So may a one-way message, unless the model has no handler for it.
 ///
+/// The *data* of an error are its further fields, such as the `detail` of a typed error, and its code if that is the node's own.
+/// Where the model's error has data, an error about the state has to have the same. Any other error with data has to equal the
+/// model's if it has the same data or the same code, or if both codes are own ones.
+///
 /// The search has a budget, counted in steps, so that verdicts do not depend on the machine. A history that exhausts it is
 /// unknown.
 pub fn check_model<M: Model>(
@@ -50,48 +66,110 @@ pub fn check_model<M: Model>(
     options: &Options,
 ) -> CheckResult {
     let start: fn() -> Box<dyn Receiver> = || Box::new(ModelNode::<M>::new());
-    check_receiver(history, start, independent_by, options)
+    let result = check_receiver(history, start, independent_by, options);
+
+    if result.verdict() == Verdict::Invalid
+        && let Some(error) = refusal_with_effect(history, independent_by, &mut *start())
+    {
+        return CheckResult::failed(error);
+    }
+    result
 }
 
 /// A model that is running, with a number for each of its states. The first state is 0.
 pub(crate) struct ModelNode<M: Model> {
     engine: Engine<M>,
     output: Output,
-    states: Numbers<Rc<M>>,
+    states: Numbers<Rc<ModelState<M>>>,
+    sender: Option<String>,
+    /// What it has done that no specification may. Its engine is of no use after that.
+    flaw: Option<&'static str>,
+}
+
+#[derive(PartialEq, Eq)]
+struct ModelState<M> {
+    /// `None` if it has not started.
+    node: Option<M>,
+    stored: Snapshot,
+}
+
+impl<M: Hash> Hash for ModelState<M> {
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        self.node.hash(hasher);
+        self.stored.to_batch().records().hash(hasher);
+    }
 }
 
 impl<M: Model> ModelNode<M> {
     pub(crate) fn new() -> Self {
-        let mut engine = Engine::<M>::new((), EngineOptions::new(0));
-        let mut output = Output::default();
-        engine.receive(Duration::ZERO, init_line("c1", "n1", &["n1"]).as_bytes());
-        engine.take_output(&mut output);
-        let mut node = Self { engine, output, states: Numbers::default() };
+        let engine = Engine::<M>::new((), EngineOptions::new(0));
+        let mut node =
+            Self { engine, output: Output::default(), states: Numbers::default(), sender: None, flaw: None };
+
+        node.step(&init_line("c1", "n1", &["n1"]));
+        if has_read_sender(&node.engine) {
+            node.flaw = Some("reads the sender of `init`");
+        }
+
         node.current();
         node
     }
 
-    /// Handles a request in a state. Returns the body of the reply, if there is one at once.
-    pub(crate) fn request(&mut self, state: State, line: &str) -> Option<Value> {
-        let current = self.engine.state_mut().expect("the model is running");
-        *current = M::clone(&self.states.get(state));
-        self.engine.receive(Duration::ZERO, line.as_bytes());
-        self.engine.take_output(&mut self.output);
+    /// Handles a request in a state. Returns the body of the reply, if there is one at once, or why this node is no model.
+    pub(crate) fn request(&mut self, state: State, line: &str) -> Result<Option<Value>, String> {
+        let state = self.states.get(state);
+        if let (None, Some(current), Some(wanted)) = (self.flaw, self.engine.state_mut(), &state.node) {
+            current.clone_from(wanted);
+            restore(&mut self.engine, state.stored.clone());
+            self.step(line);
+        }
+
+        if let Some(flaw) = self.flaw {
+            return Err(format!("the model {flaw}, but its replies have to follow from the requests alone"));
+        }
 
         let mut bodies = self.output.messages().filter_map(|(_, line)| body_of(line));
-        bodies.find(|body| body.get("in_reply_to").is_some())
+        Ok(bodies.find(|body| body.get("in_reply_to").is_some()))
     }
 
     /// Returns the state after the last request.
     pub(crate) fn current(&mut self) -> State {
-        self.states.number(Rc::new(self.engine.state().expect("the model's `#[init]` succeeds").clone()))
+        let state = ModelState { node: self.engine.state().cloned(), stored: stored(&self.engine).clone() };
+        self.states.number(Rc::new(state))
+    }
+
+    fn step(&mut self, line: &str) {
+        self.engine.receive_str(Duration::ZERO, line);
+        self.engine.take_output(&mut self.output);
+
+        self.flaw = match read_circumstance(&self.engine) {
+            Some(Circumstance::Clock) => Some("reads a clock"),
+            Some(Circumstance::Chance) => Some("draws random numbers"),
+            Some(Circumstance::Names) => Some("reads its id or the ids of the nodes"),
+            None if self.output.messages().any(|(dest, _)| !is_client(dest)) => {
+                Some("sends to a node or a service")
+            }
+            None if self.engine.state().is_none() => Some("fails or waits in its `#[init]`"),
+            None => self.engine.deadline().map(|_| "has a timer, or a task that waits"),
+        };
+    }
+
+    /// Like [`request`](Self::request), for an operation of a history.
+    fn perform(&mut self, state: State, request: Request<'_>) -> Result<Option<Value>, CheckError> {
+        let body = self.request(state, &request_line(request, self.sender.as_deref().unwrap_or("c1")))?;
+
+        if has_read_sender(&self.engine) && self.sender.is_none() {
+            return Err(
+                format!("the model reads the sender of {request}, which this history does not have").into()
+            );
+        }
+        Ok(body)
     }
 }
 
 impl<M: Model> StateMachine for ModelNode<M> {
     fn reply(&mut self, state: State, request: Request<'_>) -> Result<Reply, CheckError> {
-        let body = self.request(state, &request_line(request));
-        read_reply(request, body)
+        self.answer(state, request).map(Answer::into_reply)
     }
 
     fn next_state(&mut self) -> State {
@@ -100,25 +178,75 @@ impl<M: Model> StateMachine for ModelNode<M> {
 
     fn describe(&self, state: State) -> Value {
         let state = self.states.get(state);
-        M::debug(&state).map_or_else(|| "a state without `Debug`".into(), |state| format!("{state:?}").into())
+        let node = state.node.as_ref().and_then(M::debug);
+        let node = node.map_or_else(|| "a state without `Debug`".to_owned(), |node| format!("{node:?}"));
+
+        if state.stored.is_empty() {
+            node.into()
+        } else {
+            format!("{node}, storing {}", state.stored.to_batch()).into()
+        }
     }
 }
 
 impl<M: Model> Receiver for ModelNode<M> {
     fn receive(&mut self, state: State, message: Request<'_>) -> Result<bool, CheckError> {
         // It is sent as a request, because only a request is told that it has no handler.
-        let Some(body) = self.request(state, &request_line(message)) else { return Ok(true) };
+        let Some(body) = self.perform(state, message)? else { return Ok(true) };
 
         if ErrorReply::of(&body).is_some_and(|error| error.code == ErrorCode::NotSupported) {
             return Ok(false);
         }
         read_reply(message, Some(body)).map(|_| true)
     }
+
+    fn answer(&mut self, state: State, request: Request<'_>) -> Result<Answer, CheckError> {
+        read_reply(request, self.perform(state, request)?)
+    }
+
+    fn set_sender(&mut self, sender: Option<&str>) {
+        self.sender = sender.map(str::to_owned);
+    }
 }
 
-fn request_line(request: Request<'_>) -> String {
+/// Looks for an operation that the model refuses as the node did, and that changes the model all the same. The checker has
+/// left it out, so it would blame a node that does what its model does.
+fn refusal_with_effect(
+    history: &History,
+    independent_by: Option<&str>,
+    model: &mut dyn Receiver,
+) -> Option<CheckError> {
+    fn refusal(completion: Option<&Operation>) -> Option<&str> {
+        completion.filter(|it| it.kind == Kind::Fail)?.error_name().filter(|name| !is_error_about_state(name))
+    }
+
+    history.invocations().find_map(|(_, completion)| refusal(completion))?;
+    let mut states: BTreeMap<Option<&Value>, State> = BTreeMap::new();
+
+    for (invocation, completion) in history.invocations() {
+        let state = states.entry(independent_by.and_then(|field| invocation.value.get(field))).or_default();
+        let request = Request { f: &invocation.f, fields: &invocation.value };
+
+        model.set_sender(sender_of(history, invocation.process));
+        let error = model.answer(*state, request).ok().and_then(|answer| answer.error);
+
+        match refusal(completion) {
+            None => *state = model.next_state(),
+            Some(name) if error == Some(name) && model.next_state() != *state => {
+                let text = format!(
+                    "the model changes its state in {request}, though its error `{name}` says that nothing happened"
+                );
+                return Some(text.into());
+            }
+            Some(_) => {}
+        }
+    }
+    None
+}
+
+fn request_line(request: Request<'_>, sender: &str) -> String {
     let kind = Value::from(request.f);
-    let mut line = format!(r#"{{"src":"c1","dest":"n1","body":{{"type":{kind},"msg_id":1"#);
+    let mut line = format!(r#"{{"src":"{sender}","dest":"n1","body":{{"type":{kind},"msg_id":1"#);
     if let Value::Object(fields) = request.fields {
         for (name, value) in fields {
             write!(line, ",{}:{value}", Value::from(name.as_str())).expect("a string accepts everything");
@@ -128,15 +256,14 @@ fn request_line(request: Request<'_>) -> String {
     line
 }
 
-fn read_reply(request: Request<'_>, body: Option<Value>) -> Result<Reply, CheckError> {
+fn read_reply(request: Request<'_>, body: Option<Value>) -> Result<Answer, CheckError> {
     let body = body.ok_or_else(|| format!("the model does not reply to {request} at once"))?;
 
     match ErrorReply::of(&body) {
-        None => Ok(Ok(declared_fields(body))),
         Some(error) if error.is_unhandled() => {
             let text = error.text.as_str().unwrap_or_default();
             Err(format!("the model can't handle {request}: {text}").into())
         }
-        Some(error) => Ok(Err(error.code.name())),
+        _ => Ok(answer_of(body)),
     }
 }

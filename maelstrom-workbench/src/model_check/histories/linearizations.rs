@@ -8,9 +8,12 @@ use std::rc::Rc;
 
 use super::{
     History,
-    specification::{CallResult, ModelState, Specification},
+    specification::{AnswerId, CallResult, ModelState, Specification},
 };
-use crate::model_check::{ids::MessageId, messages::Messages};
+use crate::{
+    harness::reply::ErrorClass,
+    model_check::{ids::MessageId, messages::Messages},
+};
 
 /// Shared, since most histories have those of the one before.
 #[derive(Clone)]
@@ -28,7 +31,7 @@ struct Linearization {
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct Promise {
     request: MessageId,
-    outcome: CallResult,
+    answer: Option<AnswerId>,
 }
 
 impl Linearizations {
@@ -50,34 +53,40 @@ impl Linearizations {
         model: &mut Specification,
         messages: &Messages,
     ) {
-        match model.outcome(reply, messages) {
-            CallResult::Unknown => {}
-            CallResult::Failed => {
-                Rc::make_mut(&mut self.0).retain(|linearization| linearization.promised(request).is_none());
+        let CallResult { class, answer, has_data } = model.outcome(reply, messages);
+
+        // The states in which a refusal may have come are known only until another operation completes.
+        if class == ErrorClass::Result || has_data && is_first_to_complete(history, request) {
+            let open = open_requests(history, model, messages);
+            let fulfilled = self.fulfil(request, answer, &open, model, messages);
+
+            if class == ErrorClass::Result || fulfilled.is_empty() {
+                *self = fulfilled;
             }
-            outcome @ CallResult::Returned(_) => {
-                let open = open_requests(history, model, messages);
-                self.fulfil(Promise { request, outcome }, &open, model, messages);
-            }
+        }
+
+        if class == ErrorClass::Definite {
+            Rc::make_mut(&mut self.0).retain(|linearization| linearization.promised(request).is_none());
         }
     }
 
     /// Lets open operations take effect in every order, up to the one that has returned.
     fn fulfil(
-        &mut self,
-        returned: Promise,
+        &self,
+        returned: MessageId,
+        answer: AnswerId,
         open: &[MessageId],
         model: &mut Specification,
         messages: &Messages,
-    ) {
+    ) -> Self {
         let mut stack = self.0.to_vec();
         let mut visited = stack.clone();
         let mut fulfilled = Vec::new();
 
         while let Some(mut current) = stack.pop() {
-            if let Some(promised) = current.promised(returned.request) {
-                if promised == returned.outcome {
-                    current.promises.retain(|promise| *promise != returned);
+            if let Some(promised) = current.promised(returned) {
+                if promised.answer.is_some_and(|of_model| model.fits(answer, of_model)) {
+                    current.promises.retain(|promise| *promise != promised);
                     fulfilled.push(current);
                 }
                 continue;
@@ -94,13 +103,13 @@ impl Linearizations {
 
         fulfilled.sort_unstable();
         fulfilled.dedup();
-        self.0 = Rc::new(fulfilled);
+        Self(Rc::new(fulfilled))
     }
 }
 
 impl Linearization {
-    fn promised(&self, request: MessageId) -> Option<CallResult> {
-        self.promises.iter().find(|promise| promise.request == request).map(|promise| promise.outcome)
+    fn promised(&self, request: MessageId) -> Option<Promise> {
+        self.promises.iter().find(|promise| promise.request == request).copied()
     }
 
     /// Whether an open operation with this request has not taken effect. A one-way message has no `msg_id`, so several
@@ -114,11 +123,17 @@ impl Linearization {
         let step = model.apply(self.state, request, messages);
 
         let mut promises = self.promises.clone();
-        promises.push(Promise { request, outcome: step.outcome });
+        promises.push(Promise { request, answer: step.answer });
         promises.sort_unstable();
 
         Self { state: step.to, promises }
     }
+}
+
+/// Whether no operation has completed since this one was invoked.
+fn is_first_to_complete(history: &History, request: MessageId) -> bool {
+    let completed = Some(history.completed_counts());
+    history.operations().any(|operation| operation.request == request && operation.invoked_after == completed)
 }
 
 /// Returns the request of each operation that can still take effect.
@@ -127,7 +142,7 @@ fn open_requests(history: &History, model: &mut Specification, messages: &Messag
         .operations()
         .filter(|operation| operation.invoked_after.is_some())
         .filter(|operation| {
-            operation.reply.is_none_or(|reply| model.outcome(reply, messages) == CallResult::Unknown)
+            operation.reply.is_none_or(|reply| model.outcome(reply, messages).class == ErrorClass::Indefinite)
         })
         .map(|operation| operation.request)
         .collect()

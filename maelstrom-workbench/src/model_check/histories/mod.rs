@@ -331,6 +331,13 @@ impl Histories {
         }
     }
 
+    /// Notes why the checker refuses the model, if there is one.
+    pub(super) fn doubt_model(&mut self, reason: &str) {
+        if let Tracking::Linearizations(model) = &mut self.tracking {
+            model.doubt.get_or_insert_with(|| Doubt::UnfitModel(reason.to_owned()));
+        }
+    }
+
     fn exchanges(&self) -> BTreeSet<Exchange> {
         let mut exchanges = BTreeSet::new();
         for operation in self.all.iter().flat_map(|entry| entry.history.operations()) {

@@ -1,14 +1,15 @@
 //! A model as a table: its reply to a request in one of its states, and its state after that.
 
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, rc::Rc};
+
+use maelstrom_check::__private::Answer;
 
 use crate::{
     Value,
-    base::history::declared_fields,
     harness::{
-        checker::{Model, ModelNode},
+        checker::{Model, ModelNode, model::Numbers},
         operation::op_of_call,
-        reply::{ErrorClass, ErrorReply},
+        reply::{ErrorClass, ErrorReply, answer_of},
     },
     model_check::{doubt::Doubt, hashing::FastMap, ids::MessageId, messages::Messages},
 };
@@ -21,7 +22,7 @@ pub(crate) struct Specification {
     states: Vec<Objects>,
     state_ids: FastMap<Objects, ModelState>,
     steps: FastMap<(ModelState, MessageId), ModelStep>,
-    results: FastMap<Returned, ResultId>,
+    answers: Numbers<Rc<Answer>>,
     outcomes: FastMap<MessageId, CallResult>,
     /// The first request that the model could not handle.
     pub(super) doubt: Option<Doubt>,
@@ -41,37 +42,31 @@ pub(super) struct ModelState(usize);
 #[derive(Clone, Copy)]
 pub(super) struct ModelStep {
     pub(super) to: ModelState,
-    pub(super) outcome: CallResult,
+    /// `None` if the model does not reply.
+    pub(super) answer: Option<AnswerId>,
 }
 
 /// What a reply says about its operation.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum CallResult {
-    Returned(ResultId),
-    /// It did not happen.
-    Failed,
-    /// It may have happened, or may still happen.
-    Unknown,
+#[derive(Clone, Copy)]
+pub(super) struct CallResult {
+    /// A success counts as a result.
+    pub(super) class: ErrorClass,
+    pub(super) answer: AnswerId,
+    pub(super) has_data: bool,
 }
 
-/// Equal results have the same id.
+/// Equal answers have the same id.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct ResultId(usize);
-
-#[derive(PartialEq, Eq, Hash)]
-enum Returned {
-    Fields(Value),
-    Error(&'static str),
-}
+pub(super) struct AnswerId(u32);
 
 /// A [`ModelNode`] without its type parameter.
 trait AnyModel {
-    fn reply(&mut self, state: ObjectState, request: &str) -> Option<Value>;
+    fn reply(&mut self, state: ObjectState, request: &str) -> Result<Option<Value>, String>;
     fn state_after_reply(&mut self) -> ObjectState;
 }
 
 impl<M: Model> AnyModel for ModelNode<M> {
-    fn reply(&mut self, state: ObjectState, request: &str) -> Option<Value> {
+    fn reply(&mut self, state: ObjectState, request: &str) -> Result<Option<Value>, String> {
         self.request(state.0, request)
     }
 
@@ -88,7 +83,7 @@ impl Specification {
             states: vec![Objects::new()],
             state_ids: FastMap::from_iter([(Objects::new(), ModelState::default())]),
             steps: FastMap::default(),
-            results: FastMap::default(),
+            answers: Numbers::default(),
             outcomes: FastMap::default(),
             doubt: None,
         }
@@ -110,12 +105,18 @@ impl Specification {
         let before = objects.remove(&key).unwrap_or_default();
 
         let reply = self.model.reply(before, &message.line);
-        let outcome = match reply {
-            Some(body) if !ErrorReply::of(&body).is_some_and(ErrorReply::is_unhandled) => self.classify(body),
-            None if message.msg_id.is_none() => CallResult::Unknown,
-            reply => {
+        let answer = match reply {
+            Ok(Some(body)) if !ErrorReply::of(&body).is_some_and(ErrorReply::is_unhandled) => {
+                Some(self.classify(body).answer)
+            }
+            Ok(None) if message.msg_id.is_none() => None,
+            Ok(reply) => {
                 self.doubt.get_or_insert(Doubt::UnhandledByModel { call: op_of_call(message.body()), reply });
-                CallResult::Unknown
+                None
+            }
+            Err(reason) => {
+                self.doubt.get_or_insert(Doubt::UnfitModel(reason));
+                None
             }
         };
 
@@ -124,7 +125,7 @@ impl Specification {
             objects.insert(key, after);
         }
 
-        let step = ModelStep { to: self.intern(objects), outcome };
+        let step = ModelStep { to: self.intern(objects), answer };
         self.steps.insert((state, request), step);
         step
     }
@@ -138,6 +139,11 @@ impl Specification {
         let outcome = self.classify(messages.get(reply).body());
         self.outcomes.insert(reply, outcome);
         outcome
+    }
+
+    /// Whether a client may get this answer where the model gives that.
+    pub(super) fn fits(&self, got: AnswerId, of_model: AnswerId) -> bool {
+        got == of_model || self.answers.get(got.0).fits(&self.answers.get(of_model.0))
     }
 
     /// Returns the key of the object that a request is for.
@@ -159,16 +165,9 @@ impl Specification {
     }
 
     fn classify(&mut self, reply: Value) -> CallResult {
-        let returned = match ErrorReply::of(&reply) {
-            None => Returned::Fields(declared_fields(reply)),
-            Some(error) => match error.class() {
-                ErrorClass::Result => Returned::Error(error.code.name()),
-                ErrorClass::Definite => return CallResult::Failed,
-                ErrorClass::Indefinite => return CallResult::Unknown,
-            },
-        };
+        let class = ErrorReply::of(&reply).map_or(ErrorClass::Result, ErrorReply::class);
+        let answer = Rc::new(answer_of(reply));
 
-        let unused = ResultId(self.results.len());
-        CallResult::Returned(*self.results.entry(returned).or_insert(unused))
+        CallResult { class, has_data: !answer.data.is_null(), answer: AnswerId(self.answers.number(answer)) }
     }
 }

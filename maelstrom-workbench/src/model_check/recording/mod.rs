@@ -25,7 +25,7 @@ use super::{
 use crate::{
     base::{
         history::{History, Kind, NO_REPLY, Process},
-        journal::{Cause, EventKind, Trigger},
+        journal::{Cause, EventKind, Trigger, summary},
     },
     harness::{
         checker::Verdict,
@@ -365,6 +365,11 @@ impl Recording {
         }
 
         let process = self.begin_process(space, message.src, node.index());
+        if message.op.is_none() {
+            let [_, sender, _] = summary(&message.line);
+            self.recorder().sender(process, &sender);
+        }
+
         let further = if message.msg_id.is_some() { Further::new() } else { one_way_mark() };
         let invocation = self.recorder().invoke(process, &op_of(message), further);
         self.open.push(OpenOperation { process, request });

@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use maelstrom_check::__private::Cause;
+
 use super::{Plan, shrink::follow};
 use crate::{
     harness::{checker::Verdict, record::Warning},
@@ -66,6 +68,13 @@ fn record(space: &mut StateSpace, choices: &[Choice]) -> (Trace, Option<FailingO
             recording.add_violation(space, &violation);
             let mut run = recording.into_checked_run(&space.setup);
             run.warnings.extend(space.take_warnings(true).into_iter().map(Warning::remark));
+
+            let mut results = run.check_results.iter().map(|(_, result)| result);
+            if let Some(reason) =
+                results.find(|it| Cause::CheckerFailed.explains(it)).and_then(|it| it.explanation())
+            {
+                space.histories.doubt_model(reason);
+            }
 
             // The search has its own test of histories, but only the checker's finding is a witness.
             (run.verdict() == Verdict::Invalid).then(|| FailingOrder::new(&trace, effects, run))

@@ -126,10 +126,15 @@ impl Findings {
         }
 
         self.failure = confirm(space, &counterexample.choices);
-        match &mut self.failure {
+        if let Some(failure) = &mut self.failure {
             // A recovery that begins with messages still in flight may fail sooner.
-            Some(failure) => failure.is_shortest = failure.does_repeat && !space.has_recoveries(),
-            None => self.doubt = Some(Doubt::Unconfirmed { reason: None }),
+            failure.is_shortest = failure.does_repeat && !space.has_recoveries();
+            return;
         }
+
+        let is_of_model =
+            |doubt: &Doubt| matches!(doubt, Doubt::UnfitModel(_) | Doubt::UnhandledByModel { .. });
+        self.doubt =
+            space.histories.doubt().filter(is_of_model).or(Some(Doubt::Unconfirmed { reason: None }));
     }
 }

@@ -90,7 +90,13 @@ pub(crate) enum Origin {
     /// Clients follow sampled scripts.
     Sample(Sample),
     /// A timed simulation runs up to a time. A strategy of `Simulation::find` has chosen its options.
-    TimedRun { seed: u64, strategy: &'static Named, until: Duration },
+    TimedRun {
+        seed: u64,
+        strategy: &'static Named,
+        until: Duration,
+        /// Whether each caller keeps an address of its own, and a test of calls has no start-up delay. Not so in earlier releases.
+        has_own_clients: bool,
+    },
 }
 
 /// Identifies one sample of client scripts.

@@ -18,6 +18,7 @@ use crate::{
 };
 
 const ENUMERATED: &str = "the clients choose their operations";
+const OWN_CLIENTS: &str = ", with a client for each caller";
 const REMOTE_CLIENTS: &str = "the messages of clients take time";
 const SYNCHRONIZED_CLOCKS: &str = "all nodes share one clock";
 const START_OUTCOMES: &str = "the nodes start with outcomes ";
@@ -293,6 +294,9 @@ impl Origin {
             }));
         }
 
+        let has_own_clients = line.ends_with(OWN_CLIENTS);
+        let line = line.strip_suffix(OWN_CLIENTS).unwrap_or(line);
+
         let (run, rest) = between(line, "the ", " ns")?.split_once(" of seed ")?;
         let (seed, until) = rest.split_once(" is left after ")?;
         let strategy = strategy::ALL.into_iter().find(|strategy| run_of(strategy) == run)?;
@@ -301,6 +305,7 @@ impl Origin {
             seed: seed.parse().ok()?,
             strategy,
             until: Duration::from_nanos(until.parse().ok()?),
+            has_own_clients,
         })
     }
 }
@@ -321,9 +326,10 @@ impl fmt::Display for Origin {
             Self::Sample(Sample { operations, seed }) => {
                 write!(f, "the load has {}, of draw {seed}", count(operations, "operation"))
             }
-            Self::TimedRun { seed, strategy, until } => {
+            Self::TimedRun { seed, strategy, until, has_own_clients } => {
+                let clients = if has_own_clients { OWN_CLIENTS } else { "" };
                 let run = run_of(strategy);
-                write!(f, "the {run} of seed {seed} is left after {} ns", until.as_nanos())
+                write!(f, "the {run} of seed {seed} is left after {} ns{clients}", until.as_nanos())
             }
         }
     }
@@ -519,6 +525,7 @@ n0 → n1: n2 leaves
             "the clients choose their operations\nthe nodes first run for 1500 ms, with seed 3\n",
             "the run of seed 3 is left after 25 ns\n",
             "the varied run of seed 3 is left after 25 ns\n",
+            "the run of seed 3 is left after 25 ns, with a client for each caller\n",
         ] {
             for version in [1, 2] {
                 let file = format!("# format-version: {version}\n{origin}{STEPS}");

@@ -1,6 +1,6 @@
 //! Clients: their requests and replies, and the operations of workers.
 
-use std::time::Duration;
+use std::{sync::Arc, time::Duration};
 
 use super::{
     Cluster,
@@ -186,7 +186,7 @@ impl Cluster<'_> {
     fn connect(&mut self, worker: usize) -> Address {
         let state = &mut self.workers[worker];
 
-        state.client.unwrap_or_else(|| {
+        let client = state.client.unwrap_or_else(|| {
             let client = self.network.open_client();
             *state = Worker {
                 client: Some(client),
@@ -194,7 +194,18 @@ impl Cluster<'_> {
                 ..Worker::new(state.process)
             };
             client
-        })
+        });
+
+        self.record_sender(self.workers[worker].process, client);
+        client
+    }
+
+    /// Tells the history the client of a process, if a model may ask for it.
+    pub(super) fn record_sender(&mut self, process: u64, client: Address) {
+        if self.config.layout.has_calls {
+            let address = Arc::clone(self.network.name(client));
+            self.recorder().sender(process, &address);
+        }
     }
 
     /// The worker stays free, and keeps its client, so that its next request arrives after the message.
@@ -259,6 +270,7 @@ impl Cluster<'_> {
 
         let completion = match (reply, session) {
             (None, _) => reader.timed_out(op),
+            (Some(reply), None) if self.config.layout.has_calls => Completion::of_call(reply),
             (Some(reply), None) => reader.complete(op, reply),
             (Some(reply), Some(session)) => match reader.read(op, reply, |body| session.reply(op, body)) {
                 Ok(next) => return self.perform(worker, next),
@@ -283,7 +295,8 @@ impl Cluster<'_> {
         // The operation may still take effect, so its process can't begin another.
         if kind == Kind::Info {
             self.workers[worker].process += self.workers.len() as u64;
-            if !self.workload.has_reusable_clients()
+            if self.config.has_maelstroms_habits()
+                && !self.workload.has_reusable_clients()
                 && let Some(client) = self.workers[worker].client.take()
             {
                 self.network.close(client);

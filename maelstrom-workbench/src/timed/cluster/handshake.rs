@@ -146,7 +146,9 @@ impl Cluster<'_> {
         let deed = format!(
             "sent `{kind}` to {to} before {to} was started. It waited here, but can end a test in Maelstrom"
         );
-        self.warn_of_early_message(message.src, &deed);
+        if self.config.has_maelstroms_habits() {
+            self.warn_of_early_message(message.src, &deed);
+        }
         self.nodes.early_bytes += message.line.len() as u64;
         self.nodes.early_messages.push(message);
     }

@@ -40,7 +40,7 @@ use self::{
     message_faults::WaitingFault,
     mistakes::{PeerCalls, Unreadable},
     phases::Phase,
-    scenario::ScenarioClient,
+    scenario::ScenarioClients,
     state::{MainPhase, Nodes, Observations, PendingRequests, Silence, Silent, Strays, Volume},
     unused_faults::FaultEffects,
 };
@@ -151,7 +151,7 @@ pub(crate) struct Cluster<'w> {
     pub(crate) maelstrom_would: BTreeSet<Difference>,
     /// The number of invalid lines of each node that wrote any.
     invalid_lines: BTreeMap<String, u64>,
-    scenario: Option<ScenarioClient>,
+    scenario: Option<ScenarioClients>,
     /// The kinds of faults so far.
     fault_kinds: Vec<FaultKind>,
     fault_effects: FaultEffects,
@@ -186,7 +186,7 @@ impl<'w> Cluster<'w> {
             network.close(Address(spare));
         }
 
-        let scenario = config.scenario.then(|| ScenarioClient::new(network.open_client()));
+        let scenario = config.scenario.then(|| ScenarioClients::new(network.open_client()));
         let schedule = Schedule {
             seed: config.seed,
             nodes: config.nodes.clone(),

@@ -17,6 +17,10 @@ use crate::{
     timed::strategy::Admission,
 };
 
+/// How long a run without a recovery waits at most for the messages in flight: this time, and so many mean latencies.
+const SETTLING_TIME: Duration = Duration::from_millis(100);
+const SETTLING_HOPS: u32 = 10;
+
 pub(super) enum Phase {
     /// Nodes are started, and answer their `init`.
     Handshake,
@@ -26,6 +30,8 @@ pub(super) enum Phase {
     Main,
     /// Outstanding operations are completed.
     Draining,
+    /// In place of a recovery: the messages in flight arrive, and those that they cause.
+    Settling { until: Duration },
     /// Faults have ended, and the cluster recovers.
     Recovering { since: Duration },
     /// Clients perform final operations.
@@ -51,6 +57,9 @@ impl Cluster<'_> {
                 earlier(self.main_phase.deadline(elapsed), end).map(|due| self.main_phase.start + due)
             }
             Phase::Draining => self.next_late_end(),
+            Phase::Settling { until } => {
+                Some(if self.network.deadline().is_some() { *until } else { self.now })
+            }
             Phase::Recovering { since } => {
                 Some(self.now.max(self.end_of_recovery(*since))).filter(|_| !self.requests.has_init())
             }
@@ -83,7 +92,8 @@ impl Cluster<'_> {
                 let recovers = self.config.recovers || self.config.silent_within.is_some() || is_starting;
 
                 if !recovers && !has_final_operations(self.workload, &self.run.history) {
-                    self.phase = Phase::Done;
+                    let until = self.now + SETTLING_TIME + self.config.latency.mean * SETTLING_HOPS;
+                    self.phase = if self.config.compat { Phase::Done } else { Phase::Settling { until } };
                 } else {
                     for kind in self.possible_faults() {
                         self.inject(&FaultStep::End(kind), actions);
@@ -93,6 +103,13 @@ impl Cluster<'_> {
                 }
             }
             Phase::Draining => return self.end_late_fault(actions),
+            &mut Phase::Settling { until } => {
+                let is_busy = !actions.is_empty() || self.network.deadline().is_some();
+                if is_busy && self.now < until {
+                    return false;
+                }
+                self.phase = Phase::Done;
+            }
             &mut Phase::Recovering { since } => {
                 if self.now < self.end_of_recovery(since) || self.requests.has_init() {
                     return false;

@@ -7,6 +7,7 @@ mod prefix;
 mod properties;
 mod recent;
 mod scenario;
+mod startup;
 mod statuses;
 mod transcribing;
 
@@ -15,7 +16,9 @@ use std::{io, rc::Rc, time::Duration};
 use maelstrom::engine::{LogLine, Output, OutputLine};
 
 pub use self::scenario::ScenarioError;
-use self::{deadlines::Deadlines, node::HostedNode, recent::Recent, statuses::Statuses};
+use self::{
+    deadlines::Deadlines, node::HostedNode, recent::Recent, startup::StartupHolds, statuses::Statuses,
+};
 pub(crate) use self::{
     prefix::Prefix,
     properties::{PropertyChecks, StepHandlers},
@@ -73,6 +76,7 @@ pub(crate) struct Host<'h> {
     output: Output,
     logs: Recent<LogLine>,
     failures: usize,
+    holds: StartupHolds,
     redraw: Option<(Duration, u64)>,
     /// The other seed, once the run draws from it.
     other_seed: Option<u64>,
@@ -107,6 +111,7 @@ impl<'h> Host<'h> {
             output: Output::default(),
             logs: Recent::new(MAX_LOG_LINES, |line| &mut line.text),
             failures: 0,
+            holds: StartupHolds::default(),
             now: Duration::ZERO,
         };
         for node in (0..host.nodes.len()).filter(|node| host.cluster.is_founder(*node)) {
@@ -117,7 +122,8 @@ impl<'h> Host<'h> {
 
     /// Runs to the end, and checks the run, unless the transcriber stops it before.
     pub(crate) fn run(self, checks: &Options, transcriber: &mut Transcriber) -> RunRecord {
-        let Self { mut cluster, now, logs, states, statuses, properties, .. } = self.run_to_end(transcriber);
+        let Self { mut cluster, now, logs, states, statuses, properties, holds, .. } =
+            self.run_to_end(transcriber);
         if transcriber.is_stopped() {
             return cluster.run;
         }
@@ -137,6 +143,7 @@ impl<'h> Host<'h> {
         if run.problems.is_empty() {
             run.warnings.extend(properties.iter().flat_map(PropertyChecks::hollow_warnings));
         }
+        run.warnings.extend(holds.warning(&run));
         run
     }
 
@@ -250,12 +257,9 @@ impl<'h> Host<'h> {
             return;
         }
         let result = scenario.step(self.now, &replies);
-        let faults = scenario.take_output(&mut self.output);
-        let deadline = scenario.deadline();
-        self.transcribe_scenario(deadline, result.as_ref());
-        for (dest, line) in self.output.messages() {
-            self.cluster.send_of_scenario(dest, line);
-        }
+        let faults = scenario.take_faults();
+        self.pass_on_calls(result.as_ref());
+
         let mut actions = Vec::new();
         // They are not in the schedule, as a replay runs the scenario, too.
         for fault in &faults {
@@ -279,6 +283,22 @@ impl<'h> Host<'h> {
             Some(Err(text)) => self.cluster.give_up(ProblemKind::ScenarioFailure(Gist::of(&text)), text),
         }
         self.scenario = None;
+    }
+
+    /// Tells the cluster which calls the scenarios have given up in their last step, and what they have sent.
+    fn pass_on_calls(&mut self, result: Option<&Result<(), String>>) {
+        let Some(mut scenario) = self.scenario.take() else { return };
+        self.cluster.time_out_calls(|client, msg_id| scenario.awaits_reply(client, msg_id));
+
+        for client in 0..scenario.clients() {
+            scenario.take_output(client, &mut self.output);
+            self.transcribe_scenario(scenario.deadline(), result);
+
+            for (dest, line) in self.output.messages() {
+                self.cluster.send_of_scenario(client, dest, line);
+            }
+        }
+        self.scenario = Some(scenario);
     }
 
     fn act(&mut self, action: HostAction) {
@@ -315,6 +335,8 @@ impl<'h> Host<'h> {
     }
 
     fn kill(&mut self, node: usize) {
+        self.holds.observe(node, self.now, false);
+
         let hosted = &mut self.nodes[node];
         (hosted.node, hosted.is_paused, hosted.sync_end) = (None, false, None);
         hosted.timer = None;
@@ -427,6 +449,7 @@ impl<'h> Host<'h> {
         }
         stepped.take_output(&mut self.output);
         hosted.timer = stepped.deadline();
+        self.holds.observe(node, self.now, stepped.holds_messages());
         self.transcribe_node(node, &input);
 
         let hosted = &mut self.nodes[node];

@@ -1,14 +1,14 @@
 //! A scenario that is running: a future on the virtual clock, with an engine of its own for its calls.
 
 use std::{
-    cell::RefCell, error::Error, fmt, panic::Location, pin::Pin, rc::Rc, sync::Arc, task::Poll,
-    time::Duration,
+    cell::RefCell, error::Error, fmt, future::poll_fn, panic::Location, pin::Pin, rc::Rc, sync::Arc,
+    task::Poll, time::Duration,
 };
 
 use maelstrom::{
+    __private::awaits_reply,
     Context, ErrorCode, NodeId,
     engine::{Engine, EngineOptions, Output},
-    future::try_join_all,
     testing::Participant,
 };
 
@@ -34,7 +34,8 @@ pub(crate) struct ScenarioControls {
 
 /// The scenarios of a test, which run at the same time.
 pub(crate) struct ScenarioRun {
-    engine: Engine<Participant>,
+    /// That of each scenario.
+    engines: Vec<Engine<Participant>>,
     work: ScenarioFuture,
     faults: Rc<RefCell<Vec<FaultStep>>>,
     /// The time of the first step.
@@ -44,17 +45,27 @@ pub(crate) struct ScenarioRun {
 }
 
 impl ScenarioRun {
-    /// Creates a run of these scenarios. `name` is that of their client in the network.
-    pub(crate) fn new(scenarios: &[Scenario], name: &str, config: &RunConfig) -> Self {
+    /// Creates a run of these scenarios. `names` are those of their clients in the network.
+    pub(crate) fn new(scenarios: &[Scenario], names: &[Arc<str>], config: &RunConfig) -> Self {
         let nodes: Vec<NodeId> = config.nodes.iter().map(|node| node.as_str().into()).collect();
         let timeout = config.client_timeout.unwrap_or(CALL_TIMEOUT);
-        let options = EngineOptions::new(node_seed(config.seed, "scenario", 0)).call_timeout(timeout);
-        let (engine, ctx) = Participant::start(&name.into(), &nodes, options);
         let faults = Rc::default();
-        let controls = || ScenarioControls { ctx: ctx.detached(), faults: Rc::clone(&faults) };
-        let works: Vec<_> = scenarios.iter().map(|scenario| scenario(controls())).collect();
-        let work = Box::pin(async { try_join_all(works).await.map(drop) });
-        Self { engine, work, faults, started_at: None, deadline: None }
+
+        let start = |(number, name): (u32, &Arc<str>)| {
+            let options =
+                EngineOptions::new(node_seed(config.seed, "scenario", number)).call_timeout(timeout);
+            Participant::start(&NodeId::from(&**name), &nodes, options)
+        };
+        let (engines, contexts): (_, Vec<_>) = (0..).zip(names).map(start).unzip();
+
+        // By the former rules there is one client for all.
+        let controls = contexts
+            .iter()
+            .cycle()
+            .map(|ctx| ScenarioControls { ctx: ctx.detached(), faults: Rc::clone(&faults) });
+        let works = scenarios.iter().zip(controls).map(|(scenario, controls)| scenario(controls)).collect();
+
+        Self { engines, work: together(works), faults, started_at: None, deadline: None }
     }
 
     /// The time at which it has to continue, if no reply arrives before. `None` before the first step.
@@ -68,16 +79,22 @@ impl ScenarioRun {
     }
 
     /// Continues with these replies. Returns how it has ended, if it has.
-    pub(crate) fn step(&mut self, now: Duration, replies: &[Arc<str>]) -> Option<Result<(), String>> {
+    pub(crate) fn step(
+        &mut self,
+        now: Duration,
+        replies: &[(usize, Arc<str>)],
+    ) -> Option<Result<(), String>> {
         let started_at = *self.started_at.get_or_insert(now);
         let elapsed = now.saturating_sub(started_at);
-        for reply in replies {
-            self.engine.receive(elapsed, reply.as_bytes());
+        for (client, reply) in replies {
+            self.engines[*client].receive(elapsed, reply.as_bytes());
         }
-        self.engine.advance(elapsed);
+        for engine in &mut self.engines {
+            engine.advance(elapsed);
+        }
 
         let polled = panics::catch(|| Participant::poll(self.work.as_mut()));
-        self.deadline = self.engine.deadline().map(|at| started_at + at);
+        self.deadline = self.engines.iter().filter_map(Engine::deadline).min().map(|at| started_at + at);
 
         match polled {
             Ok(Poll::Pending) => None,
@@ -86,11 +103,38 @@ impl ScenarioRun {
         }
     }
 
-    /// Moves the messages of the last step to `output`, and returns its faults, which come after them.
-    pub(crate) fn take_output(&mut self, output: &mut Output) -> Vec<FaultStep> {
-        self.engine.take_output(output);
+    pub(super) fn clients(&self) -> usize {
+        self.engines.len()
+    }
+
+    pub(super) fn awaits_reply(&self, client: usize, msg_id: u64) -> bool {
+        awaits_reply(&self.engines[client], msg_id)
+    }
+
+    /// Moves a client's messages of the last step to `output`.
+    pub(super) fn take_output(&mut self, client: usize, output: &mut Output) {
+        self.engines[client].take_output(output);
+    }
+
+    /// Returns the faults of the last step, which come after its messages.
+    pub(super) fn take_faults(&self) -> Vec<FaultStep> {
         self.faults.take()
     }
+}
+
+/// Runs scenarios until all have ended, or one fails. That does not drop the others, whose calls would seem to time out.
+fn together(mut running: Vec<ScenarioFuture>) -> ScenarioFuture {
+    Box::pin(poll_fn(move |context| {
+        let mut next = 0;
+        while let Some(scenario) = running.get_mut(next) {
+            match scenario.as_mut().poll(context)? {
+                Poll::Ready(()) => drop(running.remove(next)),
+                Poll::Pending => next += 1,
+            }
+        }
+
+        if running.is_empty() { Poll::Ready(Ok(())) } else { Poll::Pending }
+    }))
 }
 
 /// Why a scenario has failed: an error that `?` has passed on, and the source line.

@@ -1,0 +1,92 @@
+//! When the reply that a client got fits that of a model.
+
+use std::fmt;
+
+use super::model::{Reply, is_error_about_state};
+use crate::{
+    Value,
+    checker::format,
+    history::{Kind, Operation},
+};
+
+/// A reply with all its data.
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct Answer {
+    /// The name of its error, if it is one. A node's own codes all have the same.
+    pub error: Option<&'static str>,
+    /// Its fields, or null. Those of an error lack its text, and its code unless that is the node's own.
+    pub data: Value,
+}
+
+/// An [`Answer`] that is borrowed, as from a history.
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+pub(super) struct Returned<'h> {
+    pub(super) error: Option<&'h str>,
+    pub(super) data: &'h Value,
+}
+
+impl Answer {
+    /// Whether a client may get this where the model answers that.
+    pub fn fits(&self, of_model: &Self) -> bool {
+        self.borrowed().fits(of_model.borrowed())
+    }
+
+    /// Returns it without the data of an error.
+    ///
+    /// # Errors
+    /// If it is one.
+    pub fn into_reply(self) -> Reply {
+        self.error.map_or(Ok(self.data), Err)
+    }
+
+    pub(super) fn borrowed(&self) -> Returned<'_> {
+        Returned { error: self.error, data: &self.data }
+    }
+}
+
+impl<'h> Returned<'h> {
+    /// Returns what a completion has to compare with a model, if anything.
+    pub(super) fn of(completion: &'h Operation) -> Option<Self> {
+        if completion.kind == Kind::Ok {
+            return Some(Self { error: None, data: &completion.value });
+        }
+
+        let parts = completion.error.as_ref()?.as_list()?;
+        let returned =
+            Self { error: Some(parts.first()?.as_str()?), data: parts.get(2).unwrap_or(&Value::Null) };
+        let is_comparable =
+            if returned.is_result() { completion.kind == Kind::Fail } else { !returned.data.is_null() };
+
+        is_comparable.then_some(returned)
+    }
+
+    /// Whether the node has certainly served the request.
+    pub(super) fn is_result(self) -> bool {
+        self.error.is_none_or(is_error_about_state)
+    }
+
+    pub(super) fn fits(self, of_model: Returned<'_>) -> bool {
+        let has_same_name = self.error == of_model.error;
+        let has_same_data = self.data == of_model.data;
+        let is_data_unspecified = of_model.error.is_some() && of_model.data.is_null();
+
+        if self.is_result() {
+            return has_same_name && (has_same_data || is_data_unspecified);
+        }
+
+        // A node may refuse for reasons that no model knows. But what is half of the model's error has to be all of it.
+        of_model.error.is_none() || is_data_unspecified || has_same_name == has_same_data
+    }
+}
+
+impl fmt::Display for Returned<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match (self.error, self.data) {
+            (None, Value::Null) => f.write_str("an empty reply"),
+            (None, fields) => f.write_str(&format::value(fields)),
+            (Some(name), Value::Null) => write!(f, "the error `{name}`"),
+            (Some(_), data) if data.get("code").is_some() => write!(f, "the error {}", format::value(data)),
+            (Some(name), data) => write!(f, "the error `{name}` with {}", format::value(data)),
+        }
+    }
+}

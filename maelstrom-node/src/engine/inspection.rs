@@ -1,0 +1,42 @@
+//! What the workbench needs of an engine that runs a model or a client.
+
+use std::cell::Ref;
+
+use super::Engine;
+use crate::{node::Node, storage::Snapshot};
+
+/// Something that a node can read through its context, and that no request determines.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Circumstance {
+    /// Either of its clocks.
+    Clock,
+    /// Its random generator.
+    Chance,
+    /// Its own name, or the names of all nodes.
+    Names,
+}
+
+/// Returns the circumstance that the node has read last, if it has read any.
+pub fn read_circumstance<N: Node>(engine: &Engine<N>) -> Option<Circumstance> {
+    engine.any.runtime().read_circumstance.get()
+}
+
+/// Whether the node has asked for the sender of a message since the last call.
+pub fn has_read_sender<N: Node>(engine: &Engine<N>) -> bool {
+    engine.any.runtime().has_read_sender.take()
+}
+
+/// Returns all that the node has stored.
+pub fn stored<N: Node>(engine: &Engine<N>) -> Ref<'_, Snapshot> {
+    engine.any.runtime().stored()
+}
+
+/// Replaces all that the node has stored.
+pub fn restore<N: Node>(engine: &mut Engine<N>, stored: Snapshot) {
+    engine.any.runtime().stored.replace(stored);
+}
+
+/// Whether a call still waits for the reply to this request.
+pub fn awaits_reply<N: Node>(engine: &Engine<N>, msg_id: u64) -> bool {
+    engine.any.runtime().calls.contains(msg_id)
+}

@@ -1,0 +1,50 @@
+//! The time for which the runtime has held back the first messages of nodes. It is no fault, but can look like one.
+
+use std::{collections::BTreeMap, time::Duration};
+
+use crate::harness::record::{RunRecord, Warning};
+
+#[derive(Default)]
+pub(super) struct StartupHolds {
+    /// The nodes whose messages wait, with the time of the first.
+    since: BTreeMap<usize, Duration>,
+    ended: Vec<Hold>,
+}
+
+#[derive(Clone, Copy)]
+struct Hold {
+    node: usize,
+    start: Duration,
+    end: Duration,
+}
+
+impl StartupHolds {
+    #[inline]
+    pub(super) fn observe(&mut self, node: usize, now: Duration, is_holding: bool) {
+        if is_holding {
+            self.since.entry(node).or_insert(now);
+        } else if !self.since.is_empty()
+            && let Some(start) = self.since.remove(&node)
+        {
+            self.ended.push(Hold { node, start, end: now });
+        }
+    }
+
+    /// Names the longest hold before the first problem of a run. Those that the first requests end at once do not count.
+    pub(super) fn warning(&self, run: &RunRecord) -> Option<Warning> {
+        const AT_ONCE: Duration = Duration::from_millis(10);
+
+        let failure = run.problems.first()?.time;
+        let lasting = self.since.iter().map(|(&node, &start)| Hold { node, start, end: run.duration });
+
+        let holds = self.ended.iter().copied().chain(lasting);
+        let holds = holds.filter(|hold| hold.start < failure && hold.end > run.history_start + AT_ONCE);
+        let (length, node) = holds.map(|hold| (hold.end.saturating_sub(hold.start), hold.node)).max()?;
+
+        Some(Warning::remark(format!(
+            "the runtime held back the first messages of {} for {} ms, as it does at start-up until a node receives one",
+            run.schedule.nodes[node],
+            length.as_millis()
+        )))
+    }
+}

@@ -13,7 +13,7 @@ use maelstrom_workbench::{
 
 use crate::{
     Status,
-    arguments::{Plan, command_line, warnings},
+    arguments::{Flags, Plan, command_line, warnings},
     style::Style,
     test::Outcome,
 };
@@ -151,10 +151,9 @@ pub(super) fn figures(plan: &Plan, outcome: &Outcome) -> String {
         }
     }
     let clients = Some(run.schedule.concurrency).filter(|clients| *clients != plan.cluster.concurrency);
-    // It has one program for all nodes and fixed waits, and takes some names for those of clients.
-    let has_own_waits =
-        plan.cluster.client_timeout.or(plan.cluster.recovery_time).or(plan.cluster.silent_within).is_some();
-    if !plan.has_layout() && !has_own_waits && !plan.cluster.nodes.iter().any(|node| node.starts_with('c')) {
+    let suits_maelstrom = Flags::new(test).contrary_to_maelstrom().next().is_none();
+    // It takes some names for those of clients.
+    if suits_maelstrom && !plan.cluster.nodes.iter().any(|node| node.starts_with('c')) {
         lines.verbatim("in Maelstrom", &command_line::for_maelstrom(plan, clients));
     }
     if outcome.diagnosis.evidence.is_some() {

@@ -1,94 +1,103 @@
 //! Command lines that repeat a test, with Maelstrom or with the workbench.
 
-use std::{borrow::Cow, collections::BTreeSet, env, path::Path};
+use std::{borrow::Cow, collections::BTreeSet, env, path::Path, slice};
 
-use maelstrom_workbench::nemesis::{FaultKind, NodeChange};
+use maelstrom_workbench::{
+    __private::options::{InMaelstrom, Mode, TestOption, Use},
+    nemesis::{FaultKind, NodeChange},
+};
+use serde_json::Value;
 
 use super::{
-    Plan,
+    Flags, Plan,
     faults::{self, NEVER},
-    options::DEFAULT_MODELS,
     plan::Source,
 };
 
-/// What a command of the workbench repeats.
-enum Replay<'a> {
-    Seed(u64),
-    Trace(&'a Path),
-}
-
 /// Returns the command that runs the same test with Maelstrom, and with as many clients as the run had.
 pub(crate) fn for_maelstrom(plan: &Plan, clients: Option<usize>) -> String {
-    let test = &plan.test;
-    let options = &test.options;
-    let mut line = CommandLine::new(&["maelstrom", "test"], plan, clients);
+    let mut flags = flags_of_run(plan);
+    if let Some(clients) = clients {
+        flags.set("--concurrency", clients.to_string());
+    }
 
     // Maelstrom has no other faults.
-    if plan.cluster.all_faults().any(|fault| fault.kind() == FaultKind::Partition) {
-        line.option("--nemesis", "partition", "");
-    }
+    let has_partitions = plan.cluster.all_faults().any(|fault| fault.kind() == FaultKind::Partition);
+    flags.set("--nemesis", has_partitions.then_some("partition"));
+
     // It needs white space around the commas.
-    let models: Vec<_> = options.checks.consistency_models.split(',').map(str::trim).collect();
-    line.option("--consistency-models", &models.join(" , "), DEFAULT_MODELS);
-    line.finish(&test.node_args)
+    let models: Vec<_> = plan.test.options.checks.consistency_models.split(',').map(str::trim).collect();
+    flags.set("--consistency-models", models.join(" , "));
+
+    let options = words(&flags, |option| option.is_repeated && option.in_maelstrom == InMaelstrom::Present);
+    command("maelstrom", plan, options)
 }
 
 /// Returns the command that repeats the test with this seed.
 pub(crate) fn for_workbench(plan: &Plan, seed: u64) -> String {
-    replaying(plan, Replay::Seed(seed))
+    let mut options = words(&flags_of_run(plan), |option| option.is_repeated);
+
+    if let Source::Reaction { runs, .. } = plan.source {
+        options.extend(["--find".to_owned(), runs.to_string()]);
+    }
+    options.extend(["--seed".to_owned(), seed.to_string()]);
+    command(workbench(), plan, options)
 }
 
 /// Returns the command that replays the trace in a file.
 pub(crate) fn for_trace(plan: &Plan, file: &Path) -> String {
-    replaying(plan, Replay::Trace(file))
+    let mut options = words(&flags_of_run(plan), |option| option.use_in(Mode::EveryOrder) == Use::Used);
+    options.extend(["--in-order".to_owned(), file.display().to_string()]);
+    command(workbench(), plan, options)
 }
 
-fn replaying(plan: &Plan, replay: Replay<'_>) -> String {
-    // In a clone, and in crates made by `new`, cargo runs this program.
-    let is_run_by_cargo = env::var_os("CARGO").is_some();
-    let program: &[&str] =
-        if is_run_by_cargo { &["cargo", "workbench", "test"] } else { &["maelstrom-workbench", "test"] };
+/// In a clone, and in crates made by `new`, cargo runs this program.
+fn workbench() -> &'static str {
+    if env::var_os("CARGO").is_some() { "cargo workbench" } else { "maelstrom-workbench" }
+}
 
-    let test = &plan.test;
-    let options = &test.options;
-    let faults = match plan.source {
-        Source::Arguments | Source::Reaction { .. } => options.nemesis.last().cloned().unwrap_or_default(),
-        Source::Search => faults_of_found(plan),
-        Source::Shrinking { .. } => String::new(),
-    };
-    let schedule = match &plan.source {
-        Source::Arguments | Source::Search | Source::Reaction { .. } => options.schedule.as_deref(),
-        Source::Shrinking { schedule } => Some(schedule.as_path()),
-    };
+/// Returns the arguments, with what a search, shrinking or a schedule has changed.
+fn flags_of_run(plan: &Plan) -> Flags {
+    let mut flags = Flags::new(&plan.test);
+    let mut cluster = &plan.cluster;
 
-    let mut line = CommandLine::new(program, plan, None);
-    line.add_roles(plan);
-    line.option("--consistency-models", &options.checks.consistency_models, DEFAULT_MODELS);
-    line.flag("--maelstrom-compat", options.checks.maelstrom_compat);
-    line.flag("--simulate", test.simulate && matches!(replay, Replay::Seed(_)));
-    line.option("--nemesis", &faults, "");
-    if let Source::Reaction { survives, runs, .. } = &plan.source {
-        line.option("--survives", survives, "");
-        let max_delay = plan.cluster.max_delay.map(|delay| delay.as_millis().to_string());
-        line.option("--max-delay", &max_delay.unwrap_or_default(), "");
-        line.option("--find", &runs.to_string(), "");
-    }
-    line.option("--kill-targets", &options.kill_targets, "one");
-    line.option("--pause-targets", &options.pause_targets, "one");
-    line.option("--partition-targets", &options.partition_targets, "one");
-    line.option("--fault-probability", &options.fault_probability, "0.2");
-    line.flag("--fault-services", options.fault_services);
-    line.option("--client-timeout", options.client_timeout.as_deref().unwrap_or_default(), "");
-    line.option("--recovery-time", options.recovery_time.as_deref().unwrap_or_default(), "");
-    line.option("--falls-silent", options.falls_silent.as_deref().unwrap_or_default(), "");
-    line.path("--schedule", schedule);
-    line.option("--store", &test.store.display().to_string(), "store");
-    match replay {
-        Replay::Seed(seed) => line.option("--seed", &seed.to_string(), ""),
-        Replay::Trace(file) => line.path("--in-order", Some(file)),
+    // Commands name these even if they are the defaults.
+    flags.reset("--workload");
+    flags.reset("--seed");
+    flags.set("--nemesis", plan.test.options.nemesis.last().cloned());
+
+    match &plan.source {
+        Source::Arguments => {}
+        Source::Search => flags.set("--nemesis", faults_of_found(plan)),
+        Source::Reaction { given, survives, .. } => {
+            cluster = given;
+            flags.set("--survives", survives.as_str());
+            flags.set("--max-delay", cluster.max_delay.map(|delay| delay.as_millis().to_string()));
+        }
+        Source::Shrinking { schedule } => {
+            flags.reset("--nemesis");
+            flags.set("--schedule", schedule.to_string_lossy());
+        }
     }
 
-    line.finish(&test.node_args)
+    flags.set("--time-limit", cluster.time_limit.as_secs().to_string());
+    flags.set("--rate", cluster.rate.to_string());
+    flags.set("--latency", cluster.latency.mean.as_millis().to_string());
+
+    let has_other_nodes = cluster.nodes != plan.roles.nodes;
+    flags.set("--only-nodes", (has_other_nodes && plan.has_layout()).then(|| cluster.nodes.join(",")));
+
+    if has_other_nodes || matches!(plan.source, Source::Shrinking { .. }) {
+        flags.set("--concurrency", plan.clients().max(1).to_string());
+
+        if !plan.has_layout() {
+            for flag in ["--node-count", "--nodes-file", "--node"] {
+                flags.reset(flag);
+            }
+            flags.set("--nodes", cluster.nodes.join(","));
+        }
+    }
+    flags
 }
 
 /// Returns the faults that a search has chosen for a run. Those that the test's versions and spare nodes are for have to
@@ -105,93 +114,32 @@ fn faults_of_found(plan: &Plan) -> String {
     chosen.iter().map(ToString::to_string).chain(left_out).collect::<Vec<_>>().join(",")
 }
 
-/// Whether the nodes and clients are those of a schedule, and not those of the arguments.
-fn has_nodes_of_schedule(plan: &Plan) -> bool {
-    matches!(plan.source, Source::Shrinking { .. }) || plan.cluster.nodes != plan.roles.nodes
-}
+/// Returns the words for the selected options, without those that have their default values.
+fn words(flags: &Flags, select: fn(&TestOption) -> bool) -> Vec<String> {
+    let mut words = Vec::new();
 
-/// The words of a command. Options with their default value are left out.
-struct CommandLine(Vec<String>);
+    for flag in flags.given(select) {
+        let given = flags.get(flag);
 
-impl CommandLine {
-    /// Begins with the options that Maelstrom has as well. `clients` overrides the concurrency.
-    fn new(program: &[&str], plan: &Plan, clients: Option<usize>) -> Self {
-        let options = &plan.test.options;
-        let cluster = match &plan.source {
-            Source::Reaction { given, .. } => given,
-            _ => &plan.cluster,
-        };
-
-        let mut line = Self(program.iter().map(|word| (*word).to_owned()).collect());
-        line.option("-w", &options.checks.workload, "");
-        line.path("--bin", options.bin.as_deref());
-
-        let is_shrunk = has_nodes_of_schedule(plan);
-        if is_shrunk && !plan.has_layout() {
-            line.option("--nodes", &cluster.nodes.join(","), "");
-        } else {
-            line.option("--node-count", options.node_count.as_deref().unwrap_or_default(), "");
-            line.path("--nodes-file", options.nodes_file.as_deref());
-            line.option("--nodes", options.nodes.as_deref().unwrap_or_default(), "");
-            options.node.iter().for_each(|name| line.option("--node", name, ""));
-        }
-
-        let concurrency =
-            if is_shrunk { plan.clients().max(1).to_string() } else { options.concurrency.clone() };
-        line.option("--concurrency", &clients.map_or(concurrency, |clients| clients.to_string()), "1n");
-
-        line.option("--time-limit", &cluster.time_limit.as_secs().to_string(), "60");
-        line.option("--rate", &cluster.rate.to_string(), "5");
-        line.option("--latency", &cluster.latency.mean.as_millis().to_string(), "0");
-        line.option("--latency-dist", &options.latency_dist, "constant");
-        line.option("--nemesis-interval", &options.nemesis_interval, "10");
-        line.option("--topology", &options.topology, "grid");
-        line.option("--availability", options.checks.availability.as_deref().unwrap_or_default(), "");
-        line.option("--key-count", options.key_count.as_deref().unwrap_or_default(), "");
-        line.option("--max-txn-length", &options.max_txn_length, "4");
-        line.option("--max-writes-per-key", &options.max_writes_per_key, "16");
-        line
-    }
-
-    fn add_roles(&mut self, plan: &Plan) {
-        let roles = &plan.test.options.roles;
-        for (name, values) in roles.lists() {
-            for value in values {
-                self.option(name, value, "");
+        for value in given.as_array().map_or(slice::from_ref(given), Vec::as_slice) {
+            match value {
+                Value::Bool(true) => words.push(flag.to_owned()),
+                Value::String(text) if !text.is_empty() => words.extend([flag.to_owned(), text.clone()]),
+                _ => {}
             }
         }
-        self.flag("--ordered-links", roles.ordered_links);
+    }
+    words
+}
 
-        // Without these options, `--nodes` names the nodes of a shrunk run.
-        let is_named = has_nodes_of_schedule(plan) && !plan.has_layout();
-        if plan.cluster.nodes != plan.roles.nodes && !is_named {
-            self.option("--only-nodes", &plan.cluster.nodes.join(","), "");
-        }
+fn command(program: &str, Plan { test, .. }: &Plan, mut words: Vec<String>) -> String {
+    if !test.node_args.is_empty() {
+        words.push("--".to_owned());
+        words.extend_from_slice(&test.node_args);
     }
 
-    fn option(&mut self, name: &str, value: &str, default: &str) {
-        if value != default {
-            self.0.extend([name.to_owned(), value.to_owned()]);
-        }
-    }
-
-    fn path(&mut self, name: &str, path: Option<&Path>) {
-        self.option(name, &path.map(|path| path.display().to_string()).unwrap_or_default(), "");
-    }
-
-    fn flag(&mut self, name: &str, is_set: bool) {
-        if is_set {
-            self.0.push(name.to_owned());
-        }
-    }
-
-    fn finish(mut self, node_args: &[String]) -> String {
-        if !node_args.is_empty() {
-            self.0.push("--".to_owned());
-            self.0.extend_from_slice(node_args);
-        }
-        self.0.iter().map(|word| quoted(word)).collect::<Vec<_>>().join(" ")
-    }
+    let words: Vec<_> = words.iter().map(|word| quoted(word)).collect();
+    format!("{program} test -w {} {}", quoted(&test.options.checks.workload), words.join(" "))
 }
 
 /// Quotes a word for a shell if necessary.

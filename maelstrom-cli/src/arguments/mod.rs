@@ -7,6 +7,7 @@
 pub(super) mod command_line;
 mod errors;
 pub(super) mod faults;
+pub(super) mod flags;
 mod load;
 pub(super) mod mistyped;
 mod node_command;
@@ -21,6 +22,7 @@ pub(super) mod warnings;
 
 pub(super) use self::{
     errors::ArgErrors,
+    flags::Flags,
     node_command::NodeCommand,
     options::{Options, Test},
     plan::{Plan, checks, search_runs, search_seconds},

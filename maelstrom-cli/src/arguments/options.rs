@@ -5,14 +5,17 @@
 use std::path::PathBuf;
 
 use clap::{Args, Parser};
+use serde::Serialize;
 
-use super::{NodeCommand, RoleOptions, role_options::ROLES};
+use super::{NodeCommand, RoleOptions, flags, role_options::ROLES};
 
 /// The options of one test.
-#[derive(Clone, Debug, Args)]
+#[derive(Clone, Debug, Args, Serialize)]
+#[serde(rename_all = "kebab-case")]
 #[command(allow_negative_numbers = true, args_override_self = true)]
 pub(crate) struct Test {
     #[command(flatten)]
+    #[serde(flatten)]
     pub(crate) options: Options,
 
     /// Simulate the run in virtual time, reproducible by its seed; needs a program built on `maelstrom::run`
@@ -21,10 +24,12 @@ pub(crate) struct Test {
 
     /// Directory for results
     #[arg(long, value_name = "DIR", default_value = "store", help_heading = OURS)]
+    #[serde(serialize_with = "flags::path")]
     pub(crate) store: PathBuf,
 
     /// Arguments for the node program
     #[arg(value_name = "NODE-ARGS")]
+    #[serde(skip)]
     pub(crate) node_args: Vec<String>,
 }
 
@@ -58,7 +63,8 @@ pub(crate) const OURS: &str = "Options that Maelstrom does not have";
 const IGNORED: &str = "Accepted for compatibility, without effect";
 
 /// Options for the checkers.
-#[derive(Clone, Debug, Args)]
+#[derive(Clone, Debug, Args, Serialize)]
+#[serde(rename_all = "kebab-case")]
 pub(crate) struct CheckOptions {
     /// Workload of the clients; `list` prints all
     #[arg(short, long, value_name = "NAME", default_value = DEFAULT_WORKLOAD)]
@@ -78,14 +84,17 @@ pub(crate) struct CheckOptions {
 }
 
 /// Options for the run and its checkers.
-#[derive(Clone, Debug, Args)]
+#[derive(Clone, Debug, Args, Serialize)]
+#[serde(rename_all = "kebab-case")]
 #[expect(clippy::struct_excessive_bools, reason = "each is an option of its own")]
 pub(crate) struct Options {
     /// Path of the node program
     #[arg(long, aliases = ["binary", "exe", "program"], value_name = "FILE")]
+    #[serde(serialize_with = "flags::optional_path")]
     pub(crate) bin: Option<PathBuf>,
 
     #[command(flatten)]
+    #[serde(flatten)]
     pub(crate) checks: CheckOptions,
 
     /// Number of nodes, named n0, n1, …; overrides the other options for nodes
@@ -102,6 +111,7 @@ pub(crate) struct Options {
 
     /// File with the names of the nodes, one per line
     #[arg(long, value_name = "FILE")]
+    #[serde(serialize_with = "flags::optional_path")]
     pub(crate) nodes_file: Option<PathBuf>,
 
     /// Number of concurrent clients; 3n means three per node that has clients
@@ -170,6 +180,7 @@ pub(crate) struct Options {
 
     /// Replay the operations and faults in the schedule.json of an earlier run, with its nodes and clients
     #[arg(long, value_name = "FILE", help_heading = OURS)]
+    #[serde(serialize_with = "flags::optional_path")]
     pub(crate) schedule: Option<PathBuf>,
 
     /// Time that a client waits for a reply, in seconds [default: 5; for lin-kv 1, or ten times the latency]
@@ -209,6 +220,7 @@ pub(crate) struct Options {
     pub(crate) fault_services: bool,
 
     #[command(flatten)]
+    #[serde(flatten)]
     pub(crate) roles: RoleOptions,
 
     /// Leave out all other nodes; a schedule does that by itself
@@ -216,6 +228,7 @@ pub(crate) struct Options {
     pub(crate) only_nodes: Option<String>,
 
     #[command(flatten)]
+    #[serde(skip)]
     pub(crate) ignored: Ignored,
 }
 

@@ -22,7 +22,7 @@ use maelstrom_workbench::{
 use rand::{TryRng, rngs::SysRng};
 
 use super::{
-    ArgErrors, NodeCommand, Options, Roles, Test,
+    ArgErrors, Flags, NodeCommand, Options, Roles, Test,
     faults::{self, Faults},
     load, nodes,
     options::CheckOptions,
@@ -128,7 +128,7 @@ impl Plan {
 
     /// Whether the test has any of the options for roles, versions, spare nodes and ordered links.
     pub(crate) fn has_layout(&self) -> bool {
-        self.test.options.roles.first_given().is_some()
+        self.test.options.roles.is_given()
     }
 
     /// Returns the test for an untimed cluster.
@@ -148,6 +148,10 @@ impl Plan {
         let options = &test.options;
         let simulate = test.simulate;
         let mut errors = ArgErrors::default();
+
+        if options.checks.maelstrom_compat {
+            Flags::new(test).contrary_to_maelstrom().for_each(|flag| errors.add(flag, NOT_IN_MAELSTROM));
+        }
 
         let checks = checks(&options.checks, &mut errors);
         let topology = errors.check("--topology", options.topology.parse()).unwrap_or_default();
@@ -175,12 +179,9 @@ impl Plan {
             nemesis_interval_s,
             &mut errors,
         );
-        let client_timeout =
-            wait(&mut errors, "--client-timeout", options.client_timeout.as_deref(), 0.001, options);
-        let recovery_time =
-            wait(&mut errors, "--recovery-time", options.recovery_time.as_deref(), 0.0, options);
-        let silent_within =
-            wait(&mut errors, "--falls-silent", options.falls_silent.as_deref(), 0.0, options);
+        let client_timeout = wait(&mut errors, "--client-timeout", options.client_timeout.as_deref(), 0.001);
+        let recovery_time = wait(&mut errors, "--recovery-time", options.recovery_time.as_deref(), 0.0);
+        let silent_within = wait(&mut errors, "--falls-silent", options.falls_silent.as_deref(), 0.0);
         let diagnosis_time = options
             .diagnosis_time
             .as_deref()
@@ -201,7 +202,7 @@ impl Plan {
             };
             let latitude = Latitude {
                 has_any_nodes: !options.names_nodes()
-                    && options.roles.first_given().is_none()
+                    && !options.roles.is_given()
                     && options.only_nodes.is_none(),
                 has_concurrency: options.concurrency != "1n",
                 max_workers: MAX_CLIENTS,
@@ -294,10 +295,6 @@ pub(crate) fn search_seconds(text: &str) -> Result<u64, ParseIntError> {
 fn roles(test: &Test, errors: &mut ArgErrors) -> Roles {
     let options = &test.options;
 
-    if let Some(option) = options.roles.first_given().filter(|_| options.checks.maelstrom_compat) {
-        errors.add(option, NOT_IN_MAELSTROM);
-    }
-
     if options.bin.is_none() && options.roles.has_roles() {
         if options.names_nodes() || !test.node_args.is_empty() {
             errors.push(
@@ -341,20 +338,10 @@ pub(super) fn seconds(errors: &mut ArgErrors, option: &str, text: &str) -> f64 {
     errors.number(option, text, range, "a number of seconds")
 }
 
-/// Parses a time in seconds that Maelstrom has no option for, if it is given.
-fn wait(
-    errors: &mut ArgErrors,
-    option: &str,
-    text: Option<&str>,
-    min_s: f64,
-    options: &Options,
-) -> Option<Duration> {
+/// Parses a time in seconds, if it is given.
+fn wait(errors: &mut ArgErrors, option: &str, text: Option<&str>, min_s: f64) -> Option<Duration> {
     let range = min_s..=Duration::from_secs(MAX_SECONDS).as_secs_f64();
     let seconds = errors.number(option, text?, range, "a number of seconds");
-
-    if options.checks.maelstrom_compat {
-        errors.add(option, NOT_IN_MAELSTROM);
-    }
     Some(Duration::from_secs_f64(seconds))
 }
 

@@ -2,6 +2,7 @@
 
 use clap::Args;
 use maelstrom_workbench::__private::input::excerpt;
+use serde::Serialize;
 
 use super::{
     NodeCommand,
@@ -11,7 +12,8 @@ use super::{
 pub(super) const ROLES: &str = "Roles, upgrades and membership";
 
 /// The options as they were typed. [`Roles`](super::Roles) checks them.
-#[derive(Clone, Debug, Args)]
+#[derive(Clone, Debug, Args, Serialize)]
+#[serde(rename_all = "kebab-case")]
 pub(crate) struct RoleOptions {
     /// Add N nodes of another program, named ROLE0, ROLE1, …, as in `store:3='./store --sync'`; may be repeated
     #[arg(long, value_name = "ROLE:N=PROGRAM", help_heading = ROLES)]
@@ -59,10 +61,9 @@ impl RoleOptions {
         lists.into_iter().filter(|(_, values)| !values.is_empty())
     }
 
-    /// Returns the first of the options that is given, if any is.
-    pub(crate) fn first_given(&self) -> Option<&'static str> {
-        let first = self.lists().next().map(|(option, _)| option);
-        first.or(self.ordered_links.then_some("--ordered-links"))
+    /// Whether any of the options is given.
+    pub(crate) fn is_given(&self) -> bool {
+        self.ordered_links || self.lists().next().is_some()
     }
 
     pub(crate) fn has_roles(&self) -> bool {

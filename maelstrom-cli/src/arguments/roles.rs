@@ -48,7 +48,7 @@ impl Roles {
             ordered_links: options.ordered_links,
         };
         if let Some((command, nodes)) = bin {
-            roles.add_bin(&command, nodes, options.first_given().is_some());
+            roles.add_bin(&command, nodes, options.is_given());
         }
 
         let added = options.role.iter().map(|text| parse_role(text).and_then(|role| roles.add_role(role)));

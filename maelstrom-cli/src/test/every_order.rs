@@ -12,6 +12,7 @@ use maelstrom_workbench::{
         Exploration, FailingOrder, MAX_STEPS_FILE_MIB,
         input::{excerpt, read_file},
         interrupt_of_simulation,
+        options::{Mode, Use},
     },
     Bounds,
     checker::Verdict,
@@ -22,30 +23,10 @@ use maelstrom_workbench::{
 use super::{find::SEARCH, plan_with_any_faults, run_info, store};
 use crate::{
     Failure, Status,
-    arguments::{Plan, Test, command_line, warnings},
+    arguments::{Flags, Plan, Test, command_line, flags::refused_by_model_check, warnings},
     output,
     style::{Style, warn},
 };
-
-/// Options that are about time, faults or many runs. A trace has none of these.
-const TIMED: [&str; 16] = [
-    "find",
-    "shrink",
-    "seeds",
-    "table",
-    "schedule",
-    "nemesis",
-    "fault_services",
-    "fault_probability",
-    "latency",
-    "rate",
-    "time_limit",
-    "client_timeout",
-    "diagnosis_time",
-    "concurrency",
-    "test_count",
-    "availability",
-];
 
 /// Each has up to eight processes, and as many clients.
 const MAX_NODES: usize = 100;
@@ -60,12 +41,12 @@ pub(super) struct OrderOptions {
     /// kills, losses, duplicates, downgrades, disk-losses, leaves [default: 0], upgrades, joins [default: 1],
     /// faults-at with a role, states [default: 100000000], `synchronized-clocks` without a
     /// number, and a warm-up before the search, such as `after=2s`
-    #[arg(long, value_name = "BOUNDS", help_heading = SEARCH, group = "search", conflicts_with_all = TIMED)]
+    #[arg(long, value_name = "BOUNDS", help_heading = SEARCH, group = "search", conflicts_with_all = refused_by_model_check())]
     #[arg(num_args = 0..=1, default_missing_value = "", value_parser = bounds)]
     pub(super) every_order: Option<Bounds>,
 
     /// Replay the trace in this file, such as a counterexample
-    #[arg(long, value_name = "FILE", help_heading = SEARCH, conflicts_with_all = TIMED, conflicts_with = "every_order")]
+    #[arg(long, value_name = "FILE", help_heading = SEARCH, conflicts_with_all = refused_by_model_check(), conflicts_with = "every_order")]
     pub(super) in_order: Option<PathBuf>,
 }
 
@@ -95,6 +76,10 @@ pub(super) fn run(test: &Test, traces: Traces<'_>) -> Result<Status, Failure> {
         let error =
             format!("--every-order: `{word}` is an argument of the node here; separate bounds with commas");
         return Err(Failure::bad_argument(error));
+    }
+
+    for flag in Flags::new(test).given(|option| option.use_in(Mode::EveryOrder) == Use::Ignored) {
+        warnings::add(format!("{flag} has no effect on a model check: it is for timed runs"));
     }
 
     let mut test = Test { simulate: true, ..test.clone() };

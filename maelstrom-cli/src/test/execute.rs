@@ -1,16 +1,15 @@
 //! One run of a test: hosted, diagnosed if it is a failing simulation, and stored.
 
-use std::{collections::BTreeSet, io, process::Stdio, sync::Arc, time::Duration};
+use std::{io, process::Stdio, sync::Arc, time::Duration};
 
 use maelstrom_workbench::{
     __private::{
         Budget, Deadline, Destination, Diagnosis, Divergence, Effort, FirstRun, Interrupt, Journal,
-        ProcessRecord, ProcessRun, RunConfig, RunRecord, StoreError, Transcriber, Transcript, Warning,
+        ProcessRecord, ProcessRun, RunConfig, RunRecord, StoreError, Transcriber, Transcript,
         default_diagnosis_deadline, interrupt_of_simulation, lockstep,
     },
     Value,
     checker::Verdict,
-    nemesis::{FaultKind, Nemesis},
     process::Crash,
     results::Store,
     run_report::RunInfo,
@@ -107,8 +106,7 @@ pub(super) fn execute_with(
             // The directory shows the error as well, if it can be written.
             let _ = store.write_failure(error, plan.cluster.seed, options(plan));
         })?;
-    let ProcessRecord { mut run, crashes, mut interrupted } = hosted;
-    warn_of_missing_changes(plan, &mut run);
+    let ProcessRecord { run, crashes, mut interrupted } = hosted;
     let (transcript, difference) = run.transcribe_end(transcriber);
 
     // The run that was found stands if this one was cut off, or is another one, which may even be valid.
@@ -155,25 +153,6 @@ pub(super) fn execute_with(
     }
 
     Ok(Outcome { run, status, diagnosis, store, crashes, transcript })
-}
-
-/// Warns of a valid run that lacks a change of nodes that was asked for. Unlike other faults, none comes at the beginning.
-fn warn_of_missing_changes(plan: &Plan, run: &mut RunRecord) {
-    let asked_for: BTreeSet<FaultKind> = plan.cluster.nemeses.iter().map(Nemesis::kind).collect();
-    if plan.cluster.schedule.is_some() || run.verdict() != Verdict::Valid {
-        return;
-    }
-
-    for kind in asked_for {
-        if let FaultKind::Node(change) = kind
-            && run.faults.changes.iter().all(|event| event.change != change)
-        {
-            let name = change.name();
-            run.warnings.push(Warning::remark(format!(
-"this run had no `{name}`: raise --time-limit, or shorten the interval, as in `--nemesis {name}=2`"
-)));
-        }
-    }
 }
 
 /// Diagnoses a failing simulation, unless it is `known` not to repeat. Returns also whether the run itself was stored.

@@ -231,6 +231,17 @@ fn the_run_that_a_search_finds_is_repeated_without_the_faults_that_it_left_out()
 }
 
 #[test]
+fn the_model_checker_warns_of_flags_that_it_accepts_and_ignores() {
+    let test = "test -w echo --bin ./right --node-count 1 --every-order operations=1";
+    let outcome =
+        run_to(0, &sandbox_with_programs(), &format!("{test} --latency-dist uniform --kill-targets all"));
+
+    for flag in ["--latency-dist", "--kill-targets"] {
+        assert!(outcome.stderr.contains(&format!("{flag} has no effect")), "{}", outcome.stderr);
+    }
+}
+
+#[test]
 fn the_model_checker_upgrades_a_role_and_its_command_replays_that() {
     let sandbox = sandbox_with_programs();
     let test =
@@ -261,7 +272,8 @@ fn a_valid_run_without_the_change_that_was_asked_for_has_a_warning() {
     let test = "test -w echo --simulate --bin ./right --upgrade-to ./wrong --nemesis upgrade=1000 --seed 1";
 
     let summary = run_to(0, &sandbox, &format!("{test} --time-limit 1")).stdout;
-    assert!(summary.contains("this run had no 'upgrade'"), "{summary}");
+    assert!(summary.contains("the fault 'upgrade=1000' had no effect"), "{summary}");
+    assert_eq!(summary.matches("'upgrade").count(), 1, "{summary}");
 }
 
 #[test]

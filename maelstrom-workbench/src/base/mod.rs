@@ -8,6 +8,7 @@
 //! | [`journal`] | the events of messages, and the one rule that names a message |
 //! | [`input`] | files that people write: bounded reading, and JSON whose parts know their lines |
 //! | [`layout`] | roles, versions and spare nodes, and the rules for changing nodes |
+//! | [`options`] | the table of a test's options |
 //! | [`parallel`] | the pool of worker threads |
 //! | [`clock`] | the clock of time limits, which leaves out suspensions |
 //! | [`deadline`] | the one rule for the time of a search or a diagnosis |
@@ -23,6 +24,7 @@ pub mod history;
 pub mod input;
 pub mod journal;
 pub(crate) mod layout;
+pub mod options;
 pub mod parallel;
 pub(crate) mod progress;
 pub mod random;

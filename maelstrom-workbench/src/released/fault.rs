@@ -399,7 +399,7 @@ mod tests {
             layout::{Layout, Roster},
             random::Streams,
         },
-        harness::nemesis::FaultGenerator,
+        harness::nemesis::{FaultGenerator, Opening},
     };
 
     /// Steps of every kind, as runs draw them.
@@ -414,7 +414,7 @@ mod tests {
 
         let mut steps = Vec::new();
         for kind in inner::FaultKind::all() {
-            let mut generator = FaultGenerator::new(Nemesis::of_kind(kind), Streams::new(1));
+            let mut generator = FaultGenerator::new(Nemesis::of_kind(kind), Opening::new(), Streams::new(1));
             steps.extend((0..20).map(|_| generator.next(Duration::ZERO, &roster).expect("it can happen")));
         }
         for fate in [Fate::Drop, Fate::Delay(Duration::from_millis(3)), Fate::Copy(Duration::from_secs(1))] {

@@ -1,10 +1,16 @@
 //! A test as the builder collects it, whatever the type of its node.
 
-use std::{any::TypeId, collections::BTreeSet, fmt, ops::Range, sync::Arc, time::Duration};
-
-use maelstrom_check::WORKLOAD_CHECKERS;
+use std::{
+    any::TypeId,
+    collections::{BTreeMap, BTreeSet},
+    fmt,
+    ops::Range,
+    sync::Arc,
+    time::Duration,
+};
 
 use maelstrom::__private::PanicSites;
+use maelstrom_check::WORKLOAD_CHECKERS;
 
 use super::{
     load::Draw,
@@ -14,6 +20,7 @@ use super::{
 };
 use crate::{
     Quirk,
+    base::options::TestOption,
     harness::{
         checker::{ConsistencyModels, RequiredAvailability},
         nemesis::FaultKind,
@@ -44,7 +51,7 @@ pub(super) struct TestDefinition {
     pub(super) fingerprinted: Vec<(TypeId, &'static str)>,
     pub(super) lookups: Arc<Lookups>,
     pub(super) roles: Roles,
-    /// Its layout lacks what follows from the roles.
+    /// Its layout lacks what follows from the roles. Its seed is the model checker's, which no schedule changes.
     pub(super) config: RunConfig,
     /// If it is not set, `config` has the total number of clients.
     pub(super) clients_per_node: Option<usize>,
@@ -60,6 +67,8 @@ pub(super) struct TestDefinition {
     pub(super) allowed: BTreeSet<Quirk>,
     /// The panics that its runs have printed.
     pub(super) panic_sites: PanicSites,
+    /// The methods that were called, of those whose options do not always apply.
+    pub(super) given: BTreeMap<&'static str, &'static TestOption>,
 }
 
 /// The operations of clients, and how they are checked.
@@ -98,6 +107,7 @@ impl TestDefinition {
             consistency_models: ConsistencyModels::default(),
             allowed: BTreeSet::new(),
             panic_sites: PanicSites::default(),
+            given: BTreeMap::new(),
         }
     }
 

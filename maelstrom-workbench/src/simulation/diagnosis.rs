@@ -23,7 +23,7 @@ impl<N: Node> Simulation<N> {
     /// By default it tries briefly, for up to 10 s of CPU time, or 40 s in a build without optimisation.
     #[must_use]
     pub fn diagnosis_time(mut self, limit: Duration) -> Self {
-        self.test.diagnosis_time = Some(limit);
+        self.test.set("diagnosis_time").diagnosis_time = Some(limit);
         self
     }
 

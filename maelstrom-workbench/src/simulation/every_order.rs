@@ -19,6 +19,7 @@ use super::{
     runner::engine,
 };
 use crate::{
+    base::options::Mode,
     diagnosis::repeat::{Divergence, FirstRun},
     harness::node::StartNode,
     model_check::{
@@ -166,7 +167,7 @@ impl TestDefinition {
             let create_setup = &|bounds, origins: &[Origin]| test.setup(bounds, origins);
             model_check::check(Plan { create_setup, origins: &origins, bounds })
         });
-        result.ignored_options = self.ignored_options();
+        result.ignored_options = self.ignored_options(Mode::EveryOrder).collect();
 
         if let Some(failure) = &result.failure
             && debugger::is_requested()
@@ -198,8 +199,12 @@ impl TestDefinition {
     ) -> Divergence {
         let run = first.run;
         let until = last_good_time(run, turning_point);
-        let has_own_clients = self.layout().has_calls || self.scripts.len() > 1;
-        let origin = Origin::TimedRun { seed: run.seed, strategy: self.strategy, until, has_own_clients };
+        let has_own_clients = self.layout().has_calls
+            || self.scripts.len() > 1
+            || first.config.recovers != self.config.recovers;
+        let fits_faults = first.config.has_opening();
+        let origin =
+            Origin::TimedRun { seed: run.seed, strategy: self.strategy, until, has_own_clients, fits_faults };
         let trace = Trace::starting_at(Some(origin));
 
         let bounds = Bounds::default().without_limits();
@@ -207,34 +212,6 @@ impl TestDefinition {
             Ok(setup) => ByHand::new(setup).open(&trace, None),
             Err(divergence) => divergence,
         }
-    }
-
-    /// Returns the builder's methods that have changed an option which a search does not use.
-    fn ignored_options(&self) -> Vec<&'static str> {
-        let default = Self::new(self.operations.clone(), self.roles.own().versions[0].clone());
-        let given = &self.config;
-
-        let options = [
-            ("nemesis", !given.nemeses.is_empty()),
-            ("scenario", self.has_administration()),
-            ("survives", !self.search.survives.is_empty()),
-            ("max_delay", given.max_delay.is_some()),
-            ("diagnosis_time", self.diagnosis_time.is_some()),
-            ("schedule", given.schedule.is_some()),
-            ("latency", given.latency.mean != default.config.latency.mean),
-            ("distribution", given.latency.distribution != default.config.latency.distribution),
-            ("rate", given.rate.total_cmp(&default.config.rate).is_ne()),
-            ("time_limit", given.time_limit != default.config.time_limit),
-            ("client_timeout", given.client_timeout.is_some() && self.scripts.is_empty()),
-            ("search_time", self.search.time_limit != default.search.time_limit),
-            ("concurrency", self.clients_per_node.is_none()),
-            ("clients_per_node", self.clients_per_node.is_some_and(|clients| clients != 1)),
-            ("availability", self.availability.is_some()),
-            ("message_limit", given.limits.messages != default.config.limits.messages),
-            ("memory_limit", given.limits.bytes != default.config.limits.bytes),
-            ("check_determinism", self.check_determinism),
-        ];
-        options.into_iter().filter_map(|(name, is_set)| is_set.then_some(name)).collect()
     }
 
     fn replay(&self, trace: &Trace) -> Exploration {
@@ -248,7 +225,8 @@ impl TestDefinition {
         transcriber: &mut Transcriber,
     ) -> Setup {
         let setup_of = |test: &Self| test.setup(bounds, trace.origin_of_scripts().as_slice());
-        let Some(Origin::TimedRun { seed, strategy, until, has_own_clients }) = trace.origin else {
+        let Some(Origin::TimedRun { seed, strategy, until, has_own_clients, fits_faults }) = trace.origin
+        else {
             // The steps after a timed run merge no states, so they suit any node.
             self.check_nodes_are_supported();
             return setup_of(self);
@@ -256,7 +234,7 @@ impl TestDefinition {
 
         let mut test = Self { strategy, ..self.clone() };
         test.config.layout.has_former_rules = !has_own_clients;
-        let config = test.config_of(seed, true);
+        let config = RunConfig { fits_faults, ..test.config_of(seed, true) };
 
         // A schedule has its own nodes.
         let names = config.nodes.clone();
@@ -322,7 +300,7 @@ impl TestDefinition {
             Operations::Workload(workload) => Arc::clone(workload),
             Operations::Typed(typed) => Arc::new(typed.clone()),
         };
-        let config = RunConfig { seed: self.seeds.start, layout: self.layout(), ..self.config.clone() };
+        let config = RunConfig { layout: self.layout(), ..self.config.clone() };
 
         TestSpec { workload, config, checks: self.checks() }
     }

@@ -4,10 +4,11 @@
 //! | module | job |
 //! | --- | --- |
 //! | [`definition`], [`roles`], [`layout`] | what a test is; the one place that creates simulated nodes; roles and versions |
+//! | [`unused_options`] | the options that a test sets in vain |
 //! | [`typed`], [`load`], [`scenario`] | models, loads and scenarios in a node's own types |
 //! | [`properties`], [`node_states`], [`cluster_view`], [`acknowledged`], [`names`] | properties, what they see, and names that match nothing |
 //! | [`runner`], [`every_order`], [`diagnosis`] | seeds and searches; the model checker; shrinking on request |
-//! | [`report`], [`hollow`] | the runs of a test, and how it fails; what a pass has not tested |
+//! | [`report`] | the runs of a test, and how it fails |
 
 mod acknowledged;
 mod cluster_view;
@@ -15,7 +16,6 @@ mod definition;
 mod deprecated;
 mod diagnosis;
 mod every_order;
-mod hollow;
 
 mod interception;
 mod layout;
@@ -37,6 +37,7 @@ mod trace_liveness;
 #[cfg(test)]
 mod strategy_tests;
 mod typed;
+mod unused_options;
 
 use std::{fmt, marker::PhantomData, ops::Range, sync::Arc, time::Duration};
 
@@ -166,49 +167,50 @@ impl<N: Node> Simulation<N> {
     /// Sets the topology that workloads such as broadcast propose to the nodes. The default is the grid.
     #[must_use]
     pub fn topology(mut self, topology: Topology) -> Self {
-        self.test.config.topology = topology;
+        self.test.set("topology").config.topology = topology;
         self
     }
 
     /// Sets the number of clients per node: `3` is Maelstrom's `--concurrency 3n`.
     #[must_use]
     pub fn clients_per_node(mut self, clients: usize) -> Self {
-        self.test.clients_per_node = Some(clients);
+        self.test.set("clients_per_node").clients_per_node = Some(clients);
         self
     }
 
     /// Sets the total number of clients: `10` is Maelstrom's `--concurrency 10`.
     #[must_use]
     pub fn concurrency(mut self, clients: usize) -> Self {
-        (self.test.clients_per_node, self.test.config.concurrency) = (None, clients);
+        self.test.set("concurrency").config.concurrency = clients;
+        self.test.clients_per_node = None;
         self
     }
 
     /// Sets the mean latency between nodes, and between nodes and services.
     #[must_use]
     pub fn latency(mut self, mean: Duration) -> Self {
-        self.test.config.latency.mean = mean;
+        self.test.set("latency").config.latency.mean = mean;
         self
     }
 
     /// Sets the distribution of latencies around their mean.
     #[must_use]
     pub fn distribution(mut self, distribution: Distribution) -> Self {
-        self.test.config.latency.distribution = distribution;
+        self.test.set("distribution").config.latency.distribution = distribution;
         self
     }
 
     /// Sets the number of operations per second of all clients together. The default is 5.
     #[must_use]
     pub fn rate(mut self, per_second: f64) -> Self {
-        self.test.config.rate = per_second;
+        self.test.set("rate").config.rate = per_second;
         self
     }
 
     /// Sets the length of the main phase, in virtual time. The default is 60 s.
     #[must_use]
     pub fn time_limit(mut self, limit: Duration) -> Self {
-        self.test.config.time_limit = limit;
+        self.test.set("time_limit").config.time_limit = limit;
         self
     }
 
@@ -223,7 +225,7 @@ impl<N: Node> Simulation<N> {
         assert!(!timeout.is_zero(), "`client_timeout` is zero, so every operation would time out");
         assert!(timeout <= MAX_WAIT, "`client_timeout` is {timeout:?}, more than the limit of a week");
 
-        self.test.config.client_timeout = Some(timeout);
+        self.test.set("client_timeout").config.client_timeout = Some(timeout);
         self
     }
 
@@ -260,20 +262,20 @@ assert!(report.first_failure().is_some());
 ```")]
     #[must_use]
     pub fn nemesis(mut self, nemesis: Nemesis) -> Self {
-        self.test.config.nemeses.push(nemesis);
+        self.test.set("nemesis").config.nemeses.push(nemesis);
         self
     }
 
     /// Adds several faults.
     #[must_use]
-    pub fn nemeses(mut self, nemeses: impl IntoIterator<Item = Nemesis>) -> Self {
-        self.test.config.nemeses.extend(nemeses);
-        self
+    pub fn nemeses(self, nemeses: impl IntoIterator<Item = Nemesis>) -> Self {
+        nemeses.into_iter().fold(self, Self::nemesis)
     }
 
     /// Sets the seeds. There is one run for each, on all cores. By default, there is only seed 0.
     #[must_use]
     pub fn seeds(mut self, seeds: Range<u64>) -> Self {
+        self.test.config.seed = seeds.start;
         self.test.seeds = seeds;
         self
     }
@@ -282,7 +284,7 @@ assert!(report.first_failure().is_some());
     /// runs: see [`find`](Self::find).
     #[must_use]
     pub fn survives(mut self, faults: impl IntoIterator<Item = Nemesis>) -> Self {
-        self.test.search.survives.extend(faults);
+        self.test.set("survives").search.survives.extend(faults);
         self
     }
 
@@ -290,14 +292,14 @@ assert!(report.first_failure().is_some());
     /// for longer than this, and adds no latency. With zero it delays nothing. The test's own latency and faults stay as they are.
     #[must_use]
     pub fn max_delay(mut self, longest: Duration) -> Self {
-        self.test.config.max_delay = Some(longest);
+        self.test.set("max_delay").config.max_delay = Some(longest);
         self
     }
 
     /// Sets the time after which [`find`](Self::find) begins no further run, by the wall clock.
     #[must_use]
     pub fn search_time(mut self, limit: Duration) -> Self {
-        self.test.search.time_limit = Some(limit);
+        self.test.set("search_time").search.time_limit = Some(limit);
         self
     }
 
@@ -324,7 +326,7 @@ simulation().schedule(schedule).run().assert_valid();
     /// [`run`](Self::run) panics if the schedule has no nodes, or one of a role that the test lacks.
     #[must_use]
     pub fn schedule(mut self, schedule: Schedule) -> Self {
-        self.test.seeds = schedule.seed..schedule.seed + 1;
+        self.test.set("schedule").seeds = schedule.seed..schedule.seed + 1;
         self.test.config.schedule = Some(Arc::new(schedule.into()));
         self
     }
@@ -337,7 +339,7 @@ assert!(run.explanations()[0].starts_with(\"message limit exceeded: 1000 deliver
 ```")]
     #[must_use]
     pub fn message_limit(mut self, messages: u64) -> Self {
-        self.test.config.limits.messages = messages;
+        self.test.set("message_limit").config.limits.messages = messages;
         self
     }
 
@@ -345,7 +347,7 @@ assert!(run.explanations()[0].starts_with(\"message limit exceeded: 1000 deliver
     /// The default is 1 GiB. The memory of nodes is not counted.
     #[must_use]
     pub fn memory_limit(mut self, bytes: u64) -> Self {
-        self.test.config.limits.bytes = bytes;
+        self.test.set("memory_limit").config.limits.bytes = bytes;
         self
     }
 
@@ -366,7 +368,7 @@ println!(\"{gossip}\");
     /// source of time or randomness than its [`Context`](maelstrom::Context).
     #[must_use]
     pub fn check_determinism(mut self) -> Self {
-        self.test.check_determinism = true;
+        self.test.set("check_determinism").check_determinism = true;
         self
     }
 
@@ -383,7 +385,7 @@ Simulation::<Gossip>::new(Broadcast)
 ```")]
     #[must_use]
     pub fn availability(mut self, required: RequiredAvailability) -> Self {
-        self.test.availability = Some(required);
+        self.test.set("availability").availability = Some(required);
         self
     }
 
@@ -398,7 +400,8 @@ Simulation::<Gossip>::new(Broadcast)
         mut self,
         models: impl TryInto<ConsistencyModels, Error: fmt::Display>,
     ) -> Self {
-        self.test.consistency_models = models.try_into().unwrap_or_else(|error| panic!("{error}"));
+        self.test.set("consistency_models").consistency_models =
+            models.try_into().unwrap_or_else(|error| panic!("{error}"));
         self
     }
 

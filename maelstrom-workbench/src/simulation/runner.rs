@@ -255,7 +255,7 @@ impl TestDefinition {
         transcriber.handlers = handlers.map(|handlers| handlers.coverage(&self.roles));
         run.warnings.extend(test.lookups.warnings(Some(&run)).into_iter().map(Warning::remark));
         run.warnings.extend(self.unused_declarations());
-        run.warnings.extend(self.hollow_warnings());
+        run.warnings.extend(self.unused_options());
         run.warnings.extend(stopwatch.take().iter().map(Warning::remark));
         if self.checks().may_fail && run.verdict() == Verdict::Valid {
             run.warn_of_unserved_operations(self.specification.is_some());

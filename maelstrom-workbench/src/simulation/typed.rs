@@ -47,7 +47,7 @@ impl<N: Node> Simulation<N> {
     #[must_use]
     #[track_caller]
     pub fn independent_by(mut self, field: &str) -> Self {
-        self.test.typed_mut().independent_by = Some(field.to_owned());
+        self.test.set("independent_by").typed_mut().independent_by = Some(field.to_owned());
         self
     }
 
@@ -116,7 +116,7 @@ Simulation::<Register>::model::<Model>()
             let scenario = Arc::clone(&scenario);
             Box::pin(async move { scenario(TestCluster::new(controls)).await })
         });
-        self.test.scripts.push(script);
+        self.test.set("scenario").scripts.push(script);
         self
     }
 }

@@ -6,7 +6,7 @@ use super::strategy::Steering;
 use crate::{
     base::layout::Layout,
     harness::{
-        nemesis::Nemesis,
+        nemesis::{Nemesis, Opening},
         network::{Latency, topology::Topology},
         observer::RunObserver,
         properties::QuietTime,
@@ -41,6 +41,8 @@ pub struct RunConfig {
     pub silent_within: Option<Duration>,
     /// The faults that recur at random times.
     pub nemeses: Vec<Nemesis>,
+    /// Whether their first steps are fitted to a short run. They are not in the runs of strategies and of earlier releases.
+    pub fits_faults: bool,
     /// The strategy of a search that causes further faults in reaction to the run.
     pub steering: Option<Steering>,
     /// The faults of the run whose schedule this one replays. They do not recur, but their limits still hold.
@@ -114,6 +116,7 @@ impl RunConfig {
             recovery_time: None,
             silent_within: None,
             nemeses: Vec::new(),
+            fits_faults: true,
             steering: None,
             replayed_faults: Vec::new(),
             max_delay: None,
@@ -139,6 +142,20 @@ impl RunConfig {
         self.nemeses.iter().chain(self.steering.iter().flat_map(|steering| &steering.faults))
     }
 
+    /// Returns the opening of one of its faults.
+    pub(crate) fn opening(&self, nemesis: &Nemesis) -> Opening {
+        // Without a load, a scenario ends the run at a time that is not known.
+        let has_length = !self.scenario || self.rate > 0.0;
+        let is_fitted = self.fits_faults && has_length && !self.compat;
+
+        if is_fitted { nemesis.opening(self.time_limit) } else { Opening::new() }
+    }
+
+    /// Whether any of its faults is fitted to its length.
+    pub(crate) fn has_opening(&self) -> bool {
+        self.nemeses.iter().any(|nemesis| !self.opening(nemesis).is_empty())
+    }
+
     /// Returns what it allows.
     pub(crate) fn tolerance(&self) -> Tolerance {
         let faults = self.all_faults().chain(&self.replayed_faults);
@@ -147,7 +164,8 @@ impl RunConfig {
 
     /// Whether it has faults that only a search can ask for.
     pub fn needs_search(&self) -> bool {
-        self.steering.is_some() || self.tolerance().calm_recovery().is_some()
+        let lacks_opening = !self.fits_faults && Self { fits_faults: true, ..self.clone() }.has_opening();
+        lacks_opening || self.steering.is_some() || self.tolerance().calm_recovery().is_some()
     }
 
     /// Returns the configuration that replays a schedule, with the nodes and the clients of that.

@@ -91,10 +91,10 @@ fn a_node_that_is_silent_since_its_restart_is_named() {
     let simulation = silent_after_restarts();
     let run = simulation.seeds(0..20).run().first_failure().unwrap().clone();
     expect![[r#"
-        value 35, acknowledged to process 8 (at n3) at 12.93 s, was missing from the final read that process 6 (at n1) began at 31.08 s (it is in 1 of 5 final reads); 1 other value lost as well
-        n1 was killed and stayed down from 15.90 s to 19.63 s
-        n3 was restarted at 7.61 s and has sent no `gossip` since (a possible cause)
-        n1 was restarted at 19.63 s and has sent no `gossip` since (a possible cause)"#]].assert_eq(&run.explanations().join("\n"));
+        value 35, acknowledged to process 3 (at n3) at 12.93 s, was missing from the final read that process 6 (at n1) began at 31.08 s (it is in 1 of 5 final reads); 1 other value lost as well
+        n1 was killed and stayed down from 15.94 s to 19.67 s
+        n3 was restarted at 9.29 s and has sent no `gossip` since (a possible cause)
+        n1 was restarted at 19.67 s and has sent no `gossip` since (a possible cause)"#]].assert_eq(&run.explanations().join("\n"));
 }
 
 #[test]

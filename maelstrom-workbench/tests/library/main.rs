@@ -11,6 +11,7 @@ mod choices;
 mod client_scripts;
 mod clocks;
 mod compatibility;
+mod default_faults;
 mod every_order;
 mod excuses;
 mod explanation_times;

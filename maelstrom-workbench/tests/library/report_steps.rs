@@ -69,11 +69,11 @@ fn the_steps_of_a_node_that_is_silent_since_its_restart_have_the_restart() {
     assert_steps(
         &failure(simulation),
         &expect![[r#"
-        7614 ms, node: n3 restarted, and has sent no `gossip` since, nor received `topology`
+        9285 ms, node: n3 restarted, and has sent no `gossip` since, nor received `topology`
         12928 ms, operation: n3: broadcast 35 → ok
         12928 ms, node: n0, n1, n2, n4 never got a message with 35
-        15900 ms, node: n1 was killed
-        19625 ms, node: n1 restarted, and has sent no `gossip` since, nor received `topology`
+        15942 ms, node: n1 was killed
+        19667 ms, node: n1 restarted, and has sent no `gossip` since, nor received `topology`
         31086 ms, operation: n1: read misses 35 and 1 more"#]],
     );
 }

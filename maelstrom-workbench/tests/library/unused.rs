@@ -84,6 +84,26 @@ fn a_change_that_is_never_due_is_unused() {
 }
 
 #[test]
+fn a_kill_before_any_state_is_unused() {
+    let test = echo(3).nemesis(Nemesis::kills().interval(Duration::from_secs(100_000)));
+
+    assert_eq!(
+        warnings(&test),
+        ["the fault `kill` had no effect: it came before there was anything to lose"]
+    );
+}
+
+#[test]
+fn blocked_links_without_messages_are_unused() {
+    for nemesis in [Nemesis::partitions(), Nemesis::one_way_partitions(), Nemesis::holds()] {
+        assert_eq!(
+            warnings(&typed().always("it holds", |_| true).nemesis(nemesis)),
+            [format!("the fault `{nemesis}` had no effect: no message was sent over a link that it blocked")]
+        );
+    }
+}
+
+#[test]
 fn each_role_has_to_be_hit() {
     let kills = Nemesis::kills().targets(Targets::Minority);
     let test = echo(3).role::<Chatty>("store", 2).nemeses([kills.role("n"), kills.role("store")]);
@@ -97,7 +117,9 @@ fn a_partition_of_few_members_blocks_a_link() {
 
     for test in few {
         let test = test.time_limit(Duration::from_secs(1)).nemeses([Nemesis::partitions(), Nemesis::holds()]);
-        assert!(test.seeds(0..30).run().runs().iter().all(|run| run.warnings.is_empty()));
+        let report = test.seeds(0..30).run();
+        let mut warnings = report.runs().iter().flat_map(|run| &run.warnings);
+        assert!(warnings.all(|warning| warning.ends_with("a link that it blocked")));
     }
 }
 
@@ -140,6 +162,7 @@ fn an_option_that_does_not_apply_is_named() {
 
     for (test, warning) in [
         (echo(3).survives([Nemesis::kills()]), "`survives` has no effect on `run`: it is for `find`"),
+        (echo(3).max_delay(second), "`max_delay` has no effect on `run`: it is for `find`"),
         (echo(3).search_time(second), "`search_time` has no effect on `run`: it is for `find`"),
         (
             echo(3).topology(Topology::Line),

@@ -18,6 +18,7 @@ mod coverage;
 mod declared;
 mod draw;
 mod evidence;
+mod ignored_options;
 mod limits;
 mod protocol;
 mod protocols;

@@ -21,6 +21,9 @@ pub(crate) trait Subject {
     fn tested_by(&self, test: &Test) -> Box<dyn Subject>;
     fn with_property(&self, added: Added) -> Box<dyn Subject>;
 
+    /// Returns it with a value of an option that would change much, if it applied.
+    fn with_option(&self, method: &str) -> Box<dyn Subject>;
+
     fn simulate(&self, seed: u64) -> Run;
     fn search(&self, runs: u64) -> Report;
     fn shrink_seed(&self, seed: u64) -> Option<Shrunk>;
@@ -44,6 +47,10 @@ impl<N: Node> Subject for Simulation<N> {
 
     fn with_property(&self, added: Added) -> Box<dyn Subject> {
         Box::new(added.to(self.clone()))
+    }
+
+    fn with_option(&self, method: &str) -> Box<dyn Subject> {
+        Box::new(crate::ignored_options::set(self.clone(), method))
     }
 
     fn simulate(&self, seed: u64) -> Run {

@@ -5,6 +5,8 @@
 
 #[cfg(feature = "workbench")]
 pub mod fixtures;
+#[cfg(feature = "workbench")]
+pub mod fragile;
 mod harness;
 #[cfg(feature = "check")]
 pub mod histories;

@@ -1,9 +1,9 @@
 //! Faults drawn from the seed. Each kind has its own random streams.
 
-use std::time::Duration;
+use std::{ops::Range, time::Duration};
 
 use super::{
-    Fault, FaultKind, FaultStep, LinkFault, Nemesis, PartitionKind, Targets, blocked_links,
+    Fault, FaultKind, FaultStep, LinkFault, Nemesis, Opening, PartitionKind, Targets, blocked_links,
     partition::{links_among_members, one_way, separation},
 };
 use crate::base::{
@@ -20,13 +20,15 @@ pub(crate) struct FaultGenerator {
     /// Draws again where `kinds` has drawn no link, so that its later draws stay the same. Maelstrom does not draw again.
     second_draws: Option<Stream>,
     next: Duration,
-    /// The latest time that could have been drawn for the next step.
-    latest: Duration,
+    /// The times that could have been drawn for the next step.
+    possible: Range<Duration>,
+    /// What is left of it.
+    opening: Opening,
     is_active: bool,
 }
 
 impl FaultGenerator {
-    pub(crate) fn new(nemesis: Nemesis, streams: Streams) -> Self {
+    pub(crate) fn new(nemesis: Nemesis, opening: Opening, streams: Streams) -> Self {
         let kind = nemesis.kind.name();
         let name = nemesis.role.map_or_else(|| kind.to_owned(), |role| format!("{kind}.{role}"));
         let mut generator = Self {
@@ -35,12 +37,13 @@ impl FaultGenerator {
             kinds: streams.stream(&format!("nemesis.{name}.kinds")),
             second_draws: Some(streams.stream(&format!("nemesis.{name}.second-draws"))),
             next: Duration::ZERO,
-            latest: Duration::ZERO,
+            possible: Duration::ZERO..Duration::ZERO,
+            opening,
             is_active: false,
         };
 
         // At the very beginning a node has nothing that a change could lose.
-        if generator.changes_nodes() {
+        if generator.changes_nodes() || !generator.opening.is_empty() {
             generator.draw_next_time(Duration::ZERO);
         }
         generator
@@ -60,7 +63,7 @@ impl FaultGenerator {
         if let Some(second_draws) = &mut self.second_draws {
             second_draws.redraw(seed);
         }
-        self.next = now + self.times.uniform(self.latest.saturating_sub(now));
+        self.draw_time_from(now.max(self.possible.start));
     }
 
     /// The time at which the next step is due, from the beginning of the main phase. A kill, or a change of a node, waits
@@ -75,11 +78,14 @@ impl FaultGenerator {
 
     /// Generates the step that is due at `due`. There is none if no node is left to change.
     pub(crate) fn next(&mut self, due: Duration, roster: &Roster) -> Option<FaultStep> {
+        // A small jump would fall between two operations. With this one, a clock shows times of the run twice.
+        let jump = (!self.opening.is_empty()).then_some(due);
+
         self.draw_next_time(due);
         self.is_active = !self.is_active;
 
         if self.is_active || self.changes_nodes() {
-            self.begin(roster)
+            self.begin(roster, jump)
         } else {
             Some(FaultStep::End(self.nemesis.kind))
         }
@@ -90,12 +96,17 @@ impl FaultGenerator {
     }
 
     fn draw_next_time(&mut self, after: Duration) {
-        let longest = self.nemesis.max_length();
-        self.next = after + self.times.uniform(longest);
-        self.latest = after + longest;
+        let period = self.opening.pop_front().unwrap_or(Duration::ZERO..self.nemesis.max_length());
+        self.possible = after + period.start..after + period.end;
+        self.draw_time_from(self.possible.start);
     }
 
-    fn begin(&mut self, roster: &Roster) -> Option<FaultStep> {
+    fn draw_time_from(&mut self, earliest: Duration) {
+        self.next = earliest + self.times.uniform(self.possible.end.saturating_sub(earliest));
+    }
+
+    /// `jump` is how far clocks jump, if that is not to be drawn.
+    fn begin(&mut self, roster: &Roster, jump: Option<Duration>) -> Option<FaultStep> {
         let Nemesis { kind, probability, services, role, targets, .. } = self.nemesis;
         let n = roster.len();
         let is_aimed_at = |node| roster.has_role(node, role);
@@ -119,8 +130,12 @@ impl FaultGenerator {
 
             FaultKind::Clock => {
                 let nodes = self.targets(roster);
-                let ahead_ms = nodes.into_iter().map(|node| (node, jump_ms(&mut self.kinds))).collect();
-                Fault::Clocks(ahead_ms)
+                let size_ms = jump.and_then(|jump| i64::try_from(jump.as_millis()).ok());
+                let clocks = nodes.into_iter().map(|node| {
+                    let drawn = jump_ms(&mut self.kinds);
+                    (node, size_ms.map_or(drawn, |size| size * drawn.signum()))
+                });
+                Fault::Clocks(clocks.collect())
             }
             FaultKind::Node(change) => {
                 let mut candidates = roster.candidates(change, role);
@@ -181,7 +196,7 @@ mod tests {
     }
 
     fn generator(nemesis: Nemesis) -> FaultGenerator {
-        FaultGenerator::new(nemesis, Streams::new(1))
+        FaultGenerator::new(nemesis, Opening::new(), Streams::new(1))
     }
 
     #[test]

@@ -38,6 +38,9 @@ pub(crate) struct Names {
 }
 
 impl FaultKind {
+    /// The kinds that block links.
+    pub(crate) const BLOCKING: [Self; 3] = [Self::Partition, Self::OneWay, Self::Hold];
+
     /// Returns all kinds, in the order in which the program lists them.
     pub(crate) fn all() -> impl Iterator<Item = Self> + Clone {
         let of_nodes_and_links = [Self::Partition, Self::OneWay, Self::Hold, Self::Kill, Self::Pause];

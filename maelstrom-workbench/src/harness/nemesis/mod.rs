@@ -4,7 +4,7 @@
 //! | --- | --- |
 //! | [`kind`], [`partition`], [`link_faults`], [`message_fault`] | what can happen |
 //! | [`step`], [`details`] | one step of a fault, and its form in schedules |
-//! | [`fitness`], [`fault_generator`] | whether a [`Nemesis`] fits a cluster, and the steps that it draws |
+//! | [`fitness`], [`fault_generator`], [`opening`] | whether a [`Nemesis`] fits a cluster, and the steps that it draws |
 //! | [`log`], [`windows`], [`node_event`], [`told`] | what has happened in a run, and how reports describe it |
 
 mod details;
@@ -15,6 +15,7 @@ mod link_faults;
 mod log;
 mod message_fault;
 mod node_event;
+mod opening;
 mod partition;
 mod step;
 mod told;
@@ -25,6 +26,7 @@ use std::{fmt, str::FromStr, time::Duration};
 pub(crate) use self::{
     details::links_to_json,
     fault_generator::FaultGenerator,
+    opening::Opening,
     partition::{isolation, links_among_members, separation},
     told::FaultSubject,
     windows::windows,
@@ -96,6 +98,20 @@ impl FromStr for Targets {
 ///
 /// A [change of a node](NodeChange) has no end. One happens after each such time, once all nodes have been up for the
 /// time of [recovery](Self::recovery).
+///
+/// # Short runs
+/// In a run of less than six intervals, or four for a change of nodes, the first steps of a fault of nodes are
+/// fitted to the time limit:
+///
+/// | Fault | Begins after | Then |
+/// | --- | --- | --- |
+/// | kill | 35 to 50 % of the run | the nodes restart at once, and the next kill follows after 25 to 35 % |
+/// | pause, clock | 25 to 35 % | it lasts 25 to 40 %; clocks jump by the time that has passed |
+/// | downgrade | 55 to 65 % | |
+/// | other changes | 35 to 50 % | |
+///
+/// No period exceeds twice the interval. Nothing is fitted with an interval above the default, with a scenario and no load, with
+/// `maelstrom_compat`, or in the runs that a search varies.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Nemesis {
     pub(crate) kind: FaultKind,

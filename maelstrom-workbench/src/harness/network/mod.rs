@@ -76,6 +76,8 @@ pub(crate) struct Network {
     pub(crate) faults: BTreeMap<LinkFaultKind, LinkFault>,
     /// Whether each kind of them has hit a message.
     hits: [bool; LinkFaultKind::ALL.len()],
+    /// The kinds of faults whose blocked links have dropped or held a message.
+    blocking_hits: BTreeSet<FaultKind>,
 }
 
 #[derive(Debug)]
@@ -129,6 +131,7 @@ impl Network {
             blocked: BlockedLinks::default(),
             faults: BTreeMap::new(),
             hits: Default::default(),
+            blocking_hits: BTreeSet::new(),
         };
         for name in nodes.iter().map(AsRef::as_ref).chain(services.iter().map(AsRef::as_ref)) {
             network.open(name);
@@ -305,9 +308,12 @@ impl Network {
         if is_lost { [None, None] } else { [Some(first), duplicate] }
     }
 
-    /// Whether a fault of all links of this kind has hit a message.
-    pub(crate) fn has_hit(&self, kind: LinkFaultKind) -> bool {
-        self.hits[kind as usize]
+    /// Whether a fault of this kind has hit a message.
+    pub(crate) fn has_hit(&self, kind: FaultKind) -> bool {
+        match kind {
+            FaultKind::Messages(kind) => self.hits[kind as usize],
+            _ => self.blocking_hits.contains(&kind),
+        }
     }
 
     pub(crate) fn deadline(&self) -> Option<Duration> {
@@ -328,6 +334,12 @@ impl Network {
     pub(crate) fn arrive(&mut self, now: Duration) -> Option<(EventKind, InFlight)> {
         let (mut kind, message) = loop {
             let (kind, message) = self.queue.pop(now, &self.blocked)?;
+            for fault in FaultKind::BLOCKING {
+                if self.blocked.contains(&(fault, message.dest, message.src)) {
+                    self.blocking_hits.insert(fault);
+                }
+            }
+
             let is_held = self.blocked.contains(&(FaultKind::Hold, message.dest, message.src));
             if kind != EventKind::Receive || !is_held {
                 break (kind, message);

@@ -96,6 +96,8 @@ pub(crate) enum Origin {
         until: Duration,
         /// Whether each caller keeps an address of its own, and a test of calls has no start-up delay. Not so in earlier releases.
         has_own_clients: bool,
+        /// Whether its faults were fitted to a short run, which they were not in earlier releases.
+        fits_faults: bool,
     },
 }
 

@@ -22,6 +22,7 @@ const OWN_CLIENTS: &str = ", with a client for each caller";
 const REMOTE_CLIENTS: &str = "the messages of clients take time";
 const SYNCHRONIZED_CLOCKS: &str = "all nodes share one clock";
 const START_OUTCOMES: &str = "the nodes start with outcomes ";
+const SHORT: &str = "short ";
 const WARM_UP: &str = "the nodes first run for ";
 
 const TIMER_AND_KILL: &str = " fires (and it is killed while it syncs its disk, and restarts)";
@@ -299,11 +300,14 @@ impl Origin {
 
         let (run, rest) = between(line, "the ", " ns")?.split_once(" of seed ")?;
         let (seed, until) = rest.split_once(" is left after ")?;
+        let fits_faults = run.starts_with(SHORT);
+        let run = run.strip_prefix(SHORT).unwrap_or(run);
         let strategy = strategy::ALL.into_iter().find(|strategy| run_of(strategy) == run)?;
 
         Some(Self::TimedRun {
             seed: seed.parse().ok()?,
             strategy,
+            fits_faults,
             until: Duration::from_nanos(until.parse().ok()?),
             has_own_clients,
         })
@@ -326,10 +330,11 @@ impl fmt::Display for Origin {
             Self::Sample(Sample { operations, seed }) => {
                 write!(f, "the load has {}, of draw {seed}", count(operations, "operation"))
             }
-            Self::TimedRun { seed, strategy, until, has_own_clients } => {
+            Self::TimedRun { seed, strategy, until, has_own_clients, fits_faults } => {
+                let short = if fits_faults { SHORT } else { "" };
                 let clients = if has_own_clients { OWN_CLIENTS } else { "" };
                 let run = run_of(strategy);
-                write!(f, "the {run} of seed {seed} is left after {} ns{clients}", until.as_nanos())
+                write!(f, "the {short}{run} of seed {seed} is left after {} ns{clients}", until.as_nanos())
             }
         }
     }
@@ -524,6 +529,7 @@ n0 → n1: n2 leaves
             "the messages of clients take time\nthe nodes start with outcomes 1, 4\n",
             "the clients choose their operations\nthe nodes first run for 1500 ms, with seed 3\n",
             "the run of seed 3 is left after 25 ns\n",
+            "the short run of seed 3 is left after 25 ns\n",
             "the varied run of seed 3 is left after 25 ns\n",
             "the run of seed 3 is left after 25 ns, with a client for each caller\n",
         ] {

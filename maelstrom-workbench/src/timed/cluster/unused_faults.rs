@@ -5,19 +5,24 @@
 use std::collections::BTreeSet;
 
 use super::Cluster;
-use crate::harness::{
-    nemesis::{Fault, FaultKind, FaultStep, LinkFaultKind, Nemesis, links_among_members},
-    network::Address,
-    record::{Warning, WarningKind},
+use crate::{
+    base::history::Kind,
+    harness::{
+        nemesis::{Fault, FaultKind, FaultStep, LinkFaultKind, NodeChange, links_among_members},
+        network::Address,
+        record::{Warning, WarningKind},
+    },
 };
 
-/// What the steps of a run's faults have hit. The network knows which faults of all links have hit a message.
+/// What the steps of a run's faults have hit. The network knows which of them have hit a message.
 #[derive(Debug, Default)]
 pub(super) struct FaultEffects {
     /// The nodes that each kind has hit, or a link of which it has blocked.
     hit: BTreeSet<(FaultKind, usize)>,
     /// The kinds of the steps that have hit no node, each with the nodes that it named.
     missed: BTreeSet<(FaultKind, Vec<usize>)>,
+    /// The kinds that have come when there was something to lose.
+    met_state: BTreeSet<FaultKind>,
 }
 
 impl Cluster<'_> {
@@ -44,6 +49,8 @@ impl Cluster<'_> {
 
         if hit.is_empty() {
             self.fault_effects.missed.insert((step.kind(), named.to_vec()));
+        } else if !self.fault_effects.met_state.contains(&step.kind()) && self.may_have_state() {
+            self.fault_effects.met_state.insert(step.kind());
         }
         self.fault_effects.hit.extend(hit.into_iter().map(|node| (step.kind(), node)));
     }
@@ -56,26 +63,42 @@ impl Cluster<'_> {
         }
 
         let nemeses = &self.config.nemeses;
-        let recurring = nemeses.iter().filter(|it| self.config.schedule.is_none() && !self.had_effect(it));
-        let recurring =
-            recurring.map(|nemesis| warning(&format!("the fault `{}`", nemesis.short_name()), nemesis.kind));
+        let recurring = nemeses.iter().filter(|_| self.config.schedule.is_none()).filter_map(|it| {
+            Some((format!("the fault `{}`", it.short_name()), self.lack(it.kind, it.aimed_at())?))
+        });
 
-        let is_unused = |kind| !self.has_hit_message(kind) && nemeses.iter().all(|it| it.kind != kind);
-        let single = self.fault_effects.missed.iter().filter(|(kind, _)| is_unused(*kind));
-        let single = single.map(|(kind, nodes)| warning(&self.describe_step(*kind, nodes), *kind));
+        let has_hit_message = |kind| matches!(kind, FaultKind::Messages(_)) && self.network.has_hit(kind);
+        let is_unused = |kind| !has_hit_message(kind) && nemeses.iter().all(|it| it.kind != kind);
+        let missed = self.fault_effects.missed.iter().filter(|(kind, _)| is_unused(*kind));
+        let missed = missed.map(|(kind, nodes)| (self.describe_step(*kind, nodes), miss(*kind)));
 
-        recurring.chain(single).collect()
+        let unused = recurring.chain(missed).map(|(fault, lack)| format!("{fault} had no effect: {lack}"));
+        unused.map(|text| Warning { text, kind: WarningKind::UnusedFault }).collect()
     }
 
-    fn had_effect(&self, nemesis: &Nemesis) -> bool {
-        let is_its_own = |(kind, node): &(FaultKind, usize)| {
-            *kind == nemesis.kind && self.roster.has_role(*node, nemesis.aimed_at())
-        };
-        self.has_hit_message(nemesis.kind) || self.fault_effects.hit.iter().any(is_its_own)
+    /// Whether an operation has succeeded or nodes have talked. Without a load, their timers may be all that is tested.
+    fn may_have_state(&self) -> bool {
+        self.run.servers.received > 0
+            || self.config.rate <= 0.0 && !self.main_elapsed().is_zero()
+            || self.run.history.outline().client_operations().any(|(_, entry)| entry.kind == Kind::Ok)
     }
 
-    fn has_hit_message(&self, kind: FaultKind) -> bool {
-        matches!(kind, FaultKind::Messages(kind) if self.network.has_hit(kind))
+    /// Says why no fault of a kind had an effect on a role, if none had.
+    fn lack(&self, kind: FaultKind, role: Option<&str>) -> Option<&'static str> {
+        let FaultEffects { hit, met_state, .. } = &self.fault_effects;
+        let has_hit_node = hit.iter().any(|(by, node)| *by == kind && self.roster.has_role(*node, role));
+
+        match kind {
+            FaultKind::Messages(_) if self.network.has_hit(kind) => None,
+            _ if !has_hit_node => Some(miss(kind)),
+            FaultKind::Partition | FaultKind::OneWay | FaultKind::Hold if !self.network.has_hit(kind) => {
+                Some("no message was sent over a link that it blocked")
+            }
+            FaultKind::Kill | FaultKind::Node(NodeChange::DiskLoss) if !met_state.contains(&kind) => {
+                Some("it came before there was anything to lose")
+            }
+            _ => None,
+        }
     }
 
     /// ``one `pause` of n1``.
@@ -91,14 +114,14 @@ impl Cluster<'_> {
     }
 }
 
-fn warning(fault: &str, kind: FaultKind) -> Warning {
-    let lack = match kind {
+/// Says what a fault has missed that has hit nothing.
+fn miss(kind: FaultKind) -> &'static str {
+    match kind {
         FaultKind::Partition | FaultKind::OneWay | FaultKind::Hold => "it hit no link between two nodes",
         FaultKind::Kill | FaultKind::Pause => "it hit no running node",
         FaultKind::Clock => "it changed the clock of no node",
         FaultKind::Messages(LinkFaultKind::Slow) => "no message between nodes was sent while it lasted",
         FaultKind::Messages(_) => "it hit no message between nodes",
         FaultKind::Node(_) => "it changed no node before the load ended",
-    };
-    Warning { text: format!("{fault} had no effect: {lack}"), kind: WarningKind::UnusedFault }
+    }
 }

@@ -114,6 +114,7 @@ impl<'o> Rounds<'o> {
         RunConfig {
             seed,
             nemeses,
+            fits_faults: strategy == PLAIN,
             steering,
             rate,
             time_limit,

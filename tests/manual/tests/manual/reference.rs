@@ -2,7 +2,11 @@
 
 use std::{collections::BTreeSet, fs};
 
-use maelstrom_workbench::{Quirk, nemesis::FaultKind};
+use maelstrom_workbench::{
+    __private::options::{InMaelstrom, OPTIONS, TestOption, Use},
+    Quirk,
+    nemesis::FaultKind,
+};
 
 use crate::page::{Page, files, root};
 
@@ -52,6 +56,45 @@ fn simulation_methods(source: &str) -> Vec<String> {
         }
     }
     methods
+}
+
+fn matrix_row(option: &TestOption) -> String {
+    let [methods, flags] = [option.methods, option.flags]
+        .map(|names| names.iter().map(|name| format!("`{name}`")).collect::<Vec<_>>().join(", "));
+
+    let uses = option.uses.map(|used| match used {
+        Use::Used => "yes",
+        Use::Ignored => "ignored",
+        Use::Refused => "refused",
+        Use::IgnoredWithWorkload => "refused with a workload",
+        Use::Needless => "no",
+    });
+    let in_maelstrom = match option.in_maelstrom {
+        InMaelstrom::Present => "yes",
+        InMaelstrom::Absent => "no",
+        InMaelstrom::Contrary => "incompatible",
+    };
+
+    format!("| {methods} | {flags} | {} | {in_maelstrom} |\n", uses.join(" | "))
+}
+
+#[test]
+fn the_matrix_of_options_is_that_of_their_table() {
+    const HEAD: &str = "| Maelstrom |\n| --- | --- | --- | --- | --- | --- |\n";
+
+    let path = root().join("docs/options.md");
+    let page = fs::read_to_string(&path).unwrap();
+    let (before, rest) = page.split_once(HEAD).unwrap();
+    let (_, after) = rest.split_once("\n\n").unwrap();
+
+    let rows: String = OPTIONS.iter().map(matrix_row).collect();
+    let generated = format!("{before}{HEAD}{rows}\n{after}");
+
+    if std::env::var_os("UPDATE_EXPECT").is_some() {
+        fs::write(path, generated).unwrap();
+    } else {
+        assert!(page == generated, "docs/options.md is outdated: run this test with UPDATE_EXPECT=1");
+    }
 }
 
 #[test]

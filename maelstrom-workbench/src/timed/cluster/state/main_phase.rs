@@ -96,8 +96,11 @@ impl MainPhase {
         let recurring = config.nemeses.iter().filter(|_| config.schedule.is_none());
         let steering = config.steering.as_ref().filter(|_| config.schedule.is_none());
 
-        let generators =
-            recurring.map(|nemesis| FaultGenerator::new(*nemesis, streams).compat(config.compat)).collect();
+        let generators = recurring
+            .map(|nemesis| {
+                FaultGenerator::new(*nemesis, config.opening(nemesis), streams).compat(config.compat)
+            })
+            .collect();
         let scenario_workers =
             if config.scenario && !config.layout.has_administration { config.nodes.len() } else { 0 };
         let tolerance = config.tolerance();

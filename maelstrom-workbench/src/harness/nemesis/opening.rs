@@ -1,0 +1,41 @@
+//! The first periods of a fault of nodes in a short run.
+//!
+//! Maelstrom begins a fault at once, and draws each period without regard to the time limit. That suits faults of the network.
+//! But a short run would often have only one kill, before there is anything to lose, and no time with the node up.
+
+use std::{collections::VecDeque, ops::Range, time::Duration};
+
+use super::{FaultKind, INTERVAL, Nemesis, NodeChange};
+
+/// A run of this many intervals, such as the default one, has enough faults wherever the first falls.
+const INTERVALS_OF_A_LONG_RUN: u32 = 6;
+
+/// The ranges from which the times before a fault's first steps are drawn, each from the step before.
+pub(crate) type Opening = VecDeque<Range<Duration>>;
+
+impl Nemesis {
+    /// Returns its opening in a run of this length. Each period is one that its interval allows anyway.
+    pub(crate) fn opening(&self, length: Duration) -> Opening {
+        // A longer interval than the default asks for a fault that is rare, or that outlasts the run.
+        let interval = self.mean_interval();
+        if interval > INTERVAL || length >= interval * INTERVALS_OF_A_LONG_RUN {
+            return Opening::new();
+        }
+
+        let percentages: &[(u32, u32)] = match self.kind {
+            // The first restart comes at once, or the node's clients would spend the rest of the run on a timeout.
+            FaultKind::Kill => &[(35, 50), (0, 0), (25, 35)],
+            // Operations come before, during and after it.
+            FaultKind::Pause | FaultKind::Clock => &[(25, 35), (25, 40)],
+            // It comes in the first half anyway, and a delay would leave less time for the other nodes.
+            FaultKind::Node(_) if self.max_length() <= length / 2 => &[],
+            // It needs an upgrade before it.
+            FaultKind::Node(NodeChange::Downgrade) => &[(55, 65)],
+            FaultKind::Node(_) => &[(35, 50)],
+            FaultKind::Partition | FaultKind::OneWay | FaultKind::Hold | FaultKind::Messages(_) => &[],
+        };
+
+        let period = |percent: u32| (length * percent / 100).min(self.max_length());
+        percentages.iter().map(|(least, most)| period(*least)..period(*most)).collect()
+    }
+}

@@ -122,7 +122,7 @@ impl TestDefinition {
     /// Whether Maelstrom has its workload and its options, and the faults of this run.
     pub(super) fn could_run_in_maelstrom(&self, run: &Schedule) -> bool {
         let Operations::Workload(workload) = &self.operations else { return false };
-        let RunConfig { client_timeout, recovery_time, .. } = &self.config;
+        let RunConfig { client_timeout, recovery_time, silent_within, layout, .. } = &self.config;
 
         let own = self.roles.own();
         let are_nodes_alike = self.roles.iter().count() == 1 && own.versions.len() == 1 && own.spares == 0;
@@ -131,8 +131,8 @@ impl TestDefinition {
             && are_nodes_alike
             && self.scripts.is_empty()
             && run.faults().all(|(_, step)| step.kind() == FaultKind::Partition)
-            && client_timeout.is_none()
-            && recovery_time.is_none()
+            && !layout.ordered_links
+            && [client_timeout, recovery_time, silent_within].iter().all(|time| time.is_none())
     }
 
     /// Whether only scenarios have operations.

@@ -189,6 +189,39 @@ fn scripts_that_differ_only_in_an_id_are_searched_three_times() {
     assert_verdict(&result, Verdict::Valid, " 6 random client scripts");
 }
 
+/// A session that lapses two seconds after the last request.
+#[derive(Debug, Default)]
+struct Session {
+    idle_ticks: u64,
+}
+
+#[maelstrom::node]
+impl Session {
+    #[rpc]
+    fn renew(&mut self) {
+        self.idle_ticks = 0;
+    }
+
+    #[every(100ms)]
+    fn tick(&mut self) {
+        self.idle_ticks += 1;
+    }
+}
+
+#[test]
+fn an_invariant_that_requests_uphold_names_the_recovery_and_fails_no_search() {
+    let test = Simulation::<Session>::without_model().nodes(3).rate(30.0).time_limit(secs(10));
+    let test = test
+        .load(|node, _| node.renew().into())
+        .always("alive", |nodes| nodes.iter().all(|node| node.idle_ticks < 20));
+    assert!(test.run_seed(0).warnings.concat().contains("the invariant failed in the recovery"));
+
+    let report = test.recovery_time(ms(100)).find(30);
+    let explanation = report.runs()[0].explanations().concat();
+    assert_eq!(report.verdict(), Verdict::Unknown, "{explanation}");
+    assert!(explanation.contains("that also happens in an idle cluster"), "{explanation}");
+}
+
 /// n0 is on duty for the first second, and n1 from a configured time on.
 #[derive(Debug, Hash)]
 struct Guard {

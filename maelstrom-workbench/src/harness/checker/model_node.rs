@@ -14,7 +14,7 @@ use maelstrom::{
     engine::{Engine, EngineOptions, Output},
     storage::Snapshot,
 };
-use maelstrom_check::__private::{Answer, Receiver, check_receiver, sender_of};
+use maelstrom_check::__private::{Answer, Receiver, check_receiver, sender_of, set_sender};
 
 use super::{
     CheckError, CheckResult, Options, Verdict,
@@ -70,6 +70,8 @@ pub fn check_model<M: Model>(
 
     if result.verdict() == Verdict::Invalid
         && let Some(error) = refusal_with_effect(history, independent_by, &mut *start())
+        && check_receiver(&with_indefinite_refusals(history), start, independent_by, options).verdict()
+            != Verdict::Invalid
     {
         return CheckResult::failed(error);
     }
@@ -216,10 +218,6 @@ fn refusal_with_effect(
     independent_by: Option<&str>,
     model: &mut dyn Receiver,
 ) -> Option<CheckError> {
-    fn refusal(completion: Option<&Operation>) -> Option<&str> {
-        completion.filter(|it| it.kind == Kind::Fail)?.error_name().filter(|name| !is_error_about_state(name))
-    }
-
     history.invocations().find_map(|(_, completion)| refusal(completion))?;
     let mut states: BTreeMap<Option<&Value>, State> = BTreeMap::new();
 
@@ -242,6 +240,27 @@ fn refusal_with_effect(
         }
     }
     None
+}
+
+/// Returns the name of an error that says that the operation has not happened.
+fn refusal(completion: Option<&Operation>) -> Option<&str> {
+    completion.filter(|it| it.kind == Kind::Fail)?.error_name().filter(|name| !is_error_about_state(name))
+}
+
+/// Returns the history in which each refused operation may have happened. What is wrong with that is no fault of the model.
+fn with_indefinite_refusals(history: &History) -> History {
+    let mut lenient = History::new();
+
+    for mut entry in history.operations().iter().cloned() {
+        if refusal(Some(&entry)).is_some() {
+            entry.kind = Kind::Info;
+        }
+        if let Some(sender) = sender_of(history, entry.process) {
+            set_sender(&mut lenient, entry.process, sender);
+        }
+        lenient.push(entry).expect("the order is the same");
+    }
+    lenient
 }
 
 fn request_line(request: Request<'_>, sender: &str) -> String {

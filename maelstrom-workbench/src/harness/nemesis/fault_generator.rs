@@ -78,7 +78,7 @@ impl FaultGenerator {
 
     /// Generates the step that is due at `due`. There is none if no node is left to change.
     pub(crate) fn next(&mut self, due: Duration, roster: &Roster) -> Option<FaultStep> {
-        // A small jump would fall between two operations. With this one, a clock shows times of the run twice.
+        // A small jump would fall between two operations. This one spans the whole run so far.
         let jump = (!self.opening.is_empty()).then_some(due);
 
         self.draw_next_time(due);
@@ -105,7 +105,7 @@ impl FaultGenerator {
         self.next = earliest + self.times.uniform(self.possible.end.saturating_sub(earliest));
     }
 
-    /// `jump` is how far clocks jump, if that is not to be drawn.
+    /// `jump` is how far clocks jump at least.
     fn begin(&mut self, roster: &Roster, jump: Option<Duration>) -> Option<FaultStep> {
         let Nemesis { kind, probability, services, role, targets, .. } = self.nemesis;
         let n = roster.len();
@@ -133,7 +133,7 @@ impl FaultGenerator {
                 let size_ms = jump.and_then(|jump| i64::try_from(jump.as_millis()).ok());
                 let clocks = nodes.into_iter().map(|node| {
                     let drawn = jump_ms(&mut self.kinds);
-                    (node, size_ms.map_or(drawn, |size| size * drawn.signum()))
+                    (node, size_ms.map_or(drawn, |size| size.max(drawn.abs()) * drawn.signum()))
                 });
                 Fault::Clocks(clocks.collect())
             }

@@ -127,6 +127,11 @@ impl Coverage {
             self.exhaustive
                 .push(format!("client scripts of up to {operations}{part}, {concurrency} at a time"));
         }
+        if space.histories.has_skipped_error_data() {
+            self.not_checked.push(
+                "the data of errors other than 20 to 22, in calls during which another call ends".to_owned(),
+            );
+        }
         if result.scripts.samples > 0 {
             let scripts = count(result.scripts.begun_samples, "random client script");
             self.sampled.push(format!("{scripts} of up to {operations}"));

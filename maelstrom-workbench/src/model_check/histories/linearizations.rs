@@ -63,6 +63,8 @@ impl Linearizations {
             if class == ErrorClass::Result || fulfilled.is_empty() {
                 *self = fulfilled;
             }
+        } else {
+            model.has_skipped_error_data |= has_data;
         }
 
         if class == ErrorClass::Definite {

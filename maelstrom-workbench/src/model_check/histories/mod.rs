@@ -331,6 +331,10 @@ impl Histories {
         }
     }
 
+    pub(super) fn has_skipped_error_data(&self) -> bool {
+        matches!(&self.tracking, Tracking::Linearizations(model) if model.has_skipped_error_data)
+    }
+
     /// Notes why the checker refuses the model, if there is one.
     pub(super) fn doubt_model(&mut self, reason: &str) {
         if let Tracking::Linearizations(model) = &mut self.tracking {

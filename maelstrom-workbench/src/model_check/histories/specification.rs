@@ -24,6 +24,8 @@ pub(crate) struct Specification {
     steps: FastMap<(ModelState, MessageId), ModelStep>,
     answers: Numbers<Rc<Answer>>,
     outcomes: FastMap<MessageId, CallResult>,
+    /// Whether the data of some error was not compared with the model's.
+    pub(super) has_skipped_error_data: bool,
     /// The first request that the model could not handle.
     pub(super) doubt: Option<Doubt>,
 }
@@ -85,6 +87,7 @@ impl Specification {
             steps: FastMap::default(),
             answers: Numbers::default(),
             outcomes: FastMap::default(),
+            has_skipped_error_data: false,
             doubt: None,
         }
     }

@@ -300,6 +300,10 @@ impl<'w> Cluster<'w> {
         !matches!(self.phase, Phase::Done)
     }
 
+    pub(crate) fn is_recovering(&self) -> bool {
+        matches!(self.phase, Phase::Recovering { .. })
+    }
+
     /// Whether all nodes have completed their handshakes and the workload's set-up.
     pub(crate) fn has_begun(&self) -> bool {
         !self.set_up_failed() && !matches!(self.phase, Phase::Handshake | Phase::SetUp { .. })

@@ -23,6 +23,9 @@ use crate::{
     },
 };
 
+/// An invariant may rely on requests, as a lease does, or on a partition that a scenario has left.
+const IN_RECOVERY: &str = "the invariant failed in the recovery, after all operations and faults had ended; `.recovery_time(…)` sets its length";
+
 pub(crate) struct PropertyChecks {
     monitor: Monitor,
     pub(super) memories: Vec<Memory>,
@@ -197,6 +200,9 @@ impl Host<'_> {
         if let Err(violation) = monitor.observe(&scene, memories, moment)
             && !is_prefix
         {
+            if self.cluster.is_recovering() {
+                self.cluster.warn(IN_RECOVERY.to_owned());
+            }
             self.cluster.give_up(violation.kind(), violation.to_string());
         }
     }

@@ -120,7 +120,7 @@ pub(crate) fn a_history_alone_shows_its_longest_legal_order(driver: &Driver) {
         {:process 3, :type :invoke, :f :write, :value 9}
         {:process 2, :type :invoke, :f :read, :value nil}
         {:process 2, :type :ok, :f :read, :value 1}";
-    let screen = checked(driver, "lin-kv", history);
+    let screen = checked(driver, "lin-kv --initial-value null", history);
     screen.keep("legal-order");
 
     assert_eq!(screen.texts("#cause"), ["Stale read of the register"]);

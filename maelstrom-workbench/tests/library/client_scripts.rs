@@ -170,11 +170,11 @@ fn every_script_of_a_small_load_is_tried_however_rare() {
 
 #[test]
 fn a_large_load_is_enumerated_in_part_and_sampled() {
-    for values in [100, u64::MAX] {
+    for (values, samples) in [(100, 32), (u64::MAX, 15)] {
         let result = register(false, values).every_order(Bounds::default().operations(2));
 
         assert_verdict(&result, Verdict::Valid, "client scripts of up to 2 operations from a small domain");
-        assert_verdict(&result, Verdict::Valid, "32 random client scripts");
+        assert_verdict(&result, Verdict::Valid, &format!("{samples} random client scripts"));
     }
 }
 

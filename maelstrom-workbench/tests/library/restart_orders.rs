@@ -98,8 +98,8 @@ fn an_upgrade_loses_them_too() {
 #[test]
 fn a_kill_can_come_between_a_write_and_its_messages() {
     for test in [one_add(), one_add().ordered_links()] {
-        let test = test.eventually("both agree", |nodes| nodes[0].elements == nodes[1].elements);
-        let failure = assert_fails(&test, Bounds::default().kills(1), "both agree");
+        let test = test.converges(|node| node.elements.clone());
+        let failure = assert_fails(&test, Bounds::default().kills(1), "does not hold");
 
         let step = "(and its receiver is killed while it syncs its disk, and restarts)";
         assert_eq!(failure.steps, [format!(r#"c0 → n0: add {{"element":1}} {step}"#)]);

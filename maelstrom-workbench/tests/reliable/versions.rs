@@ -63,7 +63,9 @@ fn an_unknown_type_in_a_batch_is_a_problem_unless_it_is_optional() {
     assert_eq!(problems_of_upgrade(true), [""; 0]);
     assert_eq!(
         problems_of_upgrade(false),
-        ["n0 (Old) can't read the message `demand` from n1 (New): it has no handler for this type"]
+        [
+            "n0 (Old) can't read the message `demand` from n1 (New, or queued while it was Old): it has no handler for this type"
+        ]
     );
 }
 

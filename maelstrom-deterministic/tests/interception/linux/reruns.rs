@@ -21,7 +21,8 @@ pub(super) fn trials() -> Vec<test_support::Trial> {
 }
 
 fn what_a_test_does_between_steps_does_not_shift_what_nodes_get() {
-    let plain = samplers(all_sources).intercept(ClocksAndEntropy);
+    // With any property a run ends with a recovery, in which nodes go on drawing.
+    let plain = samplers(all_sources).intercept(ClocksAndEntropy).always("it uses none", |_| true);
     let busy = plain.clone().check_determinism().always("it uses all sources", |_| !all_sources().is_empty());
 
     assert_eq!(logged(&plain.run_seed(3)), logged(&busy.run_seed(3)));

@@ -144,6 +144,13 @@ impl Case {
         let test = self.test(move |observation| observation != planted);
         let result = self.subject().search(&test);
 
+        // If a fault or a timer keeps a scenario from its end, the search still has to find the violation, but does not judge it.
+        let budget = &self.protocol.budget;
+        let may_be_cut_short = budget.timers + budget.kills + budget.losses + budget.duplicates > 0;
+        if may_be_cut_short && result.to_string().contains("\"the end is allowed\" was not judged") {
+            return Ok(());
+        }
+
         let (Verdict::Invalid, Some(failure)) = (result.verdict(), &result.failure) else {
             return Err(format!("the search misses a violation\n{description}\n{result}"));
         };

@@ -110,7 +110,10 @@ impl Case {
             Turn::Right => added_properties::check(&*self.right, Some(&self.limits), self.test.seed),
             _ => added_properties::check(&*self.wrong, self.facts.shown_within.as_ref(), self.test.seed),
         };
-        self.disagreements.borrow_mut().extend(disagreement);
+
+        // Maelstrom ends some runs without a recovery, which a liveness property has to add.
+        let is_binding = |it: &Disagreement| !self.is_compat() || it.rule != Rule::TruePropertyChangesNothing;
+        self.disagreements.borrow_mut().extend(disagreement.filter(is_binding));
     }
 
     fn check_right_with_seed(&self) {

@@ -10,6 +10,7 @@
 //! | what is tested | `protocols` has the nodes, each with the facts that `protocol` asks for |
 //! | how it is tested | `test` and `limits` are drawn to suit these facts, and `subject` gives them to the workbench |
 //! | what has to hold | `case` has the `rule`s, and asks `declared` about schedules, and `evidence` about single runs |
+//! | laws that need no known answer | `added_properties`, `ignored_options`, and `runs` for models, clients, endings and names |
 //! | the test's own evidence | `coverage` lists what has to occur |
 
 mod added_properties;

@@ -24,6 +24,14 @@ jobs:
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --component clippy --component rustfmt
       - run: .ci/run
 
+  # A node and its in-process tests, which `.ci/run` only type-checks for Windows.
+  windows:
+    runs-on: windows-2025
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v5
+      - run: cargo test -p portable-tests --locked
+
   # The first command of the README. In `.ci/run` it would take a quarter of the time, since it is another build.
   demo:
     runs-on: ubuntu-24.04

@@ -4,12 +4,15 @@
 //! in its own workspace, and absolute elsewhere. So this writes a small workspace into the target directory, which depends on
 //! the clone as a new crate does. `new` then gives each crate a copy of what was compiled there.
 
+#![cfg_attr(not(unix), allow(dead_code, unused_imports))]
+
+#[cfg(unix)]
+use std::os::unix::process::CommandExt;
 use std::{
     convert::Infallible,
     env,
     fs::{self, File},
     io,
-    os::unix::process::CommandExt,
     path::{Path, PathBuf},
     process::{Command, ExitCode},
 };
@@ -18,6 +21,15 @@ const PROFILES: &str =
     concat!(include_str!("../src/new/profiles.toml"), include_str!("../src/new/real_time.toml"));
 const MAIN: &str = "fn main() -> std::process::ExitCode {\n    maelstrom_cli::__private::main()\n}\n";
 
+#[cfg(not(unix))]
+fn main() -> ExitCode {
+    eprintln!(
+        "`cargo workbench` needs Linux or macOS. On Windows, run it in WSL; `cargo test` does not need it."
+    );
+    ExitCode::from(255)
+}
+
+#[cfg(unix)]
 fn main() -> ExitCode {
     let Err(error) = launch();
 
@@ -26,6 +38,7 @@ fn main() -> ExitCode {
 }
 
 /// Replaces this process by cargo, which replaces itself by the program. So signals and the exit status are the program's.
+#[cfg(unix)]
 fn launch() -> io::Result<Infallible> {
     let workspace = workspace_folder()?;
     write_workspace(&workspace)

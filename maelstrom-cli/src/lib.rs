@@ -5,6 +5,7 @@
 //!
 //! Source: Maelstrom 0.2.5, as read and run.
 
+#![cfg(unix)]
 #![forbid(unsafe_code)]
 
 // It comes first, as its macros replace `println!` and the like only in the modules after it.

@@ -3,7 +3,8 @@
 
 // `engine` is the state machine, and `context` what handlers see of it. `client` has typed calls, `task` runs `async` handlers,
 // and `part` makes a node of other nodes. `protocol` has messages apart from a node, and `description` prints them.
-// `driver` makes a program of a node, and `testing` a subject of unit tests. `any_node` hides the type of a node from all these.
+// `driver` makes a program of a node, `host` a thread, and `testing` a subject of unit tests.
+// `any_node` hides the type of a node from all these.
 
 // Generated code uses the path `::maelstrom`, also in this crate.
 extern crate self as maelstrom;
@@ -22,6 +23,7 @@ mod error;
 mod first_panic;
 pub mod gossip;
 pub mod guide;
+pub mod host;
 mod limits;
 pub mod logging;
 mod node;

@@ -4,9 +4,9 @@
 
 pub use maelstrom_check::__private::{quantile::quantile, rule};
 
-#[cfg(feature = "programs")]
+#[cfg(all(unix, feature = "programs"))]
 pub use crate::base::terminal::harmless_line;
-#[cfg(feature = "programs")]
+#[cfg(all(unix, feature = "programs"))]
 pub use crate::programs::{
     lockstep,
     process::{
@@ -49,7 +49,7 @@ pub use crate::{
 };
 
 /// Returns a store in a folder that could not be created, so that a test can run without its files.
-#[cfg(feature = "programs")]
+#[cfg(all(unix, feature = "programs"))]
 pub fn uncreated_store(folder: std::path::PathBuf) -> results::Store {
     results::Store::uncreated(folder)
 }

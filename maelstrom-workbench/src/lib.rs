@@ -31,6 +31,8 @@
 //! | state invariants and liveness properties | [`Simulation::always`], [`Simulation::eventually`], [`Simulation::always_in_cluster`] |
 //! | check a recorded history | [`check`], or the crate [`maelstrom_check`] alone |
 //!
+//! On Windows only nodes in the process of the test are supported. To test programs there, use WSL.
+//!
 //! This is the API reference. The [manual](guide) has a tutorial and guides, and its page `docs/limits.md`
 //! lists what a passing test does not show.
 
@@ -38,7 +40,7 @@
 #![warn(clippy::missing_errors_doc, clippy::missing_panics_doc)]
 // A feature that is turned off leaves helpers unused, for which the compiler generates no code.
 #![cfg_attr(
-    not(all(feature = "kafka", feature = "lin-kv", feature = "programs", feature = "txn")),
+    not(all(unix, feature = "kafka", feature = "lin-kv", feature = "programs", feature = "txn")),
     allow(dead_code, unused_imports, unreachable_pub)
 )]
 
@@ -55,7 +57,7 @@ mod diagnosis;
 
 mod model_check;
 
-#[cfg(feature = "programs")]
+#[cfg(all(unix, feature = "programs"))]
 mod programs;
 
 mod released;
@@ -95,7 +97,7 @@ pub use self::{
     simulation::{Acknowledged, AnyCall, ClusterView, NodeStates, NodeView, Report, Simulation, TestCluster},
     timed::{host::ScenarioError, search::Coverage},
 };
-#[cfg(feature = "programs")]
+#[cfg(all(unix, feature = "programs"))]
 pub use self::{
     programs::process::conformance,
     released::{Program, lockstep, process},

@@ -67,11 +67,10 @@ use std::{
     env,
     fs::File,
     io::{self, BufRead, BufWriter, Read, StdinLock, Write},
-    os::fd::OwnedFd,
     time::Duration,
 };
 
-use super::{output_writer::exit_without_stdout, unrun_answers::UnrunAnswers};
+use super::{exit_without_stdout, unrun_answers::UnrunAnswers};
 use crate::{
     __private::AnyEngine,
     any_node::UnstartedNode,
@@ -127,7 +126,7 @@ impl Write for Stdout {
 }
 
 /// Runs a node until the simulation closes stdin.
-pub(super) fn drive(node: UnstartedNode, interception: Option<&Interception>, stdout: OwnedFd) -> Result<()> {
+pub(super) fn drive(node: UnstartedNode, interception: Option<&Interception>, stdout: File) -> Result<()> {
     interception.map_or(Ok(()), Interception::check).map_err(Error::not_supported)?;
     let embedded = node.messages.embedded_anywhere();
     if let (Some(embedded), None) = (embedded, interception) {
@@ -137,7 +136,7 @@ pub(super) fn drive(node: UnstartedNode, interception: Option<&Interception>, st
     }
 
     let mut input = io::stdin().lock();
-    let mut responses = BufWriter::with_capacity(PIPE_BYTES, Stdout(File::from(stdout)));
+    let mut responses = BufWriter::with_capacity(PIPE_BYTES, Stdout(stdout));
     check_version(&mut input, &mut responses)?;
 
     let mut unrun = UnrunAnswers::new(node.messages);

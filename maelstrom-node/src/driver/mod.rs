@@ -1,29 +1,38 @@
 //! Runs a node as a program.
 
-mod line_buffer;
+mod event_loop;
 mod lockstep;
 mod output_writer;
-mod stderr;
-mod stdio;
+#[cfg(any(windows, test))]
+mod threaded_input;
+#[cfg(unix)]
+mod unix;
 mod unrun_answers;
+#[cfg(windows)]
+mod windows;
 
 use std::{
+    io::{self, Write},
     path::Path,
     time::{Duration, SystemTime, UNIX_EPOCH},
 };
 
 use rand::{TryRng, rngs::SysRng};
 
-use self::{output_writer::take_stdout, stderr::write_log, stdio::WakePipe};
+pub(crate) use self::event_loop::{EventLoop, Input};
+#[cfg(unix)]
+use self::unix as system;
+#[cfg(windows)]
+use self::windows as system;
 use crate::{
     __private::NoConfig,
     any_node::UnstartedNode,
-    engine::{EngineOptions, Interception, LogLine, Stopwatch, any_engine::AnyEngine},
+    engine::{EngineOptions, Interception, LogLine, Output},
     error::{Error, Result},
     limits::shortened,
     logging,
     node::Node,
-    storage::{Recovered, SystemDirectory, WriteAheadLog},
+    storage::SystemDirectory,
 };
 
 /// The environment variable with the directory of the node's storage.
@@ -33,7 +42,7 @@ const DATA_VARIABLE: &str = "MAELSTROM_DATA";
 ///
 /// Only messages go to stdout. Log lines go to stderr, and from now on so does any other output, such as that of
 /// `println!` and of child processes. When stdout is closed by its reader, the process exits with status 1. When stderr is,
-/// the node goes on without a log.
+/// the node goes on without a log. On Windows nothing is redirected, so a node must not print to stdout.
 ///
 /// If the environment variable `MAELSTROM_DATA` is set, the node's [storage](crate::guide::storage) is kept in that
 /// directory, which is created if it does not exist.
@@ -95,52 +104,62 @@ pub fn run_intercepted<N: Node>(config: N::Config, interception: Option<&Interce
 }
 
 fn run_any(node: UnstartedNode, interception: Option<&Interception>) -> Result<()> {
-    let stdout = take_stdout()?;
-    stderr::discard_if_closed();
+    let stdout =
+        system::take_stdout().map_err(|error| Error::from(error).context("redirecting standard output"))?;
+    #[cfg(unix)]
+    unix::discard_if_closed();
     logging::install_for_program(write_log_without_node);
     if std::env::var_os(lockstep::VARIABLE).is_some() {
         return lockstep::drive(node, interception, stdout);
     }
-    let wake = WakePipe::new()?;
-    let seed = SysRng
-        .try_next_u64()
-        .map_err(|error| Error::crash(format_args!("reading the system's random source: {error}")))?;
-    let (storage, recovered) = open_storage()?;
-    let stopwatch = Stopwatch::new();
-    let options = EngineOptions::new(seed)
-        .unix_epoch(unix_time())
-        .waker(wake.waker())
-        .storage_owner(recovered.owner)
-        .storage_file(storage.as_ref().map(WriteAheadLog::file_path))
-        .log(write_log)
-        .starts_with_cluster()
-        .after_handler(stopwatch.observer());
-    let options = if storage.is_some() { options.stored(recovered.snapshot) } else { options };
 
-    stdio::drive(AnyEngine::new(node, options), storage, stdout, &wake, &stopwatch)
+    let data = std::env::var_os(DATA_VARIABLE).filter(|path| !path.is_empty());
+    let directory = data.map(|path| lock_directory(Path::new(&path), DATA_VARIABLE)).transpose()?;
+
+    let mut input = system::StandardInput::new(io::stdin())?;
+    let options =
+        EngineOptions::new(random_seed()?).waker(input.waker()).log(system::write_log).starts_with_cluster();
+    let send = move |output: &Output| {
+        if let Err(error) = system::write_all(&stdout, &output.bytes) {
+            exit_without_stdout(&error);
+        }
+    };
+
+    EventLoop::new(node, options, directory, Box::new(send))?.run(&mut input)
 }
 
-/// Opens the storage that the environment names, if it does, and returns its content.
-fn open_storage() -> Result<(Option<WriteAheadLog<SystemDirectory>>, Recovered)> {
-    let Some(path) = std::env::var_os(DATA_VARIABLE).filter(|path| !path.is_empty()) else {
-        return Ok((None, Recovered::default()));
-    };
-    let path = Path::new(&path);
-    let directory = SystemDirectory::lock(path).map_err(|error| {
+/// Locks the directory of a node's storage. `name` is what an error calls it.
+pub(crate) fn lock_directory(path: &Path, name: &str) -> Result<SystemDirectory> {
+    SystemDirectory::lock(path).map_err(|error| {
         let path = shortened(&path.to_string_lossy());
-        Error::from(error).context(format_args!("opening {DATA_VARIABLE} directory {path}"))
-    })?;
-    let (log, mut recovered) = WriteAheadLog::open(directory)?;
-    if let Some(text) = recovered.notice.take() {
-        write_log_without_node(text);
+        Error::from(error).context(format_args!("opening {name} directory {path}"))
+    })
+}
+
+pub(crate) fn random_seed() -> Result<u64> {
+    SysRng
+        .try_next_u64()
+        .map_err(|error| Error::crash(format_args!("reading the system's random source: {error}")))
+}
+
+/// Ends the process after a write to stdout has failed.
+fn exit_without_stdout(error: &io::Error) -> ! {
+    // A reader that has closed stdout needs no explanation: usually the test is over.
+    if error.kind() != io::ErrorKind::BrokenPipe {
+        let _ = writeln!(io::stderr(), "cannot write to standard output: {error}");
     }
-    Ok((Some(log), recovered))
+    std::process::exit(1)
+}
+
+/// Writes a line to stderr, and leaves that as it is if it has no reader.
+pub(crate) fn print_log(line: &LogLine) {
+    let _ = writeln!(io::stderr(), "{line}");
 }
 
 fn write_log_without_node(text: String) {
-    write_log(&LogLine { time: unix_time(), node: None, text });
+    system::write_log(&LogLine { time: unix_time(), node: None, text });
 }
 
-fn unix_time() -> Duration {
+pub(crate) fn unix_time() -> Duration {
     SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default()
 }

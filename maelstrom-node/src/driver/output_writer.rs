@@ -1,44 +1,25 @@
-//! Writes the output of an engine: first to its storage, then to standard output.
-
-use std::{
-    io::{self, Write as _},
-    os::fd::{AsFd, OwnedFd},
-};
-
-use rustix::{
-    event::{PollFd, PollFlags, poll},
-    io::{Errno, write},
-    stdio::dup2_stdout,
-};
+//! Writes the output of an engine: first to its storage, then to the receivers.
 
 use crate::{
     engine::{Output, Runtime},
-    error::{Error, Result},
+    error::Result,
     storage::{Directory, WriteAheadLog},
 };
 
-/// Returns a descriptor of stdout for messages, and redirects all other output, also of child processes, to stderr:
-/// otherwise a `println!` in a handler would break the protocol.
-pub(super) fn take_stdout() -> Result<OwnedFd> {
-    let take = || {
-        let stdout = io::stdout().as_fd().try_clone_to_owned()?;
-        dup2_stdout(io::stderr())?;
-        Ok(stdout)
-    };
-    take().map_err(|error: io::Error| Error::from(error).context("redirecting standard output"))
-}
+/// Sends the messages of an output whose writes are durable.
+pub(super) type SendMessages = Box<dyn FnMut(&Output)>;
 
-pub(super) struct OutputWriter<D: Directory, S> {
+pub(super) struct OutputWriter<D: Directory> {
     output: Output,
     /// If `None`, stored data is lost when the process ends.
     storage: Option<WriteAheadLog<D>>,
     has_warned: bool,
-    stdout: S,
+    send: SendMessages,
 }
 
-impl<D: Directory, S: AsFd> OutputWriter<D, S> {
-    pub(super) fn new(storage: Option<WriteAheadLog<D>>, stdout: S) -> Self {
-        Self { output: Output::default(), storage, has_warned: false, stdout }
+impl<D: Directory> OutputWriter<D> {
+    pub(super) fn new(storage: Option<WriteAheadLog<D>>, send: SendMessages) -> Self {
+        Self { output: Output::default(), storage, has_warned: false, send }
     }
 
     /// Stores what the engine has written, with one sync, and then writes its messages. Blocks until that is done. If
@@ -60,37 +41,17 @@ impl<D: Directory, S: AsFd> OutputWriter<D, S> {
                 None => {}
             }
         }
-        self.write_messages();
+        (self.send)(&self.output);
         Ok(())
     }
-
-    fn write_messages(&self) {
-        let mut bytes = &self.output.bytes[..];
-        while !bytes.is_empty() {
-            match write(&self.stdout, bytes) {
-                Ok(n) => bytes = &bytes[n..],
-                Err(Errno::INTR) => {}
-                Err(Errno::AGAIN) => {
-                    let _ = poll(&mut [PollFd::new(&self.stdout, PollFlags::OUT)], None);
-                }
-                Err(error) => exit_without_stdout(&error.into()),
-            }
-        }
-    }
-}
-
-/// Ends the process after a write to stdout has failed.
-pub(super) fn exit_without_stdout(error: &io::Error) -> ! {
-    // A reader that has closed stdout needs no explanation: usually the test is over.
-    if error.kind() != io::ErrorKind::BrokenPipe {
-        let _ = writeln!(io::stderr(), "cannot write to standard output: {error}");
-    }
-    std::process::exit(1)
 }
 
 #[cfg(test)]
 mod tests {
-    use std::{fs::File, io::Read as _, time::Duration};
+    use std::{
+        io::{Read as _, Write as _},
+        time::Duration,
+    };
 
     use super::*;
     use crate::{
@@ -117,7 +78,7 @@ mod tests {
     /// A node with a fake disk, whose messages go to a pipe.
     struct Host {
         engine: Engine<Counter>,
-        writer: OutputWriter<FakeDirectory, std::io::PipeWriter>,
+        writer: OutputWriter<FakeDirectory>,
         directory: FakeDirectory,
         stdout: std::io::PipeReader,
     }
@@ -127,9 +88,10 @@ mod tests {
         fn ready() -> Self {
             let directory = FakeDirectory::default();
             let (storage, _) = WriteAheadLog::open(directory.clone()).unwrap();
-            let (stdout, pipe) = std::io::pipe().unwrap();
+            let (stdout, mut pipe) = std::io::pipe().unwrap();
+            let send = Box::new(move |output: &Output| pipe.write_all(&output.bytes).unwrap());
             let engine = Engine::new((), EngineOptions::new(0));
-            let mut host = Self { engine, writer: OutputWriter::new(Some(storage), pipe), directory, stdout };
+            let mut host = Self { engine, writer: OutputWriter::new(Some(storage), send), directory, stdout };
             host.receive(r#"{"type":"init","msg_id":1,"node_id":"n1","node_ids":["n1"]}"#);
             host.receive(r#"{"type":"add","delta":1,"msg_id":2}"#);
             host.writer.flush(host.engine.any.runtime()).unwrap();
@@ -143,10 +105,10 @@ mod tests {
         }
 
         /// Returns all messages that were written.
-        fn written(self) -> Vec<String> {
+        fn written(mut self) -> Vec<String> {
             drop(self.writer);
             let mut text = String::new();
-            File::from(std::os::fd::OwnedFd::from(self.stdout)).read_to_string(&mut text).unwrap();
+            self.stdout.read_to_string(&mut text).unwrap();
             text.lines().map(str::to_owned).collect()
         }
     }

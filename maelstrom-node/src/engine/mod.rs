@@ -1,7 +1,7 @@
 //! For hosts: the state machine that runs a node, without doing any I/O.
 //!
-//! Programs use [`run`](crate::run), and tests a [`TestNode`](crate::testing::TestNode). This module is for other
-//! hosts, such as a simulation.
+//! Programs use [`run`](crate::run) or a [`Host`](crate::host::Host), and tests a [`TestNode`](crate::testing::TestNode).
+//! This module is for other hosts, such as a simulation.
 
 // `Engine` only restores the types of a node: `any_engine.rs` is the state machine itself.
 // `interception.rs` runs the steps of a node through an `Interceptor`, and `observation.rs` tells the model checker what they

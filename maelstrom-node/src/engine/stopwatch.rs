@@ -8,9 +8,13 @@ use std::{
     time::{Duration, Instant},
 };
 
-use rustix::time::Timespec;
-
 use crate::own_time::Lap;
+
+/// A reading of the coarse clock, which only Linux has.
+#[cfg(target_os = "linux")]
+type Tick = rustix::time::Timespec;
+#[cfg(not(target_os = "linux"))]
+type Tick = std::convert::Infallible;
 
 /// Handlers that take longer are reported.
 const MAX_HANDLER_TIME: Duration = Duration::from_millis(100);
@@ -53,7 +57,7 @@ struct Measurements {
     /// When the current handler started, or the last one returned.
     since: Instant,
     /// The coarse clock when a handler last read the exact one.
-    tick: Option<Timespec>,
+    tick: Option<Tick>,
     reported: BTreeSet<String>,
     blocking: Vec<BlockingHandler>,
 }
@@ -143,7 +147,7 @@ pub(super) fn take_turn() {
 
 /// Reads a clock that is cheap because it only changes every 1 to 10 ms, if the system has one.
 #[allow(clippy::unnecessary_wraps, reason = "that depends on the system")]
-fn coarse_clock() -> Option<Timespec> {
+fn coarse_clock() -> Option<Tick> {
     #[cfg(target_os = "linux")]
     return Some(rustix::time::clock_gettime(rustix::time::ClockId::MonotonicCoarse));
     #[cfg(not(target_os = "linux"))]

@@ -2,6 +2,7 @@
 
 use std::{cell::Cell, ops::Add, time::Duration};
 
+#[cfg(unix)]
 use rustix::time::{ClockId, clock_gettime};
 
 thread_local! {
@@ -55,13 +56,28 @@ impl Helper {
 }
 
 /// Returns the CPU time of this thread alone.
+#[cfg(unix)]
 pub fn thread_cpu_time() -> Duration {
     clock_gettime(ClockId::ThreadCPUTime).try_into().unwrap_or_default()
 }
 
 /// Returns the CPU time of all threads of this process.
+#[cfg(unix)]
 pub fn process_cpu_time() -> Duration {
     clock_gettime(ClockId::ProcessCPUTime).try_into().unwrap_or_default()
+}
+
+/// Returns the real time since this thread first asked: safe Rust has no CPU clock on Windows.
+#[cfg(windows)]
+pub fn thread_cpu_time() -> Duration {
+    thread_local!(static START: std::time::Instant = std::time::Instant::now());
+    START.with(std::time::Instant::elapsed)
+}
+
+/// Returns the time of this thread, for lack of a clock for the others.
+#[cfg(windows)]
+pub fn process_cpu_time() -> Duration {
+    thread_cpu_time()
 }
 
 fn delegate(time: Duration) {

@@ -3,7 +3,6 @@
 use std::{
     fs::{self, File, OpenOptions},
     io::{self, BufRead, BufReader, Seek},
-    os::unix::fs::{FileExt, MetadataExt},
     path::{Path, PathBuf},
 };
 
@@ -57,7 +56,7 @@ impl SystemDirectory {
     /// Creates the directory if it does not exist, and locks it.
     pub(crate) fn lock(path: &Path) -> io::Result<Self> {
         create(path)?;
-        let handle = File::open(path)?;
+        let handle = system::open_lock(path)?;
         handle.try_lock().map_err(|error| match error {
             fs::TryLockError::WouldBlock => {
                 io::Error::new(io::ErrorKind::ResourceBusy, "another process uses it")
@@ -121,19 +120,18 @@ impl Directory for SystemDirectory {
     }
 
     fn sync(&self) -> io::Result<()> {
-        self.handle.sync_all()
+        system::sync_locked(&self.handle, &self.path)
     }
 
     fn sync_ancestors(&self) -> io::Result<()> {
-        let device = self.handle.metadata()?.dev();
-
         for ancestor in fs::canonicalize(&self.path)?.ancestors().skip(1) {
             // A mount point is older than this node.
-            if fs::metadata(ancestor)?.dev() != device {
+            #[cfg(unix)]
+            if !system::is_on_same_device(&self.handle, ancestor)? {
                 break;
             }
 
-            match File::open(ancestor).and_then(|ancestor| ancestor.sync_all()) {
+            match system::sync_directory(ancestor) {
                 Err(error) if !is_closed_to_us(&error) => return Err(error),
                 _ => {}
             }
@@ -144,7 +142,7 @@ impl Directory for SystemDirectory {
 
 impl DataFile for File {
     fn write_at(&mut self, position: u64, bytes: &[u8]) -> io::Result<()> {
-        self.write_all_at(bytes, position)
+        system::write_at(self, position, bytes)
     }
 
     fn truncate(&mut self, length: u64) -> io::Result<()> {
@@ -153,5 +151,66 @@ impl DataFile for File {
 
     fn sync(&mut self) -> io::Result<()> {
         self.sync_data()
+    }
+}
+
+#[cfg(unix)]
+mod system {
+    use std::{
+        fs::{self, File},
+        io,
+        os::unix::fs::{FileExt, MetadataExt},
+        path::Path,
+    };
+
+    pub(super) fn open_lock(directory: &Path) -> io::Result<File> {
+        File::open(directory)
+    }
+
+    pub(super) fn sync_locked(lock: &File, _directory: &Path) -> io::Result<()> {
+        lock.sync_all()
+    }
+
+    pub(super) fn sync_directory(directory: &Path) -> io::Result<()> {
+        File::open(directory)?.sync_all()
+    }
+
+    pub(super) fn is_on_same_device(file: &File, other: &Path) -> io::Result<bool> {
+        Ok(file.metadata()?.dev() == fs::metadata(other)?.dev())
+    }
+
+    pub(super) fn write_at(file: &File, position: u64, bytes: &[u8]) -> io::Result<()> {
+        file.write_all_at(bytes, position)
+    }
+}
+
+#[cfg(windows)]
+mod system {
+    use std::{
+        fs::File,
+        io::{self, Seek, SeekFrom, Write},
+        os::windows::fs::OpenOptionsExt,
+        path::Path,
+    };
+
+    /// Without it, a directory can't be opened.
+    const FILE_FLAG_BACKUP_SEMANTICS: u32 = 0x0200_0000;
+
+    /// Only a file can be locked.
+    pub(super) fn open_lock(directory: &Path) -> io::Result<File> {
+        File::options().write(true).create(true).truncate(false).open(directory.join("storage.lock"))
+    }
+
+    pub(super) fn sync_locked(_lock: &File, directory: &Path) -> io::Result<()> {
+        sync_directory(directory)
+    }
+
+    pub(super) fn sync_directory(directory: &Path) -> io::Result<()> {
+        File::options().write(true).custom_flags(FILE_FLAG_BACKUP_SEMANTICS).open(directory)?.sync_all()
+    }
+
+    pub(super) fn write_at(mut file: &File, position: u64, bytes: &[u8]) -> io::Result<()> {
+        file.seek(SeekFrom::Start(position))?;
+        file.write_all(bytes)
     }
 }

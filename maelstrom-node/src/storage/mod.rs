@@ -89,7 +89,7 @@ use self::map_index::Indexes;
 pub(crate) use self::{
     directory::{Directory, SystemDirectory},
     owner::Owner,
-    write_ahead_log::{Recovered, WriteAheadLog},
+    write_ahead_log::WriteAheadLog,
 };
 pub use self::{
     map::{Key, Map},

@@ -132,6 +132,8 @@ impl<D: Directory> WriteAheadLog<D> {
         file.sync().map_err(|error| self.error("syncing", FILE, error))?;
 
         if is_outdated {
+            // Windows may refuse to replace a file that is open.
+            drop(file);
             file = self.replace(node, |new| new.append_snapshot(snapshot))?;
         }
 

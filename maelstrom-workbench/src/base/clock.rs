@@ -85,7 +85,7 @@ impl Clock {
 }
 
 /// Returns all the time that the clock has left out.
-#[cfg(feature = "programs")]
+#[cfg(all(unix, feature = "programs"))]
 pub(crate) fn time_suspended() -> Duration {
     Clock::lock().suspended
 }

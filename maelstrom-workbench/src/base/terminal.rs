@@ -35,7 +35,7 @@ pub fn harmless(text: &str) -> Cow<'_, str> {
 }
 
 /// Like [`harmless`], for a text that has to keep to one line.
-#[cfg(feature = "programs")]
+#[cfg(all(unix, feature = "programs"))]
 pub fn harmless_line(text: &str) -> String {
     harmless(text).replace('\t', "    ").replace('\n', "\u{fffd}")
 }

@@ -40,7 +40,7 @@ pub(crate) enum Doubt {
     /// A client's script reached its end in no history. In some it may have given up with an error.
     UnfinishedClient { client: String, error: Option<String> },
     /// A signal has ended the search.
-    #[cfg(feature = "programs")]
+    #[cfg(all(unix, feature = "programs"))]
     Interrupted,
     /// A trace could not be checked.
     Limit(SearchLimit),
@@ -136,7 +136,7 @@ impl fmt::Display for Doubt {
                 write!(out, "{node} replied to no request in any trace. Does it need `timers`?")
             }
             Self::UnservingNodes(text) | Self::UnfitModel(text) => out.write_str(text),
-            #[cfg(feature = "programs")]
+            #[cfg(all(unix, feature = "programs"))]
             Self::Interrupted => out.write_str("the orders that it had not tried may fail"),
             Self::Limit(limit) => limit.fmt(out),
             Self::UnfinishedClient { client, error: Some(error) } => write!(

@@ -142,7 +142,7 @@ impl Exploration {
     }
 
     /// Notes that a signal has ended the search. A counterexample stands, unless it may be due to a step that was cut off.
-    #[cfg(feature = "programs")]
+    #[cfg(all(unix, feature = "programs"))]
     pub(crate) fn interrupted(mut self, has_cut_off_step: bool) -> Self {
         if self.failure.is_none() || has_cut_off_step {
             (self.failure, self.doubt, self.is_complete) = (None, Some(Doubt::Interrupted), false);
@@ -291,7 +291,7 @@ impl Exploration {
         if let Some(doubt) = &self.doubt {
             let but = match doubt {
                 Doubt::Limit(_) => "has reached a limit",
-                #[cfg(feature = "programs")]
+                #[cfg(all(unix, feature = "programs"))]
                 Doubt::Interrupted => "was interrupted",
                 _ if doubt.is_about_determinism() => "can't be trusted",
                 _ => "lacks evidence",

@@ -19,15 +19,15 @@ mod exploration;
 mod fault;
 mod fault_history;
 pub(crate) mod hidden;
-#[cfg(feature = "programs")]
+#[cfg(all(unix, feature = "programs"))]
 pub mod lockstep;
 pub mod nemesis;
 mod options;
-#[cfg(feature = "programs")]
+#[cfg(all(unix, feature = "programs"))]
 pub mod process;
-#[cfg(feature = "programs")]
+#[cfg(all(unix, feature = "programs"))]
 mod program;
-#[cfg(feature = "programs")]
+#[cfg(all(unix, feature = "programs"))]
 mod real_time_search;
 pub mod repeat;
 pub mod results;
@@ -38,7 +38,7 @@ pub mod search;
 pub mod shrink;
 pub mod turning_point;
 
-#[cfg(feature = "programs")]
+#[cfg(all(unix, feature = "programs"))]
 pub use self::program::Program;
 pub use self::{
     exploration::{Exploration, FailingOrder},

@@ -31,7 +31,7 @@
 use std::io;
 
 use super::{options::ClusterOptions, run::Run, schedule::Schedule};
-#[cfg(feature = "programs")]
+#[cfg(all(unix, feature = "programs"))]
 pub use crate::report::results::Recorder;
 pub use crate::report::results::Store;
 #[doc(hidden)]

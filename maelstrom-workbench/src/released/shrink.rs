@@ -9,7 +9,7 @@
 
 use std::{fmt, time::Duration};
 
-#[cfg(feature = "programs")]
+#[cfg(all(unix, feature = "programs"))]
 #[doc(hidden)]
 pub use super::real_time_search::{Attempt, RealTimeSearch};
 use super::{

@@ -8,13 +8,13 @@
 
 mod edn;
 mod pretty_json;
-#[cfg(feature = "programs")]
+#[cfg(all(unix, feature = "programs"))]
 mod recorder;
 mod run_header;
 mod store;
 
 pub use pretty_json::PrettyJson;
-#[cfg(feature = "programs")]
+#[cfg(all(unix, feature = "programs"))]
 pub use recorder::Recorder;
 pub use run_header::RunHeader;
 pub(crate) use store::FIRST_RUN;
@@ -145,7 +145,7 @@ fn to_value(value: &impl Serialize) -> Value {
 }
 
 fn signal_name(signal: i32) -> String {
-    #[cfg(feature = "programs")]
+    #[cfg(all(unix, feature = "programs"))]
     if let Some(name) = signal_hook::low_level::signal_name(signal) {
         return name.to_owned();
     }

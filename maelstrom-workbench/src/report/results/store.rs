@@ -7,7 +7,6 @@ use std::{
     fmt::Write as _,
     fs::{self, File, TryLockError},
     io::{self, BufReader, BufWriter, Write},
-    os::unix::fs::symlink,
     panic,
     path::{Path, PathBuf},
     sync::Arc,
@@ -20,9 +19,9 @@ use super::{
     edn::{self, ResultsEdn},
     results, to_value, version_member,
 };
-#[cfg(feature = "programs")]
+#[cfg(all(unix, feature = "programs"))]
 use super::{Recorder, recorder::Files};
-#[cfg(feature = "programs")]
+#[cfg(all(unix, feature = "programs"))]
 use crate::base::terminal::write_to_terminal;
 use crate::{
     Value,
@@ -48,7 +47,7 @@ const SHRUNK: &str = "shrunk";
 const WHOLE_REPORT: &str = "report-whole.html";
 
 /// Only [`Store::create`] makes a store for scripts. Without it, this constant lets the compiler leave out the EDN writer.
-const HAS_FILES_FOR_SCRIPTS: bool = cfg!(feature = "programs");
+const HAS_FILES_FOR_SCRIPTS: bool = cfg!(all(unix, feature = "programs"));
 
 /// The folder of one run. `store/latest`, `store/current` and `store/<workload>/latest` point to it from the beginning, so
 /// that its files can be read while it runs.
@@ -74,7 +73,7 @@ impl Store {
     ///
     /// # Errors
     /// If a folder can't be created. A link that can't be made only causes a warning.
-    #[cfg(feature = "programs")]
+    #[cfg(all(unix, feature = "programs"))]
     pub fn create(root: &Path, workload: &str, now: SystemTime) -> io::Result<Self> {
         let parent = root.join(workload);
         fs::create_dir_all(&parent)?;
@@ -116,7 +115,7 @@ impl Store {
     }
 
     /// Stands in for a folder that could not be created. All writes to it fail.
-    #[cfg(feature = "programs")]
+    #[cfg(all(unix, feature = "programs"))]
     pub(crate) fn uncreated(folder: PathBuf) -> Self {
         Self { folder, report: REPORT, is_for_scripts: true, _lock: None }
     }
@@ -214,7 +213,7 @@ impl Store {
     /// # Errors
     /// If a file can't be written, or the recorder's thread can't be started. Later failures are returned by
     /// [`Recorder::finish`].
-    #[cfg(feature = "programs")]
+    #[cfg(all(unix, feature = "programs"))]
     pub fn record(&self, mut header: RunHeader) -> io::Result<Recorder> {
         let create = |name: &str| File::create(self.folder.join(name));
         let store = Self { folder: self.folder.clone(), _lock: None, ..*self };
@@ -416,11 +415,12 @@ fn file_name(name: &str) -> String {
 }
 
 /// Replaces a link in one step.
+#[cfg(unix)]
 fn link(at: &Path, target: &Path) -> io::Result<()> {
     let new = at.with_extension(format!("new-{}", std::process::id()));
     // One may be left from a program that was killed.
     let _ = fs::remove_file(&new);
-    symlink(target, &new)?;
+    std::os::unix::fs::symlink(target, &new)?;
     fs::rename(&new, at).inspect_err(|_| drop(fs::remove_file(&new)))
 }
 

@@ -31,6 +31,10 @@ mod gossip {
     page!("docs/guide/gossip.md");
 }
 
+mod service {
+    page!("docs/guide/service.md");
+}
+
 mod faults {
     page!("docs/guide/faults.md");
 }

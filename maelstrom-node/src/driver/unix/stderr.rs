@@ -12,7 +12,7 @@ use rustix::{
 
 use crate::engine::LogLine;
 
-pub(super) fn write_log(line: &LogLine) {
+pub(crate) fn write_log(line: &LogLine) {
     if writeln!(io::stderr(), "{line}").is_err() {
         discard_if_closed();
     }
@@ -20,7 +20,7 @@ pub(super) fn write_log(line: &LogLine) {
 
 /// Sends all output but messages to `/dev/null` if stderr has no reader. Otherwise each `println!` and `eprintln!` of a
 /// handler would panic.
-pub(super) fn discard_if_closed() {
+pub(crate) fn discard_if_closed() {
     let stderr = io::stderr();
     let mut fds = [PollFd::new(&stderr, PollFlags::OUT)];
     let is_closed = poll(&mut fds, Some(&Timespec::default())).is_ok()

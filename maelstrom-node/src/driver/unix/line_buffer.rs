@@ -14,7 +14,7 @@ use crate::{
 };
 
 /// The minimum space for one read.
-pub(super) const READ_BYTES: usize = 64 << 10;
+const READ_BYTES: usize = 64 << 10;
 
 /// Reads input, and splits it into lines. Holds at most one incomplete line, up to the limit, and one read.
 #[derive(Default)]

@@ -1,0 +1,178 @@
+//! The thread of a host: the event loop of a program, between an inbox and a hook.
+
+use std::{
+    cell::RefCell,
+    panic::{AssertUnwindSafe, catch_unwind},
+    rc::Rc,
+    sync::{Arc, OnceLock},
+    thread::{self, JoinHandle},
+    time::Duration,
+};
+
+use super::{
+    HostOptions,
+    caller::Caller,
+    inbox::{Inbox, Permit},
+};
+use crate::{
+    any_node::UnstartedNode,
+    driver::{EventLoop, Input, lock_directory, print_log, random_seed, unix_time},
+    engine::{EngineOptions, LogLine, Output},
+    error::{Error, Result},
+    wire::NodeId,
+};
+
+/// That of a main thread on Unix, where the node would run as a program.
+const STACK_BYTES: usize = 8 << 20;
+
+/// A node need not be `Send`, so it is made on its thread.
+type MakeNode = Box<dyn FnOnce() -> UnstartedNode + Send>;
+
+pub(super) struct HostThread {
+    pub(super) inbox: Inbox,
+    /// `None` when it has been joined.
+    handle: Option<JoinHandle<Result<()>>>,
+}
+
+/// Both ends of the event loop. Lines come from the inbox and the caller, and go to those and to the hook.
+#[derive(Clone)]
+struct Wiring {
+    inbox: Inbox,
+    caller: Rc<RefCell<Caller>>,
+}
+
+impl HostThread {
+    pub(super) fn start(node: MakeNode, options: HostOptions) -> Result<Self> {
+        let inbox = Inbox::new();
+        let has_started = Arc::new(OnceLock::new());
+
+        let builder =
+            thread::Builder::new().name(options.id.escape_debug().to_string()).stack_size(STACK_BYTES);
+        let handle = builder.spawn({
+            let inbox = inbox.clone();
+            let has_started = Arc::clone(&has_started);
+            move || supervise(node, options, &inbox, &has_started)
+        })?;
+
+        let mut thread = Self { inbox, handle: Some(handle) };
+        if !has_started.wait() {
+            thread.join()?;
+        }
+        Ok(thread)
+    }
+
+    pub(super) fn join(&mut self) -> Result<()> {
+        self.handle.take().map_or(Ok(()), |handle| outcome_of(handle.join()))
+    }
+}
+
+impl Drop for HostThread {
+    fn drop(&mut self) {
+        self.inbox.stop();
+        // The thread has logged its error.
+        let _ = self.join();
+    }
+}
+
+impl Wiring {
+    fn send(&self, output: &Output, options: &mut HostOptions) {
+        let mut caller = self.caller.borrow_mut();
+
+        for (dest, line) in output.messages() {
+            if *dest == caller.id {
+                caller.receive(line);
+            } else if *dest == options.id {
+                // Like any message, it is lost if there is no room.
+                let _ = self.inbox.deliver(line);
+            } else if let Some(hook) = &mut options.outgoing {
+                hook(dest, line);
+            } else {
+                log(
+                    &options.id,
+                    format!("messages to others, such as {dest}, are dropped: set `HostOptions::cluster`"),
+                );
+                options.outgoing = Some(Box::new(|_, _| {}));
+            }
+        }
+    }
+}
+
+impl Input for Wiring {
+    fn feed(&mut self, node: &mut EventLoop) -> Result<bool> {
+        let timeout = node.timeout().into_iter().chain(self.caller.borrow().timeout()).min();
+        let arrivals = self.inbox.take(timeout.unwrap_or(Duration::MAX));
+
+        for job in arrivals.jobs {
+            self.caller.borrow().spawn(job, Permit(self.inbox.clone()));
+        }
+        let mut requests = Output::default();
+        self.caller.borrow_mut().step(&mut requests);
+
+        node.resume();
+        for line in arrivals.lines {
+            node.receive(&line)?;
+        }
+        for (_, line) in requests.messages() {
+            node.receive(line.as_bytes())?;
+        }
+
+        if arrivals.is_end {
+            node.end_input();
+        }
+        Ok(true)
+    }
+}
+
+/// Runs the node. However that ends, nobody is left waiting for it.
+fn supervise(
+    node: MakeNode,
+    options: HostOptions,
+    inbox: &Inbox,
+    has_started: &OnceLock<bool>,
+) -> Result<()> {
+    let id = options.id.clone();
+    let outcome = outcome_of(catch_unwind(AssertUnwindSafe(|| {
+        let (event_loop, mut wiring) = initialize(node(), options, inbox)?;
+        has_started.get_or_init(|| true);
+        event_loop.run(&mut wiring)
+    })));
+
+    // `start` returns an earlier error.
+    if *has_started.get_or_init(|| false)
+        && let Err(error) = &outcome
+    {
+        let reason = format!("the node has ended: {}", error.text());
+        inbox.fail(&reason);
+        log(&id, reason);
+    }
+    outcome
+}
+
+fn initialize(node: UnstartedNode, mut options: HostOptions, inbox: &Inbox) -> Result<(EventLoop, Wiring)> {
+    let directory = lock_directory(&options.data, "the data")?;
+    let caller = Caller::new(&options.id, inbox)?;
+    let init = options.init(&caller.id);
+
+    let wiring = Wiring { inbox: inbox.clone(), caller: Rc::new(RefCell::new(caller)) };
+    let way_out = wiring.clone();
+    let send = Box::new(move |output: &Output| way_out.send(output, &mut options));
+    let engine_options = EngineOptions::new(random_seed()?).waker(inbox.waker()).log(print_log);
+
+    let mut event_loop = EventLoop::new(node, engine_options, Some(directory), send)?;
+    event_loop.receive(init.as_bytes())?;
+    event_loop.flush()?;
+
+    match (event_loop.engine().id(), event_loop.engine().outcome()) {
+        (None, _) => Err(Error::malformed_request("the ids of the nodes are too long")),
+        (_, Some(Err(error))) => Err(error.clone()),
+        _ => Ok((event_loop, wiring)),
+    }
+}
+
+fn outcome_of(caught: thread::Result<Result<()>>) -> Result<()> {
+    caught.unwrap_or_else(|_| Err(Error::crash("the node's thread panicked outside of a handler")))
+}
+
+fn log(node: &NodeId, text: String) {
+    print_log(&LogLine { time: unix_time(), node: Some(node.clone()), text });
+}

@@ -1,0 +1,377 @@
+//! Nodes on threads of this process, with real directories.
+
+#![allow(clippy::unwrap_used)]
+
+use std::{
+    collections::BTreeMap,
+    fs,
+    path::Path,
+    sync::mpsc::{Receiver, Sender, channel},
+    thread,
+    time::Duration,
+};
+
+use maelstrom::{
+    Context, Error, ErrorCode, Later, NodeId, Reply, Result,
+    host::{Host, HostCall, HostClient, HostOptions},
+    oneshot,
+};
+use proptest::prelude::*;
+use tempfile::{TempDir, tempdir};
+
+/// No test depends on the speed of the machine.
+const LONG: Duration = Duration::from_secs(120);
+const CAPACITY: u64 = 4_096;
+const ADD_ONE: &str = r#"{"src":"n2","dest":"n1","body":{"type":"add","delta":1}}"#;
+
+#[maelstrom::protocol]
+trait Greeter {
+    #[rpc(reply(name))]
+    fn greet(&self) -> NodeId;
+}
+
+#[derive(Default)]
+struct Counter {
+    waiting: Option<Reply<()>>,
+}
+
+#[maelstrom::node(protocols(Greeter))]
+impl Counter {
+    #[rpc(reply(total))]
+    fn add(&self, ctx: &Context<Self>, delta: u64) -> Result<u64> {
+        let total = ctx.storage().get::<u64>("total")?.unwrap_or_default() + delta;
+        ctx.storage().put("total", &total)?;
+        Ok(total)
+    }
+
+    #[rpc]
+    async fn add_everywhere(ctx: &Context<Self>, delta: u64) -> Result<()> {
+        ctx.storage().put("last", &delta)?;
+        for node in ctx.node_ids() {
+            ctx.peer(node).add(delta).timeout(LONG).await?;
+        }
+        Ok(())
+    }
+
+    #[rpc]
+    fn await_timer(&mut self, ctx: &Context<Self>, millis: u64) -> Later<()> {
+        ctx.after(Duration::from_millis(millis), CounterEvent::Release);
+        self.hold(ctx)
+    }
+
+    #[rpc]
+    fn await_thread(&mut self, ctx: &Context<Self>) -> Later<()> {
+        let injector = ctx.injector();
+        thread::spawn(move || injector.inject(CounterEvent::Release));
+        self.hold(ctx)
+    }
+
+    #[rpc]
+    fn hold(&mut self, ctx: &Context<Self>) -> Later<()> {
+        let (reply, later) = ctx.later();
+        self.waiting = Some(reply);
+        later
+    }
+
+    #[event]
+    fn release(&mut self) {
+        self.waiting.take().unwrap().send(());
+    }
+
+    #[rpc]
+    fn explode(&self) {
+        panic!("on purpose");
+    }
+
+    #[rpc(reply(stops, is_founder))]
+    fn past(&self, ctx: &Context<Self>) -> Result<(u64, bool)> {
+        Ok((ctx.storage().get("stops")?.unwrap_or_default(), ctx.is_founder()))
+    }
+
+    #[shutdown]
+    fn count_stop(&self, ctx: &Context<Self>) -> Result<()> {
+        ctx.storage().put("stops", &(self.past(ctx)?.0 + 1))
+    }
+}
+
+#[maelstrom::handlers]
+impl Greeter for Counter {
+    fn greet(&self, ctx: &Context) -> NodeId {
+        ctx.sender().clone()
+    }
+}
+
+/// Its `#[init]` returns what the test sends.
+struct Gated;
+
+#[maelstrom::node]
+impl Gated {
+    #[init]
+    async fn new(gate: oneshot::Receiver<Result<()>>) -> Result<Self> {
+        gate.await?.map(|()| Self)
+    }
+
+    #[rpc]
+    fn ping(&self) {}
+}
+
+fn start_in(data: &Path) -> Host<Counter> {
+    Host::start(HostOptions::new("n1", data)).unwrap()
+}
+
+fn start() -> (TempDir, Host<Counter>) {
+    let data = tempdir().unwrap();
+    let host = start_in(data.path());
+    (data, host)
+}
+
+fn add(client: &HostClient<Counter>, delta: u64) -> HostCall<u64> {
+    client.call(async move |counter| counter.add(delta).timeout(LONG).await)
+}
+
+fn add_everywhere(host: &Host<Counter>, delta: u64) -> HostCall<()> {
+    host.client().call(async move |counter| counter.add_everywhere(delta).timeout(LONG).await)
+}
+
+fn total(host: &Host<Counter>) -> u64 {
+    add(&host.client(), 0).wait().unwrap()
+}
+
+fn code<T>(result: Result<T>) -> ErrorCode {
+    result.err().unwrap().code()
+}
+
+/// Blocks the node's thread in a call, until the result is dropped.
+fn block(host: &Host<Counter>) -> Sender<()> {
+    let (enter, entered) = channel();
+    let (release, released): (_, Receiver<()>) = channel();
+
+    drop(host.client().call(async move |_| -> Result<bool> {
+        enter.send(()).unwrap();
+        Ok(released.recv().is_ok())
+    }));
+    entered.recv().unwrap();
+    release
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig::with_cases(8))]
+
+    #[test]
+    fn each_stop_serves_what_is_queued_and_each_start_has_it(lives in prop::collection::vec(prop::collection::vec(0..100_u64, 0..50), 1..5)) {
+        let data = tempdir().unwrap();
+        let mut sum = 0;
+
+        for deltas in lives {
+            let host = start_in(data.path());
+            let calls: Vec<_> = deltas.iter().map(|delta| add(&host.client(), *delta)).collect();
+            host.stop().unwrap();
+
+            for (call, delta) in calls.into_iter().zip(deltas) {
+                sum += delta;
+                assert_eq!(call.wait().unwrap(), sum);
+            }
+        }
+    }
+}
+
+#[test]
+fn threads_share_a_client() {
+    let (_data, host) = start();
+    let client = host.client();
+
+    let mut totals = thread::scope(|scope| {
+        let threads =
+            [(); 4].map(|()| scope.spawn(|| [1; 10].map(|delta| add(&client, delta).wait().unwrap())));
+        threads.map(|thread| thread.join().unwrap()).concat()
+    });
+
+    totals.sort_unstable();
+    assert_eq!(totals, (1..=40).collect::<Vec<_>>());
+}
+
+#[test]
+fn timers_injectors_and_time_outs_wake_the_thread() {
+    let (_data, host) = start();
+
+    let call = host.client().call(async |counter| -> Result<_> {
+        counter.await_timer(2).timeout(LONG).await?;
+        counter.await_thread().timeout(LONG).await?;
+        Ok(counter.hold().timeout(Duration::from_millis(2)).await)
+    });
+
+    assert_eq!(code(call.wait().unwrap()), ErrorCode::Timeout);
+}
+
+#[test]
+fn the_client_has_a_new_name_after_each_start() {
+    let data = tempdir().unwrap();
+
+    let [first, second] = [(); 2].map(|()| {
+        let host = start_in(data.path());
+        host.client_as::<dyn Greeter>().call(async |node| node.greet().timeout(LONG).await).wait().unwrap()
+    });
+
+    assert_eq!(first.role(), "c");
+    assert_ne!(first, second);
+}
+
+#[test]
+fn dropping_a_host_runs_shutdown_and_unlocks_its_directory() {
+    let (data, host) = start();
+    drop(host);
+
+    let host = Host::<Counter>::start(HostOptions::new("n1", data.path()).joins()).unwrap();
+    let past = host.client().call(async |counter| counter.past().timeout(LONG).await);
+    assert_eq!(past.wait().unwrap(), (1, false));
+}
+
+#[test]
+fn a_stop_fails_pending_calls_indefinitely_and_later_ones_definitely() {
+    let (_data, host) = start();
+    let (client, inbox) = (host.client(), host.inbox());
+    let pending = client.call(async |counter| counter.hold().timeout(LONG).await);
+    host.stop().unwrap();
+
+    assert_eq!(code(pending.wait()), ErrorCode::Crash);
+    assert_eq!(code(add(&client, 1).wait()), ErrorCode::TemporarilyUnavailable);
+    assert_eq!(code(inbox.deliver(ADD_ONE)), ErrorCode::TemporarilyUnavailable);
+}
+
+#[test]
+fn a_start_fails_with_a_directory_or_a_name_that_it_cannot_have() {
+    let (data, host) = start();
+    let refusal =
+        |id: &str| Host::<Counter>::start(HostOptions::new(id, data.path())).unwrap_err().to_string();
+    assert!(refusal("n1").contains("uses it"));
+
+    host.stop().unwrap();
+    assert!(refusal("n2").contains("belongs to n1"));
+    assert!(refusal(&"n".repeat(5_000)).contains("too long"));
+}
+
+#[test]
+fn calls_wait_for_an_async_init_and_fail_with_it() {
+    for outcome in [Ok(()), Err(Error::abort("no"))] {
+        let data = tempdir().unwrap();
+        let (open, gate) = oneshot::channel();
+        let host = Host::<Gated>::start_with(gate, HostOptions::new("n1", data.path())).unwrap();
+        let call = host.client().call(async |node| node.ping().timeout(LONG).await);
+        open.send(outcome.clone()).unwrap();
+
+        assert_eq!(call.wait().is_ok(), outcome.is_ok());
+        assert_eq!(host.stop().is_ok(), outcome.is_ok());
+    }
+}
+
+#[test]
+fn calls_beyond_the_limit_are_refused_until_others_end() {
+    let (_data, host) = start();
+    let blocked = block(&host);
+    let calls: Vec<_> = (1..CAPACITY).map(|_| add(&host.client(), 1)).collect();
+    assert_eq!(code(add(&host.client(), 1).wait()), ErrorCode::TemporarilyUnavailable);
+
+    drop(blocked);
+    assert!(calls.into_iter().all(|call| call.wait().is_ok()));
+    assert_eq!(total(&host), CAPACITY - 1);
+}
+
+#[test]
+fn the_inbox_is_bounded_in_messages_and_bytes() {
+    let (_data, host) = start();
+    let blocked = block(&host);
+    host.inbox().deliver("no message").unwrap();
+    assert_eq!(code(host.inbox().deliver(vec![0; 64 << 20])), ErrorCode::TemporarilyUnavailable);
+
+    let accepted = (0..2 * CAPACITY).filter(|_| host.inbox().deliver(ADD_ONE).is_ok()).count();
+    assert_eq!(accepted as u64, CAPACITY - 1);
+
+    drop(blocked);
+    assert_eq!(total(&host), CAPACITY - 1);
+    host.inbox().deliver(ADD_ONE).unwrap();
+}
+
+#[test]
+fn a_panic_of_a_handler_or_a_caller_fails_only_its_call() {
+    let (_data, host) = start();
+    let of_handler = host.client().call(async |counter| counter.explode().timeout(LONG).await);
+    let of_caller: HostCall<()> = host.client().call(async |_| panic!("on purpose"));
+
+    assert_eq!([code(of_handler.wait()), code(of_caller.wait())], [ErrorCode::Crash; 2]);
+    assert_eq!(total(&host), 0);
+}
+
+#[test]
+fn a_panic_of_the_hook_ends_the_node() {
+    let data = tempdir().unwrap();
+    let options = HostOptions::new("n1", data.path()).cluster(["n1", "n2"], |_, _| panic!("on purpose"));
+    let host = Host::start(options).unwrap();
+
+    assert_eq!(code(add_everywhere(&host, 3).wait()), ErrorCode::Crash);
+    assert!(host.join().unwrap_err().text().contains("panicked"));
+    assert_eq!(total(&start_in(data.path())), 3);
+}
+
+/// `spoil` gets the path of the first file that the node writes.
+fn assert_nothing_leaves_after(spoil: fn(&Path), failed_step: &str) {
+    let data = tempdir().unwrap();
+    let (wire, sent) = channel();
+    let hook = move |_: &NodeId, line: &str| wire.send(line.to_owned()).unwrap();
+    let host = Host::start(HostOptions::new("n1", data.path()).cluster(["n0", "n1"], hook)).unwrap();
+    let client = host.client();
+    spoil(&data.path().join("storage.wal.new"));
+
+    let blocked = block(&host);
+    let (reply, request) = (add(&client, 1), add_everywhere(&host, 1));
+    drop(blocked);
+
+    assert_eq!([code(reply.wait()), code(request.wait())], [ErrorCode::Crash; 2]);
+    assert!(host.join().unwrap_err().text().contains(failed_step));
+    assert_eq!(sent.iter().count(), 0);
+
+    let refusal = add(&client, 1).wait().unwrap_err();
+    assert!(refusal.is_definite() && refusal.text().contains(failed_step), "{refusal}");
+}
+
+#[test]
+fn nothing_leaves_after_a_failed_write() {
+    assert_nothing_leaves_after(|file| fs::create_dir(file).unwrap(), "writing");
+}
+
+#[test]
+#[cfg(target_os = "linux")]
+fn nothing_leaves_after_a_failed_sync() {
+    // It takes every write, but can't be synced.
+    assert_nothing_leaves_after(|file| std::os::unix::fs::symlink("/dev/null", file).unwrap(), "syncing");
+}
+
+#[test]
+fn three_hosts_reach_each_other_through_their_hooks() {
+    const IDS: [&str; 3] = ["n1", "n2", "n3"];
+    let data = tempdir().unwrap();
+
+    for life in 1..=2 {
+        let (wire, sent) = channel();
+        let hosts = IDS.map(|id| {
+            let wire = wire.clone();
+            let hook = move |to: &NodeId, line: &str| wire.send((to.clone(), line.to_owned())).unwrap();
+            Host::start(HostOptions::new(id, data.path().join(id)).cluster(IDS, hook)).unwrap()
+        });
+        let inboxes: BTreeMap<_, _> = IDS.into_iter().zip(hosts.iter().map(Host::inbox)).collect();
+        let calls = hosts.each_ref().map(|host| add_everywhere(host, 5));
+
+        // A request and a reply for each ordered pair.
+        for _ in 0..12 {
+            let (to, line) = sent.recv_timeout(LONG).unwrap();
+            inboxes[to.as_str()].deliver(line).unwrap();
+        }
+
+        assert!(calls.into_iter().all(|call| call.wait().is_ok()));
+        assert_eq!(hosts.each_ref().map(total), [15 * life; 3]);
+        assert_eq!(
+            sent.try_iter().count(),
+            0,
+            "messages to the node itself and to its client stay in the host"
+        );
+    }
+}

@@ -101,6 +101,8 @@ pub(crate) fn push_part(model: &mut Model, part: Part, errors: &mut Errors) {
     let has_client = part.gossip.is_none();
     let message = if model.parts.iter().any(|other| other.variant == *variant) {
         "is declared twice"
+    } else if part.is_extended && model.parts.iter().any(|other| other.is_extended) {
+        "would share its storage with the other one in `extends(…)`: move one to `parts(…)`"
     } else if has_client && model.handlers.iter().any(|handler| handler.callee.method == *field) {
         "is also a handler, and the client would have two methods of this name: rename one"
     } else if model.events.iter().any(|event| event.variant == *variant) {

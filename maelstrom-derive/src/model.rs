@@ -20,6 +20,10 @@ pub(crate) struct Model {
     /// The option `tokio`.
     pub(crate) tokio: Option<Ident>,
     pub(crate) chosen_names: ChosenNames,
+    /// The traits that the payload enum derives.
+    pub(crate) derives: Vec<Path>,
+    /// The beginning of the payload enum, before which rustc suggests a `#[derive]`.
+    pub(crate) payload_span: Span,
     pub(crate) relaxed_lints: RelaxedLints,
     /// Type and const parameters, and the `where` clause.
     pub(crate) generics: Generics,
@@ -91,6 +95,8 @@ pub(crate) struct Implemented {
     pub(crate) names: Vec<String>,
     /// Whether the method returns a `Later` of what the protocol declares.
     pub(crate) is_later: bool,
+    /// Whether it has `#[fallback]`, and so takes all requests as payloads.
+    pub(crate) is_fallback: bool,
 }
 
 /// What handles some of the messages and events: a node that is a part of this one, or another block of handlers.
@@ -106,6 +112,8 @@ pub(crate) struct Part {
     pub(crate) variant: Ident,
     /// If the field is a `Gossip`, which has the part inside.
     pub(crate) gossip: Option<Gossip>,
+    /// Whether it is listed in `extends(…)`.
+    pub(crate) is_extended: bool,
 }
 
 impl Part {

@@ -2,7 +2,7 @@
 //!
 //! This makes the macro fast, and passes incomplete code on to rustc, so that completion works in editors.
 
-use proc_macro2::{Delimiter, Group, TokenStream, TokenTree};
+use proc_macro2::{Delimiter, Group, Span, TokenStream, TokenTree};
 use quote::{ToTokens, quote};
 use syn::{
     Attribute, FnArg, ImplItem, ItemImpl, Signature, Token, Visibility, braced,
@@ -14,6 +14,8 @@ use crate::annotation;
 
 #[derive(Clone)]
 pub(crate) struct Impl {
+    /// The first token after its attributes.
+    pub(crate) start: Span,
     /// The block without its items.
     pub(crate) header: ItemImpl,
     pub(crate) items: Vec<Item>,
@@ -44,7 +46,7 @@ impl Impl {
         tokens.push(Group::new(Delimiter::Brace, TokenStream::new()).into());
         let mut header: ItemImpl = syn::parse2(tokens.into_iter().collect())?;
         // Where the user's `impl` is, rustc would suggest lifetime parameters, which a node cannot have.
-        header.impl_token = <Token![impl]>::default();
+        let start = std::mem::take(&mut header.impl_token).span;
         let mut items = Vec::new();
         let parse_items = |input: ParseStream<'_>| {
             let content;
@@ -56,7 +58,7 @@ impl Impl {
             Ok(())
         };
         parse_items.parse2(body)?;
-        Ok(Self { header, items })
+        Ok(Self { start, header, items })
     }
 
     pub(crate) fn methods(&self) -> impl Iterator<Item = &Method> + Clone {

@@ -12,12 +12,11 @@ use std::{
 pub use serde::{Deserialize, Deserializer, Serialize, Serializer, de::VariantAccess};
 
 use crate::{
-    client::with_detail,
+    client::{CallError, with_detail},
     context::{Context, Handle},
     error::Error,
     node::Node,
     part::{NodeState, Part},
-    wire::Encode,
 };
 // For hosts of engines: `maelstrom-workbench` and `maelstrom-deterministic`.
 pub use crate::{
@@ -172,9 +171,40 @@ pub fn fallible<T, E: IntoError>(result: Result<T, E>) -> Result<T, Error> {
     result.map_err(IntoError::into_error)
 }
 
+/// The error type of a handler with `typed_error`.
+#[diagnostic::on_unimplemented(
+    message = "`{Self}` cannot be sent as a typed error",
+    note = "derive `serde::Serialize` and `serde::Deserialize` for the error of a handler with `typed_error`"
+)]
+pub trait TypedError: Sized {
+    /// What callers get in their [`CallError`].
+    type Detail;
+
+    fn into_reply(self, convert: fn(Self) -> Error) -> Error;
+}
+
+#[diagnostic::do_not_recommend]
+impl<E: Serialize> TypedError for E {
+    type Detail = E;
+
+    fn into_reply(self, convert: fn(Self) -> Error) -> Error {
+        with_detail(self, convert)
+    }
+}
+
+/// Its own conversion adds the detail, if it has one.
+#[diagnostic::do_not_recommend]
+impl<E> TypedError for CallError<E> {
+    type Detail = E;
+
+    fn into_reply(self, convert: fn(Self) -> Error) -> Error {
+        convert(self)
+    }
+}
+
 /// Like [`fallible`], for a handler with `typed_error`.
-pub fn typed_fallible<T, E: IntoError + Encode>(result: Result<T, E>) -> Result<T, Error> {
-    result.map_err(|error| with_detail(error, IntoError::into_error))
+pub fn typed_fallible<T, E: IntoError + TypedError>(result: Result<T, E>) -> Result<T, Error> {
+    result.map_err(|error| error.into_reply(IntoError::into_error))
 }
 
 /// What a `#[status]` method returns.
@@ -207,6 +237,9 @@ pub fn handler_runs<N: Node>(ctx: &Context<N>, method: &str) {
 /// `Part<N>`, if `N` is a node. If not, rustc reports only that.
 pub type PartOf<N> = Part<<<N as Node>::State as NodeState<N>>::Node>;
 
+/// Under its own name, `unused_qualifications` would report the path.
+pub type PartOfGeneric<N> = Part<N>;
+
 /// Called for a field of a struct that derives `Merge`.
 pub const fn require_merge<T: crate::gossip::Merge>() {}
 
@@ -218,23 +251,23 @@ pub fn debug_payload(payload: &impl Serialize, f: &mut fmt::Formatter<'_>) -> fm
     }
 }
 
-/// Returns a value as `dyn Debug` if its type implements [`fmt::Debug`]. The method `get` of this type is found before that of
+/// Returns a value as `dyn Debug` if its type implements [`fmt::Debug`]. The method `as_debug` of this type is found before that of
 /// [`WithoutDebug`], unless its bound is not met.
 #[expect(missing_debug_implementations, reason = "it is never kept")]
 pub struct DebugIfPossible<'v, T>(pub &'v T);
 
 impl<'v, T: fmt::Debug> DebugIfPossible<'v, T> {
-    pub fn get(&self) -> Option<&'v dyn fmt::Debug> {
+    pub fn as_debug(&self) -> Option<&'v dyn fmt::Debug> {
         Some(self.0)
     }
 }
 
 pub trait WithoutDebug<'v> {
-    fn get(&self) -> Option<&'v dyn fmt::Debug>;
+    fn as_debug(&self) -> Option<&'v dyn fmt::Debug>;
 }
 
 impl<'v, T> WithoutDebug<'v> for DebugIfPossible<'v, T> {
-    fn get(&self) -> Option<&'v dyn fmt::Debug> {
+    fn as_debug(&self) -> Option<&'v dyn fmt::Debug> {
         None
     }
 }

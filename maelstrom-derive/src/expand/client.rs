@@ -1,14 +1,20 @@
 //! The typed client: a method for each message handler. Those of `#[rpc]` return a `Call` or `Calls`.
 
 use proc_macro2::{Literal, TokenStream};
-use quote::quote;
-use syn::parse_quote;
+use quote::{format_ident, quote};
+use syn::{Generics, parse_quote};
 
 use super::{Names, allow_lints, doc, docs_or, parts, payload, protocols};
 use crate::{
-    model::{Callee, Field, Handler, Message, Model, Passing, Stub},
+    model::{Block, Callee, Field, Handler, Message, Model, Passing, Stub},
     types,
 };
+
+struct Method {
+    attrs: TokenStream,
+    signature: TokenStream,
+    body: TokenStream,
+}
 
 pub(super) fn expand(model: &Model, names: &Names) -> TokenStream {
     let Model { krate, name, self_ty, .. } = model;
@@ -23,6 +29,10 @@ pub(super) fn expand(model: &Model, names: &Names) -> TokenStream {
     ));
     let (messages, requests) = (methods(model, names, false), methods(model, names, true));
     let parts = parts::clients(model, names).chain(protocols::clients(model, names));
+    let of_protocols = match model.block {
+        Block::Protocol => methods_trait(model, names, &generics),
+        Block::Node | Block::Handlers => protocols::client_impls(model, names, &generics),
+    };
     let requests = (!requests.is_empty()).then(|| {
         let mut generics = model.generics.clone();
         generics.params.push(parse_quote!(#recipients: #krate::CallTarget));
@@ -66,6 +76,42 @@ pub(super) fn expand(model: &Model, names: &Names) -> TokenStream {
         }
 
         #requests
+        #of_protocols
+    }
+}
+
+/// Generates the trait by which the client of a node has the methods of a protocol's. `generics` are those of that client.
+fn methods_trait(model: &Model, names: &Names, generics: &Generics) -> TokenStream {
+    let Model { krate, name, .. } = model;
+    let Names { client, recipients, format: any, .. } = names;
+    let (trait_, allow_lints) = (format_ident!("{client}Methods"), allow_lints(model));
+    let about = doc(&format!("The methods of `{client}`, for the client of a node that lists the protocol."));
+
+    let (_, of_protocol, _) = model.generics.split_for_impl();
+    let bound = quote!(#krate::__private::protocol::ClientOf<'c, dyn #name #of_protocol, #recipients>);
+    let (declared, ty_generics, where_clause) = generics.split_for_impl();
+    let mut with_client = generics.clone();
+    with_client.params.push(parse_quote!(#any: #bound + ?::core::marker::Sized));
+    let (impl_generics, ..) = with_client.split_for_impl();
+
+    let methods = model.handlers.iter().filter(|handler| !handler.is_alias).map(|handler| {
+        let Method { attrs, signature, .. } = method(handler, model, names);
+        let can_call = handler.reply.as_ref().map(|_| quote!(where #recipients: #krate::CallTarget));
+        let method = &handler.callee.method;
+        let fields = handler.message.fields.iter().map(|field| &field.ident);
+
+        quote!(#attrs #signature #can_call { #client::#method(&<Self as #bound>::client(self), #(#fields),*) })
+    });
+
+    quote! {
+        #about
+        #allow_lints
+        pub trait #trait_ #declared: #bound #where_clause {
+            #(#methods)*
+        }
+
+        #allow_lints
+        impl #impl_generics #trait_ #ty_generics for #any #where_clause {}
     }
 }
 
@@ -74,11 +120,14 @@ fn methods(model: &Model, names: &Names, have_reply: bool) -> Vec<TokenStream> {
     let handlers = model.handlers.iter().filter(|handler| !handler.is_alias);
     let handlers = handlers.filter(|handler| handler.reply.is_some() == have_reply);
     let stubs = model.stubs.iter().filter(|stub| stub.reply.is_some() == have_reply);
-    let methods = handlers.map(|handler| method(handler, model, names));
+    let methods = handlers.map(|handler| {
+        let Method { attrs, signature, body } = method(handler, model, names);
+        quote!(#attrs pub #signature { #body })
+    });
     methods.chain(stubs.map(|stub| stub_method(stub, model, names))).collect()
 }
 
-fn method(handler: &Handler, model: &Model, names: &Names) -> TokenStream {
+fn method(handler: &Handler, model: &Model, names: &Names) -> Method {
     let (krate, Handler { callee: Callee { method, cfg, .. }, message, reply, .. }) = (&model.krate, handler);
     let verb = if reply.is_some() { "Requests" } else { "Sends" };
     let docs = docs_or(&handler.callee.docs, &format!("{verb} `{}`.", message.wire.value()));
@@ -86,14 +135,16 @@ fn method(handler: &Handler, model: &Model, names: &Names) -> TokenStream {
         let ty = &ty.client_ty;
         quote!(#ident: #ty)
     });
-    let signature = quote!(#docs #cfg pub fn #method(&self, #(#params),*));
+    let attrs = quote!(#docs #cfg);
+    let signature = quote!(fn #method(&self, #(#params),*));
     let (message, ty) = (payload_of(message, model, names), payload::type_argument(model, names));
     let Some(reply) = reply else {
         let argument = ty.map(|ty| quote!(::<#ty>));
         if handler.is_reliable {
-            return quote!(#signature -> #krate::Result<()> { self.0.send_reliably #argument (&#message) });
+            let body = quote!(self.0.send_reliably #argument (&#message));
+            return Method { attrs, signature: quote!(#signature -> #krate::Result<()>), body };
         }
-        return quote!(#signature { self.0.send #argument (&#message); });
+        return Method { attrs, signature, body: quote!(self.0.send #argument (&#message);) };
     };
     let argument = ty.map(|ty| quote!(::<#ty, _, _, _>));
     let reply_wire = reply.wire.value();
@@ -112,10 +163,10 @@ fn method(handler: &Handler, model: &Model, names: &Names) -> TokenStream {
     let recipients = &names.recipients;
     let error =
         handler.callee.typed_error.as_ref().map_or_else(|| quote!(Error), |own| quote!(CallError<#own>));
-    quote! {
-        #signature -> #recipients::Call<#result, #krate::reply::#shape_ty, #krate::#error> {
-            #recipients::call #argument (&self.0, &#message, #reply_wire, #krate::reply::#shape)
-        }
+    Method {
+        attrs,
+        signature: quote!(#signature -> #recipients::Call<#result, #krate::reply::#shape_ty, #krate::#error>),
+        body: quote!(#recipients::call #argument (&self.0, &#message, #reply_wire, #krate::reply::#shape)),
     }
 }
 

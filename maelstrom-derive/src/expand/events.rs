@@ -71,7 +71,7 @@ fn debug_arms(event: &EventHandler, model: &Model, names: &Names) -> TokenStream
                 f.debug_tuple(#name)
                     #(.field(&#krate::__private::EventField::new(
                         &|#hasher| #krate::__private::HashIfPossible(#locals).write_to(#hasher),
-                        #krate::__private::DebugIfPossible(#locals).get(),
+                        #krate::__private::DebugIfPossible(#locals).as_debug(),
                     )))*
                     .finish()
             }

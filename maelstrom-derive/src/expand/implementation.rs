@@ -12,35 +12,111 @@ pub(super) fn expand(implementation: &Implementation, model: &Model, names: &Nam
     let protocol = &implementation.protocol;
     let (impl_generics, _, where_clause) = model.generics.split_for_impl();
     let allow_lints = allow_lints(model);
-    let methods = implementation.methods.iter().map(|method| trait_method(method, protocol, model, names));
+    let Names { state, ctx, message, request, .. } = names;
+    let module = quote!(#krate::__private::protocol);
 
-    // rustc shows missing methods at the user's `impl`.
-    let block = quote_spanned!(protocol.span()=> impl #impl_generics #protocol for #self_ty #where_clause { #(#methods)* });
-    let is_listed = quote!(#krate::__private::protocol::require_listed::<#self_ty, dyn #protocol>(););
+    let methods = &implementation.methods;
+    let comparisons = methods.iter().map(|method| comparison(method, protocol, model));
+    let arms = methods.iter().filter(|method| method.is_valid).map(|method| arm(method, model, names));
+    let has_fallback = methods.iter().any(|method| method.is_fallback);
+    let mark = has_fallback.then(|| quote!(#module::fallback_runs::<Self, dyn #protocol>(#ctx, #message);));
 
-    let is_generic = !model.generics.params.is_empty();
     let checks =
-        implementation.methods.iter().filter(|_| !is_generic).map(|method| check(method, protocol, model));
+        methods.iter().filter(|method| !method.is_fallback).map(|method| check(method, protocol, model));
+    let checks = checks.chain([completeness(implementation, has_fallback, model)]);
+
+    // With type parameters, the protocol is known only where the node is used.
+    let (checks, late_checks) = if model.generics.params.is_empty() {
+        (Some(quote!(#(const _: () = { #checks };)*)), None)
+    } else {
+        (None, Some(quote!(#(const { #checks };)*)))
+    };
+
+    let state_ty = state_ty(model);
+    let same_state = quote_spanned!(self_ty.span()=> #krate::__private::SameState::<#state_ty>::same(#state));
 
     quote! {
         #[automatically_derived]
         #allow_lints
-        #block
+        impl #impl_generics #protocol for #self_ty #where_clause {}
 
         #[automatically_derived]
         #allow_lints
-        impl #impl_generics #krate::__private::protocol::Implements<dyn #protocol> for #self_ty #where_clause {
-            const RECEIVE: #krate::__private::protocol::Receive<Self> = <Self as #protocol>::__receive;
+        impl #impl_generics #module::Implements<dyn #protocol> for #self_ty #where_clause {
+            fn receive(
+                #state: &mut <Self as #krate::Node>::State,
+                #ctx: &#krate::Context<Self>,
+                #message: &#krate::RawMessage<'_>,
+            ) -> #krate::Result<()> {
+                #module::require_listed::<#self_ty, dyn #protocol>();
+                #(#comparisons)*
+                #late_checks
+                #mark
+
+                <Self as #protocol>::__receive(
+                    #module::Dispatch {
+                        state: #state,
+                        ctx: #ctx,
+                        has_fallback: #has_fallback,
+                        run: <Self as #module::Implements<dyn #protocol>>::run,
+                    },
+                    #message,
+                )
+            }
+
+            #[allow(unused_variables)]
+            fn run(
+                #state: &mut <Self as #krate::Node>::State,
+                #ctx: &#krate::Context<Self>,
+                #request: #module::Request<'_>,
+            ) -> #krate::Result<()> {
+                let #state = #same_state;
+                match #request.method {
+                    #(#arms)*
+                    _ => ::core::unreachable!(),
+                }
+            }
         }
 
-        #allow_lints
-        const _: () = {
-            fn is_listed #impl_generics () #where_clause {
-                #is_listed
-            }
-        };
-        #(const _: () = { #checks };)*
+        #checks
     }
+}
+
+fn id(method: &Implemented, model: &Model) -> TokenStream {
+    let krate = &model.krate;
+    if method.is_fallback {
+        quote!(#krate::__private::protocol::FALLBACK)
+    } else {
+        protocol_trait::method_id(&method.callee.method)
+    }
+}
+
+/// Generates a statement that compiles only if the protocol has this method, with these types.
+fn comparison(method: &Implemented, protocol: &Path, model: &Model) -> TokenStream {
+    let Implemented { callee: Callee { method: name, returned, cfg, .. }, parameters, .. } = method;
+    let (krate, id) = (&model.krate, id(method, model));
+    let parameters = quote_spanned!(name.span()=> (#(#parameters,)*));
+    let protocol = relocated(quote!(dyn #protocol), name.span());
+
+    quote! {
+        #cfg
+        #krate::__private::protocol::declared::<#protocol, { #id }, _, _>().require::<#parameters, #returned>();
+    }
+}
+
+/// Generates a constant statement that fails if a message of the protocol has no handler.
+fn completeness(implementation: &Implementation, has_fallback: bool, model: &Model) -> TokenStream {
+    let Implementation { protocol, methods } = implementation;
+    let krate = relocated(&model.krate, protocol.span());
+    if has_fallback {
+        return quote_spanned!(protocol.span()=> #krate::__private::protocol::check_fallback::<dyn #protocol>(););
+    }
+
+    let names = methods.iter().map(|Implemented { callee: Callee { method, cfg, .. }, .. }| {
+        let name = method.unraw().to_string();
+        quote!(#cfg #name)
+    });
+    quote_spanned!(protocol.span()=> #krate::__private::protocol::check_complete::<dyn #protocol>(&[#(#names),*]);)
 }
 
 /// Generates a constant statement that compares with the protocol what the types do not say.
@@ -53,20 +129,13 @@ fn check(Implemented { callee, names, .. }: &Implemented, protocol: &Path, model
     }
 }
 
-fn trait_method(method: &Implemented, protocol: &Path, model: &Model, names: &Names) -> TokenStream {
-    let Implemented { callee, is_valid, parameters, is_later, .. } = method;
-    let krate = &model.krate;
-    let Names { state, ctx, request, respond, .. } = names;
+fn arm(method: &Implemented, model: &Model, names: &Names) -> TokenStream {
+    let Implemented { callee, parameters, is_later, .. } = method;
+    let (krate, Callee { returned, cfg, .. }) = (&model.krate, callee);
+    let Names { ctx, request, respond, .. } = names;
 
     let argument = |index: usize| format_ident!("argument_{index}", span = Span::mixed_site());
-    let parameters = parameters.iter().enumerate().map(|(index, ty)| {
-        let argument = argument(index);
-        quote!(#argument: #ty)
-    });
-    let signature = protocol_trait::signature(callee, parameters, model, names);
-    if !is_valid {
-        return quote!(#[allow(unused_variables)] #signature { ::core::unimplemented!() });
-    }
+    let arguments = (0..parameters.len()).map(argument);
 
     let call = call(callee, model, names, false, |index, _| {
         let argument = argument(index);
@@ -79,23 +148,13 @@ fn trait_method(method: &Implemented, protocol: &Path, model: &Model, names: &Na
     };
     let body = node::run(callee, &callee.method.unraw().to_string(), model, names, body);
 
-    // With type parameters, the protocol is known only where the node is used.
-    let check = (!model.generics.params.is_empty()).then(|| check(method, protocol, model));
-    let check = check.map(|check| quote!(const { #check };));
-
-    let state_ty = state_ty(model);
-    let same_state = quote_spanned!(model.self_ty.span()=> #krate::__private::SameState::<#state_ty>::same(#request.state));
-
-    let body = quote! {
-        #check
-        let (#ctx, #respond) = (#request.ctx, #request.respond);
-        #[allow(unused_variables)]
-        let #state = #same_state;
-
-        #body
-        ::core::result::Result::Ok(())
-    };
-
-    // rustc shows a method that the protocol lacks at its name.
-    quote_spanned!(callee.method.span()=> #signature { #body })
+    let id = id(method, model);
+    quote! {
+        #cfg
+        #id => {
+            let ((#(#arguments,)*), #respond) = #request.open::<Self, (#(#parameters,)*), #returned>();
+            #body
+            ::core::result::Result::Ok(())
+        }
+    }
 }

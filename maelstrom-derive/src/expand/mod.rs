@@ -37,7 +37,7 @@ pub(crate) fn block(
 ) -> (TokenStream, Vec<syn::Error>) {
     let mut errors = Errors::default();
     let written = arguments;
-    let arguments = parse::arguments(kind, written.clone(), &mut errors);
+    let mut arguments = parse::arguments(kind, written.clone(), &mut errors);
     let mut block = match Impl::parse(item.clone()) {
         Ok(block) => block,
         Err(error) => {
@@ -58,6 +58,7 @@ pub(crate) fn block(
         return (tokens, errors.into_vec());
     }
 
+    arguments.take_derives(&mut block.header.attrs, &mut errors);
     let model = parse::model(&block, arguments, &mut errors);
     parse::clean(&mut block);
     let mut tokens = block.into_tokens();
@@ -72,7 +73,7 @@ pub(crate) fn block(
     (tokens, errors.into_vec())
 }
 
-/// Expands `#[maelstrom::protocol]`. Returns the trait with other signatures, followed by the generated items, and the errors.
+/// Expands `#[maelstrom::protocol]`. Returns the trait without its methods, followed by the generated items, and the errors.
 pub(crate) fn protocol(arguments: TokenStream, item: TokenStream) -> (TokenStream, Vec<syn::Error>) {
     let mut errors = Errors::default();
     let arguments = parse::arguments(Block::Protocol, arguments, &mut errors);
@@ -130,6 +131,7 @@ struct Names {
     written: Ident,
     hasher: Ident,
     request: Ident,
+    dispatch: Ident,
     respond: Ident,
     returned: Ident,
     /// Type parameters of the client, and of the function that serializes a payload.
@@ -161,6 +163,7 @@ impl Names {
             written: local("written"),
             hasher: local("hasher"),
             request: local("request"),
+            dispatch: local("dispatch"),
             respond: local("respond"),
             returned: local("returned"),
             recipients: unused_name("To", block),

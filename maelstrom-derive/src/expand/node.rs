@@ -30,7 +30,7 @@ pub(super) fn expand(model: &Model, names: &Names) -> TokenStream {
         quote! {
             fn debug(#state: &#state_ty) -> ::core::option::Option<&dyn ::core::fmt::Debug> {
                 use #krate::__private::WithoutDebug as _;
-                #krate::__private::DebugIfPossible::<Self>(::core::borrow::Borrow::borrow(#state)).get()
+                #krate::__private::DebugIfPossible::<Self>(::core::borrow::Borrow::borrow(#state)).as_debug()
             }
 
             fn hash_state(#state: &#state_ty, #hasher: &mut dyn ::core::hash::Hasher) -> ::core::primitive::bool {

@@ -26,8 +26,12 @@ pub(super) fn accessors(model: &Model, names: &Names) -> Option<TokenStream> {
         }
         let this = quote_spanned!(field.span()=> self);
         let field = quote_spanned!(field.span()=> &#this.#field);
+
+        // rustc cannot see through `PartOf` if the part is a type parameter.
+        let wrapper = if model.generics.params.is_empty() { quote!(PartOf) } else { quote!(PartOfGeneric) };
+        let wrapper = at_type(part, wrapper);
         quote_spanned! {ty.span()=>
-            fn #accessor(&#this) -> &#krate::__private::PartOf<#ty> { #field }
+            fn #accessor(&#this) -> &#krate::__private::#wrapper<#ty> { #field }
         }
     });
     (!model.parts.is_empty()).then(|| {
@@ -94,7 +98,12 @@ fn accessor(part: &Part) -> Ident {
 /// Generates the `PartMessages` of each part.
 pub(super) fn messages(model: &Model, names: &Names) -> impl Iterator<Item = TokenStream> {
     model.parts.iter().map(|part| {
-        let kind = if part.kind == PartKind::Node { quote!(Node) } else { quote!(Module) };
+        let kind = match part.kind {
+            PartKind::Module => quote!(Module),
+            PartKind::Node if part.is_extended => quote!(Extended),
+            PartKind::Node if part.gossip.is_some() => quote!(Gossip),
+            PartKind::Node => quote!(Node),
+        };
         let messages = item(part, model, names, "MESSAGES");
 
         declared::part(model, part.name(), &part.prefix, &kind, &messages)

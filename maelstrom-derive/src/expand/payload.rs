@@ -1,12 +1,12 @@
 //! The payload enum, with a variant for each message type that the node receives or sends.
 
-use proc_macro2::{Ident, TokenStream};
-use quote::quote;
+use proc_macro2::{Ident, Span, TokenStream};
+use quote::{quote, quote_spanned};
 use syn::{Path, parse_quote};
 
 use super::{Names, allow_lints, doc, docs_or, fields, relaxed_lints};
 use crate::{
-    model::{Callee, Cfg, Field, FieldType, Handler, Message, Model, OPTIONAL_FIELD},
+    model::{Block, Callee, Cfg, Field, FieldType, Handler, Message, Model, OPTIONAL_FIELD},
     types,
 };
 
@@ -143,6 +143,17 @@ pub(super) fn marker_arm(model: &Model) -> Option<TokenStream> {
     needs_marker(model).then(|| quote!(Self::__Parameters(never, _) => match *never {},))
 }
 
+/// Generates the attribute for the traits that the user wants, and that the enum does not have anyway.
+fn derives(model: &Model) -> Option<TokenStream> {
+    let is_implemented = |name: &Ident| {
+        name == "Debug" || name == "Serialize" || (name == "Deserialize" && model.block == Block::Protocol)
+    };
+    let is_missing = |path: &&Path| !path.segments.last().is_some_and(|last| is_implemented(&last.ident));
+    let missing: Vec<&Path> = model.derives.iter().filter(is_missing).collect();
+
+    (!missing.is_empty()).then(|| quote!(#[derive(#(#missing),*)]))
+}
+
 pub(super) fn expand(model: &Model, names: &Names) -> TokenStream {
     let Model { krate, generics, name, .. } = model;
     let Names { payload, incoming, serializer, format, .. } = names;
@@ -168,14 +179,19 @@ pub(super) fn expand(model: &Model, names: &Names) -> TokenStream {
     });
     let marker_arm = marker_arm(model);
     let about = doc(&format!("The messages that `{name}` receives or sends."));
-
-    quote! {
-        #about
-        #allow_lints
+    let derives = derives(model);
+    let declaration = quote_spanned! {Span::call_site().located_at(model.payload_span)=>
         pub enum #payload #impl_generics #where_clause {
             #(#declarations)*
             #marker
         }
+    };
+
+    quote! {
+        #about
+        #allow_lints
+        #derives
+        #declaration
 
         #[automatically_derived]
         #allow_lints

@@ -1,47 +1,67 @@
 //! The trait of a protocol, and what its payload enum has beyond a node's.
 //!
-//! No one signature fits all handlers, which differ in their receivers and in `async`. So each method of the trait takes a
-//! `Request`, and `implementation` generates it from the user's method.
+//! No one signature fits all handlers, which differ in their receivers and in `async`. So the trait has none of the
+//! user's methods. Each is a `Signature`, with which `implementation` has rustc compare the node's method.
 
-use proc_macro2::TokenStream;
-use quote::{quote, quote_spanned};
-use syn::{ItemTrait, parse_quote, spanned::Spanned};
+use proc_macro2::{Ident, Literal, TokenStream};
+use quote::quote;
+use syn::{ItemTrait, ext::IdentExt, parse_quote};
 
-use super::{Names, allow_lints, declared, fallible, payload, relaxed_lints, relocated, reply};
+use super::{Names, allow_lints, declared, fallible, payload, relaxed_lints, reply};
 use crate::{
     model::{Callee, Field, Handler, Message, Model},
     types,
 };
 
 pub(super) fn expand(item: &ItemTrait, model: &Model, names: &Names) -> TokenStream {
-    [declaration(item, model, names), protocol_impl(model, names), payload_impls(model, names)]
-        .into_iter()
-        .collect()
+    [
+        declaration(item, model, names),
+        protocol_impl(model, names),
+        signatures(model, names),
+        payload_impls(model, names),
+    ]
+    .into_iter()
+    .collect()
 }
 
-/// Generates the signature of a method, in the trait or in an implementation.
-pub(super) fn signature(
-    callee: &Callee,
-    parameters: impl Iterator<Item = TokenStream>,
-    model: &Model,
-    names: &Names,
-) -> TokenStream {
-    let Callee { method, returned, cfg, .. } = callee;
-    let request = &names.request;
+/// Generates the number that stands for a method, because a string cannot be a generic argument. It is its name's FNV-1a.
+pub(super) fn method_id(method: &Ident) -> TokenStream {
+    let mix = |hash: u64, byte: u8| (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3);
+    let id = Literal::u64_unsuffixed(method.unraw().to_string().bytes().fold(0xcbf2_9ce4_8422_2325, mix));
 
-    // rustc shows a wrong return type at the whole `Request`.
-    let krate = relocated(&model.krate, returned.span());
-    let request =
-        quote_spanned!(returned.span()=> #request: #krate::__private::protocol::Request<'_, Self, #returned>);
+    quote!(#id)
+}
 
-    let krate = relocated(&model.krate, method.span());
-    quote_spanned!(method.span()=> #cfg fn #method(#request, #(#parameters),*) -> #krate::Result<()>)
+fn signatures(model: &Model, names: &Names) -> TokenStream {
+    let (Model { krate, name, .. }, payload) = (model, &names.payload);
+    let (impl_generics, ty_generics, where_clause) = model.generics.split_for_impl();
+    let (module, allow_lints) = (quote!(#krate::__private::protocol), allow_lints(model));
+
+    let signature = |arguments: TokenStream| {
+        quote! {
+            #allow_lints
+            impl #impl_generics #module::Signature<#arguments> for dyn #name #ty_generics #where_clause {}
+        }
+    };
+
+    let of_methods = model.handlers.iter().filter(|handler| !handler.is_alias).map(|handler| {
+        let Callee { method, returned, cfg, .. } = &handler.callee;
+        let id = method_id(method);
+        let types = handler.message.fields.iter().map(|field| &field.ty.payload_ty);
+        let signature = signature(quote!(#id, (#(#types,)*), #returned));
+
+        quote!(#cfg #signature)
+    });
+
+    let payload = quote!(#payload #ty_generics);
+    let of_fallback = signature(quote!({ #module::FALLBACK }, (#payload,), #krate::Result<#payload>));
+    of_methods.chain([of_fallback]).collect()
 }
 
 fn declaration(item: &ItemTrait, model: &Model, names: &Names) -> TokenStream {
     let ItemTrait { attrs, vis, trait_token, ident, generics, .. } = item;
     let (krate, where_clause) = (&model.krate, &model.generics.where_clause);
-    let Names { state, ctx, message, .. } = names;
+    let Names { dispatch, message, .. } = names;
     let (allow_lints, receive) = (allow_lints(model), receive(model, names));
 
     let methods = model.handlers.iter().filter(|handler| !handler.is_alias).map(|handler| {
@@ -49,9 +69,9 @@ fn declaration(item: &ItemTrait, model: &Model, names: &Names) -> TokenStream {
             let ty = &ty.payload_ty;
             quote!(#ident: #ty)
         });
-        let (docs, signature) = (&handler.callee.docs, signature(&handler.callee, parameters, model, names));
+        let Callee { method, returned, docs, cfg, .. } = &handler.callee;
 
-        quote_spanned!(handler.callee.method.span()=> #(#docs)* #signature where Self: #krate::Node;)
+        quote!(#(#docs)* #[cfg(doc)] #cfg fn #method(&self, #(#parameters),*) -> #returned { ::core::unimplemented!() })
     });
 
     let parameters = (!generics.params.is_empty()).then_some(&model.generics);
@@ -64,8 +84,7 @@ fn declaration(item: &ItemTrait, model: &Model, names: &Names) -> TokenStream {
 
             #[doc(hidden)]
             fn __receive(
-                #state: &mut <Self as #krate::Node>::State,
-                #ctx: &#krate::Context<Self>,
+                #dispatch: #krate::__private::protocol::Dispatch<'_, Self>,
                 #message: &#krate::RawMessage<'_>,
             ) -> #krate::Result<()>
             where
@@ -78,13 +97,14 @@ fn declaration(item: &ItemTrait, model: &Model, names: &Names) -> TokenStream {
 }
 
 fn receive(model: &Model, names: &Names) -> TokenStream {
-    let Names { payload, message, .. } = names;
+    let Names { payload, message, dispatch, request, .. } = names;
     let (_, ty_generics, _) = model.generics.split_for_impl();
     let turbofish = ty_generics.as_turbofish();
     let arms = model.handlers.iter().map(|handler| message_arm(handler, model, names));
 
     quote! {
         match #payload #turbofish::decode(&#message.body.payload)? {
+            ::core::option::Option::Some(#request) if #dispatch.has_fallback => #dispatch.fall_back(#request),
             #(#arms)*
             _ => ::core::result::Result::Err(#message.body.payload.not_supported()),
         }
@@ -93,9 +113,9 @@ fn receive(model: &Model, names: &Names) -> TokenStream {
 
 fn message_arm(handler: &Handler, model: &Model, names: &Names) -> TokenStream {
     let Handler { callee, message, .. } = handler;
-    let (krate, name, Callee { cfg, method, .. }) = (&model.krate, &model.name, callee);
-    let Names { payload, state, ctx, request, returned, .. } = names;
-    let (_, ty_generics, _) = model.generics.split_for_impl();
+    let Callee { cfg, method, returned: returned_ty, .. } = callee;
+    let Names { payload, ctx, dispatch, returned, .. } = names;
+    let id = method_id(method);
 
     let mut value = quote!(#returned);
     if let Some(error) = callee.error {
@@ -111,15 +131,10 @@ fn message_arm(handler: &Handler, model: &Model, names: &Names) -> TokenStream {
     quote! {
         #cfg
         ::core::option::Option::Some(#payload::#variant #pattern) => {
-            let #request = #krate::__private::protocol::Request {
-                state: #state,
-                ctx: #ctx,
-                respond: |#ctx, #returned| {
-                    #respond
-                    ::core::result::Result::Ok(())
-                },
-            };
-            <Self as #name #ty_generics>::#method(#request, #(#fields),*)
+            #dispatch.call(#id, (#(#fields,)*), |#ctx, #returned: #returned_ty| {
+                #respond
+                ::core::result::Result::Ok(())
+            })
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use proc_macro2::TokenStream;
 use quote::{quote, quote_spanned};
-use syn::spanned::Spanned;
+use syn::{Generics, spanned::Spanned};
 
 use super::{Names, allow_lints, declared, doc, relocated};
 use crate::model::{ListedProtocol, Model};
@@ -33,7 +33,7 @@ pub(super) fn calls(model: &Model, names: &Names) -> impl Iterator<Item = TokenS
 
     model.protocols.iter().map(move |ListedProtocol { path, .. }| {
         let krate = relocated(&model.krate, path.span());
-        quote_spanned!(path.span()=> <Self as #krate::__private::protocol::Implements<dyn #path>>::RECEIVE(#state, #ctx, #message))
+        quote_spanned!(path.span()=> <Self as #krate::__private::protocol::Implements<dyn #path>>::receive(#state, #ctx, #message))
     })
 }
 
@@ -53,6 +53,25 @@ pub(super) fn clients(model: &Model, names: &Names) -> impl Iterator<Item = Toke
             }
         }
     })
+}
+
+/// Generates what gives the client the methods of each protocol. `generics` are those of the client.
+pub(super) fn client_impls(model: &Model, names: &Names, generics: &Generics) -> TokenStream {
+    let (krate, Names { client, recipients, .. }) = (&model.krate, names);
+    let (impl_generics, ty_generics, where_clause) = generics.split_for_impl();
+    let allow_lints = allow_lints(model);
+
+    let impls = model.protocols.iter().map(|ListedProtocol { name, path }| {
+        quote! {
+            #allow_lints
+            impl #impl_generics #krate::__private::protocol::ClientOf<'c, dyn #path, #recipients> for #client #ty_generics #where_clause {
+                fn client(&self) -> <dyn #path as #krate::Protocol>::Client<'c, #recipients> {
+                    self.#name()
+                }
+            }
+        }
+    });
+    impls.collect()
 }
 
 fn declares(ListedProtocol { path, .. }: &ListedProtocol, model: &Model, item: &TokenStream) -> TokenStream {

@@ -2,9 +2,10 @@
 
 use proc_macro2::{Ident, TokenStream, TokenTree};
 use syn::{
-    LitStr, Path, Token, Type,
+    Attribute, LitStr, Path, Token, Type,
     ext::IdentExt,
     parse::{ParseStream, Result},
+    punctuated::Punctuated,
     token::Paren,
 };
 
@@ -17,21 +18,35 @@ use crate::{
 };
 
 const NODE: Options = Options {
-    names: &["gossip", "parts", "protocols", "handlers", "names", "tokio", "async", "crate"],
+    names: &[
+        "gossip",
+        "parts",
+        "extends",
+        "protocols",
+        "handlers",
+        "names",
+        "derive",
+        "tokio",
+        "async",
+        "crate",
+    ],
     syntax: "`gossip(field)` for state that converges, `parts(field: Type)` for nodes that are parts of this one, \
+             `extends(field: Type)` for a part that keeps its stored data, `derive(Clone)` for traits of the payload enum, \
              `protocols(Trait)` for those that it implements, `handlers(module)` for handlers in other modules, `names(event = Name)` for the names of generated types, \
              `tokio` for a node that runs tokio, `async` if only handlers in other modules are `async` and take `&self`, and `crate = path` for the path of the maelstrom crate",
 };
 
 const HANDLERS: Options = Options {
-    names: &["names", "async", "crate"],
-    syntax: "`names(event = Name)` for the names of generated types, `async` if only handlers in other blocks are `async` \
+    names: &["names", "derive", "async", "crate"],
+    syntax: "`names(event = Name)` for the names of generated types, `derive(Clone)` for traits of the payload enum, \
+             `async` if only handlers in other blocks are `async` \
              and take `&self`, and `crate = path` for the path of the maelstrom crate",
 };
 
 const PROTOCOL: Options = Options {
-    names: &["names", "crate"],
-    syntax: "`names(client = Name)` for the names of generated types, and `crate = path` for the path of the maelstrom crate",
+    names: &["names", "derive", "crate"],
+    syntax: "`names(client = Name)` for the names of generated types, `derive(Clone)` for traits of the payload enum, \
+             and `crate = path` for the path of the maelstrom crate",
 };
 
 const NAMES: Options = Options {
@@ -48,9 +63,20 @@ pub(crate) struct Arguments {
     /// The option `tokio`.
     pub(crate) tokio: Option<Ident>,
     pub(crate) names: ChosenNames,
+    pub(crate) derives: Vec<Path>,
     /// The fields that gossip, the parts, and then the other blocks of handlers.
     pub(crate) parts: Vec<Part>,
     pub(crate) protocols: Vec<ListedProtocol>,
+}
+
+impl Arguments {
+    /// Moves each `#[derive]` of the item to the options. rustc suggests one there when the payload enum lacks a trait.
+    pub(crate) fn take_derives(&mut self, attrs: &mut Vec<Attribute>, errors: &mut Errors) {
+        for attr in attrs.extract_if(.., |attr| attr.path().is_ident("derive")) {
+            let listed = attr.parse_args_with(Punctuated::<Path, Token![,]>::parse_terminated);
+            errors.add_result(listed.map(|listed| self.derives.extend(listed)));
+        }
+    }
 }
 
 /// Parses the arguments. Invalid ones are reported and ignored.
@@ -59,6 +85,7 @@ pub(crate) fn arguments(block: Block, arguments: TokenStream, errors: &mut Error
     let (mut parts, mut blocks, mut is_async) = (Vec::new(), Vec::new(), None);
     let (mut gossiping, mut names) = (Vec::new(), ChosenNames::default());
     let (mut protocols, mut tokio) = (Vec::new(), None);
+    let mut derives = Vec::new();
 
     let options = match block {
         Block::Node => NODE,
@@ -70,6 +97,8 @@ pub(crate) fn arguments(block: Block, arguments: TokenStream, errors: &mut Error
             name if !options.names.contains(&name) => return Err(options.unknown(word)),
             "gossip" => list(word, input, errors, gossip::field, &mut gossiping)?,
             "parts" => list(word, input, errors, |input, _| part(input), &mut parts)?,
+            "extends" => list(word, input, errors, |input, _| extended(input), &mut parts)?,
+            "derive" => list(word, input, errors, |input, _| input.parse(), &mut derives)?,
             "handlers" => list(word, input, errors, |input, _| handlers(input), &mut blocks)?,
             "protocols" => list(word, input, errors, |input, _| protocol(input), &mut protocols)?,
             "names" => chosen_names(word, input, errors, &mut names)?,
@@ -88,7 +117,7 @@ pub(crate) fn arguments(block: Block, arguments: TokenStream, errors: &mut Error
     }
 
     let parts = gossiping.into_iter().chain(parts).chain(blocks).collect();
-    Arguments { block, krate, is_async, tokio, names, parts, protocols }
+    Arguments { block, krate, is_async, tokio, names, derives, parts, protocols }
 }
 
 /// Parses `(event = Name, …)`.
@@ -167,7 +196,11 @@ fn part(input: ParseStream<'_>) -> Result<Part> {
         return Err(input.error(HELP));
     }
     let variant = names::variant(&field.unraw().to_string(), field.span());
-    Ok(Part { kind: PartKind::Node, field, ty, prefix, variant, gossip: None })
+    Ok(Part { kind: PartKind::Node, field, ty, prefix, variant, gossip: None, is_extended: false })
+}
+
+fn extended(input: ParseStream<'_>) -> Result<Part> {
+    Ok(Part { is_extended: true, ..part(input)? })
 }
 
 /// Parses `Trait` or `name: Trait`.
@@ -195,5 +228,13 @@ fn handlers(input: ParseStream<'_>) -> Result<Part> {
         module.segments.last().map_or_else(|| Ident::new("_", input.span()), |last| last.ident.clone());
     let variant = names::variant(&name.unraw().to_string(), name.span());
     let ty = syn::parse_quote!(#module);
-    Ok(Part { kind: PartKind::Module, field: name, ty, prefix: String::new(), variant, gossip: None })
+    Ok(Part {
+        kind: PartKind::Module,
+        field: name,
+        ty,
+        prefix: String::new(),
+        variant,
+        gossip: None,
+        is_extended: false,
+    })
 }

@@ -53,7 +53,7 @@ pub(super) fn field(input: ParseStream<'_>, errors: &mut Errors) -> Result<Part>
     let variant = names::variant(&field.unraw().to_string(), field.span());
     // It gets the path of the crate once all arguments are known.
     let ty = syn::parse_quote!(());
-    Ok(Part { kind: PartKind::Node, field, ty, prefix, variant, gossip: Some(gossip) })
+    Ok(Part { kind: PartKind::Node, field, ty, prefix, variant, gossip: Some(gossip), is_extended: false })
 }
 
 /// Reports an `on_change` that names no event with one parameter, and forgets it.

@@ -43,6 +43,12 @@ pub(crate) fn implementation(
             Item::Unfinished(_, error) => errors.add_result(Err(error.clone())),
         }
     }
+
+    if let Some(fallback) = methods.iter().find(|method| method.is_fallback && methods.len() > 1) {
+        let message =
+            "a `#[fallback]` takes all requests of the protocol: remove the other methods of this block";
+        errors.add(&fallback.callee.method, message);
+    }
     Some((Implementation { protocol, methods }, model))
 }
 
@@ -75,8 +81,10 @@ impl MethodParser<'_> {
         let errors_before = errors.len();
         self.check_signature("rpc", errors);
 
-        let is_annotation =
-            |attr: &&syn::Attribute| annotation::name(attr).is_some() || attr.path().is_ident("serde");
+        let is_fallback = self.method.attrs.iter().any(|attr| annotation::name(attr) == Some("fallback"));
+        let is_annotation = |attr: &&syn::Attribute| {
+            annotation::name(attr).is_some_and(|name| name != "fallback") || attr.path().is_ident("serde")
+        };
         for attr in self.method.all_attrs().filter(is_annotation) {
             errors.add(attr, "the protocol has the annotations: remove this one, or move the method to the node's own block");
         }
@@ -97,6 +105,13 @@ impl MethodParser<'_> {
         };
         let names = parameters.iter().map(name).collect();
         let parameters = parameters.iter().map(|parameter| parameter.ty.clone()).collect();
-        Implemented { callee: Callee { error: None, ..callee }, is_valid, parameters, names, is_later }
+        Implemented {
+            callee: Callee { error: None, ..callee },
+            is_valid,
+            parameters,
+            names,
+            is_later,
+            is_fallback,
+        }
     }
 }

@@ -169,6 +169,8 @@ fn empty_model(block: &Impl, arguments: &Arguments, errors: &mut Errors) -> Opti
         is_shared: first_sharing(block, arguments).is_some(),
         tokio: arguments.tokio.clone(),
         chosen_names: arguments.names.clone(),
+        derives: arguments.derives.clone(),
+        payload_span: block.start,
         relaxed_lints: relaxed_lints(block),
         generics: block.header.generics.clone(),
         handlers: Vec::new(),

@@ -1,7 +1,9 @@
 //! The trait of a protocol. What is left of it after the rules of protocols is read as a node's block.
 
 use proc_macro2::{Punct, Spacing, Span, TokenStream};
-use syn::{FnArg, ItemTrait, ReturnType, TraitItem, TraitItemFn, Type, Visibility, parse_quote};
+use syn::{
+    FnArg, ItemTrait, ReturnType, TraitItem, TraitItemFn, Type, Visibility, parse_quote, spanned::Spanned,
+};
 
 use super::Arguments;
 use crate::{
@@ -17,10 +19,11 @@ use crate::{
 /// Returns the trait as it is written, and the model of its valid methods. `None` if the item is no trait.
 pub(crate) fn protocol(
     item: &TokenStream,
-    arguments: Arguments,
+    mut arguments: Arguments,
     errors: &mut Errors,
 ) -> Option<(ItemTrait, Model)> {
-    let declared = parse_trait(item).map_err(|error| errors.add_result(Err(error))).ok()?;
+    let mut declared = parse_trait(item).map_err(|error| errors.add_result(Err(error))).ok()?;
+    arguments.take_derives(&mut declared.attrs, errors);
     let ItemTrait { attrs, ident, generics, supertraits, items, .. } = &declared;
 
     if !supertraits.is_empty() {
@@ -34,7 +37,12 @@ pub(crate) fn protocol(
     }
 
     let (impl_generics, ty_generics, where_clause) = generics.split_for_impl();
+    let start = match &declared.vis {
+        Visibility::Inherited => declared.trait_token.span,
+        written => written.span(),
+    };
     let block = Impl {
+        start,
         header: parse_quote!(#(#attrs)* impl #impl_generics #ident #ty_generics #where_clause {}),
         items: items.iter().filter_map(|item| method(item, errors)).collect(),
     };

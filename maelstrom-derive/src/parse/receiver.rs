@@ -78,8 +78,8 @@ impl MethodParser<'_> {
                 Some(ty) => {
                     errors.add(ty, format_args!("only an `async` handler takes a `Handle`: {expected}"));
                 }
-                None if waits => {}
-                None => errors.add(&sig.ident, expected),
+                None if is_status => errors.add(&sig.ident, expected),
+                None => {}
             }
             return;
         };

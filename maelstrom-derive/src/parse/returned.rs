@@ -139,6 +139,7 @@ impl<'m> MethodParser<'m> {
 
         let krate = self.krate;
         let result = translate(&owned(result), self.self_ty, "static").tokens;
-        Some(quote!(<#result as #krate::__private::Fallible>::Error))
+        let error = quote!(<#result as #krate::__private::Fallible>::Error);
+        Some(quote!(<#error as #krate::__private::TypedError>::Detail))
     }
 }

@@ -128,7 +128,7 @@ impl ::core::fmt::Debug for CounterEvent {
                                 ::maelstrom::__private::HashIfPossible(field_0)
                                     .write_to(hasher)
                             },
-                            ::maelstrom::__private::DebugIfPossible(field_0).get(),
+                            ::maelstrom::__private::DebugIfPossible(field_0).as_debug(),
                         ),
                     )
                     .finish()
@@ -377,7 +377,7 @@ impl ::maelstrom::Node for Counter {
         ::maelstrom::__private::DebugIfPossible::<
             Self,
         >(::core::borrow::Borrow::borrow(state))
-            .get()
+            .as_debug()
     }
     fn hash_state(
         state: &::std::rc::Rc<Self>,

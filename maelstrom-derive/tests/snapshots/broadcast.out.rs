@@ -356,7 +356,7 @@ impl ::maelstrom::Node for Broadcast {
         ::maelstrom::__private::DebugIfPossible::<
             Self,
         >(::core::borrow::Borrow::borrow(state))
-            .get()
+            .as_debug()
     }
     fn hash_state(
         state: &Self,

@@ -224,7 +224,7 @@ where
                                 ::maelstrom::__private::HashIfPossible(field_0)
                                     .write_to(hasher)
                             },
-                            ::maelstrom::__private::DebugIfPossible(field_0).get(),
+                            ::maelstrom::__private::DebugIfPossible(field_0).as_debug(),
                         ),
                     )
                     .finish()
@@ -688,7 +688,7 @@ where
         ::maelstrom::__private::DebugIfPossible::<
             Self,
         >(::core::borrow::Borrow::borrow(state))
-            .get()
+            .as_debug()
     }
     fn hash_state(
         state: &Self,

@@ -225,7 +225,7 @@ impl ::maelstrom::Node for Counter {
         ::maelstrom::__private::DebugIfPossible::<
             Self,
         >(::core::borrow::Borrow::borrow(state))
-            .get()
+            .as_debug()
     }
     fn hash_state(
         state: &Self,

@@ -280,7 +280,7 @@ impl ::maelstrom::Node for Bank {
         ::maelstrom::__private::DebugIfPossible::<
             Self,
         >(::core::borrow::Borrow::borrow(state))
-            .get()
+            .as_debug()
     }
     fn hash_state(
         state: &::std::rc::Rc<Self>,

@@ -2,51 +2,51 @@
 #[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
 #[allow(clippy::all, clippy::pedantic)]
 pub trait Kv {
-    fn get(
-        request: ::maelstrom::__private::protocol::Request<'_, Self, Result<u64>>,
-        key: String,
-    ) -> ::maelstrom::Result<()>
-    where
-        Self: ::maelstrom::Node;
-    fn put(
-        request: ::maelstrom::__private::protocol::Request<'_, Self, ()>,
-        key: String,
-        value: u64,
-    ) -> ::maelstrom::Result<()>
-    where
-        Self: ::maelstrom::Node;
+    #[cfg(doc)]
+    fn get(&self, key: String) -> Result<u64> {
+        ::core::unimplemented!()
+    }
+    #[cfg(doc)]
+    fn put(&self, key: String, value: u64) -> () {
+        ::core::unimplemented!()
+    }
     #[doc(hidden)]
     fn __receive(
-        state: &mut <Self as ::maelstrom::Node>::State,
-        ctx: &::maelstrom::Context<Self>,
+        dispatch: ::maelstrom::__private::protocol::Dispatch<'_, Self>,
         message: &::maelstrom::RawMessage<'_>,
     ) -> ::maelstrom::Result<()>
     where
         Self: ::maelstrom::Node,
     {
         match KvPayload::decode(&message.body.payload)? {
+            ::core::option::Option::Some(request) if dispatch.has_fallback => {
+                dispatch.fall_back(request)
+            }
             ::core::option::Option::Some(KvPayload::Get { key }) => {
-                let request = ::maelstrom::__private::protocol::Request {
-                    state: state,
-                    ctx: ctx,
-                    respond: |ctx, returned| {
-                        let value = ::maelstrom::__private::fallible::<_, _>(returned)?;
-                        ctx.send_reply(&KvPayload::GetOk { value });
-                        ::core::result::Result::Ok(())
-                    },
-                };
-                <Self as Kv>::get(request, key)
+                dispatch
+                    .call(
+                        15339932239713171959,
+                        (key,),
+                        |ctx, returned: Result<u64>| {
+                            let value = ::maelstrom::__private::fallible::<
+                                _,
+                                _,
+                            >(returned)?;
+                            ctx.send_reply(&KvPayload::GetOk { value });
+                            ::core::result::Result::Ok(())
+                        },
+                    )
             }
             ::core::option::Option::Some(KvPayload::Put { key, value }) => {
-                let request = ::maelstrom::__private::protocol::Request {
-                    state: state,
-                    ctx: ctx,
-                    respond: |ctx, returned| {
-                        let () = returned;
-                        ::core::result::Result::Ok(())
-                    },
-                };
-                <Self as Kv>::put(request, key, value)
+                dispatch
+                    .call(
+                        8643375363983527406,
+                        (key, value),
+                        |ctx, returned: ()| {
+                            let () = returned;
+                            ::core::result::Result::Ok(())
+                        },
+                    )
             }
             _ => ::core::result::Result::Err(message.body.payload.not_supported()),
         }
@@ -162,6 +162,24 @@ impl ::maelstrom::__private::protocol::Declares for dyn Kv {
         }
     };
 }
+#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
+#[allow(clippy::all, clippy::pedantic)]
+impl ::maelstrom::__private::protocol::Signature<
+    15339932239713171959,
+    (String,),
+    Result<u64>,
+> for dyn Kv {}
+#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
+#[allow(clippy::all, clippy::pedantic)]
+impl ::maelstrom::__private::protocol::Signature<8643375363983527406, (String, u64), ()>
+for dyn Kv {}
+#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
+#[allow(clippy::all, clippy::pedantic)]
+impl ::maelstrom::__private::protocol::Signature<
+    { ::maelstrom::__private::protocol::FALLBACK },
+    (KvPayload,),
+    ::maelstrom::Result<KvPayload>,
+> for dyn Kv {}
 #[automatically_derived]
 #[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
 #[allow(clippy::all, clippy::pedantic)]
@@ -335,6 +353,51 @@ impl<To: ::maelstrom::CallTarget> KvClient<'_, To> {
         )
     }
 }
+/// The methods of `KvClient`, for the client of a node that lists the protocol.
+#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
+#[allow(clippy::all, clippy::pedantic)]
+pub trait KvClientMethods<
+    'c,
+    To: ::maelstrom::Recipients,
+>: ::maelstrom::__private::protocol::ClientOf<'c, dyn Kv, To> {
+    /// Requests `get`.
+    fn get(
+        &self,
+        key: String,
+    ) -> To::Call<u64, ::maelstrom::reply::Field, ::maelstrom::Error>
+    where
+        To: ::maelstrom::CallTarget,
+    {
+        KvClient::get(
+            &<Self as ::maelstrom::__private::protocol::ClientOf<
+                'c,
+                dyn Kv,
+                To,
+            >>::client(self),
+            key,
+        )
+    }
+    /// Sends `put`.
+    fn put(&self, key: String, value: u64) {
+        KvClient::put(
+            &<Self as ::maelstrom::__private::protocol::ClientOf<
+                'c,
+                dyn Kv,
+                To,
+            >>::client(self),
+            key,
+            value,
+        )
+    }
+}
+#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
+#[allow(clippy::all, clippy::pedantic)]
+impl<
+    'c,
+    To: ::maelstrom::Recipients,
+    S: ::maelstrom::__private::protocol::ClientOf<'c, dyn Kv, To>
+        + ?::core::marker::Sized,
+> KvClientMethods<'c, To> for S {}
 #[allow(
     missing_docs,
     private_interfaces,
@@ -357,50 +420,73 @@ impl Store {
 #[automatically_derived]
 #[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
 #[allow(clippy::all, clippy::pedantic)]
-impl Kv for Store {
-    fn get(
-        request: ::maelstrom::__private::protocol::Request<'_, Self, Result<u64>>,
-        argument_0: String,
-    ) -> ::maelstrom::Result<()> {
-        let (ctx, respond) = (request.ctx, request.respond);
-        #[allow(unused_variables)]
-        let state = ::maelstrom::__private::SameState::<Self>::same(request.state);
-        ctx.run_async(
-            "get",
-            async move |ctx: &::maelstrom::Context<Self>| {
-                ::maelstrom::__private::handler_runs(ctx, "get");
-                respond(ctx, Self::get(ctx, argument_0).await)?;
-                ::core::result::Result::Ok(())
-            },
-        );
-        ::core::result::Result::Ok(())
-    }
-    fn put(
-        request: ::maelstrom::__private::protocol::Request<'_, Self, ()>,
-        argument_0: String,
-        argument_1: u64,
-    ) -> ::maelstrom::Result<()> {
-        let (ctx, respond) = (request.ctx, request.respond);
-        #[allow(unused_variables)]
-        let state = ::maelstrom::__private::SameState::<Self>::same(request.state);
-        ::maelstrom::__private::handler_runs(ctx, "put");
-        respond(ctx, Self::put(state, argument_0, argument_1))?;
-        ::core::result::Result::Ok(())
-    }
-}
+impl Kv for Store {}
 #[automatically_derived]
 #[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
 #[allow(clippy::all, clippy::pedantic)]
 impl ::maelstrom::__private::protocol::Implements<dyn Kv> for Store {
-    const RECEIVE: ::maelstrom::__private::protocol::Receive<Self> = <Self as Kv>::__receive;
-}
-#[allow(dead_code, deprecated, private_bounds, private_interfaces, unreachable_pub)]
-#[allow(clippy::all, clippy::pedantic)]
-const _: () = {
-    fn is_listed() {
+    fn receive(
+        state: &mut <Self as ::maelstrom::Node>::State,
+        ctx: &::maelstrom::Context<Self>,
+        message: &::maelstrom::RawMessage<'_>,
+    ) -> ::maelstrom::Result<()> {
         ::maelstrom::__private::protocol::require_listed::<Store, dyn Kv>();
+        ::maelstrom::__private::protocol::declared::<
+            dyn Kv,
+            { 15339932239713171959 },
+            _,
+            _,
+        >()
+            .require::<(String,), Result<u64>>();
+        ::maelstrom::__private::protocol::declared::<
+            dyn Kv,
+            { 8643375363983527406 },
+            _,
+            _,
+        >()
+            .require::<(String, u64), ()>();
+        <Self as Kv>::__receive(
+            ::maelstrom::__private::protocol::Dispatch {
+                state: state,
+                ctx: ctx,
+                has_fallback: false,
+                run: <Self as ::maelstrom::__private::protocol::Implements<dyn Kv>>::run,
+            },
+            message,
+        )
     }
-};
+    #[allow(unused_variables)]
+    fn run(
+        state: &mut <Self as ::maelstrom::Node>::State,
+        ctx: &::maelstrom::Context<Self>,
+        request: ::maelstrom::__private::protocol::Request<'_>,
+    ) -> ::maelstrom::Result<()> {
+        let state = ::maelstrom::__private::SameState::<Self>::same(state);
+        match request.method {
+            15339932239713171959 => {
+                let ((argument_0,), respond) = request
+                    .open::<Self, (String,), Result<u64>>();
+                ctx.run_async(
+                    "get",
+                    async move |ctx: &::maelstrom::Context<Self>| {
+                        ::maelstrom::__private::handler_runs(ctx, "get");
+                        respond(ctx, Self::get(ctx, argument_0).await)?;
+                        ::core::result::Result::Ok(())
+                    },
+                );
+                ::core::result::Result::Ok(())
+            }
+            8643375363983527406 => {
+                let ((argument_0, argument_1), respond) = request
+                    .open::<Self, (String, u64), ()>();
+                ::maelstrom::__private::handler_runs(ctx, "put");
+                respond(ctx, Self::put(state, argument_0, argument_1))?;
+                ::core::result::Result::Ok(())
+            }
+            _ => ::core::unreachable!(),
+        }
+    }
+}
 const _: () = {
     ::maelstrom::__private::protocol::check_method::<dyn Kv>("get", true, &["key"]);
 };
@@ -408,4 +494,7 @@ const _: () = {
     ::maelstrom::__private::protocol::check_method::<
         dyn Kv,
     >("put", false, &["key", "value"]);
+};
+const _: () = {
+    ::maelstrom::__private::protocol::check_complete::<dyn Kv>(&["get", "put"]);
 };

@@ -15,6 +15,8 @@ const DETAIL: &str = "detail";
 
 /// The error of a call to a handler with `#[rpc(typed_error)]`. `?` converts it into an [`Error`].
 ///
+/// Such a handler may also return it in place of `E`. Then `?` works on calls and on storage, and callers get the same type.
+///
 /// ```
 /// use maelstrom::{CallError, Error, testing::TestNode};
 /// use serde::{Deserialize, Serialize};
@@ -66,6 +68,26 @@ impl<E: DeserializeOwned> From<Error> for CallError<E> {
         Self::Other(error.context(format_args!("invalid `{DETAIL}` ({reason})")))
     }
 }
+
+/// Lets `?` convert what it converts into an [`Error`].
+macro_rules! from_other {
+    ($($source:ty),+) => {$(
+        impl<E> From<$source> for CallError<E> {
+            fn from(source: $source) -> Self {
+                Self::Other(source.into())
+            }
+        }
+    )+};
+}
+
+from_other!(std::io::Error, serde_json::Error, futures_channel::oneshot::Canceled);
+from_other!(
+    Box<dyn std::error::Error>,
+    Box<dyn std::error::Error + Send>,
+    Box<dyn std::error::Error + Send + Sync>
+);
+#[cfg(feature = "anyhow")]
+from_other!(anyhow::Error);
 
 impl<E: Serialize + Into<Error>> From<CallError<E>> for Error {
     fn from(error: CallError<E>) -> Self {

@@ -14,6 +14,7 @@ use crate::{
     any_node::{AnyEvent, Event},
     engine::{Runtime, WritePayload},
     error::{Error, Result},
+    part::{Location, Messages, PartMessages},
     wire::{NodeId, RawMessage, write_json},
 };
 
@@ -32,8 +33,7 @@ pub(crate) struct Shared {
     /// Made with the first injector, which knows the type of the events.
     inbox: OnceCell<Box<dyn AnyInjector>>,
     is_closed: Cell<bool>,
-    /// The name of the part's data in the storage: `outer/inner` for a part of a part, and empty for the node itself.
-    pub(super) storage: String,
+    pub(super) location: Location,
     /// What the types of the part's messages begin with.
     pub(super) prefix: String,
     /// The state for spawned tasks, if handlers share it. That of the node itself is set only while tasks run, since a test may
@@ -53,21 +53,21 @@ pub(crate) struct BorrowedRequest<'c> {
 }
 
 impl Shared {
-    pub(crate) fn of_node(timers: &Rc<Timers>) -> Rc<Self> {
+    pub(crate) fn of_node(timers: &Rc<Timers>, messages: &Messages) -> Rc<Self> {
         let runtime = Rc::clone(&timers.runtime);
         let timers = Rc::clone(timers);
         let set_timer = Rc::new(move |delay, event| timers.after(delay, event));
 
-        Rc::new(Self::new(runtime, set_timer, Place::Lent(RefCell::default())))
+        Rc::new(Self::new(runtime, set_timer, Place::Lent(RefCell::default()), Location::of_node(messages)))
     }
 
-    fn new(runtime: Rc<Runtime>, set_timer: SetTimer, place: Place) -> Self {
+    fn new(runtime: Rc<Runtime>, set_timer: SetTimer, place: Place, location: Location) -> Self {
         Self {
             runtime,
             set_timer,
             inbox: OnceCell::new(),
             is_closed: Cell::new(false),
-            storage: String::new(),
+            location,
             prefix: String::new(),
             state: RefCell::default(),
             place,
@@ -160,15 +160,14 @@ impl AnyContext {
     }
 
     /// Returns the own context of a part of this node.
-    pub(crate) fn of_part(&self, name: &str, prefix: &str, wrap: WrapEvent) -> Self {
+    pub(crate) fn of_part(&self, part: &PartMessages, wrap: WrapEvent) -> Self {
         let outer = &*self.shared;
         let set_outer_timer = Rc::clone(&outer.set_timer);
         let set_timer = Rc::new(move |delay, event| set_outer_timer(delay, wrap(event)));
 
-        let mut shared = Shared::new(Rc::clone(&outer.runtime), set_timer, Place::Part(RefCell::default()));
-        let slash = if outer.storage.is_empty() { "" } else { "/" };
-        shared.storage = format!("{}{slash}{name}", outer.storage);
-        shared.prefix = format!("{}{prefix}", outer.prefix);
+        let (place, location) = (Place::Part(RefCell::default()), outer.location.of_part(part));
+        let mut shared = Shared::new(Rc::clone(&outer.runtime), set_timer, place, location);
+        shared.prefix = format!("{}{}", outer.prefix, part.prefix);
 
         let shared = Rc::new(shared);
         outer.runtime.parts.borrow_mut().push(Rc::downgrade(&shared));
@@ -179,7 +178,7 @@ impl AnyContext {
     #[inline]
     pub(crate) fn handler_runs(&self, method: &str) {
         if let Some(unrun) = &self.shared.runtime.unrun_handlers {
-            unrun.cross_off(&self.shared.storage, method);
+            unrun.cross_off(&self.shared.location.path, method);
         }
     }
 

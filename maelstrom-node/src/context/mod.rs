@@ -197,7 +197,7 @@ impl<N: Node> Context<N> {
     ///
     /// See the [guide](crate::guide::storage).
     pub fn storage(&self) -> Storage<'_> {
-        self.runtime().storage().part(&self.any.shared.storage)
+        self.runtime().storage().part(&self.any.shared.location.storage)
     }
 
     /// Writes a line to stderr, with time and node. The macro [`log!`](crate::log) formats its arguments and calls

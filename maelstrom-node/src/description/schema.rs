@@ -2,7 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use schemars::{SchemaGenerator, generate::SchemaSettings};
+use schemars::{
+    Schema, SchemaGenerator, generate::SchemaSettings, json_schema, transform::transform_subschemas,
+};
 use serde_json::{Map, Value, json};
 
 use super::{
@@ -49,12 +51,15 @@ impl Description {
             bodies.push(undeclared_body(&bodies));
         }
 
-        let mut schema = json!({
+        let mut schema = json_schema!({
             "$schema": generators.of_messages.settings().meta_schema,
             "title": self.name,
             "anyOf": bodies,
             "$defs": generators.into_definitions(),
         });
+        bound_integers(&mut schema);
+
+        let mut schema = schema.to_value();
         add_docs(&mut schema, self.docs);
         schema
     }
@@ -212,7 +217,7 @@ fn as_fields(schema: &Value, neighbours: &Neighbours<'_>, definitions: &Map<Stri
     let Value::Object(object) = schema else { return schema.clone() };
 
     let reference = object.get("$ref").and_then(Value::as_str).and_then(|path| path.rsplit('/').next());
-    if let Some(definition) = reference.and_then(|name| definitions.get(name)) {
+    if let Some(definition) = reference.and_then(|name| definitions.get(&unescaped(name)?)) {
         return as_fields(definition, neighbours, definitions);
     }
 
@@ -239,6 +244,32 @@ fn as_fields(schema: &Value, neighbours: &Neighbours<'_>, definitions: &Map<Stri
         }
     }
     object.into()
+}
+
+/// Returns the name for which a segment of a `$ref` stands (RFC 6901, sections 4 and 6).
+fn unescaped(segment: &str) -> Option<String> {
+    let mut pieces = segment.split('%');
+    let mut bytes = Vec::from(pieces.next()?);
+
+    for piece in pieces {
+        let (digits, rest) = piece.split_at_checked(2)?;
+        bytes.push(u8::from_str_radix(digits, 16).ok()?);
+        bytes.extend(rest.bytes());
+    }
+    Some(String::from_utf8(bytes).ok()?.replace("~1", "/").replace("~0", "~"))
+}
+
+/// Adds the range of each 32-bit integer. schemars has only a `format` for it, which validators ignore.
+fn bound_integers(schema: &mut Schema) {
+    transform_subschemas(&mut bound_integers, schema);
+
+    let (minimum, maximum) = match schema.get("format").and_then(Value::as_str) {
+        Some("uint32") => (json!(0), json!(u32::MAX)),
+        Some("int32") => (json!(i32::MIN), json!(i32::MAX)),
+        _ => return,
+    };
+    schema.ensure_object().entry("minimum").or_insert(minimum);
+    schema.ensure_object().entry("maximum").or_insert(maximum);
 }
 
 fn add_docs(schema: &mut Value, docs: Docs) {

@@ -70,7 +70,7 @@ impl AnyEngine {
         let storage_owner = options.storage_owner.take();
         let embedding = Embedding::of(node.messages, options.seed);
         let timers = Rc::new(Timers::new(Rc::new(Runtime::new(options))));
-        let shared = Shared::of_node(&timers);
+        let shared = Shared::of_node(&timers, node.messages);
         Self {
             executor: Executor::new(Arc::clone(&shared.runtime.waker)),
             shared,

@@ -2,10 +2,7 @@
 
 use std::{borrow::Cow, cell::RefCell, rc::Rc};
 
-use crate::{
-    node::Node,
-    part::{Messages, PartKind},
-};
+use crate::{node::Node, part::Messages};
 
 /// A handler of messages, events or a timer, as the user has named it.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -76,7 +73,7 @@ fn add_declared(messages: &Messages, part: &str, overridden: &[&str], handlers: 
     for inner in messages.parts {
         // The handlers in a module or of a protocol are methods of the node itself.
         let path = match part {
-            _ if inner.kind != PartKind::Node => part.to_owned(),
+            _ if !inner.kind.is_node() => part.to_owned(),
             "" => inner.name.to_owned(),
             _ => format!("{part}/{}", inner.name),
         };

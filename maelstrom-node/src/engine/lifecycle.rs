@@ -14,7 +14,7 @@ use crate::{
     any_node::AnyNode,
     error::{Error, Result},
     logging::Scope,
-    part,
+    part::{self, FoundData},
     task::{BoxFuture, HandlerTask},
     wire::{RawMessage, write_json},
 };
@@ -38,9 +38,13 @@ impl AnyEngine {
 
         let timers = Rc::clone(&self.timers);
         let state = self.run_hook("init", "handling `init`", |_| {
+            let (messages, runtime) = (node.messages, Rc::clone(ctx.runtime()));
+            let found = FoundData::watch(&runtime);
+
             let state = part::init(&ctx, node);
             Box::pin(async move {
                 let state = state.await?;
+                found.warn_of_ownerless(messages, &runtime);
                 timers.start(state.timers())?;
                 Ok(state)
             })

@@ -3,6 +3,7 @@
 use std::{
     any::Any,
     cell::{Cell, OnceCell, Ref, RefCell},
+    collections::BTreeSet,
     collections::VecDeque,
     fmt,
     hash::Hash,
@@ -51,6 +52,8 @@ pub(crate) struct Runtime {
     pub(super) startup: ClusterStartup,
     /// The stored data, including what `output` has of it.
     pub(super) stored: RefCell<Snapshot>,
+    /// The parts whose stored data has not been read yet. Empty once the node has started.
+    pub(crate) unread: RefCell<BTreeSet<String>>,
     /// The path of the file that has it, for errors.
     storage_file: Option<String>,
     pub(crate) waker: Waker,
@@ -113,6 +116,7 @@ impl Runtime {
             call_timeout: options.call_timeout,
             startup: ClusterStartup::new(options.has_disk),
             stored: RefCell::new(options.stored),
+            unread: RefCell::default(),
             storage_file: options.storage_file,
             waker: options.waker,
             warnings: Cell::default(),
@@ -280,7 +284,7 @@ impl Runtime {
     }
 
     pub(crate) fn storage(&self) -> Storage<'_> {
-        Storage::new(&self.stored, &self.output, self.storage_file.as_deref())
+        Storage::new(&self.stored, &self.output, &self.unread, self.storage_file.as_deref())
     }
 
     /// Sends a one-way message to each receiver.

@@ -2,7 +2,7 @@
 //! two parts that handle the same.
 
 use super::{
-    overrides,
+    layout, overrides,
     text::{Text, is_equal},
 };
 use crate::{
@@ -47,10 +47,21 @@ pub struct PartMessages {
 pub enum PartKind {
     /// Another node.
     Node,
+    /// Another node, whose data is stored where it would be without its owner.
+    Extended,
+    /// The node within a field that gossips.
+    Gossip,
     /// A module with handlers of the node itself.
     Module,
     /// A protocol that the node itself implements.
     Protocol,
+}
+
+impl PartKind {
+    /// Returns whether it has a state and a storage of its own.
+    pub(crate) const fn is_node(self) -> bool {
+        matches!(self, Self::Node | Self::Extended | Self::Gossip)
+    }
 }
 
 impl Messages {
@@ -124,6 +135,7 @@ impl Messages {
     pub const fn check_part(&self, index: usize) {
         let part = &self.parts[index];
         let own = Self { parts: &[], ..*self };
+        layout::check(part);
         overrides::check(&own, part);
         check_pair(None, &own, part);
 
@@ -132,6 +144,18 @@ impl Messages {
             check_pair(Some(&self.parts[i]), self.parts[i].messages, part);
             i += 1;
         }
+    }
+
+    /// Returns the node's own handler of this name.
+    pub(crate) const fn with_method(&self, method: &str) -> Option<&'static Handled> {
+        let mut rest = self.handled;
+        while let [handled, later @ ..] = rest {
+            if is_equal(handled.method, method) {
+                return Some(handled);
+            }
+            rest = later;
+        }
+        None
     }
 
     /// Returns the handler that the node itself has for a type.
@@ -150,7 +174,7 @@ impl Messages {
 impl PartMessages {
     const fn describe(&self) -> Text {
         let (kind, name) = match self.kind {
-            PartKind::Node => ("the part `", self.name),
+            PartKind::Node | PartKind::Extended | PartKind::Gossip => ("the part `", self.name),
             PartKind::Module => ("the module `", self.name),
             PartKind::Protocol => ("the protocol `", self.messages.name),
         };
@@ -209,14 +233,15 @@ const fn check_pair(earlier: Option<&PartMessages>, messages: &Messages, part: &
         {
             Text::new("all other messages")
         }
-        None => return,
+        None if matches!(earlier, Some(earlier) if earlier.kind.is_node()) => return,
+        None => return check_methods(&other, messages, part),
     };
 
     let text = Text::new("both ").push(other.as_str()).push(" and ").push(part.describe().as_str());
     let text = text.push(" handle ").push(what.as_str());
-    let prefixable = match (part.kind, earlier) {
-        (PartKind::Node, _) => part.name,
-        (_, Some(PartMessages { kind: PartKind::Node, name, .. })) => name,
+    let prefixable = match earlier {
+        _ if part.kind.is_node() => part.name,
+        Some(earlier) if earlier.kind.is_node() => earlier.name,
         _ => text.push(": remove one of the handlers").fail(),
     };
 
@@ -226,6 +251,22 @@ const fn check_pair(earlier: Option<&PartMessages>, messages: &Messages, part: &
         text.push(", or replace its handler with the option `overrides = ").push(prefixable).push("`").fail()
     }
     text.fail()
+}
+
+/// Fails if `part` is a protocol whose method has the name of one in `messages`, which are those of the same node.
+#[track_caller]
+const fn check_methods(other: &Text, messages: &Messages, part: &PartMessages) {
+    let mut rest = part.messages.handled;
+
+    while let (PartKind::Protocol, [handled, later @ ..]) = (part.kind, rest) {
+        if messages.with_method(handled.method).is_some() {
+            let text = Text::new("both ").push(other.as_str()).push(" and ").push(part.describe().as_str());
+            let text = text.push(" have a method `").push(handled.method);
+            let text = text.push("`: rename one, and keep its type on the wire, as in `name = \"");
+            text.push(handled.message.kind).push("\"`, or implement the protocol in a part").fail()
+        }
+        rest = later;
+    }
 }
 
 /// Returns a type that a node and a part handle. The types of the node begin with `prefix`.

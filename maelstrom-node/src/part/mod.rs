@@ -1,9 +1,11 @@
 //! [`Part`], a node within another node.
 
 mod handlers;
+mod layout;
 mod messages;
 mod overrides;
 mod owner;
+mod ownerless;
 mod state;
 pub(crate) mod text;
 mod unlisted;
@@ -16,13 +18,17 @@ use std::{
     rc::Rc,
 };
 
-pub(crate) use self::owner::{Member, init, parts, receive, shutdown, status, timers};
 use self::unlisted::MadeParts;
 pub use self::{
     handlers::{Handlers, SameState},
     messages::{Messages, PartKind, PartMessages},
     owner::BoundPart,
     state::NodeState,
+};
+pub(crate) use self::{
+    layout::Location,
+    owner::{Member, init, parts, receive, shutdown, status, timers},
+    ownerless::FoundData,
 };
 use crate::{
     context::{AnyContext, Context, ForTasks},

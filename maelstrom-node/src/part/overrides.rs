@@ -2,7 +2,7 @@
 
 use super::{
     Messages, PartMessages,
-    text::{Text, is_equal},
+    text::{Text, contains, is_equal},
 };
 use crate::description::declared::{Field, Handled, Presence, Shape};
 
@@ -51,6 +51,12 @@ const fn check_handler(owner: &Messages, handled: &Handled, part: &PartMessages)
         i += 1;
     }
 
+    let mut i = 0;
+    while i < original.handled.message.fields.len() {
+        check_field(&callers, &original.handled.message, i, &handled.message);
+        i += 1;
+    }
+
     // Otherwise a caller could get around the owner.
     let prefix = kind.split_at(original.prefix_len).0;
     let mut i = 0;
@@ -64,6 +70,89 @@ const fn check_handler(owner: &Messages, handled: &Handled, part: &PartMessages)
         }
         i += 1;
     }
+}
+
+/// Fails if the message `own` would lose or misread the field of `original` with this index. It may plainly leave it out.
+#[track_caller]
+const fn check_field(callers: &Text, original: &Shape, index: usize, own: &Shape) {
+    let sent = &original.fields[index];
+    let about = callers.push("send `").push(sent.name);
+
+    let Some(field) = counterpart(own, sent) else {
+        if let Some(unsent) = first_unsent(own, original) {
+            let about = about.push("`, and not `").push(unsent.name);
+            about.push("`: use the part's name, or take both").fail()
+        }
+        return;
+    };
+
+    match (is_flattened(sent), is_flattened(field)) {
+        (true, true) => return,
+        (true, false) => about.push("` flattened: add `#[field(flatten)]`").fail(),
+        (false, true) => about.push("` as one field: remove `flatten`").fail(),
+        (false, false) => {}
+    }
+    if sent.has_own_encoding && !field.has_own_encoding {
+        about.push("` in an encoding of its own: repeat the part's `with` or `deserialize_with`").fail()
+    }
+
+    let mut i = 0;
+    while i <= sent.aliases.len() {
+        let name = if i == 0 { sent.name } else { sent.aliases[i - 1] };
+        if reader(own, name).is_none() {
+            let about = callers.push("may send `").push(field.ident).push("` as `").push(name);
+            about.push("`: add `#[field(alias = \"").push(name).push("\")]`").fail()
+        }
+        i += 1;
+    }
+}
+
+/// Returns the field of a message that stands for `other`: by its name on the wire, or else in Rust.
+const fn counterpart(message: &Shape, other: &Field) -> Option<&'static Field> {
+    if let Some(field) = reader(message, other.name) {
+        return Some(field);
+    }
+
+    let mut rest = message.fields;
+    while let [field, later @ ..] = rest {
+        if is_read_as(field.name, other) || is_equal(field.ident, other.ident) {
+            return Some(field);
+        }
+        rest = later;
+    }
+    None
+}
+
+/// Returns the field of a message that reads this name.
+const fn reader(message: &Shape, name: &str) -> Option<&'static Field> {
+    let mut rest = message.fields;
+    while let [field, later @ ..] = rest {
+        if is_read_as(name, field) {
+            return Some(field);
+        }
+        rest = later;
+    }
+    None
+}
+
+/// Returns a field of `own` that `original` certainly lacks. A flattened value may have any.
+const fn first_unsent(own: &Shape, original: &Shape) -> Option<&'static Field> {
+    let (mut rest, mut unsent) = (own.fields, None);
+
+    while let [earlier @ .., field] = rest {
+        if is_flattened(field) {
+            return None;
+        }
+        if !always_has(original, field) && counterpart(original, field).is_none() {
+            unsent = Some(field);
+        }
+        rest = earlier;
+    }
+    unsent
+}
+
+const fn is_flattened(field: &Field) -> bool {
+    matches!(field.presence, Presence::Flattened)
 }
 
 /// Returns whether each message of this shape has a field, as far as that is known.
@@ -80,11 +169,7 @@ const fn always_has(message: &Shape, wanted: &Field) -> bool {
 }
 
 const fn is_read_as(name: &str, field: &Field) -> bool {
-    let mut i = 0;
-    while i < field.aliases.len() && !is_equal(field.aliases[i], name) {
-        i += 1;
-    }
-    i < field.aliases.len() || is_equal(field.name, name)
+    contains(field.aliases, name) || is_equal(field.name, name)
 }
 
 const fn find(part: &PartMessages, kind: &str) -> Option<Original> {

@@ -179,7 +179,7 @@ impl<P: Node> Member for Binding<P> {
     fn start(&self, owner: &AnyContext, messages: &'static PartMessages) -> BoxFuture<Result<()>> {
         let &PartMessages { name, prefix, .. } = messages;
         let part = Rc::clone(&self.part.0);
-        let ctx = Context::<P>::typed(owner.of_part(name, prefix, Rc::clone(&self.wrap)));
+        let ctx = Context::<P>::typed(owner.of_part(messages, Rc::clone(&self.wrap)));
 
         Box::pin(async move {
             let config = part.config.take().expect("a part is started once");

@@ -44,3 +44,11 @@ pub(crate) const fn is_equal(a: &str, b: &str) -> bool {
     }
     i == a.len() && i == b.len()
 }
+
+pub(crate) const fn contains(texts: &[&str], wanted: &str) -> bool {
+    let mut i = 0;
+    while i < texts.len() && !is_equal(texts[i], wanted) {
+        i += 1;
+    }
+    i < texts.len()
+}

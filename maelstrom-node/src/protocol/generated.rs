@@ -5,18 +5,24 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Deserializer, de};
-use serde_json::value::RawValue;
 
-pub use super::implementation::check_method;
+pub use self::is_a_client__call_protocols_on_ctx_peer_or_on_a_concrete_node as ClientOf;
+use super::Protocol;
+pub use super::{
+    dispatch::{Dispatch, FALLBACK, Request, Respond, fallback_runs},
+    implementation::{check_complete, check_fallback, check_method},
+    signature::{Signature, declared},
+};
 use crate::{
+    client::Recipients,
     context::{Context, Later},
     error::{Error, Result},
     node::Node,
     part::Messages,
-    wire::{RawMessage, RawPayload},
+    wire::{FieldText, RawMessage, RawPayload},
 };
 
-/// The part of a [`Protocol`](super::Protocol) that users do not need.
+/// The part of a [`Protocol`] that users do not need.
 pub trait Declares {
     /// What the handle within its client is for. Unlike `dyn Kv`, it has a size.
     type Receiver;
@@ -24,24 +30,19 @@ pub trait Declares {
     const DECLARED: &'static Messages;
 }
 
-/// A message for a method of a protocol that returns `R`, without its fields.
-///
-/// The protocol decodes the message and encodes the reply. The implementation runs the user's method in between, so only it
-/// knows whether that is `async`, and rustc compares the types.
-#[expect(missing_debug_implementations, reason = "it is never kept")]
-pub struct Request<'r, N: Node, R> {
-    pub state: &'r mut N::State,
-    pub ctx: &'r Context<N>,
-    pub respond: Respond<N, R>,
+/// The client of a node that lists the protocol `P`. Its name is all that rustc lets us say about a call through a bound or a `dyn`.
+#[allow(non_camel_case_types, reason = "it is a sentence")]
+pub trait is_a_client__call_protocols_on_ctx_peer_or_on_a_concrete_node<
+    'c,
+    P: Protocol + ?Sized,
+    To: Recipients,
+>
+{
+    fn client(&self) -> P::Client<'c, To>;
 }
-
-/// Replies with what a method has returned, or returns its error.
-pub type Respond<N, R> = fn(&Context<N>, R) -> Result<()>;
 
 /// Reads a message or a reply of a protocol. `None` if it has none of this type.
 type Read<P> = fn(&RawPayload<'_>) -> Result<Option<P>>;
-
-pub type Receive<N> = fn(&mut <N as Node>::State, &Context<N>, &RawMessage<'_>) -> Result<()>;
 
 /// A node whose `impl` of the protocol `P` has the attribute.
 #[diagnostic::on_unimplemented(
@@ -50,7 +51,9 @@ pub type Receive<N> = fn(&mut <N as Node>::State, &Context<N>, &RawMessage<'_>) 
     note = "implement it, with the attribute: `#[maelstrom::handlers] impl … for {Self} {{ … }}`"
 )]
 pub trait Implements<P: ?Sized>: Node {
-    const RECEIVE: Receive<Self>;
+    fn receive(state: &mut Self::State, ctx: &Context<Self>, message: &RawMessage<'_>) -> Result<()>;
+
+    fn run(state: &mut Self::State, ctx: &Context<Self>, request: Request<'_>) -> Result<()>;
 }
 
 /// A node whose `protocols(…)` names `P`.
@@ -73,7 +76,7 @@ pub fn flat_reply<T: de::DeserializeOwned>(payload: &RawPayload<'_>) -> Result<T
 
 pub fn deserialize<'de, D: Deserializer<'de>, P>(deserializer: D, read: Read<P>) -> Result<P, D::Error> {
     // Fields are read from their text, which a `Value` or a reader does not have.
-    let fields = BTreeMap::<String, Box<RawValue>>::deserialize(deserializer)?;
+    let fields = BTreeMap::<String, FieldText>::deserialize(deserializer)?;
     let body = serde_json::to_vec(&fields).map_err(de::Error::custom)?;
 
     match read_body(&body, read) {

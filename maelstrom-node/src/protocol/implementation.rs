@@ -3,14 +3,14 @@
 use super::generated::Declares;
 use crate::{
     description::declared::Handled,
-    part::text::{Text, is_equal},
+    part::text::{Text, contains, is_equal},
 };
 
 /// Fails if a method with these parameters cannot implement the one of its name in the protocol `P`.
 #[track_caller]
 pub const fn check_method<P: Declares + ?Sized>(method: &str, is_async: bool, parameters: &[&str]) {
     // rustc reports a method that the protocol lacks.
-    let Some(handled) = find(P::DECLARED.handled, method) else { return };
+    let Some(handled) = P::DECLARED.with_method(method) else { return };
     let about = Text::new("`").push(method);
 
     if is_async && handled.is_reliable {
@@ -30,15 +30,34 @@ pub const fn check_method<P: Declares + ?Sized>(method: &str, is_async: bool, pa
     }
 }
 
-const fn find(all: &'static [Handled], method: &str) -> Option<&'static Handled> {
-    let mut i = 0;
-    while i < all.len() {
-        if is_equal(all[i].method, method) {
-            return Some(&all[i]);
+/// Fails unless these are all methods of the protocol `P`.
+#[track_caller]
+pub const fn check_complete<P: Declares + ?Sized>(methods: &[&str]) {
+    let mut rest = P::DECLARED.handled;
+
+    while let [handled, later @ ..] = rest {
+        if !contains(methods, handled.method) {
+            Text::new("the protocol also has `")
+                .push(handled.method)
+                .push("`: implement it in this block")
+                .fail()
         }
-        i += 1;
+        rest = later;
     }
-    None
+}
+
+/// Fails unless a `#[fallback]` can handle all messages of the protocol `P`.
+#[track_caller]
+pub const fn check_fallback<P: Declares + ?Sized>() {
+    let mut rest = P::DECLARED.handled;
+
+    while let [handled, later @ ..] = rest {
+        if handled.reply.is_none() {
+            let about = Text::new("a `#[fallback]` returns a reply, but `").push(handled.method);
+            about.push("` has none: make it an `#[rpc]`, or move it to another protocol").fail()
+        }
+        rest = later;
+    }
 }
 
 const fn position(handled: &Handled, parameter: &str) -> Option<usize> {

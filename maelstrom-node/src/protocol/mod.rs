@@ -1,7 +1,9 @@
 //! [`Protocol`]: a set of messages, apart from who handles them.
 
+mod dispatch;
 pub(crate) mod generated;
 mod implementation;
+mod signature;
 
 use self::generated::Declares;
 use crate::{

@@ -79,6 +79,7 @@ mod write_ahead_log;
 
 use std::{
     cell::{Ref, RefCell, RefMut},
+    collections::BTreeSet,
     fmt,
     ops::{Bound, RangeBounds},
 };
@@ -111,6 +112,8 @@ use crate::{
 pub struct Storage<'c> {
     snapshot: &'c RefCell<Snapshot>,
     output: &'c RefCell<Output>,
+    /// The parts whose data a starting node has not read yet.
+    unread: &'c RefCell<BTreeSet<String>>,
     /// The part whose data it is. Empty for the node itself.
     part: &'c str,
     /// The path of the file with the data, if there is one.
@@ -121,9 +124,10 @@ impl<'c> Storage<'c> {
     pub(crate) fn new(
         snapshot: &'c RefCell<Snapshot>,
         output: &'c RefCell<Output>,
+        unread: &'c RefCell<BTreeSet<String>>,
         file: Option<&'c str>,
     ) -> Self {
-        Self { snapshot, output, part: "", file }
+        Self { snapshot, output, unread, part: "", file }
     }
 
     /// Returns the storage of a [part](crate::Part) of the node. That of a part's part has a name like `outer/inner`.
@@ -282,6 +286,7 @@ impl<'c> Storage<'c> {
 
     fn read<V: DeserializeOwned>(&self, value: &Json, what: fmt::Arguments<'_>) -> Result<V> {
         let value = value.read().map_err(|error| self.unreadable(error, what))?;
+        self.unread.borrow_mut().remove(self.part);
 
         // A node that migrates its data tries one type after the other.
         let failed_reads = &mut self.output.borrow_mut().failed_reads;

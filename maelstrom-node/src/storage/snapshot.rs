@@ -102,6 +102,12 @@ impl Snapshot {
         if name.is_empty() { self } else { self.parts.get(name).unwrap_or(&EMPTY) }
     }
 
+    /// Returns the names of the [parts](Self::part) that have a key or an entry.
+    pub(crate) fn names_in_use(&self) -> impl Iterator<Item = &str> {
+        let all = [("", self)].into_iter().chain(self.parts.iter().map(|(name, part)| (&**name, part)));
+        all.filter(|(_, part)| !part.map.is_empty() || !part.log.is_empty()).map(|(name, _)| name)
+    }
+
     /// Returns the value of a key in the map.
     pub fn get(&self, key: &str) -> Option<&Json> {
         self.map.get(key)

@@ -1,6 +1,11 @@
 //! [`MaybeBorrowed`], for handler parameters that are references.
 
-use std::{borrow::Borrow, fmt, ops::Deref};
+use std::{
+    borrow::Borrow,
+    fmt,
+    hash::{Hash, Hasher},
+    ops::Deref,
+};
 
 use serde::{Serialize, Serializer};
 
@@ -41,5 +46,28 @@ impl<O: Borrow<B>, B: Serialize + ?Sized> Serialize for MaybeBorrowed<'_, O, B> 
 impl<O: Borrow<B>, B: fmt::Debug + ?Sized> fmt::Debug for MaybeBorrowed<'_, O, B> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         (**self).fmt(f)
+    }
+}
+
+impl<O: Clone, B: ?Sized> Clone for MaybeBorrowed<'_, O, B> {
+    fn clone(&self) -> Self {
+        match self {
+            Self::Owned(value) => Self::Owned(value.clone()),
+            Self::Borrowed(value) => Self::Borrowed(value),
+        }
+    }
+}
+
+impl<O: Borrow<B>, B: PartialEq + ?Sized> PartialEq for MaybeBorrowed<'_, O, B> {
+    fn eq(&self, other: &Self) -> bool {
+        **self == **other
+    }
+}
+
+impl<O: Borrow<B>, B: Eq + ?Sized> Eq for MaybeBorrowed<'_, O, B> {}
+
+impl<O: Borrow<B>, B: Hash + ?Sized> Hash for MaybeBorrowed<'_, O, B> {
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        (**self).hash(hasher);
     }
 }

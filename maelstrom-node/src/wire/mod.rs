@@ -10,6 +10,7 @@ mod encode;
 mod field_delta;
 mod field_path;
 mod field_reader;
+mod field_text;
 mod flat;
 mod lossless;
 mod maybe_borrowed;
@@ -39,6 +40,7 @@ pub use self::{
 pub(crate) use self::{
     encode::WithoutIds,
     field_path::field_path,
+    field_text::FieldText,
     flat::empty_is_null,
     lossless::Lossless,
     raw_payload::invalid_value,

@@ -3,13 +3,16 @@
 mod attributes;
 mod calls_to_many;
 mod errors;
+mod extensions;
 mod field_options;
 mod optional_references;
 mod overrides;
+mod payloads;
 mod protocols;
 mod retries;
 mod round_trip;
 mod versions;
+mod without_self;
 
 use maelstrom::{Node, testing::TestNode};
 

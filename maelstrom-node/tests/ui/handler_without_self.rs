@@ -1,4 +1,4 @@
-//! Handlers without `self`.
+//! Of all methods without `self`, only a status is an error.
 
 #![allow(unused_variables)]
 
@@ -22,6 +22,11 @@ impl Counter {
 
     #[event]
     fn timeout(term: u64) {}
+
+    #[status]
+    fn role() -> u64 {
+        0
+    }
 
     #[shutdown]
     fn close() {}

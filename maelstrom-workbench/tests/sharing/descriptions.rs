@@ -19,6 +19,7 @@ struct Item {
 }
 
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
+#[schemars(rename = "Größe<a/b~1 100%>")]
 enum State {
     Closed,
     Open { since: u64 },
@@ -27,6 +28,7 @@ enum State {
 
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(rename = "Page<u32>")]
 struct Page {
     offset: u32,
 }
@@ -202,6 +204,8 @@ fn the_schema_refuses_what_the_node_refuses() {
         (json!({"type": "lookup", "title": "a", "later": 1}), true),
         (json!({"type": "buy"}), true),
         (json!({"type": "stock.counts", "offset": 1, "choice": 1}), true),
+        (json!({"type": "stock.counts", "offset": u32::MAX, "choice": 1}), true),
+        (json!({"type": "stock.counts", "offset": 1_u64 << 32, "choice": 1}), false),
         (json!({"type": "find"}), false),
         (json!({"type": "find", "name": "a", "title": "a"}), false),
         (json!({"type": "find", "name": 1}), false),

@@ -199,6 +199,21 @@ mod storage {
 #[allow(unreachable_pub, reason = "the page shows the items of a library")]
 mod sharing {
     page!("docs/guide/sharing.md");
+
+    #[test]
+    fn replicas_keep_a_value_when_all_are_killed() {
+        let simulation = Simulation::<Replica>::model::<Model>().scenario(async |cluster| {
+            cluster.client("n0").put("x".into(), 7).await?;
+            for node in ["n0", "n1", "n2"] {
+                cluster.kill(node).await;
+            }
+
+            cluster.restart().await;
+            assert_eq!(cluster.client("n1").get("x".into()).await?, 7);
+            Ok(())
+        });
+        simulation.nodes(3).seeds(0..3).run().assert_valid();
+    }
 }
 
 mod parts {

@@ -1,0 +1,70 @@
+//! Where a node and its parts store their data.
+//!
+//! A part's data is under the name of its field. But one in `extends(…)` takes the place of its owner, which moves aside. So
+//! extending a node moves no data, and the two share no keys.
+
+use super::{
+    Messages, PartKind, PartMessages,
+    text::{Text, is_equal},
+};
+
+/// The names of a node or a part. They have the form `outer/inner`, and are empty at the top.
+pub(crate) struct Location {
+    /// The fields that lead to it.
+    pub(crate) path: String,
+    /// Where its data would be if it extended nothing.
+    pub(super) home: String,
+    /// Where its data is.
+    pub(crate) storage: String,
+}
+
+impl Location {
+    pub(crate) fn of_node(messages: &Messages) -> Self {
+        Self::new(String::new(), String::new(), messages)
+    }
+
+    pub(crate) fn of_part(&self, part: &PartMessages) -> Self {
+        let is_extended = part.kind == PartKind::Extended;
+        let home = if is_extended { self.home.clone() } else { joined(&self.storage, part.name) };
+
+        Self::new(joined(&self.path, part.name), home, part.messages)
+    }
+
+    fn new(path: String, home: String, messages: &Messages) -> Self {
+        // No field has a hyphen.
+        let storage = match extended(messages) {
+            Some(part) => joined(&home, &format!("around-{}", part.name)),
+            None => home.clone(),
+        };
+        Self { path, home, storage }
+    }
+}
+
+/// Fails if the owner of `part` would move aside to where another extension has its data.
+#[track_caller]
+pub(super) const fn check(part: &PartMessages) {
+    let mut messages = part.messages;
+
+    while let (PartKind::Extended, Some(inner)) = (part.kind, extended(messages)) {
+        if is_equal(inner.name, part.name) {
+            let about = Text::new("`").push(messages.name).push("` also extends a field `").push(part.name);
+            about.push("`, so it would share its storage with this node: rename this field").fail()
+        }
+        messages = inner.messages;
+    }
+}
+
+const fn extended(messages: &Messages) -> Option<&'static PartMessages> {
+    let mut rest = messages.parts;
+    while let [part, later @ ..] = rest {
+        if matches!(part.kind, PartKind::Extended) {
+            return Some(part);
+        }
+        rest = later;
+    }
+    None
+}
+
+fn joined(outer: &str, inner: &str) -> String {
+    if outer.is_empty() { inner.to_owned() } else { format!("{outer}/{inner}") }
+}

@@ -1,0 +1,48 @@
+//! [`FieldText`], the JSON of a value from any deserializer.
+
+use std::fmt;
+
+use serde::{
+    Deserialize, Deserializer, Serialize, Serializer,
+    de::{Error as _, MapAccess, Visitor, value::MapAccessDeserializer},
+};
+use serde_json::{
+    Value,
+    value::{RawValue, to_raw_value},
+};
+
+use super::text::RAW_VALUE;
+
+/// Like a `RawValue`, but also read where serde has buffered the value: within `flatten`, `tag` and `untagged`.
+pub(crate) struct FieldText(Box<RawValue>);
+
+struct TextVisitor;
+
+impl Serialize for FieldText {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        self.0.serialize(serializer)
+    }
+}
+
+impl<'de> Deserialize<'de> for FieldText {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        deserializer.deserialize_newtype_struct(RAW_VALUE, TextVisitor).map(Self)
+    }
+}
+
+impl<'de> Visitor<'de> for TextVisitor {
+    type Value = Box<RawValue>;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("any JSON value")
+    }
+
+    /// This is how `serde_json` hands over the text.
+    fn visit_map<A: MapAccess<'de>>(self, map: A) -> Result<Self::Value, A::Error> {
+        Deserialize::deserialize(MapAccessDeserializer::new(map))
+    }
+
+    fn visit_newtype_struct<D: Deserializer<'de>>(self, value: D) -> Result<Self::Value, D::Error> {
+        to_raw_value(&Value::deserialize(value)?).map_err(D::Error::custom)
+    }
+}

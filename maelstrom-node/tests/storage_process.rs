@@ -314,7 +314,7 @@ fn assert_refused_by_n2(data: &Path) {
     let (lines, status, stderr) = node.finish();
 
     let text = format!(
-        "{} belongs to n1, but this node is n2: give each node its own directory in MAELSTROM_DATA",
+        "{} belongs to n1, but this node is n2: give each node its own directory, in MAELSTROM_DATA or `HostOptions`",
         file.display()
     );
     assert_eq!(status.code(), Some(1));

@@ -19,6 +19,7 @@ struct Declared<'m> {
     presence: TokenStream,
     ty: TokenStream,
     has_own_encoding: bool,
+    has_own_reader: bool,
 }
 
 /// Generates a reference to the `Messages`.
@@ -130,6 +131,7 @@ fn parameter<'m>(field: &'m Field, model: &Model) -> Declared<'m> {
         presence,
         ty,
         has_own_encoding: options.has_own_encoding(),
+        has_own_reader: options.deserialize_with.is_some(),
     }
 }
 
@@ -152,11 +154,13 @@ impl Declared<'_> {
             presence: quote!(Presence::Required),
             ty: ty.clone(),
             has_own_encoding: false,
+            has_own_reader: false,
         }
     }
 
     fn expand(&self, model: &Model) -> TokenStream {
-        let Self { name, ident, aliases, docs, presence, ty, has_own_encoding } = self;
+        let Self { name, ident, aliases, docs, presence, ty, has_own_encoding, has_own_reader } = self;
+        let written_type = ty.to_string().replace(char::is_whitespace, "");
         let (krate, docs) = (&model.krate, lines(docs));
         let module = quote!(#krate::__private::declared);
 
@@ -168,7 +172,9 @@ impl Declared<'_> {
                 docs: #docs,
                 presence: #module::#presence,
                 type_name: ::core::any::type_name::<#ty>,
+                written_type: #written_type,
                 has_own_encoding: #has_own_encoding,
+                has_own_reader: #has_own_reader,
                 schema: #module::TypeOf::<#ty>::SCHEMA,
             }
         }

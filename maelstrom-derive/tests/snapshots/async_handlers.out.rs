@@ -235,7 +235,9 @@ impl ::maelstrom::Node for Counter {
                                     u64,
                                 >::PRESENCE,
                                 type_name: ::core::any::type_name::<u64>,
+                                written_type: "u64",
                                 has_own_encoding: false,
+                                has_own_reader: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<
                                     u64,
                                 >::SCHEMA,
@@ -267,7 +269,9 @@ impl ::maelstrom::Node for Counter {
                                 docs: &[],
                                 presence: ::maelstrom::__private::declared::Presence::Required,
                                 type_name: ::core::any::type_name::<u64>,
+                                written_type: "u64",
                                 has_own_encoding: false,
+                                has_own_reader: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<
                                     u64,
                                 >::SCHEMA,
@@ -295,7 +299,9 @@ impl ::maelstrom::Node for Counter {
                                 docs: &[],
                                 presence: ::maelstrom::__private::declared::Presence::Required,
                                 type_name: ::core::any::type_name::<BTreeMap<NodeId, u64>>,
+                                written_type: "BTreeMap<NodeId,u64>",
                                 has_own_encoding: false,
+                                has_own_reader: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<
                                     BTreeMap<NodeId, u64>,
                                 >::SCHEMA,
@@ -322,7 +328,9 @@ impl ::maelstrom::Node for Counter {
                                     Vec<u64>,
                                 >::PRESENCE,
                                 type_name: ::core::any::type_name::<Vec<u64>>,
+                                written_type: "Vec<u64>",
                                 has_own_encoding: false,
+                                has_own_reader: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<
                                     Vec<u64>,
                                 >::SCHEMA,

@@ -232,7 +232,9 @@ impl ::maelstrom::Node for Broadcast {
                                     u64,
                                 >::PRESENCE,
                                 type_name: ::core::any::type_name::<u64>,
+                                written_type: "u64",
                                 has_own_encoding: false,
+                                has_own_reader: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<
                                     u64,
                                 >::SCHEMA,
@@ -266,7 +268,9 @@ impl ::maelstrom::Node for Broadcast {
                                 docs: &[],
                                 presence: ::maelstrom::__private::declared::Presence::Required,
                                 type_name: ::core::any::type_name::<BTreeSet<u64>>,
+                                written_type: "BTreeSet<u64>",
                                 has_own_encoding: false,
+                                has_own_reader: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<
                                     BTreeSet<u64>,
                                 >::SCHEMA,
@@ -294,7 +298,9 @@ impl ::maelstrom::Node for Broadcast {
                                 type_name: ::core::any::type_name::<
                                     HashMap<NodeId, Vec<NodeId>>,
                                 >,
+                                written_type: "HashMap<NodeId,Vec<NodeId>>",
                                 has_own_encoding: false,
+                                has_own_reader: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<
                                     HashMap<NodeId, Vec<NodeId>>,
                                 >::SCHEMA,
@@ -324,7 +330,9 @@ impl ::maelstrom::Node for Broadcast {
                                     [u64],
                                 >::PRESENCE,
                                 type_name: ::core::any::type_name::<[u64]>,
+                                written_type: "[u64]",
                                 has_own_encoding: false,
+                                has_own_reader: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<
                                     [u64],
                                 >::SCHEMA,

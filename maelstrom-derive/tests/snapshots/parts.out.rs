@@ -181,7 +181,9 @@ impl ::maelstrom::Node for Bank {
                                     String,
                                 >::PRESENCE,
                                 type_name: ::core::any::type_name::<String>,
+                                written_type: "String",
                                 has_own_encoding: false,
+                                has_own_reader: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<
                                     String,
                                 >::SCHEMA,
@@ -195,7 +197,9 @@ impl ::maelstrom::Node for Bank {
                                     String,
                                 >::PRESENCE,
                                 type_name: ::core::any::type_name::<String>,
+                                written_type: "String",
                                 has_own_encoding: false,
+                                has_own_reader: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<
                                     String,
                                 >::SCHEMA,
@@ -209,7 +213,9 @@ impl ::maelstrom::Node for Bank {
                                     u64,
                                 >::PRESENCE,
                                 type_name: ::core::any::type_name::<u64>,
+                                written_type: "u64",
                                 has_own_encoding: false,
+                                has_own_reader: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<
                                     u64,
                                 >::SCHEMA,

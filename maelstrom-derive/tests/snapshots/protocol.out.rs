@@ -85,7 +85,9 @@ impl ::maelstrom::__private::protocol::Declares for dyn Kv {
                                     String,
                                 >::PRESENCE,
                                 type_name: ::core::any::type_name::<String>,
+                                written_type: "String",
                                 has_own_encoding: false,
+                                has_own_reader: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<
                                     String,
                                 >::SCHEMA,
@@ -102,7 +104,9 @@ impl ::maelstrom::__private::protocol::Declares for dyn Kv {
                                 docs: &[],
                                 presence: ::maelstrom::__private::declared::Presence::Required,
                                 type_name: ::core::any::type_name::<u64>,
+                                written_type: "u64",
                                 has_own_encoding: false,
+                                has_own_reader: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<
                                     u64,
                                 >::SCHEMA,
@@ -128,7 +132,9 @@ impl ::maelstrom::__private::protocol::Declares for dyn Kv {
                                     String,
                                 >::PRESENCE,
                                 type_name: ::core::any::type_name::<String>,
+                                written_type: "String",
                                 has_own_encoding: false,
+                                has_own_reader: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<
                                     String,
                                 >::SCHEMA,
@@ -142,7 +148,9 @@ impl ::maelstrom::__private::protocol::Declares for dyn Kv {
                                     u64,
                                 >::PRESENCE,
                                 type_name: ::core::any::type_name::<u64>,
+                                written_type: "u64",
                                 has_own_encoding: false,
+                                has_own_reader: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<
                                     u64,
                                 >::SCHEMA,

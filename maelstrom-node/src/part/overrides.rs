@@ -53,7 +53,7 @@ const fn check_handler(owner: &Messages, handled: &Handled, part: &PartMessages)
 
     let mut i = 0;
     while i < original.handled.message.fields.len() {
-        check_field(&callers, &original.handled.message, i, &handled.message);
+        check_field(&callers, &original.handled.message.fields[i], &handled.message);
         i += 1;
     }
 
@@ -72,19 +72,12 @@ const fn check_handler(owner: &Messages, handled: &Handled, part: &PartMessages)
     }
 }
 
-/// Fails if the message `own` would lose or misread the field of `original` with this index. It may plainly leave it out.
+/// Fails if the message `own` would lose or misread a field that callers send. It may plainly leave it out.
 #[track_caller]
-const fn check_field(callers: &Text, original: &Shape, index: usize, own: &Shape) {
-    let sent = &original.fields[index];
+const fn check_field(callers: &Text, sent: &Field, own: &Shape) {
     let about = callers.push("send `").push(sent.name);
 
-    let Some(field) = counterpart(own, sent) else {
-        if let Some(unsent) = first_unsent(own, original) {
-            let about = about.push("`, and not `").push(unsent.name);
-            about.push("`: use the part's name, or take both").fail()
-        }
-        return;
-    };
+    let Some(field) = counterpart(own, sent) else { return };
 
     match (is_flattened(sent), is_flattened(field)) {
         (true, true) => return,
@@ -92,7 +85,9 @@ const fn check_field(callers: &Text, original: &Shape, index: usize, own: &Shape
         (false, true) => about.push("` as one field: remove `flatten`").fail(),
         (false, false) => {}
     }
-    if sent.has_own_encoding && !field.has_own_encoding {
+
+    // Another type, such as `Pairs`, may bring the encoding with it.
+    if sent.has_own_reader && !field.has_own_reader && is_equal(sent.written_type, field.written_type) {
         about.push("` in an encoding of its own: repeat the part's `with` or `deserialize_with`").fail()
     }
 
@@ -133,22 +128,6 @@ const fn reader(message: &Shape, name: &str) -> Option<&'static Field> {
         rest = later;
     }
     None
-}
-
-/// Returns a field of `own` that `original` certainly lacks. A flattened value may have any.
-const fn first_unsent(own: &Shape, original: &Shape) -> Option<&'static Field> {
-    let (mut rest, mut unsent) = (own.fields, None);
-
-    while let [earlier @ .., field] = rest {
-        if is_flattened(field) {
-            return None;
-        }
-        if !always_has(original, field) && counterpart(original, field).is_none() {
-            unsent = Some(field);
-        }
-        rest = earlier;
-    }
-    unsent
 }
 
 const fn is_flattened(field: &Field) -> bool {

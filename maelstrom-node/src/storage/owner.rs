@@ -23,7 +23,7 @@ impl Owner {
         }
 
         Err(Error::precondition_failed(format_args!(
-            "{file} belongs to {node}, but this node is {id}: give each node its own directory in MAELSTROM_DATA"
+            "{file} belongs to {node}, but this node is {id}: give each node its own directory, in MAELSTROM_DATA or `HostOptions`"
         )))
     }
 }

@@ -49,14 +49,14 @@ impl WithoutRename {
 }
 
 #[derive(Default)]
-struct Misspelt {
+struct RightWithOthers {
     server: Part<Server>,
 }
 
 #[maelstrom::node(parts(server: Server))]
-impl Misspelt {
+impl RightWithOthers {
     #[rpc(overrides = server)]
-    fn lock(_leese: Option<u64>) {}
+    fn lock(_limit: Option<u64>, _ranges: maelstrom::Pairs<Map>) {}
 }
 
 #[derive(Default)]

@@ -20,7 +20,7 @@ use super::{
 };
 use crate::{
     Quirk,
-    base::options::TestOption,
+    base::options::{InMaelstrom, TestOption},
     harness::{
         checker::{ConsistencyModels, RequiredAvailability},
         nemesis::FaultKind,
@@ -122,17 +122,11 @@ impl TestDefinition {
     /// Whether Maelstrom has its workload and its options, and the faults of this run.
     pub(super) fn could_run_in_maelstrom(&self, run: &Schedule) -> bool {
         let Operations::Workload(workload) = &self.operations else { return false };
-        let RunConfig { client_timeout, recovery_time, silent_within, layout, .. } = &self.config;
-
-        let own = self.roles.own();
-        let are_nodes_alike = self.roles.iter().count() == 1 && own.versions.len() == 1 && own.spares == 0;
 
         WORKLOAD_CHECKERS.iter().any(|(name, _)| *name == workload.name())
-            && are_nodes_alike
+            && self.given.values().all(|option| option.in_maelstrom != InMaelstrom::Contrary)
             && self.scripts.is_empty()
             && run.faults().all(|(_, step)| step.kind() == FaultKind::Partition)
-            && !layout.ordered_links
-            && [client_timeout, recovery_time, silent_within].iter().all(|time| time.is_none())
     }
 
     /// Whether only scenarios have operations.

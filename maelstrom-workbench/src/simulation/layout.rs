@@ -25,7 +25,7 @@ impl<N: Node> Simulation<N> {
     #[must_use]
     #[track_caller]
     pub fn named(mut self, role: &str) -> Self {
-        self.test.name_own_role(role);
+        self.test.set("named").name_own_role(role);
         self
     }
 
@@ -37,7 +37,7 @@ impl<N: Node> Simulation<N> {
     #[must_use]
     #[track_caller]
     pub fn role<M: Node>(mut self, role: &str, count: usize) -> Self {
-        self.test.add_role(role, count, NodeType::without_config::<M>("role_with"));
+        self.test.set("role").add_role(role, count, NodeType::without_config::<M>("role_with"));
         self
     }
 
@@ -50,7 +50,7 @@ impl<N: Node> Simulation<N> {
         count: usize,
         config: impl Fn(usize) -> M::Config + Send + Sync + 'static,
     ) -> Self {
-        self.test.add_role(role, count, NodeType::new::<M>(config));
+        self.test.set("role_with").add_role(role, count, NodeType::new::<M>(config));
         self
     }
 
@@ -58,7 +58,7 @@ impl<N: Node> Simulation<N> {
     /// own nodes.
     #[must_use]
     pub fn clients_at(mut self, role: &str) -> Self {
-        self.test.config.layout.client_roles.insert(role.to_owned());
+        self.test.set("clients_at").config.layout.client_roles.insert(role.to_owned());
         self
     }
 
@@ -72,7 +72,7 @@ impl<N: Node> Simulation<N> {
     #[track_caller]
     pub fn upgrade<Old: Node, New: Node>(mut self) -> Self {
         let new = NodeType::without_config::<New>("upgrade_with");
-        self.test.add_version(TypeId::of::<Old>(), short_type_name::<Old>(), &new);
+        self.test.set("upgrade").add_version(TypeId::of::<Old>(), short_type_name::<Old>(), &new);
         self
     }
 
@@ -84,7 +84,11 @@ impl<N: Node> Simulation<N> {
         mut self,
         config: impl Fn(usize) -> New::Config + Send + Sync + 'static,
     ) -> Self {
-        self.test.add_version(TypeId::of::<Old>(), short_type_name::<Old>(), &NodeType::new::<New>(config));
+        self.test.set("upgrade_with").add_version(
+            TypeId::of::<Old>(),
+            short_type_name::<Old>(),
+            &NodeType::new::<New>(config),
+        );
         self
     }
 
@@ -97,7 +101,7 @@ impl<N: Node> Simulation<N> {
     #[must_use]
     #[track_caller]
     pub fn spare_nodes(mut self, role: &str, count: usize) -> Self {
-        self.test.set_spares(role, count);
+        self.test.set("spare_nodes").set_spares(role, count);
         self
     }
 
@@ -107,7 +111,7 @@ impl<N: Node> Simulation<N> {
     #[must_use]
     #[doc(alias("fifo", "tcp"))]
     pub fn ordered_links(mut self) -> Self {
-        self.test.config.layout.ordered_links = true;
+        self.test.set("ordered_links").config.layout.ordered_links = true;
         self
     }
 }

@@ -239,7 +239,7 @@ impl<N: Node> Simulation<N> {
     pub fn recovery_time(mut self, time: Duration) -> Self {
         assert!(time <= MAX_WAIT, "`recovery_time` is {time:?}, more than the limit of a week");
 
-        self.test.config.recovery_time = Some(time);
+        self.test.set("recovery_time").config.recovery_time = Some(time);
         self
     }
 

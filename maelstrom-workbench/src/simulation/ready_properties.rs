@@ -79,7 +79,7 @@ assert!(report.first_failure().is_some());
     pub fn falls_silent(mut self, within: Duration) -> Self {
         assert!(within <= MAX_WAIT, "`falls_silent` has {within:?}, more than the limit of a week");
 
-        self.test.config.silent_within = Some(within);
+        self.test.set("falls_silent").config.silent_within = Some(within);
         self
     }
 

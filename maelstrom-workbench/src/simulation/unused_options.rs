@@ -12,7 +12,7 @@ use crate::{
 const TRANSACTIONS: &str = "txn-";
 
 impl TestDefinition {
-    /// Records the call of a method whose option does not always apply.
+    /// Records the call of a method whose option does not always apply, or is not in Maelstrom.
     pub(super) fn set(&mut self, method: &'static str) -> &mut Self {
         let option = OPTIONS.iter().find(|option| option.methods.contains(&method));
         self.given.insert(method, option.expect("the table has every option"));

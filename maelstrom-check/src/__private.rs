@@ -19,6 +19,7 @@ pub use crate::{
     },
     history::{
         Outline,
+        client_names::{client_names, name_client},
         moment::Moment,
         operation::ONE_WAY,
         senders::{sender_of, set_sender},

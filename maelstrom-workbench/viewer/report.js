@@ -33,10 +33,10 @@ export const nodeOf = (operation) => report.nodes[operation.node] ?? "";
 export const endOf = (operation) => operation.completed ?? report.end;
 
 /**
- * Returns the name of a client, which is that of its process, as in histories and explanations.
+ * Returns the name of a client, as in explanations.
  * @param {Operation} operation
  */
-export const clientOf = (operation) => `process ${operation.process}`;
+export const clientOf = (operation) => report.client_names[operation.process] ?? `process ${operation.process}`;
 
 /**
  * Describes an operation with its node, or else with its client: `n1: broadcast 7 → ok`.

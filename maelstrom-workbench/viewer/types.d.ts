@@ -68,6 +68,7 @@ export interface Report {
   statuses: StatusChange[];
   legal_order: LegalOrder | null;
   labels: Labels;
+  client_names: Record<number, string>;
   bytes: { total: number; "per-op": number | null; types: { type: string; messages: number; bytes: number }[] } | null;
   menu: { next: MenuEntry[]; path: Anchor[]; others: Anchor[] } | null;
   file: { name: string; unit: string | null } | null;

@@ -3,6 +3,7 @@
 //! Source: Maelstrom 0.2.5, as read and run, and Jepsen's histories. A client runs one operation at a time. It has a process
 //! number, and takes a new one after an operation of unknown outcome.
 
+pub(crate) mod client_names;
 mod lines;
 pub(crate) mod moment;
 pub(crate) mod operation;
@@ -15,7 +16,7 @@ pub mod version;
 
 use std::{
     borrow::Cow,
-    collections::{HashMap, hash_map::Entry},
+    collections::{BTreeMap, HashMap, hash_map::Entry},
     fmt,
     sync::{Arc, OnceLock},
 };
@@ -51,6 +52,8 @@ pub struct History {
     nodes: Vec<String>,
     /// The address from which each process sends, if known.
     senders: HashMap<Process, String>,
+    /// What explanations call the clients of some processes.
+    client_names: BTreeMap<u64, String>,
     /// Set while it is checked as a file.
     places: Option<Arc<Places>>,
 }
@@ -104,9 +107,15 @@ impl History {
         self.nodes.get(usize::try_from(client).ok()?).map(String::as_str)
     }
 
-    /// Returns a process as explanations name it: `process 7 (at n1)`, or `process 7` if its node is unknown.
+    /// Returns a process as explanations name it: `process 7 (at n1)`, or `process 7` if its node is unknown. The client of a
+    /// scenario or of a model check has its address, as in `c0 (at n1)`.
     pub fn describe_process(&self, process: Process) -> String {
-        self.node_of(process).map_or_else(|| process.to_string(), |node| format!("{process} (at {node})"))
+        let client = self.client_name(process);
+
+        match self.node_of(process) {
+            Some(node) => format!("{client} (at {node})"),
+            None => client,
+        }
     }
 
     /// Appends an operation.

@@ -42,8 +42,7 @@ impl Operation {
 
     /// Returns the name of a completion's error.
     pub fn error_name(&self) -> Option<&str> {
-        let error = self.error.as_ref()?;
-        error.as_list().and_then(<[_]>::first).unwrap_or(error).as_str()
+        self.error.as_ref().and_then(error_name)
     }
 
     /// Creates an entry without an error or further fields, outside of the final phase.
@@ -58,6 +57,11 @@ impl Operation {
         let (f, further) = (f.into(), BTreeMap::new());
         Self { index, time, process, kind, f, value, is_final: false, error: None, further }
     }
+}
+
+/// Returns the name of an error, which stands alone or first in a list.
+pub(crate) fn error_name(error: &Value) -> Option<&str> {
+    error.as_list().and_then(<[_]>::first).unwrap_or(error).as_str()
 }
 
 /// The process that runs an operation.

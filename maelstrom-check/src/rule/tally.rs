@@ -7,7 +7,7 @@ use smol_str::SmolStr;
 use crate::{
     Value,
     checker::{EXEMPT, model::is_error_about_state},
-    history::{History, Kind, Operation},
+    history::{History, Kind, Operation, operation::error_name},
 };
 
 /// How an operation has ended, from the least evidence to the most.
@@ -117,7 +117,7 @@ impl Tally {
 impl Outcomes {
     /// Classifies one operation by its last entry.
     pub fn single(kind: Kind, error: Option<&Value>, index: usize) -> Self {
-        let name = error.and_then(|error| error.as_list().and_then(<[_]>::first).unwrap_or(error).as_str());
+        let name = error.and_then(error_name);
         let best = match (kind, name) {
             (Kind::Ok, _) => Outcome::Succeeded,
             (Kind::Invoke, _) | (_, Some("net-timeout")) => Outcome::NoReply,

@@ -58,6 +58,11 @@ impl Recorder<'_> {
         maelstrom_check::__private::set_sender(&mut self.run.history, Process::Client(process), address);
     }
 
+    /// Lets explanations call a process by the address of its client.
+    pub(crate) fn name_client(&mut self, process: u64, address: &str) {
+        maelstrom_check::__private::name_client(&mut self.run.history, process, address);
+    }
+
     /// Records the completion of an operation. Unless it succeeded, it keeps the value of its invocation.
     pub(crate) fn complete(&mut self, process: u64, op: &Op, completion: Completion, further: Further) {
         let kind = completion.kind();

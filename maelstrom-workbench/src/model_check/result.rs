@@ -238,7 +238,11 @@ impl Exploration {
                 writeln!(f, "      {EFFECT_MARK} {effect}")?;
             }
         }
-        write!(f, "  so {}", failure.run.with_client_names(&failure.reason).replace('\n', "\n    "))?;
+        write!(
+            f,
+            "  so {}",
+            failure.run.without_addresses_of_processes(&failure.reason).replace('\n', "\n    ")
+        )?;
 
         // A value that a node can't read is a warning before `init` fails with it.
         let headline = failure.reason.lines().next().filter(|_| failure.reason.contains('\n'));

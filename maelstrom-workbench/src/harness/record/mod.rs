@@ -11,10 +11,7 @@ mod story;
 mod unused_faults;
 mod verdict;
 
-use std::{
-    collections::{BTreeMap, VecDeque},
-    time::Duration,
-};
+use std::{collections::VecDeque, time::Duration};
 
 use maelstrom::engine::LogLine;
 use maelstrom_check::checker::CheckResult;
@@ -80,9 +77,6 @@ pub struct RunRecord {
     pub(crate) byte_counter: Option<ByteCounter>,
     /// The operations of clients, with their results.
     pub history: History,
-    /// The addresses of the processes whose clients call several nodes, and so are several processes: those of
-    /// scenarios and of traces.
-    pub(crate) client_names: BTreeMap<u64, String>,
     /// The operations and faults of the main phase.
     pub schedule: Schedule,
     /// The faults that took effect.

@@ -2,7 +2,7 @@
 
 use std::{cmp::Reverse, collections::BTreeSet, time::Duration};
 
-use maelstrom_check::__private::CompactSort;
+use maelstrom_check::__private::{CompactSort, client_names};
 
 use super::{
     Reason, RunRecord,
@@ -10,7 +10,7 @@ use super::{
 };
 use crate::{
     base::{
-        history::{Kind, Operation, OperationError, OperationErrors, Process, nanos::nanos},
+        history::{Kind, Operation, OperationError, OperationErrors, nanos::nanos},
         journal::is_client,
     },
     harness::{checker::format, nemesis::FaultSubject},
@@ -81,8 +81,7 @@ impl RunRecord {
 
         let seconds = |step: &ToldStep| format!("{:.3} s", Duration::from_nanos(step.time).as_secs_f64());
         let width = steps.last().map_or(0, |last| seconds(last).len());
-        let line =
-            |step: &ToldStep| format!("{:>width$}  {}", seconds(step), self.with_client_names(&step.text));
+        let line = |step: &ToldStep| format!("{:>width$}  {}", seconds(step), step.text);
 
         omission(further_operations, further_faults).into_iter().chain(steps.iter().map(line)).collect()
     }
@@ -90,14 +89,15 @@ impl RunRecord {
     /// Returns the texts of the reasons that are no steps. A problem that repeats is there once.
     pub fn conclusions(&self, reasons: &[Reason]) -> Vec<String> {
         let texts = lines_of(reasons.iter().filter(|reason| !reason.is_fault()));
-        texts.iter().map(|lines| self.with_client_names(&lines.join("\n"))).collect()
+        texts.iter().map(|lines| self.without_addresses_of_processes(&lines.join("\n"))).collect()
     }
 
     /// Returns what is wrong in this run and not in its shrunk one, which keeps one failure: the first problem of
     /// another kind, and the errors of functions that never succeeded.
     pub fn failures_beyond(&self, shrunk: &Self) -> Vec<String> {
         let problem = self.problems.iter().find(|problem| !shrunk.has_problem(&problem.kind));
-        let headline = problem.map(|problem| self.with_client_names(problem.headline_and_details().0));
+        let headline =
+            problem.map(|problem| self.without_addresses_of_processes(problem.headline_and_details().0));
 
         let shown = OperationErrors::of(&shrunk.history);
         let mut unserved = OperationErrors::of(&self.history);
@@ -109,25 +109,16 @@ impl RunRecord {
         headline.into_iter().chain(unserved.iter().map(ToString::to_string)).collect()
     }
 
-    /// Gives each client one name in a text. Checkers know only processes, and nodes only addresses.
-    pub(crate) fn with_client_names(&self, text: &str) -> String {
-        let mut text = self.without_addresses_of_processes(text);
-
-        for (&process, name) in &self.client_names {
-            text = text.replace(&format!("{} (at ", Process::Client(process)), &format!("{name} (at "));
-        }
-        text
-    }
-
-    /// Shortens `` `add` from c7 `` to `` `add` ``, unless the steps call a client `c7`.
-    fn without_addresses_of_processes(&self, text: &str) -> String {
+    /// Shortens `` `add` from c7 `` to `` `add` ``, unless the steps call a client `c7`. Nodes write such texts, and know no processes.
+    pub(crate) fn without_addresses_of_processes(&self, text: &str) -> String {
         let mut pieces = text.split("` from ");
         let mut shorter = pieces.next().unwrap_or_default().to_owned();
 
         for piece in pieces {
             let end = piece.find(|letter: char| !letter.is_alphanumeric()).unwrap_or(piece.len());
             let (sender, rest) = piece.split_at(end);
-            let is_named = self.client_names.values().chain(&self.schedule.nodes).any(|name| name == sender);
+            let is_named =
+                client_names(&self.history).values().chain(&self.schedule.nodes).any(|name| name == sender);
 
             shorter.extend(if is_client(sender) && !is_named { ["`", rest] } else { ["` from ", piece] });
         }

@@ -438,7 +438,7 @@ impl Recording {
     fn begin_process(&mut self, space: &StateSpace, client: Address, node: usize) -> u64 {
         let process = self.free_process(client, node);
         self.owners.insert(process, client);
-        self.run.client_names.insert(process, space.messages.name(client).to_owned());
+        self.recorder().name_client(process, space.messages.name(client));
 
         // The processes of a prefix keep their nodes only while the number of clients stays.
         if space.setup.prefix.is_none() {

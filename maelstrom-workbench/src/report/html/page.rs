@@ -1,8 +1,9 @@
 //! The HTML page of a report: one file, which needs no network and no server.
 
-use std::time::Duration;
+use std::{collections::BTreeMap, time::Duration};
 
 use base64::{Engine as _, engine::general_purpose::STANDARD};
+use maelstrom_check::__private::client_names;
 use miniz_oxide::deflate::compress_to_vec;
 use serde::Serialize;
 
@@ -47,6 +48,8 @@ pub struct ReportPage {
     statuses: Vec<ShownStatus>,
     legal_order: Option<LegalOrder>,
     labels: Labels,
+    /// By process, for those that have one.
+    client_names: BTreeMap<u64, String>,
     bytes: Option<StoredBytes>,
     log_files: LogFiles,
     /// Set in the step debugger.
@@ -71,6 +74,7 @@ impl RunRecord {
             statuses: steps::statuses(self),
             legal_order: Focus::of(self).evidence.legal_order,
             labels: Labels::of(self, &data),
+            client_names: client_names(&self.history).clone(),
             bytes: self.bytes().map(StoredBytes::from),
             ..ReportPage::of_data(data)
         }
@@ -103,6 +107,7 @@ impl ReportPage {
             statuses: Vec::new(),
             legal_order: None,
             labels: Labels::default(),
+            client_names: BTreeMap::new(),
             bytes: None,
             log_files: LogFiles::default(),
             menu,

@@ -93,12 +93,14 @@ impl Cluster<'_> {
             *scenario.owners.entry(*process).or_insert(client) == client && scenario.busy.insert(*process)
         };
         let process = processes.find(claim).expect("there are enough");
-        self.run.client_names.insert(process, self.network.name(address).to_string());
 
         let (msg_id, op) = (integer(&body, "msg_id"), op_of_call(body));
         if let Some(msg_id) = msg_id {
             scenario.pending.insert((client, msg_id), PendingCall { process, node: dest, op: op.clone() });
         }
+
+        let name = self.network.name(address).to_string();
+        self.recorder().name_client(process, &name);
         self.record_sender(process, address);
 
         let Some(msg_id) = msg_id else {

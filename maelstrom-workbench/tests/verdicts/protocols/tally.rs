@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use maelstrom::{Context, Handle};
-use maelstrom_workbench::Simulation;
+use maelstrom_workbench::{Simulation, with_values};
 
 use crate::{
     coverage::using,
@@ -61,7 +61,9 @@ fn protocol(draw: &mut Draw) -> Protocol {
             Simulation::<Tally>::without_model()
                 .config(move |_| is_wrong)
                 .load(|node, _| node.count().into())
-                .always("no count is lost", |nodes| nodes.iter().all(|node| node.counted == node.served))
+                .always("no count is lost", |nodes| nodes
+                    .iter()
+                    .all(|node| with_values(node.counted == node.served, (node.counted, node.served))))
         )
     })
 }

@@ -38,6 +38,12 @@ impl Description {
     ///
     /// A field allows any value, and says so in its `$comment`, if its type does not implement `schemars::JsonSchema` or it has an
     /// encoding of its own.
+    ///
+    /// Integers of up to 64 bits have their range. The schema still allows some values that the node refuses:
+    ///
+    /// - `1.0` or `1e3` for an integer, since JSON Schema does not tell them from `1` and `1000`;
+    /// - an integer beyond the range of `u128` or `i128`, or beyond that of its type as the key of a map;
+    /// - whatever only a type's own `Deserialize` checks.
     pub fn json_schema(&self) -> Value {
         let mut generators = Generators::new();
 
@@ -259,13 +265,17 @@ fn unescaped(segment: &str) -> Option<String> {
     Some(String::from_utf8(bytes).ok()?.replace("~1", "/").replace("~0", "~"))
 }
 
-/// Adds the range of each 32-bit integer. schemars has only a `format` for it, which validators ignore.
+/// Adds the range of each integer of 32 or 64 bits. schemars has only a `format` for it, which validators ignore.
 fn bound_integers(schema: &mut Schema) {
     transform_subschemas(&mut bound_integers, schema);
 
     let (minimum, maximum) = match schema.get("format").and_then(Value::as_str) {
         Some("uint32") => (json!(0), json!(u32::MAX)),
         Some("int32") => (json!(i32::MIN), json!(i32::MAX)),
+        Some("uint64") => (json!(0), json!(u64::MAX)),
+        Some("int64") => (json!(i64::MIN), json!(i64::MAX)),
+        Some("uint") => (json!(0), json!(usize::MAX)),
+        Some("int") => (json!(isize::MIN), json!(isize::MAX)),
         _ => return,
     };
     schema.ensure_object().entry("minimum").or_insert(minimum);

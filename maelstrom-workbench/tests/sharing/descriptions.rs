@@ -221,6 +221,31 @@ fn the_schema_refuses_what_the_node_refuses() {
     }
 }
 
+#[derive(Debug, Default)]
+struct Printer;
+
+#[maelstrom::node]
+impl Printer {
+    #[rpc(reply(text))]
+    fn print(&self, unsigned: (u16, u32, u64, usize), signed: (i16, i32, i64, isize)) -> String {
+        format!("{unsigned:?} {signed:?}")
+    }
+}
+
+#[test]
+fn the_schema_has_the_range_of_each_integer() {
+    let schema = describe::<Printer>().json_schema();
+    let limits = |field: &str, limit: &str| -> Value {
+        let items = schema["anyOf"][0]["properties"][field]["prefixItems"].as_array().unwrap();
+        items.iter().map(|item| item[limit].clone()).collect()
+    };
+
+    assert_eq!(limits("unsigned", "minimum"), json!([0, 0, 0, 0]));
+    assert_eq!(limits("unsigned", "maximum"), json!([u16::MAX, u32::MAX, u64::MAX, usize::MAX]));
+    assert_eq!(limits("signed", "minimum"), json!([i16::MIN, i32::MIN, i64::MIN, isize::MIN]));
+    assert_eq!(limits("signed", "maximum"), json!([i16::MAX, i32::MAX, i64::MAX, isize::MAX]));
+}
+
 #[test]
 fn the_schema_refuses_wrong_replies_and_batches() {
     let validator = validator(&describe::<Shop>().json_schema());

@@ -13,13 +13,17 @@
 )]
 mod platform;
 mod program;
+mod waits;
 
 use maelstrom::{__private::NoConfig, Node, Result, engine::Interception};
 
 /// Items for `maelstrom-tokio`. **Not part of the public interface.**
 #[doc(hidden)]
 pub mod __private {
-    pub use crate::platform::SuspendedStep;
+    pub use crate::{
+        platform::SuspendedStep,
+        waits::{Scheduler, ThreadWait, WaitEnd},
+    };
 }
 
 /// Intercepts the system's clocks and entropy. Pass it to `Simulation::intercept`.

@@ -1,5 +1,7 @@
 //! The replacement of `linux` on other platforms, which refuses.
 
+use std::time::Duration;
+
 use maelstrom::engine::{Interceptor, NodeThread};
 
 use crate::ClocksAndEntropy;
@@ -16,6 +18,21 @@ impl SuspendedStep {
     /// Returns `None`.
     pub fn take() -> Option<Self> {
         None
+    }
+
+    /// Can't be called.
+    pub fn now(&self) -> Duration {
+        match *self {}
+    }
+
+    /// Can't be called.
+    pub fn pass(&mut self, _time: Duration) {
+        match *self {}
+    }
+
+    /// Can't be called.
+    pub fn take_started_threads(&mut self) -> usize {
+        match *self {}
     }
 
     /// Can't be called.

@@ -37,7 +37,10 @@ pub use crate::{
 // For `maelstrom-tokio`, and for the hosts that refuse its nodes.
 pub use crate::{
     context::{is_same_node, own_context},
-    engine::embedded::{Embedded, EmbeddedRuntime},
+    engine::{
+        embedded::{Embedded, EmbeddedRuntime},
+        gap::Gap,
+    },
 };
 // For generated code, like all that is defined below.
 pub use crate::{

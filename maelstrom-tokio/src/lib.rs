@@ -1,7 +1,8 @@
 #![doc = include_str!("../README.md")]
 
-// `event_loop.rs` is the runtime that the engine drives, `blocking.rs` makes `spawn_blocking` repeat, and `panics.rs` finds out
-// what a task has panicked with. `remote.rs` leads from tasks back to the node, through the `scope.rs` of the current turn.
+// `event_loop.rs` is the runtime that the engine drives, `handler.rs` lets handlers yield to it, `blocking` makes
+// `spawn_blocking` repeat, and `panics.rs` finds out what a task has panicked with. `remote.rs` leads from tasks back to the node,
+// through the `scope.rs` of the current turn.
 
 #[cfg(not(tokio_unstable))]
 compile_error!(
@@ -20,6 +21,8 @@ mod blocking;
 #[cfg(tokio_unstable)]
 mod event_loop;
 #[cfg(tokio_unstable)]
+mod handler;
+#[cfg(tokio_unstable)]
 mod panics;
 #[cfg(tokio_unstable)]
 mod remote;
@@ -35,5 +38,10 @@ pub use self::remote::{Remote, RemoteCall};
 pub mod __private {
     use maelstrom::__private::Embedded;
 
-    pub const TOKIO: Embedded = Embedded { name: "tokio", start: crate::event_loop::start };
+    pub const TOKIO: Embedded = Embedded {
+        name: "tokio",
+        check_thread: crate::event_loop::check_thread,
+        start: crate::event_loop::start,
+        adopt: crate::handler::like_a_task,
+    };
 }

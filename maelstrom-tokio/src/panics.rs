@@ -34,8 +34,7 @@ pub(crate) struct Panics(Arc<Mutex<Option<Failure>>>);
 struct HookGuard;
 
 impl Panics {
-    /// `wake` asks for a turn, from any thread.
-    pub(crate) fn watch(builder: &mut Builder, wake: impl Fn() + Send + Sync + 'static) -> Self {
+    pub(crate) fn watch(builder: &mut Builder) -> Self {
         let panics = Self::default();
 
         // What is noted before a poll has happened in a handler, and is the engine's to report.
@@ -51,17 +50,15 @@ impl Panics {
             }
         });
 
-        let of_closures = panics.clone();
-        builder.on_task_terminate(move |_| {
-            if IS_BLOCKING_THREAD.get()
-                && let Some(panic) = first_panic::take()
-            {
-                of_closures.keep("running a closure of `spawn_blocking`", panic);
-                wake();
-            }
-        });
-
         panics
+    }
+
+    /// Keeps the panic of the closure that has just ended on this thread. Returns whether there is one.
+    pub(crate) fn keep_of_closure(&self) -> bool {
+        let Some(panic) = IS_BLOCKING_THREAD.get().then(first_panic::take).flatten() else { return false };
+
+        self.keep("running a closure of `spawn_blocking`", panic);
+        true
     }
 
     pub(crate) fn mark_blocking_thread() {
@@ -87,6 +84,17 @@ impl Panics {
 
         self.0.lock().unwrap_or_else(PoisonError::into_inner).get_or_insert(failure);
     }
+}
+
+/// Returns whether `probe` panics. That is not printed, unless it ends the process.
+pub(crate) fn does_panic(probe: impl FnOnce()) -> bool {
+    ensure_hook();
+
+    let was_quiet = IS_QUIET.replace(cfg!(panic = "unwind"));
+    let result = panic::catch_unwind(panic::AssertUnwindSafe(probe));
+
+    IS_QUIET.set(was_quiet);
+    result.is_err()
 }
 
 /// Puts our hook before the current one, unless it is there.

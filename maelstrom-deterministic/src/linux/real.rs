@@ -6,7 +6,7 @@ use std::{
     sync::atomic::{AtomicPtr, Ordering},
 };
 
-use libc::{clockid_t, timespec};
+use libc::{clockid_t, pthread_attr_t, pthread_t, timespec};
 
 /// Defines a function that returns the C library's function of its name.
 macro_rules! real {
@@ -27,6 +27,11 @@ real!(
     clock_nanosleep,
     c"clock_nanosleep",
     unsafe extern "C" fn(clockid_t, c_int, *const timespec, *mut timespec) -> c_int
+);
+real!(
+    pthread_create,
+    c"pthread_create",
+    unsafe extern "C" fn(*mut pthread_t, *const pthread_attr_t, *const c_void, *mut c_void) -> c_int
 );
 real!(syscall, c"syscall", unsafe extern "C" fn(c_long, ...) -> c_long);
 

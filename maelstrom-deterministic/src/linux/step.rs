@@ -37,6 +37,7 @@ pub(super) enum Clock {
 pub(super) struct Step {
     surroundings: Surroundings,
     readings: u32,
+    pub(super) started_threads: usize,
     /// The number of requests for entropy, by their length. A library that seeds a static does so in one run of the
     /// process only, and this keeps it from shifting what the others get.
     requests: [u32; LONG_REQUEST + 1],
@@ -54,7 +55,7 @@ struct Restore(Option<Step>);
 
 /// Calls `work` as a step. Returns its panic, so that the caller sees what it has used in any case.
 pub(super) fn perform(surroundings: &mut Surroundings, work: &mut dyn FnMut()) -> thread::Result<()> {
-    let step = Step { surroundings: *surroundings, readings: 0, requests: [0; _] };
+    let step = Step { surroundings: *surroundings, readings: 0, started_threads: 0, requests: [0; _] };
     let _restore = Restore(CURRENT.replace(Some(step)));
 
     let result = panic::catch_unwind(AssertUnwindSafe(work));
@@ -81,6 +82,21 @@ impl SuspendedStep {
     /// Takes this thread's step, if it is in one. The thread has the system's clocks and entropy until it resumes one.
     pub fn take() -> Option<Self> {
         Some(Self { step: CURRENT.take()?, fastrand_state: fastrand::get_seed() })
+    }
+
+    /// Returns the time since the node's start.
+    pub fn now(&self) -> Duration {
+        self.step.surroundings.now
+    }
+
+    /// Advances the clocks by a time for which the node has blocked.
+    pub fn pass(&mut self, time: Duration) {
+        self.step.pass(time);
+    }
+
+    /// Returns the number of threads that the step has started since the last call.
+    pub fn take_started_threads(&mut self) -> usize {
+        std::mem::take(&mut self.step.started_threads)
     }
 
     /// Continues the step on this thread.

@@ -8,12 +8,13 @@ use std::{
     time::Duration,
 };
 
-use libc::{clockid_t, timespec};
+use libc::{clockid_t, pthread_attr_t, pthread_t, timespec};
 
 use super::{
     real,
     step::{self, Clock},
 };
+use crate::waits::{ThreadWait, WaitEnd};
 
 /// The arguments of a system call.
 type Arguments = [usize; 6];
@@ -26,6 +27,7 @@ pub(super) fn check() -> Result<(), String> {
         (c"clock_gettime", clock_gettime as _),
         (c"nanosleep", nanosleep as _),
         (c"clock_nanosleep", clock_nanosleep as _),
+        (c"pthread_create", pthread_create as _),
         (c"syscall", syscall as _),
     ];
 
@@ -72,10 +74,14 @@ unsafe extern "C" fn clock_gettime(id: clockid_t, time: *mut timespec) -> c_int 
 }
 
 /// A step really sleeps, so that the host finds that it blocks. Then its clocks have advanced by exactly that time.
+/// A thread that has a scheduler leaves that to it.
 #[unsafe(no_mangle)]
 unsafe extern "C" fn nanosleep(time: *const timespec, left: *mut timespec) -> c_int {
     // SAFETY: the caller passes a time. It is read first, since `left` may point to the same.
     let wait = unsafe { waiting_time(time, None) };
+    if wait.is_some_and(schedule_sleep) {
+        return 0;
+    }
 
     // SAFETY: these are the caller's arguments.
     let result = unsafe { real::nanosleep()(time, left) };
@@ -102,11 +108,31 @@ unsafe extern "C" fn clock_nanosleep(
         return unsafe { real::clock_nanosleep()(id, flags, time, left) };
     };
 
+    if schedule_sleep(wait) {
+        return 0;
+    }
+
     let left = if has_deadline { ptr::null_mut() } else { left };
     // SAFETY: the time lives until the call returns, and `left` is null or the caller's.
     let result = unsafe { real::clock_nanosleep()(libc::CLOCK_MONOTONIC, 0, &to_timespec(wait), left) };
     if result == 0 {
         step::with(|step| step.pass(wait));
+    }
+    result
+}
+
+/// Only counts the threads that a step starts. They run in real time.
+#[unsafe(no_mangle)]
+unsafe extern "C" fn pthread_create(
+    thread: *mut pthread_t,
+    attributes: *const pthread_attr_t,
+    function: *const c_void,
+    argument: *mut c_void,
+) -> c_int {
+    // SAFETY: these are the caller's arguments.
+    let result = unsafe { real::pthread_create()(thread, attributes, function, argument) };
+    if result == 0 {
+        step::with(|step| step.started_threads += 1);
     }
     result
 }
@@ -161,12 +187,15 @@ unsafe fn futex(mut arguments: Arguments) -> c_long {
 
     let command = operation & libc::FUTEX_CMD_MASK;
     let has_deadline = command == libc::FUTEX_WAIT_BITSET;
-    let timeout = match command {
-        libc::FUTEX_WAIT | libc::FUTEX_WAIT_BITSET => ptr::with_exposed_provenance(arguments[TIMEOUT]),
-        _ => ptr::null(),
-    };
+    let is_wait = has_deadline || command == libc::FUTEX_WAIT;
+    let timeout = if is_wait { ptr::with_exposed_provenance(arguments[TIMEOUT]) } else { ptr::null() };
     // SAFETY: the time-out of these two commands is null or a time.
     let wait = unsafe { waiting_time(timeout, has_deadline.then_some(clock)) };
+
+    // SAFETY: these are the caller's arguments, of a wait.
+    if is_wait && let Some(result) = unsafe { schedule_futex(arguments, wait) } {
+        return result;
+    }
 
     let deadline = wait.filter(|_| has_deadline).map(|wait| to_timespec(real_time(id).saturating_add(wait)));
     if let Some(deadline) = &deadline {
@@ -176,12 +205,51 @@ unsafe fn futex(mut arguments: Arguments) -> c_long {
     // SAFETY: these are the caller's arguments, but for a deadline that lives until the call returns.
     let result = unsafe { real_syscall(libc::SYS_futex, arguments) };
     if let Some(wait) = wait
-        && result == -1
-        && io::Error::last_os_error().raw_os_error() == Some(libc::ETIMEDOUT)
+        && has_timed_out(result)
     {
         step::with(|step| step.pass(wait));
     }
     result
+}
+
+/// Returns whether this thread's scheduler has performed a sleep.
+fn schedule_sleep(time: Duration) -> bool {
+    ThreadWait { timeout: Some(time), is_woken_within: None }.schedule().is_some()
+}
+
+/// Returns the result of a wait in a step, if this thread's scheduler has performed it.
+///
+/// # Safety
+/// The arguments are valid for a wait of the system call `futex`.
+unsafe fn schedule_futex(
+    [word, operation, expected, ..]: Arguments,
+    timeout: Option<Duration>,
+) -> Option<c_long> {
+    step::with(|_| ())?;
+
+    let operation = libc::FUTEX_WAIT as usize | (operation & libc::FUTEX_PRIVATE_FLAG as usize);
+    let is_woken_within = |time| {
+        let time = to_timespec(time);
+        let arguments = [word, operation, expected, ptr::from_ref(&time).expose_provenance(), 0, 0];
+
+        // SAFETY: the word is the caller's, who is still waiting, and the time lives until the call returns.
+        !has_timed_out(unsafe { real_syscall(libc::SYS_futex, arguments) })
+    };
+
+    let wait = ThreadWait { timeout, is_woken_within: Some(&is_woken_within) };
+    if wait.schedule()? == WaitEnd::Woken {
+        return Some(0);
+    }
+
+    // SAFETY: it has no precondition.
+    let errno = unsafe { libc::__errno_location() };
+    // SAFETY: it lives as long as this thread.
+    unsafe { errno.write(libc::ETIMEDOUT) };
+    Some(-1)
+}
+
+fn has_timed_out(result: c_long) -> bool {
+    result == -1 && io::Error::last_os_error().raw_os_error() == Some(libc::ETIMEDOUT)
 }
 
 /// # Safety

@@ -97,13 +97,15 @@ impl AnyContext {
     }
 
     /// Polls a handler, and makes it a task if it is pending.
-    fn begin(&self, name: &'static str, mut handler: BoxFuture) {
+    fn begin(&self, name: &'static str, handler: BoxFuture) {
+        let mut handler = self.runtime().adopt(handler);
         if (&mut handler).now_or_never().is_none() {
             self.runtime().spawned.borrow_mut().push(self.task(name, handler));
         }
     }
 
     fn begin_later(&self, name: &'static str, handler: BoxFuture) {
+        let handler = self.runtime().adopt(handler);
         self.runtime().unbegun.borrow_mut().push_back(self.task(name, handler));
     }
 

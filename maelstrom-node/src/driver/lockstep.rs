@@ -26,6 +26,7 @@
 //! log TEXT                  a log line, as a JSON string
 //! blocked TIME HANDLER      a handler that blocked the node: the real time in ns, and its name as a JSON string
 //! failure TEXT              a bug that the engine caught, as a JSON string
+//! gap NAME                  a difference from tokio that the node has met, as a JSON string; unknown ones are ignored
 //! ended TEXT                the node has ended with an error, as a JSON string
 //! state TEXT                the node's state, as a JSON string, or `null` if it does not implement `Debug`
 //! fingerprint HASHES        both, as a JSON array, or `null`
@@ -53,6 +54,7 @@
 //! with the next command, which saves a switch to the program and back.
 //!
 //! It answers `jitter` only if `MAELSTROM_LOCKSTEP_JITTER` is set: then with each `uses`.
+//! It answers `gap` only if `MAELSTROM_LOCKSTEP_GAPS` is set.
 //! It answers `unrun` only if `MAELSTROM_LOCKSTEP_HANDLERS` is set: to `start`, and whenever the list has changed.
 //! It answers `status` only if `MAELSTROM_LOCKSTEP_STATUS` is set: with `changes` whenever the status has changed, and with
 //! `with-state` to the command `state`.
@@ -87,6 +89,8 @@ pub(super) const VARIABLE: &str = "MAELSTROM_LOCKSTEP";
 const OBSERVE_VARIABLE: &str = "MAELSTROM_LOCKSTEP_OBSERVE";
 /// The environment variable by which a simulation asks whether those have drawn jitter.
 const JITTER_VARIABLE: &str = "MAELSTROM_LOCKSTEP_JITTER";
+/// The environment variable that asks for the answer `gap`.
+const GAPS_VARIABLE: &str = "MAELSTROM_LOCKSTEP_GAPS";
 
 /// The environment variable by which a simulation offers to send `idle`.
 const IDLE_VARIABLE: &str = "MAELSTROM_LOCKSTEP_IDLE";
@@ -149,6 +153,7 @@ pub(super) fn drive(node: UnstartedNode, interception: Option<&Interception>, st
     let stopwatch = Stopwatch::new();
     let is_observed = env::var_os(OBSERVE_VARIABLE).is_some();
     let reports_jitter = env::var_os(JITTER_VARIABLE).is_some();
+    let reports_gaps = env::var_os(GAPS_VARIABLE).is_some();
     let when_status = env::var(STATUS_VARIABLE).unwrap_or_default();
     let mut status = (when_status == "changes").then(StatusWatch::default);
     loop {
@@ -230,6 +235,9 @@ pub(super) fn drive(node: UnstartedNode, interception: Option<&Interception>, st
             }
             unrun.write(&mut responses)?;
             engine.take_output(&mut output);
+            for gap in output.gaps.iter().filter(|_| reports_gaps) {
+                writeln!(responses, "gap {}", serde_json::to_string(gap)?)?;
+            }
             respond(&mut responses, &output, engine.outcome(), engine.deadline(), handled)?;
         } else {
             writeln!(responses, "ready -")?;

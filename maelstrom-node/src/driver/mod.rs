@@ -57,7 +57,8 @@ const DATA_VARIABLE: &str = "MAELSTROM_DATA";
 ///
 /// # Errors
 /// If `#[init]` or `#[shutdown]` fails, the input cannot be read, or the storage cannot be read or written, or is
-/// that of another node. Return the error from `main`, which prints it and exits with status 1.
+/// that of another node. Also if the node runs tokio, and this thread does so already.
+/// Return the error from `main`, which prints it and exits with status 1.
 pub fn run<N: Node>() -> Result<()>
 where
     N::Config: NoConfig,
@@ -111,6 +112,10 @@ fn run_any(node: UnstartedNode, interception: Option<&Interception>) -> Result<(
     logging::install_for_program(write_log_without_node);
     if std::env::var_os(lockstep::VARIABLE).is_some() {
         return lockstep::drive(node, interception, stdout);
+    }
+
+    if let Some(embedded) = node.messages.embedded_anywhere() {
+        (embedded.check_thread)().map_err(Error::not_supported)?;
     }
 
     let data = std::env::var_os(DATA_VARIABLE).filter(|path| !path.is_empty());

@@ -69,7 +69,7 @@ impl AnyEngine {
     pub fn new(node: UnstartedNode, mut options: EngineOptions) -> Self {
         let storage_owner = options.storage_owner.take();
         let embedding = Embedding::of(node.messages, options.seed);
-        let timers = Rc::new(Timers::new(Rc::new(Runtime::new(options))));
+        let timers = Rc::new(Timers::new(Rc::new(Runtime::new(options, node.messages.embedded_anywhere()))));
         let shared = Shared::of_node(&timers, node.messages);
         Self {
             executor: Executor::new(Arc::clone(&shared.runtime.waker)),
@@ -133,7 +133,10 @@ impl AnyEngine {
             return self.in_sandbox(now, |engine| engine.advance(now));
         }
         if self.is_outside_embedded() {
-            return self.in_embedded(None, |engine| engine.advance(now));
+            if self.busy_until().is_none_or(|until| until <= now) {
+                self.in_embedded(None, |engine| engine.advance(now));
+            }
+            return;
         }
         let _logging = Scope::enter(&self.shared.runtime);
         self.runtime().set_now(now);
@@ -201,6 +204,9 @@ impl AnyEngine {
     pub fn deadline(&self) -> Option<Duration> {
         if self.outcome.is_some() {
             return None;
+        }
+        if let Some(until) = self.busy_until() {
+            return Some(until);
         }
         if self.executor.is_ready() {
             return Some(self.runtime().now());

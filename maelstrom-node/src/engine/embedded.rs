@@ -4,26 +4,30 @@
 //! executors alternate until both wait.
 
 use std::{
+    collections::BTreeSet,
     panic::{AssertUnwindSafe, catch_unwind, resume_unwind},
     rc::Rc,
     sync::Arc,
     time::Duration,
 };
 
-use super::{Failure, Runtime, Waker, any_engine::AnyEngine, stable_hasher::hash};
-use crate::{logging::Scope, node::Node, part::Messages};
+use super::{Failure, Runtime, Waker, any_engine::AnyEngine, busy::Busy, gap::Gap, stable_hasher::hash};
+use crate::{logging::Scope, node::Node, part::Messages, task::BoxFuture};
 
-/// If there is still work after this many turns of a step, the next [`deadline`](AnyEngine::deadline) is now. So tasks that never
-/// wait do not block input.
+/// If there is still work after this many turns of a step, the next [`deadline`](AnyEngine::deadline) is now, or soon if the
+/// node is [`Busy`]. So tasks that never wait do not block input.
 const MAX_TURNS_PER_STEP: usize = 16;
 
 /// An async runtime that the engine drives.
 pub trait EmbeddedRuntime {
-    /// Calls `work` in the runtime's context, and then polls a bounded number of tasks. Returns whether any has run.
+    /// Calls `work` in the runtime's context, and then polls a bounded number of tasks. Returns how many have run.
     ///
     /// # Errors
     /// The first panic of a task.
-    fn turn(&mut self, work: &mut dyn FnMut()) -> Result<bool, Failure>;
+    fn turn(&mut self, work: &mut dyn FnMut()) -> Result<usize, Failure>;
+
+    /// Returns the gaps that a simulated node has met in the last turn.
+    fn take_gaps(&self) -> Vec<Gap>;
 
     /// Calls `work` in the runtime's context, and then drops all tasks.
     fn end(self: Box<Self>, work: &mut dyn FnMut());
@@ -40,8 +44,12 @@ pub trait EmbeddedRuntime {
 pub struct Embedded {
     /// The name of the runtime.
     pub name: &'static str,
+    /// Says why it can't run on this thread, if it can't.
+    pub check_thread: fn() -> Result<(), &'static str>,
     /// Starts it, with a seed and the host's waker.
     pub start: fn(u64, Waker) -> Box<dyn EmbeddedRuntime>,
+    /// Makes a future on the node's executor yield like one of the runtime's tasks.
+    pub adopt: fn(BoxFuture) -> BoxFuture,
 }
 
 /// The embedded runtime of an engine.
@@ -52,6 +60,8 @@ pub(super) struct Embedding {
     runtime: Option<Box<dyn EmbeddedRuntime>>,
     /// The engine's time at which a task has work.
     due: Option<Duration>,
+    busy: Busy,
+    reported: BTreeSet<Gap>,
     pub(super) is_simulated: bool,
 }
 
@@ -84,7 +94,15 @@ impl Embedding {
         let kind = messages.embedded_anywhere()?;
         let seed = hash(&(seed, kind.name));
 
-        Some(Box::new(Self { kind, seed, runtime: None, due: None, is_simulated: false }))
+        Some(Box::new(Self {
+            kind,
+            seed,
+            runtime: None,
+            due: None,
+            busy: Busy::default(),
+            reported: BTreeSet::new(),
+            is_simulated: false,
+        }))
     }
 
     pub(super) fn deadline(&self, now: Duration) -> Option<Duration> {
@@ -97,12 +115,20 @@ impl Embedding {
         let runtime = self.runtime.get_or_insert_with(start);
 
         let result = runtime.turn(work);
-        if !matches!(result, Ok(false)) {
+        if !matches!(result, Ok(0)) {
             engine.handler_returned(format_args!("a task of {}", self.kind.name));
         }
 
         self.due = runtime.idle_time().map(|time| engine.now().saturating_add(time));
-        result.map(drop)
+        let gaps = runtime.take_gaps();
+        self.report(engine, gaps);
+
+        result.map(|polls| self.busy.count_turn(polls, engine.polls.take()))
+    }
+
+    fn report(&mut self, engine: &Runtime, gaps: impl IntoIterator<Item = Gap>) {
+        let new_gaps = gaps.into_iter().filter(|gap| self.reported.insert(*gap));
+        engine.output.borrow_mut().gaps.extend(new_gaps);
     }
 }
 
@@ -111,6 +137,12 @@ impl AnyEngine {
     #[inline]
     pub(super) fn is_outside_embedded(&self) -> bool {
         self.embedding.is_some() && self.outcome.is_none()
+    }
+
+    /// Returns the time before which no timer fires, since the last step takes that long.
+    #[inline]
+    pub(super) fn busy_until(&self) -> Option<Duration> {
+        self.embedding.as_ref()?.busy.until
     }
 
     /// Performs a step in the embedded runtime. Meanwhile the engine has none, so `step` can be the method that calls this.
@@ -159,8 +191,14 @@ impl AnyEngine {
             let has_work =
                 self.executor.is_ready() || embedding.deadline(runtime.now()) == Some(runtime.now());
             if !has_work || self.outcome.is_some() {
-                break;
+                embedding.busy = Busy::default();
+                return;
             }
+        }
+
+        if embedding.is_simulated {
+            let gap = embedding.busy.end_step(runtime.now());
+            embedding.report(&runtime, gap);
         }
     }
 

@@ -144,7 +144,7 @@ impl AnyEngine {
         let hook = catch_unwind(AssertUnwindSafe(|| hook(self.state.as_deref_mut())));
         let (runtime, result) = (Rc::clone(&self.shared.runtime), TaskResult::<T>::default());
         let returned = Rc::clone(&result);
-        let mut task: BoxFuture = Box::pin(async move {
+        let task: BoxFuture = Box::pin(async move {
             let completed = match hook {
                 Ok(future) => AssertUnwindSafe(future).catch_unwind().await,
                 Err(panic) => Err(panic),
@@ -152,6 +152,7 @@ impl AnyEngine {
             let completed = completed.unwrap_or_else(|panic| Err(runtime.report_panic(doing, panic)));
             *returned.borrow_mut() = Some(completed);
         });
+        let mut task = self.runtime().adopt(task);
         if self.shared.place.lend(&mut self.state, || (&mut task).now_or_never()).is_none() {
             let task = HandlerTask::new(&self.shared.runtime, name, task);
             self.executor.spawn(task.left_future());

@@ -6,18 +6,21 @@
 // `Engine` only restores the types of a node: `any_engine.rs` is the state machine itself.
 // `interception.rs` runs the steps of a node through an `Interceptor`, and `observation.rs` tells the model checker what they
 // have used. `status.rs` asks a node for its status. `coverage.rs` lists the handlers that a node declares.
-// `links.rs` sends and receives reliable messages. `embedded.rs` drives tokio within a node.
+// `links.rs` sends and receives reliable messages. `embedded.rs` drives tokio within a node, with `busy.rs`, `gap.rs` and
+// `tokio_advice.rs`.
 // `inspection.rs` serves the models and clients of tests.
 
 #[allow(missing_docs, reason = "its methods are documented with those of `Engine`")]
 pub(crate) mod any_engine;
 mod backlog;
+mod busy;
 pub(crate) mod cluster_startup;
 mod coverage;
 mod debug_text;
 pub(crate) mod embedded;
 pub(crate) mod event_fields;
 mod fingerprint;
+pub(crate) mod gap;
 mod input;
 pub(crate) mod inspection;
 pub(crate) mod interception;
@@ -31,6 +34,7 @@ mod stable_hasher;
 mod status;
 mod stopwatch;
 mod tasks;
+mod tokio_advice;
 
 use std::{fmt, marker::PhantomData, time::Duration};
 

@@ -2,6 +2,7 @@
 
 use std::{any::Any, collections::BTreeMap, fmt, ops::Range, time::Duration};
 
+use super::gap::Gap;
 use crate::{
     storage::Batch,
     wire::{NodeId, write_json, write_string},
@@ -26,6 +27,9 @@ pub struct Output {
     pub logs: Vec<LogLine>,
     /// Bugs in the node that the engine caught.
     pub failures: Vec<Failure>,
+    /// The differences from tokio that a simulated node has met for the first time.
+    #[doc(hidden)]
+    pub gaps: Vec<Gap>,
     /// The errors of stored values that were not read as another type either, by their places. They become log lines.
     pub(crate) failed_reads: BTreeMap<String, String>,
 }
@@ -102,6 +106,7 @@ impl Output {
         self.lines.shrink_to(MAX_KEPT_BYTES / 64);
         self.logs.clear();
         self.failures.clear();
+        self.gaps.clear();
     }
 
     /// Returns the messages with their receivers, without newlines.

@@ -18,11 +18,13 @@ use super::{
     EngineOptions, Failure, LogLine, Output, UnrunHandlers,
     backlog::Backlog,
     cluster_startup::ClusterStartup,
+    embedded::Embedded,
     fingerprint::Fingerprints,
     inspection::Circumstance,
     links::Links,
     options::{HandlerObserver, LogSink, Waker},
     output::{Ids, MAX_KEPT_BYTES, complete_body},
+    tokio_advice,
 };
 use crate::{
     client::PendingCalls,
@@ -30,7 +32,7 @@ use crate::{
     error::Error,
     limits::MAX_WARNINGS_PER_S,
     storage::{Snapshot, Storage},
-    task::{HandlerTask, Sleepers},
+    task::{BoxFuture, HandlerTask, Sleepers},
     wire::{NodeId, write_json},
 };
 
@@ -88,6 +90,7 @@ pub(crate) struct Runtime {
     fingerprints: Option<Rc<Fingerprints>>,
     /// Only the engines of a randomized search have them.
     pub(crate) unrun_handlers: Option<UnrunHandlers>,
+    embedded: Option<&'static Embedded>,
 }
 
 /// Appends the text of a payload. Only this is compiled for each type of payload.
@@ -102,8 +105,9 @@ pub(crate) struct Identity {
 }
 
 impl Runtime {
-    pub(super) fn new(options: EngineOptions) -> Self {
+    pub(super) fn new(options: EngineOptions, embedded: Option<&'static Embedded>) -> Self {
         Self {
+            embedded,
             identity: OnceCell::new(),
             now: Cell::new(Duration::ZERO),
             unix_epoch: Cell::new(options.unix_epoch),
@@ -140,6 +144,15 @@ impl Runtime {
             fingerprints: options.fingerprints.map(|are_replies_duplicated| {
                 Rc::new(Fingerprints::new(are_replies_duplicated, options.seed))
             }),
+        }
+    }
+
+    /// Prepares the future of a handler or a task for its first poll.
+    #[inline]
+    pub(crate) fn adopt(&self, future: BoxFuture) -> BoxFuture {
+        match self.embedded {
+            Some(embedded) => (embedded.adopt)(future),
+            None => future,
         }
     }
 
@@ -450,7 +463,11 @@ impl Runtime {
         self.report(Failure { doing: doing.to_owned(), text, panic: Some(panic) })
     }
 
-    pub(super) fn report(&self, failure: Failure) -> Error {
+    pub(super) fn report(&self, mut failure: Failure) -> Error {
+        if let Some(advice) = tokio_advice::for_panic(&failure.text, self.embedded.is_some()) {
+            failure.text = format!("{}; {advice}", failure.text.trim_end_matches('.'));
+        }
+
         self.log(&failure);
         let error = Error::crash(&failure);
         self.output.borrow_mut().failures.push(failure);

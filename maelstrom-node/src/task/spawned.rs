@@ -149,7 +149,7 @@ impl<T> fmt::Debug for Task<T> {
 
 /// Queues a task for the executor.
 pub(crate) fn queue(runtime: &Rc<Runtime>, task: impl Future<Output = ()> + 'static) {
-    let task = HandlerTask::new(runtime, "ctx.spawn", Box::pin(task));
+    let task = HandlerTask::new(runtime, "ctx.spawn", runtime.adopt(Box::pin(task)));
     runtime.spawned.borrow_mut().push(task);
 }
 

@@ -121,6 +121,7 @@ fn a_run_with_an_awaited_panic_repeats() {
 fn a_task_that_never_waits_is_a_livelock() {
     let problems = problems_of(Script::Spin);
     assert!(problems[0].starts_with("livelock: n0"), "{problems:?}");
+    assert!(problems[0].contains("`yield_now`") && problems[0].contains("tokio.md"), "{problems:?}");
 }
 
 fn a_socket_is_refused() {

@@ -15,7 +15,7 @@ pub(crate) fn trials() -> Vec<test_support::Trial> {
 }
 
 /// `.ci/soak` sets it.
-fn cases() -> u64 {
+pub(crate) fn cases() -> u64 {
     std::env::var("JOBS").map_or(200, |jobs| jobs.parse().unwrap())
 }
 

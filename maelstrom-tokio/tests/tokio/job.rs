@@ -27,6 +27,8 @@ pub(crate) enum Job {
     Ticks(u32),
     /// A sleep on the node's own executor.
     NodeSleep(u32),
+    /// A sleep in `spawn_blocking`.
+    BlockingSleep(u32),
     Yield,
     /// An unbiased `select!` among branches that are all ready.
     Choose,
@@ -83,7 +85,7 @@ pub(crate) fn workers() -> Simulation<Worker> {
 impl Job {
     pub(crate) fn draw(random: &mut fastrand::Rng, depth: u32) -> Self {
         let units = random.u32(1..4);
-        let kind = if depth == 0 { random.u8(..8) } else { random.u8(6..14) };
+        let kind = if depth == 0 { random.u8(..9) } else { random.u8(6..15) };
         let mut child = || Self::draw(random, depth - 1);
 
         match kind {
@@ -95,7 +97,8 @@ impl Job {
             5 => Self::Wake,
             6 => Self::Choose,
             7 => Self::Blocking,
-            8 | 9 => Self::Sequence(vec![child(), child()]),
+            8 => Self::BlockingSleep(units),
+            9 | 13 => Self::Sequence(vec![child(), child()]),
             10 => Self::Spawned(vec![child(), child(), child()]),
             11 => Self::Locked(vec![child(), child()]),
             12 => Self::Timeout(units, Box::new(child())),
@@ -105,7 +108,9 @@ impl Job {
 
     pub(crate) fn units(&self) -> u32 {
         match self {
-            Self::Sleep(units) | Self::Ticks(units) | Self::NodeSleep(units) => *units,
+            Self::Sleep(units) | Self::Ticks(units) | Self::NodeSleep(units) | Self::BlockingSleep(units) => {
+                *units
+            }
             Self::Sequence(jobs) | Self::Locked(jobs) => jobs.iter().map(Self::units).sum(),
             Self::Spawned(jobs) => jobs.iter().map(Self::units).max().unwrap(),
             Self::Timeout(units, job) => job.units().min(*units),
@@ -141,6 +146,9 @@ fn run(node: Remote<Worker>, job: Job) -> Pin<Box<dyn Future<Output = Vec<String
                 }
             }
             Job::NodeSleep(units) => node.call(|ctx| ctx.sleep(units * UNIT)).await,
+            Job::BlockingSleep(units) => {
+                spawn_blocking(move || std::thread::sleep(units * UNIT)).await.unwrap();
+            }
             Job::Yield => yield_now().await,
             Job::Choose => seen.push(choose().await),
             Job::Wake => seen.push(wake().await),

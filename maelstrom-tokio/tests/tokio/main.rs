@@ -2,10 +2,13 @@
 
 #![allow(clippy::unwrap_used)]
 
+mod differential;
 mod failures;
 mod faults;
 mod generated;
+mod hosted;
 mod job;
+mod mistakes;
 mod processes;
 mod refusals;
 mod released;
@@ -20,6 +23,9 @@ fn main() {
 
     let subjects = [
         generated::trials,
+        differential::trials,
+        mistakes::trials,
+        hosted::trials,
         failures::trials,
         faults::trials,
         remotes::trials,

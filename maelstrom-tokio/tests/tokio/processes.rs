@@ -22,6 +22,7 @@ use crate::{
     failures::{Script, Scripted},
     generated,
     job::{Job, Worker, workers},
+    mistakes::{self, Deed, Doer},
     refusals::Waiting,
 };
 
@@ -31,6 +32,9 @@ pub(crate) fn trials() -> Vec<test_support::Trial> {
         a_panic_is_printed_once_and_not_by_reruns,
         a_panic_is_seen_after_the_program_has_set_a_hook,
         a_program_in_lock_step_reports_a_panic_once,
+        a_program_in_lock_step_reports_its_gaps,
+        a_passing_test_prints_the_gap_of_any_seed_once,
+        run_refuses_a_task_of_another_runtime_but_not_its_closure,
         a_program_in_lock_step_needs_interception,
         the_model_checker_gives_no_verdict_on_a_program,
         a_program_in_real_time_runs_timers_and_closures,
@@ -49,6 +53,12 @@ pub(crate) fn play(role: &str) {
         "worker" => maelstrom_deterministic::run::<Worker>(),
         "waiting" => maelstrom_deterministic::run::<Waiting>(),
         "panicking" => maelstrom_deterministic::run_with::<Scripted>(Script::Panic),
+        "polling" => maelstrom_deterministic::run_with::<Doer>((Deed::PollForSleep, false)),
+        "seldom-reading" => return mistakes::seldom_reading().seeds(0..20).run().assert_valid(),
+        "in-main" => within_tokio(async { maelstrom_deterministic::run::<Worker>() }),
+        "in-closure" => {
+            within_tokio(async { tokio::task::spawn_blocking(maelstrom::run::<Worker>).await.unwrap() })
+        }
         "not-intercepted" => maelstrom::run::<Worker>(),
         _ => panic!("there is no role {role}"),
     };
@@ -57,6 +67,11 @@ pub(crate) fn play(role: &str) {
         eprintln!("ended: {error}");
         std::process::exit(1);
     }
+}
+
+#[tokio::main(worker_threads = 1)]
+async fn within_tokio(main: impl Future<Output = maelstrom::Result<()>>) -> maelstrom::Result<()> {
+    main.await
 }
 
 fn start(role: &str) -> Child {
@@ -140,6 +155,33 @@ fn a_program_in_lock_step_reports_a_panic_once() {
 
     assert_eq!(problems.len(), 1, "{problems:?}");
     assert!(problems[0].text.contains("panicked while running a task of tokio"), "{problems:?}");
+}
+
+fn a_program_in_lock_step_reports_its_gaps() {
+    let run = in_lock_step("polling").unwrap();
+
+    assert_eq!(run.verdict(), Verdict::Valid);
+    assert!(mistakes::gaps_in(&run.warnings)[0].contains("`yield_now`"), "{:?}", run.warnings);
+}
+
+fn a_passing_test_prints_the_gap_of_any_seed_once() {
+    let output = start("seldom-reading").wait_with_output().unwrap();
+    let stderr = String::from_utf8(output.stderr).unwrap();
+
+    assert!(output.status.success(), "{stderr}");
+    assert_eq!(stderr.matches("a node uses `tokio::fs`").count(), 1, "{stderr}");
+}
+
+fn run_refuses_a_task_of_another_runtime_but_not_its_closure() {
+    let output = start("in-main").wait_with_output().unwrap();
+    let stderr = String::from_utf8(output.stderr).unwrap();
+
+    assert_eq!((output.status.code(), stderr.lines().count()), (Some(1), 1), "{stderr}");
+    assert!(stderr.contains("remove `#[tokio::main]`") && stderr.contains("tokio.md"), "{stderr}");
+
+    let mut program = start("in-closure");
+    assert!(request(&mut program, &[INIT])[0].contains("init_ok"));
+    assert!(program.wait().unwrap().success());
 }
 
 fn a_program_in_lock_step_needs_interception() {

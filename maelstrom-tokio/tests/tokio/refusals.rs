@@ -50,7 +50,7 @@ impl Waiting {
     }
 }
 
-fn panic_of<T>(work: impl FnOnce() -> T) -> String {
+pub(crate) fn panic_of<T>(work: impl FnOnce() -> T) -> String {
     let Err(panic) = catch_unwind(AssertUnwindSafe(work)) else { panic!("it was not refused") };
     *panic.downcast().unwrap()
 }

@@ -2,6 +2,7 @@
 
 use std::{
     cmp::Reverse,
+    collections::BTreeMap,
     fmt,
     panic::{AssertUnwindSafe, Location},
     path::PathBuf,
@@ -51,6 +52,8 @@ pub struct Report {
     failure: Option<(RunRecord, Transcript)>,
     /// The warnings of the first run that has any to print, with its seed.
     warnings: Option<(u64, Vec<String>)>,
+    /// The gaps of all runs, each with the first seed that has it.
+    gaps: BTreeMap<String, u64>,
     /// The properties that have to hold in one of the runs.
     sometimes: Vec<String>,
     searched: Option<Searched>,
@@ -99,6 +102,11 @@ impl Report {
                 .iter()
                 .map(|run| (run.seed, other_warnings(run, &unused_faults, has_all_operations)))
                 .find(|(_, texts)| !texts.is_empty()),
+            gaps: runs
+                .iter()
+                .rev()
+                .flat_map(|run| run.gaps().map(|gap| (gap.text.clone(), run.seed)))
+                .collect(),
             bytes: MessageBytes::sum(runs.iter().filter_map(RunRecord::bytes)),
             runs: runs.into_iter().map(Run::from).collect(),
             sometimes: test.sometimes_properties(),
@@ -191,6 +199,10 @@ assert_eq!(report.bytes().by_type()[0].name, \"gossip\");
             for warning in warnings {
                 eprintln!("warning, with seed {seed}: {}", harmless(warning));
             }
+        }
+        // Before the diagnosis, which takes long for a node that never waits.
+        for (gap, seed) in &self.gaps {
+            warn_visibly(*seed, gap);
         }
         if let Some((run, transcript)) = self.failure.as_ref().filter(|_| !is_accepted) {
             panic!("{}", harmless(&self.describe_failure(run, transcript, caller)));
@@ -382,10 +394,10 @@ assert_eq!(report.bytes().by_type()[0].name, \"gossip\");
     }
 }
 
-/// Returns the warnings of a run, except that it does not repeat, which is shown at once, and those that its failure names.
+/// Returns the warnings of a run, except that it does not repeat, which is shown at once, its gaps, and those that its failure names.
 fn other_warnings(run: &RunRecord, unused_faults: &UnusedFaults, has_all_operations: bool) -> Vec<String> {
     let others = run.warnings.iter().filter(|warning| match warning.kind {
-        WarningKind::DoesNotRepeat => false,
+        WarningKind::DoesNotRepeat | WarningKind::Gap => false,
         WarningKind::UnseenError => run.verdict() == Verdict::Valid,
         _ => unused_faults.confirm(warning),
     });
@@ -400,10 +412,10 @@ pub(super) fn failure_rank(run: &RunRecord) -> Option<FailureRank> {
     (run.verdict() != Verdict::Valid).then(|| (Reverse(run.verdict()), run.seed))
 }
 
-/// Returns the lines that name the errors within nodes.
+/// Returns the lines that name the errors within nodes, and what was not simulated.
 fn unseen_errors(run: &RunRecord) -> impl Iterator<Item = String> {
     let errors = run.warnings.iter().filter(|warning| warning.kind == WarningKind::UnseenError);
-    errors.map(|error| format!("  {}", error.text.replace('\n', "\n      ")))
+    errors.chain(run.gaps()).map(|error| format!("  {}", error.text.replace('\n', "\n      ")))
 }
 
 /// Writes a warning that also shows in a passing test, whose output is captured.

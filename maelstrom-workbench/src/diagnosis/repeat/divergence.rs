@@ -11,9 +11,10 @@ use crate::{
 };
 
 const CAUSES: &str = "the order of a `HashMap` or `HashSet`, `Instant` and `SystemTime`, random generators such as \
-     `rand::rng()`, addresses, threads, and statics or thread-locals that outlive a run";
-const CRATE: &str = "the crate `maelstrom-deterministic`, which makes hash orders, clocks and `rand` follow the seed, also in \
-     dependencies, but not statics such as the generator of `futures::select!` (docs/guide/determinism.md)";
+     `rand::rng()`, addresses, files, threads, and statics or thread-locals that outlive a run";
+const CRATE: &str = "the crate `maelstrom-deterministic`, if you don't yet. It makes hash orders, clocks and `rand` follow the \
+     seed, also in dependencies, but not files, threads, or statics such as the generator of `futures::select!` \
+     (docs/guide/determinism.md)";
 
 /// The maximum length of a quotation, in characters.
 const MAX_CHARS: usize = 200;

@@ -120,6 +120,11 @@ pub struct NodeState {
 }
 
 impl RunRecord {
+    /// Returns its warnings of what was not simulated.
+    pub(crate) fn gaps(&self) -> impl Iterator<Item = &Warning> {
+        self.warnings.iter().filter(|warning| warning.kind == WarningKind::Gap)
+    }
+
     /// A run that has not begun, with the nodes, the clients and the seed of a schedule.
     pub(crate) fn new(schedule: Schedule) -> Self {
         Self::of_history(History::new(), schedule, Duration::ZERO)

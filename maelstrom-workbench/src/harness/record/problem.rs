@@ -111,6 +111,8 @@ pub enum WarningKind {
     EarlyMessage,
     /// An error within a node, which a failure is to name.
     UnseenError,
+    /// A node has done what is not simulated, so any verdict may be wrong. A failure is to name that, too.
+    Gap,
     /// A fault that the test asked for had no effect. Of several runs, that is worth showing only if it holds for all.
     UnusedFault,
     /// A property had nothing to check. The same goes for that.

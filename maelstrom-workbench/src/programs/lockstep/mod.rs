@@ -235,6 +235,7 @@ impl LockstepProcess {
         let (seed, run, fingerprints) = match mode {
             Mode::Timed(run) => {
                 program.env("MAELSTROM_LOCKSTEP_IDLE", "1");
+                program.env("MAELSTROM_LOCKSTEP_GAPS", "1");
                 if run.is_for_report {
                     program.env(STATUS_VARIABLE, "changes");
                 }
@@ -375,6 +376,7 @@ impl LockstepProcess {
                 self.output.lines.push(OutputLine { dest: dest.into(), range, handled: self.handled });
             }
             "version" => Format::Lockstep.check(rest.trim())?,
+            "gap" => self.output.gaps.extend(serde_json::from_str::<maelstrom::__private::Gap>(rest).ok()),
             "idles" => self.can_idle = true,
             "handled" => self.handled = number_or_dash(rest).ok().ok_or_else(unknown)?,
             "write" => self.output.writes = parse_batch(rest)?.ok_or_else(unknown)?,

@@ -2,6 +2,7 @@
 
 mod deadlines;
 mod disk;
+mod gaps;
 mod node;
 mod prefix;
 mod properties;
@@ -475,6 +476,9 @@ impl<'h> Host<'h> {
         }
         if !self.output.failures.is_empty() {
             self.report_failures(node);
+        }
+        if !self.output.gaps.is_empty() {
+            self.report_gaps(node);
         }
         self.observe_step(node, &input);
         if let Some(past) = &mut self.nodes[node].past {

@@ -83,6 +83,8 @@ struct Findings {
     is_interrupted: bool,
     /// Of the valid runs with the options as given.
     unused_faults: UnusedFaults,
+    /// Those of all runs, since each may have hidden a failure.
+    gaps: BTreeSet<Warning>,
     /// The run to return, with its number.
     best: Option<(Rank, u64, Attempt)>,
 }
@@ -129,6 +131,7 @@ impl Findings {
             _ => Rank::Failure,
         };
 
+        self.gaps.extend(run.iter().flat_map(|(run, _)| run.gaps().cloned()));
         if let Some(excuse) = excuse {
             self.coverage.add_excused(excuse.expectation);
         }
@@ -156,7 +159,7 @@ impl Findings {
     }
 
     fn conclude(self, rounds: &Rounds<'_>) -> io::Result<Found> {
-        let Self { mut runs, coverage, undecided, unused_faults, best, .. } = self;
+        let Self { mut runs, coverage, undecided, unused_faults, gaps, best, .. } = self;
         let (rank, number, run) = best.ok_or(io::ErrorKind::Interrupted)?;
         let (mut run, transcript) = run?;
         run.warnings.retain(|warning| unused_faults.confirm(warning));
@@ -173,6 +176,8 @@ impl Findings {
         }
         if rank != Rank::Failure {
             run.warnings.extend(coverage.excused().map(Warning::remark));
+            run.warnings.retain(|warning| !gaps.contains(warning));
+            run.warnings.extend(gaps);
             run.reached = coverage.reached();
         }
         if matches!(rank, Rank::Failure | Rank::Doubtful | Rank::Undecided) {
@@ -208,6 +213,7 @@ pub fn find(
     let start = AwakeInstant::now();
     let rounds = Rounds::new(config, &search.survives);
     let findings = Mutex::new(Findings {
+        gaps: BTreeSet::new(),
         runs: 0,
         coverage: Coverage::new(&rounds),
         progress: ProgressLines::new(start),

@@ -1,0 +1,45 @@
+//! The virtual time that an embedded runtime takes if it never waits. Without it, a task that polls for the end of a sleep
+//! would stop the clock.
+
+use std::time::Duration;
+
+use super::gap::Gap;
+
+/// Estimates, for a build without optimization.
+const TURN_TIME: Duration = Duration::from_micros(10);
+const TASK_POLL_TIME: Duration = Duration::from_micros(2);
+const HANDLER_POLL_TIME: Duration = Duration::from_micros(10);
+/// This much work in a row takes no time, like any other step.
+const FREE_TIME: Duration = Duration::from_millis(5);
+/// More is a livelock.
+pub(super) const MAX_TIME: Duration = Duration::from_secs(1);
+
+/// The work of a runtime since it last waited.
+#[derive(Default)]
+pub(super) struct Busy {
+    of_step: Duration,
+    total: Duration,
+    /// The engine's time at which it goes on, if its last step takes any.
+    pub(super) until: Option<Duration>,
+}
+
+impl Busy {
+    pub(super) fn count_turn(&mut self, task_polls: usize, handler_polls: usize) {
+        let times = |polls| u32::try_from(polls).unwrap_or(u32::MAX);
+        self.of_step +=
+            TURN_TIME + TASK_POLL_TIME * times(task_polls) + HANDLER_POLL_TIME * times(handler_polls);
+    }
+
+    /// Ends a step that has left work to do.
+    pub(super) fn end_step(&mut self, now: Duration) -> Option<Gap> {
+        let time = std::mem::take(&mut self.of_step);
+        self.total += time;
+
+        if self.total <= FREE_TIME {
+            return None;
+        }
+
+        self.until = Some(now.saturating_add(time));
+        Some(if self.total.saturating_sub(FREE_TIME) > MAX_TIME { Gap::Livelock } else { Gap::Busy })
+    }
+}

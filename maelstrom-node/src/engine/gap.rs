@@ -1,0 +1,57 @@
+//! What a simulation can't do as tokio would. Its host prints that with the verdict.
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+use super::{busy::MAX_TIME, tokio_advice::GUIDE};
+
+/// A difference from tokio that a simulated node has met. Its `Display` continues a sentence about the node.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Gap {
+    /// Its tasks have taken so many turns without waiting that those take virtual time.
+    Busy,
+    /// They don't seem to stop. This ends the run.
+    Livelock,
+    /// It has used `tokio::fs`.
+    Files,
+    /// It has started a thread outside tokio's pool.
+    Thread,
+    /// A closure of `spawn_blocking` has spent time without sleeping.
+    SpinningClosure,
+    /// A closure had to wait for a thread of the pool.
+    FullPool,
+}
+
+impl fmt::Display for Gap {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let text = match self {
+            Self::Busy => {
+                "runs tasks or handlers for long without waiting, as in a loop around `yield_now`. The time that \
+                 this takes is an estimate, so time-outs may fire at other points than in a program"
+            }
+            Self::Livelock => &format!(
+                "has run tasks or handlers for {MAX_TIME:?} without waiting, as in a loop around `yield_now` or on a \
+                 closed channel: let the loop wait for a timer, a message or a `Notify`"
+            ),
+            Self::Files => {
+                "uses `tokio::fs`, but files are not simulated. All nodes and runs share them, and a kill loses no \
+                 write: use `ctx.storage()`"
+            }
+            Self::Thread => {
+                "starts a thread, which runs in real time. Virtual time does not wait for it, so a task may get its \
+                 result late or never: use `spawn_blocking`"
+            }
+            Self::SpinningClosure => {
+                "keeps reading the clock in a closure of `spawn_blocking`. No task runs and no time-out fires \
+                 meanwhile: wait with `thread::sleep`"
+            }
+            Self::FullPool => {
+                "has more waiting closures of `spawn_blocking` than a simulation has threads for, so some begin \
+                 later than in a program"
+            }
+        };
+        write!(f, "{text} ({GUIDE})")
+    }
+}

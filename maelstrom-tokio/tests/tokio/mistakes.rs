@@ -1,0 +1,211 @@
+//! What does not work as in tokio is named, with the guide. The panics are those of the real tokio.
+
+use std::{
+    thread,
+    time::{Duration, Instant},
+};
+
+use maelstrom_deterministic::ClocksAndEntropy;
+use maelstrom_workbench::{Simulation, checker::Verdict, workload::Echo};
+use tokio::{
+    runtime::Handle,
+    sync::oneshot,
+    task::{self, spawn_blocking},
+    time::sleep,
+};
+
+use crate::refusals::panic_of;
+
+pub(crate) fn trials() -> Vec<test_support::Trial> {
+    test_support::trials![
+        a_panic_of_tokio_names_its_cause_in_handlers_and_tasks,
+        the_missing_option_is_named,
+        a_valid_run_warns_of_its_gap_and_of_no_other,
+        a_search_warns_of_the_gap_of_any_run,
+        a_failure_names_the_gap,
+    ]
+}
+
+const GUIDE: &str = "(docs/guide/tokio.md)";
+const MOMENT: Duration = Duration::from_millis(5);
+
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Deed {
+    Listen,
+    AwaitSignal,
+    RunChild,
+    SpawnLocal,
+    BlockOn,
+    BlockingRecv,
+    BlockInPlace,
+    Sleep,
+    Spawn,
+    SleepInClosures(u8),
+    SpinInClosure,
+    ReadFile,
+    JoinThread,
+    JoinThreadInClosure,
+    AwaitSilentThread,
+    PollForSleep,
+}
+
+impl Deed {
+    async fn perform(self) {
+        match self {
+            Self::Listen => drop(tokio::net::UdpSocket::bind("127.0.0.1:0").await),
+            Self::AwaitSignal => drop(tokio::signal::ctrl_c().await),
+            Self::RunChild => drop(tokio::process::Command::new("true").status().await),
+            Self::SpawnLocal => drop(task::spawn_local(async {})),
+            Self::BlockOn => Handle::current().block_on(async {}),
+            Self::BlockingRecv => drop(oneshot::channel::<()>().1.blocking_recv()),
+            Self::BlockInPlace => task::block_in_place(|| ()),
+            Self::Sleep => sleep(MOMENT).await,
+            Self::Spawn => drop(tokio::spawn(async {})),
+            Self::SleepInClosures(count) => {
+                let mut closures = task::JoinSet::new();
+                for _ in 0..count {
+                    closures.spawn_blocking(|| thread::sleep(MOMENT));
+                }
+                closures.join_all().await;
+            }
+            Self::SpinInClosure => {
+                let start = Instant::now();
+                spawn_blocking(move || while start.elapsed() < MOMENT {}).await.unwrap();
+            }
+            Self::ReadFile => drop(tokio::fs::read("Cargo.toml").await),
+            Self::JoinThread => thread::spawn(|| ()).join().unwrap(),
+            Self::JoinThreadInClosure => {
+                spawn_blocking(|| thread::spawn(|| ()).join().unwrap()).await.unwrap();
+            }
+            Self::AwaitSilentThread => {
+                let (sender, receiver) = oneshot::channel::<()>();
+                let _unsent = thread::spawn(|| sender);
+                receiver.await.unwrap();
+            }
+            Self::PollForSleep => {
+                let sleeper = tokio::spawn(sleep(MOMENT));
+                while !sleeper.is_finished() {
+                    task::yield_now().await;
+                }
+            }
+        }
+    }
+}
+
+#[derive(Debug)]
+pub(crate) struct Doer {
+    deed: Deed,
+    is_in_task: bool,
+}
+
+#[maelstrom::node(tokio)]
+impl Doer {
+    #[init]
+    fn new(config: (Deed, bool)) -> Self {
+        Self { deed: config.0, is_in_task: config.1 }
+    }
+
+    #[rpc(reply(echo))]
+    async fn echo(&self, echo: String) -> String {
+        if self.is_in_task {
+            tokio::spawn(self.deed.perform()).await.unwrap();
+        } else {
+            self.deed.perform().await;
+        }
+        echo
+    }
+}
+
+#[derive(Debug)]
+struct Forgetful(Deed);
+
+#[maelstrom::node]
+impl Forgetful {
+    #[init]
+    fn new(deed: Deed) -> Self {
+        Self(deed)
+    }
+
+    #[rpc(reply(echo))]
+    async fn echo(&self, echo: String) -> String {
+        self.0.perform().await;
+        echo
+    }
+}
+
+fn doer(deed: Deed, is_in_task: bool) -> Simulation<Doer> {
+    let simulation = Simulation::<Doer>::new(Echo).config(move |_| (deed, is_in_task));
+    simulation.intercept(ClocksAndEntropy).nodes(1).time_limit(Duration::from_secs(1))
+}
+
+pub(crate) fn gaps_in(warnings: &[String]) -> Vec<&String> {
+    warnings.iter().filter(|warning| warning.ends_with(GUIDE)).collect()
+}
+
+fn a_panic_of_tokio_names_its_cause_in_handlers_and_tasks() {
+    for (deed, cause) in [
+        (Deed::Listen, "no sockets"),
+        (Deed::AwaitSignal, "signals"),
+        (Deed::RunChild, "child processes"),
+        (Deed::SpawnLocal, "`ctx.spawn`"),
+        (Deed::BlockOn, "must not block"),
+        (Deed::BlockingRecv, "must not block"),
+        (Deed::BlockInPlace, "must not block"),
+    ] {
+        for is_in_task in [false, true] {
+            let text = doer(deed, is_in_task).run_seed(0).problems.remove(0).text;
+            assert!(text.contains(cause) && text.ends_with(GUIDE), "{deed:?}: {text}");
+        }
+    }
+}
+
+fn the_missing_option_is_named() {
+    for deed in [Deed::Sleep, Deed::Spawn, Deed::SleepInClosures(1), Deed::ReadFile, Deed::Listen] {
+        let simulation = Simulation::<Forgetful>::new(Echo).config(move |_| deed);
+
+        let text = simulation.time_limit(Duration::from_secs(1)).run_seed(0).problems.remove(0).text;
+        assert!(text.ends_with(&format!("`#[maelstrom::node(tokio)]` {GUIDE}")), "{deed:?}: {text}");
+    }
+}
+
+fn a_valid_run_warns_of_its_gap_and_of_no_other() {
+    for (deed, gap) in [
+        (Deed::Sleep, None),
+        (Deed::SleepInClosures(64), None),
+        (Deed::SleepInClosures(65), Some("a node has more waiting closures")),
+        (Deed::SpinInClosure, Some("a node keeps reading the clock")),
+        (Deed::ReadFile, Some("a node uses `tokio::fs`")),
+        (Deed::JoinThread, Some("a node starts a thread")),
+        (Deed::JoinThreadInClosure, Some("a node starts a thread")),
+        (Deed::PollForSleep, Some("a node runs tasks or handlers for long without waiting")),
+    ] {
+        for is_in_task in [false, true] {
+            let run = doer(deed, is_in_task).run_seed(0);
+            let gaps = gaps_in(&run.warnings);
+
+            assert_eq!(run.verdict(), Verdict::Valid, "{deed:?}: {:?}", run.problems);
+            assert_eq!(gaps.len(), usize::from(gap.is_some()), "{deed:?}: {gaps:?}");
+            assert!(gap.is_none_or(|gap| gaps[0].starts_with(gap)), "{deed:?}: {gaps:?}");
+        }
+    }
+}
+
+/// Only some of its seeds read a file, and the first does not.
+pub(crate) fn seldom_reading() -> Simulation<Doer> {
+    let deed = || if fastrand::u8(..4) == 1 { Deed::ReadFile } else { Deed::Sleep };
+    let simulation = doer(Deed::Sleep, false).config(move |_| (deed(), false));
+
+    assert!(gaps_in(&simulation.run_seed(0).warnings).is_empty());
+    simulation
+}
+
+fn a_search_warns_of_the_gap_of_any_run() {
+    assert_eq!(gaps_in(&seldom_reading().find(20).runs()[0].warnings).len(), 1);
+}
+
+fn a_failure_names_the_gap() {
+    let report = doer(Deed::AwaitSilentThread, false).diagnosis_time(Duration::ZERO).run();
+
+    let failure = panic_of(|| report.assert_valid());
+    assert!(failure.contains("a node starts a thread") && failure.contains(GUIDE), "{failure}");
+}

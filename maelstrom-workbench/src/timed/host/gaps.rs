@@ -1,0 +1,21 @@
+//! The differences from tokio that the nodes of a run have met.
+
+use maelstrom::__private::Gap;
+
+use super::Host;
+use crate::harness::record::{Limit, ProblemKind, WarningKind};
+
+impl Host<'_> {
+    /// Reports the gaps in a node's output. A run has one warning of each, however many nodes meet it.
+    #[cold]
+    pub(super) fn report_gaps(&mut self, node: usize) {
+        for gap in self.output.gaps.drain(..) {
+            if gap == Gap::Livelock {
+                let text = format!("livelock: {} {gap}", self.names[node]);
+                self.cluster.give_up(ProblemKind::Limit(Limit::Livelock), text);
+            } else {
+                self.cluster.warn_of(WarningKind::Gap, format!("a node {gap}"));
+            }
+        }
+    }
+}

@@ -19,6 +19,7 @@ pub(crate) struct Model {
     pub(crate) is_shared: bool,
     /// The option `tokio`.
     pub(crate) tokio: Option<Ident>,
+    pub(crate) peers_only: PeersOnly,
     pub(crate) chosen_names: ChosenNames,
     /// The traits that the payload enum derives.
     pub(crate) derives: Vec<Path>,
@@ -37,6 +38,15 @@ pub(crate) struct Model {
     pub(crate) shutdown: Option<Callee>,
     pub(crate) fallback: Option<Callee>,
     pub(crate) status: Option<Status>,
+}
+
+/// What the options of a block close to clients.
+#[derive(Clone, Default)]
+pub(crate) struct PeersOnly {
+    /// The word `peers_only`, without a list.
+    pub(crate) all: Option<Ident>,
+    /// The parts, modules and protocols in `peers_only(…)`.
+    pub(crate) listed: Vec<Ident>,
 }
 
 /// The names of generated items in `names(…)`.
@@ -185,6 +195,7 @@ pub(crate) struct Stub {
 }
 
 /// A handler of messages: `#[rpc]` or `#[message]`.
+#[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 pub(crate) struct Handler {
     pub(crate) callee: Callee,
     pub(crate) message: Message,
@@ -197,6 +208,8 @@ pub(crate) struct Handler {
     pub(crate) is_alias: bool,
     /// Whether the client resends its message until it is acknowledged.
     pub(crate) is_reliable: bool,
+    /// Whether its own annotation has `peers_only`.
+    pub(crate) is_peers_only: bool,
     /// The part that would otherwise get its message.
     pub(crate) overrides: Option<Ident>,
 }

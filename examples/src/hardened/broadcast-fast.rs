@@ -108,7 +108,7 @@ impl Broadcast {
     }
 
     /// Values that the sender's hub, this node, lacks, and how much of this node's log the sender has.
-    #[message]
+    #[message(peers_only)]
     fn values(&mut self, ctx: &Context<Self>, values: &[u64], have: usize) -> Result<()> {
         self.hear(ctx);
         self.learn(ctx, values)?;
@@ -121,7 +121,7 @@ impl Broadcast {
     }
 
     /// Requests this node's log from a position on.
-    #[message]
+    #[message(peers_only)]
     fn follow(&mut self, ctx: &Context<Self>, have: usize) {
         self.hear(ctx);
         if have < self.log.len() {
@@ -130,7 +130,7 @@ impl Broadcast {
     }
 
     /// A piece of the sender's log, and its position.
-    #[message]
+    #[message(peers_only)]
     fn piece(&mut self, ctx: &Context<Self>, start: usize, values: &[u64]) -> Result<()> {
         self.hear(ctx);
         self.learn(ctx, values)?;

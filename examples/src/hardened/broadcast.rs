@@ -53,7 +53,7 @@ impl Broadcast {
     }
 
     /// A message between nodes: `news` are values that this node may lack, and `overlap` some that it is known to have.
-    #[message]
+    #[message(peers_only)]
     fn gossip(&mut self, ctx: &Context<Self>, news: &[u64], overlap: &[u64]) {
         let known = self.known.entry(ctx.sender().clone()).or_default();
         if news.iter().any(|value| known.contains(value)) {

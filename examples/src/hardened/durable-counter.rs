@@ -62,14 +62,14 @@ impl DurableCounter {
     }
 
     /// A message from a node that does not know whether this node has its state. The reply is this node's.
-    #[message]
+    #[message(peers_only)]
     fn gossip(&mut self, ctx: &Context<Self>, counts: &Counts) {
         self.state(ctx, counts);
         ctx.peer(ctx.sender()).state(&self.counts);
     }
 
     /// The reply.
-    #[message]
+    #[message(peers_only)]
     fn state(&mut self, ctx: &Context<Self>, counts: &Counts) {
         merge(&mut self.counts, counts);
         merge(self.known.entry(ctx.sender().clone()).or_default(), counts);

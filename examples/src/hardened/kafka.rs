@@ -139,7 +139,7 @@ impl Logs {
     }
 
     /// A part of the sender's stream, its position, and how much of this node's stream the sender has.
-    #[message]
+    #[message(peers_only)]
     fn sync(&self, ctx: &Context<Self>, from: usize, items: &[Item], have: usize) {
         let state = &mut *self.state.borrow_mut();
         let link = state.links.entry(ctx.sender().clone()).or_default();

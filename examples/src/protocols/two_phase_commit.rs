@@ -88,7 +88,7 @@ impl Coordinator {
     }
 
     /// Tells a shard the outcome of a transfer, if there is one yet.
-    #[message]
+    #[message(peers_only)]
     fn inquire(&self, ctx: &Context<Self>, id: &TransferId) {
         if !self.undecided.borrow().contains(&id.number) {
             let is_committed = self.committed.borrow().contains(&id.number);
@@ -123,7 +123,7 @@ impl Shard {
     }
 
     /// Locks an account for a transfer. An error is a vote against it.
-    #[rpc]
+    #[rpc(peers_only)]
     fn prepare(&mut self, ctx: &Context<Self>, id: &TransferId, account: u64, change: i64) -> Result<()> {
         // A late copy of the request must not move the money again.
         if self.applied.contains(id) {
@@ -138,7 +138,7 @@ impl Shard {
     }
 
     /// Carries out a transfer or forgets it, and unlocks its accounts.
-    #[message]
+    #[message(peers_only)]
     fn decide(&mut self, ctx: &Context<Self>, id: &TransferId, is_committed: bool) -> Result<()> {
         let (decided, others) =
             std::mem::take(&mut self.prepared).into_iter().partition(|(_, it)| it.id == *id);

@@ -75,7 +75,7 @@ pub struct Raft<S: StateMachine, R = Paper> {
     rules: PhantomData<fn() -> R>,
 }
 
-#[maelstrom::node]
+#[maelstrom::node(peers_only)]
 impl<S: StateMachine, R: Rules> Raft<S, R> {
     /// Every node starts as a follower (§5.2), with its stored state.
     #[init]

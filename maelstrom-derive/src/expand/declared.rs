@@ -29,6 +29,7 @@ pub(super) fn messages(model: &Model, names: &Names) -> TokenStream {
     let handled = model.handlers.iter().map(|handler| handled(handler, model));
     let parts = parts::messages(model, names).chain(protocols::messages(model));
     let handlers = coverage::declared(model);
+    let is_peers_only = model.peers_only.all.is_some();
 
     let has_fallback = match &model.fallback {
         None => quote!(false),
@@ -52,6 +53,7 @@ pub(super) fn messages(model: &Model, names: &Names) -> TokenStream {
             docs: #docs,
             handled: &[#(#handled),*],
             has_fallback: #has_fallback,
+            is_peers_only: #is_peers_only,
             parts: &[#(#parts),*],
             handlers: #handlers,
             embedded: #embedded,
@@ -67,6 +69,7 @@ pub(super) fn part(
     kind: &TokenStream,
     messages: &TokenStream,
 ) -> TokenStream {
+    let is_peers_only = model.peers_only.listed.contains(name);
     let (krate, name) = (&model.krate, name.unraw().to_string());
 
     quote! {
@@ -75,12 +78,13 @@ pub(super) fn part(
             prefix: #prefix,
             messages: #messages,
             kind: #krate::__private::PartKind::#kind,
+            is_peers_only: #is_peers_only,
         }
     }
 }
 
 fn handled(handler: &Handler, model: &Model) -> TokenStream {
-    let Handler { callee, message, reply, is_reliable, overrides, .. } = handler;
+    let Handler { callee, message, reply, is_reliable, is_peers_only, overrides, .. } = handler;
     let (krate, cfg) = (&model.krate, &callee.cfg);
     let (method, docs) = (callee.method.unraw().to_string(), lines(&callee.docs));
 
@@ -99,6 +103,7 @@ fn handled(handler: &Handler, model: &Model) -> TokenStream {
             reply: #reply,
             detail: #detail,
             is_reliable: #is_reliable,
+            is_peers_only: #is_peers_only,
             overrides: #overrides,
         }
     }

@@ -4,7 +4,7 @@ use proc_macro2::{Ident, TokenStream, TokenTree};
 use syn::{
     Attribute, LitStr, Path, Token, Type,
     ext::IdentExt,
-    parse::{ParseStream, Result},
+    parse::{ParseStream, Parser, Result},
     punctuated::Punctuated,
     token::Paren,
 };
@@ -13,7 +13,7 @@ use super::gossip;
 use crate::{
     annotation::{Options, set},
     errors::Errors,
-    model::{Block, ChosenNames, ListedProtocol, Part, PartKind},
+    model::{Block, ChosenNames, ListedProtocol, Part, PartKind, PeersOnly},
     names,
 };
 
@@ -24,6 +24,7 @@ const NODE: Options = Options {
         "extends",
         "protocols",
         "handlers",
+        "peers_only",
         "names",
         "derive",
         "tokio",
@@ -33,20 +34,21 @@ const NODE: Options = Options {
     syntax: "`gossip(field)` for state that converges, `parts(field: Type)` for nodes that are parts of this one, \
              `extends(field: Type)` for a part that keeps its stored data, `derive(Clone)` for traits of the payload enum, \
              `protocols(Trait)` for those that it implements, `handlers(module)` for handlers in other modules, `names(event = Name)` for the names of generated types, \
+             `peers_only` or `peers_only(part)` for messages that clients may not send, \
              `tokio` for a node that runs tokio, `async` if only handlers in other modules are `async` and take `&self`, and `crate = path` for the path of the maelstrom crate",
 };
 
 const HANDLERS: Options = Options {
-    names: &["names", "derive", "async", "crate"],
+    names: &["names", "derive", "peers_only", "async", "crate"],
     syntax: "`names(event = Name)` for the names of generated types, `derive(Clone)` for traits of the payload enum, \
-             `async` if only handlers in other blocks are `async` \
+             `peers_only` if clients may not send its messages, `async` if only handlers in other blocks are `async` \
              and take `&self`, and `crate = path` for the path of the maelstrom crate",
 };
 
 const PROTOCOL: Options = Options {
-    names: &["names", "derive", "crate"],
+    names: &["names", "derive", "peers_only", "crate"],
     syntax: "`names(client = Name)` for the names of generated types, `derive(Clone)` for traits of the payload enum, \
-             and `crate = path` for the path of the maelstrom crate",
+             `peers_only` if clients may not send its messages, and `crate = path` for the path of the maelstrom crate",
 };
 
 const NAMES: Options = Options {
@@ -62,6 +64,7 @@ pub(crate) struct Arguments {
     pub(crate) is_async: Option<Ident>,
     /// The option `tokio`.
     pub(crate) tokio: Option<Ident>,
+    pub(crate) peers_only: PeersOnly,
     pub(crate) names: ChosenNames,
     pub(crate) derives: Vec<Path>,
     /// The fields that gossip, the parts, and then the other blocks of handlers.
@@ -85,7 +88,7 @@ pub(crate) fn arguments(block: Block, arguments: TokenStream, errors: &mut Error
     let (mut parts, mut blocks, mut is_async) = (Vec::new(), Vec::new(), None);
     let (mut gossiping, mut names) = (Vec::new(), ChosenNames::default());
     let (mut protocols, mut tokio) = (Vec::new(), None);
-    let mut derives = Vec::new();
+    let (mut derives, mut peers_only) = (Vec::new(), PeersOnly::default());
 
     let options = match block {
         Block::Node => NODE,
@@ -102,6 +105,8 @@ pub(crate) fn arguments(block: Block, arguments: TokenStream, errors: &mut Error
             "handlers" => list(word, input, errors, |input, _| handlers(input), &mut blocks)?,
             "protocols" => list(word, input, errors, |input, _| protocol(input), &mut protocols)?,
             "names" => chosen_names(word, input, errors, &mut names)?,
+            "peers_only" if input.peek(Paren) => closed_parts(word, input, &mut peers_only.listed)?,
+            "peers_only" => set(&mut peers_only.all, word, word.clone(), errors),
             "tokio" => tokio = Some(word.clone()),
             "async" => is_async = Some(word.clone()),
             _ => {
@@ -117,7 +122,37 @@ pub(crate) fn arguments(block: Block, arguments: TokenStream, errors: &mut Error
     }
 
     let parts = gossiping.into_iter().chain(parts).chain(blocks).collect();
-    Arguments { block, krate, is_async, tokio, names, derives, parts, protocols }
+    let arguments = Arguments { block, krate, is_async, tokio, peers_only, names, derives, parts, protocols };
+    check_closed_parts(&arguments, errors);
+    arguments
+}
+
+/// Parses the list of `peers_only(…)`. It skips nothing, since that would leave a part open.
+fn closed_parts(word: &Ident, input: ParseStream<'_>, listed: &mut Vec<Ident>) -> Result<()> {
+    let content;
+    syn::parenthesized!(content in input);
+
+    let names = Punctuated::<Ident, Token![,]>::parse_terminated.parse2(content.parse()?);
+    let help =
+        || syn::Error::new(word.span(), "expected `peers_only`, or names of parts: `peers_only(a, b)`");
+
+    listed.extend(names.ok().filter(|names| !names.is_empty()).ok_or_else(help)?);
+    Ok(())
+}
+
+/// Reports the names in `peers_only(…)` that no other option declares.
+fn check_closed_parts(Arguments { peers_only, parts, protocols, .. }: &Arguments, errors: &mut Errors) {
+    let of_protocols = protocols.iter().map(|protocol| &protocol.name);
+    let known: Vec<&Ident> = parts.iter().map(|part| &part.field).chain(of_protocols).collect();
+    let choices: Vec<String> = known.iter().map(|name| format!("name `{name}`, or ")).collect();
+
+    for name in peers_only.listed.iter().filter(|name| !known.contains(name)) {
+        let message = format!(
+            "this block lists no part, module or protocol `{name}`: {}mark a handler, as in `#[rpc(peers_only)]`",
+            choices.concat()
+        );
+        errors.add(name, message);
+    }
 }
 
 /// Parses `(event = Name, …)`.

@@ -23,6 +23,12 @@ pub(crate) fn implementation(
     let (protocol, _) = block.header.trait_.clone()?;
     let model = empty_model(block, &arguments, errors)?;
 
+    if let Some(word) = &arguments.peers_only.all {
+        let message = "an implementation can't be `peers_only`: mark the protocol or its methods, or name it on the node, \
+                       as in `#[maelstrom::node(protocols(Kv), peers_only(kv))]`";
+        errors.add(word, message);
+    }
+
     let mut methods = Vec::new();
     for item in &block.items {
         match item {

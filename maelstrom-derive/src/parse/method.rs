@@ -38,7 +38,7 @@ impl<'m> MethodParser<'m> {
     /// Returns the handler of an `#[rpc]`, or of a `#[message]` if it has no reply.
     pub(super) fn message(
         &self,
-        MessageOptions { name, optional, reliable, overrides, reply, .. }: MessageOptions,
+        MessageOptions { name, optional, reliable, peers_only, overrides, reply, .. }: MessageOptions,
         errors: &mut Errors,
     ) -> Option<Handler> {
         let expected = reply.as_ref().map_or(Expected::Nothing, Expected::reply);
@@ -82,6 +82,7 @@ impl<'m> MethodParser<'m> {
             outcome,
             is_alias: false,
             is_reliable: reliable.is_some(),
+            is_peers_only: peers_only.is_some(),
             overrides,
         })
     }

@@ -168,6 +168,7 @@ fn empty_model(block: &Impl, arguments: &Arguments, errors: &mut Errors) -> Opti
         self_ty: (*block.header.self_ty).clone(),
         is_shared: first_sharing(block, arguments).is_some(),
         tokio: arguments.tokio.clone(),
+        peers_only: arguments.peers_only.clone(),
         chosen_names: arguments.names.clone(),
         derives: arguments.derives.clone(),
         payload_span: block.start,

@@ -250,6 +250,7 @@ impl ::maelstrom::Node for Counter {
                     }),
                     detail: ::core::option::Option::None,
                     is_reliable: false,
+                    is_peers_only: false,
                     overrides: ::core::option::Option::None,
                 },
                 ::maelstrom::__private::declared::Handled {
@@ -280,6 +281,7 @@ impl ::maelstrom::Node for Counter {
                     }),
                     detail: ::core::option::Option::None,
                     is_reliable: false,
+                    is_peers_only: false,
                     overrides: ::core::option::Option::None,
                 },
                 ::maelstrom::__private::declared::Handled {
@@ -310,6 +312,7 @@ impl ::maelstrom::Node for Counter {
                     }),
                     detail: ::core::option::Option::None,
                     is_reliable: false,
+                    is_peers_only: false,
                     overrides: ::core::option::Option::None,
                 },
                 #[cfg(feature = "gossip")]
@@ -340,10 +343,12 @@ impl ::maelstrom::Node for Counter {
                     reply: ::core::option::Option::None,
                     detail: ::core::option::Option::None,
                     is_reliable: false,
+                    is_peers_only: false,
                     overrides: ::core::option::Option::None,
                 },
             ],
             has_fallback: false,
+            is_peers_only: false,
             parts: &[],
             handlers: ::core::option::Option::Some(
                 &[

@@ -247,6 +247,7 @@ impl ::maelstrom::Node for Broadcast {
                     }),
                     detail: ::core::option::Option::None,
                     is_reliable: false,
+                    is_peers_only: false,
                     overrides: ::core::option::Option::None,
                 },
                 ::maelstrom::__private::declared::Handled {
@@ -279,6 +280,7 @@ impl ::maelstrom::Node for Broadcast {
                     }),
                     detail: ::core::option::Option::None,
                     is_reliable: false,
+                    is_peers_only: false,
                     overrides: ::core::option::Option::None,
                 },
                 ::maelstrom::__private::declared::Handled {
@@ -313,6 +315,7 @@ impl ::maelstrom::Node for Broadcast {
                     }),
                     detail: ::core::option::Option::None,
                     is_reliable: false,
+                    is_peers_only: false,
                     overrides: ::core::option::Option::None,
                 },
                 ::maelstrom::__private::declared::Handled {
@@ -342,10 +345,12 @@ impl ::maelstrom::Node for Broadcast {
                     reply: ::core::option::Option::None,
                     detail: ::core::option::Option::None,
                     is_reliable: false,
+                    is_peers_only: false,
                     overrides: ::core::option::Option::None,
                 },
             ],
             has_fallback: false,
+            is_peers_only: false,
             parts: &[],
             handlers: ::core::option::Option::Some(
                 &["broadcast", "read", "topology", "gossip", "spread"],

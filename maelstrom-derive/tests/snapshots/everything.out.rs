@@ -458,6 +458,7 @@ where
                     }),
                     detail: ::core::option::Option::None,
                     is_reliable: false,
+                    is_peers_only: false,
                     overrides: ::core::option::Option::None,
                 },
                 ::maelstrom::__private::declared::Handled {
@@ -503,6 +504,7 @@ where
                     }),
                     detail: ::core::option::Option::None,
                     is_reliable: false,
+                    is_peers_only: false,
                     overrides: ::core::option::Option::None,
                 },
                 ::maelstrom::__private::declared::Handled {
@@ -552,6 +554,7 @@ where
                     }),
                     detail: ::core::option::Option::None,
                     is_reliable: false,
+                    is_peers_only: false,
                     overrides: ::core::option::Option::None,
                 },
                 ::maelstrom::__private::declared::Handled {
@@ -631,6 +634,7 @@ where
                     }),
                     detail: ::core::option::Option::None,
                     is_reliable: false,
+                    is_peers_only: false,
                     overrides: ::core::option::Option::None,
                 },
                 #[cfg(feature = "merge")]
@@ -677,10 +681,12 @@ where
                     reply: ::core::option::Option::None,
                     detail: ::core::option::Option::None,
                     is_reliable: false,
+                    is_peers_only: false,
                     overrides: ::core::option::Option::None,
                 },
             ],
             has_fallback: true,
+            is_peers_only: false,
             parts: &[],
             handlers: ::core::option::Option::Some(
                 &[

@@ -11,6 +11,7 @@ use self::declared::{Docs, Handled};
 use crate::{part::Messages, protocol::Protocol};
 
 /// Describes the messages of a node, with those of its parts and protocols, or of a [protocol](macro@crate::protocol) alone.
+/// Those that are [only for peers](macro@crate::node#only-for-peers) come last, under a heading.
 ///
 /// ```
 /// /// A store of numbers.
@@ -28,7 +29,7 @@ pub fn describe<P: Protocol + ?Sized>() -> Description {
     let Messages { name, docs, .. } = P::DECLARED;
     let mut description = Description { name, docs, entries: Vec::new(), has_fallback: false };
 
-    description.add(P::DECLARED, "");
+    description.add(P::DECLARED, P::DECLARED, "");
     description
 }
 
@@ -49,25 +50,28 @@ struct Entry {
     kind: String,
     handled: &'static Handled,
     docs: Docs,
+    is_peers_only: bool,
 }
 
 impl Description {
-    fn add(&mut self, messages: &'static Messages, prefix: &str) {
+    /// Adds the messages of `node` itself, or of a part that has this prefix in it.
+    fn add(&mut self, node: &Messages, messages: &'static Messages, prefix: &str) {
         self.has_fallback |= messages.has_fallback;
 
         for handled in messages.handled {
             let kind = format!("{prefix}{}", handled.message.kind);
+            let is_peers_only = node.refuses_clients(&kind);
 
             // An owner comes before the part whose message it overrides.
             match self.entries.iter_mut().find(|entry| entry.kind == kind) {
                 Some(of_owner) if of_owner.docs.is_empty() => of_owner.docs = handled.docs,
                 Some(_) => {}
-                None => self.entries.push(Entry { kind, handled, docs: handled.docs }),
+                None => self.entries.push(Entry { kind, handled, docs: handled.docs, is_peers_only }),
             }
         }
 
         for part in messages.parts {
-            self.add(part.messages, &format!("{prefix}{}", part.prefix));
+            self.add(node, part.messages, &format!("{prefix}{}", part.prefix));
         }
     }
 }

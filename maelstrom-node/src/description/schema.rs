@@ -37,7 +37,7 @@ impl Description {
     /// Returns a JSON Schema (draft 2020-12) of the `body` of every message that the node receives, and of every reply.
     ///
     /// A field allows any value, and says so in its `$comment`, if its type does not implement `schemars::JsonSchema` or it has an
-    /// encoding of its own.
+    /// encoding of its own. The schema of a message that clients may not send has `"peers_only": true`.
     ///
     /// Integers of up to 64 bits have their range. The schema still allows some values that the node refuses:
     ///
@@ -83,13 +83,10 @@ impl Description {
         if self.entries.iter().any(|entry| entry.handled.is_reliable) {
             let messages = list(&json!({"$ref": "#"}));
             let batch = json!({"stream": number, "replaces": number, "first": number, "messages": messages});
+            let cursor = json!({"stream": number, "next": number});
 
-            bodies.push(body(BATCH, batch, &["stream", "first", "messages"]));
-            bodies.push(body(
-                ACKNOWLEDGEMENT,
-                json!({"stream": number, "next": number}),
-                &["stream", "next"],
-            ));
+            bodies.push(for_peers(body(BATCH, batch, &["stream", "first", "messages"])));
+            bodies.push(for_peers(body(ACKNOWLEDGEMENT, cursor, &["stream", "next"])));
         }
         bodies
     }
@@ -123,6 +120,9 @@ impl Entry {
 
         let mut message = declared_body(&self.kind, handled.message.fields, &mut generators.of_messages);
         add_docs(&mut message, self.docs);
+        if self.is_peers_only {
+            message = for_peers(message);
+        }
 
         let generator = &mut generators.of_replies;
         let reply = handled.reply.as_ref().map(|reply| {
@@ -149,6 +149,12 @@ fn body(kind: &str, mut properties: Value, required: &[&str]) -> Value {
     properties["in_reply_to"] = id;
 
     json!({"title": kind, "type": "object", "properties": properties, "required": ([&["type"], required].concat())})
+}
+
+/// Adds the keyword for a message that is only for peers. Validators ignore it.
+fn for_peers(mut body: Value) -> Value {
+    body["peers_only"] = true.into();
+    body
 }
 
 /// Returns the schema of a body whose type none of these has.

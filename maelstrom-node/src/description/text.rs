@@ -26,7 +26,16 @@ impl Display for Description {
         writeln!(f, "{}", self.name)?;
         write_indented(f, "  ", lines(self.docs))?;
 
-        for entry in &self.entries {
+        let (of_peers, open): (Vec<&Entry>, Vec<&Entry>) =
+            self.entries.iter().partition(|entry| entry.is_peers_only);
+        for entry in open {
+            write!(f, "\n{entry}")?;
+        }
+
+        if !of_peers.is_empty() {
+            writeln!(f, "\nOnly for peers (a client gets error 10):")?;
+        }
+        for entry in of_peers {
             write!(f, "\n{entry}")?;
         }
 
@@ -39,7 +48,7 @@ impl Display for Description {
 
 impl Display for Entry {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
-        let Self { kind, handled, docs } = self;
+        let Self { kind, handled, docs, .. } = self;
         let message = Body { kind, fields: handled.message.fields };
 
         writeln!(f, "{kind}")?;

@@ -13,7 +13,9 @@ use std::{
 
 use smol_str::format_smolstr;
 
-use super::{EngineOptions, Output, Runtime, embedded::Embedding, interception::Sandbox, links::Links};
+use super::{
+    EngineOptions, Output, Runtime, clients::Marks, embedded::Embedding, interception::Sandbox, links::Links,
+};
 use crate::{
     any_node::{AnyEvent, AnyNode, Event, UnstartedNode},
     context::{AnyContext, Injector, Shared, Timers},
@@ -30,6 +32,7 @@ pub struct AnyEngine {
     pub(super) shared: Rc<Shared>,
     pub(super) timers: Rc<Timers>,
     pub(super) phase: Phase,
+    marks: Marks,
     /// `None` until `init` has been handled, and while it is lent to tasks.
     pub(super) state: Option<Box<dyn AnyNode>>,
     pub(super) storage_owner: Option<Owner>,
@@ -76,6 +79,7 @@ impl AnyEngine {
             shared,
             timers,
             lines_received: 0,
+            marks: Marks::of(node.messages),
             phase: Phase::AwaitingInit(node),
             state: None,
             storage_owner,
@@ -298,6 +302,9 @@ impl AnyEngine {
                 let mut handle =
                     |message: &mut RawMessage<'_>, bytes| Self::dispatch(shared, state, message, bytes);
                 shared.runtime.receive_on_link(message, &mut handle);
+            }
+            (Phase::Running, Some(_)) if self.marks.forbid(message, &self.shared.runtime) => {
+                self.shared.runtime.refuse_client(message);
             }
             (Phase::Running, Some(state)) => Self::dispatch(&self.shared, state, message, line.len()),
             (Phase::AwaitingInit(_) | Phase::Initializing { .. }, _) => self.enqueue(message, number, line),

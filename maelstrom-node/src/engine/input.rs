@@ -85,8 +85,7 @@ impl Runtime {
         let joins = payload.get("joins").is_some_and(|joins| joins.get() == "true");
         let id: NodeId = payload.field("node_id")?;
         let node_ids: Vec<NodeId> = payload.field("node_ids")?;
-        let is_client = id.role() == "c" && !node_ids.contains(&id);
-        Ok(Identity { id, node_ids, is_founder: !joins, is_client })
+        Ok(Identity { id, node_ids, is_founder: !joins, starter: message.src.clone() })
     }
 
     #[cold]

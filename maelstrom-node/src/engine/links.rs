@@ -95,7 +95,8 @@ impl Runtime {
         complete_body(&mut text, prefix, Ids { msg_id: None, in_reply_to: None })?;
         let body: Box<RawValue> = serde_json::from_slice(&text)?;
 
-        if self.identity().is_client {
+        // A node takes no batch from a client, such as the `Participant` of a test.
+        if self.identity().is_client(&self.identity().id) {
             self.send(to, "", &body);
             return Ok(());
         }
@@ -108,12 +109,16 @@ impl Runtime {
         self.links.outbox.borrow_mut().cancel(self.storage(), receiver)
     }
 
-    /// Handles a message of the protocol. `handle` gets each new message of a batch.
+    /// Handles a message of the protocol, which is only for peers. `handle` gets each new message of a batch.
     pub(super) fn receive_on_link(
         &self,
         message: &RawMessage<'_>,
         handle: &mut dyn FnMut(&mut RawMessage<'_>, usize),
     ) {
+        if self.identity().is_client(&message.src) {
+            return self.refuse_client(message);
+        }
+
         let result = match message.kind() {
             BATCH => self.receive_batch(message, handle),
             _ => self.receive_acknowledgement(message),

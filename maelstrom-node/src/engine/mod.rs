@@ -8,12 +8,13 @@
 // have used. `status.rs` asks a node for its status. `coverage.rs` lists the handlers that a node declares.
 // `links.rs` sends and receives reliable messages. `embedded.rs` drives tokio within a node, with `busy.rs`, `gap.rs` and
 // `tokio_advice.rs`.
-// `inspection.rs` serves the models and clients of tests.
+// `inspection.rs` serves the models and clients of tests. `clients.rs` refuses what is only for peers.
 
 #[allow(missing_docs, reason = "its methods are documented with those of `Engine`")]
 pub(crate) mod any_engine;
 mod backlog;
 mod busy;
+mod clients;
 pub(crate) mod cluster_startup;
 mod coverage;
 mod debug_text;

@@ -100,8 +100,8 @@ pub(crate) struct Identity {
     pub(crate) id: NodeId,
     pub(crate) node_ids: Vec<NodeId>,
     pub(crate) is_founder: bool,
-    /// Whether it is a client such as `c1`, like the [`Participant`](crate::testing::Participant) of a test.
-    pub(super) is_client: bool,
+    /// The sender of `init`.
+    pub(super) starter: NodeId,
 }
 
 impl Runtime {

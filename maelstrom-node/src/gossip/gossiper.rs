@@ -103,8 +103,8 @@ impl Gossiper {
         Ok(gossiper)
     }
 
-    /// Deltas of the field with this prefix, and their acknowledgements. Only nodes send it.
-    #[message(optional)]
+    /// Deltas of the field with this prefix, and their acknowledgements.
+    #[message(optional, peers_only)]
     #[allow(clippy::too_many_arguments, reason = "they are the fields of the message")]
     fn gossip(
         &mut self,

@@ -21,6 +21,8 @@ pub struct Messages {
     pub handled: &'static [Handled],
     /// Whether the node itself handles all other types.
     pub has_fallback: bool,
+    /// Whether its block has `peers_only`, which includes its parts.
+    pub is_peers_only: bool,
     /// Those of its parts.
     pub parts: &'static [PartMessages],
     /// The methods of the node itself that handle messages, events and timers. `None` if it is written by hand.
@@ -40,6 +42,8 @@ pub struct PartMessages {
     pub messages: &'static Messages,
     /// What it is to its owner.
     pub kind: PartKind,
+    /// Whether its owner lists it in `peers_only(…)`.
+    pub is_peers_only: bool,
 }
 
 /// What handles some of a node's messages.
@@ -71,6 +75,7 @@ impl Messages {
         docs: &[],
         handled: &[],
         has_fallback: true,
+        is_peers_only: false,
         parts: &[],
         handlers: None,
         embedded: None,

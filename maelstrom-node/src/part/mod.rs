@@ -6,6 +6,7 @@ mod messages;
 mod overrides;
 mod owner;
 mod ownerless;
+mod peers_only;
 mod state;
 pub(crate) mod text;
 mod unlisted;

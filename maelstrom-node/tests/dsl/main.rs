@@ -8,6 +8,7 @@ mod field_options;
 mod optional_references;
 mod overrides;
 mod payloads;
+mod peers_only;
 mod protocols;
 mod retries;
 mod round_trip;

@@ -6,7 +6,7 @@ use maelstrom::ErrorCode;
 use maelstrom_check::__private::format;
 use serde::Serialize;
 
-use super::reply::{ErrorReply, type_of};
+use super::reply::{ErrorReply, is_only_for_peers, type_of};
 use crate::{
     Value,
     base::layout::Roster,
@@ -154,6 +154,11 @@ impl fmt::Display for HandshakeError {
                      requests: it needs a handler that replies `{request}_ok`"
                 )
             }
+            (Stage::SetUp { .. }, Some(body)) if is_only_for_peers(body) => write!(
+                f,
+                "`{request}` is only for peers at {node}, but a client sends it before all other requests: \
+                 remove `peers_only` from it"
+            ),
             (Stage::SetUp { .. }, Some(_)) if code == Some(ErrorCode::NotSupported) => write!(
                 f,
                 "{node} does not support `{request}`, which each node gets before all other requests: add a \

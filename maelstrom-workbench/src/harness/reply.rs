@@ -58,6 +58,11 @@ impl<'b> ErrorReply<'b> {
     }
 }
 
+/// Returns whether a reply refuses a client's request because that is only for peers.
+pub(crate) fn is_only_for_peers(body: &Value) -> bool {
+    ErrorReply::of(body).is_some() && body.get("peers_only") == Some(&Value::Bool(true))
+}
+
 /// Returns what is compared of the body of a reply to a call.
 pub(crate) fn answer_of(mut body: Value) -> Answer {
     let code = ErrorReply::of(&body).map(|error| error.code);

@@ -33,6 +33,7 @@ features! {
     ReliableMessage,
     Gossip,
     Call,
+    CallOnlyForPeers,
     CallTimeout,
     DeferredReply,
     Storage,

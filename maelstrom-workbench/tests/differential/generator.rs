@@ -370,7 +370,13 @@ impl Generator<'_> {
 
     fn request(&mut self, handler: HandlerId) -> Request {
         let is_deferred = self.has(Theme::Deferral) && self.random.below(3) == 0;
-        if is_deferred { Request::Defer } else { Request::Run(handler) }
+        if is_deferred {
+            return Request::Defer;
+        }
+
+        // A protocol would do little if its first handler were refused.
+        let is_marked = handler > 0 && self.random.below(5) == 0;
+        if is_marked { Request::Confide(handler) } else { Request::Run(handler) }
     }
 
     fn place(&mut self) -> Place {

@@ -395,12 +395,14 @@ impl<'f, N: Interpreter> Frame<'f, N> {
     }
 
     async fn call(&mut self, peer: Peer, request: Request) {
-        self.note_sent(Feature::Call);
+        let is_marked = matches!(request, Request::Confide(_));
+        self.note_sent(if is_marked { Feature::CallOnlyForPeers } else { Feature::Call });
 
         let Locals { value, stamp } = self.locals;
         let peer = self.ctx.peer_as::<AnyNode>(self.peer(peer));
         let call = match request {
             Request::Run(handler) => peer.run(handler, value, stamp),
+            Request::Confide(handler) => peer.confide(handler, value, stamp),
             Request::Defer => peer.defer(value, stamp),
         };
         self.add_result(call.timeout(duration(CALL_TIMEOUT))).await;

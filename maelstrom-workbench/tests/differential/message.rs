@@ -5,7 +5,7 @@ use std::rc::Rc;
 use serde::Deserialize;
 
 use crate::{
-    protocol::{ClientCall, NODE_NAMES, Request},
+    protocol::{ClientCall, NODE_NAMES, REFUSED, Request},
     services::{Service, ServiceRequest},
 };
 
@@ -30,6 +30,8 @@ pub(crate) struct Body {
     pub(crate) value: Option<u8>,
     pub(crate) from: Option<u8>,
     pub(crate) to: Option<u8>,
+    #[serde(default)]
+    peers_only: bool,
 }
 
 #[derive(Deserialize)]
@@ -50,7 +52,8 @@ impl Message {
         }
 
         let client = dest.trim_start_matches('c').parse().expect("all other receivers are clients");
-        let value = body.value.unwrap_or_else(|| panic!("a client got no value: {line}"));
+        let value = if body.peers_only { Some(REFUSED) } else { body.value };
+        let value = value.unwrap_or_else(|| panic!("a client got no value: {line}"));
         Self::ToClient { client, value }
     }
 
@@ -58,6 +61,7 @@ impl Message {
     pub(crate) fn request(client: usize, call: ClientCall, replies: &[u8]) -> Self {
         let kind = match call.request {
             Request::Run(handler) => format!(r#""type":"run","handler":{handler}"#),
+            Request::Confide(handler) => format!(r#""type":"confide","handler":{handler}"#),
             Request::Defer => r#""type":"defer""#.to_owned(),
         };
         let value = call.value_after(replies);

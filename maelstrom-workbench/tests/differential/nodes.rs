@@ -101,6 +101,17 @@ macro_rules! node_types {
                     interpreter::defer(self, ctx, Locals { value, stamp })
                 }
 
+                #[rpc(peers_only, reply(value))]
+                pub(crate) $($async)? fn confide(
+                    &self,
+                    ctx: &Context<Self>,
+                    handler: HandlerId,
+                    value: u8,
+                    stamp: Duration,
+                ) -> u8 {
+                    complete!($($async)? interpreter::handle(self, ctx, handler, Locals { value, stamp }))
+                }
+
                 #[message]
                 pub(crate) $($async)? fn tell(
                     &self,
@@ -112,7 +123,7 @@ macro_rules! node_types {
                     complete!($($async)? interpreter::handle(self, ctx, handler, Locals { value, stamp }));
                 }
 
-                #[message(reliable)]
+                #[message(reliable, peers_only)]
                 pub(crate) fn insist(&self, ctx: &Context<Self>, handler: HandlerId, value: u8, stamp: Duration) {
                     without_waiting(interpreter::handle(self, ctx, handler, Locals { value, stamp }));
                 }

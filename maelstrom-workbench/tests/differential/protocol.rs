@@ -7,6 +7,9 @@ use maelstrom_workbench::Bounds;
 /// The number of different values. It is small, so that different traces often lead to states that look equal.
 pub(crate) const VALUES: u8 = 4;
 
+/// The value that a client takes for the refusal of a request that is only for peers.
+pub(crate) const REFUSED: u8 = VALUES - 1;
+
 /// The number of keys in each key-value service.
 pub(crate) const KEYS: usize = 2;
 
@@ -107,6 +110,8 @@ pub(crate) struct ClientCall {
 pub(crate) enum Request {
     /// Replies with the value at the end of the handler.
     Run(HandlerId),
+    /// The same, but only for peers. A client goes on with [`REFUSED`].
+    Confide(HandlerId),
     /// Replies at an [`Instruction::Release`].
     Defer,
 }

@@ -9,7 +9,7 @@ use crate::{
     interpreter::{Config, Interpreter},
     nodes::AnyNode,
     observation::{NodeView, Observation},
-    protocol::{NODE_NAMES, NodeType, Protocol, Request, duration},
+    protocol::{NODE_NAMES, NodeType, Protocol, REFUSED, Request, duration},
     replica::AnyEngine,
     timed::Timing,
     witness::SharedFindings,
@@ -113,10 +113,15 @@ async fn run_client<N: Interpreter>(
         let value = call.value_after(&values);
 
         let reply = match call.request {
-            Request::Run(handler) => node.run(handler, value, Duration::ZERO),
-            Request::Defer => node.defer(value, Duration::ZERO),
+            Request::Run(handler) => node.run(handler, value, Duration::ZERO).await?,
+            Request::Defer => node.defer(value, Duration::ZERO).await?,
+            Request::Confide(handler) => match node.confide(handler, value, Duration::ZERO).await {
+                Ok(_) => panic!("a client's request for peers was served"),
+                Err(error) if error.code() == maelstrom::ErrorCode::NotSupported => REFUSED,
+                Err(error) => return Err(error.into()),
+            },
         };
-        values.push(reply.await?);
+        values.push(reply);
 
         if !(test.check)(Observation::Replies { client, values: values.clone() }) {
             return Err(io::Error::other(format!("the replies {values:?} are not allowed")).into());

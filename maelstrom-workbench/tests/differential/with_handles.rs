@@ -51,7 +51,18 @@ impl Generated {
         interpreter::defer(self, ctx, Locals { value, stamp })
     }
 
-    #[message]
+    #[rpc(peers_only, reply(value))]
+    async fn confide(
+        node: &Handle<Self>,
+        ctx: &Context<Self>,
+        handler: HandlerId,
+        value: u8,
+        stamp: Duration,
+    ) -> u8 {
+        Self::run(node, ctx, handler, value, stamp).await
+    }
+
+    #[message(peers_only)]
     async fn tell(node: &Handle<Self>, ctx: &Context<Self>, handler: HandlerId, value: u8, stamp: Duration) {
         Self::run(node, ctx, handler, value, stamp).await;
     }

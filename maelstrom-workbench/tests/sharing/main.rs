@@ -3,4 +3,5 @@
 #![allow(clippy::unwrap_used)]
 
 mod descriptions;
+mod peers_only;
 mod simulations;

@@ -9,7 +9,7 @@ use crate::{
     Value,
     base::input::{Writes, check_operation, excerpt, listed},
     harness::{
-        reply::{ErrorReply, type_of},
+        reply::{ErrorReply, is_only_for_peers, type_of},
         workload::Op,
     },
     model_check::{
@@ -79,6 +79,9 @@ impl StateSpace {
         let mut sent = transition.sent.iter().map(|id| self.messages.get(*id));
         let reply = sent.find(|message| message.is_reply_to(request)).map(Message::body).unwrap_or_default();
         let cause = match ErrorReply::of(&reply) {
+            Some(_) if is_only_for_peers(&reply) => {
+                "it is only for peers: a client may not send it".to_owned()
+            }
             Some(ErrorReply { code: ErrorCode::NotSupported, .. })
                 if !self.examples().has_type_of(&request.body()) =>
             {

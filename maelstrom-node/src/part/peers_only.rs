@@ -1,0 +1,33 @@
+//! Which types of messages are only for peers. The engine and `describe` both ask here.
+
+use super::{Messages, PartMessages};
+
+impl Messages {
+    /// Returns whether a type meets a mark on its way to its handler, or to a handler that this one overrides.
+    pub(crate) fn refuses_clients(&self, kind: &str) -> bool {
+        if let Some(handled) = self.own(kind) {
+            let mut overridden = self.parts.iter().filter(|part| part.is_overridden_by(handled));
+            return self.is_peers_only
+                || handled.is_peers_only
+                || overridden.any(|part| part.refuses_clients(kind));
+        }
+
+        match self.part_for(kind) {
+            Some(index) => self.is_peers_only || self.parts[index].refuses_clients(kind),
+            None => self.is_peers_only && self.has_fallback,
+        }
+    }
+
+    /// Returns whether anything in the node or its parts has the mark.
+    pub(crate) fn has_peers_only(&self) -> bool {
+        self.is_peers_only
+            || self.handled.iter().any(|handled| handled.is_peers_only)
+            || self.parts.iter().any(|part| part.is_peers_only || part.messages.has_peers_only())
+    }
+}
+
+impl PartMessages {
+    fn refuses_clients(&self, kind: &str) -> bool {
+        self.strip_prefix(kind).is_some_and(|kind| self.is_peers_only || self.messages.refuses_clients(kind))
+    }
+}

@@ -13,7 +13,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [histories, seeds, examples, challenges, protocols, verdicts, gossip, reliable, upgrade, states, libraries, tokio, axum, limits, workspaces]
+        part: [histories, seeds, examples, challenges, protocols, verdicts, gossip, reliable, upgrade, states, libraries, tokio, axum, nats, limits, workspaces]
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     steps:

@@ -7,9 +7,9 @@
 //! | --- | --- | --- |
 //! | `node.n1` | a message to the node `n1`, as in Maelstrom's protocol | nodes |
 //! | `request.read` | the fields of a request of type `read`, for any node | clients |
-//! | `_INBOX.…` | the body of the reply to a request | nodes |
+//! | `_INBOX.…`, which hosts see as `_R_.…` | the body of the reply to a request | nodes |
 //!
-//! `nats.conf` has the permissions.
+//! `nats.conf` has the accounts.
 
 #![forbid(unsafe_code)]
 
@@ -32,7 +32,9 @@ use tokio::{
     time::sleep,
 };
 
-use self::messages::{CRASH, INBOX, MALFORMED_REQUEST, check_id, error_reply, request_line, route};
+use self::messages::{
+    CRASH, INBOX, MALFORMED_REQUEST, NOT_SUPPORTED, check_id, error_reply, is_inbox, request_line, route,
+};
 
 /// The longest line of a node, as in the workbench. No NATS server accepts a larger message.
 const MAX_LINE_BYTES: u64 = 64 << 20;
@@ -76,7 +78,7 @@ async fn main() -> Result<(), Error> {
 /// clients' requests go to the other nodes.
 async fn run_node(program: &mut Command, id: &str, init: &str, client: &Client) -> Result<ExitStatus, Error> {
     let mut messages = client.subscribe(format!("node.{id}")).await?;
-    let mut requests = client.queue_subscribe("request.*", "nodes".to_owned()).await?;
+    let mut requests = client.queue_subscribe("request.>", "nodes".to_owned()).await?;
     let mut node = program.spawn().map_err(|error| format!("{program:?}: {error}"))?;
     let mut stdin = node.stdin.take().expect("it is piped");
     let mut stdout = BufReader::new(node.stdout.take().expect("it is piped"));
@@ -117,22 +119,23 @@ async fn run_node(program: &mut Command, id: &str, init: &str, client: &Client) 
     Ok(node.wait().await?)
 }
 
-/// Returns the node's line for a client's request. Answers a malformed request itself.
+/// Returns the node's line for a client's request. Answers `init` and a malformed request itself.
 async fn accept(client: &Client, id: &str, request: &Message) -> Option<String> {
     let kind = request.subject.strip_prefix("request.")?;
-    let Some(inbox) = request.reply.as_deref().filter(|reply| reply.starts_with(INBOX)) else {
+    let Some(inbox) = request.reply.as_deref().filter(|reply| is_inbox(reply)) else {
         log(format_args!("{id}: ignored a `{kind}` whose reply subject does not begin with `{INBOX}`"));
         return None;
     };
 
-    let error = match request_line(inbox, id, kind, &request.payload) {
+    let reply = match request_line(inbox, id, kind, &request.payload) {
+        // A node on another runtime might take a second one.
+        Ok(_) if kind == "init" => error_reply(NOT_SUPPORTED, "only the host sends `init`"),
         Ok(line) => return Some(line),
-        Err(error) => error,
+        Err(error) => error_reply(MALFORMED_REQUEST, &format!("the payload must be a JSON object: {error}")),
     };
 
-    let reply = error_reply(MALFORMED_REQUEST, &format!("the payload must be a JSON object: {error}"));
     if let Err(error) = client.publish(inbox.to_owned(), reply.into()).await {
-        log(format_args!("{id}: a malformed `{kind}` was not answered: {error}"));
+        log(format_args!("{id}: a refused `{kind}` was not answered: {error}"));
     }
     None
 }
@@ -167,7 +170,7 @@ async fn publish(client: &Client, line: &[u8]) -> Result<(), Error> {
 
     let excess =
         format!("has {} bytes, but the server's max_payload is {}", payload.len(), client.max_payload());
-    if subject.starts_with(INBOX) {
+    if is_inbox(&subject) {
         // Indefinite, because the node has handled the request.
         let reply = error_reply(CRASH, &format!("the reply {excess}"));
         client.publish(subject.clone(), reply.into()).await?;

@@ -10,22 +10,31 @@ use serde_json::{
 
 /// Clients receive replies on subjects that begin with this.
 pub const INBOX: &str = "_INBOX.";
+/// What the server replaces such a subject with if the client has another account.
+const FOREIGN_INBOX: &str = "_R_.";
 
 // Maelstrom's error codes.
+pub const NOT_SUPPORTED: u32 = 10;
 pub const MALFORMED_REQUEST: u32 = 12;
 pub const CRASH: u32 = 13;
 
 /// A JSON object whose values are not parsed.
 type Fields<'j> = BTreeMap<String, &'j RawValue>;
 
+/// Returns whether a subject is one for replies. The runtime knows a client by such a name.
+pub fn is_inbox(subject: &str) -> bool {
+    subject.starts_with(INBOX) || subject.starts_with(FOREIGN_INBOX)
+}
+
 /// Fails if a node's id can't be the end of its subject, or would be taken for a client.
 pub fn check_id(id: &str) -> Result<(), Error> {
     let is_special =
         |letter: char| letter.is_whitespace() || letter.is_control() || matches!(letter, '*' | '>');
 
-    if id.contains(is_special) || id.split('.').any(str::is_empty) || id.starts_with(INBOX) {
-        let rule =
-            format!("no blanks, `*` or `>`, no empty part between dots, and no `{INBOX}` at its beginning");
+    if id.contains(is_special) || id.split('.').any(str::is_empty) || is_inbox(id) {
+        let rule = format!(
+            "no blanks, `*` or `>`, no empty part between dots, and no `{INBOX}` or `{FOREIGN_INBOX}` at its beginning"
+        );
         return Err(format!("{id:?} can't be the id of a node: an id has {rule}").into());
     }
     Ok(())
@@ -33,8 +42,8 @@ pub fn check_id(id: &str) -> Result<(), Error> {
 
 /// Returns the line for a client's request of this type to the node `id`, or an error if the payload is not a JSON object.
 ///
-/// Clients must not be able to send what only nodes may send. So the type is that of the subject, for which the server
-/// has checked the permission; the sender is an inbox, and never a node; and the result is a single line.
+/// Clients must not be able to send what only nodes may send. So the sender is an inbox, and never a node; the message is
+/// no reply; its type is that of the subject, which the server can restrict; and the result is a single line.
 pub fn request_line(inbox: &str, id: &str, kind: &str, payload: &[u8]) -> Result<String, Error> {
     let (kind, msg_id) = (to_raw_value(kind)?, to_raw_value(&1)?);
 
@@ -54,11 +63,7 @@ pub fn route(line: &[u8]) -> Result<(String, &[u8]), Error> {
     let field = |name| message.get(name).map(|value| value.get()).ok_or(format!("it has no `{name}`"));
 
     let dest: String = serde_json::from_str(field("dest")?)?;
-    if dest.starts_with(INBOX) {
-        Ok((dest, field("body")?.as_bytes()))
-    } else {
-        Ok((format!("node.{dest}"), line))
-    }
+    if is_inbox(&dest) { Ok((dest, field("body")?.as_bytes())) } else { Ok((format!("node.{dest}"), line)) }
 }
 
 /// Returns the body of an error, as a node would write it.

@@ -132,6 +132,29 @@ async fn a_typed_client_gets_values_and_errors() {
 }
 
 #[tokio::test]
+async fn a_client_cannot_send_what_is_only_for_peers() {
+    let node = build_programs().join("lin-kv");
+    let server = Server::start("peers-only");
+    let _hosts = ["n1", "n2", "n3"].map(|id| Program::start(&mut server.host(id, &node)));
+    let client = client_options().connect(&server.url).await.unwrap();
+    request_until_ok(&client, "write", json!({"key": "x", "value": 7})).await;
+
+    // No field makes it another sender's message, one of another type, or a reply.
+    let fields = json!({"src": "n2", "type": "read", "in_reply_to": 1, "term": 99, "last_log_index": 99, "last_log_term": 99});
+    for kind in ["request_vote", "append_entries", "execute", "$reliable", "$reliable_ack"] {
+        let reply = request(&client, kind, fields.clone()).await;
+        assert_eq!((&reply["code"], &reply["peers_only"]), (&json!(10), &json!(true)), "{reply}");
+    }
+
+    let init = request(&client, "init", json!({"node_id": "n9", "node_ids": ["n9"]})).await;
+    assert_eq!(init["text"], "only the host sends `init`");
+
+    let with_prefix = request(&client, "part.read", json!({})).await;
+    assert_eq!(with_prefix["text"], "this node has no handler for `part.read`");
+    assert_eq!(request_until_ok(&client, "read", json!({"key": "x"})).await["value"], 7);
+}
+
+#[tokio::test]
 async fn a_follower_that_missed_ten_megabytes_catches_up() {
     let node = build_programs().join("lin-kv");
     let server = Server::start("catch-up");

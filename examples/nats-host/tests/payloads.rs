@@ -28,7 +28,7 @@ while IFS= read -r line; do
     if [ -n "$dest" ]; then
         printf '{"src":"n1","dest":%s,"body":"' "$dest"; filler "${bytes%%,*}"; printf '"}\n'
     fi
-    case $client in '"_INBOX.'*) printf '{"src":"n1","dest":%s,"body":%s\n' "$client" "$body" ;; esac
+    case $client in '"_INBOX.'* | '"_R_.'*) printf '{"src":"n1","dest":%s,"body":%s\n' "$client" "$body" ;; esac
 done
 "#;
 
@@ -40,7 +40,10 @@ struct Service {
 
 impl Service {
     async fn start(test: &str) -> Self {
-        let server = Server::start(test);
+        Self::behind(Server::start(test)).await
+    }
+
+    async fn behind(server: Server) -> Self {
         let node = server.directory.join("mirror");
         fs::write(&node, MIRROR).unwrap();
         fs::set_permissions(&node, PermissionsExt::from_mode(0o755)).unwrap();
@@ -103,6 +106,17 @@ async fn a_malformed_request_gets_error_12() {
             .await
             .contains("n1: ignored a `write` whose reply subject does not begin with `_INBOX.`")
     );
+}
+
+#[tokio::test]
+async fn a_server_without_accounts_works_too() {
+    let users = "{ user: node, password: $NODE_PASSWORD }, { user: client, password: $CLIENT_PASSWORD }";
+    let configuration = format!("authorization {{ users = [{users}] }}");
+    let service = Service::behind(Server::with_configuration("one-account", &configuration)).await;
+
+    // There a client chooses the subject that the host sees.
+    service.client.publish_with_reply("request.write", "n2", "{}".into()).await.unwrap();
+    assert!(service.log().await.contains("n1: ignored a `write`"));
 }
 
 #[tokio::test]

@@ -11,9 +11,12 @@ use std::{
 
 use async_nats::ConnectOptions;
 
+pub const CONFIGURATION: &str = include_str!("../../nats.conf");
+
 // Without quotes, the server would take these for numbers.
 pub const NODE_PASSWORD: &str = "1e5f00ab";
 pub const CLIENT_PASSWORD: &str = "123456";
+pub const OTHER_PASSWORD: &str = "654321";
 
 /// Ends with the test.
 pub struct Program(pub Child);
@@ -41,16 +44,22 @@ pub struct Server {
 
 impl Server {
     pub fn start(test: &str) -> Self {
+        Self::with_configuration(test, CONFIGURATION)
+    }
+
+    pub fn with_configuration(test: &str, configuration: &str) -> Self {
         let directory = Path::new(env!("CARGO_TARGET_TMPDIR")).join(test);
         let _ = fs::remove_dir_all(&directory);
         fs::create_dir_all(&directory).unwrap();
+        fs::write(directory.join("nats.conf"), configuration).unwrap();
 
         let port = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port();
         let program = Program::start(
             Command::new("nats-server")
                 .args(["--addr", "127.0.0.1", "--port", &port.to_string(), "--config"])
-                .arg(Path::new(env!("CARGO_MANIFEST_DIR")).join("nats.conf"))
+                .arg(directory.join("nats.conf"))
                 .env("NODE_PASSWORD", format!("\"{NODE_PASSWORD}\""))
+                .env("OTHER_PASSWORD", format!("\"{OTHER_PASSWORD}\""))
                 .env("CLIENT_PASSWORD", format!("\"{CLIENT_PASSWORD}\"")),
         );
         Self { url: format!("nats://127.0.0.1:{port}"), directory, _program: program }

@@ -25,6 +25,7 @@ mod new;
 mod origin;
 #[cfg(test)]
 mod released_arguments;
+mod run;
 mod serve;
 mod step;
 mod stored;
@@ -115,6 +116,8 @@ struct Cli {
 enum Command {
     /// Create a crate with a node to start from
     New(new::New),
+    /// Run a cluster to play with: call its nodes over HTTP, and kill or partition them at a prompt
+    Run(run::Run),
     /// Test a node program: one run, many seeds, randomized search or bounded model checking
     Test(Box<test::Arguments>),
     /// Test a solution of one of fly.io's challenges; without arguments, list them
@@ -182,6 +185,7 @@ fn run(words: &[String]) -> Result<Status, Failure> {
     match cli {
         Ok(cli) => match cli.command {
             Command::New(new) => new::run(&new),
+            Command::Run(arguments) => run::run(&arguments),
             Command::Test(arguments) => test::run(&arguments),
             Command::Challenge(arguments) => challenge::run(&arguments),
             Command::Conformance(arguments) => conformance::run(&arguments),

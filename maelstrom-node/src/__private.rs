@@ -33,6 +33,7 @@ pub use crate::{
         observation::skip_backoffs,
     },
     logging::{is_silenced, panic_sites::PanicSites},
+    storage::durable_texts::DurableTexts,
 };
 // For `maelstrom-tokio`, and for the hosts that refuse its nodes.
 pub use crate::{

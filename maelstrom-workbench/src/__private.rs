@@ -48,6 +48,16 @@ pub use crate::{
     },
 };
 
+/// A cluster that runs until it is stopped, and the HTTP in front of it.
+#[cfg(all(unix, feature = "programs"))]
+pub mod live {
+    pub use crate::{
+        model_check::debugger::http::exchange::{MAX_BODY, Received, Unreceived, json, run as serve},
+        programs::process::live::{DataFolder, LiveRecord, LiveRun, News, Remote},
+        timed::cluster::live::{BadCall, Call, CallOutcome, Intervention},
+    };
+}
+
 /// Returns a store in a folder that could not be created, so that a test can run without its files.
 #[cfg(all(unix, feature = "programs"))]
 pub fn uncreated_store(folder: std::path::PathBuf) -> results::Store {

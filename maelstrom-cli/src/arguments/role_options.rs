@@ -12,7 +12,7 @@ use super::{
 pub(super) const ROLES: &str = "Roles, upgrades and membership";
 
 /// The options as they were typed. [`Roles`](super::Roles) checks them.
-#[derive(Clone, Debug, Args, Serialize)]
+#[derive(Clone, Debug, Default, Args, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) struct RoleOptions {
     /// Add N nodes of another program, named ROLE0, ROLE1, …, as in `store:3='./store --sync'`; may be repeated
@@ -50,6 +50,11 @@ pub(super) struct ForRole<'t, T> {
 }
 
 impl RoleOptions {
+    /// Returns the options of a command that has only `--role`.
+    pub(crate) fn of_roles(role: &[String]) -> Self {
+        Self { role: role.to_vec(), ..Self::default() }
+    }
+
     /// Returns each option that has values, with these.
     pub(crate) fn lists(&self) -> impl Iterator<Item = (&'static str, &[String])> {
         let lists: [(_, &[String]); 4] = [

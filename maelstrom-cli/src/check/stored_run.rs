@@ -6,6 +6,7 @@ use maelstrom_workbench::{
     __private::{
         RunRecord, WarningKind,
         html::LogFiles,
+        live::LiveRun,
         results::{PrettyJson, verdict_members},
         rule,
     },
@@ -26,6 +27,9 @@ use crate::{
 /// Prints the checker's result, and whether the verdict has changed.
 pub(super) fn check(stored: &Stored, report: Option<&Path>) -> Result<Verdict, String> {
     let folder = stored.folder.display();
+    if stored.workload() == LiveRun::WORKLOAD {
+        return Err(format!("{folder}: it was recorded by `run`, so it has no workload to be checked by"));
+    }
     if stored.unfinished == Some(Unfinished::Running) {
         return Err(format!("{folder}: the run is still running, and will be checked at its end"));
     }

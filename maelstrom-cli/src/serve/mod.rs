@@ -90,7 +90,7 @@ pub(super) fn run(serve: &Serve) -> Result<Status, Failure> {
     Ok(Status::Judged(Verdict::Valid))
 }
 
-fn listen(host: &str, port: u16) -> Result<TcpListener, Failure> {
+pub(super) fn listen(host: &str, port: u16) -> Result<TcpListener, Failure> {
     let found = (host.trim_matches(['[', ']']), port).to_socket_addrs();
     let mut addresses: Vec<SocketAddr> =
         found.map_err(|error| Failure::bad_argument(format!("--host {host}: {error}")))?.collect();

@@ -1,6 +1,7 @@
 //! [`describe`]: the wire protocol of a node, from its annotations and doc comments.
 
 pub(crate) mod declared;
+mod for_clients;
 #[cfg(feature = "schemars")]
 mod schema;
 mod text;
@@ -26,11 +27,7 @@ use crate::{part::Messages, protocol::Protocol};
 /// assert!(text.contains(r#"reply:   {"type": "get_ok", "value": u64}"#));
 /// ```
 pub fn describe<P: Protocol + ?Sized>() -> Description {
-    let Messages { name, docs, .. } = P::DECLARED;
-    let mut description = Description { name, docs, entries: Vec::new(), has_fallback: false };
-
-    description.add(P::DECLARED, P::DECLARED, "");
-    description
+    Description::of(P::DECLARED)
 }
 
 /// A wire protocol, for someone who writes the other end. `Display` prints it as text, and with the feature `schemars`,
@@ -54,6 +51,14 @@ struct Entry {
 }
 
 impl Description {
+    pub(crate) fn of(messages: &'static Messages) -> Self {
+        let Messages { name, docs, .. } = messages;
+        let mut description = Self { name, docs, entries: Vec::new(), has_fallback: false };
+
+        description.add(messages, messages, "");
+        description
+    }
+
     /// Adds the messages of `node` itself, or of a part that has this prefix in it.
     fn add(&mut self, node: &Messages, messages: &'static Messages, prefix: &str) {
         self.has_fallback |= messages.has_fallback;

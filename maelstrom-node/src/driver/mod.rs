@@ -1,6 +1,7 @@
 //! Runs a node as a program.
 
 mod event_loop;
+mod introduction;
 mod lockstep;
 mod output_writer;
 #[cfg(any(windows, test))]
@@ -43,6 +44,7 @@ const DATA_VARIABLE: &str = "MAELSTROM_DATA";
 /// Only messages go to stdout. Log lines go to stderr, and from now on so does any other output, such as that of
 /// `println!` and of child processes. When stdout is closed by its reader, the process exits with status 1. When stderr is,
 /// the node goes on without a log. On Windows nothing is redirected, so a node must not print to stdout.
+/// If stdin is a terminal, it says on stderr what it waits for.
 ///
 /// If the environment variable `MAELSTROM_DATA` is set, the node's [storage](crate::guide::storage) is kept in that
 /// directory, which is created if it does not exist.
@@ -120,6 +122,8 @@ fn run_any(node: UnstartedNode, interception: Option<&Interception>) -> Result<(
 
     let data = std::env::var_os(DATA_VARIABLE).filter(|path| !path.is_empty());
     let directory = data.map(|path| lock_directory(Path::new(&path), DATA_VARIABLE)).transpose()?;
+
+    introduction::introduce(node.messages);
 
     let mut input = system::StandardInput::new(io::stdin())?;
     let options =

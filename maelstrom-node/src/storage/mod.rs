@@ -66,6 +66,7 @@
 //! ```
 
 mod directory;
+pub(crate) mod durable_texts;
 mod map;
 mod map_index;
 mod owner;

@@ -11,7 +11,7 @@ use crate::{
 };
 
 /// The services of one cluster.
-pub(crate) struct Services(Vec<Box<dyn Service>>);
+pub(crate) struct Services(pub(crate) Vec<Box<dyn Service>>);
 
 /// The random streams of a timed run's services, in their order.
 pub(crate) struct ServiceStreams(Vec<Stream>);

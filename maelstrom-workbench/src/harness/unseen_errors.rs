@@ -51,6 +51,11 @@ struct Occurrences {
 }
 
 impl UnseenErrors {
+    /// Returns the first error of each kind, with its node.
+    pub(crate) fn firsts(&self) -> impl Iterator<Item = String> {
+        self.kinds.values().map(|first| format!("{}: {}", first.node, first.text))
+    }
+
     /// Examines a line of a node's log, without its time and name.
     pub(crate) fn logged(&mut self, node: &str, text: &str) {
         if BEGINNINGS.iter().any(|beginning| text.starts_with(beginning)) {

@@ -14,6 +14,8 @@ pub mod histories;
 pub mod lazy;
 #[cfg(feature = "workbench")]
 pub mod lin_kv;
+#[cfg(feature = "workbench")]
+pub mod live;
 pub mod logging;
 #[cfg(feature = "workbench")]
 pub mod node_output;

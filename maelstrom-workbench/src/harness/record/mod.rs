@@ -59,6 +59,8 @@ pub struct RunRecord {
     pub(crate) main_phase: Duration,
     /// The result of each checker, by its name in Maelstrom's results.
     pub check_results: Vec<(String, CheckResult)>,
+    /// Whether no checker has seen its history, so that nothing in it has led to the verdict.
+    pub(crate) is_unchecked: bool,
     /// What makes the run invalid whatever its history says, such as panics and messages to unknown nodes.
     pub problems: Vec<Problem>,
     /// Whether it ended before the first operation, as a node did not start.

@@ -12,7 +12,7 @@ use crate::{Value, base::random::Stream};
 /// A linearizable store with a single copy of the data.
 #[derive(Debug)]
 pub(super) struct LinKv {
-    values: BTreeMap<Value, Value>,
+    pub(super) values: BTreeMap<Value, Value>,
     unsupported: UnsupportedRequests,
 }
 

@@ -8,7 +8,7 @@ use crate::{Value, base::random::Stream};
 /// A linearizable source of timestamps. Each is greater by one than the previous one.
 #[derive(Debug)]
 pub(super) struct LinTso {
-    next: u64,
+    pub(super) next: u64,
     unsupported: UnsupportedRequests,
 }
 

@@ -73,6 +73,11 @@ impl LwwKv {
         }
     }
 
+    /// Gives all replicas a value.
+    pub(super) fn restore(&mut self, key: &Value, value: &Value) {
+        self.replicas.iter_mut().for_each(|replica| replica.set(key, value.clone()));
+    }
+
     /// Merges a random replica into a random one.
     fn merge_random(&mut self, random: &mut Stream) {
         let [source, destination] = [(); 2].map(|()| random.index(self.replicas.len()));

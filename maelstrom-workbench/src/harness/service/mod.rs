@@ -51,6 +51,8 @@
 
 mod edn;
 mod kv;
+#[cfg(all(unix, feature = "programs"))]
+pub(crate) mod lasting;
 mod lin_kv;
 mod lin_tso;
 mod lww_kv;

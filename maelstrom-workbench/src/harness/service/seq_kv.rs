@@ -37,7 +37,7 @@ const WOULD: &str =
 pub(super) struct SeqKv {
     compat: bool,
     /// The newest state.
-    newest: BTreeMap<Value, Value>,
+    pub(super) newest: BTreeMap<Value, Value>,
     /// The changes that lead back to older states, the latest at the end. Each request changes at most one key, so that
     /// older states need not be stored.
     undo: VecDeque<Undo>,

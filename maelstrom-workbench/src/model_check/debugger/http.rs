@@ -1,9 +1,12 @@
-//! An HTTP/1.1 server: a thread for each connection, and one request on each.
+//! An HTTP/1.1 server: a thread for each connection, and one request on each. `exchange` adds bodies and keep-alive.
+
+#[cfg(all(unix, feature = "programs"))]
+pub(crate) mod exchange;
 
 use std::{
     fmt,
     fs::File,
-    io::{self, Cursor, Read, Write},
+    io::{self, BufRead, BufReader, Cursor, Read, Write},
     net::{IpAddr, SocketAddr, TcpListener, TcpStream},
     sync::{Condvar, Mutex, PoisonError},
     thread,
@@ -58,6 +61,10 @@ pub struct Response {
 impl Server {
     /// Accepts connections for ever.
     pub fn run(&self, respond: impl Fn(&Request) -> Response + Sync) {
+        self.accept(&|stream| self.serve(stream, &respond));
+    }
+
+    fn accept(&self, serve: &(dyn Fn(&TcpStream) -> io::Result<()> + Sync)) {
         let connections = Connections::default();
         thread::scope(|scope| {
             loop {
@@ -66,11 +73,10 @@ impl Server {
                     thread::sleep(ACCEPT_RETRY);
                     continue;
                 };
-                let respond = &respond;
                 let serve = move || {
                     let _connection = connection;
                     // A client that has disconnected, or was too slow, gets no response.
-                    let _ = self.serve(stream, respond);
+                    let _ = self.limit(&stream).and_then(|()| serve(&stream));
                 };
                 // Without another thread the connection is closed.
                 let _ = thread::Builder::new().spawn_scoped(scope, serve);
@@ -78,36 +84,65 @@ impl Server {
         });
     }
 
-    fn serve(&self, mut stream: TcpStream, respond: impl Fn(&Request) -> Response) -> io::Result<()> {
+    fn limit(&self, stream: &TcpStream) -> io::Result<()> {
         stream.set_read_timeout(Some(self.timeout))?;
-        stream.set_write_timeout(Some(self.timeout))?;
-        let Some(request) = self.read(&mut stream)? else {
-            return Response::error("400 Bad Request", "malformed request").send(&mut stream);
-        };
-        respond(&request).send(&mut stream)
+        stream.set_write_timeout(Some(self.timeout))
     }
 
-    /// Reads a request. Returns `None` if it is malformed.
-    fn read(&self, stream: &mut TcpStream) -> io::Result<Option<Request>> {
-        let begun = Instant::now();
-        let mut head = Vec::new();
-        let mut part = [0; 4 << 10];
-        while head.len() < MAX_HEAD {
-            let length = stream.read(&mut part)?;
-            if length == 0 || begun.elapsed() > self.timeout {
-                return Err(io::ErrorKind::TimedOut.into());
-            }
-            head.extend_from_slice(&part[..length]);
-            let mut headers = [httparse::EMPTY_HEADER; MAX_HEADERS];
-            let mut request = httparse::Request::new(&mut headers);
-            match request.parse(&head) {
-                Ok(httparse::Status::Complete(_)) => return Ok(Some(Request::new(&request))),
-                Ok(httparse::Status::Partial) => {}
-                Err(_) => break,
-            }
-        }
-        Ok(None)
+    fn serve(&self, mut stream: &TcpStream, respond: impl Fn(&Request) -> Response) -> io::Result<()> {
+        let response = match read_head(&mut Input::of(stream, self.timeout), Request::new)? {
+            Some(request) => respond(&request),
+            None => Response::error("400 Bad Request", "malformed request"),
+        };
+        response.header("Connection", "close").send(&mut stream)
     }
+}
+
+/// What a client sends, until the time for its request is up.
+struct Input<'s> {
+    stream: &'s TcpStream,
+    begun: Instant,
+    timeout: Duration,
+}
+
+impl<'s> Input<'s> {
+    fn of(stream: &'s TcpStream, timeout: Duration) -> BufReader<Self> {
+        BufReader::new(Self { stream, begun: Instant::now(), timeout })
+    }
+}
+
+impl Read for Input<'_> {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        let length = self.stream.read(buffer)?;
+        if length == 0 || self.begun.elapsed() > self.timeout {
+            return Err(io::ErrorKind::TimedOut.into());
+        }
+        Ok(length)
+    }
+}
+
+/// Reads the head of a request, and no more. Returns `None` if it is malformed.
+fn read_head<T>(
+    input: &mut BufReader<Input<'_>>,
+    take: fn(&httparse::Request<'_, '_>) -> T,
+) -> io::Result<Option<T>> {
+    let mut head = Vec::new();
+    while head.len() < MAX_HEAD {
+        let before = head.len();
+        head.extend_from_slice(input.fill_buf()?);
+
+        let mut headers = [httparse::EMPTY_HEADER; MAX_HEADERS];
+        let mut request = httparse::Request::new(&mut headers);
+        match request.parse(&head) {
+            Ok(httparse::Status::Complete(length)) => {
+                input.consume(length - before);
+                return Ok(Some(take(&request)));
+            }
+            Ok(httparse::Status::Partial) => input.consume(head.len() - before),
+            Err(_) => break,
+        }
+    }
+    Ok(None)
 }
 
 impl Request {
@@ -173,7 +208,7 @@ impl Response {
     }
 
     fn new(status: &str, content_type: &str, length: u64, body: impl Read + Send + 'static) -> Self {
-        let head = format!("HTTP/1.1 {status}\r\nConnection: close\r\nContent-Length: {length}\r\n");
+        let head = format!("HTTP/1.1 {status}\r\nContent-Length: {length}\r\n");
         let response = Self { head, body: Box::new(body) };
         response.header("Content-Type", content_type).header("X-Content-Type-Options", "nosniff")
     }
@@ -185,7 +220,7 @@ impl Response {
         self
     }
 
-    fn send(mut self, stream: &mut TcpStream) -> io::Result<()> {
+    fn send(mut self, stream: &mut impl Write) -> io::Result<()> {
         self.head.push_str("\r\n");
         stream.write_all(self.head.as_bytes())?;
         io::copy(&mut self.body, stream).map(drop)

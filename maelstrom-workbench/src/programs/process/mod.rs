@@ -4,6 +4,7 @@
 //! | --- | --- |
 //! | [`host`] | the event loop, which also kills, restarts and upgrades nodes |
 //! | [`programs`], [`launch`], [`node`], [`data`] | the program of each role and version, its start, its process, and its directory |
+//! | [`live`] | a cluster that runs until it is stopped, for requests from outside |
 //! | [`interrupt`], [`ignored_signals`] | signals |
 //! | [`lines`], [`envelope`], [`input`], [`startup`] | the lines that a node writes, and those that wait for it |
 //! | [`crash`], [`unresponsive`], [`lag`] | a dead node, a silent one, and an overloaded machine |
@@ -23,6 +24,7 @@ mod interrupt;
 mod lag;
 pub(super) mod launch;
 mod lines;
+pub(crate) mod live;
 mod node;
 mod probe;
 mod programs;
@@ -80,6 +82,8 @@ pub struct ProcessRun<'w> {
     pub node_logs: Option<PathBuf>,
     /// The directory for their persistent data.
     pub data: Option<PathBuf>,
+    /// The directory in which nodes on our runtime list what clients can send them.
+    requests: Option<PathBuf>,
     /// The maximum number of bytes that are queued for a node.
     pub(crate) input_limit: usize,
     /// Whether their stderr is copied to this program's.
@@ -111,6 +115,7 @@ impl<'w> ProcessRun<'w> {
             workload,
             node_logs: None,
             data: None,
+            requests: None,
             input_limit: MAX_QUEUED_BYTES,
             echo_stderr: false,
             stop: Arc::default(),
@@ -173,6 +178,7 @@ impl<'w> ProcessRun<'w> {
             // This program's own directory is not for several nodes.
             None => command.env_remove(DATA),
         };
+        command.envs(self.requests.iter().map(|directory| ("MAELSTROM_REQUESTS", directory.join(name))));
 
         let log = self.node_logs.as_ref().map(|directory| directory.join(format!("{name}.log")));
         let mut process = NodeProcess::start(

@@ -65,6 +65,7 @@ pub(super) struct NodeProcess {
     log: Option<File>,
     /// The size of the log, in bytes.
     logged: u64,
+    pub(super) log_limit: u64,
     pub(super) log_path: Option<PathBuf>,
     echo_stderr: bool,
 }
@@ -90,6 +91,7 @@ impl NodeProcess {
             stack_trace: StackTrace::default(),
             log: None,
             logged: 0,
+            log_limit: MAX_LOG,
             log_path: None,
             echo_stderr: false,
         }
@@ -220,10 +222,10 @@ impl NodeProcess {
         let mut logged = Ok(());
         if let (Fill::Bytes(n), Some(log)) = (fill, &mut self.log) {
             self.logged += n as u64;
-            logged = if self.logged <= MAX_LOG {
+            logged = if self.logged <= self.log_limit {
                 log.write_all(self.errors.last(n))
             } else {
-                Err(io::Error::other(format!("it has reached the limit of {} GiB", MAX_LOG >> 30)))
+                Err(io::Error::other(format!("it has reached the limit of {} MiB", self.log_limit >> 20)))
             };
         }
         let mut keep = |line: &[u8]| {

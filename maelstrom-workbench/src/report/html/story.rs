@@ -50,7 +50,7 @@ pub enum StoryTarget {
 /// Returns the steps of a run that is not valid, in order of time.
 pub(super) fn story(run: &RunRecord, data: &ReportData) -> Vec<StoryStep> {
     let reasons = run.reasons();
-    if reasons.is_empty() {
+    if reasons.is_empty() || run.is_unchecked && run.problems.is_empty() {
         return Vec::new();
     }
     // Of steps at the same time, the first ones here come first.

@@ -116,6 +116,9 @@ impl Cluster<'_> {
 
         let (node, client) = (message.src.0, message.dest);
         let pending = self.requests.by_client.get(&client).copied();
+        if let (Some(outbox), None) = (&mut self.outbox, pending) {
+            return outbox.replies.push(message.clone());
+        }
 
         match (body_of(&message.line), pending) {
             (Some(body), Some((msg_id, requester))) if body.get("in_reply_to") == Some(&msg_id.into()) => {

@@ -45,7 +45,7 @@ impl Cluster<'_> {
 
         match Stage::Init.check(&self.config.nodes[node], reply) {
             // The other nodes can go on without it.
-            Err(error) if is_restart && error.is_timeout() => {
+            Err(error) if is_restart && (error.is_timeout() || self.outbox.is_some()) => {
                 self.node_failure(node, (&error).into(), error.to_string());
             }
             Err(error) => self.fail_handshake(node, &error),

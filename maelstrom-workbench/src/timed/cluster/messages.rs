@@ -260,7 +260,9 @@ impl Cluster<'_> {
         let served = self.services.serve(self.now, &request, Randomness::Streams(&mut self.service_streams));
         let Served { service, answer, reply } = served.expect("the network has the names of these services");
 
-        if self.network.is_node(message.src) {
+        if let Some(outbox) = &mut self.outbox {
+            outbox.served.push((request.body, service, answer.clone()));
+        } else if self.network.is_node(message.src) {
             let overwritten = answer.stale_since.map(|at| nanos(at.saturating_sub(self.run.history_start)));
             self.observations.answered(service, request.src, &request.body, overwritten, self.history_time());
         }

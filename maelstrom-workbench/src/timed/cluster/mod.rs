@@ -4,7 +4,7 @@
 //! and what nodes have sent. It gets back [`HostAction`]s for its nodes, and the time of the next call.
 //!
 //! `state/silence.rs` finds requests that are never answered, and `mistakes` the replies that were meant for them. `reactions.rs`
-//! connects a strategy of the randomized search.
+//! connects a strategy of the randomized search, and `live` the requests and faults of a person.
 
 mod changes;
 mod clients;
@@ -13,6 +13,8 @@ mod faults;
 mod handshake;
 mod invalid_line;
 mod judging;
+#[cfg(all(unix, feature = "programs"))]
+pub(crate) mod live;
 mod message_faults;
 mod messages;
 mod mistakes;
@@ -50,16 +52,17 @@ pub(crate) use self::{
     mistakes::{Mistake, Unresponsive},
 };
 use crate::{
-    Difference,
+    Difference, Value,
     base::{history::nanos::nanos, layout::Roster, random::Streams},
     harness::{
         nemesis::FaultKind,
-        network::{Address, Inboxes, Network},
+        network::{Address, InFlight, Inboxes, Network},
         properties::{NodeFault, TrafficWatch},
         record::{ByteCounter, ProblemKind, RunRecord, Warning, WarningKind},
         recorder::Recorder,
         recovery::RECOVERY_TIME,
         schedule::Schedule,
+        service::Answer,
         services::{ServiceStreams, Services},
         workload::Workload,
     },
@@ -116,6 +119,15 @@ pub struct Delivery {
     pub line: Arc<str>,
 }
 
+/// What a live cluster leaves for its host, which takes it after each step.
+#[derive(Default)]
+struct Outbox {
+    /// The messages to clients.
+    replies: Vec<InFlight>,
+    /// The requests to services, each with its service and its answer.
+    served: Vec<(Value, &'static str, Answer)>,
+}
+
 /// A run in progress.
 pub(crate) struct Cluster<'w> {
     pub(crate) config: RunConfig,
@@ -152,6 +164,8 @@ pub(crate) struct Cluster<'w> {
     /// The number of invalid lines of each node that wrote any.
     invalid_lines: BTreeMap<String, u64>,
     scenario: Option<ScenarioClients>,
+    /// It is there if requests come from outside.
+    outbox: Option<Outbox>,
     /// The kinds of faults so far.
     fault_kinds: Vec<FaultKind>,
     fault_effects: FaultEffects,
@@ -224,6 +238,7 @@ impl<'w> Cluster<'w> {
             maelstrom_would: BTreeSet::new(),
             invalid_lines: BTreeMap::new(),
             scenario,
+            outbox: None,
             fault_kinds: Vec::new(),
             fault_effects: FaultEffects::default(),
             traffic_watch: None,

@@ -2,6 +2,7 @@
 
 mod delivery;
 mod lifecycle;
+mod live;
 mod output;
 
 use std::{
@@ -12,7 +13,7 @@ use std::{
 
 use rustix::process::Signal;
 
-pub(super) use self::lifecycle::Launch;
+pub(super) use self::{lifecycle::Launch, live::Live};
 use super::{
     Crash,
     interrupt::Interrupt,
@@ -55,6 +56,8 @@ pub(super) struct Host<'w, 'h> {
     crashes: Vec<Crash>,
     lag: Lag,
     lag_measured_at: Duration,
+    /// It is there if requests and faults come from outside.
+    pub(super) live: Option<&'h mut Live>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -117,6 +120,7 @@ impl<'w, 'h> Host<'w, 'h> {
             crashes: Vec::new(),
             lag: Lag::default(),
             lag_measured_at: Duration::ZERO,
+            live: None,
         })
     }
 
@@ -142,11 +146,13 @@ impl<'w, 'h> Host<'w, 'h> {
                     Pipe::Output => _ = self.read_output(node),
                 }
             }
+            self.obey_commands();
             let now = self.start.elapsed();
             if self.next_exit_check <= now {
                 // Once this deadline has moved, a stall while the pipes were read would not show.
                 self.measure_lag();
                 self.check_exits();
+                self.tell_news();
                 self.next_exit_check = now + self.exit_check_interval;
                 self.exit_check_interval = (self.exit_check_interval * 2).min(MAX_EXIT_CHECK_INTERVAL);
             }
@@ -156,7 +162,9 @@ impl<'w, 'h> Host<'w, 'h> {
         self.check_exits();
         self.report_lag();
         self.report_suspension();
-        self.cluster.check_for_flood();
+        if self.live.is_none() {
+            self.cluster.check_for_flood();
+        }
         if signal.is_none() && !stop.load(Ordering::Relaxed) {
             self.examine_unresponsive_node();
             self.cluster.warn_of_unanswered_types();
@@ -211,7 +219,8 @@ impl<'w, 'h> Host<'w, 'h> {
 
     /// Returns the time at which the host has to act, even if no node does.
     fn deadline(&self) -> Duration {
-        self.cluster.deadline().into_iter().fold(self.next_exit_check, Duration::min)
+        let of_calls = self.live.as_ref().and_then(|live| live.callers.deadline());
+        self.cluster.deadline().into_iter().chain(of_calls).fold(self.next_exit_check, Duration::min)
     }
 
     /// Advances the cluster to the current time, and performs its actions.
@@ -226,6 +235,9 @@ impl<'w, 'h> Host<'w, 'h> {
             if self.cluster.deadline().is_none_or(|deadline| deadline > now) {
                 break;
             }
+        }
+        if let Err(error) = self.advance_live() {
+            return self.cluster.give_up(ProblemKind::Machine, error.to_string());
         }
         for node in 0..self.nodes.len() {
             self.release_if_due(node);
@@ -269,6 +281,7 @@ impl<'w, 'h> Host<'w, 'h> {
                 polled.push(fd);
             }
         }
+        polled.extend(self.live.as_ref().map(|live| live.inbox.bell()));
         self.interrupt.wait(&mut polled, self.deadline().saturating_sub(self.start.elapsed()))?;
         // Errors and hang-ups show when the pipe is used.
         let mut is_ready = polled.iter().map(|fd| !fd.revents().is_empty());
@@ -316,6 +329,9 @@ impl<'w, 'h> Host<'w, 'h> {
         };
         self.crashes.push(crash);
         self.cluster.node_failure(node, ProblemKind::Crash, text);
+        if self.live.is_some() && self.cluster.has_begun() {
+            return self.await_restart(node);
+        }
 
         // The crash may be noticed just after the end.
         if !self.cluster.has_begun() && !self.cluster.is_done() {

@@ -25,7 +25,7 @@ pub(crate) struct Unreadable {
     /// The gravest finding of each cause.
     findings: BTreeMap<String, Finding>,
     /// The errors that are no findings.
-    unseen: UnseenErrors,
+    pub(in crate::timed::cluster) unseen: UnseenErrors,
 }
 
 #[derive(Debug)]

@@ -1,0 +1,113 @@
+//! The way of a request into the cluster, and the status of its answer.
+
+use std::{fmt::Display, net::SocketAddr, time::Duration};
+
+use maelstrom::ErrorCode;
+use maelstrom_workbench::{
+    __private::{
+        input::excerpt,
+        live::{BadCall, Call, CallOutcome, Remote},
+    },
+    Value,
+};
+
+use super::requests::Requests;
+
+/// A running cluster.
+pub(super) struct Gateway {
+    pub(super) remote: Remote,
+    pub(super) nodes: Vec<String>,
+    pub(super) requests: Requests,
+    pub(super) address: SocketAddr,
+    pub(super) timeout: Duration,
+}
+
+/// A reply of a node, or an error in the same form.
+pub(super) struct Answer {
+    pub(super) status: &'static str,
+    pub(super) json: String,
+}
+
+impl Gateway {
+    /// Returns the index of a node.
+    pub(super) fn node(&self, name: &str) -> Result<usize, String> {
+        let unknown =
+            || format!("there is no node `{}`; the nodes are {}", excerpt(name), self.nodes.join(", "));
+        self.nodes.iter().position(|node| node == name).ok_or_else(unknown)
+    }
+
+    pub(super) fn call(&self, node: &str, kind: &str, fields: &[u8]) -> Answer {
+        let mut call = match self.node(node).map(|index| Call::new(index, kind, fields)) {
+            Ok(Ok(call)) => call,
+            Ok(Err(init @ BadCall::Init)) => return Answer::forbidden(init),
+            Ok(Err(bad)) => return Answer::error(ErrorCode::MalformedRequest, bad),
+            Err(unknown) => return Answer::error(ErrorCode::NodeNotFound, unknown),
+        };
+        call.is_one_way =
+            self.requests.of(node).iter().any(|request| request.kind == kind && request.is_one_way);
+
+        match self.remote.call(call).unwrap_or(CallOutcome::NodeEnded) {
+            CallOutcome::Reply { body, error } => {
+                Answer { status: error.map_or("200 OK", status_of), json: body }
+            }
+            CallOutcome::Sent => Answer { status: "202 Accepted", json: "{}".to_owned() },
+            CallOutcome::NodeDown => Answer::error(
+                ErrorCode::TemporarilyUnavailable,
+                format!("{node} is down: it was killed, or has crashed"),
+            ),
+            CallOutcome::NodeEnded => {
+                let text = format!("{node} ended before it replied; the request may have taken effect");
+                Answer::error(ErrorCode::Crash, text).with_status("502 Bad Gateway")
+            }
+            CallOutcome::TimedOut => {
+                let seconds = self.timeout.as_secs_f64();
+                let text =
+                    format!("{node} did not reply within {seconds} s; the request may still take effect");
+                Answer::error(ErrorCode::Timeout, text)
+            }
+        }
+    }
+
+    /// Returns a line for each node.
+    pub(super) fn status(&self) -> String {
+        let line = |(node, process)| match process {
+            Some(id) => format!("{node} is up, as process {id}\n"),
+            None => format!("{node} is down\n"),
+        };
+        self.nodes.iter().zip(self.remote.processes().unwrap_or_default()).map(line).collect()
+    }
+}
+
+impl Answer {
+    pub(super) fn error(code: ErrorCode, text: impl Display) -> Self {
+        let text = Value::from(text.to_string());
+        let json = format!(r#"{{"type":"error","code":{},"text":{text}}}"#, code.number());
+
+        Self { status: status_of(code), json }
+    }
+
+    pub(super) fn forbidden(text: impl Display) -> Self {
+        Self::error(ErrorCode::NotSupported, text).with_status("403 Forbidden")
+    }
+
+    pub(super) fn with_status(self, status: &'static str) -> Self {
+        Self { status, ..self }
+    }
+}
+
+fn status_of(code: ErrorCode) -> &'static str {
+    match code {
+        ErrorCode::MalformedRequest => "400 Bad Request",
+        ErrorCode::NodeNotFound | ErrorCode::KeyDoesNotExist => "404 Not Found",
+        ErrorCode::Abort
+        | ErrorCode::KeyAlreadyExists
+        | ErrorCode::PreconditionFailed
+        | ErrorCode::TxnConflict => "409 Conflict",
+        // Maelstrom leaves these codes to applications.
+        ErrorCode::Other(1000..) => "422 Unprocessable Content",
+        ErrorCode::NotSupported => "501 Not Implemented",
+        ErrorCode::TemporarilyUnavailable => "503 Service Unavailable",
+        ErrorCode::Timeout => "504 Gateway Timeout",
+        _ => "500 Internal Server Error",
+    }
+}

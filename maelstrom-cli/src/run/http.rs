@@ -1,0 +1,84 @@
+//! `POST /NODE/TYPE` sends a request, and `GET /` says so.
+
+use std::{net::TcpListener, time::Duration};
+
+use maelstrom::ErrorCode;
+use maelstrom_workbench::__private::{
+    http::{Request, Response, Server, TEXT, percent_decoded},
+    live::{self, MAX_BODY, Received, Unreceived},
+};
+
+use super::gateway::{Answer, Gateway};
+use crate::arguments::command_line::quoted;
+
+/// Connections that are served at the same time, and so requests that wait for replies.
+const MAX_CONNECTIONS: usize = 1024;
+/// How long a connection may be idle, and how long a request may take to arrive.
+const TIMEOUT: Duration = Duration::from_secs(30);
+
+const USAGE: &str = "POST /NODE/TYPE sends a request, whose fields are the JSON object in the body";
+
+pub(super) fn serve(listener: TcpListener, gateway: &Gateway) {
+    let server = Server { listener, max_connections: MAX_CONNECTIONS, timeout: TIMEOUT };
+    live::serve(&server, &|received| respond(received, gateway));
+}
+
+/// Returns a sentence with a command to try.
+pub(super) fn suggestion(gateway: &Gateway) -> String {
+    let node = &gateway.nodes[0];
+    let example = gateway.requests.example(node);
+
+    let opening =
+        if example.is_complete { "Try" } else { "Try this, with a type and values of your protocol" };
+    let url = format!("localhost:{}/{node}/{}", gateway.address.port(), example.kind);
+    format!(
+        "{opening}:\n\n  curl {} -H 'content-type: application/json' -d {}\n",
+        quoted(&url),
+        quoted(&example.fields)
+    )
+}
+
+fn respond(received: Received<'_>, gateway: &Gateway) -> Response {
+    match received {
+        Ok((request, body)) if request.is_own(gateway.address.ip()) => route(request, body, gateway),
+        Ok(_) => Answer::forbidden(
+            "requests for other hosts than localhost, and from pages of other origins, are refused",
+        )
+        .into(),
+        Err(Unreceived::Malformed) => {
+            Answer::error(ErrorCode::MalformedRequest, "this is not valid HTTP/1.1").into()
+        }
+        Err(Unreceived::TooLarge) => {
+            let text = format!("the body is larger than the limit of {} MiB", MAX_BODY >> 20);
+            Answer::error(ErrorCode::MalformedRequest, text).with_status("413 Content Too Large").into()
+        }
+    }
+}
+
+fn route(request: &Request, body: &[u8], gateway: &Gateway) -> Response {
+    let (path, query) = request.target.split_once('?').unwrap_or((&request.target, ""));
+    let path = percent_decoded(path).and_then(|path| String::from_utf8(path).ok()).unwrap_or_default();
+    let misuse =
+        |status| Response::from(Answer::error(ErrorCode::MalformedRequest, USAGE).with_status(status));
+
+    // The type of a part's message can have slashes.
+    let receiver = path.strip_prefix('/').and_then(|path| path.split_once('/'));
+    match (&*request.method, receiver) {
+        ("GET" | "HEAD", _) if path == "/" => Response::text(TEXT, overview(gateway)),
+        (_, None | Some((_, ""))) => misuse("404 Not Found"),
+        // Fields in a query would be dropped in silence.
+        ("POST", _) if !query.is_empty() => misuse("400 Bad Request"),
+        ("POST", Some((node, kind))) => gateway.call(node, kind, body).into(),
+        _ => misuse("405 Method Not Allowed").header("Allow", "POST"),
+    }
+}
+
+fn overview(gateway: &Gateway) -> String {
+    format!("{USAGE}. {}\n{}{}", suggestion(gateway), gateway.status(), gateway.requests.list(&gateway.nodes))
+}
+
+impl From<Answer> for Response {
+    fn from(Answer { status, json }: Answer) -> Self {
+        live::json(status, json + "\n")
+    }
+}

@@ -1,0 +1,145 @@
+//! The requests that nodes on our runtime declare, and one of them to try.
+
+use std::{
+    collections::BTreeMap,
+    fmt::Write,
+    fs,
+    path::PathBuf,
+    sync::{Arc, Mutex, PoisonError},
+    time::SystemTime,
+};
+
+use maelstrom_workbench::{__private::input::read_regular, Value};
+use serde::Deserialize;
+
+/// The requests of all nodes. Each writes a file when it starts, and may have been rebuilt before a restart.
+pub(super) struct Requests {
+    folder: PathBuf,
+    known: Mutex<BTreeMap<String, KnownFile>>,
+}
+
+#[derive(Default)]
+struct KnownFile {
+    /// The time of its last change, and its length.
+    version: Option<(SystemTime, u64)>,
+    requests: Arc<[Declared]>,
+}
+
+/// A line of such a file.
+#[derive(Deserialize, PartialEq)]
+pub(super) struct Declared {
+    #[serde(rename = "type")]
+    pub(super) kind: String,
+    fields: Vec<Field>,
+    pub(super) is_one_way: bool,
+}
+
+/// A name, unless the field is flattened, and a type of Rust.
+type Field = (Option<String>, String);
+
+/// A request to try.
+pub(super) struct Example {
+    pub(super) kind: String,
+    pub(super) fields: String,
+    /// Whether the node is known to read it as it is.
+    pub(super) is_complete: bool,
+}
+
+impl Requests {
+    pub(super) fn new(folder: PathBuf) -> Self {
+        Self { folder, known: Mutex::default() }
+    }
+
+    /// Returns those of a node. Programs in other languages declare none.
+    pub(super) fn of(&self, node: &str) -> Arc<[Declared]> {
+        let path = self.folder.join(node);
+        let version = fs::metadata(&path).and_then(|file| Ok((file.modified()?, file.len()))).ok();
+
+        let mut known = self.known.lock().unwrap_or_else(PoisonError::into_inner);
+        let file = known.entry(node.to_owned()).or_default();
+        if file.version != version {
+            let text = read_regular(&path, 1).unwrap_or_default();
+            let requests = text.lines().filter_map(|line| serde_json::from_str(line).ok()).collect();
+            *file = KnownFile { version, requests };
+        }
+        Arc::clone(&file.requests)
+    }
+
+    /// Returns the request that is most likely to succeed at an empty node.
+    pub(super) fn example(&self, node: &str) -> Example {
+        let requests = self.of(node);
+        let best = requests.iter().min_by_key(|request| request.rank());
+
+        let echo = || Example {
+            kind: "echo".to_owned(),
+            fields: r#"{"echo": "hello"}"#.to_owned(),
+            is_complete: false,
+        };
+        best.map_or_else(echo, Declared::example)
+    }
+
+    /// Returns a paragraph with the requests of each program.
+    pub(super) fn list(&self, nodes: &[String]) -> String {
+        let mut text = String::new();
+
+        for alike in nodes.chunk_by(|one, other| self.of(one) == self.of(other)) {
+            let requests = self.of(&alike[0]);
+            if !requests.is_empty() {
+                writeln!(text, "\nThe requests of {}:", alike.join(", ")).expect("strings take all");
+            }
+            for request in requests.iter() {
+                text.extend(["  ", &request.kind, " ", &request.object(|rust| rust), "\n"]);
+            }
+        }
+        text
+    }
+}
+
+impl Declared {
+    /// The least is the best. A write needs no earlier request, and Maelstrom's `topology` needs a real one.
+    fn rank(&self) -> impl Ord + use<> {
+        const WRITES: [&str; 9] =
+            ["write", "put", "set", "add", "send", "push", "create", "enqueue", "submit"];
+
+        let is_write = self.kind.split(['_', '-', '/', '.']).any(|word| WRITES.contains(&word));
+        (self.is_one_way, !self.is_guessable(), self.kind == "topology", !is_write)
+    }
+
+    fn is_guessable(&self) -> bool {
+        self.fields.iter().all(|(name, rust)| name.is_some() && sample(rust).is_some())
+    }
+
+    fn example(&self) -> Example {
+        let fields = self.object(|rust| sample(rust).unwrap_or("1"));
+        Example { kind: self.kind.clone(), fields, is_complete: self.is_guessable() }
+    }
+
+    fn object(&self, value_of: fn(&str) -> &str) -> String {
+        let member = |(name, rust): &Field| match name {
+            Some(name) => format!("{}: {}", Value::from(name.as_str()), value_of(rust)),
+            None => format!("...{rust}"),
+        };
+        format!("{{{}}}", self.fields.iter().map(member).collect::<Vec<_>>().join(", "))
+    }
+}
+
+/// Returns a value of a type as JSON, if the name of the type tells one.
+fn sample(rust: &str) -> Option<&'static str> {
+    // An encoding of its own can change any other type beyond recognition.
+    let rust = if rust.starts_with("Value ") { "Value" } else { rust };
+    let generic = rust.strip_suffix('>').and_then(|rust| rust.split_once('<'));
+    let (outer, inner) = generic.unwrap_or((rust, ""));
+
+    match outer {
+        "u8" | "u16" | "u32" | "u64" | "u128" | "usize" | "i8" | "i16" | "i32" | "i64" | "i128" | "isize"
+        | "f32" | "f64" | "NonZero" | "Number" | "Value" | "RawValue" | "Json" => Some("1"),
+        "String" | "str" => Some(r#""hello""#),
+        "NodeId" => Some(r#""n0""#),
+        "bool" => Some("true"),
+        "Vec" | "VecDeque" | "BTreeSet" | "HashSet" => Some("[]"),
+        "BTreeMap" | "HashMap" | "Map" => Some("{}"),
+        "Box" | "Rc" | "Arc" | "Cow" => sample(inner.trim_start_matches("'_, ")),
+        slice if slice.starts_with('[') && slice.ends_with(']') && !slice.contains(';') => Some("[]"),
+        _ => None,
+    }
+}

@@ -1,0 +1,157 @@
+//! Requests and their statuses.
+
+use std::thread;
+
+use rustix::process::Signal;
+use serde_json::Value;
+use test_support::Trial;
+
+use crate::{assert_has, overview, sandbox_with, start};
+
+const POST: &str = "POST /n0/mirror HTTP/1.1\r\nHost: localhost\r\n";
+
+pub(crate) fn trials() -> Vec<Trial> {
+    test_support::trials![
+        the_suggested_request_works_and_a_one_way_message_does_not_wait,
+        values_pass_unchanged_and_spoil_no_report,
+        each_error_has_its_status_and_json,
+        foreign_and_malformed_http_is_refused,
+        a_body_arrives_however_it_is_framed,
+        concurrent_clients_get_their_own_replies_beside_stalled_ones,
+    ]
+}
+
+fn mirrored(value: &str) -> (u16, String) {
+    (200, format!(r#"{{"type":"mirror_ok","value":{value}}}"#))
+}
+
+fn the_suggested_request_works_and_a_one_way_message_does_not_wait() {
+    let sandbox = sandbox_with("register");
+    let live = start(&sandbox, "--role spare:1=./node");
+
+    let words = shlex::split(&live.suggestion).unwrap();
+    let path = words[0].strip_prefix(&format!("localhost:{}", live.port)).unwrap();
+    assert_eq!(live.post(path, &words[4]), (200, r#"{"type":"put_ok"}"#.to_owned()));
+    assert_has(&live.post("/n0/get", "").1, r#""value":1"#);
+
+    assert_eq!(live.post("/n0/forget", "").0, 202);
+    assert_eq!(live.post("/n0/get", ""), live.post("/spare0/get", "{}"));
+    assert_has(&overview(&live), r#"put {"value": u64}"#);
+}
+
+fn values_pass_unchanged_and_spoil_no_report() {
+    let sandbox = sandbox_with("puppet");
+    let live = start(&sandbox, "");
+    let nested = [123, 124, 125, 126, 127, 5_000].map(|depth| "[".repeat(depth) + &"]".repeat(depth));
+    let plain =
+        ["123456789012345678901234567890123456789012", "0.10", "1e999", r#""ü\n\ud800""#, r#"{"b":1,"a":2}"#];
+
+    for value in plain.into_iter().chain(nested.iter().map(String::as_str)) {
+        assert_eq!(live.post("/n1/part/mirror", &format!(r#"{{"value": {value}}}"#)), mirrored(value));
+    }
+    assert_eq!(live.post("/n0/mirror", "{\"type\":\"mirror\",\n\"value\":[1,\n2]}\n"), mirrored("[1, 2]"));
+    assert_has(&live.post("/n0/whoami", r#"{"src": "n1"}"#).1, r#""src":"c"#);
+
+    assert_eq!(live.stop(Signal::TERM).0, Some(143));
+    let explained = sandbox.run("explain store/latest");
+    assert_has(&(explained.stdout + &explained.stderr), "not checked");
+}
+
+fn each_error_has_its_status_and_json() {
+    let sandbox = sandbox_with("puppet");
+    let live = start(&sandbox, "");
+    let mut connection = live.connect();
+
+    for (path, body, status, text) in [
+        ("/n0/mirror", "{", 400, "not valid JSON"),
+        ("/n0/mirror", "{} {}", 400, "not valid JSON"),
+        ("/n0/mirror", "[1]", 400, "JSON object"),
+        ("/n0/mirror", "null", 400, "JSON object"),
+        ("/n0/mirror", r#"{"typ\u0065":"init"}"#, 400, "`type`"),
+        ("/n0/mirror", r#"{"Type":"init"}"#, 400, "`Type`"),
+        ("/n0/mirror", r#"{"msg_id":1}"#, 400, "`msg_id`"),
+        ("/n0/mirror", r#"{"in_reply_to":1}"#, 400, "`in_reply_to`"),
+        ("/n0/mirror?value=1", "", 400, "in the body"),
+        ("/n0/%69nit", "", 403, "`init`"),
+        ("/n3/mirror", "", 404, "the nodes are n0, n1, n2"),
+        ("/n0/", "", 404, "/NODE/TYPE"),
+        ("/n0/mirror", &" ".repeat(8 << 20), 413, "1 MiB"),
+    ] {
+        let (found, json) = connection.post(path, body);
+        assert_eq!(found, status, "{path} {json}");
+        assert_has(json.parse::<Value>().unwrap()["text"].as_str().unwrap(), text);
+    }
+
+    for (code, status) in
+        [(0, 504), (10, 501), (11, 503), (12, 400), (13, 500), (20, 404), (22, 409), (1000, 422)]
+    {
+        let expected = (status, format!(r#"{{"type":"error","code":{code}}}"#));
+        assert_eq!(live.post("/n0/fail", &format!(r#"{{"code":{code}}}"#)), expected);
+    }
+}
+
+fn foreign_and_malformed_http_is_refused() {
+    let sandbox = sandbox_with("puppet");
+    let live = start(&sandbox, "");
+
+    for (request, status) in [
+        (POST.replace("localhost", "other.test"), 403),
+        (format!("{POST}Origin: http://other.test\r\n"), 403),
+        (format!("{POST}Origin: null\r\n"), 403),
+        (POST.replace("POST", "GET"), 405),
+        ("POST\r\n".to_owned(), 400),
+        (format!("{POST}Content-Length: -1\r\n"), 400),
+        (format!("{POST}Content-Length: 2\r\nTransfer-Encoding: chunked\r\n"), 400),
+        (format!("{POST}Transfer-Encoding: chunked\r\n\r\nzz"), 400),
+        (format!("{POST}Transfer-Encoding: chunked\r\n\r\n1\r\n \r\n100000"), 413),
+        (format!("{POST}Expect: 100-continue\r\nContent-Length: 99999999999999999999999\r\n"), 413),
+    ] {
+        assert_eq!(live.connect().send(&request).send("\r\n").response().0, status, "{request}");
+    }
+    assert_has(&live.stop(Signal::TERM).1, "requests         0 in ");
+}
+
+fn a_body_arrives_however_it_is_framed() {
+    const BODY: &str = r#"{"value":[1,2,3,4,5,6]}"#;
+    let sandbox = sandbox_with("puppet");
+    let live = start(&sandbox, "");
+    let mut connection = live.connect();
+
+    connection.send(&format!("{POST}Expect: 100-continue\r\nContent-Length: {}\r\n\r\n", BODY.len()));
+    assert_eq!(connection.response().0, 100);
+    connection.send(BODY);
+
+    // All are sent before any response is read.
+    for size in 1..=BODY.len() {
+        connection.send(POST).send("transfer-encoding: Chunked\r\n\r\n");
+        for chunk in BODY.as_bytes().chunks(size) {
+            connection.send(&format!("{:x};a=b\r\n{}\r\n", chunk.len(), str::from_utf8(chunk).unwrap()));
+        }
+        connection.send("0\r\nTrailing: header\r\n\r\n");
+    }
+    for _ in 0..=BODY.len() {
+        assert_eq!(connection.response(), mirrored("[1,2,3,4,5,6]"));
+    }
+}
+
+fn concurrent_clients_get_their_own_replies_beside_stalled_ones() {
+    let sandbox = sandbox_with("puppet");
+    let live = start(&sandbox, "");
+    let mut stalled: Vec<_> = (0..20).map(|_| live.connect()).collect();
+    for connection in &mut stalled {
+        connection.send(POST).send("Content-Length: 2\r\n\r\n{");
+    }
+
+    thread::scope(|scope| {
+        for client in 0..20 {
+            let mut connection = live.connect();
+            scope.spawn(move || {
+                for k in 0..20 {
+                    let (path, value) = (format!("/n{}/mirror", k % 3), format!("[{client},{k}]"));
+                    assert_eq!(connection.post(&path, &format!(r#"{{"value":{value}}}"#)), mirrored(&value));
+                }
+            });
+        }
+    });
+    assert_eq!(stalled[0].send("}").response().0, 200);
+}

@@ -1,0 +1,48 @@
+//! The command `run`. This program is also its node.
+
+#![allow(clippy::unwrap_used)]
+
+mod http;
+mod lifetime;
+mod nodes;
+mod terminal;
+
+use std::{env, process::Stdio};
+
+use test_support::{live::Live, sandbox::Sandbox};
+
+fn main() {
+    match env::args().nth(1).as_deref() {
+        Some("--puppet") => return nodes::puppet(),
+        Some("--register") => return maelstrom::run::<nodes::Register>().unwrap(),
+        _ => test_support::processes::heed_keyboard(),
+    }
+
+    // The `script` of other systems has other options.
+    let on_terminal =
+        terminal::trials().into_iter().map(|trial| trial.with_ignored_flag(!cfg!(target_os = "linux")));
+    test_support::run_waiting(on_terminal.chain(http::trials()).chain(lifetime::trials()).collect());
+}
+
+/// Returns a sandbox whose `node` is the `puppet` or the `register`.
+fn sandbox_with(node: &str) -> Sandbox {
+    let sandbox = test_support::sandbox!();
+    sandbox.script(&format!("#!/bin/sh\nexec '{}' --{node}\n", env::current_exe().unwrap().display()));
+    sandbox
+}
+
+const RUN: &str = "run --bin node --port 0 --client-timeout 100";
+
+fn start(sandbox: &Sandbox, options: &str) -> Live {
+    let mut command = sandbox.command(RUN.split(' ').chain(options.split_whitespace()));
+    Live::start(command.stdin(Stdio::null()).stderr(Stdio::null()))
+}
+
+fn overview(live: &Live) -> String {
+    live.connect().send("GET / HTTP/1.1\r\nHost: localhost\r\n\r\n").response().1
+}
+
+#[track_caller]
+fn assert_has(text: &str, part: &str) {
+    assert!(text.contains(part), "no `{part}` in {text:.2000}");
+}

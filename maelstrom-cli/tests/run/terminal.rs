@@ -1,0 +1,95 @@
+//! The prompt, and a node that a person has started. `script` provides the terminal.
+
+use std::process::{Command, Stdio};
+
+use test_support::{
+    Trial,
+    live::Live,
+    sandbox::{Sandbox, run},
+};
+
+use crate::{RUN, assert_has, sandbox_with};
+
+pub(crate) fn trials() -> Vec<Trial> {
+    test_support::trials![
+        the_prompt_sends_requests_and_causes_faults,
+        the_keyboard_ends_a_run_with_its_report,
+        only_on_a_terminal_a_node_says_what_it_waits_for,
+    ]
+}
+
+fn on_terminal(sandbox: &Sandbox, line: &str) -> Command {
+    let mut command = Command::new("script");
+    command.args(["-qefc", &format!("exec {line}"), "/dev/null"]).current_dir(sandbox.path());
+    command.env("NO_COLOR", "1").env("SHELL", "/bin/sh").stdin(Stdio::piped());
+    command
+}
+
+fn at_prompt(sandbox: &Sandbox) -> Live {
+    let command = format!("'{}' {RUN}", env!("CARGO_BIN_EXE_maelstrom-workbench"));
+    let mut live = Live::start(&mut on_terminal(sandbox, &command));
+
+    live.read_until("\n> ");
+    live
+}
+
+fn the_prompt_sends_requests_and_causes_faults() {
+    let sandbox = sandbox_with("puppet");
+    let mut live = at_prompt(&sandbox);
+
+    for (line, answer) in [
+        ("partition n0", "cut n0 off"),
+        (r#"n0 greet {"to": "n1"}"#, "_ok"),
+        (r#"n2 greet {"to": "n1"}"#, "_ok"),
+        ("n1 count", r#""greetings":1"#),
+        ("heal", "healed"),
+        (r#"n0 greet{"to": "n1"}"#, "_ok"),
+        ("n1 count", r#""greetings":2"#),
+        ("kill n1, n2", "killed n1, n2"),
+        ("restart n1", "restarted n1"),
+        ("n1 count", r#""greetings":0"#),
+        ("n2 count", "n2 is down"),
+        ("n0 crash", "ended before it replied"),
+        ("restart", "restarted n0, n2"),
+        ("restart n0", "restarted n0"),
+        ("n0 count", "count_ok"),
+        ("status", "n2 is up"),
+        ("restart", "no node is down"),
+        ("kill", "name one or more"),
+        ("kill n0 n7", "there is no node"),
+        ("partition n0 n1 n2", "one side only"),
+        ("kil n0", "is no command"),
+        ("n0", "the type is missing"),
+        ("n0 mirror {", "not valid JSON"),
+        ("help", "end the partition"),
+    ] {
+        live.press(&format!("{line}\n"));
+        assert_has(&live.read_until("\n> "), answer);
+    }
+
+    live.press("quit\n");
+    assert_eq!(live.wait().0, Some(0));
+    assert_has(&sandbox.read("store/latest/history.jsonl"), "start-partition");
+}
+
+fn the_keyboard_ends_a_run_with_its_report() {
+    for (key, expected) in [("\x03", 130), ("\x04", 0)] {
+        let sandbox = sandbox_with("puppet");
+        let mut live = at_prompt(&sandbox);
+
+        live.press(key);
+        let (status, summary) = live.wait();
+        assert_eq!(status, Some(expected));
+        assert_has(&summary, "report.html");
+    }
+}
+
+fn only_on_a_terminal_a_node_says_what_it_waits_for() {
+    let sandbox = sandbox_with("register");
+
+    run(&mut on_terminal(&sandbox, "./node 2>hint"), "\x04");
+    assert_has(&sandbox.read("hint"), "cargo workbench run --bin /");
+
+    run(&mut on_terminal(&sandbox, "./node 2>hint </dev/null"), "");
+    assert_eq!(sandbox.read("hint"), "");
+}

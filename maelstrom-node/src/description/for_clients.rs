@@ -1,0 +1,43 @@
+//! What clients can send to a program, as it tells `maelstrom-workbench run`.
+
+use serde_json::Value;
+
+use super::{
+    Description, Entry,
+    declared::{Field, Presence},
+};
+
+impl Description {
+    /// Returns a line of JSON for each message: `{"type":"read","fields":[["key","u64"]],"is_one_way":false}`.
+    ///
+    /// Optional fields are left out, and a flattened one has `null` for its name.
+    pub(crate) fn for_clients(&self) -> String {
+        self.entries
+            .iter()
+            .filter(|entry| !entry.handled.is_reliable && !entry.is_peers_only)
+            .map(line)
+            .collect()
+    }
+}
+
+fn line(Entry { kind, handled, .. }: &Entry) -> String {
+    let kind = Value::from(kind.as_str());
+    let fields = needed(handled.message.fields);
+    let is_one_way = handled.reply.is_none();
+
+    format!("{{\"type\":{kind},\"fields\":{fields},\"is_one_way\":{is_one_way}}}\n")
+}
+
+fn needed(fields: &[Field]) -> Value {
+    let mut pairs = Vec::new();
+
+    for field in fields {
+        let name = match field.presence {
+            Presence::Required => field.name.into(),
+            Presence::Flattened => Value::Null,
+            Presence::Optional => continue,
+        };
+        pairs.push(Value::Array(vec![name, field.shown_type().into()]));
+    }
+    Value::Array(pairs)
+}

@@ -1,0 +1,128 @@
+//! What the event loop does besides for a live cluster.
+
+use std::{collections::BTreeSet, io, sync::mpsc::SyncSender};
+
+use super::{Host, HostedNode, State};
+use crate::{
+    programs::process::live::{Command, DataFolder, Inbox, News, Remote},
+    timed::cluster::{
+        HostAction,
+        live::{CallOutcome, Callers},
+    },
+};
+
+/// The connection of a host to the outside.
+pub(in crate::programs::process) struct Live {
+    pub(in crate::programs::process) callers: Callers<SyncSender<CallOutcome>>,
+    pub(super) inbox: Inbox,
+    /// It is handed out when all nodes are ready.
+    remote: Option<Remote>,
+    data: Option<DataFolder>,
+    tell: Box<dyn FnMut(News)>,
+    told_problems: usize,
+    told_warnings: BTreeSet<String>,
+}
+
+impl Live {
+    pub(in crate::programs::process) fn new(
+        (remote, inbox): (Remote, Inbox),
+        data: Option<DataFolder>,
+        tell: Box<dyn FnMut(News)>,
+    ) -> Self {
+        let callers = Callers::new(data.as_ref().map_or(1, DataFolder::unused_msg_id));
+        Self {
+            callers,
+            inbox,
+            remote: Some(remote),
+            data,
+            tell,
+            told_problems: 0,
+            told_warnings: BTreeSet::new(),
+        }
+    }
+}
+
+impl Host<'_, '_> {
+    /// Stores what services have written, and answers calls. It comes before any write to a node.
+    pub(super) fn advance_live(&mut self) -> io::Result<()> {
+        let Some(live) = self.live.as_mut().filter(|_| !self.cluster.is_done()) else { return Ok(()) };
+
+        let written = self.cluster.take_service_writes();
+        if let Some(data) = &mut live.data {
+            data.store(&written, live.callers.next_msg_id)?;
+        }
+
+        live.callers.advance(&mut self.cluster);
+        for (waiter, outcome) in live.callers.ended.drain(..) {
+            let _ = waiter.send(outcome);
+        }
+
+        if let Some(remote) = live.remote.take_if(|_| self.cluster.has_begun()) {
+            live.data.iter().try_for_each(DataFolder::claim)?;
+            (live.tell)(News::Ready(remote));
+        }
+        Ok(())
+    }
+
+    pub(super) fn obey_commands(&mut self) {
+        let commands = self.live.as_ref().map(|live| live.inbox.take());
+
+        for command in commands.unwrap_or_default() {
+            self.cluster.pass_time(self.start.elapsed());
+            self.obey(command);
+        }
+    }
+
+    /// Tells of new problems and warnings. Those of a start that fails are left for the record.
+    pub(super) fn tell_news(&mut self) {
+        let Some(live) = self.live.as_mut().filter(|_| self.cluster.has_begun()) else { return };
+
+        for problem in &self.cluster.run.problems[live.told_problems..] {
+            (live.tell)(News::Trouble(problem.text.clone()));
+            live.told_problems += 1;
+        }
+        for warning in self.cluster.urgent_warnings() {
+            if live.told_warnings.insert(warning.clone()) {
+                (live.tell)(News::Trouble(warning));
+            }
+        }
+    }
+
+    /// Treats a node that has crashed like one that was killed.
+    pub(super) fn await_restart(&mut self, node: usize) {
+        let mut actions = Vec::new();
+        self.cluster.remove_crashed(node, &mut actions);
+
+        // It has yet to be reaped, and may have children.
+        self.nodes[node].state = State::Alive;
+        self.act_live(actions);
+    }
+
+    fn obey(&mut self, command: Command) {
+        let Some(live) = &mut self.live else { return };
+
+        match command {
+            Command::Call(call, waiter) => live.callers.send(&mut self.cluster, &call, waiter),
+            Command::Intervene(intervention, done) => {
+                let mut actions = Vec::new();
+                self.cluster.intervene(&intervention, &mut actions);
+                self.act_live(actions);
+                let _ = done.send(());
+            }
+            Command::Processes(waiter) => _ = waiter.send(self.nodes.iter().map(process_id).collect()),
+        }
+    }
+
+    fn act_live(&mut self, actions: Vec<HostAction>) {
+        for action in actions {
+            if let (HostAction::Kill(node), Some(live)) = (&action, &mut self.live) {
+                live.callers.abandon(&mut self.cluster, *node);
+            }
+            self.act(action);
+        }
+    }
+}
+
+fn process_id(node: &HostedNode) -> Option<i32> {
+    node.process.group.filter(|_| node.state == State::Alive).map(|id| id.as_raw_nonzero().get())
+}

@@ -1,0 +1,170 @@
+//! A cluster of processes that runs until it is stopped, with requests and faults from outside.
+//!
+//! [`remote`] carries those to the host, [`data_folder`] has what outlasts the run, and [`recording`] bounds its files.
+
+mod data_folder;
+mod recording;
+mod remote;
+
+use std::{
+    fs, io,
+    path::{self, PathBuf},
+    sync::Arc,
+    time::Duration,
+};
+
+use self::recording::Recording;
+pub(super) use self::remote::{Command, Inbox};
+pub use self::{data_folder::DataFolder, remote::Remote};
+use super::{
+    Interrupt, ProcessRun, Programs,
+    host::{Host, Live},
+};
+use crate::{
+    Value,
+    base::history::History,
+    harness::{
+        checker::{CheckResult, Options, Verdict},
+        record::RunRecord,
+        workload::Typed,
+    },
+    report::{html::RunInfo, results::Store},
+    timed::{
+        cluster::Cluster,
+        config::{RunConfig, RunLimits},
+    },
+};
+
+/// A century, which still fits a history's clock.
+const FOR_EVER: Duration = Duration::from_secs(100 * 365 * 86_400);
+/// The size of a node's log, in bytes.
+const MAX_LOG: u64 = 16 << 20;
+
+/// A live cluster before its start.
+#[expect(missing_debug_implementations, reason = "the data has none")]
+pub struct LiveRun {
+    /// The programs, with absolute paths.
+    pub programs: Programs,
+    /// The names of the nodes.
+    pub nodes: Vec<String>,
+    /// How long a request waits for its reply.
+    pub client_timeout: Duration,
+    /// Without it, nodes keep their data in the folder of the run, and services in memory.
+    pub data: Option<DataFolder>,
+    /// Whether the nodes' stderr is copied to this program's.
+    pub echo_stderr: bool,
+}
+
+/// What a live cluster tells while it runs.
+#[derive(Debug)]
+pub enum News {
+    /// All nodes have answered their `init`.
+    Ready(Remote),
+    /// A problem or a warning.
+    Trouble(String),
+}
+
+/// A live cluster that has stopped.
+#[derive(Debug)]
+pub struct LiveRecord {
+    /// Its verdict is unknown, unless it has problems.
+    pub run: RunRecord,
+    /// The number of requests, recorded or not.
+    pub requests: u64,
+    /// The signal that has stopped it.
+    pub interrupted: Option<i32>,
+    /// Whether it has ended by itself.
+    pub has_failed: bool,
+    /// Whether its files and its report were written.
+    pub stored: io::Result<()>,
+}
+
+impl LiveRun {
+    /// What such a run has for the name of a workload.
+    pub const WORKLOAD: &str = "run";
+
+    /// Returns the folder in which each node on our runtime lists what clients can send it, in a file of its name.
+    pub fn requests_in(store: &Store) -> PathBuf {
+        store.path().join("requests")
+    }
+
+    /// Runs the nodes until a signal comes or the [`Remote`] stops them, and writes the report.
+    ///
+    /// # Errors
+    /// If a program can't be started, or a file or pipe can't be used.
+    pub fn run(self, store: &Store, tell: Box<dyn FnMut(News)>) -> io::Result<LiveRecord> {
+        let workload =
+            Typed { name: Self::WORKLOAD, model: Some(unchecked), independent_by: None, load: None };
+        let processes = self.processes(store, &workload)?;
+
+        let options = Value::object([("workload", Self::WORKLOAD.into()), ("nodes", self.nodes.into())]);
+        let info = RunInfo { workload: Self::WORKLOAD.to_owned(), options, ..RunInfo::default() };
+        let recording = Arc::new(Recording::new(store.record(processes.config.header(&info, &workload))?));
+
+        let config = RunConfig { observer: Some(Arc::clone(&recording) as _), ..processes.config.clone() };
+        let mut cluster = Cluster::new(config, &workload);
+        cluster.make_live(self.data.as_ref().map(DataFolder::entries).transpose()?.unwrap_or_default());
+        let mut live = Live::new(remote::connect(Arc::clone(&processes.stop))?, self.data, tell);
+
+        // It lasts until the report is written, so that a second Ctrl-C does not lose that.
+        let interrupt = Interrupt::new()?;
+        let start = |launch| {
+            let mut process = processes.start_node(&processes.programs, launch)?;
+            process.log_limit = MAX_LOG;
+            Ok(process)
+        };
+        let mut host = Host::new(cluster, Box::new(start), &interrupt)?;
+        host.live = Some(&mut live);
+        let (cluster, _, interrupted) = host.run(&processes.stop)?;
+
+        let (requests, has_failed) = (live.callers.sent, cluster.is_done());
+        // Requests that still wait end now.
+        drop(live);
+
+        let mut run = record_of(cluster);
+        run.warnings.extend(recording.warning(run.history_start));
+        let stored = recording.recorder.finish().and_then(|()| run.write_recorded(store, interrupted, info));
+        Ok(LiveRecord { run, requests, interrupted, has_failed, stored })
+    }
+
+    fn processes<'w>(&self, store: &Store, workload: &'w Typed) -> io::Result<ProcessRun<'w>> {
+        let config = RunConfig {
+            rate: 0.0,
+            time_limit: FOR_EVER,
+            client_timeout: Some(self.client_timeout),
+            limits: RunLimits::NONE,
+            ..RunConfig::new(&self.nodes)
+        };
+        let data = self.data.as_ref().map_or_else(|| store.data(), |data| data.root.clone());
+        let requests = path::absolute(Self::requests_in(store))?;
+        fs::create_dir_all(&requests)?;
+
+        Ok(ProcessRun {
+            node_logs: Some(path::absolute(store.node_logs())?),
+            data: Some(path::absolute(data)?),
+            requests: Some(requests),
+            echo_stderr: self.echo_stderr,
+            ..ProcessRun::new(self.programs.clone(), config, workload)
+        })
+    }
+}
+
+/// Returns the record of a cluster, without anything that rests on a judgement of its history.
+fn record_of(cluster: Cluster<'_>) -> RunRecord {
+    let options = Options::default();
+    let run = RunRecord::judge(cluster, &options);
+    let check_results = vec![("workload".to_owned(), unchecked(&run.history, None, &options))];
+
+    RunRecord {
+        check_results,
+        is_unchecked: true,
+        possible_causes: Vec::new(),
+        maelstrom_would: Vec::new(),
+        ..run
+    }
+}
+
+fn unchecked(_: &History, _: Option<&str>, _: &Options) -> CheckResult {
+    let explanation = "the replies were not checked; `run` only records them".to_owned();
+    CheckResult::new(Verdict::Unknown, [("model", Value::Null)]).explain(Some(explanation))
+}

@@ -47,7 +47,10 @@ impl Gateway {
             self.requests.of(node).iter().any(|request| request.kind == kind && request.is_one_way);
 
         match self.remote.call(call).unwrap_or(CallOutcome::NodeEnded) {
-            CallOutcome::Reply { body, error } => {
+            CallOutcome::Reply { body, is_peers_only: true, .. } => {
+                Answer { status: "403 Forbidden", json: body }
+            }
+            CallOutcome::Reply { body, error, .. } => {
                 Answer { status: error.map_or("200 OK", status_of), json: body }
             }
             CallOutcome::Sent => Answer { status: "202 Accepted", json: "{}".to_owned() },

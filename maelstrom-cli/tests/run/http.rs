@@ -37,6 +37,9 @@ fn the_suggested_request_works_and_a_one_way_message_does_not_wait() {
     assert_eq!(live.post("/n0/forget", "").0, 202);
     assert_eq!(live.post("/n0/get", ""), live.post("/spare0/get", "{}"));
     assert_has(&overview(&live), r#"put {"value": u64}"#);
+
+    assert_eq!(live.post("/n0/vote", "").0, 403);
+    assert!(!overview(&live).contains("vote"));
 }
 
 fn values_pass_unchanged_and_spoil_no_report() {

@@ -20,6 +20,9 @@ impl Register {
         ctx.storage().put("value", &value)
     }
 
+    #[rpc(peers_only)]
+    fn vote() {}
+
     #[message]
     fn forget(ctx: &Context<Self>) {
         ctx.storage().remove("value");

@@ -47,6 +47,8 @@ pub enum CallOutcome {
         body: String,
         /// Its code, if it is an error.
         error: Option<ErrorCode>,
+        /// Whether that error says that the request is only for peers.
+        is_peers_only: bool,
     },
     /// It is one-way, and on its way.
     Sent,
@@ -125,8 +127,9 @@ impl Reply<'_> {
         let kind: Value = field(&self.body, "type").unwrap_or_default();
         let code = || field::<i64>(&self.body, "code").map_or(ErrorCode::Crash, ErrorCode::from);
         let error = (kind.as_str() == Some("error")).then(code);
+        let is_peers_only = error.is_some() && field(&self.body, "peers_only") == Some(true);
 
-        CallOutcome::Reply { body: format!("{{{}}}", members(&kind, &self.body)), error }
+        CallOutcome::Reply { body: format!("{{{}}}", members(&kind, &self.body)), error, is_peers_only }
     }
 }
 

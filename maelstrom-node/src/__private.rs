@@ -28,7 +28,9 @@ pub use crate::{
         Surroundings, UnrunHandlers,
         any_engine::AnyEngine,
         cluster_startup::startup_time,
-        inspection::{Circumstance, awaits_reply, has_read_sender, read_circumstance, restore, stored},
+        inspection::{
+            Circumstance, awaits_reply, has_read_sender, may_know_clients, read_circumstance, restore, stored,
+        },
         interception::NodeThreads,
         observation::skip_backoffs,
     },

@@ -38,6 +38,7 @@ pub use crate::{
         Exploration, FailingOrder,
         debugger::http,
         trace::{MAX_STEPS_FILE_MIB, rewrite_steps},
+        without_reductions,
     },
     report::{html, results},
     timed::{

@@ -59,6 +59,10 @@ impl PendingCalls {
         self.calls.borrow().contains_key(&msg_id)
     }
 
+    pub(crate) fn ids(&self) -> Vec<u64> {
+        self.calls.borrow().keys().copied().collect()
+    }
+
     pub(crate) fn len(&self) -> usize {
         self.calls.borrow().len()
     }

@@ -111,6 +111,10 @@ impl<N: Node> Context<N> {
     /// Returns the sender of the message being handled. For a timer or an event, that is the node itself.
     pub fn sender(&self) -> &NodeId {
         self.runtime().has_read_sender.set(true);
+        if self.any.sender.role() == "c" {
+            self.runtime().may_know_clients.set(true);
+        }
+
         &self.any.sender
     }
 

@@ -74,6 +74,8 @@ impl AnyEngine {
         let embedding = Embedding::of(node.messages, options.seed);
         let timers = Rc::new(Timers::new(Rc::new(Runtime::new(options, node.messages.embedded_anywhere()))));
         let shared = Shared::of_node(&timers, node.messages);
+        shared.runtime.may_know_clients.set(node.messages.has_fallback_anywhere());
+
         Self {
             executor: Executor::new(Arc::clone(&shared.runtime.waker)),
             shared,
@@ -301,6 +303,7 @@ impl AnyEngine {
                 let shared = &self.shared;
                 let mut handle =
                     |message: &mut RawMessage<'_>, bytes| Self::dispatch(shared, state, message, bytes);
+                shared.runtime.mix("link");
                 shared.runtime.receive_on_link(message, &mut handle);
             }
             (Phase::Running, Some(_)) if self.marks.forbid(message, &self.shared.runtime) => {

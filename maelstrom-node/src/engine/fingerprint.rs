@@ -32,6 +32,8 @@ pub(crate) struct Fingerprints {
     seed: u64,
     /// The name of the current step.
     pub(crate) step: Cell<u64>,
+    /// The name with which it began.
+    first_name: Cell<u64>,
     /// The number of tasks that were created in it.
     created: Cell<u64>,
     /// The names of pending tasks, and of the results that ended ones have left.
@@ -68,7 +70,13 @@ impl Fingerprints {
 
     pub(super) fn begin_step(&self, name: u64) {
         self.step.set(name);
+        self.first_name.set(name);
         self.created.set(0);
+    }
+
+    /// Whether nothing was [mixed](Self::mix) into the current step, and it has no task.
+    pub(super) fn is_step_self_contained(&self) -> bool {
+        self.step.get() == self.first_name.get() && self.created.get() == 0
     }
 
     /// Adds something that the node has learnt to the name of an observed step, and so to those of the tasks

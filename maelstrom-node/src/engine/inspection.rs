@@ -26,6 +26,11 @@ pub fn has_read_sender<N: Node>(engine: &Engine<N>) -> bool {
     engine.any.runtime().has_read_sender.take()
 }
 
+/// Whether the node may have told clients apart.
+pub fn may_know_clients<N: Node>(engine: &Engine<N>) -> bool {
+    engine.any.may_know_clients()
+}
+
 /// Returns all that the node has stored.
 pub fn stored<N: Node>(engine: &Engine<N>) -> Ref<'_, Snapshot> {
     engine.any.runtime().stored()

@@ -73,6 +73,7 @@ pub(crate) struct Observation {
     /// Whether any step has drawn the jitter of a timer or of a backoff, for which outcomes are not tried.
     pub(super) has_drawn_jitter: Cell<bool>,
     pub(super) skips_backoffs: Cell<bool>,
+    is_time_frozen: Cell<bool>,
 }
 
 impl Observation {
@@ -186,6 +187,30 @@ impl AnyEngine {
         fingerprints.map(|fingerprints| fingerprints.observation.uses.get()).unwrap_or_default()
     }
 
+    /// Whether the step has used only its input, the node's fields and its storage: no task, timer, clock or link.
+    pub fn is_step_self_contained(&self) -> bool {
+        let fingerprints = self.runtime().fingerprints();
+        self.sandbox.is_none()
+            && fingerprints.is_some_and(|fingerprints| fingerprints.is_step_self_contained())
+    }
+
+    /// Returns the ids of the requests whose replies the node awaits. It ignores any other reply.
+    pub fn awaited_replies(&self) -> Vec<u64> {
+        self.runtime().calls.ids()
+    }
+
+    /// Whether a handler may have seen the name of a client, or the id of its request.
+    pub fn may_know_clients(&self) -> bool {
+        self.runtime().may_know_clients.get()
+    }
+
+    /// Says that no time will pass, so that the order in which tasks would wake is left out of hashes.
+    pub fn freeze_time(&self) {
+        if let Some(fingerprints) = self.runtime().fingerprints() {
+            fingerprints.observation.is_time_frozen.set(true);
+        }
+    }
+
     /// Hashes the node's own fields.
     pub fn hash_state(&self) -> StateHash {
         let Some(state) = &self.state else { return StateHash::Hidden };
@@ -216,7 +241,11 @@ impl AnyEngine {
 
         let mut hasher = StableHasher::default();
         self.timers.hash_pending(now, &mut hasher);
-        runtime.sleepers.hash_pending(now, &mut hasher);
+        if fingerprints.observation.is_time_frozen.get() {
+            runtime.sleepers.hash_unordered(now, &mut hasher);
+        } else {
+            runtime.sleepers.hash_pending(now, &mut hasher);
+        }
         runtime.links.hash_pending(now, &mut hasher);
         fingerprints.hash_pending(&mut hasher);
         fingerprints.observation.drawing_steps.get().hash(&mut hasher);

@@ -86,6 +86,8 @@ pub(crate) struct Runtime {
     /// What handlers have read, which decides whether the node can be a model.
     pub(crate) read_circumstance: Cell<Option<Circumstance>>,
     pub(crate) has_read_sender: Cell<bool>,
+    /// Whether a handler may have seen the name of a client, or the id of its request.
+    pub(crate) may_know_clients: Cell<bool>,
     /// Only engines that look for equal states have them.
     fingerprints: Option<Rc<Fingerprints>>,
     /// Only the engines of a randomized search have them.
@@ -140,6 +142,7 @@ impl Runtime {
             unrun_handlers: options.unrun_handlers,
             read_circumstance: Cell::new(None),
             has_read_sender: Cell::new(false),
+            may_know_clients: Cell::new(false),
             uses_injectors: Cell::new(false),
             fingerprints: options.fingerprints.map(|are_replies_duplicated| {
                 Rc::new(Fingerprints::new(are_replies_duplicated, options.seed))

@@ -93,6 +93,11 @@ impl Messages {
         embedded
     }
 
+    /// Returns whether the node itself or one of its parts gets whole messages.
+    pub(crate) fn has_fallback_anywhere(&self) -> bool {
+        self.has_fallback || self.parts.iter().any(|part| part.messages.has_fallback_anywhere())
+    }
+
     /// Returns the index of the part that handles messages of this type: one that has a handler, or else a `#[fallback]`,
     /// that with the longest prefix.
     pub fn part_for(&self, kind: &str) -> Option<usize> {

@@ -60,6 +60,16 @@ impl Sleepers {
         }
     }
 
+    /// Like [`hash_pending`](Self::hash_pending), without the order of those that end in the same millisecond.
+    pub(crate) fn hash_unordered(&self, now: Duration, hasher: &mut impl Hasher) {
+        let wakers = self.wakers.borrow();
+        let mut sleeps: Vec<_> =
+            wakers.iter().map(|((due, _), (_, step))| (due.saturating_sub(now).as_millis(), *step)).collect();
+
+        sleeps.sort_unstable();
+        sleeps.hash(hasher);
+    }
+
     pub(crate) fn clear(&self) {
         // Not dropped while borrowed: a waker may drop a task that sleeps.
         drop(self.wakers.take());

@@ -85,6 +85,8 @@ impl<T> Task<T> {
     /// Ends the task at its current `.await`, unless it has ended. It runs no further, and its locals are dropped after the
     /// current handler has returned or waits.
     pub fn cancel(&self) {
+        // What this does depends on how far the task is.
+        self.runtime.mix("cancel");
         self.abort.abort();
     }
 

@@ -76,6 +76,24 @@ pub(crate) trait SimulatedNode {
     /// Whether an observable node may have drawn the jitter of a timer or of a backoff since its start.
     fn may_have_jitter(&self) -> bool;
 
+    /// Whether its step is known to have used only its input, the node's fields and its storage.
+    fn is_step_self_contained(&self) -> bool {
+        false
+    }
+
+    /// Whether it may have seen the name of a client, or the id of its request.
+    fn may_know_clients(&self) -> bool {
+        true
+    }
+
+    /// Says that no time will pass for it, so that its hashes can leave out more.
+    fn freeze_time(&self) {}
+
+    /// Returns the ids of the requests whose replies it awaits, if they are known.
+    fn awaited_replies(&self) -> Option<Vec<u64>> {
+        None
+    }
+
     /// Returns `None` unless it is observable and running.
     fn hashes(&mut self, now: Duration) -> Option<NodeHashes>;
 }
@@ -147,6 +165,22 @@ impl SimulatedNode for AnyEngine {
 
     fn may_have_jitter(&self) -> bool {
         Self::has_drawn_jitter(self)
+    }
+
+    fn is_step_self_contained(&self) -> bool {
+        Self::is_step_self_contained(self)
+    }
+
+    fn may_know_clients(&self) -> bool {
+        Self::may_know_clients(self)
+    }
+
+    fn freeze_time(&self) {
+        Self::freeze_time(self);
+    }
+
+    fn awaited_replies(&self) -> Option<Vec<u64>> {
+        Some(Self::awaited_replies(self))
     }
 
     fn hashes(&mut self, now: Duration) -> Option<NodeHashes> {

@@ -38,6 +38,7 @@ pub struct Bounds {
     pub(super) may_reuse_ids: bool,
     /// Whether every scenario may be taken to stop at its first timeout, so that fewer messages are marked as stranded.
     pub(super) do_scenarios_give_up: bool,
+    pub(super) has_reductions: bool,
     pub(super) states: usize,
     pub(super) walks: u64,
     /// The limit that the user has set.
@@ -51,6 +52,11 @@ pub(super) enum ClientPlacement {
     Local,
     /// An operation begins when its request is sent, and ends when the reply arrives.
     Remote,
+}
+
+/// Lets a search visit every state, so that their number can be compared with that of another tool.
+pub fn without_reductions(bounds: Bounds) -> Bounds {
+    Bounds { has_reductions: false, ..bounds }
 }
 
 impl Default for Bounds {
@@ -71,6 +77,7 @@ impl Default for Bounds {
             has_synchronized_clocks: false,
             may_reuse_ids: true,
             do_scenarios_give_up: true,
+            has_reductions: true,
             states: 100_000_000,
             walks: 0,
             time: None,

@@ -22,6 +22,14 @@ impl Digest {
         Self(foldhash::quality::FixedState::default().hash_one(value))
     }
 
+    #[inline]
+    pub(crate) fn of_each(values: impl Iterator<Item: Hash>) -> Self {
+        let mut hasher = foldhash::quality::FixedState::default().build_hasher();
+
+        values.for_each(|value| value.hash(&mut hasher));
+        Self(hasher.finish())
+    }
+
     pub(crate) fn bits(self) -> u64 {
         self.0
     }

@@ -35,6 +35,8 @@ ids! {
     StrandedId,
     /// A state of one participant.
     LocalStateId,
+    /// The states of a node that differ only in its tasks and timers.
+    ViewId,
     /// What all clients have done and seen.
     HistoryId,
     /// What properties remember, and have found.

@@ -15,6 +15,7 @@
 //! | [`messages`], [`local_steps`], [`histories`] | tables that give ids to messages, local states and histories |
 //! | [`state_space`] | the cluster's states, their transitions, and the checks in each |
 //! | [`search`] | breadth-first search, random walks, shrinking, and the audit of merged states |
+//! | [`reductions`] | which states a search leaves out |
 //! | [`watch`] | the deadline and the progress of a search |
 //! | [`mod@replay`] | follows a [`Trace`](crate::trace::Trace) |
 //! | [`recording`], [`result`], [`coverage`] | a path as a `Run`, the verdict, and what it covers |
@@ -35,6 +36,7 @@ mod messages;
 mod participant;
 mod prefix;
 mod recording;
+mod reductions;
 mod replay;
 mod result;
 mod scripts;
@@ -47,7 +49,7 @@ mod violation;
 mod watch;
 
 pub use self::{
-    bounds::Bounds,
+    bounds::{Bounds, without_reductions},
     result::{Exploration, FailingOrder},
 };
 pub(crate) use self::{

@@ -154,6 +154,47 @@ impl Exploration {
         Self { name: name.to_owned(), mode: Mode::Search(bounds), ..Self::default() }
     }
 
+    /// Whether the search has run out of time or states, and nothing else is wrong.
+    pub(super) fn is_too_large(&self) -> bool {
+        !self.is_complete && self.failure.is_none() && self.doubt.is_none()
+    }
+
+    /// Whether every trace within the bounds was checked, even if no operation was served in them.
+    pub(super) fn is_exhaustive(&self) -> bool {
+        let lacks_only_service = |doubt: &Doubt| {
+            matches!(
+                doubt,
+                Doubt::NeverServed { .. }
+                    | Doubt::SilentNode { .. }
+                    | Doubt::UnservingNodes(_)
+                    | Doubt::UnfinishedClient { .. }
+                    | Doubt::NeverDecided
+            )
+        };
+        self.is_complete && self.doubt.as_ref().is_none_or(lacks_only_service)
+    }
+
+    /// Notes a complete search of the same test within smaller bounds.
+    pub(super) fn add_covered(&mut self, smaller: &Self) {
+        if let (Some(coverage), Mode::Search(bounds)) = (&mut self.coverage, smaller.mode) {
+            coverage.set_smaller_bounds(&smaller.describe(bounds));
+        }
+    }
+
+    /// Lists the bounds that apply to this test.
+    fn describe(&self, bounds: Bounds) -> String {
+        let Bounds { timers, kills, losses, duplicates, operations, after, .. } = bounds;
+        let changes = &self.bounds_of_changes;
+
+        let has_scripts = self.scripts.samples > 0 || self.scripts.is_enumerated;
+        let operations = if has_scripts { format!(", operations={operations}") } else { String::new() };
+        let after = if after.is_zero() { String::new() } else { format!(", after={}ms", after.as_millis()) };
+
+        format!(
+            "timers={timers}, kills={kills}, losses={losses}, duplicates={duplicates}{changes}{operations}{after}"
+        )
+    }
+
     pub(super) fn of_replay(name: &str) -> Self {
         Self { name: name.to_owned(), mode: Mode::Replay, ..Self::default() }
     }
@@ -289,8 +330,7 @@ impl Exploration {
 
     fn write_search_verdict(&self, f: &mut fmt::Formatter<'_>, bounds: Bounds) -> fmt::Result {
         let name = &self.name;
-        let Bounds { timers, kills, losses, duplicates, operations, after, .. } = bounds;
-        let ScriptCount { samples, complete_samples, is_enumerated, .. } = self.scripts;
+        let ScriptCount { samples, complete_samples, .. } = self.scripts;
 
         if let Some(doubt) = &self.doubt {
             let but = match doubt {
@@ -311,20 +351,15 @@ impl Exploration {
         }
 
         if self.is_complete {
-            let has_scripts = samples > 0 || is_enumerated;
-            let operations = if has_scripts { format!(", operations={operations}") } else { String::new() };
-            let after =
-                if after.is_zero() { String::new() } else { format!(", after={}ms", after.as_millis()) };
             return write!(
                 f,
-                "the {name} test is valid in every order within these bounds: timers={timers}, kills={kills}, \
-                 losses={losses}, duplicates={duplicates}{}{operations}{after} (up to {})",
-                self.bounds_of_changes,
+                "the {name} test is valid in every order within these bounds: {} (up to {})",
+                self.describe(bounds),
                 count(self.depth, "step")
             );
         }
 
-        if self.states == 0 && !after.is_zero() {
+        if self.states == 0 && !bounds.after.is_zero() {
             return write!(
                 f,
                 "undecided: the time for the {name} test ran out in the warm-up. Use a shorter `after`, or more time"

@@ -16,11 +16,15 @@ use crate::{
 
 /// The default budget of a search.
 const BUDGET: Duration = Duration::from_secs(60);
+/// The part of its time that is for smaller bounds, if the search can't finish. A default budget gets it in addition.
+const RESERVE_DIVISOR: u32 = 10;
 
 /// Each space of a search has a clone. Whichever thread is at work shows the progress of all.
 #[derive(Clone)]
 pub(super) struct Watch {
     deadline: Deadline,
+    /// The end of the limit that the user has set.
+    end_of_limit: Option<Deadline>,
     /// Before this time no line is due, so no lock is needed.
     quiet_until: Cell<AwakeInstant>,
     progress: Arc<Progress>,
@@ -36,11 +40,20 @@ struct Progress {
 impl Watch {
     /// Begins a search, with the limit that the user has set, if any.
     pub(super) fn new(start: AwakeInstant, limit: Option<Duration>) -> Self {
-        let deadline = limit.map_or_else(|| Deadline::by_default(BUDGET), Deadline::set_by_user);
+        let end_of_limit = limit.map(Deadline::set_by_user);
+        let own_part = limit.map(|limit| limit.saturating_sub(limit / RESERVE_DIVISOR));
+        let deadline = own_part.map_or_else(|| Deadline::by_default(BUDGET), Deadline::set_by_user);
+
         let lines = Mutex::new(ProgressLines::new(start));
         let progress = Arc::new(Progress { lines, states: 0.into(), walks: 0.into() });
 
-        Self { deadline, quiet_until: Cell::new(start), progress }
+        Self { deadline, end_of_limit, quiet_until: Cell::new(start), progress }
+    }
+
+    /// Returns the watch for what follows a search that could not finish.
+    pub(super) fn in_reserve(self) -> Self {
+        let deadline = self.end_of_limit.unwrap_or_else(|| Deadline::by_default(BUDGET / RESERVE_DIVISOR));
+        Self { deadline, ..self }
     }
 
     pub(super) fn add_states(&self, states: usize) {

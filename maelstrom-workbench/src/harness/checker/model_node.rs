@@ -9,7 +9,7 @@ use std::{
 };
 
 use maelstrom::{
-    __private::{Circumstance, has_read_sender, read_circumstance, restore, stored},
+    __private::{Circumstance, has_read_sender, may_know_clients, read_circumstance, restore, stored},
     ErrorCode, Node,
     engine::{Engine, EngineOptions, Output},
     storage::Snapshot,
@@ -132,6 +132,10 @@ impl<M: Model> ModelNode<M> {
 
         let mut bodies = self.output.messages().filter_map(|(_, line)| body_of(line));
         Ok(bodies.find(|body| body.get("in_reply_to").is_some()))
+    }
+
+    pub(crate) fn may_know_clients(&self) -> bool {
+        may_know_clients(&self.engine)
     }
 
     /// Returns the state after the last request.

@@ -20,6 +20,10 @@ trait Remembered: Any {
 }
 
 impl Memory {
+    pub(super) fn is_used(&self) -> bool {
+        self.value.borrow().is_some()
+    }
+
     /// Returns the value, which begins as the default. Panics if it is borrowed, or of another type.
     #[track_caller]
     pub(crate) fn borrow<T: Clone + Default + Hash + 'static>(&self) -> RefMut<'_, T> {

@@ -72,6 +72,7 @@ struct Watched {
     lapse: Option<PropertyViolation>,
     /// Whether it has asked for the time in a scene that has none.
     lacks_time: bool,
+    has_used_memory: bool,
     convergence: Convergence,
 }
 
@@ -83,6 +84,7 @@ impl Monitor {
             values: None,
             lapse: None,
             lacks_time: false,
+            has_used_memory: false,
             convergence: Convergence::default(),
         };
         Self { watched: properties.iter().cloned().map(watch).collect() }
@@ -110,6 +112,11 @@ impl Monitor {
     /// Whether no scene matters any more, except for that at the end.
     pub(crate) fn waits_for_end(&self) -> bool {
         self.watched.iter().all(|watched| watched.is_convergence() && watched.convergence.has_differed)
+    }
+
+    /// Whether a liveness property has shown that it depends on the scenes before the end.
+    pub(crate) fn has_liveness_with_memory(&self) -> bool {
+        self.of_kind(When::Eventually).any(|watched| watched.has_used_memory)
     }
 
     pub(crate) fn has_liveness(&self) -> bool {
@@ -248,6 +255,7 @@ impl Watched {
         let (result, values) =
             values::collect(|| self.property.guarded(scene, moment, || holds(scene, memory)));
         self.values = values;
+        self.has_used_memory |= memory.is_used();
 
         // All that it remembers from then on may rest on a time that is none.
         if scene.time.is_none() && memory.has_read_time.get() {

@@ -46,6 +46,11 @@ impl Coverage {
         coverage
     }
 
+    /// Names what an incomplete search has covered all the same.
+    pub(super) fn set_smaller_bounds(&mut self, bounds: &str) {
+        self.exhaustive = vec![format!("every order within these smaller bounds: {bounds}")];
+    }
+
     fn add_warm_up(&mut self, space: &StateSpace) {
         if let Some(WarmUp { time, seed }) = space.warm_up {
             let millis = time.as_millis();

@@ -67,7 +67,7 @@ impl Evidence {
 
     /// Notes which requests were answered in any of these histories.
     pub(in crate::model_check) fn add_exchanges(&mut self, histories: &Histories, messages: &Messages) {
-        for Exchange { request, reply } in histories.exchanges() {
+        for &Exchange { request, reply } in &histories.exchanges {
             let request = messages.get(request);
 
             // A one-way message has no outcome. A workload's operations were added when their histories were checked.

@@ -16,11 +16,11 @@ use crate::{
 };
 
 /// Shared, since most histories have those of the one before.
-#[derive(Clone)]
+#[derive(Clone, Hash)]
 pub(super) struct Linearizations(Rc<Vec<Linearization>>);
 
 /// The result of one order in which operations can have taken effect.
-#[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 struct Linearization {
     state: ModelState,
     /// Sorted, so that equal linearizations are recognised.
@@ -28,7 +28,7 @@ struct Linearization {
 }
 
 /// An operation that has taken effect, and the reply that it has yet to get.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 struct Promise {
     request: MessageId,
     answer: Option<AnswerId>,

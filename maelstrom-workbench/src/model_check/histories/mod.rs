@@ -5,16 +5,17 @@
 mod evidence;
 mod linearizations;
 mod specification;
+mod summary;
 mod timeouts;
 
 use std::{collections::BTreeSet, rc::Rc};
 
-use self::linearizations::Linearizations;
 pub(crate) use self::specification::Specification;
 pub(super) use self::{
     evidence::{Evidence, Judgement},
     timeouts::{MAX_TIMEOUTS, OpenCall},
 };
+use self::{linearizations::Linearizations, summary::Summaries};
 use super::{
     bounds::ClientPlacement,
     doubt::Doubt,
@@ -49,6 +50,9 @@ pub(super) struct Histories {
     pub(super) blocked_script: Option<ScriptKind>,
     all: Vec<Entry>,
     ids: FastMap<Rc<History>, HistoryId>,
+    summaries: Option<Summaries>,
+    /// Those of all histories, also of those for which another stands.
+    exchanges: BTreeSet<Exchange>,
     after_addition: FastMap<(HistoryId, MessageId), HistoryId>,
     after_request: FastMap<(HistoryId, MessageId), HistoryId>,
     after_reply: FastMap<(HistoryId, MessageId), ClientStep>,
@@ -89,6 +93,8 @@ struct Client {
     script: LocalStateId,
     /// Shared with the histories in which only other clients have gone on.
     operations: Rc<Vec<Operation>>,
+    /// The number of those whose ids it uses again.
+    freed_ids: usize,
 }
 
 #[derive(Clone, PartialEq, Eq, Hash)]
@@ -116,6 +122,8 @@ impl Histories {
             blocked_script: None,
             all: Vec::new(),
             ids: FastMap::default(),
+            summaries: None,
+            exchanges: BTreeSet::new(),
             after_addition: FastMap::default(),
             after_request: FastMap::default(),
             after_reply: FastMap::default(),
@@ -204,7 +212,13 @@ impl Histories {
         let request = operation.request;
         let from_asked = messages.with_sender(reply, messages.get(request).dest);
         operation.reply = Some(from_asked);
+        self.exchanges.insert(Exchange { request, reply: operation.reply });
         self.track_event(&mut next, reply);
+
+        // After an error the operation may still take effect, and its request stands for it.
+        if self.has_anonymous_clients() && messages.get(reply).label().kind != "error" {
+            next.clients[client.index()].freed_ids += 1;
+        }
 
         let before = &self.all[id.index()];
         let mut linearizations = before.linearizations.clone();
@@ -265,7 +279,7 @@ impl Histories {
     }
 
     pub(super) fn sender(&self, id: HistoryId, client: ClientIndex, node: NodeIndex) -> Sender {
-        Sender { client, node, msg_id: self.requests(id, client) + 1 }
+        Sender { client, node, msg_id: self.history(id).clients[client.index()].used_ids() + 1 }
     }
 
     pub(super) fn clients(&self) -> impl Iterator<Item = ClientIndex> + Clone + use<> {
@@ -342,14 +356,6 @@ impl Histories {
         }
     }
 
-    fn exchanges(&self) -> BTreeSet<Exchange> {
-        let mut exchanges = BTreeSet::new();
-        for operation in self.all.iter().flat_map(|entry| entry.history.operations()) {
-            exchanges.insert(Exchange { request: operation.request, reply: operation.reply });
-        }
-        exchanges
-    }
-
     fn history(&self, id: HistoryId) -> &History {
         &self.all[id.index()].history
     }
@@ -412,24 +418,37 @@ impl Histories {
     }
 
     fn intern(&mut self, history: History, linearizations: Linearizations) -> HistoryId {
-        *self.ids.entry(Rc::new(history)).or_insert_with_key(|history| {
-            let clients = history.clients.iter().zip(&self.scripts);
-            let failures =
-                clients.filter_map(|(client, script)| script.state(client.script).failure.as_ref());
+        let new = HistoryId::new(self.all.len());
+        let history = Rc::new(history);
 
-            let blocked = failures.clone().find_map(|failure| match **failure {
-                Failure::ScriptBlocked(script) => Some(script),
-                _ => None,
-            });
-            let is_blocked = blocked.is_some();
-            self.blocked_script = self.blocked_script.or(blocked);
+        let id = match self.summary(&history, &linearizations).zip(self.summaries.as_mut()) {
+            Some((summary, summaries)) => *summaries.ids.entry(summary).or_insert(new),
+            None => *self.ids.entry(Rc::clone(&history)).or_insert(new),
+        };
+        if id == new {
+            self.add(history, linearizations);
+        }
+        id
+    }
 
-            let witness = |is_disturbed| failures.clone().find(|failure| failure.is_witness(is_disturbed));
-            let failure = witness(true).or_else(|| witness(false)).cloned();
+    fn add(&mut self, history: Rc<History>, linearizations: Linearizations) {
+        let open = history.operations().filter(|operation| operation.reply.is_none());
+        self.exchanges.extend(open.map(|operation| Exchange { request: operation.request, reply: None }));
 
-            self.all.push(Entry { history: Rc::clone(history), linearizations, failure, is_blocked });
-            HistoryId::new(self.all.len() - 1)
-        })
+        let clients = history.clients.iter().zip(&self.scripts);
+        let failures = clients.filter_map(|(client, script)| script.state(client.script).failure.as_ref());
+
+        let blocked = failures.clone().find_map(|failure| match **failure {
+            Failure::ScriptBlocked(script) => Some(script),
+            _ => None,
+        });
+        let is_blocked = blocked.is_some();
+        self.blocked_script = self.blocked_script.or(blocked);
+
+        let witness = |is_disturbed| failures.clone().find(|failure| failure.is_witness(is_disturbed));
+        let failure = witness(true).or_else(|| witness(false)).cloned();
+
+        self.all.push(Entry { history, linearizations, failure, is_blocked });
     }
 }
 
@@ -451,6 +470,10 @@ impl Client {
     fn find_mut(&mut self, is_wanted: impl Fn(&Operation) -> bool) -> Option<&mut Operation> {
         let position = self.operations.iter().position(is_wanted)?;
         Some(&mut Rc::make_mut(&mut self.operations)[position])
+    }
+
+    fn used_ids(&self) -> usize {
+        self.operations.len() - self.freed_ids
     }
 
     fn completed(&self) -> usize {

@@ -58,13 +58,14 @@ pub(super) struct CallResult {
 }
 
 /// Equal answers have the same id.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(super) struct AnswerId(u32);
 
 /// A [`ModelNode`] without its type parameter.
 trait AnyModel {
     fn reply(&mut self, state: ObjectState, request: &str) -> Result<Option<Value>, String>;
     fn state_after_reply(&mut self) -> ObjectState;
+    fn may_know_clients(&self) -> bool;
 }
 
 impl<M: Model> AnyModel for ModelNode<M> {
@@ -74,6 +75,10 @@ impl<M: Model> AnyModel for ModelNode<M> {
 
     fn state_after_reply(&mut self) -> ObjectState {
         ObjectState(self.current())
+    }
+
+    fn may_know_clients(&self) -> bool {
+        Self::may_know_clients(self)
     }
 }
 
@@ -142,6 +147,15 @@ impl Specification {
         let outcome = self.classify(messages.get(reply).body());
         self.outcomes.insert(reply, outcome);
         outcome
+    }
+
+    pub(super) fn may_know_clients(&self) -> bool {
+        self.model.may_know_clients()
+    }
+
+    /// Whether the [outcome](Self::outcome) of an earlier reply has left open if its operation takes effect.
+    pub(super) fn was_indefinite(&self, reply: MessageId) -> bool {
+        self.outcomes[&reply].class == ErrorClass::Indefinite
     }
 
     /// Whether a client may get this answer where the model gives that.

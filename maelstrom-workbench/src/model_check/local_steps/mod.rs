@@ -7,19 +7,21 @@ mod input;
 mod pool;
 mod probes;
 mod requests;
+mod views;
 
 use std::{collections::BTreeMap, rc::Rc, time::Duration};
 
 use maelstrom::engine::Output;
 
-use self::pool::Pool;
 pub(super) use self::{
     input::{Cause, Input},
     probes::Probes,
+    views::Verified,
 };
+use self::{pool::Pool, views::Views};
 use super::{
     hashing::{Digest, FastMap},
-    ids::{LocalStateId, MessageId},
+    ids::{LocalStateId, MessageId, ViewId},
     messages::Messages,
     participant::{Failure, Fingerprint, Firing, Participant, StepReport},
 };
@@ -53,6 +55,9 @@ pub(super) struct LocalSteps {
     sent: Vec<MessageId>,
     /// The steps to a state that was known by another path.
     merges: Vec<Edge>,
+    views: Views,
+    /// The steps with a reply that nobody awaits, by the id of its request. Its content makes no difference.
+    late_replies: FastMap<(LocalStateId, u64), LocalStep>,
     pool: Pool,
     live: Option<LiveRun>,
     output: Output,
@@ -74,6 +79,7 @@ pub(super) struct Observed {
     pub(super) has_read_clock: bool,
     pub(super) has_drawn: bool,
     pub(super) may_have_jitter: bool,
+    pub(super) may_know_clients: bool,
     /// See [`StepReport::has_continued`].
     pub(super) has_continued: bool,
     /// Whether a step has stored something, and sent messages that had to wait for that.
@@ -99,6 +105,12 @@ pub(super) struct LocalState {
     identity: Option<Digest>,
     /// Covers what a task can read in the next step.
     readable: Digest,
+    /// The states of a live run have none.
+    view: ViewId,
+    /// Whether the view is certain to cover all fields.
+    is_exact: bool,
+    /// See [`Participant::awaited_replies`].
+    awaited_replies: Option<Box<[u64]>>,
     /// The time until its next timer fires.
     pub(super) timer: Option<Duration>,
     /// The bug that the participant showed in the step that led here.
@@ -140,7 +152,7 @@ struct LiveRun {
 
 struct Executed {
     state: LocalState,
-    is_exact: bool,
+    view: Option<Digest>,
     sent: Vec<MessageId>,
     waits_for_disk: bool,
     report: StepReport,
@@ -149,14 +161,20 @@ struct Executed {
 impl LocalSteps {
     /// Creates a table that keeps at most `max_running` participants running.
     pub(super) fn new(factory: Factory, merging: Merging, max_running: usize) -> Self {
+        let mut views = Views::default();
+        let not_started =
+            LocalState { view: views.intern(None, LocalStateId::NOT_STARTED), ..LocalState::default() };
+
         Self {
             factory,
             merging,
-            states: vec![LocalState::default()],
+            states: vec![not_started],
             by_identity: FastMap::default(),
             steps: FastMap::default(),
             sent: Vec::new(),
             merges: Vec::new(),
+            views,
+            late_replies: FastMap::default(),
             pool: Pool::new(max_running),
             live: None,
             output: Output::default(),
@@ -174,6 +192,13 @@ impl LocalSteps {
     #[inline]
     pub(super) fn sent(&self, step: LocalStep) -> &[MessageId] {
         &self.sent[step.sent_start as usize..step.sent_end as usize]
+    }
+
+    /// Returns a state in which a property sees the same as in this one.
+    #[inline]
+    pub(super) fn as_seen(&self, id: LocalStateId) -> LocalStateId {
+        let state = self.state(id);
+        if state.is_exact { self.views.example(state.view) } else { id }
     }
 
     pub(super) fn merges(&self) -> usize {
@@ -250,20 +275,48 @@ impl LocalSteps {
     }
 
     fn new_step(&mut self, edge: Edge, messages: &mut Messages) -> LocalStep {
+        let late_reply = self.late_reply(edge, messages);
+        let known = match late_reply {
+            Some(key) => self.late_replies.get(&key).copied(),
+            None => self.known_read(edge, messages),
+        };
+
+        // The audit probes a step that was not executed as it does a merge.
+        self.merges.extend(known.map(|_| edge));
+        let step = known.unwrap_or_else(|| self.execute_new_step(edge, messages));
+
+        self.late_replies.extend(late_reply.map(|key| (key, step)));
+        self.steps.insert(edge, step);
+        step
+    }
+
+    fn late_reply(&self, edge: Edge, messages: &Messages) -> Option<(LocalStateId, u64)> {
+        let Cause::Message(message) = edge.input.cause else { return None };
+        let request = messages.get(message).in_reply_to?;
+
+        self.state(edge.from).ignores_reply_to(request).then_some((edge.from, request))
+    }
+
+    fn execute_new_step(&mut self, edge: Edge, messages: &mut Messages) -> LocalStep {
         let mut participant = self.obtain(edge.from, messages);
-        let Executed { state, is_exact, sent, waits_for_disk, report } =
+        let Executed { mut state, view, sent, waits_for_disk, report } =
             self.execute(&mut *participant, edge, self.merging, messages);
 
         let identity = state.identity;
         let to = if let Some(&known) = identity.and_then(|identity| self.by_identity.get(&identity)) {
             self.merges.push(edge);
-            self.observed.has_inexact_merges |= !is_exact;
+            self.observed.has_inexact_merges |= !state.is_exact;
             known
         } else {
+            state.view = self.views.intern(view, LocalStateId::new(self.states.len()));
+            state.awaited_replies =
+                participant.awaited_replies().filter(|_| state.failure.is_none()).map(Box::from);
+
             let new = self.add_state(state);
             self.by_identity.extend(identity.map(|identity| (identity, new)));
             new
         };
+        self.views.connect(self.state(edge.from).view, self.state(to).view);
 
         // After a merge it stands for the one that came first, which saves rebuilding that.
         if self.pool.get(to).is_none() {
@@ -271,7 +324,9 @@ impl LocalSteps {
         }
 
         let step = self.add_step(to, &sent, waits_for_disk, report);
-        self.steps.insert(edge, step);
+        if to == edge.from && report.is_self_contained {
+            self.add_read(edge, step, messages);
+        }
         step
     }
 
@@ -296,6 +351,7 @@ impl LocalSteps {
         self.observed.has_read_clock |= report.uses.clock;
         self.observed.has_drawn |= report.uses.rng;
         self.observed.may_have_jitter |= report.may_have_jitter;
+        self.observed.may_know_clients |= report.may_know_clients;
         self.observed.has_continued |= report.has_continued;
         self.observed.has_started_slowly |= participant.unanswered().is_some();
         self.observed.hidden_version = self.observed.hidden_version.or(report.hidden_version);
@@ -322,6 +378,9 @@ impl LocalSteps {
             identity,
             // Of a state that can't be seen, only its past says what it contains.
             readable: fingerprint.map_or_else(|| Digest::of(edge), |fingerprint| fingerprint.readable),
+            view: ViewId::default(),
+            is_exact: fingerprint.is_some_and(|fingerprint| fingerprint.is_exact),
+            awaited_replies: None,
             timer: participant.timer(),
             failure: failure.map(Rc::new),
             is_finished: participant.is_finished(),
@@ -334,7 +393,7 @@ impl LocalSteps {
         let waits_for_disk = !sent.is_empty() && !self.output.writes.is_empty();
         self.observed.has_stored_and_sent |= waits_for_disk;
 
-        Executed { state, is_exact: fingerprint.is_some_and(|it| it.is_exact), sent, waits_for_disk, report }
+        Executed { state, view: fingerprint.and_then(|it| it.view), sent, waits_for_disk, report }
     }
 
     /// Returns a participant in a state. It is taken from there or from the nearest state before it, so that
@@ -415,6 +474,20 @@ impl LocalSteps {
             waits_for_disk,
             elapsed_nanos: u64::try_from(report.elapsed.as_nanos()).unwrap_or(u64::MAX),
         }
+    }
+}
+
+impl LocalState {
+    /// Whether a step that changes nothing can be told from others.
+    #[inline]
+    pub(super) fn is_compared(&self) -> bool {
+        self.identity.is_some()
+    }
+
+    /// Whether the node is known to wait no longer for the reply to a request.
+    #[inline]
+    pub(super) fn ignores_reply_to(&self, request: u64) -> bool {
+        self.awaited_replies.as_ref().is_some_and(|awaited| !awaited.contains(&request))
     }
 }
 

@@ -74,6 +74,11 @@ pub(super) trait Participant {
         None
     }
 
+    /// Returns the ids of the requests whose replies a node awaits, if it is known to ignore all others.
+    fn awaited_replies(&self) -> Option<Vec<u64>> {
+        None
+    }
+
     /// Returns the part of the handshake that a node has yet to answer.
     fn unanswered(&self) -> Option<Stage> {
         None
@@ -139,6 +144,7 @@ pub(super) enum Firing {
 
 /// What a step has involved besides messages.
 #[derive(Clone, Copy, Debug)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 pub(super) struct StepReport {
     /// The number of outcomes that its event can have.
     pub(super) outcomes: u16,
@@ -147,6 +153,9 @@ pub(super) struct StepReport {
     pub(super) elapsed: Duration,
     pub(super) uses: StepUses,
     pub(super) may_have_jitter: bool,
+    pub(super) may_know_clients: bool,
+    /// Whether it has used nothing but its input and the node's [view](Fingerprint::view).
+    pub(super) is_self_contained: bool,
     /// Whether it went on with what a handler had left for later, but without a delay.
     pub(super) has_continued: bool,
     /// Whether it has started a node whose steps can't be observed.
@@ -162,6 +171,8 @@ pub(super) struct Fingerprint {
     pub(super) clock: Digest,
     /// Covers what a task can read: a node's fields and its storage.
     pub(super) readable: Digest,
+    /// Covers what a handler or a property sees of a node: the identity without tasks and timers.
+    pub(super) view: Option<Digest>,
     /// Whether it is certain to cover all fields.
     pub(super) is_exact: bool,
 }
@@ -224,6 +235,8 @@ impl Default for StepReport {
             elapsed: Duration::ZERO,
             uses: StepUses::default(),
             may_have_jitter: false,
+            may_know_clients: false,
+            is_self_contained: false,
             has_continued: false,
             is_unobservable: false,
             hidden_version: None,

@@ -109,7 +109,10 @@ impl RunningNode {
         if node.is_observable() && beginning.outcome != Outcome::RELEASED {
             self.report.uses = node.step_uses();
             self.report.may_have_jitter = node.may_have_jitter();
+            self.report.is_self_contained = node.is_step_self_contained();
         }
+        self.report.may_know_clients = node.may_know_clients();
+
         if self.report.uses.rng {
             self.report.outcomes = self.plan.setup.bounds.outcomes;
         }
@@ -177,6 +180,10 @@ impl RunningNode {
         self.begin_step(beginning, StepInput::Start)?;
 
         let node = self.node.as_mut().expect("it has just started");
+        if plan.is_time_frozen {
+            node.freeze_time();
+        }
+
         node.give(Duration::ZERO, &NodeInput::Message(init))?;
         plan.set_up().filter(|_| is_first).map_or(Ok(()), |set_up| node.give(Duration::ZERO, set_up))
     }
@@ -220,6 +227,11 @@ impl RunningNode {
             Some(position) => Err(Failure::Unreadable(Box::new(self.findings.remove(position)))),
             None => Ok(()),
         }
+    }
+
+    /// Whether something is due, which any step would run.
+    fn is_busy(&self) -> bool {
+        self.timer().is_some_and(|timer| timer.is_zero())
     }
 
     fn unix_time(&self) -> Duration {
@@ -296,9 +308,16 @@ impl Participant for RunningNode {
         };
 
         let readable = Digest::of((state, runtime.storage));
-        let identity =
-            Digest::of((readable, runtime.pending, restarts, version, &self.init, self.unanswered.len()));
-        Some(Fingerprint { identity, clock, readable, is_exact })
+        let view = Digest::of((readable, restarts, version, &self.init, self.unanswered.len()));
+        let identity = Digest::of((view, runtime.pending));
+
+        // A test's own fingerprint may leave out what follows from the waiting tasks.
+        let view = (own.is_none() && !self.is_busy()).then_some(view);
+        Some(Fingerprint { identity, clock, readable, view, is_exact })
+    }
+
+    fn awaited_replies(&self) -> Option<Vec<u64>> {
+        self.node.as_ref().filter(|_| !self.is_busy())?.awaited_replies()
     }
 
     fn timer(&self) -> Option<Duration> {

@@ -26,6 +26,8 @@ pub(crate) struct NodePlan {
     /// `None` unless it is a member before the first step.
     pub(super) init: Option<Arc<str>>,
     pub(super) version: usize,
+    /// Whether no timer will fire.
+    pub(super) is_time_frozen: bool,
     set_up: Option<SetUpMessage>,
     accepted_replies: RefCell<BTreeMap<String, Stage>>,
     /// All nodes share them.
@@ -43,7 +45,12 @@ pub(crate) fn init_of(node: NodeIndex, names: &[String], roster: &Roster) -> Str
 }
 
 impl NodePlan {
-    pub(crate) fn new(setup: Rc<Setup>, index: NodeIndex, sender_versions: Rc<SenderVersions>) -> Self {
+    pub(crate) fn new(
+        setup: Rc<Setup>,
+        index: NodeIndex,
+        sender_versions: Rc<SenderVersions>,
+        is_time_frozen: bool,
+    ) -> Self {
         let nodes = setup.nodes();
         let name = &nodes[index.index()];
 
@@ -70,6 +77,7 @@ impl NodePlan {
             servers,
             init,
             version,
+            is_time_frozen,
             set_up,
             accepted_replies: RefCell::default(),
             sender_versions,

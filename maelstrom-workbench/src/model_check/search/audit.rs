@@ -75,11 +75,16 @@ pub(super) fn audit(mut pass: Pass<'_>) -> Result<Pass<'_>, HiddenState> {
 fn repeat_unmerged<'p>(merged: &Pass<'p>) -> Option<Pass<'p>> {
     let steps = merged.space.setup.audit_steps;
     let plan = Plan { bounds: merged.plan.bounds.states(steps * STATES_PER_STEP), ..merged.plan };
-    let mut unmerged =
-        Pass::run(plan, Merging::Never, Limits { steps: Some(steps), ..merged.space.limits.clone() });
+    let reductions = merged.space.reductions.clone();
+    let mut unmerged = Pass::run(
+        plan,
+        Merging::Never,
+        reductions,
+        Limits { steps: Some(steps), ..merged.space.limits.clone() },
+    );
 
     let is_confirmed = unmerged.result.is_complete && merged.result.failure.is_none();
-    if !is_confirmed && unmerged.result.failure.is_none() {
+    if unmerged.space.refutation().is_some() || !is_confirmed && unmerged.result.failure.is_none() {
         return None;
     }
 

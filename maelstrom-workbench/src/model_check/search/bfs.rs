@@ -1,6 +1,6 @@
 //! Breadth-first search: all states within the bounds, and the shortest path to a violation.
 
-use super::frontier::Frontier;
+use super::{frontier::Frontier, shrink::follow};
 use crate::model_check::{
     Action, Choice, State, StateSpace,
     doubt::SearchLimit,
@@ -8,6 +8,7 @@ use crate::model_check::{
     ids::{StateId, StrandedId},
     state_space::Counterexample,
     trace::Outcome,
+    violation::Violation,
 };
 
 /// The number of states between two looks at the clock, while all their steps are known.
@@ -33,6 +34,8 @@ pub(super) struct Bfs {
     /// The length of the shortest path to the last state.
     pub(super) depth: usize,
     pub(super) is_complete: bool,
+    /// Whether the counterexample has no more steps than its depth.
+    pub(super) is_path_shortest: bool,
     /// The path to the first state whose end lacked evidence.
     pub(super) lacks_evidence: Option<Vec<Choice>>,
 }
@@ -43,6 +46,14 @@ struct Parent {
     /// The position among the actions in that state.
     action: u16,
     outcome: Outcome,
+}
+
+#[derive(Default)]
+struct Path {
+    /// One for each depth.
+    chosen: Vec<Choice>,
+    /// Those, and the deliveries of inert messages.
+    all: Vec<Choice>,
 }
 
 /// Buffers that are reused for every state.
@@ -80,6 +91,7 @@ impl Bfs {
             reported: 0,
             depth: 0,
             is_complete: false,
+            is_path_shortest: true,
             lacks_evidence: None,
         }
     }
@@ -107,6 +119,7 @@ impl Bfs {
 
         while self.states() < max_states {
             if self.frontier.is_empty() {
+                space.verify_inert(self.states());
                 if self.next_frontier.is_empty() {
                     // The last recovery may have been abandoned.
                     self.is_complete = !space.must_stop();
@@ -121,6 +134,9 @@ impl Bfs {
             let steps_before = space.executed_steps();
             self.frontier.pop_into(&mut state);
             if let Err(counterexample) = self.expand(space, &state, &mut scratch) {
+                // A shorter one may need a message that was taken to be inert.
+                space.verify_inert(self.states());
+                self.is_path_shortest &= space.refutation().is_some() || !space.must_stop();
                 return Some(counterexample);
             }
 
@@ -186,6 +202,7 @@ impl Bfs {
                     continue;
                 }
 
+                space.settle(successor, action.actor(&space.messages), drop);
                 let digest =
                     self.visit(space, successor, Parent::new(id, position, outcome), has_end_checks)?;
                 if let Action::Deliver(message) = action {
@@ -202,6 +219,7 @@ impl Bfs {
 
             successor.copy_from(state);
             space.apply(successor, removal.into());
+            space.settle(successor, removal.actor(&space.messages), drop);
             self.visit(space, successor, Parent::new(id, position, Outcome::FIRST), has_end_checks)?;
         }
 
@@ -245,8 +263,8 @@ impl Bfs {
 
         if let Err(violation) = space.check(state) {
             self.depth += 1;
-            let choices = self.path(space, StateId::new(self.parents.len()));
-            return Err(Counterexample { choices, violation });
+            let path = self.path(space, StateId::new(self.parents.len()), &[]);
+            return Err(self.counterexample(space, path, violation));
         }
         self.next_frontier.push(state);
         Ok(())
@@ -280,17 +298,25 @@ impl Bfs {
     ) -> Result<(), Counterexample> {
         let had_evidence = space.missing_evidence.is_none();
         if let Err(violation) = space.check_end(state) {
-            return Err(Counterexample { choices: [&self.path(space, id), last].concat(), violation });
+            let path = self.path(space, id, last);
+            return Err(self.counterexample(space, path, violation));
         }
 
         if had_evidence && space.missing_evidence.is_some() {
-            self.lacks_evidence = Some([&self.path(space, id), last].concat());
+            self.lacks_evidence = Some(self.path(space, id, last).all);
         }
         Ok(())
     }
 
-    /// Reconstructs the path to a state.
-    fn path(&self, space: &mut StateSpace, mut id: StateId) -> Vec<Choice> {
+    /// Leaves out the deliveries of inert messages, unless the failure needs them out of the way, as a timeout does.
+    fn counterexample(&mut self, space: &mut StateSpace, path: Path, violation: Violation) -> Counterexample {
+        self.is_path_shortest = path.chosen == path.all || space.walk(follow(&path.chosen)).is_some();
+
+        Counterexample { choices: if self.is_path_shortest { path.chosen } else { path.all }, violation }
+    }
+
+    /// Reconstructs the path to a state, and adds some `last` choices.
+    fn path(&self, space: &mut StateSpace, mut id: StateId, last: &[Choice]) -> Path {
         let mut parents = Vec::new();
         while id != StateId::INITIAL {
             let parent = self.parents[id.index() - 1];
@@ -299,14 +325,21 @@ impl Bfs {
         }
 
         let mut state = self.initial.clone();
-        let mut choices = Vec::new();
+        let mut path = Path::default();
         for Parent { action, outcome, .. } in parents.into_iter().rev() {
             let choice = Choice { action: space.actions(&state)[usize::from(action)], outcome };
             space.apply(&mut state, choice);
+            path.chosen.push(choice);
+            path.all.push(choice);
+
+            let actor = choice.action.actor(&space.messages);
+            space.settle(&mut state, actor, |message| path.all.push(Action::Deliver(message).into()));
             space.normalize(&mut state);
-            choices.push(choice);
         }
-        choices
+
+        path.chosen.extend(last);
+        path.all.extend(last);
+        path
     }
 }
 

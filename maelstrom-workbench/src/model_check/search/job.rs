@@ -81,7 +81,7 @@ impl Job<'_> {
             findings.add(space, &mut bfs);
 
             if let Some(counterexample) = counterexample {
-                findings.confirm(space, &counterexample);
+                findings.confirm(space, &counterexample, bfs.is_path_shortest);
                 return findings;
             }
 
@@ -118,7 +118,7 @@ impl Findings {
     }
 
     /// Repeats the search's counterexample in a live run. It passes only if states were merged that differ.
-    fn confirm(&mut self, space: &mut StateSpace, counterexample: &Counterexample) {
+    fn confirm(&mut self, space: &mut StateSpace, counterexample: &Counterexample, is_shortest: bool) {
         // Without the key of a call, the model's replies mean nothing.
         let is_about_history = matches!(counterexample.violation, Violation::History { .. });
         if is_about_history && matches!(self.doubt, Some(Doubt::MissingKey { .. })) {
@@ -128,7 +128,7 @@ impl Findings {
         self.failure = confirm(space, &counterexample.choices);
         if let Some(failure) = &mut self.failure {
             // A recovery that begins with messages still in flight may fail sooner.
-            failure.is_shortest = failure.does_repeat && !space.has_recoveries();
+            failure.is_shortest = is_shortest && failure.does_repeat && !space.has_recoveries();
             return;
         }
 

@@ -3,6 +3,7 @@
 //! A [`pass`] gives each set of client scripts a [`job`]: a [breadth-first search](bfs), and if that grows
 //! large, [random walks](random_walk), of which a failing one is [shrunk](shrink). The first pass merges as many
 //! states as it can. If that turns out to be too many, in the pass or in its [`audit`], another one merges fewer.
+//! A search that is too large goes on with [`smaller_bounds`].
 
 mod audit;
 mod bfs;
@@ -12,6 +13,7 @@ mod job;
 mod pass;
 mod random_walk;
 mod shrink;
+mod smaller_bounds;
 mod walker;
 
 use std::collections::BTreeSet;
@@ -23,7 +25,12 @@ use self::{
     pass::Pass,
 };
 use super::{
-    Bounds, Exploration, Setup, doubt::Doubt, local_steps::Merging, state_space::Limits, watch::Watch,
+    Bounds, Exploration, Setup,
+    doubt::Doubt,
+    local_steps::Merging,
+    reductions::{Reductions, Refutation},
+    state_space::Limits,
+    watch::Watch,
 };
 use crate::base::{clock::AwakeInstant, speed::suggest_release};
 use crate::{harness::panics, model_check::trace::Origin};
@@ -46,32 +53,45 @@ enum Difference {
     HiddenState,
     /// A scenario goes on after a timeout.
     Timeouts,
+    Reduction(Refutation),
 }
 
 /// Searches for a counterexample.
-pub(crate) fn check(mut plan: Plan<'_>) -> Exploration {
+pub(crate) fn check(plan: Plan<'_>) -> Exploration {
     let start = AwakeInstant::now();
-    let limits = Limits { watch: Some(Watch::new(start, plan.bounds.time)), steps: None };
+    let watch = Watch::new(start, plan.bounds.time);
+
+    let mut result = search(plan, &watch);
+    if result.is_too_large() {
+        result = smaller_bounds::add(result, plan, &watch.in_reserve());
+    }
+    result.time = start.elapsed();
+
+    suggest_release();
+    result
+}
+
+/// Makes passes until one has assumed nothing wrong.
+fn search(mut plan: Plan<'_>, watch: &Watch) -> Exploration {
+    let limits = Limits { watch: Some(watch.clone()), steps: None };
     let mut merging = Merging::IgnoringClocks;
+    let mut reductions = Reductions::within(plan.bounds);
 
     let mut pass = panics::without_messages(|| {
         loop {
-            match verify(Pass::run(plan, merging, limits.clone())) {
+            match verify(Pass::run(plan, merging, reductions.clone(), limits.clone())) {
                 Ok(pass) => return pass,
                 Err(Difference::Clocks) => merging = Merging::WithClocks,
                 Err(Difference::RequestIds) => plan.bounds.may_reuse_ids = false,
                 Err(Difference::HiddenState) => merging = Merging::Never,
                 Err(Difference::Timeouts) => plan.bounds.do_scenarios_give_up = false,
+                Err(Difference::Reduction(refutation)) => reductions.withdraw(refutation),
             }
         }
     });
 
     pass.result.hint = hint(&pass, merging);
-    let mut result = pass.into_result();
-    result.time = start.elapsed();
-
-    suggest_release();
-    result
+    pass.into_result()
 }
 
 impl Plan<'_> {
@@ -85,6 +105,9 @@ fn verify(mut pass: Pass<'_>) -> Result<Pass<'_>, Difference> {
     // Nothing that was merged bears on a counterexample, except for the claim that none is shorter.
     let relies_on_merging = pass.result.failure.as_ref().is_none_or(|failure| failure.is_shortest);
 
+    if relies_on_merging && let Some(refutation) = pass.space.refutation() {
+        return Err(Difference::Reduction(refutation));
+    }
     if relies_on_merging && pass.has_missed_timeouts {
         return Err(Difference::Timeouts);
     }

@@ -11,6 +11,7 @@ use crate::model_check::{
     coverage::{Coverage, changes, versions},
     doubt::Doubt,
     local_steps::Merging,
+    reductions::Reductions,
     state_space::Limits,
     trace::{Origin, Outcome},
 };
@@ -27,10 +28,10 @@ pub(super) struct Pass<'p> {
 
 impl<'p> Pass<'p> {
     /// Searches up to the first counterexample. With a limit on steps it makes no walks.
-    pub(super) fn run(plan: Plan<'p>, merging: Merging, limits: Limits) -> Self {
+    pub(super) fn run(plan: Plan<'p>, merging: Merging, reductions: Reductions, limits: Limits) -> Self {
         let setup = Rc::new(plan.setup());
         let result = Exploration::of_search(setup.name(), setup.bounds);
-        let space = StateSpace::for_search(setup, merging, limits);
+        let space = StateSpace::for_search(setup, merging, reductions, limits);
 
         let mut pass = Self { plan, space, result, unfinished_client: None, has_missed_timeouts: false };
         pass.search_all_scripts();

@@ -53,8 +53,10 @@ impl RandomWalks {
     }
 
     /// Walks up to the goal or the limits. Returns the first walk that fails, shrunk.
+    ///
+    /// Starts and recoveries count towards the steps of the goal, since they can take most of the time.
     pub(super) fn run(&mut self, space: &mut StateSpace, goal: WalkCount) -> Option<Counterexample> {
-        while (self.made.steps < goal.steps || self.made.walks < goal.walks) && !space.must_stop() {
+        while (space.executed_steps() < goal.steps || self.made.walks < goal.walks) && !space.must_stop() {
             self.made.walks += 1;
             if let Some(watch) = &space.limits.watch {
                 watch.add_walk();

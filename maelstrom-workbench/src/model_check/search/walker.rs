@@ -18,7 +18,10 @@ use super::{
 };
 use crate::{
     harness::panics,
-    model_check::{FailingOrder, StateSpace, doubt::Doubt, local_steps::Merging, state_space::Limits},
+    model_check::{
+        FailingOrder, StateSpace, doubt::Doubt, local_steps::Merging, reductions::Reductions,
+        state_space::Limits,
+    },
 };
 
 /// A handle to the thread, which ends when this is dropped. Each channel holds at most one round.
@@ -67,7 +70,7 @@ fn walk_rounds(
 ) {
     let setup = Rc::new(job.plan.setup());
     let mut walks = RandomWalks::new(setup.test.config.seed);
-    let mut space = StateSpace::for_search(Rc::clone(&setup), Merging::Never, limits);
+    let mut space = StateSpace::for_search(Rc::clone(&setup), Merging::Never, Reductions::default(), limits);
     space.load_scripts(&setup.scripts[job.scripts]);
     space.start_outcomes.clone_from(&job.start_outcomes);
 

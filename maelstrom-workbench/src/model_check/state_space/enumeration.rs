@@ -109,10 +109,13 @@ impl StateSpace {
         for node in self.node_indices().filter(|node| self.has_clients(state, *node)) {
             // Even one operation at a time can come from two clients.
             for client in self.clients_of(node).take(self.setup.bounds.concurrency.max(2)) {
-                if self.histories.is_idle(history, client) {
+                let is_idle = self.histories.is_idle(history, client);
+                if is_idle {
                     senders.push(self.histories.sender(history, client, node));
                 }
-                if self.histories.requests(history, client) == 0 {
+                if self.histories.requests(history, client) == 0
+                    || is_idle && self.histories.has_anonymous_clients()
+                {
                     break;
                 }
             }

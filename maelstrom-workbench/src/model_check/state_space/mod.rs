@@ -8,6 +8,7 @@ mod checks;
 mod enumeration;
 mod fair_schedule;
 mod ignored;
+pub(super) mod inert;
 mod links;
 mod properties;
 mod recovery;
@@ -43,6 +44,7 @@ use super::{
     messages::{Endpoint, Messages},
     participant::{NodePlan, RunningClient, RunningNode, RunningServices},
     prefix::Unfinished,
+    reductions::{Reductions, Refutation},
     scripts::{Script, Scripts},
     sessions::Sessions,
     setup::{MAX_RUNNING, Oracle, Setup},
@@ -80,6 +82,11 @@ pub(crate) struct StateSpace {
     are_clocks_advancing: bool,
     pub(super) has_ordered_links: bool,
     pub(super) merging: Merging,
+    pub(super) reductions: Reductions,
+    /// Why one of them does not apply. That ends the search.
+    refutation: Option<Refutation>,
+    /// The number of executed steps that only served to [verify](Self::verify_inert) them.
+    verification_steps: usize,
     /// The least number of clients without a script.
     min_spare_clients: usize,
 
@@ -103,6 +110,7 @@ pub(crate) struct StateSpace {
     pub(super) evidence: Evidence,
     /// Why the first trace that lacked evidence is not valid.
     pub(super) missing_evidence: Option<Rc<str>>,
+    has_end_checks: bool,
     final_phase: Option<Rc<FinalPhase>>,
     /// The end of a recovery in which no client takes part, by places on its way.
     recovered: FastMap<Digest, Checkpoint>,
@@ -131,24 +139,40 @@ pub(super) struct Counterexample {
 
 impl StateSpace {
     /// Returns a space that has no [scripts](Self::load_scripts) yet.
-    pub(super) fn for_search(setup: Rc<Setup>, merging: Merging, limits: Limits) -> Self {
-        Self { limits, ..Self::new(setup, merging, 0) }
+    pub(super) fn for_search(
+        setup: Rc<Setup>,
+        merging: Merging,
+        reductions: Reductions,
+        limits: Limits,
+    ) -> Self {
+        Self { limits, ..Self::new(setup, merging, reductions, 0) }
     }
 
     /// Returns a space for a replay or the step debugger, with spare clients for requests. No states of nodes
     /// are merged, since those that look equal may differ.
     pub(crate) fn for_stepping(setup: Setup) -> Self {
         let setup = Rc::new(setup);
-        let mut space = Self::new(Rc::clone(&setup), Merging::Never, UNSCRIPTED_CLIENTS);
+        let mut space =
+            Self::new(Rc::clone(&setup), Merging::Never, Reductions::default(), UNSCRIPTED_CLIENTS);
 
         space.load_scripts(&setup.scripts[0]);
         space
     }
 
-    fn new(setup: Rc<Setup>, merging: Merging, min_spare_clients: usize) -> Self {
+    fn new(setup: Rc<Setup>, merging: Merging, mut reductions: Reductions, min_spare_clients: usize) -> Self {
+        let monitor = Monitor::new(&setup.properties);
+        let final_phase = FinalPhase::of(&setup).map(Rc::new);
+        let has_end_checks = recovery::has_end_checks(&setup, &monitor, final_phase.is_some());
+        reductions.freezes_time &= !has_end_checks;
+
         let senders = Rc::default();
         let node = |index| {
-            let plan = Rc::new(NodePlan::new(Rc::clone(&setup), NodeIndex::new(index), Rc::clone(&senders)));
+            let plan = Rc::new(NodePlan::new(
+                Rc::clone(&setup),
+                NodeIndex::new(index),
+                Rc::clone(&senders),
+                reductions.freezes_time,
+            ));
             let factory = move || Box::new(RunningNode::new(Rc::clone(&plan))) as _;
             LocalSteps::new(Box::new(factory), merging, setup.max_running)
         };
@@ -162,7 +186,6 @@ impl StateSpace {
         let has_ordered_links = setup.test.config.layout.ordered_links;
         let unfinished =
             setup.prefix.as_ref().map(|prefix| prefix.unfinished(&mut messages, has_ordered_links));
-        let monitor = Monitor::new(&setup.properties);
 
         Self {
             origin: None,
@@ -176,9 +199,12 @@ impl StateSpace {
             are_clocks_advancing: false,
             has_ordered_links,
             merging,
+            refutation: None,
+            verification_steps: 0,
             min_spare_clients,
             messages,
             nodes: (0..setup.nodes().len()).map(node).collect(),
+            reductions,
             services: LocalSteps::new(Box::new(services), Merging::IgnoringClocks, MAX_RUNNING),
             rosters: Rosters::new(setup.roster(), setup.bounds),
             stranded: StrandedSets::new(),
@@ -192,7 +218,8 @@ impl StateSpace {
             evaluated: FastMap::default(),
             evidence: Evidence::default(),
             missing_evidence: None,
-            final_phase: FinalPhase::of(&setup).map(Rc::new),
+            final_phase,
+            has_end_checks,
             recovered: FastMap::default(),
             passed_ends: FastSet::default(),
             limits: Limits::default(),
@@ -228,6 +255,16 @@ impl StateSpace {
         let clients = count_clients(&self.setup, scripts, self.min_spare_clients);
         let scenarios = scripts.clients.iter().filter(|script| script.is_scenario()).count();
         self.histories = Histories::new(scripted, scenarios, clients, tracking, self.setup.bounds.clients);
+
+        // Properties of the whole cluster can see each operation, and so can a workload's checker.
+        let has_calls = matches!(self.setup.oracle, Oracle::Calls { .. });
+        if self.reductions.summarises_histories && has_calls && !self.pasts.sees_cluster {
+            let is_anonymous = self.reductions.has_anonymous_clients
+                && scripts.origin == Some(Origin::Enumerated)
+                && !self.has_observed(|node| node.may_know_clients);
+            self.histories.summarise(self.setup.bounds.operations, is_anonymous);
+        }
+
         self.origin = scripts.origin;
         self.has_choosing_clients = scripts.origin == Some(Origin::Enumerated) || self.setup.has_sessions();
         self.enumeration = Enumeration::default();
@@ -312,13 +349,27 @@ impl StateSpace {
         self.merging == Merging::IgnoringClocks && self.has_observed(|node| node.has_read_clock)
     }
 
+    /// Returns why a reduction that is in use does not apply, if that has shown.
+    pub(super) fn refutation(&self) -> Option<Refutation> {
+        let are_clients_known =
+            || self.has_observed(|node| node.may_know_clients) || self.histories.may_model_know_clients();
+
+        if self.histories.has_anonymous_clients() && are_clients_known() {
+            Some(Refutation::ClientsAreKnown)
+        } else if self.reductions.freezes_time && self.has_recoveries() {
+            Some(Refutation::TimePasses)
+        } else {
+            self.refutation.clone()
+        }
+    }
+
     /// Whether the limits are reached, a signal has come, or the tables have turned out to be of no use.
     pub(super) fn must_stop(&self) -> bool {
         let is_nondeterministic =
             self.merging == Merging::Never && self.has_observed(|node| node.has_diverged);
         let is_search = self.limits.watch.is_some() && !self.is_live();
 
-        is_search && (self.needs_clocks() || is_nondeterministic)
+        is_search && (self.needs_clocks() || is_nondeterministic || self.refutation().is_some())
             || self.limits.steps.is_some_and(|steps| self.executed_steps() >= steps)
             || self
                 .limits

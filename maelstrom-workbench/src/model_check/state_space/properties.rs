@@ -20,6 +20,7 @@ use crate::{
         hashing::{Digest, FastMap},
         ids::{Address, MessageId, NodeIndex, PastId},
         messages::Message,
+        reductions::Refutation,
         violation::Defect,
     },
 };
@@ -113,6 +114,17 @@ impl StateSpace {
         }
     }
 
+    /// Whether no property has to see the states before the end of a trace.
+    pub(super) fn waits_for_end(&self) -> bool {
+        self.reductions.defers_liveness && !self.is_live() && !self.monitor.needs_every_state()
+    }
+
+    /// Returns a hash of what properties see of the nodes.
+    fn nodes_as_seen(&self, state: &State) -> Digest {
+        let seen = self.nodes.iter().zip(&state.nodes).map(|(table, local)| table.as_seen(*local));
+        Digest::of_each(seen)
+    }
+
     /// Shows them the operations that have ended.
     #[inline]
     pub(super) fn observe_replies(&mut self, state: &mut State) {
@@ -145,7 +157,7 @@ impl StateSpace {
 
     /// Checks the properties that see only the states of nodes, if there are no others.
     pub(super) fn check_invariants(&mut self, state: &State) -> Result<(), Defect> {
-        let key = Digest::of(&state.nodes);
+        let key = self.nodes_as_seen(state);
         // The ids of a live run are used again by the next one.
         let is_kept = !self.is_live();
         if is_kept && let Some(known) = self.evaluated.get(&key) {
@@ -171,9 +183,14 @@ impl StateSpace {
         let mut past = self.pasts.all[state.past.index()].clone();
         let unjudged = self.evaluate(state, &mut past, None, |monitor, scene, memories| {
             monitor.check_liveness(scene, memories, is_cut_short)
-        })?;
+        });
 
-        if let Some(name) = unjudged.filter(|_| self.missing_evidence.is_none()) {
+        if self.reductions.defers_liveness && !self.is_live() && self.monitor.has_liveness_with_memory() {
+            self.refutation = Some(Refutation::LivenessRemembers);
+            return Ok(());
+        }
+
+        if let Some(name) = unjudged?.filter(|_| self.missing_evidence.is_none()) {
             let reason = format!(
                 "\"{name}\" was not judged where an error cuts a scenario short: let the scenario retry or ignore the error. \
                  The property does not hold"
@@ -208,11 +225,13 @@ impl StateSpace {
 
     /// Evaluates all properties, with these `events` if there are new ones, and gives the state its past after that.
     fn observe(&mut self, state: &mut State, occasion: &Occasion, events: Option<Vec<MessageId>>) {
-        if self.pasts.violation(state.past).is_some() {
+        let waits_for_end = self.waits_for_end();
+        if waits_for_end && events.is_none() || self.pasts.violation(state.past).is_some() {
             return;
         }
 
-        let key = Digest::of((state.past, &state.nodes, state.roster, occasion, &events));
+        let nodes = (!waits_for_end).then(|| self.nodes_as_seen(state));
+        let key = Digest::of((state.past, nodes, state.roster, occasion, &events));
         let is_kept = !self.is_live();
         if is_kept && let Some(known) = self.pasts.after_evaluation.get(&key) {
             state.past = *known;
@@ -232,11 +251,14 @@ impl StateSpace {
             Occasion::Step => (Moment::EndOfTrace, None),
             Occasion::Fault(fault) => (Moment::Fault(fault, setup.nodes()), Some(fault)),
         };
-        let result = self.evaluate(state, &mut past, fault, |monitor, scene, memories| {
-            monitor.observe(scene, memories, moment)
-        });
+        if !waits_for_end {
+            let result = self.evaluate(state, &mut past, fault, |monitor, scene, memories| {
+                monitor.observe(scene, memories, moment)
+            });
+            past.violation = result.err();
+        }
 
-        state.past = self.pasts.intern(Past { violation: result.err(), ..past });
+        state.past = self.pasts.intern(past);
         if is_kept {
             self.pasts.after_evaluation.insert(key, state.past);
         }

@@ -15,7 +15,7 @@ use crate::{
     harness::{
         checker::Verdict,
         handshake::Stage,
-        properties::TrafficWatch,
+        properties::{Monitor, TrafficWatch},
         recovery::{FINAL_PHASE_LIMIT, FinalOperation, FinalOperations, has_final_operations},
         workload::Op,
     },
@@ -62,11 +62,19 @@ impl FinalPhase {
     }
 }
 
+/// See [`StateSpace::has_end_checks`].
+pub(super) fn has_end_checks(setup: &Setup, monitor: &Monitor, has_final_phase: bool) -> bool {
+    let has_to_fall_silent = setup.test.config.silent_within.is_some();
+    monitor.has_liveness()
+        || has_to_fall_silent
+        || has_final_phase && matches!(setup.oracle, Oracle::EveryHistory)
+}
+
 impl StateSpace {
     /// Whether a trace that has passed every step can still fail at its end.
+    #[inline]
     pub(crate) fn has_end_checks(&self) -> bool {
-        let has_to_fall_silent = self.setup.test.config.silent_within.is_some();
-        self.monitor.has_liveness() || has_to_fall_silent || self.ends_with_final_operations()
+        self.has_end_checks
     }
 
     /// Whether a trace that ends in this state can fail there.

@@ -5,6 +5,7 @@ mod actors;
 
 use std::{env, process::Command, time::Duration};
 
+use maelstrom_workbench::{__private::without_reductions, Exploration};
 use nix::sys::{
     resource::{UsageWho, getrusage},
     time::TimeVal,
@@ -23,16 +24,19 @@ fn main() {
     if let [tool, search] = &arguments[..] {
         return search_once(tool, search.parse().expect("the index of a search"));
     }
-    println!(
-        "| protocol | servers | clients | states | CPU time | Stateright's | ratio | peak memory per state |"
-    );
+    println!("| protocol | servers | clients | states | Stateright | ratio | ratio without reductions | memory per state |");
     println!("| --- | --- | --- | --- | --- | --- | --- | --- |");
+
     for (index, (protocol, servers, clients, states)) in SEARCHES.into_iter().enumerate() {
-        let (time, memory) = measure("every_order", index);
+        let (time, _) = measure("every_order", index);
+        let (unreduced, memory) = measure("unreduced", index);
         let (stateright, _) = measure("stateright", index);
-        let (ratio, memory) = (stateright / time, memory / states as f64);
+
         println!(
-            "| {protocol} | {servers} | {clients} | {states} | {time:.3} s | {stateright:.3} s | {ratio:.1} | {memory:.0} bytes |"
+            "| {protocol} | {servers} | {clients} | {states} | {stateright:.3} s | {:.1} | {:.1} | {:.0} bytes |",
+            stateright / time,
+            stateright / unreduced,
+            memory / states as f64
         );
     }
 }
@@ -53,22 +57,28 @@ fn measure(tool: &str, search: usize) -> (f64, f64) {
 
 /// Searches in this process.
 fn search_once(tool: &str, search: usize) {
-    let (protocol, servers, clients, _) = SEARCHES[search];
+    let (protocol, servers, clients, all_states) = SEARCHES[search];
     // Only CPU time counts, however busy the machine is.
     let bounds = bounds().time(Duration::from_secs(3_600));
-    let result = match (tool, protocol) {
-        ("every_order", "Paxos") => put_then_get::<Paxos>(servers, clients).every_order(bounds),
-        ("every_order", _) => put_then_get::<Abd>(servers, clients).every_order(bounds),
-        (_, "Paxos") => return report(actors::states(servers, clients, actors::Paxos), search),
-        _ => return report(actors::states(servers, clients, actors::Abd), search),
+    let bounds = if tool == "unreduced" { without_reductions(bounds) } else { bounds };
+
+    let states = match (tool, protocol) {
+        ("stateright", "Paxos") => actors::states(servers, clients, actors::Paxos),
+        ("stateright", _) => actors::states(servers, clients, actors::Abd),
+        (_, "Paxos") => valid_states(&put_then_get::<Paxos>(servers, clients).every_order(bounds)),
+        _ => valid_states(&put_then_get::<Abd>(servers, clients).every_order(bounds)),
     };
+    assert!(states == all_states || tool == "every_order", "{states} states in {:?}", SEARCHES[search]);
+    report();
+}
+
+fn valid_states(result: &Exploration) -> usize {
     result.assert_valid();
-    report(result.states, search);
+    result.states
 }
 
 /// Prints the CPU time and the peak memory of this process.
-fn report(states: usize, search: usize) {
-    assert_eq!(states, SEARCHES[search].3, "the number of states of {:?}", SEARCHES[search]);
+fn report() {
     let usage = getrusage(UsageWho::RUSAGE_SELF).expect("the system counts");
     let seconds = |time: TimeVal| time.tv_sec() as f64 + time.tv_usec() as f64 / 1e6;
     let kib = if cfg!(target_os = "macos") { 1 } else { 1_024 };

@@ -4,13 +4,16 @@
 //!
 //! The release is unpacked from git and built below `target/`, once; `--baseline` names a tree that is unpacked already.
 //! `--only` selects the cases whose names contain NAME. The longest case needs 2 GB of memory and of disk.
-//! As a test, it builds nothing, and only makes one run in process.
+//! With `--searches` it compares [model checks](searches) instead.
+//! As a test, it builds nothing, and only makes one run and one search in process.
 
 mod cost;
 #[path = "../measure/mod.rs"]
 mod measure;
 mod raft_runs;
+mod searches;
 mod side;
+mod textbook;
 
 use std::{env, ffi::OsString, io, path::PathBuf, process::ExitCode};
 
@@ -89,12 +92,16 @@ fn run() -> io::Result<()> {
     }
     if measure::is_smoke_run() {
         raft_runs::main();
+        textbook::main();
         return Ok(());
+    }
+    if env::args().any(|argument| argument == "--searches") {
+        return searches::compare(text_option("--baseline").map(PathBuf::from));
     }
 
     let rounds = measure::option("--rounds", 3).max(1);
     let cases = selected_cases()?;
-    let sides = [Side::release(text_option("--baseline").map(PathBuf::from))?, Side::checkout()];
+    let sides = [Side::release(RELEASE, text_option("--baseline").map(PathBuf::from))?, Side::checkout()];
 
     eprintln!("building both sides, which takes minutes the first time");
     let mut commands = Vec::new();

@@ -6,7 +6,7 @@ use std::{
     process::{Command, Stdio},
 };
 
-/// The commit that the checkout is compared with.
+/// The commit that simulations are compared with.
 pub(crate) const RELEASE: &str = "34b5fda";
 
 /// The checkout's `release` profile. That of the release was tuned for build time, so both sides get these settings,
@@ -32,9 +32,9 @@ impl Side {
         Self { tree: workspace().to_owned(), target, overrides: Vec::new() }
     }
 
-    /// Returns the release, which is unpacked from git unless `unpacked` has it.
-    pub(crate) fn release(unpacked: Option<PathBuf>) -> io::Result<Self> {
-        let tree = fs::canonicalize(unpacked.map_or_else(unpack_release, Ok)?)?;
+    /// Returns a release, which is unpacked from git unless `unpacked` has it.
+    pub(crate) fn release(commit: &str, unpacked: Option<PathBuf>) -> io::Result<Self> {
+        let tree = fs::canonicalize(unpacked.map_or_else(|| unpack_release(commit), Ok)?)?;
         let overrides =
             UNOPTIMISED.map(|name| format!("--config=profile.release.package.{name}.opt-level=3"));
 
@@ -46,7 +46,7 @@ impl Side {
     pub(crate) fn build_programs(&self, example: &str) -> io::Result<[PathBuf; 2]> {
         let names = ["maelstrom-workbench", example];
         let mut cargo = self.cargo_build(&self.tree);
-        cargo.args(["--locked", "-p", "maelstrom-cli", "-p", "examples"]).args(&self.overrides);
+        cargo.args(["--release", "--locked", "-p", "maelstrom-cli", "-p", "examples"]).args(&self.overrides);
         cargo.args(names.map(|name| format!("--bin={name}")));
 
         run(&mut cargo)?;
@@ -55,23 +55,49 @@ impl Side {
 
     /// Builds `raft_runs.rs` as a user's crate that depends on this side, and returns its path.
     pub(crate) fn build_raft_runs(&self) -> io::Result<PathBuf> {
-        let package = self.target.join("raft-runs");
+        let package = self.write_package("raft-runs", "raft_runs.rs", ("examples", "examples"))?;
+
+        run(self.cargo_build(&package).arg("--release"))?;
+        Ok(self.program("raft-runs"))
+    }
+
+    /// The same for `textbook`, with unoptimised nodes and libraries at level 1.
+    pub(crate) fn build_textbook(&self) -> io::Result<PathBuf> {
+        let package = self.write_package("textbook", "textbook/mod.rs", ("maelstrom", "maelstrom-node"))?;
+
+        run(&mut self.cargo_build(&package))?;
+        Ok(self.target.join("debug/textbook"))
+    }
+
+    /// Returns the directory of a crate that depends on the workbench, and on a library with this name and folder.
+    fn write_package(
+        &self,
+        name: &str,
+        source: &str,
+        (library, folder): (&str, &str),
+    ) -> io::Result<PathBuf> {
+        let package = self.target.join(name);
         let path = |path: &Path| serde_json::Value::from(path.to_string_lossy());
         let manifest = format!(
             r#"
             [workspace]
             [package]
-            name = "raft-runs"
+            name = "{name}"
             edition = "2024"
             [[bin]]
-            name = "raft-runs"
+            name = "{name}"
             path = {}
             [dependencies]
-            examples.path = {}
+            {library}.path = {}
             maelstrom-workbench.path = {}
+            [profile.dev]
+            debug = false
+            incremental = false
+            lto = "off"
+            package."*".opt-level = 1
             "#,
-            path(&workspace().join("examples/benches/release/raft_runs.rs")),
-            path(&self.tree.join("examples")),
+            path(&workspace().join("examples/benches/release").join(source)),
+            path(&self.tree.join(folder)),
             path(&self.tree.join("maelstrom-workbench")),
         );
 
@@ -79,17 +105,12 @@ impl Side {
         fs::write(package.join("Cargo.toml"), manifest)?;
         // Cargo keeps its versions, and removes the crates that are not used.
         fs::copy(self.tree.join("Cargo.lock"), package.join("Cargo.lock"))?;
-
-        run(&mut self.cargo_build(&package))?;
-        Ok(self.program("raft-runs"))
+        Ok(package)
     }
 
     fn cargo_build(&self, directory: &Path) -> Command {
         let mut cargo = Command::new(env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
-        cargo
-            .args(["build", "--release", "--quiet", "--target-dir"])
-            .arg(&self.target)
-            .current_dir(directory);
+        cargo.args(["build", "--quiet", "--target-dir"]).arg(&self.target).current_dir(directory);
         cargo.envs(PROFILE.into_iter().filter(|(name, _)| env::var_os(name).is_none()));
         cargo
     }
@@ -109,8 +130,8 @@ fn workspace() -> &'static Path {
 }
 
 /// Unpacks the release, unless an earlier call has, and returns its directory.
-fn unpack_release() -> io::Result<PathBuf> {
-    let tree = scratch().join(RELEASE);
+fn unpack_release(commit: &str) -> io::Result<PathBuf> {
+    let tree = scratch().join(commit);
     if tree.exists() {
         return Ok(tree);
     }
@@ -120,7 +141,7 @@ fn unpack_release() -> io::Result<PathBuf> {
     let archive = tree.with_extension("tar");
     fs::create_dir_all(&partial)?;
 
-    run(Command::new("git").args(["archive", RELEASE, "--output"]).arg(&archive).current_dir(workspace()))
+    run(Command::new("git").args(["archive", commit, "--output"]).arg(&archive).current_dir(workspace()))
         .map_err(|error| {
             io::Error::other(format!("{error}; without that commit, use `--baseline DIRECTORY`"))
         })?;

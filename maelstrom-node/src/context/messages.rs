@@ -73,6 +73,7 @@ impl<N: Node> Context<N> {
     /// acknowledged. It may have handled the first of them, or still do so. Those of all parts are dropped; later ones are
     /// sent as usual.
     pub fn cancel_reliable(&self, to: impl Into<NodeId>) -> usize {
+        self.runtime().mix("link");
         self.runtime().cancel_reliable(&to.into())
     }
 

@@ -284,6 +284,9 @@ impl Bounds {
     ///
     /// By default a search has 60 s of CPU time, or 240 s in a build without optimisation, so a busy machine only
     /// delays its result.
+    ///
+    /// A search that can't finish spends the last tenth of this time on smaller bounds, and names those that it has
+    /// covered. The default gets that tenth in addition.
     #[must_use]
     pub fn time(self, time: Duration) -> Self {
         Self { time: Some(time), ..self }

@@ -121,6 +121,12 @@ impl Case {
             }
         }
 
+        if self.protocol.nodes > 1
+            && result.states < self.subject().search_without_reductions(&self.test(|_| true)).states
+        {
+            self.features.insert(Feature::ReducedSearch);
+        }
+
         let missed =
             self.certain().filter(|(observation, _)| !is_end(observation) && !seen.contains(observation));
         match missed.min_by_key(|(_, reach)| *reach) {

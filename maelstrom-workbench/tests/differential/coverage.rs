@@ -67,6 +67,7 @@ features! {
     FailedScenario,
     ViolatedLiveness,
     ShortestCounterexample,
+    ReducedSearch,
     TimedRun,
     TimedRunWithTimers,
     TimedRunWithKill,

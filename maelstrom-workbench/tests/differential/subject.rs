@@ -3,7 +3,9 @@
 use std::{io, marker::PhantomData, sync::Arc, time::Duration};
 
 use maelstrom::engine::{Engine, EngineOptions};
-use maelstrom_workbench::{Exploration, ScenarioError, Simulation, TestCluster};
+use maelstrom_workbench::{
+    __private::without_reductions, Exploration, ScenarioError, Simulation, TestCluster,
+};
 
 use crate::{
     interpreter::{Config, Interpreter},
@@ -30,6 +32,7 @@ pub(crate) trait Subject {
     fn node_type(&self) -> NodeType;
     fn engine(&self, config: Config, options: EngineOptions) -> Box<dyn AnyEngine>;
     fn search(&self, test: &Test) -> Exploration;
+    fn search_without_reductions(&self, test: &Test) -> Exploration;
     fn replay(&self, test: &Test, trace: &str) -> Exploration;
     fn simulate(&self, test: &Test, timing: Timing, findings: &SharedFindings);
 }
@@ -50,6 +53,10 @@ impl<N: Interpreter> Subject for SubjectOf<N> {
 
     fn search(&self, test: &Test) -> Exploration {
         model_check::<N>(test).every_order(test.protocol.budget.bounds())
+    }
+
+    fn search_without_reductions(&self, test: &Test) -> Exploration {
+        model_check::<N>(test).every_order(without_reductions(test.protocol.budget.bounds()))
     }
 
     fn replay(&self, test: &Test, trace: &str) -> Exploration {

@@ -4,7 +4,9 @@ use std::{cell::Cell, time::Duration};
 
 use expect_test::expect;
 use maelstrom::{Context, Result, rand::RngExt};
-use maelstrom_workbench::{Bounds, Simulation, TestCluster, checker::Verdict, nemesis::Nemesis};
+use maelstrom_workbench::{
+    __private::without_reductions, Bounds, Simulation, TestCluster, checker::Verdict, nemesis::Nemesis,
+};
 use test_support::protocols::{self, abd::Abd, paxos::Paxos, put_and_two_gets, put_then_get};
 
 use crate::support::{
@@ -220,7 +222,7 @@ fn only_steps_that_read_the_clock_or_draw_change_what_the_next_one_gets() {
 
 #[test]
 fn paxos_has_as_many_states_as_in_stateright() {
-    let result = put_then_get::<Paxos>(3, 2).every_order(protocols::bounds());
+    let result = put_then_get::<Paxos>(3, 2).every_order(without_reductions(protocols::bounds()));
     assert_eq!(result.states, 16_668);
     result.assert_valid();
 }
@@ -228,7 +230,7 @@ fn paxos_has_as_many_states_as_in_stateright() {
 #[test]
 #[ignore = "searches more than a million states"]
 fn paxos_with_three_clients_has_as_many_states_as_in_stateright() {
-    let result = put_then_get::<Paxos>(3, 3).every_order(protocols::bounds());
+    let result = put_then_get::<Paxos>(3, 3).every_order(without_reductions(protocols::bounds()));
     assert_eq!(result.states, 1_194_428);
     result.assert_valid();
 }
@@ -236,7 +238,8 @@ fn paxos_with_three_clients_has_as_many_states_as_in_stateright() {
 #[test]
 fn a_register_has_as_many_states_as_in_stateright() {
     for (servers, clients, states) in [(2, 2, 544), (3, 1, 1_449)] {
-        let result = put_then_get::<Abd>(servers, clients).every_order(protocols::bounds());
+        let result =
+            put_then_get::<Abd>(servers, clients).every_order(without_reductions(protocols::bounds()));
         assert_eq!(result.states, states);
         result.assert_valid();
     }

@@ -35,6 +35,7 @@ mod pending_events;
 mod propagation;
 mod properties;
 mod ready_properties;
+mod reductions;
 mod released_traces;
 mod repeating;
 mod replays;

@@ -27,6 +27,7 @@ use super::{
     scripts::ScriptKind,
     sessions::Sessions,
 };
+use crate::base::journal::message_type;
 
 /// What is kept of a history besides each client's operations.
 pub(super) enum Tracking {
@@ -216,7 +217,7 @@ impl Histories {
         self.track_event(&mut next, reply);
 
         // After an error the operation may still take effect, and its request stands for it.
-        if self.has_anonymous_clients() && messages.get(reply).label().kind != "error" {
+        if self.has_anonymous_clients() && message_type(&messages.get(reply).line) != "error" {
             next.clients[client.index()].freed_ids += 1;
         }
 

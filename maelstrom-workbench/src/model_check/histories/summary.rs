@@ -61,7 +61,7 @@ impl Histories {
                     open.push((operation.request, is_first));
                 }
                 Some(reply) if model.is_some_and(|model| model.was_indefinite(reply)) => {
-                    indefinite.push(operation.request)
+                    indefinite.push(operation.request);
                 }
                 Some(_) => {}
             }

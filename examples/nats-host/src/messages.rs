@@ -48,7 +48,10 @@ pub fn request_line(inbox: &str, id: &str, kind: &str, payload: &[u8]) -> Result
     let (kind, msg_id) = (to_raw_value(kind)?, to_raw_value(&1)?);
 
     let mut body = read_fields(payload)?;
-    body.remove("in_reply_to");
+
+    // The JSON of some languages ignores case.
+    let header = ["type", "msg_id", "in_reply_to"];
+    body.retain(|name, _| !header.iter().any(|own| name.eq_ignore_ascii_case(own)));
     body.insert("type".to_owned(), &kind);
     body.insert("msg_id".to_owned(), &msg_id);
 

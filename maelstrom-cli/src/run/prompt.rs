@@ -67,7 +67,12 @@ fn obey(line: &str, gateway: &Gateway) -> Result<String, String> {
     };
 
     let done = describe(&intervention, &gateway.nodes);
+    let restarted = if let Intervention::Restart(nodes) = &intervention { nodes.clone() } else { Vec::new() };
     gateway.remote.intervene(intervention).ok_or("the cluster has stopped")?;
+
+    if let Some(node) = down(gateway).unwrap_or_default().into_iter().find(|node| restarted.contains(node)) {
+        return Err(format!("{} has not started", gateway.nodes[node]));
+    }
     Ok(done)
 }
 

@@ -21,7 +21,10 @@ pub(crate) fn trials() -> Vec<Trial> {
     ];
     let deep = test_support::trials![deep_memory_stays_flat_with_stale_reads_and_errors];
 
-    trials.extend(deep.into_iter().map(|trial| trial.with_ignored_flag(true)));
+    // It reads `/proc`.
+    if cfg!(target_os = "linux") {
+        trials.extend(deep.into_iter().map(|trial| trial.with_ignored_flag(true)));
+    }
     trials
 }
 
@@ -177,7 +180,7 @@ fn deep_memory_stays_flat_with_stale_reads_and_errors() {
             }
             assert_eq!(connection.post("/n2/fail", r#"{"code":13}"#).0, 500);
         }
-        live.memory_kb().unwrap_or_default()
+        live.memory_kb().unwrap()
     });
     assert!(late < early + 500, "{early} kB, then {late} kB");
 }

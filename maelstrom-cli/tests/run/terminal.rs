@@ -13,6 +13,7 @@ use crate::{RUN, assert_has, sandbox_with};
 pub(crate) fn trials() -> Vec<Trial> {
     test_support::trials![
         the_prompt_sends_requests_and_causes_faults,
+        a_restart_without_the_program_leaves_the_other_nodes_serving,
         the_keyboard_ends_a_run_with_its_report,
         only_on_a_terminal_a_node_says_what_it_waits_for,
     ]
@@ -70,6 +71,20 @@ fn the_prompt_sends_requests_and_causes_faults() {
     live.press("quit\n");
     assert_eq!(live.wait().0, Some(0));
     assert_has(&sandbox.read("store/latest/history.jsonl"), "start-partition");
+}
+
+fn a_restart_without_the_program_leaves_the_other_nodes_serving() {
+    let sandbox = sandbox_with("puppet");
+    let mut live = at_prompt(&sandbox);
+
+    for (from, to, status) in [("node", "moved", 503), ("moved", "node", 200)] {
+        std::fs::rename(sandbox.path().join(from), sandbox.path().join(to)).unwrap();
+        live.press("restart n0\n");
+
+        assert_eq!(live.read_until("\n> ").contains("restarted n0"), status == 200);
+        assert_eq!(live.post("/n0/count", "").0, status);
+        assert_eq!(live.post("/n1/count", "").0, 200);
+    }
 }
 
 fn the_keyboard_ends_a_run_with_its_report() {

@@ -12,11 +12,7 @@ impl Description {
     ///
     /// Optional fields are left out, and a flattened one has `null` for its name.
     pub(crate) fn for_clients(&self) -> String {
-        self.entries
-            .iter()
-            .filter(|entry| !entry.handled.is_reliable && !entry.is_peers_only)
-            .map(line)
-            .collect()
+        self.entries.iter().filter(|entry| !entry.is_peers_only).map(line).collect()
     }
 }
 

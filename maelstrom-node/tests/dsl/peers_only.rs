@@ -194,9 +194,12 @@ impl Voter {
 
     #[rpc]
     async fn ask(ctx: &Context<Self>, voter: String) -> Result<()> {
-        ctx.peer(voter).vote().await
+        ctx.peer(voter).vote().timeout(LONG).await
     }
 }
+
+/// A host runs in real time, and the machine may be busy.
+const LONG: std::time::Duration = std::time::Duration::from_secs(600);
 
 proptest! {
     #[test]
@@ -262,9 +265,9 @@ fn typed_clients_are_refused_and_the_node_itself_is_not() {
     let data = tempfile::tempdir().unwrap();
     let host = Host::<Voter>::start(HostOptions::new("n1", data.path())).unwrap();
 
-    let refusal = host.client().call(async |voter| voter.vote().await).wait().unwrap_err();
+    let refusal = host.client().call(async |voter| voter.vote().timeout(LONG).await).wait().unwrap_err();
     assert_eq!(refusal.code(), ErrorCode::NotSupported);
 
-    host.client().call(async |voter| voter.ask("n1".into()).await).wait().unwrap();
+    host.client().call(async |voter| voter.ask("n1".into()).timeout(LONG).await).wait().unwrap();
     host.stop().unwrap();
 }

@@ -18,7 +18,7 @@ use crate::{
 };
 
 /// How the runtime's log lines about such errors begin.
-const BEGINNINGS: [&str; 8] = [
+const BEGINNINGS: [&str; 9] = [
     "failed while handling ",
     "a spawned task failed: ",
     "could not send a request to ",
@@ -27,6 +27,7 @@ const BEGINNINGS: [&str; 8] = [
     "refused `",
     "a part never starts: ",
     "stored data has no owner: ",
+    "stored data may have no owner: ",
 ];
 /// The number of different errors that are named. Their texts can contain data, so there may be any number.
 const MAX_KINDS: usize = 10;

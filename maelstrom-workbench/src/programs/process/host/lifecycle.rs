@@ -76,6 +76,7 @@ impl Host<'_, '_> {
         let has_lost_disk = disk == Disk::Lost;
         let mut process = match (self.start_node)(Launch { node, version, is_restart, has_lost_disk }) {
             Ok(process) => process,
+            Err(error) if self.live.is_some() => return self.stay_down(node, &error.to_string()),
             Err(error) => return self.cluster.give_up(ProblemKind::Machine, error.to_string()),
         };
 

@@ -98,6 +98,16 @@ impl Host<'_, '_> {
         self.act_live(actions);
     }
 
+    /// Tells why a node could not restart. The others go on, since their state may be nowhere else.
+    pub(super) fn stay_down(&mut self, node: usize, reason: &str) {
+        // There is no process to kill.
+        self.cluster.remove_crashed(node, &mut Vec::new());
+
+        if let Some(live) = &mut self.live {
+            (live.tell)(News::Trouble(reason.to_owned()));
+        }
+    }
+
     fn obey(&mut self, command: Command) {
         let Some(live) = &mut self.live else { return };
 

@@ -239,6 +239,12 @@ impl<'w, 'h> Host<'w, 'h> {
         if let Err(error) = self.advance_live() {
             return self.cluster.give_up(ProblemKind::Machine, error.to_string());
         }
+
+        // What services have written last was not stored, so no node may hear of it.
+        if self.live.is_some() && self.cluster.is_done() {
+            return;
+        }
+
         for node in 0..self.nodes.len() {
             self.release_if_due(node);
             if !self.nodes[node].process.input.is_empty() {

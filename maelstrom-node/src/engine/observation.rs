@@ -74,6 +74,7 @@ pub(crate) struct Observation {
     pub(super) has_drawn_jitter: Cell<bool>,
     pub(super) skips_backoffs: Cell<bool>,
     is_time_frozen: Cell<bool>,
+    is_state_shown: Cell<bool>,
 }
 
 impl Observation {
@@ -224,13 +225,25 @@ impl AnyEngine {
         let is_shown = state.debug().is_some_and(|state| write!(text, "{state:-?}").is_ok());
         hash_text(&text, &mut hasher);
 
+        let is_shown = is_shown && !has_omission(&text);
+        if let Some(fingerprints) = self.runtime().fingerprints() {
+            fingerprints.observation.is_state_shown.set(is_shown);
+        }
+
         if is_exact {
             StateHash::Exact(hasher.finish())
-        } else if is_shown && !has_omission(&text) {
+        } else if is_shown {
             StateHash::Shown(hasher.finish())
         } else {
             StateHash::Hidden
         }
+    }
+
+    /// Whether the last [hash of the fields](Self::hash_state) has covered a `Debug` text without an omission.
+    pub fn is_state_shown(&self) -> bool {
+        self.runtime()
+            .fingerprints()
+            .is_some_and(|fingerprints| fingerprints.observation.is_state_shown.get())
     }
 
     /// Hashes all else, with the times of timers counted from `now`. `None` unless the node is running.

@@ -139,9 +139,8 @@ impl<T> fmt::Debug for Task<T> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         // The flag `-` is for fingerprints, which have to know which task or result it stands for.
         match (&*self.progress.borrow(), f.sign_minus()) {
-            (Progress::Running { .. } | Progress::Ended { kept: Some(_), .. }, true) => {
-                write!(f, "Task({})", self.origin)
-            }
+            (Progress::Running { .. }, true) => write!(f, "Task({})", self.origin),
+            (Progress::Ended { kept: Some(_), .. }, true) => write!(f, "Task({}, finished)", self.origin),
             (Progress::Running { .. }, false) => f.write_str("Task(running)"),
             (Progress::Ended { .. }, _) => f.write_str("Task(finished)"),
             (Progress::Awaited, _) => f.write_str("Task(awaited)"),

@@ -86,6 +86,11 @@ pub(crate) trait SimulatedNode {
         true
     }
 
+    /// Whether its last hashes are known to have covered a `Debug` text without an omission.
+    fn is_state_shown(&self) -> bool {
+        false
+    }
+
     /// Says that no time will pass for it, so that its hashes can leave out more.
     fn freeze_time(&self) {}
 
@@ -173,6 +178,10 @@ impl SimulatedNode for AnyEngine {
 
     fn may_know_clients(&self) -> bool {
         Self::may_know_clients(self)
+    }
+
+    fn is_state_shown(&self) -> bool {
+        Self::is_state_shown(self)
     }
 
     fn freeze_time(&self) {

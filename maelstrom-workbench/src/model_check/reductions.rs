@@ -38,8 +38,8 @@ pub(super) enum Refutation {
     CostlyVerification,
     LivenessRemembers,
     ClientsAreKnown,
-    /// Traces end with a recovery, as they do if a node needs time to start.
-    TimePasses,
+    /// A node needs time to start or reads its clock, or a client waits just as long as a node.
+    TimeMatters,
 }
 
 impl Reductions {
@@ -74,7 +74,7 @@ impl Reductions {
             Refutation::RevivingType(_) | Refutation::CostlyVerification => self.settles_messages = false,
             Refutation::LivenessRemembers => self.defers_liveness = false,
             Refutation::ClientsAreKnown => self.has_anonymous_clients = false,
-            Refutation::TimePasses => self.freezes_time = false,
+            Refutation::TimeMatters => self.freezes_time = false,
         }
     }
 }

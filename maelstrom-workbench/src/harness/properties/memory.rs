@@ -20,7 +20,7 @@ trait Remembered: Any {
 }
 
 impl Memory {
-    pub(super) fn is_used(&self) -> bool {
+    pub(crate) fn is_used(&self) -> bool {
         self.value.borrow().is_some()
     }
 

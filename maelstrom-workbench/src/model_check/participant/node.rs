@@ -311,8 +311,8 @@ impl Participant for RunningNode {
         let view = Digest::of((readable, restarts, version, &self.init, self.unanswered.len()));
         let identity = Digest::of((view, runtime.pending));
 
-        // A test's own fingerprint may leave out what follows from the waiting tasks.
-        let view = (own.is_none() && !self.is_busy()).then_some(view);
+        // A fingerprint or a `Hash` may leave out what follows from the waiting tasks, such as a lock.
+        let view = (own.is_none() && node.is_state_shown() && !self.is_busy()).then_some(view);
         Some(Fingerprint { identity, clock, readable, view, is_exact })
     }
 

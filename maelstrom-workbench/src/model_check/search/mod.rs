@@ -77,12 +77,24 @@ fn search(mut plan: Plan<'_>, watch: &Watch) -> Exploration {
     let mut merging = Merging::IgnoringClocks;
     let mut reductions = Reductions::within(plan.bounds);
 
+    let mut witness = None;
     let mut pass = panics::without_messages(|| {
         loop {
-            match verify(Pass::run(plan, merging, reductions.clone(), limits.clone())) {
+            let pass = Pass::run(plan, merging, reductions.clone(), limits.clone());
+            let was_time_frozen = pass.space.reductions.freezes_time;
+            witness = witness_despite_refutation(&pass).or(witness.take());
+
+            match verify(pass) {
                 Ok(pass) => return pass,
-                Err(Difference::Clocks) => merging = Merging::WithClocks,
+                Err(Difference::Clocks) => {
+                    merging = Merging::WithClocks;
+                    reductions.withdraw(Refutation::TimeMatters);
+                }
                 Err(Difference::RequestIds) => plan.bounds.may_reuse_ids = false,
+                // A new timer comes after those that were set before, so their order can show after all.
+                Err(Difference::HiddenState) if was_time_frozen => {
+                    reductions.withdraw(Refutation::TimeMatters)
+                }
                 Err(Difference::HiddenState) => merging = Merging::Never,
                 Err(Difference::Timeouts) => plan.bounds.do_scenarios_give_up = false,
                 Err(Difference::Reduction(refutation)) => reductions.withdraw(refutation),
@@ -91,7 +103,18 @@ fn search(mut plan: Plan<'_>, watch: &Watch) -> Exploration {
     });
 
     pass.result.hint = hint(&pass, merging);
-    pass.into_result()
+    witness.filter(|_| pass.result.failure.is_none()).unwrap_or_else(|| pass.into_result())
+}
+
+/// Returns the result of a pass that has found a counterexample, but may have missed a shorter one. The next pass may not
+/// get as far.
+fn witness_despite_refutation(pass: &Pass<'_>) -> Option<Exploration> {
+    pass.space.refutation()?;
+    let mut result = pass.result.clone();
+
+    result.failure.as_mut().filter(|failure| fails_in_replay(pass.plan, failure))?.is_shortest = false;
+    result.doubt = None;
+    Some(result)
 }
 
 impl Plan<'_> {

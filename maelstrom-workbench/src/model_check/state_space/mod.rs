@@ -357,7 +357,7 @@ impl StateSpace {
         if self.histories.has_anonymous_clients() && are_clients_known() {
             Some(Refutation::ClientsAreKnown)
         } else if self.reductions.freezes_time && self.has_recoveries() {
-            Some(Refutation::TimePasses)
+            Some(Refutation::TimeMatters)
         } else {
             self.refutation.clone()
         }

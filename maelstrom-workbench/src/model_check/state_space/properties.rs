@@ -114,9 +114,13 @@ impl StateSpace {
         }
     }
 
-    /// Whether no property has to see the states before the end of a trace.
-    pub(super) fn waits_for_end(&self) -> bool {
-        self.reductions.defers_liveness && !self.is_live() && !self.monitor.needs_every_state()
+    /// Whether no property has to see the states before the end of a trace. One that has held sometimes still has to clear
+    /// its memory.
+    fn waits_for_end(&self, past: PastId) -> bool {
+        self.reductions.defers_liveness
+            && !self.is_live()
+            && !self.monitor.needs_every_state()
+            && !self.pasts.all[past.index()].memories.iter().any(Memory::is_used)
     }
 
     /// Returns a hash of what properties see of the nodes.
@@ -225,7 +229,7 @@ impl StateSpace {
 
     /// Evaluates all properties, with these `events` if there are new ones, and gives the state its past after that.
     fn observe(&mut self, state: &mut State, occasion: &Occasion, events: Option<Vec<MessageId>>) {
-        let waits_for_end = self.waits_for_end();
+        let waits_for_end = self.waits_for_end(state.past);
         if waits_for_end && events.is_none() || self.pasts.violation(state.past).is_some() {
             return;
         }

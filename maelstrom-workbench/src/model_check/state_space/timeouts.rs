@@ -10,6 +10,7 @@ use crate::{
     model_check::{
         histories::OpenCall,
         ids::{Address, MessageId},
+        reductions::Refutation,
     },
     timed::host::CALL_TIMEOUT,
 };
@@ -87,10 +88,17 @@ impl StateSpace {
     }
 
     /// Whether a client stops waiting before any node does something by itself. Clients wait for the handshake.
-    fn ends_before_timers(&self, state: &State, call: OpenCall) -> bool {
+    fn ends_before_timers(&mut self, state: &State, call: OpenCall) -> bool {
         let next_timer = self.node_indices().filter_map(|node| self.timer(state, node)).min();
-        let is_first = |timer| self.patience(state, call).is_some_and(|patience| patience < timer);
+        let patience = self.patience(state, call);
 
+        let is_tie =
+            patience.zip(next_timer).is_some_and(|(one, other)| one.as_millis() == other.as_millis());
+        if is_tie && self.reductions.freezes_time {
+            self.refutation = Some(Refutation::TimeMatters);
+        }
+
+        let is_first = |timer| patience.is_some_and(|patience| patience < timer);
         next_timer.is_none_or(is_first) && self.starting_node(state).is_none()
     }
 }

@@ -227,7 +227,7 @@ impl AnyEngine {
 
         let is_shown = is_shown && !has_omission(&text);
         if let Some(fingerprints) = self.runtime().fingerprints() {
-            fingerprints.observation.is_state_shown.set(is_shown);
+            fingerprints.observation.is_state_shown.set(is_shown && self.sandbox.is_none());
         }
 
         if is_exact {
@@ -239,7 +239,8 @@ impl AnyEngine {
         }
     }
 
-    /// Whether the last [hash of the fields](Self::hash_state) has covered a `Debug` text without an omission.
+    /// Whether the last [hash of the fields](Self::hash_state) has covered a `Debug` text without an omission. That of an
+    /// intercepted node has one: the order of its hash maps.
     pub fn is_state_shown(&self) -> bool {
         self.runtime()
             .fingerprints()

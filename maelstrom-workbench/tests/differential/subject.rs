@@ -131,6 +131,8 @@ async fn run_client<N: Interpreter>(
         values.push(reply);
 
         if !(test.check)(Observation::Replies { client, values: values.clone() }) {
+            // A scenario can fail in both ways.
+            assert!((client + values.len()).is_multiple_of(2), "the replies {values:?} are not allowed");
             return Err(io::Error::other(format!("the replies {values:?} are not allowed")).into());
         }
     }

@@ -37,7 +37,9 @@ impl Histories {
 
         let mut running_scripts = Vec::new();
         for (client, script) in scripted.iter().zip(&self.scripts) {
-            running_scripts.push((!script.state(client.script).is_finished).then_some(client.script));
+            let state = script.state(client.script);
+            let has_passed = state.is_finished && state.failure.is_none();
+            running_scripts.push((!has_passed).then_some(client.script));
         }
 
         // They decide the senders and the ids of further requests.

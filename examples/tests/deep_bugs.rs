@@ -1,4 +1,4 @@
-//! Bugs of the benchmark `find` that need several faults within one change of leaders. Each has a strategy that is made for its kind.
+//! Bugs of the benchmark `find` that need several faults within one change of leaders.
 
 #![allow(dead_code, reason = "the benchmark does more with these bugs")]
 
@@ -51,6 +51,12 @@ fn deep_a_restart_while_the_leader_is_paused_is_found() {
 #[ignore = "run by `cargo deep-tests`"]
 fn deep_a_gap_that_a_new_leader_mishandles_is_found() {
     assert_found("Multi-Paxos: closes gaps");
+}
+
+#[test]
+#[ignore = "run by `cargo deep-tests`"]
+fn deep_an_acceptance_without_a_promise_is_found() {
+    assert_found("Multi-Paxos: accepts without promising");
 }
 
 #[test]

@@ -41,6 +41,7 @@ pub use crate::{
         without_reductions,
     },
     report::{html, results},
+    simulation::single_strategy::SingleStrategy,
     timed::{
         config::{RunConfig, clients},
         search::{Found, Search, find},

@@ -3,7 +3,9 @@
 use std::time::Duration;
 
 use maelstrom::Node;
-use maelstrom_workbench::{Report, Run, Simulation, nemesis::Nemesis, turning_point::TurningPoint};
+use maelstrom_workbench::{
+    __private::SingleStrategy, Report, Run, Simulation, nemesis::Nemesis, turning_point::TurningPoint,
+};
 
 /// A planted bug: the test of a node with it, and of the same node without.
 pub(crate) struct Bug {
@@ -12,6 +14,7 @@ pub(crate) struct Bug {
     /// Searches from a seed on, with at most this number of runs, for at most this time.
     pub(crate) find: Box<dyn Fn(u64, u64, Duration) -> Report>,
     pub(crate) find_in_right_node: Box<dyn Fn(u64, u64) -> Report>,
+    pub(crate) strategies: Vec<SingleStrategy>,
     pub(crate) turning_point: Box<dyn Fn(u64) -> Option<TurningPoint>>,
     /// What the event at which a run is lost can be: one of these is in its description.
     pub(crate) causes: &'static [&'static str],
@@ -46,6 +49,7 @@ pub(crate) fn bug_of_types<W: Node, R: Node>(
     let (plain, failing) = (wrong.clone(), wrong.clone());
     Bug {
         name,
+        strategies: SingleStrategy::all(&wrong),
         run_seed: Box::new(move |seed| plain.run_seed(seed)),
         find: Box::new(move |seed, runs, time| {
             wrong.clone().seeds(seed..seed + 1).search_time(time).find(runs)

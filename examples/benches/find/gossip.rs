@@ -304,3 +304,30 @@ impl ShortIds {
         if self.0 { id % (1 << 27) } else { id }
     }
 }
+
+/// Ids of a node, a millisecond, and a count within it. Wrong: it follows a clock that jumps back.
+pub(crate) struct Snowflake {
+    wrong: bool,
+    millisecond: u128,
+    count: u64,
+}
+
+#[maelstrom::node]
+impl Snowflake {
+    #[init]
+    fn new(wrong: bool) -> Self {
+        Self { wrong, millisecond: 0, count: 0 }
+    }
+
+    #[rpc(reply(id))]
+    fn generate(&mut self, ctx: &Context<Self>) -> String {
+        let now = ctx.unix_time().as_millis();
+        if now > self.millisecond || self.wrong && now < self.millisecond {
+            self.millisecond = now;
+            self.count = 0;
+        }
+
+        self.count += 1;
+        format!("{}-{}-{}", ctx.id(), self.millisecond, self.count)
+    }
+}

@@ -2,11 +2,13 @@
 //!
 //! `cargo bench --bench find`, with `-- --tries 50` for more exact figures, `-- --only NAME` for some of the bugs,
 //! `-- --plain-ms 500` to give up sooner on plain seeds, and `-- --turning-points` to look for those, too.
+//! `-- --matrix-ms 500` measures each strategy by itself instead, and `-- --tuning` leaves out the bugs that are held out.
 
 #![allow(clippy::unwrap_used)]
 
 mod bug;
 mod gossip;
+mod matrix;
 
 #[allow(
     dead_code,
@@ -172,6 +174,18 @@ fn right_node_passes(bug: &Bug, runs: u64) -> bool {
     report.first_failure().is_none()
 }
 
+/// Returns the bugs for tuning, and those that are held out: every second one of each list. So new bugs belong at its end.
+fn halves() -> [Vec<Bug>; 2] {
+    let mut halves = [Vec::new(), Vec::new()];
+
+    for list in [small::bugs(), reported::bugs(), papers::bugs()] {
+        for (position, bug) in list.into_iter().enumerate() {
+            halves[position % 2].push(bug);
+        }
+    }
+    halves
+}
+
 fn main() {
     // A test only checks that the benchmark works.
     let (tries, right_runs) = if measure::is_smoke_run() {
@@ -182,14 +196,22 @@ fn main() {
     let only = std::env::args().skip_while(|arg| arg != "--only").nth(1).unwrap_or_default();
     let mut false_alarms = 0;
 
-    for (title, mut bugs) in [
-        ("Bugs in small nodes", small::bugs()),
-        ("Bugs from public reports", reported::bugs()),
-        ("Bugs in protocols from papers", papers::bugs()),
-    ] {
-        bugs.retain(|bug| bug.name.contains(&only));
+    let matrix_time = Duration::from_millis(measure::option("--matrix-ms", 0) as u64);
 
-        if tries > 0 && !bugs.is_empty() {
+    let [tuning, mut held_out] = halves();
+    if std::env::args().any(|arg| arg == "--tuning") {
+        held_out.clear();
+    }
+
+    for (title, mut bugs) in [("Bugs for tuning", tuning), ("Held-out bugs", held_out)] {
+        bugs.retain(|bug| bug.name.contains(&only));
+        if bugs.is_empty() {
+            continue;
+        }
+
+        if !matrix_time.is_zero() {
+            matrix::print(title, &bugs, matrix_time);
+        } else if tries > 0 {
             let measurements = compare(title, &bugs, tries as u64);
             if std::env::args().any(|arg| arg == "--turning-points") {
                 find_turning_points(&bugs, &measurements);

@@ -173,5 +173,8 @@ pub(crate) fn bugs() -> Vec<Bug> {
             test(simulation, wrong)
         })
         .caused_by(&["`push`", "`push_ok`"]),
+        bug("unique-ids: follows the clock back", &[Nemesis::wrong_clocks()], &lossy, |wrong| {
+            test(Simulation::<gossip::Snowflake>::new(UniqueIds), wrong).rate(50.0)
+        }),
     ]
 }

@@ -32,6 +32,7 @@ mod roles;
 mod runner;
 mod samples;
 mod scenario;
+pub(crate) mod single_strategy;
 mod trace_liveness;
 
 #[cfg(test)]

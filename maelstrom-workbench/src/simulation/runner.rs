@@ -57,7 +57,7 @@ impl<N: Node> Simulation<N> {
     }
 
     /// Randomized search for a rare bug: makes up to `runs` runs, and stops at the first that fails. From the first of the
-    /// [seeds](Self::seeds) on, strategies take turns. Two runs of each round have the options as given. Others draw their load,
+    /// [seeds](Self::seeds) on, strategies take turns. Nearly half of the runs of a round have the options as given. Others draw their load,
     /// their latency and their faults, or react to what happens: they cut off a node right after it has acknowledged an operation, for
     /// example. `docs/guide/search.md` in the repository describes them.
     ///
@@ -171,7 +171,11 @@ impl TestDefinition {
         self.run_transcribed(config, Transcriber::default())
     }
 
-    fn run_transcribed(&self, config: RunConfig, mut transcriber: Transcriber) -> (RunRecord, Transcript) {
+    pub(super) fn run_transcribed(
+        &self,
+        config: RunConfig,
+        mut transcriber: Transcriber,
+    ) -> (RunRecord, Transcript) {
         let mut run = once_at_each(&self.panic_sites, || self.run_with(config.clone(), &mut transcriber));
         let (transcript, _) = run.transcribe_end(transcriber);
 

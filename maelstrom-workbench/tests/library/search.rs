@@ -58,8 +58,8 @@ fn a_search_that_finds_nothing_says_what_it_has_covered() {
     assert_eq!(
         coverage.to_string().lines().collect::<Vec<_>>(),
         [
-            "runs by strategy: 6 plain, 2 swarm, 2 after-ack, 2 new-leader, 2 lost-message, 2 late-message, \
-             2 lone-writes, 2 rivals, 2 mixed",
+            "runs by strategy: 11 plain, 3 swarm, 2 after-ack, 1 new-leader, 1 late-message, 1 lone-writes, \
+             3 priorities",
             "not used: late-copies, for lack of nodes that survive duplication",
             "not used: amnesia, for lack of nodes that survive kills",
             "not used: gaps, for lack of nodes that survive partitions",
@@ -89,7 +89,7 @@ fn a_search_with_only_undecided_runs_is_unknown_and_not_shrunk() {
     assert_eq!(report.verdict(), Verdict::Unknown);
     assert_eq!(
         report.runs()[0].warnings.last().unwrap(),
-        "the search skipped 9 undecided runs, the first with seed 0"
+        "the search skipped 18 undecided runs, the first with seed 0"
     );
 
     let text = std::panic::catch_unwind(|| report.assert_valid()).unwrap_err().downcast::<String>().unwrap();

@@ -3,6 +3,7 @@
 mod coverage;
 mod excuses;
 mod progress;
+mod released_round;
 mod round;
 
 use std::{
@@ -211,7 +212,7 @@ pub fn find(
     run: &(dyn Fn(RunConfig) -> Attempt + Sync),
 ) -> io::Result<Found> {
     let start = AwakeInstant::now();
-    let rounds = Rounds::new(config, &search.survives);
+    let rounds = Rounds::new(config, &search.survives).limited_to(search.runs);
     let findings = Mutex::new(Findings {
         gaps: BTreeSet::new(),
         runs: 0,

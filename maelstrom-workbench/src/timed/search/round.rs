@@ -1,48 +1,48 @@
 //! The order of a search's runs: the strategy and the options of each.
 
+use super::released_round::{MAX_SHORT_SEARCH, RELEASED_ROUND};
 use crate::{
     base::random::Streams,
     harness::{nemesis::Nemesis, network::Latency, tolerance::Tolerance},
     timed::{
         config::RunConfig,
         strategy::{
-            self, AFTER_ACK, AMNESIA, Conditions, GAPS, LATE_COPIES, LATE_MESSAGE, LONE_WRITES, LOST_MESSAGE,
-            MIXED, NEW_LEADER, Named, PLAIN, RIVALS, SWARM, Test,
+            self, AFTER_ACK, AMNESIA, Conditions, GAPS, LATE_COPIES, LATE_MESSAGE, LONE_WRITES, NEW_LEADER,
+            Named, PLAIN, PRIORITIES, SWARM, Test,
         },
     },
 };
 
-/// The runs of a round, each with its strategy and the offset of its seed. Those that don't suit a test are left out.
-///
-/// Two are plain, which limits the loss on a bug that only these show. All strategies have the first seed, so
-/// that a search which begins with a run's seed repeats that run in its first round. Tests name runs in this way, so new
-/// places belong at the end.
-const PLACES: [(&Named, u64); 14] = [
-    (PLAIN, 0),
-    (PLAIN, 1),
-    (SWARM, 0),
-    (AFTER_ACK, 0),
-    (LATE_COPIES, 0),
-    (NEW_LEADER, 0),
-    (LOST_MESSAGE, 0),
-    (LATE_MESSAGE, 0),
-    (LONE_WRITES, 0),
-    (RIVALS, 0),
-    (MIXED, 0),
-    (AMNESIA, 0),
-    (AMNESIA, 1),
-    (GAPS, 0),
+/// The runs of a round that are not plain. Those that don't suit a test are left out.
+const VARIED: [&Named; 12] = [
+    SWARM,
+    AFTER_ACK,
+    PRIORITIES,
+    LATE_MESSAGE,
+    LONE_WRITES,
+    AMNESIA,
+    SWARM,
+    LATE_COPIES,
+    NEW_LEADER,
+    GAPS,
+    PRIORITIES,
+    AMNESIA,
 ];
-const SEEDS_PER_ROUND: u64 = 2;
 
 /// The maximum number of runs in a round, in which each strategy has its turn.
-pub const RUNS_PER_ROUND: u64 = PLACES.len() as u64;
+pub const RUNS_PER_ROUND: u64 = (VARIED.len() + plain_runs_before(VARIED.len())) as u64;
 
 /// The runs of a search of one test.
+///
+/// Each strategy counts its seeds up from the first of the round. So a search which begins with a run's seed repeats that run in
+/// its first round.
 pub(crate) struct Rounds<'o> {
     given: &'o RunConfig,
     test: Test,
-    places: Vec<(&'static Named, u64)>,
+    /// The strategy of each run of a round.
+    places: Vec<&'static Named>,
+    /// Whether it has the [released round](super::released_round).
+    is_short: bool,
 }
 
 impl<'o> Rounds<'o> {
@@ -72,37 +72,63 @@ impl<'o> Rounds<'o> {
             is_scripted: given.scenario || given.schedule.is_some(),
         };
 
-        let places: Vec<_> =
-            PLACES.into_iter().filter(|(strategy, _)| (strategy.lack)(&test).is_none()).collect();
-        Self { given, test, places }
+        let mut rounds = Self { given, test, places: Vec::new(), is_short: false };
+        rounds.places = with_plain_runs(&rounds.suitable(&VARIED));
+        rounds
     }
 
-    /// Returns each strategy, with what the test lacks for it.
+    /// Returns the rounds of a search with at most this number of runs.
+    pub(super) fn limited_to(self, runs: u64) -> Self {
+        if runs > MAX_SHORT_SEARCH {
+            return self;
+        }
+        Self { places: self.suitable(&RELEASED_ROUND), is_short: true, ..self }
+    }
+
+    /// Returns each strategy of the search, with what the test lacks for it.
     pub(super) fn strategies(&self) -> impl Iterator<Item = (&'static str, Option<&'static str>)> {
-        strategy::ALL.into_iter().map(|strategy| (strategy.name, (strategy.lack)(&self.test)))
+        let listed: &[&Named] = if self.is_short { &RELEASED_ROUND } else { &VARIED };
+
+        let used =
+            strategy::ALL.into_iter().filter(|strategy| *strategy == PLAIN || listed.contains(strategy));
+        used.map(|strategy| (strategy.name, (strategy.lack)(&self.test)))
+    }
+
+    pub(crate) fn suits(&self, strategy: &Named) -> bool {
+        (strategy.lack)(&self.test).is_none()
+    }
+
+    pub(crate) fn runs_per_round(&self, strategy: &Named) -> usize {
+        count(strategy, &self.places)
     }
 
     /// Returns the strategy of the run with this number, from 0.
     pub(super) fn strategy_of(&self, number: u64) -> &'static Named {
-        self.place_of(number).0
+        self.places[self.place_of(number)]
     }
 
     pub(super) fn seed_of(&self, number: u64) -> u64 {
         let round = number / self.places.len() as u64;
-        self.given
-            .seed
-            .wrapping_add(SEEDS_PER_ROUND.wrapping_mul(round))
-            .wrapping_add(self.place_of(number).1)
+        let offset = count(self.strategy_of(number), &self.places[..self.place_of(number)]);
+
+        // No strategy has more runs than the plain one.
+        let earlier_seeds = round.wrapping_mul(self.runs_per_round(PLAIN) as u64);
+        self.given.seed.wrapping_add(earlier_seeds).wrapping_add(offset as u64)
     }
 
     pub(super) fn config_of(&self, number: u64) -> RunConfig {
         self.config_for(self.strategy_of(number), self.seed_of(number))
     }
 
-    /// Returns the number of runs up to the first of a strategy, which has the search's first seed.
+    /// Returns the number of runs with which a search gets to the first of a strategy, which has the search's first seed.
     pub(crate) fn runs_until(&self, strategy: &Named) -> u64 {
-        let earlier = self.places.iter().take_while(|(other, _)| *other != strategy);
-        earlier.count() as u64 + 1
+        let runs = self.places.iter().take_while(|other| **other != strategy).count() + 1;
+
+        if self.suitable(&RELEASED_ROUND).starts_with(&self.places[..runs]) {
+            runs as u64
+        } else {
+            (runs as u64).max(MAX_SHORT_SEARCH + 1)
+        }
     }
 
     /// Returns the options of a strategy's run with a seed.
@@ -126,29 +152,104 @@ impl<'o> Rounds<'o> {
         }
     }
 
-    fn place_of(&self, number: u64) -> (&'static Named, u64) {
-        let place = number % self.places.len() as u64;
-        self.places[usize::try_from(place).expect("it is below a length")]
+    fn place_of(&self, number: u64) -> usize {
+        usize::try_from(number % self.places.len() as u64).expect("it is below a length")
     }
+
+    fn suitable(&self, strategies: &[&'static Named]) -> Vec<&'static Named> {
+        strategies.iter().copied().filter(|strategy| self.suits(strategy)).collect()
+    }
+}
+
+/// Returns the number of plain runs that a round has made when it has made this many others.
+///
+/// Wherever a search ends, four in nine of its runs were plain. So a bug that only these show takes at most 2.25 times the runs of
+/// plain seeds, whichever strategies there are.
+const fn plain_runs_before(varied: usize) -> usize {
+    if varied < 2 { 2 } else { (4 * varied).div_ceil(5) }
+}
+
+fn with_plain_runs(varied: &[&'static Named]) -> Vec<&'static Named> {
+    let mut places = Vec::new();
+
+    for (earlier, strategy) in varied.iter().enumerate() {
+        places.resize(earlier + plain_runs_before(earlier + 1), PLAIN);
+        places.push(*strategy);
+    }
+    places
+}
+
+fn count(strategy: &Named, places: &[&Named]) -> usize {
+    places.iter().filter(|other| **other == strategy).count()
 }
 
 #[cfg(test)]
 mod tests {
-    use std::time::Duration;
+    use std::{collections::BTreeSet, time::Duration};
 
     use super::*;
     use crate::base::layout::Layout;
 
-    /// Returns the runs of the first round, and the one after it.
+    /// Calls `check` with tests that different sets of strategies suit.
+    fn for_many_tests(check: impl Fn(&RunConfig, &[Nemesis])) {
+        let faults = [Nemesis::duplication(), Nemesis::kills(), Nemesis::partitions()];
+
+        for nodes in 1..=3 {
+            for subset in 0..16 {
+                let survives: Vec<_> =
+                    (0..3).filter(|bit| subset >> bit & 1 == 1).map(|bit| faults[bit]).collect();
+                let max_delay = (subset >= 8).then_some(Duration::ZERO);
+                let names = ["n0", "n1", "n2"].into_iter().take(nodes);
+
+                check(&RunConfig { max_delay, ..RunConfig::new(names) }, &survives);
+            }
+        }
+    }
+
+    fn runs_of_search(given: &RunConfig, survives: &[Nemesis], runs: u64) -> Vec<(&'static str, u64)> {
+        let rounds = Rounds::new(given, survives).limited_to(runs);
+        (0..runs).map(|number| (rounds.strategy_of(number).name, rounds.seed_of(number))).collect()
+    }
+
+    #[test]
+    fn a_search_gets_to_each_plain_seed_within_nine_quarters_of_the_runs() {
+        for_many_tests(|given, survives| {
+            let runs = runs_of_search(given, survives, 225);
+
+            for (plain_runs, seed) in (1..=100).zip(given.seed..) {
+                assert!(runs[..plain_runs * 9 / 4].contains(&("plain", seed)), "{seed} in {runs:?}");
+            }
+            assert_eq!(BTreeSet::from_iter(&runs).len(), runs.len(), "a run is made twice");
+        });
+    }
+
+    #[test]
+    fn the_search_that_a_failure_names_repeats_its_run() {
+        for_many_tests(|given, survives| {
+            for runs in [5, 14, 15, 60] {
+                let rounds = Rounds::new(given, survives).limited_to(runs);
+
+                for (name, seed) in runs_of_search(given, survives, runs) {
+                    let needed = rounds.runs_until(strategy::named(name).unwrap());
+                    let again = runs_of_search(&RunConfig { seed, ..given.clone() }, survives, needed);
+
+                    assert!(needed <= RUNS_PER_ROUND);
+                    assert!(again.contains(&(name, seed)), "{name} {seed} in {again:?}");
+                }
+            }
+        });
+    }
+
+    /// Returns the runs of a short search's first round, and the one after it.
     fn first_runs(given: &RunConfig, layout: &Layout, survives: &[Nemesis]) -> String {
         let given = RunConfig { layout: layout.clone(), ..given.clone() };
-        let rounds = Rounds::new(&given, survives);
+        let rounds = Rounds::new(&given, survives).limited_to(14);
         let run = |number| format!("{} {}", rounds.strategy_of(number).name, rounds.seed_of(number));
         (0..=rounds.places.len() as u64).map(run).collect::<Vec<_>>().join(", ")
     }
 
     #[test]
-    fn a_round_has_the_strategies_that_suit_the_test() {
+    fn a_short_search_has_the_released_strategies_that_suit_the_test() {
         let three = RunConfig { seed: 10, ..RunConfig::new(["n0", "n1", "n2"]) };
         let (bare, copies) = (Layout::default(), [Nemesis::duplication()]);
         let ordered = Layout { ordered_links: true, ..Layout::default() };

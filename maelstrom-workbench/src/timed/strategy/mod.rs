@@ -11,7 +11,9 @@ mod controls;
 mod handover;
 mod late_copies;
 mod new_leader;
+mod news;
 mod plain;
+mod priorities;
 mod reactor;
 mod swarm;
 
@@ -23,6 +25,7 @@ pub(crate) use self::{
     late_copies::LATE_COPIES,
     new_leader::NEW_LEADER,
     plain::PLAIN,
+    priorities::PRIORITIES,
     reactor::{Admission, Reactor, Surroundings},
     swarm::SWARM,
 };
@@ -113,8 +116,8 @@ impl PartialEq for Named {
 
 impl Eq for Named {}
 
-/// All strategies.
-pub(crate) const ALL: [&Named; 12] = [
+/// All strategies, also the retired ones.
+pub(crate) const ALL: [&Named; 13] = [
     PLAIN,
     SWARM,
     AFTER_ACK,
@@ -127,6 +130,7 @@ pub(crate) const ALL: [&Named; 12] = [
     MIXED,
     AMNESIA,
     GAPS,
+    PRIORITIES,
 ];
 
 /// Returns the strategy with this name.

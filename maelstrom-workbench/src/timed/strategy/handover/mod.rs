@@ -2,13 +2,13 @@
 //!
 //! Only a bare majority is connected. A *handover* takes its leader away, the *victim*, and lets the previous victim return. So
 //! each majority has to learn from a single node what the last one has done, and every message of that change counts. Faults hit
-//! these messages, which are told from the routine as [news].
+//! these messages, which are told from the routine as [news](super::news).
 //!
 //! That faults should be drawn for the rounds of a protocol, and not for times, is from C. Drăgoi et al., "Testing Consensus
 //! Implementations Using Communication Closure", 2020. Here the rounds are guessed from the traffic.
 
 mod gap;
-mod news;
+mod retired;
 mod style;
 mod turn;
 
@@ -19,14 +19,21 @@ use std::{
 
 use maelstrom_check::__private::CompactSort;
 
-pub(crate) use self::style::{AMNESIA, GAPS, LATE_MESSAGE, LONE_WRITES, LOST_MESSAGE, MIXED, RIVALS};
 use self::{
     gap::Gap,
-    news::{News, Sighting},
     style::{Glitch, Party, Style, Victims},
     turn::Turn,
 };
-use super::{Conditions, Controls, Offer, Stimulus, Strategy, Test, controls::DOWNTIME, one_of};
+pub(crate) use self::{
+    retired::{LOST_MESSAGE, MIXED, RIVALS},
+    style::{AMNESIA, GAPS, LATE_MESSAGE, LONE_WRITES},
+};
+use super::{
+    Conditions, Controls, Offer, Stimulus, Strategy, Test,
+    controls::DOWNTIME,
+    news::{News, Sighting},
+    one_of,
+};
 use crate::{
     base::random::Stream,
     harness::nemesis::{FaultKind, Targets},

@@ -1,7 +1,7 @@
 //! The strategies that hand over, and what sets each apart.
 //!
 //! A deep bug needs three or four faults that fit together, and most other faults spoil it. Settings that are drawn independently
-//! seldom all fit. So each strategy keeps to one theme, and only `mixed` combines all.
+//! seldom all fit. So each strategy keeps to one theme. Some settings serve only the [retired](super::retired) ones.
 
 use super::{
     super::{Named, Strategy, Test, one_of},
@@ -12,15 +12,11 @@ use crate::{
     harness::nemesis::FaultKind::{self, Hold, Kill, Partition, Pause},
 };
 
-pub(crate) const LOST_MESSAGE: &Named =
-    &Named { name: "lost-message", lack: Test::lack_for_cuts, draw: lost_message };
 pub(crate) const LATE_MESSAGE: &Named =
     &Named { name: "late-message", lack: lack_for_holds, draw: late_message };
 pub(crate) const LONE_WRITES: &Named =
     &Named { name: "lone-writes", lack: Test::lack_for_cuts, draw: lone_writes };
-pub(crate) const RIVALS: &Named = &Named { name: "rivals", lack: Test::lack_for_cuts, draw: rivals };
 pub(crate) const GAPS: &Named = &Named { name: "gaps", lack: lack_for_gaps, draw: gaps };
-pub(crate) const MIXED: &Named = &Named { name: "mixed", lack: Test::lack_for_cuts, draw: mixed };
 pub(crate) const AMNESIA: &Named = &Named { name: "amnesia", lack: lack_for_kills, draw: amnesia };
 
 /// The settings of a run.
@@ -90,7 +86,7 @@ pub(super) enum Glitch {
 
 impl Style {
     /// Cuts off one leader after the other, and does nothing else.
-    fn basic(strategy: &'static Named, random: &mut Stream) -> Self {
+    pub(super) fn basic(strategy: &'static Named, random: &mut Stream) -> Self {
         Self {
             strategy,
             cuts: &[Partition],
@@ -109,7 +105,7 @@ impl Style {
         }
     }
 
-    fn into_strategy(self, random: &mut Stream) -> Box<dyn Strategy> {
+    pub(super) fn into_strategy(self, random: &mut Stream) -> Box<dyn Strategy> {
         Box::new(Handover::new(self, random))
     }
 }
@@ -124,16 +120,6 @@ fn lack_for_gaps(test: &Test) -> Option<&'static str> {
 
 fn lack_for_kills(test: &Test) -> Option<&'static str> {
     test.lack_for_cuts().or((!test.tolerance.has(Kill)).then_some("nodes that survive kills"))
-}
-
-/// A node misses one step of a change, and takes part in the next.
-fn lost_message(random: &mut Stream) -> Box<dyn Strategy> {
-    let style = Style {
-        glitch: Some(Glitch::Drop),
-        victims: one_of(random, &[Victims::Leaders(1.0), Victims::Leaders(1.0), Victims::Leaders(0.5)]),
-        ..Style::basic(LOST_MESSAGE, random)
-    };
-    style.into_strategy(random)
 }
 
 /// What was meant for one attempt arrives during a later one.
@@ -161,17 +147,6 @@ fn lone_writes(random: &mut Stream) -> Box<dyn Strategy> {
     style.into_strategy(random)
 }
 
-/// A returner that has campaigned on its own meets a leader that is still alive.
-fn rivals(random: &mut Stream) -> Box<dyn Strategy> {
-    let style = Style {
-        victims: Victims::InRotation,
-        interruptions: 0.8,
-        is_eager: random.coin(),
-        ..Style::basic(RIVALS, random)
-    };
-    style.into_strategy(random)
-}
-
 /// A leader has finished a later operation before an earlier one. It leads again after others have filled the gap.
 fn gaps(random: &mut Stream) -> Box<dyn Strategy> {
     let style = Style { interruptions: 0.0, leaves_gaps: true, ..Style::basic(GAPS, random) };
@@ -188,26 +163,5 @@ fn amnesia(random: &mut Stream) -> Box<dyn Strategy> {
     };
 
     let style = Style { cuts, restart: Some(Restart { of, interrupts }), ..Style::basic(AMNESIA, random) };
-    style.into_strategy(random)
-}
-
-/// For the bugs that fit no theme.
-fn mixed(random: &mut Stream) -> Box<dyn Strategy> {
-    let of = one_of(random, &[Party::Victim, Party::Witness, Party::Returner]);
-    let restart = Restart { of, interrupts: random.coin() };
-
-    let style = Style {
-        cuts: one_of(random, &[&[Partition][..], &[Partition, Hold], &[Partition, Hold, Pause, Kill]]),
-        victims: one_of(random, &[Victims::Leaders(0.4), Victims::Leaders(0.8), Victims::InRotation]),
-        reunions: one_of(random, &[0.0, 0.25]),
-        writes: one_of(random, &[0.5, 1.0]),
-        lone_writes: one_of(random, &[0, 1, 3]),
-        is_eager: random.below(3) == 0,
-        restart: random.coin().then_some(restart),
-        glitch: one_of(random, &[None, None, Some(Glitch::Drop), Some(Glitch::Hold(4))]),
-        copies: random.coin(),
-        leaves_gaps: random.below(4) == 0,
-        ..Style::basic(MIXED, random)
-    };
     style.into_strategy(random)
 }

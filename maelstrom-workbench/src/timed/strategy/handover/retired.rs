@@ -1,0 +1,58 @@
+//! Strategies that have left the round, since others find their bugs. Steps files and the commands of earlier releases name
+//! their runs, so what they draw must not change.
+
+use super::{
+    super::{Named, Strategy, Test, one_of},
+    style::{Glitch, Party, Restart, Style, Victims},
+};
+use crate::{
+    base::random::Stream,
+    harness::nemesis::FaultKind::{Hold, Kill, Partition, Pause},
+};
+
+pub(crate) const LOST_MESSAGE: &Named =
+    &Named { name: "lost-message", lack: Test::lack_for_cuts, draw: lost_message };
+pub(crate) const RIVALS: &Named = &Named { name: "rivals", lack: Test::lack_for_cuts, draw: rivals };
+pub(crate) const MIXED: &Named = &Named { name: "mixed", lack: Test::lack_for_cuts, draw: mixed };
+
+/// A node misses one step of a change, and takes part in the next.
+fn lost_message(random: &mut Stream) -> Box<dyn Strategy> {
+    let style = Style {
+        glitch: Some(Glitch::Drop),
+        victims: one_of(random, &[Victims::Leaders(1.0), Victims::Leaders(1.0), Victims::Leaders(0.5)]),
+        ..Style::basic(LOST_MESSAGE, random)
+    };
+    style.into_strategy(random)
+}
+
+/// A returner that has campaigned on its own meets a leader that is still alive.
+fn rivals(random: &mut Stream) -> Box<dyn Strategy> {
+    let style = Style {
+        victims: Victims::InRotation,
+        interruptions: 0.8,
+        is_eager: random.coin(),
+        ..Style::basic(RIVALS, random)
+    };
+    style.into_strategy(random)
+}
+
+/// For the bugs that fit no theme.
+fn mixed(random: &mut Stream) -> Box<dyn Strategy> {
+    let of = one_of(random, &[Party::Victim, Party::Witness, Party::Returner]);
+    let restart = Restart { of, interrupts: random.coin() };
+
+    let style = Style {
+        cuts: one_of(random, &[&[Partition][..], &[Partition, Hold], &[Partition, Hold, Pause, Kill]]),
+        victims: one_of(random, &[Victims::Leaders(0.4), Victims::Leaders(0.8), Victims::InRotation]),
+        reunions: one_of(random, &[0.0, 0.25]),
+        writes: one_of(random, &[0.5, 1.0]),
+        lone_writes: one_of(random, &[0, 1, 3]),
+        is_eager: random.below(3) == 0,
+        restart: random.coin().then_some(restart),
+        glitch: one_of(random, &[None, None, Some(Glitch::Drop), Some(Glitch::Hold(4))]),
+        copies: random.coin(),
+        leaves_gaps: random.below(4) == 0,
+        ..Style::basic(MIXED, random)
+    };
+    style.into_strategy(random)
+}

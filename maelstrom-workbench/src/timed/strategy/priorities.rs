@@ -84,10 +84,10 @@ impl Strategy for Priorities {
                 self.start_over(busiest, controls);
             }
             Stimulus::Message { node, peer, line } => {
-                self.send(Sighting::new(now, node, peer, line), controls)
+                self.send(Sighting::new(now, node, peer, line), controls);
             }
             Stimulus::Arrival { node, peer, line } => {
-                self.arrive(Sighting::new(now, node, peer, line), controls)
+                self.arrive(Sighting::new(now, node, peer, line), controls);
             }
             Stimulus::Success { node, is_write } => self.serve(node, is_write, controls),
             Stimulus::Denial { node } => self.serve(node, false, controls),

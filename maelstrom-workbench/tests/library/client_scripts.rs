@@ -101,7 +101,7 @@ fn operations_come_from_several_clients_of_a_node() {
     let failure = assert_fails(&set(Bug::ConfusesClients), Bounds::default().concurrency(1), "final read");
 
     assert!(failure.steps[2].starts_with("c1 → n0"), "{:?}", failure.steps);
-    assert!(failure.reason.contains("acknowledged to process 1 (at n0)"), "{}", failure.reason);
+    assert!(failure.reason.contains("acknowledged to c1 (at n0)"), "{}", failure.reason);
 }
 
 #[test]

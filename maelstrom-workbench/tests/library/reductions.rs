@@ -287,7 +287,7 @@ fn a_node_that_tells_clients_apart_gets_a_second_one() {
 #[test]
 fn an_unfinished_search_names_the_smaller_bounds_that_it_has_covered() {
     let design = Design { merge: GREATEST_WINS, spread: Spread::All, quirk: Quirk::None };
-    let test = with_load(Simulation::without_model(), design).nodes(2);
+    let test = with_load(Simulation::without_model(), design).nodes(2).always("it runs", |_| true);
 
     let smaller = test.every_order(Bounds::default().operations(1).kills(1));
     let result = test.every_order(Bounds::default().kills(2).states(smaller.states + 1));

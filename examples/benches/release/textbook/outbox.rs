@@ -12,7 +12,7 @@ pub(super) struct Shop;
 impl Shop {
     #[init]
     fn new(ctx: &Context<Self>) -> Self {
-        let _: Task = ctx.spawn(async |_, ctx| {
+        let _publisher: Task = ctx.spawn(async |_, ctx| {
             loop {
                 ctx.sleep(Duration::from_millis(500)).await;
                 Self::publish_all(&ctx).await?;

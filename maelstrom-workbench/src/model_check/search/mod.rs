@@ -93,7 +93,7 @@ fn search(mut plan: Plan<'_>, watch: &Watch) -> Exploration {
                 Err(Difference::RequestIds) => plan.bounds.may_reuse_ids = false,
                 // A new timer comes after those that were set before, so their order can show after all.
                 Err(Difference::HiddenState) if was_time_frozen => {
-                    reductions.withdraw(Refutation::TimeMatters)
+                    reductions.withdraw(Refutation::TimeMatters);
                 }
                 Err(Difference::HiddenState) => merging = Merging::Never,
                 Err(Difference::Timeouts) => plan.bounds.do_scenarios_give_up = false,

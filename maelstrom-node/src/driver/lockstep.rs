@@ -236,7 +236,7 @@ pub(super) fn drive(node: UnstartedNode, interception: Option<&Interception>, st
             unrun.write(&mut responses)?;
             engine.take_output(&mut output);
             for gap in output.gaps.iter().filter(|_| reports_gaps) {
-                writeln!(responses, "gap {}", serde_json::to_string(gap)?)?;
+                writeln!(responses, "gap {}", gap.name())?;
             }
             respond(&mut responses, &output, engine.outcome(), engine.deadline(), handled)?;
         } else {

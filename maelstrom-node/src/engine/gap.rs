@@ -2,13 +2,10 @@
 
 use std::fmt;
 
-use serde::{Deserialize, Serialize};
-
 use super::{busy::MAX_TIME, tokio_advice::GUIDE};
 
 /// A difference from tokio that a simulated node has met. Its `Display` continues a sentence about the node.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Gap {
     /// Its tasks have taken so many turns without waiting that those take virtual time.
     Busy,
@@ -22,6 +19,27 @@ pub enum Gap {
     SpinningClosure,
     /// A closure had to wait for a thread of the pool.
     FullPool,
+}
+
+/// Their names in the lock-step protocol.
+const NAMES: [(Gap, &str); 6] = [
+    (Gap::Busy, "busy"),
+    (Gap::Livelock, "livelock"),
+    (Gap::Files, "files"),
+    (Gap::Thread, "thread"),
+    (Gap::SpinningClosure, "spinning-closure"),
+    (Gap::FullPool, "full-pool"),
+];
+
+impl Gap {
+    /// Returns the gap with this name in the lock-step protocol. A later release may have others.
+    pub fn named(name: &str) -> Option<Self> {
+        NAMES.iter().find(|(_, other)| *other == name).map(|(gap, _)| *gap)
+    }
+
+    pub(crate) fn name(self) -> &'static str {
+        NAMES.iter().find(|(gap, _)| *gap == self).expect("each has a name").1
+    }
 }
 
 impl fmt::Display for Gap {

@@ -83,9 +83,13 @@ fn repeat_unmerged<'p>(merged: &Pass<'p>) -> Option<Pass<'p>> {
         Limits { steps: Some(steps), ..merged.space.limits.clone() },
     );
 
-    let is_confirmed = unmerged.result.is_complete && merged.result.failure.is_none();
-    if unmerged.space.refutation().is_some() || !is_confirmed && unmerged.result.failure.is_none() {
-        return None;
+    let is_refuted = unmerged.space.refutation().is_some();
+    let is_confirmed = unmerged.result.is_complete && !is_refuted && merged.result.failure.is_none();
+
+    match &mut unmerged.result.failure {
+        Some(failure) => failure.is_shortest &= !is_refuted,
+        None if is_confirmed => {}
+        None => return None,
     }
 
     // The number that grows with the bounds is the one to compare.

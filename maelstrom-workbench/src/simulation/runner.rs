@@ -57,7 +57,8 @@ impl<N: Node> Simulation<N> {
     }
 
     /// Randomized search for a rare bug: makes up to `runs` runs, and stops at the first that fails. From the first of the
-    /// [seeds](Self::seeds) on, strategies take turns. Nearly half of the runs of a round have the options as given. Others draw their load,
+    /// [seeds](Self::seeds) on, strategies take turns. In a search of more than 14 runs, nearly half have the options as given.
+    /// Others draw their load,
     /// their latency and their faults, or react to what happens: they cut off a node right after it has acknowledged an operation, for
     /// example. `docs/guide/search.md` in the repository describes them.
     ///

@@ -26,7 +26,7 @@
 //! log TEXT                  a log line, as a JSON string
 //! blocked TIME HANDLER      a handler that blocked the node: the real time in ns, and its name as a JSON string
 //! failure TEXT              a bug that the engine caught, as a JSON string
-//! gap NAME                  a difference from tokio that the node has met, as a JSON string; unknown ones are ignored
+//! gap NAME                  a difference from tokio that the node has met, such as `full-pool`; unknown ones are ignored
 //! ended TEXT                the node has ended with an error, as a JSON string
 //! state TEXT                the node's state, as a JSON string, or `null` if it does not implement `Debug`
 //! fingerprint HASHES        both, as a JSON array, or `null`

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use super::{busy::MAX_TIME, tokio_advice::GUIDE};
+use super::{Output, busy::MAX_TIME, tokio_advice::GUIDE};
 
 /// A difference from tokio that a simulated node has met. Its `Display` continues a sentence about the node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -32,6 +32,11 @@ const NAMES: [(Gap, &str); 6] = [
 ];
 
 impl Gap {
+    /// Returns those of an output. The field is private, since this type may change.
+    pub fn in_output(output: &mut Output) -> &mut Vec<Self> {
+        &mut output.gaps
+    }
+
     /// Returns the gap with this name in the lock-step protocol. A later release may have others.
     pub fn named(name: &str) -> Option<Self> {
         NAMES.iter().find(|(_, other)| *other == name).map(|(gap, _)| *gap)

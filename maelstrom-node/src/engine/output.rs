@@ -28,8 +28,7 @@ pub struct Output {
     /// Bugs in the node that the engine caught.
     pub failures: Vec<Failure>,
     /// The differences from tokio that a simulated node has met for the first time.
-    #[doc(hidden)]
-    pub gaps: Vec<Gap>,
+    pub(crate) gaps: Vec<Gap>,
     /// The errors of stored values that were not read as another type either, by their places. They become log lines.
     pub(crate) failed_reads: BTreeMap<String, String>,
 }

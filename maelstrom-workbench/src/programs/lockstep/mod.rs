@@ -18,7 +18,7 @@ use std::{
 };
 
 use maelstrom::{
-    __private::{RuntimeHashes, StateHash, StepUses},
+    __private::{Gap, RuntimeHashes, StateHash, StepUses},
     NodeId,
     engine::{BlockingHandler, Failure, LogLine, Output, OutputLine},
     storage::Batch,
@@ -376,7 +376,7 @@ impl LockstepProcess {
                 self.output.lines.push(OutputLine { dest: dest.into(), range, handled: self.handled });
             }
             "version" => Format::Lockstep.check(rest.trim())?,
-            "gap" => self.output.gaps.extend(maelstrom::__private::Gap::named(rest.trim())),
+            "gap" => Gap::in_output(&mut self.output).extend(Gap::named(rest.trim())),
             "idles" => self.can_idle = true,
             "handled" => self.handled = number_or_dash(rest).ok().ok_or_else(unknown)?,
             "write" => self.output.writes = parse_batch(rest)?.ok_or_else(unknown)?,

@@ -9,7 +9,7 @@ impl Host<'_> {
     /// Reports the gaps in a node's output. A run has one warning of each, however many nodes meet it.
     #[cold]
     pub(super) fn report_gaps(&mut self, node: usize) {
-        for gap in self.output.gaps.drain(..) {
+        for gap in Gap::in_output(&mut self.output).drain(..) {
             if gap == Gap::Livelock {
                 let text = format!("livelock: {} {gap}", self.names[node]);
                 self.cluster.give_up(ProblemKind::Limit(Limit::Livelock), text);

@@ -14,7 +14,10 @@ mod transcribing;
 
 use std::{io, rc::Rc, time::Duration};
 
-use maelstrom::engine::{LogLine, Output, OutputLine};
+use maelstrom::{
+    __private::Gap,
+    engine::{LogLine, Output, OutputLine},
+};
 
 pub use self::scenario::ScenarioError;
 use self::{
@@ -477,7 +480,7 @@ impl<'h> Host<'h> {
         if !self.output.failures.is_empty() {
             self.report_failures(node);
         }
-        if !self.output.gaps.is_empty() {
+        if !Gap::in_output(&mut self.output).is_empty() {
             self.report_gaps(node);
         }
         self.observe_step(node, &input);

@@ -7,7 +7,7 @@ use crate::{
     programs::process::live::{Command, DataFolder, Inbox, News, Remote},
     timed::cluster::{
         HostAction,
-        live::{CallOutcome, Callers},
+        live::{CallOutcome, Callers, Intervention},
     },
 };
 
@@ -101,7 +101,7 @@ impl Host<'_, '_> {
     /// Tells why a node could not restart. The others go on, since their state may be nowhere else.
     pub(super) fn stay_down(&mut self, node: usize, reason: &str) {
         // There is no process to kill.
-        self.cluster.remove_crashed(node, &mut Vec::new());
+        self.cluster.intervene(&Intervention::Kill(vec![node]), &mut Vec::new());
 
         if let Some(live) = &mut self.live {
             (live.tell)(News::Trouble(reason.to_owned()));

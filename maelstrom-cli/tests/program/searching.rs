@@ -25,7 +25,7 @@ fn deep_the_run_of_a_strategy_is_repeated_by_a_short_search_and_shrunk_to_its_co
     sandbox.script(&NODE.replace("case $line in receive*)", FORGETFUL).replace("ECHO", "$text$garbled"));
 
     let test =
-        "test -w echo --bin node --node-count 2 --time-limit 4 --seed 1 --survives duplicate --find 30";
+        "test -w echo --bin node --node-count 2 --time-limit 4 --seed 1 --survives duplicate --find 90";
     let found = sandbox.run(test);
     assert_eq!(found.status, 1, "{}{}", found.stdout, found.stderr);
     assert_eq!(found.stdout.matches("a copy of 'told' from ").count(), 1, "{}", found.stdout);

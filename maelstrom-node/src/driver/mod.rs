@@ -30,7 +30,6 @@ use crate::{
     any_node::UnstartedNode,
     engine::{EngineOptions, Interception, LogLine, Output},
     error::{Error, Result},
-    limits::shortened,
     logging,
     node::Node,
     storage::SystemDirectory,
@@ -121,7 +120,7 @@ fn run_any(node: UnstartedNode, interception: Option<&Interception>) -> Result<(
     }
 
     let data = std::env::var_os(DATA_VARIABLE).filter(|path| !path.is_empty());
-    let directory = data.map(|path| lock_directory(Path::new(&path), DATA_VARIABLE)).transpose()?;
+    let directory = data.map(|path| SystemDirectory::lock(Path::new(&path), DATA_VARIABLE)).transpose()?;
 
     introduction::introduce(node.messages);
 
@@ -135,14 +134,6 @@ fn run_any(node: UnstartedNode, interception: Option<&Interception>) -> Result<(
     };
 
     EventLoop::new(node, options, directory, Box::new(send))?.run(&mut input)
-}
-
-/// Locks the directory of a node's storage. `name` is what an error calls it.
-pub(crate) fn lock_directory(path: &Path, name: &str) -> Result<SystemDirectory> {
-    SystemDirectory::lock(path).map_err(|error| {
-        let path = shortened(&path.to_string_lossy());
-        Error::from(error).context(format_args!("opening {name} directory {path}"))
-    })
 }
 
 pub(crate) fn random_seed() -> Result<u64> {

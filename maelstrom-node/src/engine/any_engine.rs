@@ -204,7 +204,7 @@ impl AnyEngine {
 
     /// Returns the approximate size of the records in the output, in bytes.
     pub(crate) fn writes_len(&self) -> usize {
-        self.runtime().output.borrow().writes_len
+        self.runtime().store.writes_len()
     }
 
     pub fn deadline(&self) -> Option<Duration> {

@@ -224,7 +224,7 @@ impl AnyEngine {
         state.hash(&mut hasher.0);
         self.timers.describe(&mut hasher).ok()?;
         runtime.sleepers.describe(runtime.now(), &mut hasher).ok()?;
-        write!(hasher, "{:?}", runtime.stored()).ok()?;
+        write!(hasher, "{:?}", runtime.store.snapshot()).ok()?;
         runtime.links.hash_pending(runtime.now(), &mut hasher.0);
         fingerprints.hash_pending(&mut hasher.0);
         Some(hasher.0.finish())

@@ -33,12 +33,12 @@ pub fn may_know_clients<N: Node>(engine: &Engine<N>) -> bool {
 
 /// Returns all that the node has stored.
 pub fn stored<N: Node>(engine: &Engine<N>) -> Ref<'_, Snapshot> {
-    engine.any.runtime().stored()
+    engine.any.runtime().store.snapshot()
 }
 
 /// Replaces all that the node has stored.
 pub fn restore<N: Node>(engine: &mut Engine<N>, stored: Snapshot) {
-    engine.any.runtime().stored.replace(stored);
+    engine.any.runtime().store.restore(stored);
 }
 
 /// Whether a call still waits for the reply to this request.

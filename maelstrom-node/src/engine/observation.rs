@@ -265,7 +265,7 @@ impl AnyEngine {
         fingerprints.observation.drawing_steps.get().hash(&mut hasher);
         self.sandbox.iter().for_each(|sandbox| sandbox.hidden.hash(&mut hasher));
 
-        let stored = runtime.stored();
+        let stored = runtime.store.snapshot();
         let storage = if stored.is_empty() { 0 } else { hash(&format!("{stored:?}")) };
         Some(RuntimeHashes { storage, pending: hasher.finish() })
     }

@@ -1,6 +1,6 @@
 //! The output of an engine: messages, stored records, log lines and failures.
 
-use std::{any::Any, collections::BTreeMap, fmt, ops::Range, time::Duration};
+use std::{any::Any, fmt, ops::Range, time::Duration};
 
 use super::gap::Gap;
 use crate::{
@@ -17,8 +17,6 @@ pub(super) const MAX_KEPT_BYTES: usize = 1 << 20;
 pub struct Output {
     /// Records to make durable before the messages are sent: see [`storage`](crate::storage).
     pub writes: Batch,
-    /// The approximate size of `writes`, in bytes.
-    pub(crate) writes_len: usize,
     /// Messages, one line of JSON each, with newlines. A program writes them to stdout.
     pub bytes: Vec<u8>,
     /// The position and the receiver of each line in [`bytes`](Self::bytes).
@@ -29,8 +27,6 @@ pub struct Output {
     pub failures: Vec<Failure>,
     /// The differences from tokio that a simulated node has met for the first time.
     pub(crate) gaps: Vec<Gap>,
-    /// The errors of stored values that were not read as another type either, by their places. They become log lines.
-    pub(crate) failed_reads: BTreeMap<String, String>,
 }
 
 /// One line of an [`Output`].
@@ -98,7 +94,6 @@ impl Output {
     /// Removes all content. Keeps the buffers for messages, up to 1 MiB.
     pub fn clear(&mut self) {
         self.writes = Batch::default();
-        self.writes_len = 0;
         self.bytes.clear();
         self.bytes.shrink_to(MAX_KEPT_BYTES);
         self.lines.clear();

@@ -2,8 +2,7 @@
 
 use std::{
     any::Any,
-    cell::{Cell, OnceCell, Ref, RefCell},
-    collections::BTreeSet,
+    cell::{Cell, OnceCell, RefCell},
     collections::VecDeque,
     fmt,
     hash::Hash,
@@ -31,7 +30,8 @@ use crate::{
     context::Shared,
     error::Error,
     limits::MAX_WARNINGS_PER_S,
-    storage::{Snapshot, Storage},
+    logging::NodeLog,
+    storage::{Storage, Store},
     task::{BoxFuture, HandlerTask, Sleepers},
     wire::{NodeId, write_json},
 };
@@ -48,16 +48,12 @@ pub(crate) struct Runtime {
     rng: RefCell<ChaCha8Rng>,
     next_msg_id: Cell<u64>,
     next_call_id: Cell<u64>,
+    /// The output so far, without the writes, which `store` keeps until it is taken.
     pub(super) output: RefCell<Output>,
     starts_with_cluster: bool,
     pub(crate) call_timeout: Duration,
     pub(super) startup: ClusterStartup,
-    /// The stored data, including what `output` has of it.
-    pub(super) stored: RefCell<Snapshot>,
-    /// The parts whose stored data has not been read yet. Empty once the node has started.
-    pub(crate) unread: RefCell<BTreeSet<String>>,
-    /// The path of the file that has it, for errors.
-    storage_file: Option<String>,
+    pub(crate) store: Store,
     pub(crate) waker: Waker,
     log: RefCell<Option<LogSink>>,
     /// The second of the last warning about input, and the number of warnings in it.
@@ -121,9 +117,7 @@ impl Runtime {
             starts_with_cluster: options.starts_with_cluster,
             call_timeout: options.call_timeout,
             startup: ClusterStartup::new(options.has_disk),
-            stored: RefCell::new(options.stored),
-            unread: RefCell::default(),
-            storage_file: options.storage_file,
+            store: Store::new(options.stored, options.storage_file),
             waker: options.waker,
             warnings: Cell::default(),
             log: RefCell::new(options.log),
@@ -295,12 +289,8 @@ impl Runtime {
         &self.rng
     }
 
-    pub(super) fn stored(&self) -> Ref<'_, Snapshot> {
-        self.stored.borrow()
-    }
-
     pub(crate) fn storage(&self) -> Storage<'_> {
-        Storage::new(&self.stored, &self.output, &self.unread, self.storage_file.as_deref())
+        Storage::new(&self.store)
     }
 
     /// Sends a one-way message to each receiver.
@@ -439,19 +429,20 @@ impl Runtime {
     pub(crate) fn take_output(&self, output: &mut Output) {
         self.send_batches();
         self.log_failed_reads();
+
         output.clear();
         std::mem::swap(output, &mut *self.output.borrow_mut());
+        output.writes = self.store.take_writes();
     }
 
     /// Logs the stored values that could not be read, since the node may have ignored the errors.
     #[inline]
     fn log_failed_reads(&self) {
-        if self.output.borrow().failed_reads.is_empty() {
+        if !self.store.has_failed_reads() {
             return;
         }
 
-        let failed_reads = std::mem::take(&mut self.output.borrow_mut().failed_reads);
-        for text in failed_reads.into_values() {
+        for text in self.store.take_failed_reads() {
             self.warn(text);
         }
     }
@@ -475,6 +466,12 @@ impl Runtime {
         let error = Error::crash(&failure);
         self.output.borrow_mut().failures.push(failure);
         error
+    }
+}
+
+impl NodeLog for Runtime {
+    fn write_line(&self, text: &dyn fmt::Display) {
+        self.log(text);
     }
 }
 

@@ -16,9 +16,10 @@ use super::{
 };
 use crate::{
     any_node::UnstartedNode,
-    driver::{EventLoop, Input, lock_directory, print_log, random_seed, unix_time},
+    driver::{EventLoop, Input, print_log, random_seed, unix_time},
     engine::{EngineOptions, LogLine, Output},
     error::{Error, Result},
+    storage::SystemDirectory,
     wire::NodeId,
 };
 
@@ -149,7 +150,7 @@ fn supervise(
 }
 
 fn initialize(node: UnstartedNode, mut options: HostOptions, inbox: &Inbox) -> Result<(EventLoop, Wiring)> {
-    let directory = lock_directory(&options.data, "the data")?;
+    let directory = SystemDirectory::lock(&options.data, "the data")?;
     let caller = Caller::new(&options.id, inbox)?;
     let init = options.init(&caller.id);
 

@@ -19,6 +19,8 @@ mod writer;
 #[path = "no_scope.rs"]
 mod scope;
 
+use std::fmt;
+
 pub use self::inherited::is_silenced;
 #[cfg(any(feature = "log", feature = "tracing"))]
 pub use self::writer::{Writer, writer};
@@ -26,6 +28,15 @@ pub(crate) use self::{
     inherited::Inherited,
     scope::{Scope, install_for_program},
 };
+
+/// The log of one node, to which a [`Scope`] sends events.
+pub(crate) trait NodeLog {
+    #[cfg_attr(
+        not(any(feature = "log", feature = "tracing")),
+        expect(dead_code, reason = "nothing emits events")
+    )]
+    fn write_line(&self, text: &dyn fmt::Display);
+}
 
 /// For hosts: hides the `tracing` events of `work` from the user's subscriber, on this thread only. Those of nodes
 /// still reach the nodes' logs. A simulation repeats a failing run in it.

@@ -2,13 +2,13 @@
 
 use std::rc::Rc;
 
-use crate::engine::Runtime;
+use super::NodeLog;
 
 pub(crate) struct Scope;
 
 impl Scope {
     #[inline]
-    pub(crate) fn enter(_node: &Rc<Runtime>) -> Self {
+    pub(crate) fn enter(_node: &Rc<impl NodeLog + 'static>) -> Self {
         Self
     }
 

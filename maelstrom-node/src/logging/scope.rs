@@ -5,10 +5,10 @@
 
 use std::{cell::RefCell, fmt, rc::Rc, sync::OnceLock};
 
-use crate::engine::Runtime;
+use super::NodeLog;
 
 thread_local! {
-    static CURRENT: RefCell<Option<Rc<Runtime>>> = const { RefCell::new(None) };
+    static CURRENT: RefCell<Option<Rc<dyn NodeLog>>> = const { RefCell::new(None) };
 }
 
 /// Prints the events that belong to no node. Only a program has it.
@@ -16,19 +16,19 @@ static PRINT: OnceLock<fn(String)> = OnceLock::new();
 
 /// Decides where this thread's events go, until it is dropped.
 pub(crate) struct Scope {
-    outer: Option<Rc<Runtime>>,
+    outer: Option<Rc<dyn NodeLog>>,
     #[cfg(feature = "tracing")]
     _subscriber: Option<tracing_core::dispatcher::DefaultGuard>,
 }
 
 impl Scope {
     /// Sends events to the log of this node.
-    pub(crate) fn enter(node: &Rc<Runtime>) -> Self {
+    pub(crate) fn enter(node: &Rc<impl NodeLog + 'static>) -> Self {
         #[cfg(feature = "log")]
         super::logger::install();
 
         Self {
-            outer: replace_current(Some(Rc::clone(node))),
+            outer: replace_current(Some(node.clone())),
             #[cfg(feature = "tracing")]
             _subscriber: super::subscriber::is_missing().then(super::subscriber::set_for_thread),
         }
@@ -62,17 +62,17 @@ pub(crate) fn install_for_program(print: fn(String)) {
 /// Writes an event to the log of the current node.
 pub(super) fn emit(text: fmt::Arguments<'_>) {
     if let Some(node) = current() {
-        node.log(text);
+        node.write_line(&text);
     } else if let Some(print) = PRINT.get() {
         print(text.to_string());
     }
 }
 
-pub(super) fn current() -> Option<Rc<Runtime>> {
+pub(super) fn current() -> Option<Rc<dyn NodeLog>> {
     // Destructors of other thread-local values may log after this one is gone.
     CURRENT.try_with(|current| current.borrow().clone()).ok()?
 }
 
-fn replace_current(node: Option<Rc<Runtime>>) -> Option<Rc<Runtime>> {
+fn replace_current(node: Option<Rc<dyn NodeLog>>) -> Option<Rc<dyn NodeLog>> {
     CURRENT.try_with(|current| current.replace(node)).ok()?
 }

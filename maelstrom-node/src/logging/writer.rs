@@ -30,7 +30,7 @@ impl Write for Writer {
         let bytes = std::mem::take(&mut self.pending);
         match scope::current() {
             _ if bytes.is_empty() => {}
-            Some(node) => node.log(String::from_utf8_lossy(bytes.trim_ascii_end())),
+            Some(node) => node.write_line(&String::from_utf8_lossy(bytes.trim_ascii_end())),
             None => io::stderr().write_all(&bytes)?,
         }
         Ok(())

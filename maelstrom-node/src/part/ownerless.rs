@@ -13,13 +13,13 @@ impl FoundData {
     pub(crate) fn watch(runtime: &Runtime) -> Self {
         let names = stored_names(runtime);
 
-        runtime.unread.replace(names.clone());
+        runtime.store.track_reads(names.clone());
         Self(names)
     }
 
     /// Logs what nobody has claimed, once all parts have started. An `#[init]` claims data by reading or removing it.
     pub(crate) fn warn_of_ownerless(&self, messages: &Messages, runtime: &Runtime) {
-        let unread = runtime.unread.take();
+        let unread = runtime.store.take_unread_parts();
         if unread.is_empty() {
             return;
         }

@@ -6,6 +6,11 @@ use std::{
     path::{Path, PathBuf},
 };
 
+use crate::{
+    error::{Error, Result},
+    limits::shortened,
+};
+
 pub(crate) trait Directory {
     type File: DataFile;
 
@@ -53,8 +58,15 @@ pub(crate) struct SystemDirectory {
 }
 
 impl SystemDirectory {
-    /// Creates the directory if it does not exist, and locks it.
-    pub(crate) fn lock(path: &Path) -> io::Result<Self> {
+    /// Creates the directory if it does not exist, and locks it. `name` is what an error calls it.
+    pub(crate) fn lock(path: &Path, name: &str) -> Result<Self> {
+        Self::create_and_lock(path).map_err(|error| {
+            let path = shortened(&path.to_string_lossy());
+            Error::from(error).context(format_args!("opening {name} directory {path}"))
+        })
+    }
+
+    fn create_and_lock(path: &Path) -> io::Result<Self> {
         create(path)?;
         let handle = system::open_lock(path)?;
         handle.try_lock().map_err(|error| match error {

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use super::{Batch, Json, Record, Snapshot, SystemDirectory, WriteAheadLog};
-use crate::{driver::lock_directory, error::Result};
+use crate::error::Result;
 
 /// Texts by their keys, in a directory that is locked until this is dropped.
 #[expect(missing_debug_implementations, reason = "the log has none")]
@@ -20,7 +20,7 @@ impl DurableTexts {
     /// If it is in use, or its log can't be read.
     #[inline]
     pub fn open(directory: &Path) -> Result<Self> {
-        let (log, recovered) = WriteAheadLog::open(lock_directory(directory, "the data")?)?;
+        let (log, recovered) = WriteAheadLog::open(SystemDirectory::lock(directory, "the data")?)?;
         Ok(Self { log, snapshot: recovered.snapshot })
     }
 

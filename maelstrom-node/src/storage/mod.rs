@@ -73,14 +73,14 @@ mod owner;
 mod range;
 mod record;
 mod snapshot;
+mod store;
 #[cfg(test)]
 pub(crate) mod tests;
 mod wal_format;
 mod write_ahead_log;
 
 use std::{
-    cell::{Ref, RefCell, RefMut},
-    collections::BTreeSet,
+    cell::{Ref, RefMut},
     fmt,
     ops::{Bound, RangeBounds},
 };
@@ -91,6 +91,7 @@ use self::map_index::Indexes;
 pub(crate) use self::{
     directory::{Directory, SystemDirectory},
     owner::Owner,
+    store::Store,
     write_ahead_log::WriteAheadLog,
 };
 pub use self::{
@@ -99,11 +100,7 @@ pub use self::{
     record::{Batch, Json, Record},
     snapshot::Snapshot,
 };
-use crate::{
-    engine::Output,
-    error::{Error, Result},
-    limits::{MAX_WARNINGS_PER_S, shortened},
-};
+use crate::error::{Error, Result};
 
 /// The durable storage of a node: a map with strings as keys, [typed maps](Self::map), and a log. Made by [`Context::storage`](crate::Context::storage).
 ///
@@ -111,24 +108,14 @@ use crate::{
 /// guarantees.
 #[derive(Clone, Copy)]
 pub struct Storage<'c> {
-    snapshot: &'c RefCell<Snapshot>,
-    output: &'c RefCell<Output>,
-    /// The parts whose data a starting node has not read yet.
-    unread: &'c RefCell<BTreeSet<String>>,
+    store: &'c Store,
     /// The part whose data it is. Empty for the node itself.
     part: &'c str,
-    /// The path of the file with the data, if there is one.
-    file: Option<&'c str>,
 }
 
 impl<'c> Storage<'c> {
-    pub(crate) fn new(
-        snapshot: &'c RefCell<Snapshot>,
-        output: &'c RefCell<Output>,
-        unread: &'c RefCell<BTreeSet<String>>,
-        file: Option<&'c str>,
-    ) -> Self {
-        Self { snapshot, output, unread, part: "", file }
+    pub(crate) fn new(store: &'c Store) -> Self {
+        Self { store, part: "" }
     }
 
     /// Returns the storage of a [part](crate::Part) of the node. That of a part's part has a name like `outer/inner`.
@@ -262,11 +249,11 @@ impl<'c> Storage<'c> {
     }
 
     pub(crate) fn snapshot(&self) -> Ref<'c, Snapshot> {
-        Ref::map(self.snapshot.borrow(), |snapshot| snapshot.part(self.part))
+        Ref::map(self.store.snapshot(), |snapshot| snapshot.part(self.part))
     }
 
     fn indexes(&self) -> Option<RefMut<'c, Indexes>> {
-        RefMut::filter_map(self.snapshot.borrow_mut(), |snapshot| snapshot.indexes_of(self.part)).ok()
+        self.store.indexes(self.part)
     }
 
     fn write(&self, record: Record) {
@@ -274,11 +261,7 @@ impl<'c> Storage<'c> {
             "" => record,
             name => Record::Part { name: name.into(), record: Box::new(record) },
         };
-        self.snapshot.borrow_mut().apply_record(&record);
-
-        let mut output = self.output.borrow_mut();
-        output.writes_len += record.size();
-        output.writes.push(record);
+        self.store.write(record);
     }
 
     fn read_entry<V: DeserializeOwned>(&self, index: u64, entry: &Json) -> Result<V> {
@@ -287,32 +270,13 @@ impl<'c> Storage<'c> {
 
     fn read<V: DeserializeOwned>(&self, value: &Json, what: fmt::Arguments<'_>) -> Result<V> {
         let value = value.read().map_err(|error| self.unreadable(error, what))?;
-        self.unread.borrow_mut().remove(self.part);
-
-        // A node that migrates its data tries one type after the other.
-        let failed_reads = &mut self.output.borrow_mut().failed_reads;
-        if !failed_reads.is_empty() {
-            failed_reads.remove(&self.place(what));
-        }
+        self.store.note_read(self.part, what);
         Ok(value)
     }
 
     #[cold]
     fn unreadable(&self, error: Error, what: fmt::Arguments<'_>) -> Error {
-        let error = match self.file {
-            Some(file) => error.context(format_args!("reading {what} in {file}")),
-            None => error.context(format_args!("reading {what}")),
-        };
-
-        let failed_reads = &mut self.output.borrow_mut().failed_reads;
-        if failed_reads.len() < MAX_WARNINGS_PER_S as usize {
-            failed_reads.entry(self.place(what)).or_insert_with(|| shortened(error.text()));
-        }
-        error
-    }
-
-    fn place(&self, what: fmt::Arguments<'_>) -> String {
-        format!("{}/{what}", self.part)
+        self.store.note_failed_read(self.part, what, error)
     }
 }
 

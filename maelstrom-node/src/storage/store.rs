@@ -1,0 +1,116 @@
+//! [`Store`], the state behind a node's [`Storage`](super::Storage).
+
+use std::{
+    cell::{Cell, Ref, RefCell, RefMut},
+    collections::{BTreeMap, BTreeSet},
+    fmt,
+};
+
+use super::{Batch, Record, Snapshot, map_index::Indexes};
+use crate::{
+    error::Error,
+    limits::{MAX_WARNINGS_PER_S, shortened},
+};
+
+/// The stored data of a running node and its parts, with the writes and the failed reads that its owner has yet to take.
+#[derive(Default)]
+pub(crate) struct Store {
+    /// The data, with `writes` applied.
+    snapshot: RefCell<Snapshot>,
+    writes: RefCell<Batch>,
+    writes_len: Cell<usize>,
+    /// The parts whose data has not been read yet. Empty once the node has started.
+    unread_parts: RefCell<BTreeSet<String>>,
+    /// The errors of values that were not read as another type either, by their [places](place).
+    failed_reads: RefCell<BTreeMap<String, String>>,
+    /// The path of the file with the data, for errors.
+    file: Option<String>,
+}
+
+impl Store {
+    pub(crate) fn new(snapshot: Snapshot, file: Option<String>) -> Self {
+        Self { snapshot: RefCell::new(snapshot), file, ..Self::default() }
+    }
+
+    pub(crate) fn snapshot(&self) -> Ref<'_, Snapshot> {
+        self.snapshot.borrow()
+    }
+
+    /// Replaces the data, without recording a write.
+    pub(crate) fn restore(&self, snapshot: Snapshot) {
+        self.snapshot.replace(snapshot);
+    }
+
+    /// Returns the approximate size of the writes that have not been taken, in bytes.
+    pub(crate) fn writes_len(&self) -> usize {
+        self.writes_len.get()
+    }
+
+    /// Returns the writes since the last call, which the caller has to make durable.
+    #[inline]
+    pub(crate) fn take_writes(&self) -> Batch {
+        self.writes_len.set(0);
+        self.writes.take()
+    }
+
+    #[inline]
+    pub(crate) fn has_failed_reads(&self) -> bool {
+        !self.failed_reads.borrow().is_empty()
+    }
+
+    /// Returns the errors of the values that could not be read since the last call.
+    pub(crate) fn take_failed_reads(&self) -> impl Iterator<Item = String> {
+        self.failed_reads.take().into_values()
+    }
+
+    /// Begins to track which of these parts have their data read.
+    pub(crate) fn track_reads(&self, parts: BTreeSet<String>) {
+        self.unread_parts.replace(parts);
+    }
+
+    /// Ends the [tracking](Self::track_reads), and returns the parts whose data was not read.
+    pub(crate) fn take_unread_parts(&self) -> BTreeSet<String> {
+        self.unread_parts.take()
+    }
+
+    pub(super) fn indexes(&self, part: &str) -> Option<RefMut<'_, Indexes>> {
+        RefMut::filter_map(self.snapshot.borrow_mut(), |snapshot| snapshot.indexes_of(part)).ok()
+    }
+
+    pub(super) fn write(&self, record: Record) {
+        self.snapshot.borrow_mut().apply_record(&record);
+
+        self.writes_len.set(self.writes_len.get() + record.size());
+        self.writes.borrow_mut().push(record);
+    }
+
+    /// Notes that a value of a part was decoded. `what` is its name in errors.
+    pub(super) fn note_read(&self, part: &str, what: fmt::Arguments<'_>) {
+        self.unread_parts.borrow_mut().remove(part);
+
+        // A node that migrates its data tries one type after the other.
+        if self.has_failed_reads() {
+            self.failed_reads.borrow_mut().remove(&place(part, what));
+        }
+    }
+
+    /// Notes that a value could not be decoded. Returns the error with the value's name and file.
+    pub(super) fn note_failed_read(&self, part: &str, what: fmt::Arguments<'_>, error: Error) -> Error {
+        let error = match &self.file {
+            Some(file) => error.context(format_args!("reading {what} in {file}")),
+            None => error.context(format_args!("reading {what}")),
+        };
+
+        // Each becomes a warning, so more would not be logged.
+        let mut failed_reads = self.failed_reads.borrow_mut();
+        if failed_reads.len() < MAX_WARNINGS_PER_S as usize {
+            failed_reads.entry(place(part, what)).or_insert_with(|| shortened(error.text()));
+        }
+        error
+    }
+}
+
+/// Identifies a value among those of all parts.
+fn place(part: &str, what: fmt::Arguments<'_>) -> String {
+    format!("{part}/{what}")
+}

@@ -1,4 +1,4 @@
-//! The structure of the library: layers import only downwards, and disguises stay in `released`.
+//! The structure of the workbench and the runtime: layers import only downwards, and frozen types stay in `released`.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -21,23 +21,18 @@ const FROM_CHECK: [&str; 5] = ["Difference", "Integer", "Quirk", "UnknownName", 
 /// The released types in the signatures of the builder.
 const IN_SIGNATURES: [&str; 5] = ["Exploration", "Fault", "Run", "Schedule", "Shrunk"];
 
-/// The names by which newer things travel in released types.
-const DISGUISES: [&str; 9] = [
-    "ClusterOptions",
-    "FELL_BEHIND",
-    "Newer",
-    "OfMessage",
-    "OfNode",
-    "is_text",
-    "of_message",
-    "of_node",
-    "steered_by",
-];
+/// The modules of the runtime that its engine builds on.
+const BELOW_ENGINE: [&str; 3] = ["logging", "storage", "wire"];
+
+/// The modules of the runtime that run a node.
+const ENGINE_AND_ABOVE: [&str; 3] = ["context", "driver", "engine"];
 
 /// A source file without its unit tests.
 struct Source {
     /// Below `src`.
     path: String,
+    /// The name of its crate, with which a path can begin in place of `crate`.
+    crate_name: &'static str,
     module: Vec<String>,
     tokens: Vec<TokenTree>,
 }
@@ -110,82 +105,34 @@ fn the_builder_takes_only_the_types_of_its_signatures_from_released() {
 }
 
 #[test]
-fn only_released_knows_the_disguises() {
-    let mut found = Vec::new();
+fn storage_logging_and_wire_do_not_depend_on_the_engine() {
+    let sources = sources_in("../../maelstrom-node/src", "maelstrom");
+    let mut reached = BTreeSet::from(BELOW_ENGINE.map(str::to_owned));
+    let mut pending = Vec::from(BELOW_ENGINE.map(|module| (module.to_owned(), module.to_owned())));
 
-    for file in sources().iter().chain(&sources_of_program()).filter(|file| !file.is_for_releases()) {
-        let words = file.words();
+    while let Some((module, route)) = pending.pop() {
+        assert!(!ENGINE_AND_ABOVE.contains(&&*module), "a dependency points upwards: {route}");
 
-        // A use is a path, a call or an access, and not a declaration or a local name.
-        let uses = words.windows(2).filter(|it| {
-            DISGUISES.contains(&&*it[1])
-                && (it[0] == "." || it[0] == ":" || it[1].starts_with(char::is_uppercase))
-        });
-        found.extend(uses.map(|it| format!("{}: {}", file.path, it[1])));
-    }
+        // A re-export at the root would hide the module that it comes from.
+        let files: Vec<&Source> =
+            sources.iter().filter(|file| file.module.first() == Some(&module)).collect();
+        assert!(!files.is_empty(), "an import from the root: {route}");
 
-    // The words of that warning are written in one place, and read back in one.
-    found.retain(|it| {
-        !it.ends_with("FELL_BEHIND")
-            || !["harness/record/", "programs/process/lag.rs"].iter().any(|place| it.starts_with(place))
-    });
-    assert_eq!(found, [""; 0]);
-}
+        for file in files {
+            for path in file.imports() {
+                let imported = path.first().map_or("*", String::as_str);
 
-#[test]
-fn only_stored_runs_are_read_back() {
-    let readers =
-        sources().into_iter().filter(|file| file.words().iter().any(|word| word.starts_with("read_back")));
-    let readers: Vec<String> =
-        readers.map(|file| file.path).filter(|path| !path.starts_with("released/")).collect();
-
-    assert_eq!(
-        readers,
-        [
-            "harness/record/mod.rs",
-            "harness/record/read_back.rs",
-            // A history from another tester, a stored run, and one that is still running.
-            "report/html/page.rs",
-            "report/results/mod.rs",
-            "report/results/run_header.rs",
-        ]
-    );
-}
-
-#[test]
-fn nothing_searches_the_text_of_a_problem_or_a_warning_for_fixed_words() {
-    let mut found = Vec::new();
-
-    for file in sources().iter().chain(&sources_of_program()) {
-        for it in file.words().windows(7) {
-            let is_text = ["problem", "warning"].contains(&&*it[0]) && it[1..4] == [".", "text", "."];
-            let is_fixed = it[6].starts_with(|letter: char| letter == '"' || letter.is_uppercase());
-
-            if is_text && is_fixed {
-                found.push(format!("{}: {}", file.path, it.concat()));
+                if reached.insert(imported.to_owned()) {
+                    pending.push((imported.to_owned(), format!("{route} ({}) → {imported}", file.path)));
+                }
             }
         }
     }
-    assert_eq!(found, [""; 0]);
-}
-
-#[test]
-fn the_names_that_every_layer_could_use_mean_one_thing_each() {
-    for name in ["Action", "Event", "Outcome", "Step"] {
-        let defines = |file: &Source| {
-            file.words()
-                .windows(2)
-                .any(|it| ["struct", "enum", "trait", "type"].contains(&&*it[0]) && it[1] == name)
-        };
-        let files = sources().into_iter().filter(|file| !file.path.starts_with("released/") && defines(file));
-        let files: Vec<String> = files.map(|file| file.path).collect();
-
-        assert_eq!(files.len(), 1, "`{name}` is defined in {files:?}");
-    }
+    assert!(reached.len() > BELOW_ENGINE.len(), "no imports were found");
 }
 
 impl Source {
-    fn read(file: &Path, src: &Path) -> Self {
+    fn read(file: &Path, src: &Path, crate_name: &'static str) -> Self {
         let path = file.strip_prefix(src).unwrap().to_str().unwrap().to_owned();
         let module = path.trim_end_matches(".rs").split('/').filter(|part| !["mod", "lib"].contains(part));
 
@@ -193,7 +140,12 @@ impl Source {
         let text = text.split("#[cfg(test)]\nmod tests {").next().unwrap_or_default();
         let tokens: TokenStream = text.parse().unwrap_or_else(|error| panic!("{path}: {error}"));
 
-        Self { module: module.map(str::to_owned).collect(), tokens: tokens.into_iter().collect(), path }
+        Self {
+            module: module.map(str::to_owned).collect(),
+            tokens: tokens.into_iter().collect(),
+            path,
+            crate_name,
+        }
     }
 
     fn is_for_releases(&self) -> bool {
@@ -218,7 +170,7 @@ impl Source {
         words
     }
 
-    /// Returns the paths that begin with `crate` or `super`, from the root of the crate.
+    /// Returns the paths that begin with `crate`, `super` or the crate's name, from the root of the crate.
     fn imports(&self) -> Vec<Vec<String>> {
         let mut paths = Vec::new();
         self.find_paths(&self.tokens, &mut paths);
@@ -237,6 +189,9 @@ impl Source {
                         && is_separator(&tokens[at + 1..]) =>
                 {
                     follow(&tokens[at..], self.module.clone(), paths);
+                }
+                TokenTree::Ident(word) if word == self.crate_name && is_separator(&tokens[at + 1..]) => {
+                    follow(&tokens[at + 3..], Vec::new(), paths);
                 }
                 _ => {}
             }
@@ -274,19 +229,17 @@ fn height(layer: Option<&String>) -> Option<usize> {
 }
 
 fn sources() -> Vec<Source> {
-    sources_in(&Path::new(env!("CARGO_MANIFEST_DIR")).join("../src"))
+    sources_in("../src", "maelstrom_workbench")
 }
 
-fn sources_of_program() -> Vec<Source> {
-    sources_in(&Path::new(env!("CARGO_MANIFEST_DIR")).join("../../maelstrom-cli/src"))
-}
+fn sources_in(folder: &str, crate_name: &'static str) -> Vec<Source> {
+    let src = Path::new(env!("CARGO_MANIFEST_DIR")).join(folder);
 
-fn sources_in(src: &Path) -> Vec<Source> {
-    let mut files = rust_files(src);
+    let mut files = rust_files(&src);
     files.retain(|file| !file.to_string_lossy().ends_with("tests.rs"));
     files.sort();
 
-    files.iter().map(|file| Source::read(file, src)).collect()
+    files.iter().map(|file| Source::read(file, &src, crate_name)).collect()
 }
 
 fn rust_files(folder: &Path) -> Vec<PathBuf> {

@@ -28,11 +28,14 @@ pub use crate::{
         Surroundings, UnrunHandlers,
         any_engine::AnyEngine,
         cluster_startup::startup_time,
-        inspection::{
-            Circumstance, awaits_reply, has_read_sender, may_know_clients, read_circumstance, restore, stored,
+        hooks::{
+            inspection::{
+                Circumstance, awaits_reply, has_read_sender, may_know_clients, read_circumstance, restore,
+                stored,
+            },
+            interception::NodeThreads,
+            observation::skip_backoffs,
         },
-        interception::NodeThreads,
-        observation::skip_backoffs,
     },
     logging::{is_silenced, panic_sites::PanicSites},
     storage::durable_texts::DurableTexts,
@@ -48,7 +51,7 @@ pub use crate::{
 // For generated code, like all that is defined below.
 pub use crate::{
     context::{ForTasks, Work, run_with_handle},
-    engine::event_fields::EventField,
+    engine::hooks::event_fields::EventField,
     part::{BoundPart, Handlers, Messages, PartKind, PartMessages, SameState},
     returned::{Fallible, Otherwise, Outcome, Probe, require_plain_value},
     wire::{FieldDelta, Place, Written, declared_names, read_field_delta},

@@ -28,7 +28,7 @@ pub use self::{
 };
 use crate::{
     any_node::shared_state,
-    engine::{Runtime, inspection::Circumstance},
+    engine::{Runtime, hooks::inspection::Circumstance},
     node::Node,
     part::NodeState,
     storage::Storage,

@@ -13,7 +13,7 @@ use rand::RngExt;
 
 use crate::{
     any_node::{AnyEvent, Event},
-    engine::{Runtime, event_fields::hash_event},
+    engine::{Runtime, hooks::event_fields::hash_event},
     error::Error,
 };
 

@@ -14,7 +14,8 @@ use std::{
 use smol_str::format_smolstr;
 
 use super::{
-    EngineOptions, Output, Runtime, clients::Marks, embedded::Embedding, interception::Sandbox, links::Links,
+    EngineOptions, Output, Runtime, clients::Marks, embedded::Embedding, hooks::interception::Sandbox,
+    links::Links,
 };
 use crate::{
     any_node::{AnyEvent, AnyNode, Event, UnstartedNode},

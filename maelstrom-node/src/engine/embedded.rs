@@ -11,7 +11,9 @@ use std::{
     time::Duration,
 };
 
-use super::{Failure, Runtime, Waker, any_engine::AnyEngine, busy::Busy, gap::Gap, stable_hasher::hash};
+use super::{
+    Failure, Runtime, Waker, any_engine::AnyEngine, busy::Busy, gap::Gap, hooks::stable_hasher::hash,
+};
 use crate::{logging::Scope, node::Node, part::Messages, task::BoxFuture};
 
 /// If there is still work after this many turns of a step, the next [`deadline`](AnyEngine::deadline) is now, or soon if the

@@ -4,11 +4,9 @@
 //! This module is for other hosts, such as a simulation.
 
 // `Engine` only restores the types of a node: `any_engine.rs` is the state machine itself.
-// `interception.rs` runs the steps of a node through an `Interceptor`, and `observation.rs` tells the model checker what they
-// have used. `status.rs` asks a node for its status. `coverage.rs` lists the handlers that a node declares.
+// `hooks` has all that testers use to watch and control it. `clients.rs` refuses what is only for peers.
 // `links.rs` sends and receives reliable messages. `embedded.rs` drives tokio within a node, with `busy.rs`, `gap.rs` and
 // `tokio_advice.rs`.
-// `inspection.rs` serves the models and clients of tests. `clients.rs` refuses what is only for peers.
 
 #[allow(missing_docs, reason = "its methods are documented with those of `Engine`")]
 pub(crate) mod any_engine;
@@ -16,24 +14,15 @@ mod backlog;
 mod busy;
 mod clients;
 pub(crate) mod cluster_startup;
-mod coverage;
-mod debug_text;
 pub(crate) mod embedded;
-pub(crate) mod event_fields;
-mod fingerprint;
 pub(crate) mod gap;
+pub(crate) mod hooks;
 mod input;
-pub(crate) mod inspection;
-pub(crate) mod interception;
 mod lifecycle;
 mod links;
-pub(crate) mod observation;
 mod options;
 mod output;
 mod runtime;
-mod stable_hasher;
-mod status;
-mod stopwatch;
 mod tasks;
 mod tokio_advice;
 
@@ -41,23 +30,24 @@ use std::{fmt, marker::PhantomData, time::Duration};
 
 use self::any_engine::AnyEngine;
 #[doc(hidden)]
-pub use self::coverage::{DeclaredHandler, UnrunHandlers};
-#[doc(hidden)]
-pub use self::interception::{Interception, NodeThread, Surroundings};
-#[doc(hidden)]
-pub use self::observation::{RuntimeHashes, StateHash, StepUses};
-#[doc(hidden)]
-pub use self::status::StatusWatch;
+pub use self::hooks::{
+    coverage::{DeclaredHandler, UnrunHandlers},
+    interception::{Interception, NodeThread, Surroundings},
+    observation::{RuntimeHashes, StateHash, StepUses},
+    status::StatusWatch,
+};
 pub(crate) use self::{
-    fingerprint::KeptValue,
+    hooks::fingerprint::KeptValue,
     options::Waker,
     runtime::{Runtime, WritePayload},
 };
 pub use self::{
-    interception::Interceptor,
+    hooks::{
+        interception::Interceptor,
+        stopwatch::{BlockingHandler, Stopwatch},
+    },
     options::EngineOptions,
     output::{Failure, LogLine, Output, OutputLine},
-    stopwatch::{BlockingHandler, Stopwatch},
 };
 use crate::{
     any_node::UnstartedNode,

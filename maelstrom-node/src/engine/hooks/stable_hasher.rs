@@ -8,7 +8,7 @@ use std::hash::{Hash, Hasher};
 
 const WORD_BYTES: usize = 8;
 
-pub(super) fn hash(value: &impl Hash) -> u64 {
+pub(in crate::engine) fn hash(value: &impl Hash) -> u64 {
     let mut hasher = StableHasher::default();
     value.hash(&mut hasher);
     hasher.finish()

@@ -19,11 +19,10 @@ use rand::{SeedableRng, rngs::ChaCha8Rng};
 use ulid::Ulid;
 
 use super::{
-    any_engine::AnyEngine,
     observation::{Observation, StepUses},
     stable_hasher::{StableHasher, hash},
 };
-use crate::{context::micros_until, task::BoxFuture, wire::NodeId};
+use crate::{context::micros_until, engine::any_engine::AnyEngine, task::BoxFuture, wire::NodeId};
 
 /// What the future of a node depends on, besides its state, its storage and its timers.
 #[derive(Default)]
@@ -64,7 +63,7 @@ impl Drop for KeptValue {
 }
 
 impl Fingerprints {
-    pub(super) fn new(are_replies_duplicated: bool, seed: u64) -> Self {
+    pub(in crate::engine) fn new(are_replies_duplicated: bool, seed: u64) -> Self {
         Self { seed, are_replies_duplicated, observation: Observation::new(seed), ..Self::default() }
     }
 
@@ -130,7 +129,7 @@ impl Fingerprints {
     }
 
     /// Returns what the node draws with an input. It never draws the same ULID twice.
-    pub(super) fn rng_for(&self, input: impl Hash) -> ChaCha8Rng {
+    pub(in crate::engine) fn rng_for(&self, input: impl Hash) -> ChaCha8Rng {
         ChaCha8Rng::seed_from_u64(hash(&(self.seed, self.ulids.get(), input)))
     }
 
@@ -158,7 +157,7 @@ impl Fingerprints {
     }
 
     /// Returns an id for a request that follows from its content, and differs from those to which a reply can still arrive.
-    pub(super) fn request_id(&self, first: u64, to: &NodeId, payload: &str) -> u64 {
+    pub(in crate::engine) fn request_id(&self, first: u64, to: &NodeId, payload: &str) -> u64 {
         let content = hash(&(first, to.as_str(), payload));
         let mut requests = self.requests.borrow_mut();
         // Any JSON library reads 52 bits exactly.
@@ -170,7 +169,7 @@ impl Fingerprints {
     }
 
     /// Frees the id of a request to which a reply has arrived.
-    pub(super) fn replied(&self, id: u64) {
+    pub(in crate::engine) fn replied(&self, id: u64) {
         if !self.are_replies_duplicated {
             self.requests.borrow_mut().remove(&id);
         }
@@ -217,7 +216,7 @@ impl Fingerprints {
 }
 
 impl AnyEngine {
-    /// See [`Engine::fingerprint`](super::Engine::fingerprint).
+    /// See [`Engine::fingerprint`](crate::engine::Engine::fingerprint).
     pub fn fingerprint(&self, state: u64) -> Option<u64> {
         let (runtime, fingerprints) = (self.runtime(), self.runtime().fingerprints()?);
         let mut hasher = HashWriter::default();
@@ -230,13 +229,13 @@ impl AnyEngine {
         Some(hasher.0.finish())
     }
 
-    /// See [`Engine::state_hash`](super::Engine::state_hash).
+    /// See [`Engine::state_hash`](crate::engine::Engine::state_hash).
     pub fn state_hash(&self) -> Option<u64> {
         let fingerprints = self.runtime().fingerprints()?;
         Some(fingerprints.hash_state(&self.debug_state()?, self.runtime().now()))
     }
 
-    /// See [`Engine::begin_step`](super::Engine::begin_step).
+    /// See [`Engine::begin_step`](crate::engine::Engine::begin_step).
     pub fn begin_step(&mut self, name: u64) {
         self.begin_sandboxed_step(name);
         if let Some(fingerprints) = self.runtime().fingerprints() {

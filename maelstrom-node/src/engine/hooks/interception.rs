@@ -12,10 +12,12 @@ use std::{
     time::Duration,
 };
 
-use super::{
-    EngineOptions, StepUses, any_engine::AnyEngine, options::HandlerObserver, stable_hasher::hash, stopwatch,
+use super::{observation::StepUses, stable_hasher::hash, stopwatch};
+use crate::{
+    any_node::UnstartedNode,
+    engine::{EngineOptions, any_engine::AnyEngine, options::HandlerObserver},
+    logging::Inherited,
 };
-use crate::{any_node::UnstartedNode, logging::Inherited};
 
 /// Intercepts the system's clocks and entropy for simulated nodes. The crate `maelstrom-deterministic` has one.
 pub trait Interceptor: Send + Sync + 'static {
@@ -80,7 +82,7 @@ pub struct Surroundings {
 pub struct Interception(Arc<dyn Interceptor>);
 
 /// What an intercepted node has in place of a process of its own.
-pub(super) struct Sandbox {
+pub(in crate::engine) struct Sandbox {
     interceptor: Arc<dyn Interceptor>,
     /// `None` before the first step.
     threads: Option<Box<dyn NodeThreads>>,
@@ -161,7 +163,7 @@ impl Sandbox {
     }
 
     /// Draws all further entropy from another seed. That includes the seeds of thread-local generators.
-    pub(super) fn reseed(&mut self, seed: u64) {
+    pub(in crate::engine) fn reseed(&mut self, seed: u64) {
         self.surroundings.seed = seed;
         self.is_reseeded = true;
     }
@@ -219,7 +221,7 @@ impl AnyEngine {
 
     /// Performs a step in the sandbox. Meanwhile the engine has none, so `step` can be the method that calls this.
     #[cold]
-    pub(super) fn in_sandbox(&mut self, now: Duration, step: impl FnOnce(&mut Self)) {
+    pub(in crate::engine) fn in_sandbox(&mut self, now: Duration, step: impl FnOnce(&mut Self)) {
         let Some(mut sandbox) = self.sandbox.take() else { return step(self) };
 
         // After a step that has slept, the clocks stand until virtual time has caught up.
@@ -239,7 +241,7 @@ impl AnyEngine {
     }
 
     /// Drops the node, on the thread that it has. Starting another could fail, and nothing sees what it draws.
-    pub(super) fn release_in_sandbox(&mut self) {
+    pub(in crate::engine) fn release_in_sandbox(&mut self) {
         if let Some(sandbox) = &mut self.sandbox {
             sandbox.is_reseeded = false;
             sandbox.renews_each_step = false;

@@ -16,12 +16,13 @@ use rand::{SeedableRng, rngs::ChaCha8Rng};
 use ulid::Ulid;
 
 use super::{
-    Engine,
-    any_engine::AnyEngine,
     debug_text::{has_omission, hash_text},
     stable_hasher::{StableHasher, hash},
 };
-use crate::node::Node;
+use crate::{
+    engine::{Engine, any_engine::AnyEngine},
+    node::Node,
+};
 
 /// The time between two timers that were set in different steps for the same time. It leaves room for a
 /// host's ticks between readings of the clock.
@@ -71,8 +72,8 @@ pub(crate) struct Observation {
     /// The deadlines of timers and sleeping tasks at the beginning of the step.
     earlier_deadlines: RefCell<Vec<Duration>>,
     /// Whether any step has drawn the jitter of a timer or of a backoff, for which outcomes are not tried.
-    pub(super) has_drawn_jitter: Cell<bool>,
-    pub(super) skips_backoffs: Cell<bool>,
+    pub(in crate::engine) has_drawn_jitter: Cell<bool>,
+    pub(in crate::engine) skips_backoffs: Cell<bool>,
     is_time_frozen: Cell<bool>,
     is_state_shown: Cell<bool>,
 }
@@ -121,7 +122,7 @@ impl Observation {
 
     /// Moves a deadline behind those of earlier steps for the same time. The clock stands still between
     /// steps, but a real one would not, and a message could arrive between these timers.
-    pub(super) fn separate(&self, deadline: Duration) -> Duration {
+    pub(in crate::engine) fn separate(&self, deadline: Duration) -> Duration {
         let same_time = deadline.saturating_sub(TIMER_SPACING)..deadline.saturating_add(SAME_TIME);
         let earlier = self.earlier_deadlines.borrow();
         let last = earlier.iter().filter(|earlier| same_time.contains(earlier)).max();
@@ -130,7 +131,7 @@ impl Observation {
     }
 
     /// Notes that a timer was cancelled. One that replaces it then has the same time, and the same fingerprint.
-    pub(super) fn cancel(&self, deadline: Duration) {
+    pub(in crate::engine) fn cancel(&self, deadline: Duration) {
         let mut earlier = self.earlier_deadlines.borrow_mut();
         if let Some(position) = earlier.iter().position(|earlier| *earlier == deadline) {
             earlier.swap_remove(position);
@@ -145,7 +146,7 @@ pub fn skip_backoffs<N: Node>(engine: &Engine<N>, skips: bool) {
     }
 }
 
-/// For the model checker. These methods need [`EngineOptions::fingerprints`](super::EngineOptions::fingerprints).
+/// For the model checker. These methods need [`EngineOptions::fingerprints`](crate::engine::EngineOptions::fingerprints).
 impl AnyEngine {
     /// Whether the node has drawn the jitter of a timer or of a backoff since its start.
     pub fn has_drawn_jitter(&self) -> bool {

@@ -2,8 +2,7 @@
 
 use std::cell::Ref;
 
-use super::Engine;
-use crate::{node::Node, storage::Snapshot};
+use crate::{engine::Engine, node::Node, storage::Snapshot};
 
 /// Something that a node can read through its context, and that no request determines.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -2,7 +2,7 @@
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
-use super::any_engine::AnyEngine;
+use crate::engine::any_engine::AnyEngine;
 
 /// The maximum length of a status, in characters.
 const MAX_CHARS: usize = 100;
@@ -10,7 +10,7 @@ const MAX_CHARS: usize = 100;
 const PANICKED: &str = "unknown: its status method panicked";
 
 impl AnyEngine {
-    /// See [`Engine::status`](super::Engine::status).
+    /// See [`Engine::status`](crate::engine::Engine::status).
     pub fn status(&self) -> Option<String> {
         let node = self.state.as_ref()?;
         let status = catch_unwind(AssertUnwindSafe(|| node.status()));

@@ -23,8 +23,8 @@ const MAX_HANDLER_TIME: Duration = Duration::from_millis(100);
 ///
 /// The time in which a busy machine keeps the thread from running does not count.
 ///
-/// An [`Engine`](super::Engine) does not read a clock: it only calls
-/// [`EngineOptions::after_handler`](super::EngineOptions::after_handler) when a handler has returned.
+/// An [`Engine`](crate::engine::Engine) does not read a clock: it only calls
+/// [`EngineOptions::after_handler`](crate::engine::EngineOptions::after_handler) when a handler has returned.
 ///
 /// ```
 /// use std::{thread, time::Duration};
@@ -83,7 +83,7 @@ impl Stopwatch {
         Self { start, measurements: Rc::new(RefCell::new(measurements)) }
     }
 
-    /// Returns the function for [`EngineOptions::after_handler`](super::EngineOptions::after_handler).
+    /// Returns the function for [`EngineOptions::after_handler`](crate::engine::EngineOptions::after_handler).
     pub fn observer(&self) -> impl FnMut(&dyn fmt::Display) + 'static {
         let measurements = Rc::clone(&self.measurements);
         move |handler| measurements.borrow_mut().handler_returned(handler)

@@ -9,13 +9,17 @@ use std::{
     ops::Deref,
 };
 
+use base64::{
+    Engine as _,
+    prelude::{BASE64_STANDARD, BASE64_STANDARD_NO_PAD},
+};
 use serde::{
     Deserialize, Deserializer, Serialize, Serializer,
     de::{self, IgnoredAny, MapAccess, SeqAccess, Visitor},
     ser::SerializeStruct,
 };
 
-use super::{base64, decode::CowStr};
+use super::decode::CowStr;
 
 const DESCRIPTION: &str = "description";
 const BASE64: &str = "base64";
@@ -156,13 +160,13 @@ impl fmt::Debug for Bytes {
         if let Some(description) = &self.description {
             fields.field(description);
         }
-        fields.field(&base64::encode(self)).finish()
+        fields.field(&BASE64_STANDARD.encode(self)).finish()
     }
 }
 
 impl Serialize for Bytes {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let text = base64::encode(self);
+        let text = BASE64_STANDARD.encode(self);
         let Some(description) = &self.description else { return serializer.serialize_str(&text) };
 
         // A report shows only the beginning of a long message.
@@ -190,7 +194,7 @@ impl<'de> Visitor<'de> for BytesVisitor {
     }
 
     fn visit_str<E: de::Error>(self, text: &str) -> Result<Bytes, E> {
-        base64::decode(text).map(Bytes::new).map_err(E::custom)
+        decode_base64(text).map(Bytes::new).map_err(E::custom)
     }
 
     fn visit_seq<A: SeqAccess<'de>>(self, mut list: A) -> Result<Bytes, A::Error> {
@@ -205,12 +209,33 @@ impl<'de> Visitor<'de> for BytesVisitor {
                 DESCRIPTION => description = fields.next_value()?,
                 BASE64 => {
                     let CowStr(text) = fields.next_value()?;
-                    data = Some(base64::decode(&text).map_err(de::Error::custom)?);
+                    data = Some(decode_base64(&text).map_err(de::Error::custom)?);
                 }
                 _ => drop(fields.next_value::<IgnoredAny>()?),
             }
         }
 
         Ok(Bytes { data: data.ok_or_else(|| de::Error::missing_field(BASE64))?, description })
+    }
+}
+
+/// Reads Base64 with the standard alphabet, as in section 4 of RFC 4648, with all of its padding or none.
+fn decode_base64(text: &str) -> Result<Vec<u8>, String> {
+    // The crate's mode for optional padding would also accept half of it.
+    let decoder = if text.ends_with('=') { &BASE64_STANDARD } else { &BASE64_STANDARD_NO_PAD };
+
+    decoder.decode(text).map_err(|_| explain_invalid_base64(text))
+}
+
+/// Says why a text is not Base64. The crate's errors have the number of a byte, which may be in the middle of a character.
+#[cold]
+fn explain_invalid_base64(text: &str) -> String {
+    let mut digits = text.trim_end_matches('=').char_indices();
+
+    match digits.find(|(_, digit)| !matches!(digit, 'A'..='Z' | 'a'..='z' | '0'..='9' | '+' | '/')) {
+        Some((offset, found)) => {
+            format!("invalid Base64: {found:?} at offset {offset} is not in the standard alphabet")
+        }
+        None => "invalid Base64: it is cut off, or has the wrong padding".to_owned(),
     }
 }

@@ -3,7 +3,6 @@
 //! There are three fast paths: `scanner.rs` splits a compact line, `field_reader.rs` reads integers and raw values, and
 //! `writer.rs` serializes.
 
-mod base64;
 mod bytes;
 mod decode;
 mod encode;

@@ -1,4 +1,4 @@
-//! `Bytes`, compared with the crate `base64`.
+//! `Bytes` on the wire.
 
 use std::collections::{BTreeSet, HashSet};
 
@@ -63,6 +63,25 @@ proptest! {
 }
 
 #[test]
+fn bytes_have_the_texts_of_rfc_4648() {
+    let examples: [(&[u8], &str); 5] =
+        [(b"", ""), (b"f", "Zg=="), (b"fo", "Zm8="), (b"foobar", "Zm9vYmFy"), (b"\xfb\xff", "+/8=")];
+
+    for (data, text) in examples {
+        assert_eq!(json!(Bytes::new(data)), text);
+        assert_eq!(read(text).unwrap(), data);
+        assert_eq!(read(text.trim_end_matches('=')).unwrap(), data);
+    }
+}
+
+#[test]
+fn wrong_padding_trailing_bits_and_other_alphabets_are_refused() {
+    for text in ["Zg=", "Zg===", "Zm9v====", "=", "Zg==Zg==", "Zh==", "Zh", "Zm9", "-_8=", "Zm9v\n"] {
+        assert_eq!(read(text), None, "{text:?}");
+    }
+}
+
+#[test]
 fn a_description_does_not_count_in_comparisons() {
     let all = [Bytes::new([1]), Bytes::new([1]).described("one"), Bytes::new([2]).described("one")];
 
@@ -74,6 +93,7 @@ fn a_description_does_not_count_in_comparisons() {
 fn other_values_are_malformed() {
     for (data, expected) in [
         (json!("AQ_D"), "`data`: invalid Base64: '_' at offset 2 is not in the standard alphabet"),
+        (json!("AQIé"), "'é' at offset 3"),
         (json!("AQIDB"), "`data`: invalid Base64: it is cut off"),
         (json!({"description": "a vote"}), "missing field `base64`"),
         (json!(7), "expected bytes in Base64"),

@@ -74,16 +74,17 @@ pub(crate) enum SearchLimit {
 impl Doubt {
     /// Returns the evidence that a trace in this space has lacked, if one has.
     pub(super) fn of_missing_evidence(space: &StateSpace, trace: Option<Trace>) -> Option<Self> {
-        let reason = space.missing_evidence.as_deref()?.to_owned();
+        let reason = space.verdicts.missing_evidence()?.to_owned();
         Some(Self::MissingEvidence { reason, trace: trace.map(Box::new) })
     }
 
     /// Returns what the histories or the properties of this space have needed that a search does not have, or the
     /// limit that it has reached.
     pub(super) fn of_test(space: &StateSpace) -> Option<Self> {
-        let property = space.monitor.lacking_time().map(str::to_owned);
-        let lack = space.histories.doubt().or(property.map(|property| Self::NoCommonTime { property }));
-        space.reached_limit.clone().map(Self::Limit).or(lack)
+        let property = space.properties.monitor().lacking_time().map(str::to_owned);
+        let lack =
+            space.clients.histories().doubt().or(property.map(|property| Self::NoCommonTime { property }));
+        space.pruning.reached_limit().cloned().map(Self::Limit).or(lack)
     }
 
     /// Whether the search may have skipped traces.

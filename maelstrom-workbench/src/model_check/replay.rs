@@ -64,7 +64,7 @@ struct Replay {
 impl Replay {
     fn new(setup: Setup, trace: &Trace, version: Version) -> Self {
         let mut space = StateSpace::for_stepping(setup);
-        space.start_as(trace, version);
+        space.rules.start_as(trace, version);
 
         let state = space.initial_state();
         let recording = Recording::new(&mut space, &state);
@@ -72,14 +72,14 @@ impl Replay {
     }
 
     fn run(mut self, trace: &Trace) -> Replayed {
-        let mut result = Exploration::of_replay(self.space.setup.name());
+        let mut result = Exploration::of_replay(self.space.setup().name());
 
         result.doubt = match self.follow(trace) {
-            Ok(()) if self.space.histories.blocked_script.is_some() => {
-                self.space.histories.blocked_script.map(Doubt::BlockedScript)
+            Ok(()) if self.space.clients.histories().blocked_script.is_some() => {
+                self.space.clients.histories().blocked_script.map(Doubt::BlockedScript)
             }
-            Ok(()) if self.space.reached_limit.is_some() => {
-                self.space.reached_limit.clone().map(Doubt::Limit)
+            Ok(()) if self.space.pruning.reached_limit().is_some() => {
+                self.space.pruning.reached_limit().cloned().map(Doubt::Limit)
             }
             Ok(()) => Doubt::of_missing_evidence(&self.space, None),
             Err(at) if at.is_mistake() => return self.refused(at),
@@ -94,32 +94,35 @@ impl Replay {
             recording.into_checked_run_at(&mut space, &state)
         };
         if run.verdict() == Verdict::Invalid {
-            run.warnings.extend(space.take_warnings(true).into_iter().map(Warning::remark));
+            run.warnings.extend(space.servers.take_warnings(true).into_iter().map(Warning::remark));
             result.failure = Some(FailingOrder::new(&Trace { steps, ..space.empty_trace() }, effects, run));
         } else if result.doubt.is_none() {
-            let reason = missing_in_replay(&space.setup, &run, result.depth);
-            let untimed =
-                space.monitor.lacking_time().map(|name| Doubt::NoCommonTime { property: name.into() });
+            let reason = missing_in_replay(space.setup(), &run, result.depth);
+            let untimed = space
+                .properties
+                .monitor()
+                .lacking_time()
+                .map(|name| Doubt::NoCommonTime { property: name.into() });
             result.doubt = untimed.or(reason.map(|reason| Doubt::MissingEvidence { reason, trace: None }));
         }
 
-        result.warnings = space.take_warnings(false);
+        result.warnings = space.servers.take_warnings(false);
         if result.failure.is_none() {
-            result.warnings.extend(space.hollow_warnings());
+            result.warnings.extend(space.properties.hollow_warnings(&space.messages));
         }
 
-        let has_choices = space.version == Version::Released
-            || space.has_observed(|node| node.has_drawn)
+        let has_choices = space.rules.version() == Version::Released
+            || space.servers.has_observed(|node| node.has_drawn)
             || space.messages.iter().any(|message| message.dest == Address::Services);
-        Replayed { result, bounds: space.setup.bounds, version: space.version, has_choices }
+        Replayed { result, bounds: space.setup().bounds, version: space.rules.version(), has_choices }
     }
 
     fn refused(self, at: ImpossibleStep) -> Replayed {
         let Self { space, steps, .. } = self;
-        let mut result = Exploration::unsupported(space.setup.name(), at);
+        let mut result = Exploration::unsupported(space.setup().name(), at);
         result.depth = steps.len();
 
-        Replayed { result, bounds: space.setup.bounds, version: space.version, has_choices: true }
+        Replayed { result, bounds: space.setup().bounds, version: space.rules.version(), has_choices: true }
     }
 
     fn follow(&mut self, trace: &Trace) -> Result<(), ImpossibleStep> {
@@ -136,11 +139,12 @@ impl Replay {
             let choice = space.resolve(state, trace, position)?;
             let transition = space.take(state, choice);
             space
-                .check_request(&transition, &mut writes)
-                .map_err(|error| ImpossibleStep::of_request(trace, position, error))?;
+                .clients
+                .check_request(&transition, &mut writes, &space.messages)
+                .map_err(|error| ImpossibleStep::invalid_request(trace, position, error))?;
 
             recording.add_transition(space, &transition);
-            effects.push(space.effects_of(&transition));
+            effects.push(space.describe_effects(&transition));
             steps.push(transition.step);
             if transition.violation.is_some() {
                 return Ok(());

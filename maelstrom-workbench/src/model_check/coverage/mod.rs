@@ -52,7 +52,7 @@ impl Coverage {
     }
 
     fn add_warm_up(&mut self, space: &StateSpace) {
-        if let Some(WarmUp { time, seed }) = space.warm_up {
+        if let Some(WarmUp { time, seed }) = space.rules.warm_up() {
             let millis = time.as_millis();
             self.sampled.push(format!("one warm-up of {millis} ms, with seed {seed}"));
             self.not_checked.push("operations, faults and other orders during the warm-up".to_owned());
@@ -60,9 +60,9 @@ impl Coverage {
     }
 
     fn add_interleavings(&mut self, space: &StateSpace) {
-        let bounds = space.setup.bounds;
+        let bounds = space.setup().bounds;
         let mut excluded = Vec::new();
-        let links = if space.has_ordered_links { " across ordered links" } else { "" };
+        let links = if space.network.has_ordered_links() { " across ordered links" } else { "" };
         self.exhaustive.push(format!("the order of message deliveries{links}"));
 
         for (bound, noun) in [
@@ -85,19 +85,19 @@ impl Coverage {
     }
 
     fn add_links(&mut self, space: &StateSpace) {
-        if space.has_ordered_links {
+        if space.network.has_ordered_links() {
             self.not_checked.push("messages that overtake each other on a link".to_owned());
         }
     }
 
     fn add_restarts(&mut self, space: &StateSpace) {
-        if !space.has_restarts() {
+        if !space.servers.has_restarts() {
             return;
         }
         self.sampled.push("one downtime of each restart".to_owned());
 
-        if space.has_observed(|node| node.has_stored_and_sent) {
-            let gap = if space.setup.bounds.kills > 0 {
+        if space.servers.has_observed(|node| node.has_stored_and_sent) {
+            let gap = if space.setup().bounds.kills > 0 {
                 "a kill between the writes and the messages of several steps at once"
             } else {
                 "a restart between a write and the messages that wait for it (bound `kills`)"
@@ -107,21 +107,21 @@ impl Coverage {
     }
 
     fn add_scenarios(&mut self, space: &StateSpace) {
-        if !space.histories.has_scenarios() {
+        if !space.clients.histories().has_scenarios() {
             return;
         }
 
         self.not_checked.push(format!(
             "a scenario's timeouts while a reply can still come, beyond {MAX_TIMEOUTS} in a trace, or that `?` passes on"
         ));
-        if let Some(error) = &space.evidence.scenario_error {
+        if let Some(error) = &space.verdicts.evidence().scenario_error {
             self.not_checked
                 .push(format!("the rest of a scenario in the traces in which an error stops it {error}"));
         }
     }
 
     fn add_scripts(&mut self, space: &StateSpace, result: &Exploration) {
-        let setup = &space.setup;
+        let setup = space.setup();
         let operations = count(setup.bounds.operations, "operation");
 
         if result.scripts.is_enumerated {
@@ -132,7 +132,7 @@ impl Coverage {
             self.exhaustive
                 .push(format!("client scripts of up to {operations}{part}, {concurrency} at a time"));
         }
-        if space.histories.has_skipped_error_data() {
+        if space.clients.histories().has_skipped_error_data() {
             self.not_checked.push(
                 "the data of errors other than 20 to 22, in calls during which another call ends".to_owned(),
             );
@@ -147,27 +147,27 @@ impl Coverage {
         for service in CHOOSING_SERVICES {
             let mut requests = space.messages.iter().filter(|message| message.dest == Address::Services);
             if requests.any(|request| request.label().dest == service) {
-                let until = if space.has_end_checks() { " before a recovery" } else { "" };
+                let until = if space.recovery.has_end_checks() { " before a recovery" } else { "" };
                 self.exhaustive.push(format!("the answers of {service}{until}"));
             }
         }
 
-        let bounds = space.setup.bounds;
+        let bounds = space.setup().bounds;
         let has_services = space.messages.iter().any(|message| message.dest == Address::Services);
         if has_services && (bounds.losses > 0 || bounds.duplicates > 0) {
             self.not_checked.push("lost and duplicated messages of services".to_owned());
         }
 
-        if space.has_observed(|node| node.may_have_jitter || node.is_unobservable) {
+        if space.servers.has_observed(|node| node.may_have_jitter || node.is_unobservable) {
             self.sampled.push("1 value of each jitter of a timer or a backoff".to_owned());
         }
-        if space.evidence.has_drawing_scenario {
+        if space.verdicts.evidence().has_drawing_scenario {
             self.sampled.push("1 outcome of each cluster.rng() draw in a scenario".to_owned());
         }
-        if space.has_observed(|node| node.is_unobservable) {
+        if space.servers.has_observed(|node| node.is_unobservable) {
             self.sampled
                 .push("1 outcome of each ctx.rng() draw, which repeats for equal messages".to_owned());
-        } else if space.has_observed(|node| node.has_drawn) {
+        } else if space.servers.has_observed(|node| node.has_drawn) {
             let outcomes = count(bounds.outcomes.into(), "outcome");
             self.sampled.push(format!("{outcomes} of each ctx.rng() draw or ULID, or of intercepted entropy, such as the order of a \
                  `HashMap` (bound `outcomes`)"));
@@ -175,7 +175,7 @@ impl Coverage {
     }
 
     fn add_properties(&mut self, space: &StateSpace) {
-        let setup = &space.setup;
+        let setup = space.setup();
 
         if !setup.properties.is_empty() && setup.bounds.kills > 0 {
             self.not_checked.push("properties while a killed node stays down".to_owned());
@@ -185,7 +185,7 @@ impl Coverage {
             self.not_checked
                 .push(format!("traffic later than {until:?} after a trace, or to nodes that are no members"));
         }
-        if space.monitor.sees_cluster() {
+        if space.properties.monitor().sees_cluster() {
             self.not_checked.push("properties while writes wait for their sync".to_owned());
         }
     }
@@ -194,17 +194,17 @@ impl Coverage {
         if space.has_recoveries() {
             self.sampled.push("one schedule per recovery".to_owned());
         }
-        if space.has_observed(|node| node.has_continued) {
+        if space.servers.has_observed(|node| node.has_continued) {
             self.not_checked
                 .push("messages that arrive before an event or a task without a delay".to_owned());
         }
-        if space.setup.bounds.timers > 0
-            || space.evidence.has_timing_scenario
-            || space.has_observed(|node| node.has_read_clock || node.is_unobservable)
+        if space.setup().bounds.timers > 0
+            || space.verdicts.evidence().has_timing_scenario
+            || space.servers.has_observed(|node| node.has_read_clock || node.is_unobservable)
         {
             self.not_checked.push("time that passes while no timer fires".to_owned());
         }
-        if space.has_synchronized_clocks {
+        if space.rules.has_synchronized_clocks() {
             self.not_checked.push("clock drift".to_owned());
         }
     }

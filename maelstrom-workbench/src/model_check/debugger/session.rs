@@ -144,7 +144,7 @@ impl ByHand {
 
     fn restart_as(&mut self, trace: &Trace, version: Version) -> Followed {
         let before = self.space.empty_trace();
-        self.space.start_as(trace, version);
+        self.space.rules.start_as(trace, version);
 
         if self.space.empty_trace() != before {
             self.tree = Tree::new(self.space.initial_state());
@@ -219,8 +219,8 @@ impl ByHand {
     /// Returns the nodes that a partition separated from all others at the end of the timed prefix.
     pub(super) fn isolated_by_prefix(&self) -> BTreeSet<NodeIndex> {
         let mut isolated = BTreeSet::new();
-        let Some(prefix) = &self.space.setup.prefix else { return isolated };
-        let names = self.space.setup.nodes();
+        let Some(prefix) = &self.space.setup().prefix else { return isolated };
+        let names = self.space.setup().nodes();
 
         for FaultWindows { effect, windows } in prefix.run.fault_windows() {
             let is_active = windows.iter().any(|(_, end)| end.is_none());
@@ -242,7 +242,7 @@ impl ByHand {
 impl fmt::Debug for ByHand {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("ByHand")
-            .field("nodes", &self.space.setup.nodes())
+            .field("nodes", &self.space.setup().nodes())
             .field("points", &self.tree.len())
             .finish_non_exhaustive()
     }

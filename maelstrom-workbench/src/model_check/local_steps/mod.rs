@@ -15,7 +15,7 @@ use maelstrom::engine::Output;
 
 pub(super) use self::{
     input::{Cause, Input},
-    probes::Probes,
+    probes::{Mismatch, Probes},
     views::Verified,
 };
 use self::{pool::Pool, views::Views};

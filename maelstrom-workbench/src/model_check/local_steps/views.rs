@@ -1,7 +1,7 @@
 //! Views: the fields and the storage of a node, without its tasks and timers.
 //!
 //! A node has far fewer views than states. A handler that only reads its view does the same in all of their states, so it
-//! runs once. Views also show cheaply that a message stays [inert](crate::model_check::state_space::inert).
+//! runs once. Views also show cheaply that a message stays [inert](crate::model_check::state_space::pruning::inert).
 
 use super::{Cause, Edge, Input, LocalStep, LocalSteps};
 use crate::model_check::{

@@ -14,7 +14,7 @@ pub(super) use self::verdict::{missing_evidence, missing_in_replay};
 use super::{
     bounds::ClientPlacement,
     ids::{Address, ClientIndex, MessageId},
-    messages::{Message, Role},
+    messages::{Message, Messages, Role},
     participant::Shown,
     prefix::{JournaledMessage, OpenOperation},
     sessions::{Progress, Sessions},
@@ -68,46 +68,60 @@ struct SessionSoFar {
     events: Vec<MessageId>,
 }
 
+/// The parts of a state space that say what a message means.
+#[derive(Clone, Copy)]
+struct Context<'s> {
+    setup: &'s Rc<Setup>,
+    messages: &'s Messages,
+}
+
+impl<'s> Context<'s> {
+    fn new(space: &'s StateSpace) -> Self {
+        Self { setup: space.setup(), messages: &space.messages }
+    }
+}
+
 impl Recording {
     /// Records what happened before the first step: the start of all participants, or a timed prefix.
     pub(crate) fn new(space: &mut StateSpace, initial: &State) -> Self {
-        let Some(prefix) = &space.setup.prefix else {
-            let mut recording = Self::empty(&space.setup);
+        let Some(prefix) = &space.setup().prefix else {
+            let mut recording = Self::empty(space.setup());
             recording.add_states(space, initial);
-            recording.send_all(space, &initial.in_flight, None);
+            recording.send_all(Context::new(space), &initial.in_flight, None);
             return recording;
         };
 
         let mut recording = Self {
             run: prefix.run.clone(),
             next_journal_id: prefix.run.journal.len() as u64,
-            in_flight: space.unfinished.in_flight.clone(),
-            open: space.unfinished.operations.clone(),
+            in_flight: space.network.unfinished().in_flight.clone(),
+            open: space.network.unfinished().operations.clone(),
             ..Self::default()
         };
         recording.add_states(space, initial);
-        for &message in &space.unfinished.unsent {
-            recording.send(space, message, None);
+        for &message in &space.network.unfinished().unsent {
+            recording.send(Context::new(space), message, None);
         }
         recording
     }
 
     /// Records the requests and replies of clients, without the messages between nodes.
-    pub(super) fn of_events(space: &StateSpace, events: &[MessageId]) -> Self {
-        let mut recording = Self::empty(&space.setup);
-        recording.add_events(space, events);
+    pub(super) fn from_events(setup: &Rc<Setup>, messages: &Messages, events: &[MessageId]) -> Self {
+        let mut recording = Self::empty(setup);
+        recording.add_events(setup, messages, events);
         recording
     }
 
     pub(crate) fn add_transition(&mut self, space: &StateSpace, transition: &Transition) {
         self.run.duration += STEP_TIME;
 
-        let cause = self.add_action(space, transition.choice.action);
-        self.send_all(space, &transition.sent, cause);
+        let context = Context::new(space);
+        let cause = self.add_action(context, transition.choice.action);
+        self.send_all(context, &transition.sent, cause);
 
         for &message in &transition.dropped {
             let sent = self.in_flight.remove(self.position_of(message));
-            self.journal(space, EventKind::ReceiverDown, sent, None);
+            self.journal(context, EventKind::ReceiverDown, sent, None);
         }
 
         if let Some(Address::Node(node)) = transition.choice.action.actor(&space.messages) {
@@ -123,7 +137,7 @@ impl Recording {
     pub(super) fn add_violation(&mut self, space: &StateSpace, violation: &Violation) {
         match violation {
             Violation::History { later_events, has_stale_answers } => {
-                self.add_events(space, later_events);
+                self.add_events(space.setup(), &space.messages, later_events);
                 self.run.warnings.extend(has_stale_answers.then(|| Warning::remark(STALE_ANSWERS)));
             }
             Violation::Defect(defect) if self.run.problems.is_empty() => {
@@ -158,16 +172,16 @@ impl Recording {
     /// Such a trace has no final reads, so a checker takes a value that its last read lacks for lost. That
     /// stands only if final reads after a recovery confirm a loss. Otherwise the read was merely stale.
     pub(crate) fn into_checked_run_at(self, space: &mut StateSpace, state: &State) -> RunRecord {
-        if !matches!(space.setup.oracle, Oracle::WholeRun) {
-            return self.into_checked_run(&space.setup);
+        if !matches!(space.setup().oracle, Oracle::WholeRun) {
+            return self.into_checked_run(space.setup());
         }
 
-        let whole = self.clone().into_checked_run(&space.setup);
+        let whole = self.clone().into_checked_run(space.setup());
         if whole.verdict() != Verdict::Invalid {
             return whole;
         }
 
-        let interrupted = self.clone().into_interrupted_run(&space.setup);
+        let interrupted = self.clone().into_interrupted_run(space.setup());
         let is_excused = interrupted.verdict() != Verdict::Invalid
             && self.into_recovered_run(space, state).is_some_and(|run| run.verdict() != Verdict::Invalid);
         if is_excused { interrupted } else { whole }
@@ -177,7 +191,7 @@ impl Recording {
     pub(super) fn into_ended_run(self, space: &mut StateSpace, state: &State) -> RunRecord {
         let run = self.clone().into_checked_run_at(space, state);
 
-        if matches!(space.setup.oracle, Oracle::WholeRun) && run.verdict() == Verdict::Unknown {
+        if matches!(space.setup().oracle, Oracle::WholeRun) && run.verdict() == Verdict::Unknown {
             return self.into_recovered_run(space, state).unwrap_or(run);
         }
         run
@@ -186,8 +200,8 @@ impl Recording {
     fn into_recovered_run(mut self, space: &mut StateSpace, state: &State) -> Option<RunRecord> {
         let events = space.final_events(state)?;
 
-        self.add_events(space, &events);
-        Some(self.into_interrupted_run(&space.setup))
+        self.add_events(space.setup(), &space.messages, &events);
+        Some(self.into_interrupted_run(space.setup()))
     }
 
     fn into_interrupted_run(self, setup: &Setup) -> RunRecord {
@@ -215,8 +229,8 @@ impl Recording {
 
     /// Records the states of all nodes, also of those that will make no step.
     fn add_states(&mut self, space: &mut StateSpace, state: &State) {
-        for node in space.node_indices() {
-            self.add_state(node.index(), Cause::Timer, space.show(state, node));
+        for node in space.servers.node_indices() {
+            self.add_state(node.index(), Cause::Timer, space.servers.show(state, node, &space.messages));
         }
     }
 
@@ -231,22 +245,22 @@ impl Recording {
     }
 
     /// Returns the cause of the messages that are sent in the step.
-    fn add_action(&mut self, space: &StateSpace, action: Action) -> Option<Cause> {
+    fn add_action(&mut self, context: Context<'_>, action: Action) -> Option<Cause> {
         match action {
             Action::Request(request) | Action::Deliver(request)
-                if space.messages.get(request).role == Role::Placeholder =>
+                if context.messages.get(request).role == Role::Placeholder =>
             {
-                self.continue_session(space, request);
+                self.continue_session(context, request);
                 None
             }
             Action::Deliver(message) | Action::Request(message) => {
-                self.invoke_if_unsent(space, message);
-                Some(self.arrive(space, message, Fate::Delivered))
+                self.invoke_if_unsent(context, message);
+                Some(self.arrive(context, message, Fate::Delivered))
             }
-            Action::Duplicate(message) => Some(self.arrive(space, message, Fate::Duplicated)),
+            Action::Duplicate(message) => Some(self.arrive(context, message, Fate::Duplicated)),
             Action::Lose(message) => {
-                self.invoke_if_unsent(space, message);
-                self.arrive(space, message, Fate::Lost);
+                self.invoke_if_unsent(context, message);
+                self.arrive(context, message, Fate::Lost);
                 None
             }
             Action::Timer(_) | Action::NextTimer(_) => Some(Cause::Timer),
@@ -262,80 +276,81 @@ impl Recording {
             }
             Action::TimeOut(request) => {
                 if self.open.iter().all(|open| open.request != request) {
-                    self.invoke(space, request);
+                    self.invoke(context, request);
                 }
-                self.complete(space, space.messages.known_timeout(request).expect("it has timed out"));
+                self.complete(context, context.messages.known_timeout(request).expect("it has timed out"));
                 None
             }
             Action::DeliverAndKill(message) => {
-                let cause = self.add_action(space, Action::Deliver(message));
-                if let Address::Node(node) = space.messages.get(message).dest {
-                    self.add_action(space, Action::Kill(node));
+                let cause = self.add_action(context, Action::Deliver(message));
+                if let Address::Node(node) = context.messages.get(message).dest {
+                    self.add_action(context, Action::Kill(node));
                 }
                 cause
             }
-            Action::TimerAndKill(node) => self.add_action(space, Action::Kill(node)).or(Some(Cause::Timer)),
+            Action::TimerAndKill(node) => self.add_action(context, Action::Kill(node)).or(Some(Cause::Timer)),
         }
     }
 
     /// The operation of a local client begins only when something happens to its request.
-    fn invoke_if_unsent(&mut self, space: &StateSpace, message: MessageId) {
+    fn invoke_if_unsent(&mut self, context: Context<'_>, message: MessageId) {
         let is_sent = self.in_flight.iter().any(|sent| sent.message == message);
-        if space.messages.get(message).src.is_client() && !is_sent {
-            self.invoke(space, message);
+        if context.messages.get(message).src.is_client() && !is_sent {
+            self.invoke(context, message);
         }
     }
 
-    pub(super) fn add_events(&mut self, space: &StateSpace, events: &[MessageId]) {
+    pub(super) fn add_events(&mut self, setup: &Rc<Setup>, messages: &Messages, events: &[MessageId]) {
+        let context = Context { setup, messages };
         let is_final =
-            |event: &MessageId| space.messages.get(*event).op.as_ref().is_some_and(|op| op.is_final);
+            |event: &MessageId| context.messages.get(*event).op.as_ref().is_some_and(|op| op.is_final);
         let has_recovered = self.run.history.operations().iter().any(|entry| entry.is_final);
         let first_final = events.iter().position(is_final).filter(|_| !has_recovered);
 
         for (position, &event) in events.iter().enumerate() {
             self.run.duration += if Some(position) == first_final {
-                space.setup.test.config.time_to_recover()
+                context.setup.test.config.time_to_recover()
             } else {
                 STEP_TIME
             };
 
-            if space.messages.get(event).src.is_client() {
-                self.add_action(space, Action::Deliver(event));
-            } else if space.messages.get(event).role == Role::Timeout {
-                self.complete(space, event);
+            if context.messages.get(event).src.is_client() {
+                self.add_action(context, Action::Deliver(event));
+            } else if context.messages.get(event).role == Role::Timeout {
+                self.complete(context, event);
             } else {
-                self.send(space, event, None);
-                self.arrive(space, event, Fate::Delivered);
+                self.send(context, event, None);
+                self.arrive(context, event, Fate::Delivered);
             }
         }
     }
 
-    fn send_all(&mut self, space: &StateSpace, sent: &[MessageId], cause: Option<Cause>) {
+    fn send_all(&mut self, context: Context<'_>, sent: &[MessageId], cause: Option<Cause>) {
         for &id in sent {
-            let message = space.messages.get(id);
+            let message = context.messages.get(id);
 
-            match (space.setup.bounds.clients, message.src, message.dest) {
-                (ClientPlacement::Remote, Address::Client(_), _) => self.invoke(space, id),
+            match (context.setup.bounds.clients, message.src, message.dest) {
+                (ClientPlacement::Remote, Address::Client(_), _) => self.invoke(context, id),
                 (ClientPlacement::Local, Address::Client(_), _) => {}
                 (ClientPlacement::Local, _, Address::Client(_)) => {
-                    self.send(space, id, cause);
-                    self.arrive(space, id, Fate::Delivered);
+                    self.send(context, id, cause);
+                    self.arrive(context, id, Fate::Delivered);
                 }
-                _ => self.send(space, id, cause),
+                _ => self.send(context, id, cause),
             }
         }
     }
 
-    fn send(&mut self, space: &StateSpace, message: MessageId, cause: Option<Cause>) {
+    fn send(&mut self, context: Context<'_>, message: MessageId, cause: Option<Cause>) {
         let sent = JournaledMessage { message, journal_id: self.next_journal_id };
         self.next_journal_id += 1;
 
         self.in_flight.push(sent);
-        self.journal(space, EventKind::Send, sent, cause);
+        self.journal(context, EventKind::Send, sent, cause);
     }
 
     /// Records the fate of a message in flight. Returns the message as the cause of others.
-    fn arrive(&mut self, space: &StateSpace, message: MessageId, fate: Fate) -> Cause {
+    fn arrive(&mut self, context: Context<'_>, message: MessageId, fate: Fate) -> Cause {
         let position = self.position_of(message);
         let sent = match fate {
             Fate::Duplicated => self.in_flight[position],
@@ -343,10 +358,10 @@ impl Recording {
         };
 
         if fate == Fate::Lost {
-            self.journal(space, EventKind::Lost, sent, None);
+            self.journal(context, EventKind::Lost, sent, None);
         } else {
-            self.journal(space, EventKind::Receive, sent, None);
-            self.complete(space, message);
+            self.journal(context, EventKind::Receive, sent, None);
+            self.complete(context, message);
         }
         Cause::Message(sent.journal_id)
     }
@@ -356,15 +371,15 @@ impl Recording {
     }
 
     /// Records the invocation of a request's operation, and sends the request.
-    fn invoke(&mut self, space: &StateSpace, request: MessageId) {
-        let message = space.messages.get(request);
-        let Address::Node(node) = message.dest else { return self.send(space, request, None) };
-        if space.setup.has_sessions() && message.op.is_some() {
-            let invocation = self.continue_session(space, request);
-            return self.send(space, request, Some(Cause::Operation(invocation)));
+    fn invoke(&mut self, context: Context<'_>, request: MessageId) {
+        let message = context.messages.get(request);
+        let Address::Node(node) = message.dest else { return self.send(context, request, None) };
+        if context.setup.has_sessions() && message.op.is_some() {
+            let invocation = self.continue_session(context, request);
+            return self.send(context, request, Some(Cause::Operation(invocation)));
         }
 
-        let process = self.begin_process(space, message.src, node.index());
+        let process = self.begin_process(context, message.src, node.index());
         if message.op.is_none() {
             let [_, sender, _] = summary(&message.line);
             self.recorder().sender(process, &sender);
@@ -373,18 +388,18 @@ impl Recording {
         let further = if message.msg_id.is_some() { Further::new() } else { one_way_mark() };
         let invocation = self.recorder().invoke(process, &op_of(message), further);
         self.open.push(OpenOperation { process, request });
-        self.send(space, request, Some(Cause::Operation(invocation)));
+        self.send(context, request, Some(Cause::Operation(invocation)));
     }
 
     /// Records what a request or a reply means to its client's session. Returns the index of the invocation.
-    fn continue_session(&mut self, space: &StateSpace, event: MessageId) -> usize {
-        let position = self.session_of(space, space.messages.get(event));
+    fn continue_session(&mut self, context: Context<'_>, event: MessageId) -> usize {
+        let position = self.session_of(context, context.messages.get(event));
         let session = &mut self.sessions[position];
         session.events.push(event);
 
         let process = session.process;
-        let sessions = Sessions::new(Rc::clone(&space.setup));
-        let Progress { op, invoked, completed } = sessions.progress(&session.events, &space.messages);
+        let sessions = Sessions::new(Rc::clone(context.setup));
+        let Progress { op, invoked, completed } = sessions.progress(&session.events, context.messages);
 
         if let Some(further) = invoked {
             self.sessions[position].invocation = self.recorder().invoke(process, &op, further);
@@ -397,10 +412,10 @@ impl Recording {
                 self.recorder().complete(process, &op, completion, further);
 
                 if is_indeterminate {
-                    self.replace_process(space, position);
+                    self.replace_process(context, position);
                 }
             }
-            None if space.messages.get(event).src.is_client() => {
+            None if context.messages.get(event).src.is_client() => {
                 self.open.push(OpenOperation { process, request: event });
             }
             None => {}
@@ -409,7 +424,7 @@ impl Recording {
     }
 
     /// Returns the position of the session to which a message belongs, and begins it with its first request.
-    fn session_of(&mut self, space: &StateSpace, message: &Message) -> usize {
+    fn session_of(&mut self, context: Context<'_>, message: &Message) -> usize {
         let is_its =
             |session: &SessionSoFar| [message.src, message.dest].contains(&Address::Client(session.client));
         if let Some(position) = self.sessions.iter().position(is_its) {
@@ -419,29 +434,29 @@ impl Recording {
         let (Address::Client(client), Address::Node(node)) = (message.src, message.dest) else {
             unreachable!("a session begins with a request");
         };
-        let process = self.begin_process(space, message.src, node.index());
+        let process = self.begin_process(context, message.src, node.index());
         self.sessions.push(SessionSoFar { client, process, invocation: 0, events: Vec::new() });
         self.sessions.len() - 1
     }
 
-    fn replace_process(&mut self, space: &StateSpace, position: usize) {
-        if space.setup.workload().has_reusable_clients() {
+    fn replace_process(&mut self, context: Context<'_>, position: usize) {
+        if context.setup.workload().has_reusable_clients() {
             let node = self.run.schedule.node_of(self.sessions[position].process).expect("it has a node");
             let client = Address::Client(self.sessions[position].client);
-            self.sessions[position].process = self.begin_process(space, client, node);
+            self.sessions[position].process = self.begin_process(context, client, node);
         } else {
             self.sessions.remove(position);
         }
     }
 
     /// Returns a client's process at a node, and makes room for it among the run's clients.
-    fn begin_process(&mut self, space: &StateSpace, client: Address, node: usize) -> u64 {
+    fn begin_process(&mut self, context: Context<'_>, client: Address, node: usize) -> u64 {
         let process = self.free_process(client, node);
         self.owners.insert(process, client);
-        self.recorder().name_client(process, space.messages.name(client));
+        self.recorder().name_client(process, context.messages.name(client));
 
         // The processes of a prefix keep their nodes only while the number of clients stays.
-        if space.setup.prefix.is_none() {
+        if context.setup.prefix.is_none() {
             let schedule = &mut self.run.schedule;
             let needed = usize::try_from(process + 1).expect("there are few processes");
             schedule.concurrency = schedule.concurrency.max(needed.next_multiple_of(schedule.nodes.len()));
@@ -450,19 +465,20 @@ impl Recording {
     }
 
     /// Records the completion of the operation that waits for this message, if one does.
-    fn complete(&mut self, space: &StateSpace, id: MessageId) {
-        let reply = space.messages.get(id);
-        let is_answered = |open: &OpenOperation| reply.is_reply_to(space.messages.get(open.request));
+    fn complete(&mut self, context: Context<'_>, id: MessageId) {
+        let reply = context.messages.get(id);
+        let is_answered = |open: &OpenOperation| reply.is_reply_to(context.messages.get(open.request));
         let Some(position) = self.open.iter().position(is_answered) else { return };
         let OpenOperation { process, request } = self.open.remove(position);
-        let request = space.messages.get(request);
+        let request = context.messages.get(request);
 
-        if space.setup.has_sessions() && request.op.is_some() {
-            self.continue_session(space, id);
+        if context.setup.has_sessions() && request.op.is_some() {
+            self.continue_session(context, id);
             return;
         }
 
-        let reader = ReplyReader { workload: space.setup.workload(), compat: space.setup.test.config.compat };
+        let reader =
+            ReplyReader { workload: context.setup.workload(), compat: context.setup.test.config.compat };
         let completion = match &request.op {
             Some(op) if reply.role == Role::Timeout => reader.timed_out(op),
             None if reply.role == Role::Timeout => Completion::Info { error: Some(NO_REPLY.into()) },
@@ -487,8 +503,14 @@ impl Recording {
         processes.find(is_free).expect("a history has finitely many processes")
     }
 
-    fn journal(&mut self, space: &StateSpace, kind: EventKind, sent: JournaledMessage, cause: Option<Cause>) {
-        let fields = space.messages.get(sent.message).line.trim_start_matches('{');
+    fn journal(
+        &mut self,
+        context: Context<'_>,
+        kind: EventKind,
+        sent: JournaledMessage,
+        cause: Option<Cause>,
+    ) {
+        let fields = context.messages.get(sent.message).line.trim_start_matches('{');
         let line = line_with_id(&mut self.line_buffer, sent.journal_id, &[fields]);
         self.recorder().message(kind, sent.journal_id, cause.map(Trigger::from), &line);
     }

@@ -38,11 +38,11 @@ pub(super) struct HiddenState;
 
 /// Audits the merges of a pass. Returns it with the evidence, or the one that replaces it.
 pub(super) fn audit(mut pass: Pass<'_>) -> Result<Pass<'_>, HiddenState> {
-    if pass.space.nodes.iter().all(|table| table.merges() == 0) {
+    if pass.space.servers.nodes().iter().all(|table| table.merges() == 0) {
         return Ok(pass);
     }
 
-    let is_exact = !pass.space.has_observed(|node| node.has_inexact_merges);
+    let is_exact = !pass.space.servers.has_observed(|node| node.has_inexact_merges);
     let is_decided = pass.result.is_complete || pass.result.failure.is_some();
     let is_thorough = is_decided && !is_exact;
 
@@ -50,7 +50,7 @@ pub(super) fn audit(mut pass: Pass<'_>) -> Result<Pass<'_>, HiddenState> {
         return Ok(unmerged);
     }
 
-    let steps = pass.space.setup.audit_steps / if is_exact { EXACT_DIVISOR } else { 1 };
+    let steps = pass.space.setup().audit_steps / if is_exact { EXACT_DIVISOR } else { 1 };
     let merges = probe(&mut pass.space, steps, is_thorough)?;
 
     if is_thorough && pass.result.failure.is_none() {
@@ -73,14 +73,14 @@ pub(super) fn audit(mut pass: Pass<'_>) -> Result<Pass<'_>, HiddenState> {
 
 /// Returns the same search without merging, if that is decided soon.
 fn repeat_unmerged<'p>(merged: &Pass<'p>) -> Option<Pass<'p>> {
-    let steps = merged.space.setup.audit_steps;
+    let steps = merged.space.setup().audit_steps;
     let plan = Plan { bounds: merged.plan.bounds.states(steps * STATES_PER_STEP), ..merged.plan };
-    let reductions = merged.space.reductions.clone();
+    let reductions = merged.space.pruning.reductions().clone();
     let mut unmerged = Pass::run(
         plan,
         Merging::Never,
         reductions,
-        Limits { steps: Some(steps), ..merged.space.limits.clone() },
+        Limits { steps: Some(steps), ..merged.space.pruning.limits().clone() },
     );
 
     let is_refuted = unmerged.space.refutation().is_some();
@@ -100,41 +100,41 @@ fn repeat_unmerged<'p>(merged: &Pass<'p>) -> Option<Pass<'p>> {
 
 /// Probes merges for some steps, and if `is_thorough` until all were taken. Returns how many were.
 fn probe(space: &mut StateSpace, steps: usize, is_thorough: bool) -> Result<usize, HiddenState> {
-    let steps_per_node = steps / space.nodes.len();
+    let steps_per_node = steps / space.servers.nodes().len();
     let mut taken = 0;
 
-    for node in 0..space.nodes.len() {
-        if space.nodes[node].merges() == 0 || space.must_stop() {
+    for node in 0..space.servers.nodes().len() {
+        if space.servers.nodes()[node].merges() == 0 || space.must_stop() {
             continue;
         }
 
-        let mut probes = Probes::of(&space.nodes[node]);
-        let enough = space.nodes[node].observed.steps + steps_per_node;
+        let mut probes = Probes::of(&space.servers.nodes()[node]);
+        let enough = space.servers.nodes()[node].observed.steps + steps_per_node;
 
-        while (space.nodes[node].observed.steps < enough || is_thorough && probes.untaken() > 0)
+        while (space.servers.nodes()[node].observed.steps < enough || is_thorough && probes.untaken() > 0)
             && !space.must_stop()
         {
-            probes.make(&mut space.nodes[node], &mut space.messages).map_err(|_| HiddenState)?;
+            space.servers.probe(node, &mut probes, &mut space.messages).map_err(|_| HiddenState)?;
         }
-        taken += space.nodes[node].merges() - probes.untaken();
+        taken += space.servers.nodes()[node].merges() - probes.untaken();
     }
 
-    if space.has_observed(|node| node.has_diverged) { Err(HiddenState) } else { Ok(taken) }
+    if space.servers.has_observed(|node| node.has_diverged) { Err(HiddenState) } else { Ok(taken) }
 }
 
 /// Makes random walks, the longest scripts first. They see hidden state that only a property reads.
 fn walk(space: &mut StateSpace, steps: usize) -> Option<FailingOrder> {
     const WALKS_PER_TURN: u64 = 10;
 
-    let setup = Rc::clone(&space.setup);
-    let enough = space.executed_steps() + steps;
+    let setup = Rc::clone(space.setup());
+    let enough = space.servers.executed_steps() + steps;
     let mut walks = RandomWalks::new(setup.test.config.seed);
 
     for scripts in setup.scripts.iter().rev().cycle() {
         space.load_scripts(scripts);
 
         for _ in 0..WALKS_PER_TURN {
-            if space.executed_steps() >= enough || space.must_stop() {
+            if space.servers.executed_steps() >= enough || space.must_stop() {
                 return None;
             }
             if let Some(found) = walks.run(space, WalkCount { walks: walks.made.walks + 1, steps: 0 }) {

@@ -75,7 +75,7 @@ struct Onward {
 
 impl Bfs {
     pub(super) fn new(space: &StateSpace, mut initial: State) -> Self {
-        space.normalize(&mut initial);
+        space.network.normalize(&mut initial, &space.messages);
 
         let mut frontier = Frontier::default();
         frontier.push(&initial);
@@ -131,7 +131,7 @@ impl Bfs {
                 self.depth += 1;
             }
 
-            let steps_before = space.executed_steps();
+            let steps_before = space.servers.executed_steps();
             self.frontier.pop_into(&mut state);
             if let Err(counterexample) = self.expand(space, &state, &mut scratch) {
                 // A shorter one may need a message that was taken to be inert.
@@ -141,7 +141,7 @@ impl Bfs {
             }
 
             self.expanded += 1;
-            let has_run_nodes = space.executed_steps() > steps_before;
+            let has_run_nodes = space.servers.executed_steps() > steps_before;
             if has_run_nodes || self.expanded.is_multiple_of(STATES_PER_POLL) {
                 self.report_states(space);
                 if should_stop() || space.must_stop() {
@@ -153,7 +153,7 @@ impl Bfs {
     }
 
     fn report_states(&mut self, space: &StateSpace) {
-        if let Some(watch) = &space.limits.watch {
+        if let Some(watch) = &space.pruning.limits().watch {
             watch.add_states(self.states() - self.reported);
         }
         self.reported = self.states();
@@ -174,7 +174,7 @@ impl Bfs {
 
         space.list_actions(state, actions);
         if actions.len() > MAX_ACTIONS {
-            space.reached_limit.get_or_insert(SearchLimit::Actions(MAX_ACTIONS));
+            space.pruning.reach(SearchLimit::Actions(MAX_ACTIONS));
             return Ok(());
         }
 
@@ -207,14 +207,17 @@ impl Bfs {
                     self.visit(space, successor, Parent::new(id, position, outcome), has_end_checks)?;
                 if let Action::Deliver(message) = action {
                     let goes_deeper = has_end_checks && self.next_digests.contains(&digest);
-                    onward.add(space.may_be_lost(state, message), goes_deeper);
+                    onward.add(space.network.may_be_lost(state, message, &space.messages), goes_deeper);
                 }
             }
         }
 
         // What has no effect or may be lost stays in flight, unless a client can time out only when it is gone.
         if !onward.has_effect && !state.in_flight.is_empty() && space.awaits_timeout(state) {
-            let removal = space.next_free_loss(state).unwrap_or(Action::Deliver(state.in_flight[0]));
+            let removal = space
+                .network
+                .next_free_loss(state, &space.messages)
+                .unwrap_or(Action::Deliver(state.in_flight[0]));
             let position = actions.iter().position(|action| *action == removal).expect("it is possible");
 
             successor.copy_from(state);
@@ -245,7 +248,7 @@ impl Bfs {
         parent: Parent,
         has_end_checks: bool,
     ) -> Result<Digest, Counterexample> {
-        space.normalize(successor);
+        space.network.normalize(successor, &space.messages);
         let digest = Digest::of(&*successor);
 
         if self.seen.insert(digest) {
@@ -281,7 +284,7 @@ impl Bfs {
         let mut state = state.clone();
         let mut losses = Vec::new();
 
-        while let Some(loss) = space.next_free_loss(&state) {
+        while let Some(loss) = space.network.next_free_loss(&state, &space.messages) {
             space.apply(&mut state, loss.into());
             losses.push(loss.into());
         }
@@ -296,13 +299,13 @@ impl Bfs {
         id: StateId,
         last: &[Choice],
     ) -> Result<(), Counterexample> {
-        let had_evidence = space.missing_evidence.is_none();
+        let had_evidence = space.verdicts.missing_evidence().is_none();
         if let Err(violation) = space.check_end(state) {
             let path = self.path(space, id, last);
             return Err(self.counterexample(space, path, violation));
         }
 
-        if had_evidence && space.missing_evidence.is_some() {
+        if had_evidence && space.verdicts.missing_evidence().is_some() {
             self.lacks_evidence = Some(self.path(space, id, last).all);
         }
         Ok(())
@@ -334,7 +337,7 @@ impl Bfs {
 
             let actor = choice.action.actor(&space.messages);
             space.settle(&mut state, actor, |message| path.all.push(Action::Deliver(message).into()));
-            space.normalize(&mut state);
+            space.network.normalize(&mut state, &space.messages);
         }
 
         path.chosen.extend(last);

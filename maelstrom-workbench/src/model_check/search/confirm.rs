@@ -7,7 +7,9 @@ use maelstrom_check::__private::Cause;
 use super::{Plan, shrink::follow};
 use crate::{
     harness::{checker::Verdict, record::Warning},
-    model_check::{Action, Choice, FailingOrder, Recording, State, StateSpace, replay, trace::Trace},
+    model_check::{
+        Action, Choice, FailingOrder, Recording, State, StateSpace, replay, state_space::Limits, trace::Trace,
+    },
 };
 
 /// By this much a clock may be behind the others without counting as drift. Nodes never start at the very same time.
@@ -50,7 +52,7 @@ pub(super) fn fails_in_replay(plan: Plan<'_>, failure: &FailingOrder) -> bool {
 
 fn record(space: &mut StateSpace, choices: &[Choice]) -> (Trace, Option<FailingOrder>) {
     // Those of other traces explain nothing about this one.
-    space.take_warnings(false);
+    space.servers.take_warnings(false);
 
     space.live(|space, initial| {
         let mut recording = Recording::new(space, &initial);
@@ -60,20 +62,20 @@ fn record(space: &mut StateSpace, choices: &[Choice]) -> (Trace, Option<FailingO
         let result = space.walk_from(initial, follow(choices), |space, state: &mut State, choice| {
             let transition = space.take(state, choice);
             recording.add_transition(space, &transition);
-            effects.push(space.effects_of(&transition));
+            effects.push(space.describe_effects(&transition));
             trace.steps.push(transition.step);
         });
 
         let failure = result.err().and_then(|violation| {
             recording.add_violation(space, &violation);
-            let mut run = recording.into_checked_run(&space.setup);
-            run.warnings.extend(space.take_warnings(true).into_iter().map(Warning::remark));
+            let mut run = recording.into_checked_run(space.setup());
+            run.warnings.extend(space.servers.take_warnings(true).into_iter().map(Warning::remark));
 
             let mut results = run.check_results.iter().map(|(_, result)| result);
             if let Some(reason) =
                 results.find(|it| Cause::CheckerFailed.explains(it)).and_then(|it| it.explanation())
             {
-                space.histories.doubt_model(reason);
+                space.clients.doubt_model(reason);
             }
 
             // The search has its own test of histories, but only the checker's finding is a witness.
@@ -86,19 +88,17 @@ fn record(space: &mut StateSpace, choices: &[Choice]) -> (Trace, Option<FailingO
 /// Whether the trace passes however it is read with one clock. Then a timer fires those of other nodes that are due
 /// before it, so their own steps may be too many. Those for the same time may fire with it, or after it.
 fn passes_with_one_clock(space: &mut StateSpace, choices: &[Choice]) -> bool {
-    if space.has_synchronized_clocks || space.nodes.len() == 1 {
+    if space.rules.has_synchronized_clocks() || space.servers.nodes().len() == 1 {
         return false;
     }
 
-    space.has_synchronized_clocks = true;
     let passes = [Duration::ZERO, CLOCK_LAG].into_iter().all(|lag| {
-        space.clock_lag = lag;
+        space.rules.synchronize_clocks(lag);
         with_fewer_timers(choices).all(|choices| space.walk(follow(&choices)).is_none())
     });
     let passes = passes && (0..REPETITIONS).all(|_| space.walk(follow(choices)).is_none());
 
-    space.has_synchronized_clocks = false;
-    space.clock_lag = Duration::ZERO;
+    space.rules.let_clocks_drift();
     passes
 }
 
@@ -120,8 +120,8 @@ fn with_fewer_timers(choices: &[Choice]) -> impl Iterator<Item = Vec<Choice>> {
 }
 
 fn without_limits<T>(space: &mut StateSpace, work: impl FnOnce(&mut StateSpace) -> T) -> T {
-    let limits = std::mem::take(&mut space.limits);
+    let limits = space.pruning.replace_limits(Limits::default());
     let result = work(space);
-    space.limits = limits;
+    space.pruning.replace_limits(limits);
     result
 }

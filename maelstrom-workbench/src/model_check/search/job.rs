@@ -45,18 +45,18 @@ pub(super) struct Findings {
 impl Job<'_> {
     /// Searches in a space that has its scripts.
     pub(super) fn run(&self, space: &mut StateSpace) -> Findings {
-        space.start_outcomes.clone_from(&self.start_outcomes);
+        space.rules.set_start_outcomes(&self.start_outcomes);
         thread::scope(|scope| self.run_rounds(space, scope))
     }
 
     /// Searches and walks in rounds. Their sizes are counted in states and steps, so the result does not
     /// depend on which thread is faster.
     fn run_rounds<'s>(&'s self, space: &mut StateSpace, scope: &'s Scope<'s, '_>) -> Findings {
-        let steps_before = space.executed_steps();
+        let steps_before = space.servers.executed_steps();
         let initial = space.initial_state();
 
         // The warm-up may not have reached its end.
-        if space.warm_up.is_some() && space.must_stop() {
+        if space.rules.warm_up().is_some() && space.must_stop() {
             return Findings { doubt: Doubt::of_test(space), ..Findings::default() };
         }
 
@@ -95,10 +95,10 @@ impl Job<'_> {
             // Walks get as many steps as nodes have executed in the search. That is little where a few local
             // states make up all states of the cluster, which is where the search can reach its end.
             if let Some(min_walks) = self.min_walks {
-                let steps = space.executed_steps() - steps_before;
+                let steps = space.servers.executed_steps() - steps_before;
                 let walks = if is_last_round { min_walks } else { 0 };
                 walker
-                    .get_or_insert_with(|| Walker::spawn(scope, self, space.limits.clone()))
+                    .get_or_insert_with(|| Walker::spawn(scope, self, space.pruning.limits().clone()))
                     .begin_round(WalkCount { walks, steps });
             }
             states = states.saturating_mul(2);
@@ -134,7 +134,11 @@ impl Findings {
 
         let is_of_model =
             |doubt: &Doubt| matches!(doubt, Doubt::UnfitModel(_) | Doubt::UnhandledByModel { .. });
-        self.doubt =
-            space.histories.doubt().filter(is_of_model).or(Some(Doubt::Unconfirmed { reason: None }));
+        self.doubt = space
+            .clients
+            .histories()
+            .doubt()
+            .filter(is_of_model)
+            .or(Some(Doubt::Unconfirmed { reason: None }));
     }
 }

@@ -81,7 +81,7 @@ fn search(mut plan: Plan<'_>, watch: &Watch) -> Exploration {
     let mut pass = panics::without_messages(|| {
         loop {
             let pass = Pass::run(plan, merging, reductions.clone(), limits.clone());
-            let was_time_frozen = pass.space.reductions.freezes_time;
+            let was_time_frozen = pass.space.pruning.reductions().freezes_time;
             witness = witness_despite_refutation(&pass).or(witness.take());
 
             match verify(pass) {
@@ -134,8 +134,8 @@ fn verify(mut pass: Pass<'_>) -> Result<Pass<'_>, Difference> {
     if relies_on_merging && pass.has_missed_timeouts {
         return Err(Difference::Timeouts);
     }
-    if relies_on_merging && pass.space.merging != Merging::Never {
-        if pass.space.needs_clocks() {
+    if relies_on_merging && pass.space.servers.merging() != Merging::Never {
+        if pass.space.servers.needs_clocks() {
             return Err(Difference::Clocks);
         }
         if matches!(pass.result.doubt, Some(Doubt::Unconfirmed { .. })) {
@@ -158,12 +158,12 @@ fn verify(mut pass: Pass<'_>) -> Result<Pass<'_>, Difference> {
     }
 
     let space = &mut pass.space;
-    space.nodes.iter_mut().for_each(|table| table.repeat_last_path(&space.messages));
+    space.servers.repeat_last_paths(&space.messages);
 
-    match space.nodes.iter().position(|table| table.observed.has_diverged) {
-        Some(_) if space.merging != Merging::Never => return Err(Difference::HiddenState),
+    match space.servers.nodes().iter().position(|table| table.observed.has_diverged) {
+        Some(_) if space.servers.merging() != Merging::Never => return Err(Difference::HiddenState),
         Some(node) => {
-            pass.result.doubt = Some(Doubt::Nondeterministic { node: space.setup.nodes()[node].clone() });
+            pass.result.doubt = Some(Doubt::Nondeterministic { node: space.setup().nodes()[node].clone() });
         }
         None => {}
     }
@@ -172,7 +172,7 @@ fn verify(mut pass: Pass<'_>) -> Result<Pass<'_>, Difference> {
 
 /// Says why states were kept apart, if any were, and how to have fewer.
 fn hint(pass: &Pass<'_>, merging: Merging) -> Option<String> {
-    let setup = &pass.space.setup;
+    let setup = pass.space.setup();
     let all_types = setup.node_types();
     let has_one_type = all_types.len() <= 1;
 
@@ -180,20 +180,20 @@ fn hint(pass: &Pass<'_>, merging: Merging) -> Option<String> {
         let quoted: Vec<String> = types.iter().map(|name| format!("`{name}`")).collect();
         if has_one_type { setup.node_type.clone() } else { quoted.join(" or ") }
     };
-    let hidden_types = pass.space.nodes.iter().zip(setup.nodes()).filter_map(|(table, node)| {
+    let hidden_types = pass.space.servers.nodes().iter().zip(setup.nodes()).filter_map(|(table, node)| {
         setup.test.config.layout.version_name(node, table.observed.hidden_version?)
     });
 
     let reason = if pass.result.doubt.as_ref().is_some_and(Doubt::is_about_determinism) {
         return None;
-    } else if pass.space.has_observed(|node| node.is_unobservable) {
+    } else if pass.space.servers.has_observed(|node| node.is_unobservable) {
         return Some(
             "no states were merged: rebuild the program with this release of `maelstrom`".to_owned(),
         );
     } else if merging == Merging::Never {
         let node = named(all_types);
         format!("no states were merged, since {node} has states that look equal and behave differently")
-    } else if pass.space.has_observed(|node| node.hidden_version.is_some()) {
+    } else if pass.space.servers.has_observed(|node| node.hidden_version.is_some()) {
         let node = named(hidden_types.collect());
         format!(
             "states were kept apart where {node} has no `Debug`, or that omits something, as for a `Mutex`"

@@ -47,9 +47,9 @@ impl<'p> Pass<'p> {
         }
 
         if result.is_complete {
-            result.unreached = space.monitor.unreached().next().map(str::to_owned);
+            result.unreached = space.properties.monitor().unreached().next().map(str::to_owned);
 
-            match space.evidence.assess(&space.setup) {
+            match space.verdicts.evidence().assess(space.setup()) {
                 Ok(warnings) => result.warnings = warnings,
                 Err(doubt) => result.doubt = result.doubt.or(Some(doubt)),
             }
@@ -64,20 +64,21 @@ impl<'p> Pass<'p> {
 
         // What keeps a test from its evidence is often an error within a node.
         let is_undecided = result.doubt.is_some() || result.unreached.is_some();
-        result.warnings.extend(space.take_warnings(is_undecided));
-        result.warnings.extend(space.hollow_warnings());
-        result.bounds_of_changes = changes::bounds(&space.setup);
+        result.warnings.extend(space.servers.take_warnings(is_undecided));
+        result.warnings.extend(space.properties.hollow_warnings(&space.messages));
+        result.bounds_of_changes = changes::bounds(space.setup());
         result.coverage = Some(Coverage::of(&space, &result));
         result
     }
 
     fn search_all_scripts(&mut self) {
-        let setup = Rc::clone(&self.space.setup);
+        let setup = Rc::clone(self.space.setup());
         let is_sample = |origin| matches!(origin, Some(Origin::Sample(_)));
 
         let starts = self.space.start_outcome_counts();
         let starts_per_script = starts.iter().fold(1_usize, |all, count| all.saturating_mul((*count).into()));
         let jobs = setup.scripts.len().saturating_mul(starts_per_script);
+        let has_walks = self.space.pruning.limits().steps.is_none();
         let mut complete = 0;
         let mut begun = 0;
 
@@ -97,12 +98,7 @@ impl<'p> Pass<'p> {
                     start_outcomes: outcomes_of_start(start, &starts),
                     // What one job leaves goes to the later ones, of which the enumeration is the last.
                     max_states: self.plan.bounds.states.saturating_sub(self.result.states) / (jobs - begun),
-                    min_walks: self
-                        .space
-                        .limits
-                        .steps
-                        .is_none()
-                        .then(|| setup.bounds.walks.div_ceil(jobs as u64)),
+                    min_walks: has_walks.then(|| setup.bounds.walks.div_ceil(jobs as u64)),
                     has_walk_failed: AtomicBool::new(false),
                 };
 
@@ -145,27 +141,24 @@ impl<'p> Pass<'p> {
     /// Notes what the histories of the current scripts have shown.
     fn add_evidence(&mut self, is_sample: bool, is_complete: bool) {
         let space = &mut self.space;
-        space.evidence.has_drawing_scenario |= space.histories.has_drawing_script();
-        space.evidence.has_timing_scenario |= space.histories.has_timing_script();
-        space.evidence.scenario_error =
-            space.evidence.scenario_error.take().or_else(|| space.histories.any_error());
+        space.verdicts.add_scripts(space.clients.histories());
 
         self.has_missed_timeouts = self.has_missed_timeouts || space.may_miss_timeouts();
 
         // Otherwise the result needs no evidence, and the time may be over.
         if is_complete {
-            space.evidence.add_exchanges(&space.histories, &space.messages);
+            space.verdicts.add_exchanges(space.clients.histories(), &space.messages);
         }
 
         self.result.scripts.begun_samples += usize::from(is_sample);
         self.result.scripts.complete_samples += usize::from(is_sample && is_complete);
 
         // A sampled script may ask for what can't be served. One trace in which a scenario ends is enough.
-        if matches!(space.setup.oracle, Oracle::Calls { .. }) && !is_sample {
+        if matches!(space.setup().oracle, Oracle::Calls { .. }) && !is_sample {
             self.unfinished_client =
-                space.histories.unfinished_client().map(|client| Doubt::UnfinishedClient {
+                space.clients.histories().unfinished_client().map(|client| Doubt::UnfinishedClient {
                     client: space.messages.name(Address::Client(client)).to_owned(),
-                    error: space.histories.error_of(client),
+                    error: space.clients.histories().error_of(client),
                 });
         }
     }

@@ -56,9 +56,11 @@ impl RandomWalks {
     ///
     /// Starts and recoveries count towards the steps of the goal, since they can take most of the time.
     pub(super) fn run(&mut self, space: &mut StateSpace, goal: WalkCount) -> Option<Counterexample> {
-        while (space.executed_steps() < goal.steps || self.made.walks < goal.walks) && !space.must_stop() {
+        while (space.servers.executed_steps() < goal.steps || self.made.walks < goal.walks)
+            && !space.must_stop()
+        {
             self.made.walks += 1;
-            if let Some(watch) = &space.limits.watch {
+            if let Some(watch) = &space.pruning.limits().watch {
                 watch.add_walk();
             }
 
@@ -75,7 +77,7 @@ impl RandomWalks {
 
         space.walk(|space, actions| {
             if self.random.below(MEAN_STARVATION_STEPS) == 0 {
-                starved = Starved::draw(space.nodes.len(), &mut self.random);
+                starved = Starved::draw(space.servers.nodes().len(), &mut self.random);
             }
 
             let action = self.choose(space, starved, actions);
@@ -119,7 +121,7 @@ impl RandomWalks {
     fn outcome_of(&mut self, space: &StateSpace, action: Action) -> Outcome {
         let outcomes = match action.actor(&space.messages) {
             Some(Address::Services) => Outcome::MAX_COUNT,
-            Some(Address::Node(_)) if space.setup.bounds.outcomes > 1 => space.setup.bounds.outcomes,
+            Some(Address::Node(_)) if space.setup().bounds.outcomes > 1 => space.setup().bounds.outcomes,
             _ => return Outcome::FIRST,
         };
 

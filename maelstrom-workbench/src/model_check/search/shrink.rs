@@ -111,9 +111,11 @@ fn try_mutations(space: &mut StateSpace, mut best: Path, random: &mut Stream) ->
     let effort = |path: &Path| (8 * path.steps.len().pow(3)).min(MAX_STEPS_WITHOUT_GAIN);
 
     let mut current = best.clone();
-    let mut last_gain = space.executed_steps();
+    let mut last_gain = space.servers.executed_steps();
 
-    while current.steps.len() > 1 && space.executed_steps() - last_gain < effort(&best) && !space.must_stop()
+    while current.steps.len() > 1
+        && space.servers.executed_steps() - last_gain < effort(&best)
+        && !space.must_stop()
     {
         let plan = mutate(current.plan(), random);
         if let Some(path) = Attempt::run(space, plan, random)
@@ -124,7 +126,7 @@ fn try_mutations(space: &mut StateSpace, mut best: Path, random: &mut Stream) ->
 
         if current.steps.len() < best.steps.len() {
             best = current.clone();
-            last_gain = space.executed_steps();
+            last_gain = space.servers.executed_steps();
         }
     }
     best
@@ -182,7 +184,7 @@ impl Attempt {
         plan: &mut impl Iterator<Item = Planned>,
         random: &mut Stream,
     ) -> Option<Choice> {
-        self.note_sent(&space.last_sent);
+        self.note_sent(space.network.last_sent());
 
         plan.find_map(|planned| {
             let choice = match planned {
@@ -228,7 +230,7 @@ impl Attempt {
             Similarity {
                 has_same_cause: cause.is_some() && cause == step.sent_at,
                 is_identical: action == planned,
-                has_same_label: space.label_of(action) == space.label_of(planned),
+                has_same_label: action.label(&space.messages) == planned.label(&space.messages),
                 sent_at,
             }
         })
@@ -255,7 +257,8 @@ fn is_alike(space: &StateSpace, one: Action, other: Action) -> bool {
         return one == other;
     }
 
-    let heading = |action| space.label_of(action).map(|label| [&label.src, &label.dest, &label.kind]);
+    let heading =
+        |action: Action| action.label(&space.messages).map(|label| [&label.src, &label.dest, &label.kind]);
 
     discriminant(&one) == discriminant(&other)
         && one.actor(&space.messages) == other.actor(&space.messages)

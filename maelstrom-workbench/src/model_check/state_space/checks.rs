@@ -1,16 +1,17 @@
-//! The safety checks that every state has to pass.
+//! The checks of a trace: those that every state has to pass, and those at its end.
 
-use std::{collections::BTreeMap, mem, rc::Rc};
+use std::rc::Rc;
 
-use maelstrom_check::__private::CompactCollect;
-
-use super::{State, StateSpace};
+use super::{
+    State, StateSpace,
+    fair_run::{FairRun, Stop},
+    properties::Liveness,
+};
 use crate::{
-    harness::{checker::Verdict, unreadable::Weight, unseen_errors::UnseenErrors},
+    harness::checker::Verdict,
     model_check::{
-        Oracle, Recording,
-        histories::Judgement,
-        ids::HistoryId,
+        ids::{HistoryId, MessageId},
+        reductions::Refutation,
         violation::{Defect, Violation},
     },
 };
@@ -18,7 +19,7 @@ use crate::{
 impl StateSpace {
     /// Checks the history, that no participant has failed, and the invariants.
     pub(crate) fn check(&mut self, state: &State) -> Result<(), Violation> {
-        if let Some(defect) = &self.defect_of_warm_up {
+        if let Some(defect) = self.verdicts.warm_up_defect() {
             return Err(defect.clone().into());
         }
         if self.history_verdict(state.history) == Verdict::Invalid {
@@ -27,76 +28,63 @@ impl StateSpace {
         self.check_participants(state)
     }
 
-    /// Returns warnings of what nodes could not read since the last call, and of their other errors. Some only explain a failure.
-    pub(crate) fn take_warnings(&mut self, has_failed: bool) -> Vec<String> {
-        let findings: BTreeMap<_, _> =
-            self.nodes.iter_mut().flat_map(|table| mem::take(&mut table.findings)).compact_collect();
+    /// Whether a trace that ends in this state can fail there.
+    #[inline]
+    pub(crate) fn must_check_end(&self, state: &State) -> bool {
+        self.recovery.has_end_checks() || self.servers.starting_node(state).is_some()
+    }
 
-        let shown = findings.into_values().filter(|finding| has_failed || finding.weight == Weight::Warning);
-        let mut warnings: Vec<String> =
-            shown.map(|finding| finding.to_string().replace('\n', "; ")).collect();
+    /// Whether any trace had a recovery, or could have had one.
+    pub(crate) fn has_recoveries(&self) -> bool {
+        self.recovery.has_end_checks() || self.servers.has_observed(|node| node.has_started_slowly)
+    }
 
-        let mut unseen = UnseenErrors::default();
-        self.nodes.iter_mut().for_each(|table| unseen.merge(mem::take(&mut table.unseen)));
-        if has_failed {
-            warnings.extend(unseen.warnings().map(|warning| warning.text));
+    /// Lets the cluster recover from the last state of a trace, and checks what needs time. It also passes
+    /// if the search [must stop](Self::must_stop).
+    pub(crate) fn check_end(&mut self, state: &State) -> Result<(), Violation> {
+        if !self.must_check_end(state) {
+            return Ok(());
         }
-        warnings
+
+        match FairRun::new(self, state.clone()).check_end() {
+            Ok(()) | Err(Stop::Interrupted) => Ok(()),
+            Err(Stop::Violation(violation)) => Err(violation),
+        }
+    }
+
+    /// Returns the requests and replies of a recovery and of the final operations after it. `None` if the
+    /// workload has none, or if the cluster does not recover.
+    pub(crate) fn final_events(&mut self, state: &State) -> Option<Vec<MessageId>> {
+        self.recovery.final_phase()?;
+        FairRun::new(self, state.clone()).into_final_events()
     }
 
     /// Like [`check`](Self::check), except that a workload's checker waits for the end of the final phase.
     pub(super) fn check_in_recovery(&mut self, state: &State) -> Result<(), Violation> {
-        if self.final_phase.is_some() { self.check_participants(state) } else { self.check(state) }
+        if self.recovery.final_phase().is_some() { self.check_participants(state) } else { self.check(state) }
     }
 
-    fn check_participants(&mut self, state: &State) -> Result<(), Violation> {
-        self.check_nodes(state)?;
-        if let Some(failure) = self.histories.failure(state.history)
-            && failure.is_witness(state.budget.is_disturbed)
-        {
-            return Err(Defect::Participant(Rc::clone(failure), None).into());
-        }
-
-        if let Some(defect) = self.pasts.violation(state.past) {
-            return Err(defect.clone().into());
-        }
-        if !self.pasts.sees_cluster && self.monitor.needs_every_state() {
-            self.check_invariants(state)?;
-        }
-        Ok(())
-    }
-
-    pub(super) fn check_nodes(&self, state: &State) -> Result<(), Defect> {
-        for ((table, local), name) in self.nodes.iter().zip(&state.nodes).zip(self.setup.nodes()) {
-            if let Some(failure) = &table.state(*local).failure {
-                return Err(Defect::Participant(Rc::clone(failure), Some(name.clone())));
-            }
+    pub(super) fn check_liveness(&mut self, state: &State) -> Result<(), Defect> {
+        match self.properties.check_liveness(state, &mut self.servers, &self.clients, &self.messages)? {
+            Liveness::Holds => {}
+            Liveness::Unjudged(name) => self.verdicts.add_unjudged_property(&name),
+            Liveness::NeedsEveryState => self.pruning.refute(Refutation::LivenessRemembers),
         }
         Ok(())
     }
 
     pub(super) fn history_verdict(&mut self, history: HistoryId) -> Verdict {
-        match self.setup.oracle {
-            Oracle::Calls { .. } if self.histories.is_linearizable(history) => Verdict::Valid,
-            Oracle::Calls { .. } => Verdict::Invalid,
-            Oracle::WholeRun => Verdict::Unknown,
-            Oracle::EveryHistory => self.workload_verdict(history),
-        }
+        self.verdicts.judge_history(history, self.clients.histories(), self.rules.setup(), &self.messages)
     }
 
-    fn workload_verdict(&mut self, history: HistoryId) -> Verdict {
-        let events = self.histories.events(history);
-
-        let Judgement { verdict, missing_evidence } = if let Some(known) = self.evidence.get(events) {
-            known.clone()
-        } else {
-            let run = Recording::of_events(self, events).into_checked_run(&self.setup);
-            self.evidence.insert(&self.setup, events, &run)
-        };
-
-        if verdict != Verdict::Invalid && self.missing_evidence.is_none() {
-            self.missing_evidence = missing_evidence;
+    fn check_participants(&mut self, state: &State) -> Result<(), Violation> {
+        self.servers.check_nodes(state)?;
+        if let Some(failure) = self.clients.histories().failure(state.history)
+            && failure.is_witness(state.budget.is_disturbed)
+        {
+            return Err(Defect::Participant(Rc::clone(failure), None).into());
         }
-        verdict
+
+        Ok(self.properties.check_safety(state, &mut self.servers, &self.messages)?)
     }
 }

@@ -1,134 +1,86 @@
-//! The state space of a cluster: its [states](state), their [transitions], the [checks] in each state and
-//! after [recovery], and the [steps] and [requests] by which traces name transitions. The initial state may follow a
-//! [warm-up](warm_up). [`links`] has the order of messages, and [`restarts`] and [`rosters`] what happens to nodes.
-//! [`properties`] has what they see and remember.
-//! What a node was sent before it stopped is [`stranded`], and a client that waits in vain has [`timeouts`].
+//! The state space of a cluster. A [`State`] is only a few ids, which refer to the tables of these parts:
+//!
+//! | part | owns |
+//! | --- | --- |
+//! | [`Rules`] | the test, how the nodes start, and how their clocks relate |
+//! | [`Messages`] | the table of all messages |
+//! | [`Servers`] | the states and steps of nodes and services, and which nodes are members |
+//! | [`Network`] | the order of messages in flight, the stranded ones, and the traffic of the last transition |
+//! | [`Clients`] | scripts, histories, and the requests that clients can choose |
+//! | [`Properties`] | the test's properties, what they remember, and their results |
+//! | [`Verdicts`] | the verdicts on histories, and the evidence of the search |
+//! | [`Recovery`] | what follows the last step of a trace, and the results of earlier recoveries |
+//! | [`Pruning`] | the reductions and the limits, and whether one of them has ended the search |
+//!
+//! A part's fields are private, and no part knows [`StateSpace`]. Each method takes the other parts that it needs as
+//! parameters. They share only the [`Setup`], which never changes.
+//!
+//! [`StateSpace`] coordinates them. This file has its initial state and its walks, [`actions`] what is possible in a
+//! state, [`transitions`] the state after each action, and [`checks`] what has to hold there. [`steps`] turns choices
+//! into the [`events`] of a trace, and back. Like a search, a [`fair_run`] drives the whole space: through a warm-up
+//! or a recovery.
 
+mod actions;
 mod checks;
-mod enumeration;
-mod fair_schedule;
-mod ignored;
-pub(super) mod inert;
-mod links;
+mod clients;
+mod events;
+mod fair_run;
+mod network;
 mod properties;
+pub(super) mod pruning;
 mod recovery;
-mod requests;
-mod restarts;
-mod rosters;
+mod rules;
+mod servers;
 mod state;
 mod steps;
-mod stranded;
-mod timeouts;
 mod transitions;
-mod warm_up;
+mod verdicts;
 
-use std::{cell::OnceCell, rc::Rc, time::Duration};
+use std::rc::Rc;
 
-pub(super) use self::state::Budget;
 use self::{
-    enumeration::Enumeration, fair_schedule::Checkpoint, properties::Pasts, recovery::FinalPhase,
-    rosters::Rosters, stranded::StrandedSets,
+    clients::Clients,
+    fair_run::FairRun,
+    network::{Network, remove_undeliverable},
+    properties::Properties,
+    pruning::Pruning,
+    recovery::Recovery,
+    rules::Rules,
+    servers::Servers,
+    verdicts::Verdicts,
 };
 pub(crate) use self::{
-    requests::RequestError,
+    clients::RequestError,
     state::{Action, Choice, State},
     steps::{ImpossibleStep, Transition},
 };
+pub(super) use self::{pruning::Limits, state::Budget};
 use super::{
-    doubt::SearchLimit,
-    examples::Examples,
-    hashing::{Digest, FastMap, FastSet},
-    histories::{Evidence, Histories, Tracking},
-    ids::{Address, ClientIndex, MessageId, NodeIndex},
-    local_steps::{LocalSteps, Merging, Observed},
+    ids::{Address, ClientIndex, HistoryId, LocalStateId, NodeIndex, PastId, RosterId, StrandedId},
+    local_steps::{Cause, Input, Merging},
     messages::{Endpoint, Messages},
-    participant::{NodePlan, RunningClient, RunningNode, RunningServices},
-    prefix::Unfinished,
     reductions::{Reductions, Refutation},
-    scripts::{Script, Scripts},
-    sessions::Sessions,
-    setup::{MAX_RUNNING, Oracle, Setup},
-    violation::{Defect, Violation},
-    watch::Watch,
+    scripts::Scripts,
+    setup::Setup,
+    violation::Violation,
 };
-use crate::{
-    harness::{properties::Monitor, services::Services},
-    model_check::trace::{Origin, Outcome, Trace, Version, WarmUp},
-    timed::host::CALL_TIMEOUT,
-};
+use crate::harness::services::Services;
 
 /// The least number of clients for a person's requests, and so of those that can wait for a reply at the same
 /// time.
 const UNSCRIPTED_CLIENTS: usize = 20;
 
 /// The tables to which the ids in a [`State`] refer. They grow as transitions are taken.
-#[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 pub(crate) struct StateSpace {
-    pub(crate) setup: Rc<Setup>,
-    /// That of the current scripts.
-    pub(crate) origin: Option<Origin>,
-    /// Whether the operations of clients are [actions](enumeration).
-    has_choosing_clients: bool,
-    pub(crate) version: Version,
-    /// The outcome of each node's first start, or fewer if the others have the first.
-    pub(super) start_outcomes: Vec<Outcome>,
-    pub(super) warm_up: Option<WarmUp>,
-    /// What has ended the last warm-up early.
-    defect_of_warm_up: Option<Defect>,
-    pub(super) has_synchronized_clocks: bool,
-    /// How much less time passes at the other nodes then. With any, their timers for the same time do not fire yet.
-    pub(super) clock_lag: Duration,
-    /// Whether clocks that are synchronized advance one after the other just now. No property may see them differ.
-    are_clocks_advancing: bool,
-    pub(super) has_ordered_links: bool,
-    pub(super) merging: Merging,
-    pub(super) reductions: Reductions,
-    /// Why one of them does not apply. That ends the search.
-    refutation: Option<Refutation>,
-    /// The number of executed steps that only served to [verify](Self::verify_inert) them.
-    verification_steps: usize,
-    /// The least number of clients without a script.
-    min_spare_clients: usize,
-
-    pub(crate) messages: Messages,
-    pub(super) nodes: Vec<LocalSteps>,
-    services: LocalSteps,
-    pub(crate) rosters: Rosters,
-    stranded: StrandedSets,
-    pub(super) histories: Histories,
-    enumeration: Enumeration,
-    pub(super) unfinished: Unfinished,
-    /// The messages that were sent in the last transition, or at the start.
-    pub(super) last_sent: Vec<MessageId>,
-    /// The messages that were lost in the last transition because their receiver had stopped.
-    last_dropped: Vec<MessageId>,
-
-    pub(super) monitor: Monitor,
-    pasts: Pasts,
-    /// The result of the properties, by the states of all nodes.
-    evaluated: FastMap<Digest, Result<(), Defect>>,
-    pub(super) evidence: Evidence,
-    /// Why the first trace that lacked evidence is not valid.
-    pub(super) missing_evidence: Option<Rc<str>>,
-    has_end_checks: bool,
-    final_phase: Option<Rc<FinalPhase>>,
-    /// The end of a recovery in which no client takes part, by places on its way.
-    recovered: FastMap<Digest, Checkpoint>,
-    /// The states after a recovery that have passed their checks.
-    passed_ends: FastSet<Digest>,
-    pub(super) limits: Limits,
-    /// What has kept a trace from being checked. That ends the search.
-    pub(super) reached_limit: Option<SearchLimit>,
-    examples: OnceCell<Examples>,
-}
-
-/// When walks and recoveries are abandoned. Then they report no violation.
-#[derive(Clone, Default)]
-pub(super) struct Limits {
-    /// Only a search has one.
-    pub(super) watch: Option<Watch>,
-    /// The maximum of the [executed steps](StateSpace::executed_steps).
-    pub(super) steps: Option<usize>,
+    pub(super) rules: Rules,
+    pub(super) messages: Messages,
+    pub(super) servers: Servers,
+    pub(super) network: Network,
+    pub(super) clients: Clients,
+    pub(super) properties: Properties,
+    pub(super) verdicts: Verdicts,
+    pub(super) recovery: Recovery,
+    pub(super) pruning: Pruning,
 }
 
 /// A path from the initial state to a violation.
@@ -145,151 +97,107 @@ impl StateSpace {
         reductions: Reductions,
         limits: Limits,
     ) -> Self {
-        Self { limits, ..Self::new(setup, merging, reductions, 0) }
+        Self::new(setup, merging, reductions, limits, 0)
     }
 
     /// Returns a space for a replay or the step debugger, with spare clients for requests. No states of nodes
     /// are merged, since those that look equal may differ.
     pub(crate) fn for_stepping(setup: Setup) -> Self {
         let setup = Rc::new(setup);
-        let mut space =
-            Self::new(Rc::clone(&setup), Merging::Never, Reductions::default(), UNSCRIPTED_CLIENTS);
+        let mut space = Self::new(
+            Rc::clone(&setup),
+            Merging::Never,
+            Reductions::default(),
+            Limits::default(),
+            UNSCRIPTED_CLIENTS,
+        );
 
         space.load_scripts(&setup.scripts[0]);
         space
     }
 
-    fn new(setup: Rc<Setup>, merging: Merging, mut reductions: Reductions, min_spare_clients: usize) -> Self {
-        let monitor = Monitor::new(&setup.properties);
-        let final_phase = FinalPhase::of(&setup).map(Rc::new);
-        let has_end_checks = recovery::has_end_checks(&setup, &monitor, final_phase.is_some());
-        reductions.freezes_time &= !has_end_checks;
+    fn new(
+        setup: Rc<Setup>,
+        merging: Merging,
+        mut reductions: Reductions,
+        limits: Limits,
+        min_spare_clients: usize,
+    ) -> Self {
+        let properties = Properties::new(Rc::clone(&setup), reductions.defers_liveness);
+        let recovery = Recovery::new(&setup, properties.monitor().has_liveness());
 
-        let senders = Rc::default();
-        let node = |index| {
-            let plan = Rc::new(NodePlan::new(
-                Rc::clone(&setup),
-                NodeIndex::new(index),
-                Rc::clone(&senders),
-                reductions.freezes_time,
-            ));
-            let factory = move || Box::new(RunningNode::new(Rc::clone(&plan))) as _;
-            LocalSteps::new(Box::new(factory), merging, setup.max_running)
-        };
-        let services = {
-            let setup = Rc::clone(&setup);
-            move || Box::new(RunningServices::new(&setup)) as _
-        };
+        // Time passes in a recovery.
+        reductions.freezes_time &= !recovery.has_end_checks();
 
-        let clients = setup.scripts.iter().map(|scripts| count_clients(&setup, scripts, min_spare_clients));
-        let mut messages = Messages::new(endpoints(&setup, clients.max().unwrap_or_default()));
-        let has_ordered_links = setup.test.config.layout.ordered_links;
-        let unfinished =
-            setup.prefix.as_ref().map(|prefix| prefix.unfinished(&mut messages, has_ordered_links));
+        let clients = Clients::new(Rc::clone(&setup), min_spare_clients);
+        let mut messages = Messages::new(endpoints(&setup, clients.max_count()));
+        let network = Network::new(&setup, &mut messages);
+        let servers = Servers::new(Rc::clone(&setup), merging, reductions.freezes_time);
 
         Self {
-            origin: None,
-            has_choosing_clients: false,
-            version: Version::Current,
-            start_outcomes: Vec::new(),
-            warm_up: setup.warm_up(),
-            defect_of_warm_up: None,
-            has_synchronized_clocks: setup.bounds.has_synchronized_clocks,
-            clock_lag: Duration::ZERO,
-            are_clocks_advancing: false,
-            has_ordered_links,
-            merging,
-            refutation: None,
-            verification_steps: 0,
-            min_spare_clients,
+            rules: Rules::new(setup),
             messages,
-            nodes: (0..setup.nodes().len()).map(node).collect(),
-            reductions,
-            services: LocalSteps::new(Box::new(services), Merging::IgnoringClocks, MAX_RUNNING),
-            rosters: Rosters::new(setup.roster(), setup.bounds),
-            stranded: StrandedSets::new(),
-            histories: Histories::new(Vec::new(), 0, 0, Tracking::Nothing, setup.bounds.clients),
-            enumeration: Enumeration::default(),
-            unfinished: unfinished.unwrap_or_default(),
-            last_sent: Vec::new(),
-            last_dropped: Vec::new(),
-            pasts: Pasts::new(&setup, &monitor),
-            monitor,
-            evaluated: FastMap::default(),
-            evidence: Evidence::default(),
-            missing_evidence: None,
-            final_phase,
-            has_end_checks,
-            recovered: FastMap::default(),
-            passed_ends: FastSet::default(),
-            limits: Limits::default(),
-            reached_limit: None,
-            examples: OnceCell::new(),
-            setup,
+            servers,
+            network,
+            clients,
+            properties,
+            verdicts: Verdicts::default(),
+            recovery,
+            pruning: Pruning::new(reductions, limits),
         }
+    }
+
+    #[inline]
+    pub(super) fn setup(&self) -> &Rc<Setup> {
+        self.rules.setup()
     }
 
     /// Replaces the clients, which invalidates all states. What is known about the nodes stays.
     pub(super) fn load_scripts(&mut self, scripts: &Scripts) {
-        let client = |(name, script): (String, Script)| {
-            let setup = Rc::clone(&self.setup);
-            let timeout = setup.test.config.client_timeout.unwrap_or(CALL_TIMEOUT);
-            let factory =
-                move || Box::new(RunningClient::new(&name, setup.nodes(), script.clone(), timeout)) as _;
-            LocalSteps::new(Box::new(factory), Merging::Never, MAX_RUNNING)
-        };
-        let names = self.setup.client_names(scripts.clients.len());
-        let scripted = names.into_iter().zip(scripts.clients.clone()).map(client).collect();
+        self.clients.load_scripts(scripts, self.recovery.final_phase().is_some());
+        self.recovery.forget_histories();
 
-        let sessions = self.setup.has_sessions().then(|| Sessions::new(Rc::clone(&self.setup)));
-        let tracking = match self.setup.oracle {
-            // After a prefix the model's state is unknown, so only the whole history can be checked.
-            Oracle::Calls { model: Some(create), .. } if self.setup.prefix.is_none() => {
-                Tracking::Linearizations(Box::new(create().independent_by(self.setup.independent_by.clone())))
-            }
-            Oracle::EveryHistory => Tracking::Events(sessions),
-            Oracle::WholeRun if self.final_phase.is_some() => Tracking::Events(sessions),
-            Oracle::Calls { .. } | Oracle::WholeRun => Tracking::Nothing,
-        };
-
-        let clients = count_clients(&self.setup, scripts, self.min_spare_clients);
-        let scenarios = scripts.clients.iter().filter(|script| script.is_scenario()).count();
-        self.histories = Histories::new(scripted, scenarios, clients, tracking, self.setup.bounds.clients);
-
-        // Properties of the whole cluster can see each operation, and so can a workload's checker.
-        let has_calls = matches!(self.setup.oracle, Oracle::Calls { .. });
-        if self.reductions.summarises_histories && has_calls && !self.pasts.sees_cluster {
-            let is_anonymous = self.reductions.has_anonymous_clients
-                && scripts.origin == Some(Origin::Enumerated)
-                && !self.has_observed(|node| node.may_know_clients);
-            self.histories.summarise(self.setup.bounds.operations, is_anonymous);
+        // Properties of the whole cluster can see each operation.
+        let reductions = self.pruning.reductions();
+        if reductions.summarises_histories && !self.properties.monitor().sees_cluster() {
+            let may_be_anonymous =
+                reductions.has_anonymous_clients && !self.servers.has_observed(|node| node.may_know_clients);
+            self.clients.summarise_histories(may_be_anonymous);
         }
-
-        self.origin = scripts.origin;
-        self.has_choosing_clients = scripts.origin == Some(Origin::Enumerated) || self.setup.has_sessions();
-        self.enumeration = Enumeration::default();
-        self.passed_ends.clear();
     }
 
-    /// Makes the initial state that of a trace, which is taken to have this version.
-    pub(crate) fn start_as(&mut self, trace: &Trace, version: Version) {
-        self.version = version;
-        self.start_outcomes.clone_from(&trace.settings.start_outcomes);
-        self.warm_up = trace.settings.warm_up;
+    /// Returns the state in which all participants have started: the clients after the warm-up, if there is one.
+    pub(crate) fn initial_state(&mut self) -> State {
+        let first_step = self.clients.start(&mut self.messages);
+        let mut started = self.start_servers(first_step.history);
+        self.properties.observe_start(&mut started, &mut self.servers, &self.messages);
+
+        let mut state = self.warm_up(started);
+        self.network.start(&mut state, &first_step.requests);
+        remove_undeliverable(&mut state, self.servers.rosters().get(RosterId::INITIAL), &self.messages);
+
+        self.clients.resume(&mut state, &self.network.unfinished().operations, &self.messages);
+        state
+    }
+
+    /// Returns the number of outcomes of each node's first start, unless the seed of a warm-up chooses them.
+    pub(crate) fn start_outcome_counts(&mut self) -> Vec<u16> {
+        if self.rules.warm_up().is_some() {
+            return Vec::new();
+        }
+        self.servers.start_outcome_counts(&mut self.messages)
     }
 
     /// Makes a single run from the initial state, in which the nodes execute every step.
     pub(super) fn live<T>(&mut self, run: impl FnOnce(&mut Self, State) -> T) -> T {
-        self.nodes.iter_mut().for_each(LocalSteps::begin_live_run);
-        self.services.begin_live_run();
+        self.servers.begin_live_run();
 
-        let pasts = self.pasts.len();
+        let pasts = self.properties.count_pasts();
         let initial = self.initial_state();
         let result = run(self, initial);
 
-        self.pasts.truncate(pasts);
-        self.nodes.iter_mut().for_each(LocalSteps::end_live_run);
-        self.services.end_live_run();
+        self.properties.truncate_pasts(pasts);
+        self.servers.end_live_run();
         result
     }
 
@@ -299,12 +207,13 @@ impl StateSpace {
         choose: impl FnMut(&Self, &[Action]) -> Option<Choice>,
     ) -> Option<Counterexample> {
         let mut choices = Vec::new();
-        let apply = |space: &mut Self, state: &mut State, choice| {
-            space.apply(state, choice);
-            choices.push(choice);
-        };
 
-        let result = self.live(|space, initial| space.walk_from(initial, choose, apply));
+        let result = self.live(|space, initial| {
+            space.walk_from(initial, choose, |space, state, choice| {
+                space.apply(state, choice);
+                choices.push(choice);
+            })
+        });
         result.err().map(|violation| Counterexample { choices, violation })
     }
 
@@ -330,66 +239,57 @@ impl StateSpace {
         }
     }
 
-    pub(super) fn is_live(&self) -> bool {
-        self.services.is_live()
-    }
-
-    /// Returns the number of steps that nodes and services have executed: the work so far, on any machine.
-    pub(super) fn executed_steps(&self) -> usize {
-        self.nodes.iter().chain([&self.services]).map(|table| table.observed.steps).sum()
-    }
-
-    /// Whether any node has shown this.
-    pub(super) fn has_observed(&self, what: impl Fn(&Observed) -> bool) -> bool {
-        self.nodes.iter().any(|table| what(&table.observed))
-    }
-
-    /// Whether states were merged whatever their time, although a node reads its clock.
-    pub(super) fn needs_clocks(&self) -> bool {
-        self.merging == Merging::IgnoringClocks && self.has_observed(|node| node.has_read_clock)
+    /// Verifies that messages have stayed [inert](pruning::inert), with an effort that suits this many states.
+    pub(super) fn verify_inert(&mut self, states: usize) {
+        self.pruning.verify_inert(states, &mut self.servers, &self.clients, &mut self.messages);
     }
 
     /// Returns why a reduction that is in use does not apply, if that has shown.
     pub(super) fn refutation(&self) -> Option<Refutation> {
-        let are_clients_known =
-            || self.has_observed(|node| node.may_know_clients) || self.histories.may_model_know_clients();
-
-        if self.histories.has_anonymous_clients() && are_clients_known() {
-            Some(Refutation::ClientsAreKnown)
-        } else if self.reductions.freezes_time && self.has_recoveries() {
-            Some(Refutation::TimeMatters)
-        } else {
-            self.refutation.clone()
-        }
+        self.pruning.refutation(&self.servers, &self.clients)
     }
 
     /// Whether the limits are reached, a signal has come, or the tables have turned out to be of no use.
     pub(super) fn must_stop(&self) -> bool {
-        let is_nondeterministic =
-            self.merging == Merging::Never && self.has_observed(|node| node.has_diverged);
-        let is_search = self.limits.watch.is_some() && !self.is_live();
-
-        is_search && (self.needs_clocks() || is_nondeterministic || self.refutation().is_some())
-            || self.limits.steps.is_some_and(|steps| self.executed_steps() >= steps)
-            || self
-                .limits
-                .watch
-                .as_ref()
-                .is_some_and(|watch| self.reached_limit.is_some() || watch.is_time_up())
+        self.pruning.must_stop(&self.servers, &self.clients)
     }
 
-    /// Whether clients talk to a node in this state.
-    fn has_clients(&self, state: &State, node: NodeIndex) -> bool {
-        self.rosters.get(state.roster).has_clients(node.index())
+    /// Returns the state in which the nodes and the services have made their first steps.
+    fn start_servers(&mut self, history: HistoryId) -> State {
+        let mut state = State {
+            history,
+            budget: self.setup().bounds.into(),
+            roster: RosterId::INITIAL,
+            stranded: StrandedId::NONE,
+            services: LocalStateId::NOT_STARTED,
+            past: PastId::default(),
+            nodes: vec![LocalStateId::NOT_STARTED; self.servers.nodes().len()],
+            in_flight: Vec::new(),
+        };
+
+        for node in self.servers.node_indices() {
+            let start = Input { cause: Cause::Start, outcome: self.rules.start_outcome(node) };
+            let (step, _) = self.servers.step(&mut state, Address::Node(node), start, &mut self.messages);
+            state.in_flight.extend(self.servers.sent(Address::Node(node), step));
+        }
+        self.servers.step(&mut state, Address::Services, Input::of(Cause::Start), &mut self.messages);
+
+        remove_undeliverable(&mut state, self.servers.rosters().get(RosterId::INITIAL), &self.messages);
+        state
     }
 
-    pub(crate) fn node_indices(&self) -> impl Iterator<Item = NodeIndex> + use<> {
-        (0..self.nodes.len()).map(NodeIndex::new)
-    }
-}
+    /// Returns the state after the warm-up, if there is one. All later checks report a defect in it.
+    fn warm_up(&mut self, state: State) -> State {
+        self.verdicts.set_warm_up_defect(None);
 
-fn count_clients(setup: &Setup, scripts: &Scripts, min_spare: usize) -> usize {
-    scripts.clients.len() + setup.spare_clients(scripts).max(min_spare)
+        // A scenario that fails at its start has nothing to do with the nodes.
+        let has_failed_script = self.clients.histories().failure(state.history).is_some();
+        let Some(warm_up) = self.rules.warm_up().filter(|_| !has_failed_script) else { return state };
+
+        let (state, defect) = FairRun::new(self, state).warm_up(warm_up);
+        self.verdicts.set_warm_up_defect(defect);
+        state
+    }
 }
 
 fn endpoints(setup: &Setup, clients: usize) -> Vec<Endpoint> {

@@ -1,44 +1,28 @@
-//! The end of a trace: one fair schedule without faults, in which nodes finish their start and scenarios go on, then
-//! liveness properties and final operations.
+//! What follows the last step of a trace, and what is known from earlier recoveries. A [fair run](super::fair_run)
+//! performs them.
 
-use std::{rc::Rc, time::Duration};
+use std::rc::Rc;
 
-use super::{
-    State, StateSpace,
-    fair_schedule::{FairRun, Stop},
-};
+use super::fair_run::Checkpoint;
 use crate::{
-    base::{
-        history::{History, Kind},
-        random::Streams,
-    },
-    harness::{
-        checker::Verdict,
-        handshake::Stage,
-        properties::{Monitor, TrafficWatch},
-        recovery::{FINAL_PHASE_LIMIT, FinalOperation, FinalOperations, has_final_operations},
-        workload::Op,
-    },
+    base::history::History,
+    harness::{recovery::has_final_operations, workload::Op},
     model_check::{
-        NodeIndex, Oracle, Recording, Setup,
-        doubt::SearchLimit,
-        ids::MessageId,
-        participant::Failure,
-        violation::{Defect, Violation},
+        Oracle, Setup,
+        hashing::{Digest, FastMap, FastSet},
     },
 };
 
-/// The maximum number of generated final operations at each node. They need not take any time here.
-const MAX_FINAL_OPERATIONS: usize = 100;
-/// The number of choices of services that are for the most stale answer in each final operation. Nothing makes a
-/// service catch up by then. A node that keeps asking still gets the newest value.
-const STALE_ANSWERS: usize = 8;
-
-/// The time between two looks at whether all nodes have started.
-const START_POLL: Duration = Duration::from_millis(500);
-/// The maximum number of timeouts of scenarios in a recovery, and the longest that is waited for.
-const MAX_LATE_TIMEOUTS: usize = 20;
-const MAX_PATIENCE: Duration = Duration::from_secs(60);
+/// The plan for the ends of traces, and the caches that spare most of them the work.
+pub(in crate::model_check) struct Recovery {
+    final_phase: Option<Rc<FinalPhase>>,
+    checks_final_operations: bool,
+    has_end_checks: bool,
+    /// The end of a recovery in which no client takes part, by places on its way.
+    shortcuts: FastMap<Digest, Checkpoint>,
+    /// The states after a recovery that have passed their checks.
+    passed_ends: FastSet<Digest>,
+}
 
 /// The source of a workload's final operations.
 pub(super) enum FinalPhase {
@@ -47,8 +31,62 @@ pub(super) enum FinalPhase {
     Generated,
 }
 
+impl Recovery {
+    pub(super) fn new(setup: &Setup, has_liveness: bool) -> Self {
+        let final_phase = FinalPhase::new(setup).map(Rc::new);
+        let checks_final_operations = final_phase.is_some() && matches!(setup.oracle, Oracle::EveryHistory);
+        let has_to_fall_silent = setup.test.config.silent_within.is_some();
+
+        Self {
+            final_phase,
+            checks_final_operations,
+            has_end_checks: has_liveness || has_to_fall_silent || checks_final_operations,
+            shortcuts: FastMap::default(),
+            passed_ends: FastSet::default(),
+        }
+    }
+
+    /// Whether a trace that has passed every step can still fail at its end.
+    #[inline]
+    pub(crate) fn has_end_checks(&self) -> bool {
+        self.has_end_checks
+    }
+
+    #[inline]
+    pub(super) fn final_phase(&self) -> Option<&Rc<FinalPhase>> {
+        self.final_phase.as_ref()
+    }
+
+    /// Whether each trace ends with final operations, and a check of its history with them.
+    pub(super) fn checks_final_operations(&self) -> bool {
+        self.checks_final_operations
+    }
+
+    /// Returns where an earlier run has ended that came by this place.
+    pub(super) fn shortcut(&self, place: Digest) -> Option<&Checkpoint> {
+        self.shortcuts.get(&place)
+    }
+
+    pub(super) fn add_shortcuts(&mut self, places: Vec<Digest>, end: &Checkpoint) {
+        self.shortcuts.extend(places.into_iter().map(|place| (place, end.clone())));
+    }
+
+    pub(super) fn has_passed(&self, end: Digest) -> bool {
+        self.passed_ends.contains(&end)
+    }
+
+    pub(super) fn add_passed(&mut self, end: Digest) {
+        self.passed_ends.insert(end);
+    }
+
+    /// Forgets all that refers to histories. The shortcuts do not.
+    pub(super) fn forget_histories(&mut self) {
+        self.passed_ends.clear();
+    }
+}
+
 impl FinalPhase {
-    pub(super) fn of(setup: &Setup) -> Option<Self> {
+    fn new(setup: &Setup) -> Option<Self> {
         let workload = setup.workload();
         let is_possible = match setup.oracle {
             Oracle::Calls { .. } => false,
@@ -59,252 +97,5 @@ impl FinalPhase {
 
         let is_due = is_possible && has_final_operations(workload, &History::new());
         is_due.then(|| workload.final_op().map_or(Self::Generated, Self::Fixed))
-    }
-}
-
-/// See [`StateSpace::has_end_checks`].
-pub(super) fn has_end_checks(setup: &Setup, monitor: &Monitor, has_final_phase: bool) -> bool {
-    let has_to_fall_silent = setup.test.config.silent_within.is_some();
-    monitor.has_liveness()
-        || has_to_fall_silent
-        || has_final_phase && matches!(setup.oracle, Oracle::EveryHistory)
-}
-
-impl StateSpace {
-    /// Whether a trace that has passed every step can still fail at its end.
-    #[inline]
-    pub(crate) fn has_end_checks(&self) -> bool {
-        self.has_end_checks
-    }
-
-    /// Whether a trace that ends in this state can fail there.
-    #[inline]
-    pub(crate) fn must_check_end(&self, state: &State) -> bool {
-        self.has_end_checks() || self.starting_node(state).is_some()
-    }
-
-    /// Whether any trace had a recovery, or could have had one.
-    pub(crate) fn has_recoveries(&self) -> bool {
-        self.has_end_checks() || self.has_observed(|node| node.has_started_slowly)
-    }
-
-    /// Returns a node that has yet to answer a part of its handshake.
-    #[inline]
-    pub(super) fn starting_node(&self, state: &State) -> Option<(NodeIndex, Stage)> {
-        let mut nodes = self.node_indices().zip(self.nodes.iter().zip(&state.nodes));
-        nodes.find_map(|(node, (table, local))| Some((node, table.state(*local).unanswered?)))
-    }
-
-    /// Lets the cluster recover from the last state of a trace, and checks what needs time. It also passes
-    /// if the search [must stop](Self::must_stop).
-    pub(crate) fn check_end(&mut self, state: &State) -> Result<(), Violation> {
-        if !self.must_check_end(state) {
-            return Ok(());
-        }
-
-        match FairRun::new(self, state.clone()).check_end() {
-            Ok(()) | Err(Stop::Interrupted) => Ok(()),
-            Err(Stop::Violation(violation)) => Err(violation),
-        }
-    }
-
-    /// Returns the requests and replies of a recovery and of the final operations after it. `None` if the
-    /// workload has none, or if the cluster does not recover.
-    pub(crate) fn final_events(&mut self, state: &State) -> Option<Vec<MessageId>> {
-        self.final_phase.as_ref()?;
-
-        let mut run = FairRun::new(self, state.clone());
-        run.recover().and_then(|()| run.perform_final_phase()).ok()?;
-        Some(run.events)
-    }
-
-    fn ends_with_final_operations(&self) -> bool {
-        self.final_phase.is_some() && matches!(self.setup.oracle, Oracle::EveryHistory)
-    }
-}
-
-impl FairRun<'_> {
-    fn check_end(&mut self) -> Result<(), Stop> {
-        self.await_starts()?;
-        if !self.space.has_end_checks() {
-            return Ok(());
-        }
-        self.recover()?;
-
-        // The rest of that scenario may be what the checks wait for. The result says that it could not run.
-        if self.space.histories.is_blocked(self.state.history) {
-            return Ok(());
-        }
-
-        if let Some((_, violation)) = self.traffic_watch.as_ref().and_then(TrafficWatch::violation) {
-            return Err(self.fail(Defect::from(violation).into()));
-        }
-
-        // Many ends differ only in their budgets, or in what the recovery has made up for.
-        let end = self.digest();
-        if !self.space.is_live() && self.space.passed_ends.contains(&end) {
-            return Ok(());
-        }
-
-        self.space.check_liveness(&self.state).map_err(|defect| self.fail(defect.into()))?;
-        if self.space.ends_with_final_operations() {
-            self.perform_final_phase()?;
-
-            if self.space.history_verdict(self.state.history) == Verdict::Invalid {
-                return Err(self.fail(self.invalid_history()));
-            }
-        }
-
-        if !self.space.is_live() {
-            self.space.passed_ends.insert(end);
-        }
-        Ok(())
-    }
-
-    /// Gives the nodes that are starting as much time for their handshake as a timed run does.
-    fn await_starts(&mut self) -> Result<(), Stop> {
-        if self.space.starting_node(&self.state).is_some() {
-            self.run_for(Duration::ZERO)?;
-        }
-
-        // The request that follows `init` has a time of its own.
-        let mut since = (self.space.starting_node(&self.state).map(|(_, stage)| stage), self.now());
-        while let Some((node, stage)) = self.space.starting_node(&self.state) {
-            if since.0 == Some(Stage::Init) && stage != Stage::Init {
-                since = (Some(stage), self.now());
-            }
-
-            let name = &self.space.setup.nodes()[node.index()];
-            if self.now() >= since.1 + stage.timeout()
-                && let Err(error) = stage.check(name, None)
-            {
-                let defect = Defect::Participant(Rc::new(Failure::Handshake(error)), Some(name.clone()));
-                return Err(self.fail(Defect::DuringRecovery(defect.into()).into()));
-            }
-            self.run_for(START_POLL)?;
-        }
-        Ok(())
-    }
-
-    fn recover(&mut self) -> Result<(), Stop> {
-        // What was in flight arrives before any time passes.
-        self.run_for(Duration::ZERO)?;
-        let mut timeouts = 0;
-
-        loop {
-            let (before, since) = (self.state.history, self.now());
-            self.run_for_time_to_recover()?;
-
-            // An operation that ended meanwhile needs the time to spread, too.
-            if self.state.history != before {
-                continue;
-            }
-
-            // In a timed run the scenarios end before the recovery begins.
-            let Some((patience, request)) = self.next_timeout() else { return Ok(()) };
-            if timeouts == MAX_LATE_TIMEOUTS || patience > MAX_PATIENCE {
-                return Err(self.reach(SearchLimit::WaitingScenario));
-            }
-
-            self.run_for((since + patience).saturating_sub(self.now()))?;
-            if self.state.history == before {
-                timeouts += 1;
-                self.time_out(request)?;
-            }
-        }
-    }
-
-    /// Returns the first call of a scenario that would go on after a timeout, with how long it waits.
-    fn next_timeout(&mut self) -> Option<(Duration, MessageId)> {
-        let Self { space, state, .. } = self;
-        if !space.histories.has_scenarios() {
-            return None;
-        }
-
-        let mut calls = space.histories.open_calls(state.history, &space.messages);
-        calls.retain(|call| space.histories.is_scenario(call.client) && space.goes_on_after(state, *call));
-
-        let waits =
-            calls.iter().map(|call| (space.patience(state, *call).unwrap_or(MAX_PATIENCE), call.request));
-        waits.min_by_key(|(patience, _)| *patience)
-    }
-
-    fn perform_final_phase(&mut self) -> Result<(), Stop> {
-        match self.space.final_phase.clone().as_deref() {
-            Some(FinalPhase::Fixed(op)) => {
-                self.space.node_indices().try_for_each(|node| self.perform_final(node, op.clone()))
-            }
-            Some(FinalPhase::Generated) => self.perform_generated(),
-            None => Ok(()),
-        }
-    }
-
-    /// Performs the operations of the workload's final generator, with one worker at each node.
-    fn perform_generated(&mut self) -> Result<(), Stop> {
-        let mut recording = Recording::of_events(self.space, self.space.histories.events(self.state.history));
-        let workers = self.space.nodes.len();
-
-        // Not the test's seed, which a trace does not record.
-        let streams = Streams::new(0);
-        let operations = FinalOperations::begin(
-            self.space.setup.workload(),
-            recording.history(),
-            workers,
-            streams,
-            self.now(),
-        );
-        let Some(mut operations) = operations else { return Ok(()) };
-
-        for count in 0.. {
-            // Workers take turns, so the time that one waits for a reply does not count for the others.
-            let Some(due) = operations.deadline() else { break };
-            let Some(FinalOperation { worker, op, .. }) = operations.take(due) else { break };
-            if count == MAX_FINAL_OPERATIONS * workers {
-                return self.skip_final_operations();
-            }
-            if !self.space.has_clients(&self.state, NodeIndex::new(worker)) {
-                continue;
-            }
-            if due > self.now() {
-                self.run_for(due.saturating_sub(self.now()))?;
-            }
-
-            let known = self.space.histories.events(self.state.history).len();
-            self.perform_final(NodeIndex::new(worker), op)?;
-            recording.add_events(self.space, &self.space.histories.events(self.state.history)[known..]);
-
-            let last = recording.history().operations().iter().rfind(|entry| entry.is_final);
-            if let Some(completion) = last.filter(|entry| entry.kind != Kind::Invoke) {
-                operations.completed(worker, completion, due);
-            }
-        }
-        Ok(())
-    }
-
-    /// Ends the final phase early. What its checker misses then, the other operations might have read.
-    fn skip_final_operations(&mut self) -> Result<(), Stop> {
-        if self.space.history_verdict(self.state.history) == Verdict::Invalid {
-            return Err(self.reach(SearchLimit::FinalOperations(MAX_FINAL_OPERATIONS)));
-        }
-        Ok(())
-    }
-
-    fn perform_final(&mut self, node: NodeIndex, op: Op) -> Result<(), Stop> {
-        let history = self.state.history;
-        let space = &mut *self.space;
-        if !space.has_clients(&self.state, node) {
-            return Ok(());
-        }
-
-        // If a person has kept all clients of the node waiting, the missing operation fails the check.
-        let idle = space.clients_of(node).find(|client| space.histories.is_idle(history, *client));
-        let Some(client) = idle else { return Ok(()) };
-        let request =
-            space.first_request(history, space.histories.sender(history, client, node), &op.as_final());
-
-        self.stale_answers = STALE_ANSWERS;
-        let result = self.perform(request, FINAL_PHASE_LIMIT);
-        self.stale_answers = 0;
-        result
     }
 }

@@ -8,7 +8,7 @@ use crate::{
         Bounds,
         ids::{Address, HistoryId, LocalStateId, MessageId, NodeIndex, PastId, RosterId, StrandedId},
         messages::Messages,
-        trace::Outcome,
+        trace::{Label, Outcome},
     },
 };
 
@@ -21,7 +21,7 @@ pub(crate) struct State {
     pub(crate) services: LocalStateId,
     pub(crate) past: PastId,
     pub(crate) nodes: Vec<LocalStateId>,
-    /// In the order of their sending, unless the state was [normalized](super::StateSpace::normalize).
+    /// In the order of their sending, unless the state was [normalized](super::Network::normalize).
     pub(crate) in_flight: Vec<MessageId>,
 }
 
@@ -161,6 +161,11 @@ impl Action {
             | Self::Change(..)
             | Self::TimerAndKill(_) => None,
         }
+    }
+
+    /// Returns its message as traces name it.
+    pub(crate) fn label(self, messages: &Messages) -> Option<&Label> {
+        Some(messages.get(self.message()?).label())
     }
 
     /// Whether it differs from another action only in a detail. These come last among the actions of a state.

@@ -1,8 +1,11 @@
 //! Choices as the steps of a trace, and back.
 
-use std::{error::Error, fmt, mem::discriminant};
+use std::{error::Error, fmt};
 
-use super::{Action, Choice, RequestError, State, StateSpace};
+use super::{
+    Action, Choice, RequestError, State, StateSpace,
+    events::{is_client, name_action, unknown_name, with_whole_label},
+};
 use crate::{
     base::{
         input::{excerpt, listed},
@@ -10,13 +13,13 @@ use crate::{
     },
     harness::checker::format,
     model_check::{
-        Address, NodeIndex,
+        Address,
         bounds::ClientPlacement,
         hashing::Digest,
         ids::MessageId,
         messages::Body,
         participant::Shown,
-        trace::{Fate, Label, Outcome, Settings, Trace, TraceEvent, TraceStep},
+        trace::{Fate, Label, Outcome, Trace, TraceEvent, TraceStep},
         violation::Violation,
     },
 };
@@ -56,41 +59,37 @@ impl StateSpace {
     /// Applies a choice, checks the state after it, and describes both.
     pub(crate) fn take(&mut self, state: &mut State, choice: Choice) -> Transition {
         let actions = self.actions(state);
-        let event = self.event_of(choice.action, &actions);
+        let event = name_action(choice.action, &actions, &self.messages);
 
         // A number beyond the outcomes that there are means the same as its remainder.
         let outcomes = self.apply(state, choice).outcomes;
         let step = TraceStep { event, outcome: Outcome(choice.outcome.0 % outcomes) };
 
         let shown = match choice.action.actor(&self.messages) {
-            Some(Address::Node(node)) => self.show(state, node),
+            Some(Address::Node(node)) => self.servers.show(state, node, &self.messages),
             _ => Shown::default(),
         };
         Transition {
             choice,
             step,
-            sent: self.last_sent.clone(),
-            dropped: self.last_dropped.clone(),
+            sent: self.network.last_sent().to_vec(),
+            dropped: self.network.last_dropped().to_vec(),
             shown,
             violation: self.check(state).err(),
         }
     }
 
     /// Returns what the line of a step does not say: which timers have fired, and the replies that clients got in it.
-    pub(crate) fn effects_of(&self, transition: &Transition) -> Vec<String> {
+    pub(crate) fn describe_effects(&self, transition: &Transition) -> Vec<String> {
         let fired = &transition.shown.fired;
         let timers = (!fired.is_empty()).then(|| format!("it handles {}", format::list(fired, "and")));
 
         // A reply to a remote client is a step of its own.
-        let is_local = self.setup.bounds.clients == ClientPlacement::Local;
+        let is_local = self.setup().bounds.clients == ClientPlacement::Local;
         let sent = transition.sent.iter().map(|message| self.messages.get(*message));
         let replies = sent.filter(|message| is_local && message.dest.is_client());
 
         timers.into_iter().chain(replies.map(|reply| reply.label().to_string())).collect()
-    }
-
-    pub(crate) fn show(&mut self, state: &State, node: NodeIndex) -> Shown {
-        self.nodes[node.index()].participant(state.nodes[node.index()], &self.messages).show()
     }
 
     /// Leaves out single timers, kills within steps, disk losses and leaves, which would lengthen the list of every cluster.
@@ -100,20 +99,12 @@ impl StateSpace {
             !action.is_variant()
                 && !matches!(action, Action::Change(NodeChange::DiskLoss | NodeChange::Leave, _))
         });
-        listed.map(|action| self.event_of(*action, &actions)).collect()
+        listed.map(|action| name_action(*action, &actions, &self.messages)).collect()
     }
 
     /// Returns a trace without steps that begins in the initial state.
     pub(crate) fn empty_trace(&self) -> Trace {
-        let is_varied = self.start_outcomes.iter().any(|outcome| *outcome != Outcome::FIRST);
-        let settings = Settings {
-            has_remote_clients: self.setup.bounds.clients == ClientPlacement::Remote,
-            has_synchronized_clocks: self.has_synchronized_clocks,
-            start_outcomes: if is_varied { self.start_outcomes.clone() } else { Vec::new() },
-            warm_up: self.warm_up,
-        };
-
-        Trace { settings, version: Some(self.version), ..Trace::starting_at(self.origin) }
+        self.rules.empty_trace(self.clients.origin())
     }
 
     /// Returns the outcomes of an action that lead to different states.
@@ -141,12 +132,12 @@ impl StateSpace {
 
     /// Checks that a trace can begin in the initial state, and names only participants that exist.
     pub(crate) fn check_start(&self, trace: &Trace) -> Result<(), ImpossibleStep> {
-        if let Some(origin) = trace.origin.filter(|_| trace.origin != self.origin) {
+        if let Some(origin) = trace.origin.filter(|_| trace.origin != self.clients.origin()) {
             let text = origin.to_string();
             return Err(ImpossibleStep { line: trace.lines.origin, text, obstacle: Obstacle::NotEnabled });
         }
 
-        let nodes = self.setup.nodes();
+        let nodes = self.setup().nodes();
         let outcomes = trace.settings.start_outcomes.len();
         if outcomes > nodes.len() {
             let text = format!("{outcomes} nodes start");
@@ -155,7 +146,7 @@ impl StateSpace {
         }
 
         for (position, step) in trace.steps.iter().enumerate() {
-            if let Some(name) = self.unknown_name(&step.event) {
+            if let Some(name) = unknown_name(&step.event, nodes, &self.messages) {
                 let cause = format!("there is no node `{}`; there are {}", excerpt(name), listed(nodes));
                 return Err(ImpossibleStep::new(trace, position, Obstacle::Mistake(cause)));
             }
@@ -172,22 +163,22 @@ impl StateSpace {
     ) -> Result<Choice, ImpossibleStep> {
         let step = &trace.steps[position];
         let actions = self.actions(state);
-        let event = self.with_whole_label(&step.event, &actions);
+        let event = with_whole_label(&step.event, &actions, &self.messages);
         let label = if let TraceEvent::Message { label, .. } = &event { Some(label) } else { None };
 
-        let mut candidates = actions.iter().copied().filter(|action| self.label_of(*action) == label);
-        let listed = candidates.find(|action| self.event_of(*action, &actions) == event);
+        let mut candidates = actions.iter().copied().filter(|action| action.label(&self.messages) == label);
+        let listed = candidates.find(|action| name_action(*action, &actions, &self.messages) == event);
 
         let action = match (listed, &step.event) {
             (Some(action), _) => action,
             // Any idle client sends it, whichever one the step names.
             (None, TraceEvent::Message { label, fate: Fate::Delivered, skip: 0 })
-                if self.is_client(&label.src) =>
+                if is_client(&label.src, &self.messages) =>
             {
                 self.written_request(state, label, trace, position)?
             }
             (None, TraceEvent::Message { label, fate: Fate::DeliveredBeforeKill, skip: 0 })
-                if self.is_client(&label.src) =>
+                if is_client(&label.src, &self.messages) =>
             {
                 let request = self.written_request(state, label, trace, position)?;
                 Action::DeliverAndKill(request.message().expect("a request is a message"))
@@ -197,6 +188,11 @@ impl StateSpace {
         Ok(Choice { action, outcome: step.outcome })
     }
 
+    /// Returns the action in which an idle client sends a request that a person wrote.
+    pub(crate) fn request(&mut self, state: &State, node: &str, body: Body) -> Result<Action, RequestError> {
+        self.clients.request(state, node, body, &self.servers, &mut self.messages)
+    }
+
     fn written_request(
         &mut self,
         state: &State,
@@ -204,97 +200,21 @@ impl StateSpace {
         trace: &Trace,
         position: usize,
     ) -> Result<Action, ImpossibleStep> {
-        self.body_of(label)
+        self.clients
+            .parse_body(label)
             .and_then(|body| self.request(state, &label.dest, body))
-            .map_err(|error| ImpossibleStep::of_request(trace, position, error))
-    }
-
-    /// Adds the variants of a message, if a trace names it by its type alone.
-    fn with_whole_label(&self, event: &TraceEvent, possible: &[Action]) -> TraceEvent {
-        let mut event = event.clone();
-
-        if let TraceEvent::Message { label, .. } = &mut event {
-            let mut messages =
-                possible.iter().filter_map(|action| Some(self.messages.get(action.message()?)));
-            if let Some(meant) = messages.find(|message| message.has_label(label)) {
-                label.clone_from(meant.label());
-            }
-        }
-        event
+            .map_err(|error| ImpossibleStep::invalid_request(trace, position, error))
     }
 
     /// Returns why an event is not among the possible ones.
     fn obstacle(&self, state: &State, event: &TraceEvent) -> Obstacle {
         let TraceEvent::Change { node, change } = event else { return Obstacle::NotEnabled };
-        let index = self.setup.nodes().iter().position(|name| name == node);
+        let index = self.setup().nodes().iter().position(|name| name == node);
 
-        match index.and_then(|index| self.rosters.get(state.roster).obstacle(*change, index)) {
+        match index.and_then(|index| self.servers.rosters().get(state.roster).obstacle(*change, index)) {
             Some(obstacle) => Obstacle::Mistake(format!("{node} {obstacle}")),
             None => Obstacle::NotEnabled,
         }
-    }
-
-    /// A person may call a client anything that begins with `c`, but so may a role begin.
-    fn is_client(&self, name: &str) -> bool {
-        name.starts_with('c') && self.messages.address(name).is_none_or(Address::is_client)
-    }
-
-    fn unknown_name<'e>(&self, event: &'e TraceEvent) -> Option<&'e str> {
-        match event {
-            TraceEvent::Message { label: Label { src, dest, .. }, .. } => {
-                let is_known = |name: &str| name.starts_with('c') || self.messages.address(name).is_some();
-                [src.as_str(), dest].into_iter().find(|name| !is_known(name))
-            }
-            TraceEvent::Timer { node }
-            | TraceEvent::NextTimer { node }
-            | TraceEvent::TimerAndKill { node }
-            | TraceEvent::Kill { node }
-            | TraceEvent::Change { node, .. } => (!self.setup.nodes().contains(node)).then_some(node),
-            TraceEvent::Unrecognized(_) => None,
-        }
-    }
-
-    pub(crate) fn label_of(&self, action: Action) -> Option<&Label> {
-        Some(self.messages.get(action.message()?).label())
-    }
-
-    /// Names an action so that it differs from all others that are possible.
-    fn event_of(&self, action: Action, possible: &[Action]) -> TraceEvent {
-        let name = |node| self.messages.name(Address::Node(node)).to_owned();
-        let of_message = |message, fate| {
-            let label = self.messages.get(message).label();
-            let mut alike = possible.iter().filter(|other| {
-                discriminant(*other) == discriminant(&action) && self.label_of(**other) == Some(label)
-            });
-
-            let skip = alike.position(|other| *other == action).unwrap_or_default();
-            TraceEvent::Message { label: label.clone(), fate, skip }
-        };
-
-        match action {
-            Action::Deliver(message) | Action::Request(message) => of_message(message, Fate::Delivered),
-            Action::Duplicate(message) => of_message(message, Fate::Duplicated),
-            Action::Lose(message) => of_message(message, Fate::Lost),
-            Action::TimeOut(request) => of_message(request, Fate::TimedOut),
-            Action::DeliverAndKill(message) => of_message(message, Fate::DeliveredBeforeKill),
-            Action::TimerAndKill(node) => TraceEvent::TimerAndKill { node: name(node) },
-            Action::Timer(node) => TraceEvent::Timer { node: name(node) },
-            Action::NextTimer(node) => TraceEvent::NextTimer { node: name(node) },
-            Action::Kill(node) => TraceEvent::Kill { node: name(node) },
-            Action::Change(change, node) => TraceEvent::Change { node: name(node), change },
-        }
-    }
-
-    fn body_of(&self, label: &Label) -> Result<Body, RequestError> {
-        // `write 1` is a mistake, unless the workload really has a type with a blank.
-        if label.kind.contains(' ') && !self.examples().by_type().contains_key(&label.kind) {
-            return Err(RequestError::NotAnObject);
-        }
-
-        let fields = label.fields.as_deref().unwrap_or("{}");
-        let mut body: Body = serde_json::from_str(fields).map_err(|_| RequestError::NotAnObject)?;
-        body.insert("type".to_owned(), label.kind.as_str().into());
-        Ok(body)
     }
 }
 
@@ -307,7 +227,7 @@ impl ImpossibleStep {
         }
     }
 
-    pub(crate) fn of_request(trace: &Trace, position: usize, error: RequestError) -> Self {
+    pub(crate) fn invalid_request(trace: &Trace, position: usize, error: RequestError) -> Self {
         Self::new(trace, position, Obstacle::Request(error))
     }
 

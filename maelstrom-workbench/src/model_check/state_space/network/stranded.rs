@@ -1,15 +1,17 @@
 //! What is stranded: the messages and the calls for a node that has stopped since they were sent.
 //!
 //! A stranded message can be lost, whatever the bound on losses, or still arrive. A stranded call can
-//! [time out](super::timeouts). Only what can make a difference is marked, since each mark keeps states apart.
+//! time out. Only what can make a difference is marked, since each mark keeps states apart.
 
 use std::rc::Rc;
 
-use super::{Action, State, StateSpace};
+use super::Network;
 use crate::model_check::{
+    Action, State,
     hashing::FastMap,
-    histories::OpenCall,
+    histories::{Histories, OpenCall},
     ids::{Address, MessageId, NodeIndex, StrandedId},
+    messages::Messages,
 };
 
 /// The table of sorted lists, in which a message can occur as often as it is in flight.
@@ -39,59 +41,60 @@ impl StrandedSets {
     }
 }
 
-impl StateSpace {
+impl Network {
     #[inline]
-    pub(super) fn is_stranded(&self, state: &State, message: MessageId) -> bool {
+    pub(crate) fn is_stranded(&self, state: &State, message: MessageId) -> bool {
         state.stranded != StrandedId::NONE && self.stranded.get(state.stranded).contains(&message)
     }
 
     /// Whether a message in flight can be lost for free. The request of a call is lost only with its timeout.
     #[inline]
-    pub(crate) fn may_be_lost(&self, state: &State, message: MessageId) -> bool {
-        self.is_stranded(state, message) && !self.messages.get(message).is_call()
+    pub(crate) fn may_be_lost(&self, state: &State, message: MessageId, messages: &Messages) -> bool {
+        self.is_stranded(state, message) && !messages.get(message).is_call()
     }
 
     /// Whether all copies of a message that are in flight are stranded.
-    pub(super) fn may_all_be_lost(&self, state: &State, message: MessageId) -> bool {
+    pub(crate) fn may_all_be_lost(&self, state: &State, message: MessageId) -> bool {
         state.stranded != StrandedId::NONE
             && copies(self.stranded.get(state.stranded), message) == copies(&state.in_flight, message)
     }
 
     /// Returns the next loss of a stranded message that is possible.
-    pub(crate) fn next_free_loss(&self, state: &State) -> Option<Action> {
+    pub(crate) fn next_free_loss(&self, state: &State, messages: &Messages) -> Option<Action> {
         let mut in_flight = state.in_flight.iter().copied().enumerate();
         let (_, message) = in_flight.find(|(position, message)| {
-            self.may_be_lost(state, *message) && self.is_next(*message, &state.in_flight[..*position])
+            self.may_be_lost(state, *message, messages)
+                && self.is_next(*message, &state.in_flight[..*position], messages)
         })?;
         Some(Action::Lose(message))
     }
 
-    /// Marks what is for a node that stops, or is no member.
-    pub(super) fn strand(&mut self, state: &mut State, node: NodeIndex) {
-        let is_for_node = |space: &Self, id: MessageId| space.messages.get(id).dest == Address::Node(node);
-
+    /// Replaces the marks for a node by these calls, and by its other messages in flight if `do_losses_matter`.
+    pub(crate) fn strand(
+        &mut self,
+        state: &mut State,
+        node: NodeIndex,
+        calls: &[OpenCall],
+        do_losses_matter: bool,
+        messages: &Messages,
+    ) {
         let mut stranded = self.stranded.get(state.stranded).to_vec();
-        stranded.retain(|id| !is_for_node(self, *id));
+        stranded.retain(|id| messages.get(*id).dest != Address::Node(node));
 
-        // Nothing else tells a message that is lost from one that stays in flight.
-        let may_wait_for_it = self.histories.has_scenarios() && !self.setup.bounds.do_scenarios_give_up;
-        if self.must_check_end(state) || may_wait_for_it {
-            let in_flight = state.in_flight.iter().copied();
-            stranded
-                .extend(in_flight.filter(|id| is_for_node(self, *id) && !self.messages.get(*id).is_call()));
+        if do_losses_matter {
+            stranded.extend(state.in_flight.iter().filter(|id| {
+                let message = messages.get(**id);
+                message.dest == Address::Node(node) && !message.is_call()
+            }));
         }
 
-        for call in self.histories.open_calls(state.history, &self.messages) {
-            if is_for_node(self, call.request) && self.is_worth_stranding(state, call) {
-                stranded.push(call.request);
-            }
-        }
+        stranded.extend(calls.iter().map(|call| call.request));
         state.stranded = self.stranded.intern(stranded);
     }
 
     /// Removes one mark of a message. Returns whether it had any.
     #[inline]
-    pub(super) fn unstrand(&mut self, state: &mut State, message: MessageId) -> bool {
+    pub(crate) fn unstrand(&mut self, state: &mut State, message: MessageId) -> bool {
         if !self.is_stranded(state, message) {
             return false;
         }
@@ -103,12 +106,12 @@ impl StateSpace {
     }
 
     /// Removes the marks of messages that have arrived in the last step, and of calls that have ended.
-    pub(super) fn forget_settled(&mut self, state: &mut State) {
+    pub(crate) fn forget_settled(&mut self, state: &mut State, histories: &Histories, messages: &Messages) {
         let stranded = self.stranded.get(state.stranded);
 
         let is_left = |&(position, &id): &(usize, &MessageId)| {
-            if self.messages.get(id).is_call() {
-                return self.histories.is_open(state.history, id);
+            if messages.get(id).is_call() {
+                return histories.is_open(state.history, id);
             }
             copies(&stranded[..position], id) < copies(&state.in_flight, id)
         };
@@ -117,17 +120,6 @@ impl StateSpace {
             let left = stranded.iter().enumerate().filter(is_left).map(|(_, id)| *id).collect();
             state.stranded = self.stranded.intern(left);
         }
-    }
-
-    fn is_worth_stranding(&mut self, state: &State, call: OpenCall) -> bool {
-        let request = self.messages.get(call.request);
-        if state.in_flight.iter().any(|id| self.messages.get(*id).is_reply_to(request)) {
-            return false;
-        }
-
-        // A load that loses a request is only another load.
-        let has_arrived = !state.in_flight.contains(&call.request);
-        (has_arrived || self.histories.is_scenario(call.client)) && self.goes_on_after(state, call)
     }
 }
 

@@ -4,7 +4,7 @@ use std::{error::Error, fmt};
 
 use maelstrom::ErrorCode;
 
-use super::{Action, State, StateSpace, Transition};
+use super::Clients;
 use crate::{
     Value,
     base::input::{Writes, check_operation, excerpt, listed},
@@ -15,7 +15,9 @@ use crate::{
     model_check::{
         Address, Oracle,
         examples::Examples,
-        messages::{Body, Message, Role},
+        messages::{Body, Message, Messages, Role},
+        state_space::{Action, Servers, State, Transition},
+        trace::Label,
     },
 };
 
@@ -39,22 +41,29 @@ pub(crate) enum RequestError {
     Foreign(String),
 }
 
-impl StateSpace {
+impl Clients {
     /// Returns the action in which an idle client sends a request that a person wrote.
-    pub(crate) fn request(&mut self, state: &State, node: &str, body: Body) -> Result<Action, RequestError> {
-        let Some(Address::Node(node)) = self.messages.address(node) else {
+    pub(crate) fn request(
+        &self,
+        state: &State,
+        node: &str,
+        body: Body,
+        servers: &Servers,
+        messages: &mut Messages,
+    ) -> Result<Action, RequestError> {
+        let Some(Address::Node(node)) = messages.address(node) else {
             return Err(RequestError::UnknownNode(node.to_owned()));
         };
 
-        if !self.rosters.get(state.roster).is_member(node.index()) {
-            return Err(RequestError::AbsentNode(self.messages.name(Address::Node(node)).to_owned()));
+        if !servers.is_member(state, node) {
+            return Err(RequestError::AbsentNode(messages.name(Address::Node(node)).to_owned()));
         }
 
-        let op = self.operation_of(body.clone())?;
+        let op = self.parse_operation(body.clone())?;
         let idle = self.histories.clients().find(|client| self.histories.is_idle(state.history, *client));
         let sender = self.histories.sender(state.history, idle.ok_or(RequestError::NoIdleClient)?, node);
 
-        Ok(Action::Request(self.messages.request(sender, body, op.as_ref(), Role::First)))
+        Ok(Action::Request(messages.request(sender, body, op.as_ref(), Role::First)))
     }
 
     /// Checks a step that was made. `writes` has those of the steps before it. The debugger lets a person try such
@@ -63,9 +72,10 @@ impl StateSpace {
         &self,
         transition: &Transition,
         writes: &mut Writes,
+        messages: &Messages,
     ) -> Result<(), RequestError> {
         let Action::Request(request) = transition.choice.action else { return Ok(()) };
-        let request = self.messages.get(request);
+        let request = messages.get(request);
         let workload = self.setup.name();
 
         if let Some(op) = &request.op {
@@ -76,7 +86,7 @@ impl StateSpace {
         }
 
         // The request is no operation, so only the node can say whether it means anything.
-        let mut sent = transition.sent.iter().map(|id| self.messages.get(*id));
+        let mut sent = transition.sent.iter().map(|id| messages.get(*id));
         let reply = sent.find(|message| message.is_reply_to(request)).map(Message::body).unwrap_or_default();
         let cause = match ErrorReply::of(&reply) {
             Some(_) if is_only_for_peers(&reply) => {
@@ -103,11 +113,10 @@ impl StateSpace {
     }
 
     /// Returns a request of each type as JSON: one that was sent, or else one from the generator.
-    pub(crate) fn example_requests(&self) -> Vec<String> {
+    pub(crate) fn example_requests(&self, messages: &Messages) -> Vec<String> {
         let mut by_type = self.examples().by_type();
 
-        let sent =
-            self.messages.iter().filter(|message| message.src.is_client() && !message.dest.is_client());
+        let sent = messages.iter().filter(|message| message.src.is_client() && !message.dest.is_client());
         for request in sent.take(MAX_SCANNED_REQUESTS) {
             let mut body = request.body();
             if let Value::Object(fields) = &mut body {
@@ -118,8 +127,21 @@ impl StateSpace {
         by_type.into_values().collect()
     }
 
+    /// Returns the body of the request that a step of a trace names.
+    pub(crate) fn parse_body(&self, label: &Label) -> Result<Body, RequestError> {
+        // `write 1` is a mistake, unless the workload really has a type with a blank.
+        if label.kind.contains(' ') && !self.examples().by_type().contains_key(&label.kind) {
+            return Err(RequestError::NotAnObject);
+        }
+
+        let fields = label.fields.as_deref().unwrap_or("{}");
+        let mut body: Body = serde_json::from_str(fields).map_err(|_| RequestError::NotAnObject)?;
+        body.insert("type".to_owned(), label.kind.as_str().into());
+        Ok(body)
+    }
+
     /// Returns the workload's operation for a request, or `None` if the request is a call.
-    fn operation_of(&self, mut body: Body) -> Result<Option<Op>, RequestError> {
+    fn parse_operation(&self, mut body: Body) -> Result<Option<Op>, RequestError> {
         if let Oracle::Calls { .. } = self.setup.oracle {
             return Ok(None);
         }
@@ -152,7 +174,7 @@ impl StateSpace {
         }
     }
 
-    pub(super) fn examples(&self) -> &Examples {
+    fn examples(&self) -> &Examples {
         self.examples.get_or_init(|| match self.setup.oracle {
             Oracle::Calls { has_load: false, .. } => Examples::default(),
             _ => Examples::of(self.setup.workload()),

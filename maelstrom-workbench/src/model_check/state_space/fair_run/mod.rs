@@ -2,10 +2,15 @@
 //! all nodes.
 //!
 //! A node's clock catches up only when it is about to make a step, which saves the states in between.
+//!
+//! [`warm_up`] follows it before the first step of a trace, and [`trace_end`] after the last.
+
+mod trace_end;
+mod warm_up;
 
 use std::time::Duration;
 
-use super::{Action, State, StateSpace, warm_up::seeded_outcome};
+use super::{Action, State, StateSpace, rules::seeded_outcome};
 use crate::{
     harness::properties::{SentMessage, TrafficWatch},
     model_check::{
@@ -15,7 +20,7 @@ use crate::{
         hashing::{Digest, PinnedHash},
         ids::MessageId,
         local_steps::Input,
-        messages::Message,
+        messages::{Message, Messages},
         trace::Outcome,
         violation::{Defect, Violation},
     },
@@ -41,21 +46,21 @@ pub(super) enum Stop {
 
 /// A cluster that follows the schedule.
 pub(super) struct FairRun<'s> {
-    pub(super) space: &'s mut StateSpace,
-    pub(super) state: State,
+    space: &'s mut StateSpace,
+    state: State,
     /// The requests and replies of clients since it began.
-    pub(super) events: Vec<MessageId>,
+    events: Vec<MessageId>,
     /// The number of further choices of services that are for the most stale answer.
-    pub(super) stale_answers: usize,
+    stale_answers: usize,
     has_stale_answers: bool,
     /// What nodes have sent in the last time to recover, if they have to fall silent.
-    pub(super) traffic_watch: Option<TrafficWatch>,
+    traffic_watch: Option<TrafficWatch>,
     progress: Progress,
 }
 
 /// All besides the state that decides how the schedule goes on.
 #[derive(Clone, Hash)]
-pub(super) struct Progress {
+struct Progress {
     now: Duration,
     /// The time up to which each node's clock has advanced.
     node_times: Vec<Duration>,
@@ -69,7 +74,7 @@ pub(super) struct Progress {
     short_waits: usize,
     /// Whether the watch sees the messages.
     is_watched: bool,
-    /// That of a warm-up. Without one, each step of a node has its first outcome.
+    /// The seed of a warm-up. Without one, each step of a node has its first outcome.
     seed: Option<u64>,
 }
 
@@ -82,7 +87,7 @@ pub(super) struct Checkpoint {
 
 impl<'s> FairRun<'s> {
     pub(super) fn new(space: &'s mut StateSpace, mut state: State) -> Self {
-        space.sort_for_delivery(&mut state);
+        space.network.sort_for_delivery(&mut state, &space.messages);
 
         let node_times = vec![Duration::ZERO; state.nodes.len()];
         let progress = Progress {
@@ -106,42 +111,36 @@ impl<'s> FairRun<'s> {
         }
     }
 
-    /// Lets a seed decide what nodes and services draw.
-    pub(super) fn seeded(mut self, seed: u64) -> Self {
-        self.progress.seed = Some(seed);
-        self
-    }
-
-    pub(super) fn now(&self) -> Duration {
+    fn now(&self) -> Duration {
         self.progress.now
     }
 
     /// Returns a hash of all that decides what follows.
-    pub(super) fn digest(&self) -> Digest {
-        Digest::of((self.digest_of_servers(), self.state.history, self.state.budget.is_disturbed))
+    fn digest(&self) -> Digest {
+        Digest::of((self.server_digest(), self.state.history, self.state.budget.is_disturbed))
     }
 
-    fn digest_of_servers(&self) -> Digest {
+    fn server_digest(&self) -> Digest {
         let State { nodes, services, roster, past, in_flight, .. } = &self.state;
         Digest::of((nodes, services, roster, past, in_flight, &self.progress))
     }
 
     /// Returns what a check at the end has found, unless a limit of this schedule may be the cause.
-    pub(super) fn fail(&mut self, violation: Violation) -> Stop {
+    fn fail(&mut self, violation: Violation) -> Stop {
         if self.progress.is_cut_short {
             return self.reach(SearchLimit::Deliveries(USUAL_DELIVERIES + MAX_LAPS * DELIVERIES_PER_LAP));
         }
         Stop::Violation(violation)
     }
 
-    pub(super) fn reach(&mut self, limit: SearchLimit) -> Stop {
-        self.space.reached_limit.get_or_insert(limit);
+    fn reach(&mut self, limit: SearchLimit) -> Stop {
+        self.space.pruning.reach(limit);
         Stop::Interrupted
     }
 
     /// Lets the time to recover pass, and watches the traffic in it if nodes have to fall silent.
-    pub(super) fn run_for_time_to_recover(&mut self) -> Result<(), Stop> {
-        let config = &self.space.setup.test.config;
+    fn run_for_time_to_recover(&mut self) -> Result<(), Stop> {
+        let config = &self.space.setup().test.config;
         let time = config.time_to_recover();
         self.traffic_watch = config.quiet_time().map(|quiet| TrafficWatch::new(quiet, self.progress.now));
 
@@ -155,7 +154,7 @@ impl<'s> FairRun<'s> {
     ///
     /// Most ends of traces soon reach the same states. So if nothing is noted in the rest, its result is
     /// remembered for some places on the way.
-    pub(super) fn run_for(&mut self, time: Duration) -> Result<(), Stop> {
+    fn run_for(&mut self, time: Duration) -> Result<(), Stop> {
         let end = self.progress.now + time;
         let mut places = Vec::new();
         let mut noted = self.noted();
@@ -167,10 +166,10 @@ impl<'s> FairRun<'s> {
                 places.clear();
             }
 
-            if round.is_power_of_two() && !self.space.is_live() {
-                let place = Digest::of((self.digest_of_servers(), end));
+            if round.is_power_of_two() && !self.space.servers.is_live() {
+                let place = Digest::of((self.server_digest(), end));
 
-                if let Some(known) = self.space.recovered.get(&place) {
+                if let Some(known) = self.space.recovery.shortcut(place) {
                     let Checkpoint { state, progress } = known.clone();
                     let State { history, budget, stranded, .. } = self.state;
                     self.state = State { history, budget, stranded, ..state };
@@ -188,7 +187,7 @@ impl<'s> FairRun<'s> {
 
         if noted == self.noted() {
             let result = Checkpoint { state: self.state.clone(), progress: self.progress.clone() };
-            self.space.recovered.extend(places.into_iter().map(|place| (place, result.clone())));
+            self.space.recovery.add_shortcuts(places, &result);
         }
         Ok(())
     }
@@ -199,14 +198,14 @@ impl<'s> FairRun<'s> {
     }
 
     /// Sends a request, and goes on until its client is idle again, for at most this time.
-    pub(super) fn perform(&mut self, request: MessageId, timeout: Duration) -> Result<(), Stop> {
+    fn perform(&mut self, request: MessageId, timeout: Duration) -> Result<(), Stop> {
         let Address::Client(client) = self.space.messages.get(request).src else { return Ok(()) };
         let end = self.progress.now + timeout;
         self.deliver(Action::Request(request), request)?;
 
         loop {
             self.deliver_round()?;
-            if self.space.histories.is_idle(self.state.history, client) {
+            if self.space.clients.histories().is_idle(self.state.history, client) {
                 return Ok(());
             }
             if !self.fire_next_timer(end)? {
@@ -216,7 +215,7 @@ impl<'s> FairRun<'s> {
     }
 
     /// Lets the call with this request time out.
-    pub(super) fn time_out(&mut self, request: MessageId) -> Result<(), Stop> {
+    fn time_out(&mut self, request: MessageId) -> Result<(), Stop> {
         self.space.apply_alone(&mut self.state, Action::TimeOut(request), Outcome::FIRST);
         self.events.push(self.space.messages.timeout(request));
         self.check_step(Action::TimeOut(request))
@@ -240,11 +239,11 @@ impl<'s> FairRun<'s> {
 
         for _ in 0..MAX_LAPS {
             earlier.push(self.appearance());
-            let before = self.digest_of_servers();
+            let before = self.server_digest();
 
             // A burst takes one lap, however large it is.
             self.deliver_oldest(self.state.in_flight.len().next_multiple_of(DELIVERIES_PER_LAP))?;
-            if !self.progress.is_busy || self.digest_of_servers() == before {
+            if !self.progress.is_busy || self.server_digest() == before {
                 return Ok(());
             }
         }
@@ -256,11 +255,8 @@ impl<'s> FairRun<'s> {
     /// Returns a hash of the fields and the storage of all nodes, and of the messages without their ids. Unlike the ids
     /// of states, it also repeats where nothing is merged.
     fn appearance(&mut self) -> Digest {
-        let StateSpace { nodes, messages, .. } = &mut *self.space;
-
-        let nodes = nodes.iter_mut().zip(&self.state.nodes);
-        let fingerprints = nodes.map(|(table, local)| table.participant(*local, messages).fingerprint());
-        let fields: Vec<_> = fingerprints.map(|fingerprint| fingerprint.map(|it| it.readable)).collect();
+        let messages = &self.space.messages;
+        let fields = self.space.servers.hash_fields(&self.state, messages);
 
         let in_flight: Vec<_> = self.state.in_flight.iter().map(|id| messages.get(*id).sort_key()).collect();
         Digest::of((fields, in_flight))
@@ -281,14 +277,13 @@ impl<'s> FairRun<'s> {
         let is_stuck = self.progress.short_waits >= MAX_SHORT_WAITS;
         let min_wait = if is_stuck { SHORT_WAIT } else { Duration::from_nanos(1) };
 
-        let due = |node: NodeIndex| {
-            let wait = self.space.timer(&self.state, node)?.max(min_wait);
+        let timers = self.space.servers.node_indices().filter_map(|node| {
+            let wait = self.space.servers.timer(&self.state, node)?.max(min_wait);
             Some((self.progress.node_times[node.index()].saturating_add(wait), node))
-        };
-        let next = self.space.node_indices().filter_map(due).min();
-        let Some((due, node)) = next.filter(|(due, _)| *due < end) else { return Ok(false) };
+        });
+        let Some((due, node)) = timers.min().filter(|(due, _)| *due < end) else { return Ok(false) };
 
-        let is_short = self.space.timer(&self.state, node) < Some(SHORT_WAIT);
+        let is_short = self.space.servers.timer(&self.state, node) < Some(SHORT_WAIT);
         self.progress.short_waits = if is_short { self.progress.short_waits + 1 } else { 0 };
 
         self.progress.now = self.progress.now.max(due);
@@ -298,7 +293,7 @@ impl<'s> FairRun<'s> {
 
     fn finish_at(&mut self, end: Duration) -> Result<(), Stop> {
         self.progress.now = self.progress.now.max(end);
-        self.space.node_indices().try_for_each(|node| self.catch_up(node))?;
+        self.space.servers.node_indices().try_for_each(|node| self.catch_up(node))?;
 
         // Messages that circulate would have done so all the time, so none is as old as the last timer.
         self.deliver_oldest(USUAL_DELIVERIES)
@@ -334,7 +329,7 @@ impl<'s> FairRun<'s> {
     fn watch_traffic(&mut self, message: MessageId) {
         let Some(watch) = &mut self.traffic_watch else { return };
         let message = self.space.messages.get(message);
-        let roster = self.space.rosters.get(self.state.roster);
+        let roster = self.space.servers.rosters().get(self.state.roster);
 
         let [src, dest] = self.space.messages.ends(message);
         let is_for_outsider = matches!(message.dest, Address::Node(node) if !roster.is_member(node.index()));
@@ -375,7 +370,7 @@ impl<'s> FairRun<'s> {
             return Ok(());
         }
 
-        self.space.last_sent.clear();
+        self.space.network.begin_transition();
         let input = Input { outcome: self.outcome_at(node), ..Input::wait(lag) };
         let applied = self.space.step_server(&mut self.state, Address::Node(node), input);
 
@@ -389,7 +384,7 @@ impl<'s> FairRun<'s> {
         node_times[node.index()] += elapsed;
 
         // The others have to see even the ticks between readings of the clock.
-        if self.space.has_synchronized_clocks {
+        if self.space.rules.has_synchronized_clocks() {
             *now = node_times[node.index()].max(*now);
         }
     }
@@ -397,15 +392,16 @@ impl<'s> FairRun<'s> {
     /// Checks what holds for every step of a trace, and that messages do not multiply.
     fn check_step(&mut self, step: Action) -> Result<(), Stop> {
         let space = &mut *self.space;
-        if space.setup.bounds.clients == ClientPlacement::Local {
-            self.events
-                .extend(space.last_sent.iter().filter(|sent| space.messages.get(**sent).dest.is_client()));
+        if space.setup().bounds.clients == ClientPlacement::Local {
+            self.events.extend(
+                space.network.last_sent().iter().filter(|sent| space.messages.get(**sent).dest.is_client()),
+            );
         }
 
         match space.check_in_recovery(&self.state) {
             Err(Violation::History { .. }) => return Err(Stop::Violation(self.invalid_history())),
             Err(Violation::Defect(defect)) => {
-                let defect = space.with_step(defect, step);
+                let defect = with_step(defect, step, &space.messages);
                 return Err(Stop::Violation(Defect::DuringRecovery(defect.into()).into()));
             }
             Ok(()) if space.must_stop() => return Err(Stop::Interrupted),
@@ -417,7 +413,20 @@ impl<'s> FairRun<'s> {
         Err(self.reach(SearchLimit::InFlight { limit: MAX_IN_FLIGHT, example }))
     }
 
-    pub(super) fn invalid_history(&self) -> Violation {
+    fn invalid_history(&self) -> Violation {
         Violation::History { later_events: self.events.clone(), has_stale_answers: self.has_stale_answers }
     }
+}
+
+/// Names the step of a violation that is in no trace, as those of a recovery are: a delivery, or a timer.
+fn with_step(defect: Defect, step: Action, messages: &Messages) -> Defect {
+    let Defect::Property(violation) = &defect else { return defect };
+
+    let step = match (step.label(messages), step) {
+        (Some(label), Action::TimeOut(_)) => format!("`{}` to {} timed out", label.kind, label.dest),
+        (Some(label), _) => format!("{} handled `{}` from {}", label.dest, label.kind, label.src),
+        (None, Action::Timer(node)) => format!("a timer of {}", messages.name(Address::Node(node))),
+        (None, _) => return defect,
+    };
+    violation.in_step(step).into()
 }

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeSet;
 
-use super::state::Allowance;
 use crate::{
     base::layout::{NodeChange, Roster},
     model_check::{
@@ -10,6 +9,7 @@ use crate::{
         bounds::CHANGES,
         hashing::FastMap,
         ids::{NodeIndex, RosterId},
+        state_space::state::Allowance,
     },
 };
 
@@ -51,12 +51,12 @@ impl Rosters {
     }
 
     /// Returns the members that faults are aimed at.
-    pub(super) fn targets(&self, id: RosterId) -> &[NodeIndex] {
+    pub(crate) fn targets(&self, id: RosterId) -> &[NodeIndex] {
         &self.all[id.index()].targets
     }
 
     #[inline]
-    pub(super) fn possible_changes(&self, id: RosterId) -> &[(NodeChange, NodeIndex)] {
+    pub(crate) fn possible_changes(&self, id: RosterId) -> &[(NodeChange, NodeIndex)] {
         &self.all[id.index()].possible
     }
 

@@ -5,7 +5,7 @@
 
 use std::rc::Rc;
 
-use super::{State, StateSpace};
+use super::Clients;
 use crate::{
     harness::workload::{Domain, Op},
     model_check::{
@@ -15,6 +15,7 @@ use crate::{
         ids::{ClientIndex, HistoryId, MessageId, RosterId},
         messages::{Messages, Role, Sender},
         sessions::Sessions,
+        state_space::{Servers, State},
         trace::Origin,
     },
 };
@@ -28,66 +29,90 @@ pub(super) struct Enumeration {
     by_sender: FastMap<(Digest, Sender), Vec<MessageId>>,
 }
 
-impl StateSpace {
+impl Clients {
     /// Returns the requests with which clients can begin an operation.
-    pub(super) fn possible_requests(&mut self, state: &State) -> Rc<[MessageId]> {
+    pub(crate) fn possible_requests(
+        &mut self,
+        state: &State,
+        servers: &Servers,
+        messages: &mut Messages,
+    ) -> Rc<[MessageId]> {
         let State { history, roster, .. } = *state;
         if let Some(known) = self.enumeration.by_history.get(&(history, roster)) {
             return Rc::clone(known);
         }
 
         let mut requests = Vec::new();
-        if let Some((key, domain)) = self.next_domain(history) {
-            for sender in self.senders(state) {
-                requests.extend(self.requests_of(history, sender, key, &domain));
+        if let Some((key, domain)) = self.next_domain(history, messages) {
+            for sender in self.senders(state, servers) {
+                requests.extend(self.requests_in_domain(history, sender, key, &domain, messages));
             }
         }
 
         Rc::clone(self.enumeration.by_history.entry((history, roster)).or_insert(requests.into()))
     }
 
-    /// Returns the request with which an idle client begins an operation.
-    pub(super) fn first_request(&mut self, history: HistoryId, sender: Sender, op: &Op) -> MessageId {
-        if self.setup.has_sessions() {
-            let sessions = Sessions::new(Rc::clone(&self.setup));
-            return sessions.first_request(sender, op, self.histories.events(history), &mut self.messages);
-        }
-
-        let body = self.setup.workload().request(op).to_map();
-        let is_call = matches!(self.setup.oracle, Oracle::Calls { .. });
-        self.messages.request(sender, body, (!is_call).then_some(op), Role::First)
-    }
-
-    /// Returns the clients without a script that belong to a node.
-    pub(super) fn clients_of(&self, node: NodeIndex) -> impl Iterator<Item = ClientIndex> + use<> {
-        self.histories.unscripted_clients().skip(node.index()).step_by(self.nodes.len())
+    /// Returns the request with which a client of a node begins an operation, unless none of them is idle.
+    pub(crate) fn request_from_idle_client(
+        &self,
+        history: HistoryId,
+        node: NodeIndex,
+        op: &Op,
+        messages: &mut Messages,
+    ) -> Option<MessageId> {
+        let client = self.unscripted_at(node).find(|client| self.histories.is_idle(history, *client))?;
+        let sender = self.histories.sender(history, client, node);
+        Some(self.first_request(history, sender, op, messages))
     }
 
     /// Whether the bounds allow a further operation, but not while so many wait.
-    pub(super) fn is_held_up_by_concurrency(&self, history: HistoryId) -> bool {
+    pub(super) fn is_held_up_by_concurrency(&self, history: HistoryId, messages: &Messages) -> bool {
         let bounds = self.setup.bounds;
         let clients = self.histories.unscripted_clients();
         let waiting = clients.filter(|client| !self.histories.is_idle(history, *client)).count();
 
-        waiting >= bounds.concurrency && self.count_operations(history) < bounds.operations
+        waiting >= bounds.concurrency && self.count_operations(history, messages) < bounds.operations
     }
 
-    fn count_operations(&self, history: HistoryId) -> usize {
+    /// Returns the request with which an idle client begins an operation.
+    fn first_request(
+        &self,
+        history: HistoryId,
+        sender: Sender,
+        op: &Op,
+        messages: &mut Messages,
+    ) -> MessageId {
+        if self.setup.has_sessions() {
+            let sessions = Sessions::new(Rc::clone(&self.setup));
+            return sessions.first_request(sender, op, self.histories.events(history), messages);
+        }
+
+        let body = self.setup.workload().request(op).to_map();
+        let is_call = matches!(self.setup.oracle, Oracle::Calls { .. });
+        messages.request(sender, body, (!is_call).then_some(op), Role::First)
+    }
+
+    /// Returns the clients without a script that belong to a node.
+    fn unscripted_at(&self, node: NodeIndex) -> impl Iterator<Item = ClientIndex> + use<> {
+        self.histories.unscripted_clients().skip(node.index()).step_by(self.setup.nodes().len())
+    }
+
+    fn count_operations(&self, history: HistoryId, messages: &Messages) -> usize {
         if let Oracle::Calls { .. } = self.setup.oracle {
             self.histories.unscripted_clients().map(|client| self.histories.requests(history, client)).sum()
         } else {
-            operations_in(self.histories.events(history), &self.messages).count()
+            operations_in(self.histories.events(history), messages).count()
         }
     }
 
     /// Returns `None` if the bounds allow no further operation now.
-    fn next_domain(&mut self, history: HistoryId) -> Option<(Digest, Rc<Domain>)> {
-        let count = self.count_operations(history);
-        if count >= self.setup.bounds.operations || self.is_held_up_by_concurrency(history) {
+    fn next_domain(&mut self, history: HistoryId, messages: &Messages) -> Option<(Digest, Rc<Domain>)> {
+        let count = self.count_operations(history, messages);
+        if count >= self.setup.bounds.operations || self.is_held_up_by_concurrency(history, messages) {
             return None;
         }
 
-        let operations: Vec<&Op> = operations_in(self.histories.events(history), &self.messages).collect();
+        let operations: Vec<&Op> = operations_in(self.histories.events(history), messages).collect();
         let earlier = match self.setup.oracle {
             Oracle::Calls { .. } => Earlier::Calls(count),
             _ => Earlier::Operations(&operations),
@@ -102,13 +127,13 @@ impl StateSpace {
         })
     }
 
-    fn senders(&self, state: &State) -> Vec<Sender> {
+    fn senders(&self, state: &State, servers: &Servers) -> Vec<Sender> {
         let history = state.history;
         let mut senders = Vec::new();
 
-        for node in self.node_indices().filter(|node| self.has_clients(state, *node)) {
+        for node in servers.node_indices().filter(|node| servers.has_clients(state, *node)) {
             // Even one operation at a time can come from two clients.
-            for client in self.clients_of(node).take(self.setup.bounds.concurrency.max(2)) {
+            for client in self.unscripted_at(node).take(self.setup.bounds.concurrency.max(2)) {
                 let is_idle = self.histories.is_idle(history, client);
                 if is_idle {
                     senders.push(self.histories.sender(history, client, node));
@@ -123,19 +148,20 @@ impl StateSpace {
         senders
     }
 
-    fn requests_of(
+    fn requests_in_domain(
         &mut self,
         history: HistoryId,
         sender: Sender,
         key: Digest,
         domain: &Domain,
+        messages: &mut Messages,
     ) -> Vec<MessageId> {
         if let Some(known) = self.enumeration.by_sender.get(&(key, sender)) {
             return known.clone();
         }
 
         let requests: Vec<_> =
-            domain.operations.iter().map(|op| self.first_request(history, sender, op)).collect();
+            domain.operations.iter().map(|op| self.first_request(history, sender, op, messages)).collect();
         if !self.setup.has_sessions() {
             self.enumeration.by_sender.insert((key, sender), requests.clone());
         }

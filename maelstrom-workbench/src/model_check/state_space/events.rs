@@ -1,0 +1,78 @@
+//! The events by which traces name actions.
+
+use std::mem::discriminant;
+
+use super::Action;
+use crate::model_check::{
+    Address, NodeIndex,
+    messages::Messages,
+    trace::{Fate, Label, TraceEvent},
+};
+
+/// Names an action so that it differs from all others that are possible.
+pub(super) fn name_action(action: Action, possible: &[Action], messages: &Messages) -> TraceEvent {
+    match action {
+        Action::Deliver(_) | Action::Request(_) => name_fate(action, Fate::Delivered, possible, messages),
+        Action::Duplicate(_) => name_fate(action, Fate::Duplicated, possible, messages),
+        Action::Lose(_) => name_fate(action, Fate::Lost, possible, messages),
+        Action::TimeOut(_) => name_fate(action, Fate::TimedOut, possible, messages),
+        Action::DeliverAndKill(_) => name_fate(action, Fate::DeliveredBeforeKill, possible, messages),
+        Action::TimerAndKill(node) => TraceEvent::TimerAndKill { node: node_name(node, messages) },
+        Action::Timer(node) => TraceEvent::Timer { node: node_name(node, messages) },
+        Action::NextTimer(node) => TraceEvent::NextTimer { node: node_name(node, messages) },
+        Action::Kill(node) => TraceEvent::Kill { node: node_name(node, messages) },
+        Action::Change(change, node) => TraceEvent::Change { node: node_name(node, messages), change },
+    }
+}
+
+/// Adds the variants of a message, if a trace names it by its type alone.
+pub(super) fn with_whole_label(event: &TraceEvent, possible: &[Action], messages: &Messages) -> TraceEvent {
+    let mut event = event.clone();
+
+    if let TraceEvent::Message { label, .. } = &mut event {
+        let mut candidates = possible.iter().filter_map(|action| Some(messages.get(action.message()?)));
+        if let Some(meant) = candidates.find(|message| message.has_label(label)) {
+            label.clone_from(meant.label());
+        }
+    }
+    event
+}
+
+/// A person may call a client anything that begins with `c`, but so may a role begin.
+pub(super) fn is_client(name: &str, messages: &Messages) -> bool {
+    name.starts_with('c') && messages.address(name).is_none_or(Address::is_client)
+}
+
+/// Returns a name in an event that no participant has.
+pub(super) fn unknown_name<'e>(
+    event: &'e TraceEvent,
+    nodes: &[String],
+    messages: &Messages,
+) -> Option<&'e str> {
+    match event {
+        TraceEvent::Message { label: Label { src, dest, .. }, .. } => [src.as_str(), dest]
+            .into_iter()
+            .find(|name| !name.starts_with('c') && messages.address(name).is_none()),
+        TraceEvent::Timer { node }
+        | TraceEvent::NextTimer { node }
+        | TraceEvent::TimerAndKill { node }
+        | TraceEvent::Kill { node }
+        | TraceEvent::Change { node, .. } => (!nodes.contains(node)).then_some(node),
+        TraceEvent::Unrecognized(_) => None,
+    }
+}
+
+/// Names an action on a message by its label, and by its position among those with the same label.
+fn name_fate(action: Action, fate: Fate, possible: &[Action], messages: &Messages) -> TraceEvent {
+    let label = action.label(messages).expect("only a message has a fate");
+    let mut alike = possible.iter().filter(|other| {
+        discriminant(*other) == discriminant(&action) && other.label(messages) == Some(label)
+    });
+
+    let skip = alike.position(|other| *other == action).unwrap_or_default();
+    TraceEvent::Message { label: label.clone(), fate, skip }
+}
+
+fn node_name(node: NodeIndex, messages: &Messages) -> String {
+    messages.name(Address::Node(node)).to_owned()
+}

@@ -1,0 +1,224 @@
+//! The end of a trace: one fair schedule without faults, in which nodes finish their start and scenarios go on, then
+//! liveness properties and final operations.
+
+use std::{rc::Rc, time::Duration};
+
+use super::{FairRun, Stop};
+use crate::{
+    base::{history::Kind, random::Streams},
+    harness::{
+        checker::Verdict,
+        handshake::Stage,
+        properties::TrafficWatch,
+        recovery::{FINAL_PHASE_LIMIT, FinalOperation, FinalOperations},
+        workload::Op,
+    },
+    model_check::{
+        NodeIndex, Recording, doubt::SearchLimit, ids::MessageId, participant::Failure,
+        state_space::recovery::FinalPhase, violation::Defect,
+    },
+};
+
+/// The maximum number of generated final operations at each node. They need not take any time here.
+const MAX_FINAL_OPERATIONS: usize = 100;
+/// The number of choices of services that are for the most stale answer in each final operation. Nothing makes a
+/// service catch up by then. A node that keeps asking still gets the newest value.
+const STALE_ANSWERS: usize = 8;
+
+/// The time between two looks at whether all nodes have started.
+const START_POLL: Duration = Duration::from_millis(500);
+/// The maximum number of timeouts of scenarios in a recovery, and the longest that is waited for.
+const MAX_LATE_TIMEOUTS: usize = 20;
+const MAX_PATIENCE: Duration = Duration::from_secs(60);
+
+impl FairRun<'_> {
+    /// Returns the requests and replies of a recovery and of the final operations, unless the cluster does not recover.
+    pub(crate) fn into_final_events(mut self) -> Option<Vec<MessageId>> {
+        self.recover().ok()?;
+        self.perform_final_phase().ok()?;
+        Some(self.events)
+    }
+
+    pub(crate) fn check_end(&mut self) -> Result<(), Stop> {
+        self.await_starts()?;
+        if !self.space.recovery.has_end_checks() {
+            return Ok(());
+        }
+        self.recover()?;
+
+        // The rest of that scenario may be what the checks wait for. The result says that it could not run.
+        if self.space.clients.histories().is_blocked(self.state.history) {
+            return Ok(());
+        }
+
+        if let Some((_, violation)) = self.traffic_watch.as_ref().and_then(TrafficWatch::violation) {
+            return Err(self.fail(Defect::from(violation).into()));
+        }
+
+        // Many ends differ only in their budgets, or in what the recovery has made up for.
+        let end = self.digest();
+        if !self.space.servers.is_live() && self.space.recovery.has_passed(end) {
+            return Ok(());
+        }
+
+        self.space.check_liveness(&self.state).map_err(|defect| self.fail(defect.into()))?;
+        if self.space.recovery.checks_final_operations() {
+            self.perform_final_phase()?;
+
+            if self.space.history_verdict(self.state.history) == Verdict::Invalid {
+                return Err(self.fail(self.invalid_history()));
+            }
+        }
+
+        if !self.space.servers.is_live() {
+            self.space.recovery.add_passed(end);
+        }
+        Ok(())
+    }
+
+    /// Gives the nodes that are starting as much time for their handshake as a timed run does.
+    fn await_starts(&mut self) -> Result<(), Stop> {
+        if self.space.servers.starting_node(&self.state).is_some() {
+            self.run_for(Duration::ZERO)?;
+        }
+
+        // The request that follows `init` has a time of its own.
+        let mut since = (self.space.servers.starting_node(&self.state).map(|(_, stage)| stage), self.now());
+        while let Some((node, stage)) = self.space.servers.starting_node(&self.state) {
+            if since.0 == Some(Stage::Init) && stage != Stage::Init {
+                since = (Some(stage), self.now());
+            }
+
+            let name = &self.space.setup().nodes()[node.index()];
+            if self.now() >= since.1 + stage.timeout()
+                && let Err(error) = stage.check(name, None)
+            {
+                let defect = Defect::Participant(Rc::new(Failure::Handshake(error)), Some(name.clone()));
+                return Err(self.fail(Defect::DuringRecovery(defect.into()).into()));
+            }
+            self.run_for(START_POLL)?;
+        }
+        Ok(())
+    }
+
+    fn recover(&mut self) -> Result<(), Stop> {
+        // What was in flight arrives before any time passes.
+        self.run_for(Duration::ZERO)?;
+        let mut timeouts = 0;
+
+        loop {
+            let before = self.state.history;
+            let since = self.now();
+            self.run_for_time_to_recover()?;
+
+            // An operation that ended meanwhile needs the time to spread, too.
+            if self.state.history != before {
+                continue;
+            }
+
+            // In a timed run the scenarios end before the recovery begins.
+            let Some((patience, request)) = self.next_timeout() else { return Ok(()) };
+            if timeouts == MAX_LATE_TIMEOUTS || patience > MAX_PATIENCE {
+                return Err(self.reach(SearchLimit::WaitingScenario));
+            }
+
+            self.run_for((since + patience).saturating_sub(self.now()))?;
+            if self.state.history == before {
+                timeouts += 1;
+                self.time_out(request)?;
+            }
+        }
+    }
+
+    /// Returns the first call of a scenario that would go on after a timeout, with how long it waits.
+    fn next_timeout(&mut self) -> Option<(Duration, MessageId)> {
+        let Self { space, state, .. } = self;
+        let calls = space.clients.persistent_calls(state, &mut space.messages);
+
+        let waits = calls.iter().map(|call| {
+            (space.clients.patience(state, *call, &space.messages).unwrap_or(MAX_PATIENCE), call.request)
+        });
+        waits.min_by_key(|(patience, _)| *patience)
+    }
+
+    fn perform_final_phase(&mut self) -> Result<(), Stop> {
+        match self.space.recovery.final_phase().cloned().as_deref() {
+            Some(FinalPhase::Fixed(op)) => {
+                self.space.servers.node_indices().try_for_each(|node| self.perform_final(node, op.clone()))
+            }
+            Some(FinalPhase::Generated) => self.perform_generated(),
+            None => Ok(()),
+        }
+    }
+
+    /// Performs the operations of the workload's final generator, with one worker at each node.
+    fn perform_generated(&mut self) -> Result<(), Stop> {
+        let events = self.space.clients.histories().events(self.state.history);
+        let mut recording = Recording::from_events(self.space.setup(), &self.space.messages, events);
+        let workers = self.space.servers.nodes().len();
+
+        // Not the test's seed, which a trace does not record.
+        let streams = Streams::new(0);
+        let operations = FinalOperations::begin(
+            self.space.setup().workload(),
+            recording.history(),
+            workers,
+            streams,
+            self.now(),
+        );
+        let Some(mut operations) = operations else { return Ok(()) };
+
+        for count in 0.. {
+            // Workers take turns, so the time that one waits for a reply does not count for the others.
+            let Some(due) = operations.deadline() else { break };
+            let Some(FinalOperation { worker, op, .. }) = operations.take(due) else { break };
+            if count == MAX_FINAL_OPERATIONS * workers {
+                return self.skip_final_operations();
+            }
+            if !self.space.servers.has_clients(&self.state, NodeIndex::new(worker)) {
+                continue;
+            }
+            if due > self.now() {
+                self.run_for(due.saturating_sub(self.now()))?;
+            }
+
+            let known = self.space.clients.histories().events(self.state.history).len();
+            self.perform_final(NodeIndex::new(worker), op)?;
+
+            let events = self.space.clients.histories().events(self.state.history);
+            recording.add_events(self.space.setup(), &self.space.messages, &events[known..]);
+
+            let last = recording.history().operations().iter().rfind(|entry| entry.is_final);
+            if let Some(completion) = last.filter(|entry| entry.kind != Kind::Invoke) {
+                operations.completed(worker, completion, due);
+            }
+        }
+        Ok(())
+    }
+
+    /// Ends the final phase early. What its checker misses then, the other operations might have read.
+    fn skip_final_operations(&mut self) -> Result<(), Stop> {
+        if self.space.history_verdict(self.state.history) == Verdict::Invalid {
+            return Err(self.reach(SearchLimit::FinalOperations(MAX_FINAL_OPERATIONS)));
+        }
+        Ok(())
+    }
+
+    fn perform_final(&mut self, node: NodeIndex, op: Op) -> Result<(), Stop> {
+        let history = self.state.history;
+        let space = &mut *self.space;
+        if !space.servers.has_clients(&self.state, node) {
+            return Ok(());
+        }
+
+        // If a person has kept all clients of the node waiting, the missing operation fails the check.
+        let request =
+            space.clients.request_from_idle_client(history, node, &op.as_final(), &mut space.messages);
+        let Some(request) = request else { return Ok(()) };
+
+        self.stale_answers = STALE_ANSWERS;
+        let result = self.perform(request, FINAL_PHASE_LIMIT);
+        self.stale_answers = 0;
+        result
+    }
+}

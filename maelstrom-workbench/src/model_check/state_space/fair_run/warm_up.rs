@@ -1,0 +1,27 @@
+//! The warm-up: time that passes before the first step, such as that of an election.
+//!
+//! It follows the schedule of a recovery, with the nodes and the tables of the search. So its states have
+//! fingerprints like all others, and it ends with as few messages in flight as possible.
+
+use super::{FairRun, Stop};
+use crate::model_check::{
+    State,
+    trace::WarmUp,
+    violation::{Defect, Violation},
+};
+
+impl FairRun<'_> {
+    /// Lets the nodes run without clients. Returns the state after that, and the defect if one has ended it early.
+    /// It also ends early if the search must stop.
+    pub(crate) fn warm_up(mut self, WarmUp { time, seed }: WarmUp) -> (State, Option<Defect>) {
+        self.progress.seed = Some(seed);
+
+        let defect = match self.run_for(time) {
+            Err(Stop::Violation(Violation::Defect(Defect::DuringRecovery(defect)))) => {
+                Some(Defect::DuringWarmUp { defect, time: self.now() })
+            }
+            _ => None,
+        };
+        (self.state, defect)
+    }
+}

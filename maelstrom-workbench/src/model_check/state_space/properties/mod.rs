@@ -1,0 +1,342 @@
+//! Properties in the state space, and the table of their [`pasts`].
+//!
+//! One that sees only the states of nodes is evaluated once for each combination of them, when a state is checked. One
+//! that sees the whole cluster is evaluated within each transition, since what it remembers is part of the state after it.
+//! Both see a node go down and start within the one transition of a kill.
+
+mod pasts;
+
+use std::{rc::Rc, sync::Arc, time::Duration};
+
+use maelstrom::storage::Snapshot;
+
+use self::pasts::{Past, Pasts};
+use super::{Clients, Servers, State};
+use crate::{
+    base::layout::NodeChange,
+    harness::{
+        properties::{Condition, Memory, Moment, Monitor, NodeFault, PropertyViolation, Scene},
+        record::RunRecord,
+    },
+    model_check::{
+        Recording, Setup,
+        hashing::{Digest, FastMap},
+        ids::{MessageId, NodeIndex, PastId},
+        messages::Messages,
+        violation::Defect,
+    },
+};
+
+/// The properties of a test, with what they remember and the results of their evaluations.
+pub(in crate::model_check) struct Properties {
+    setup: Rc<Setup>,
+    monitor: Monitor,
+    sees_cluster: bool,
+    /// Whether liveness properties see only the ends of traces.
+    defers_liveness: bool,
+    are_clocks_advancing: bool,
+    pasts: Pasts,
+    /// The past after an evaluation, by all that the properties saw in it.
+    after_evaluation: FastMap<Digest, PastId>,
+    /// The result of the properties, by the states of all nodes.
+    evaluated: FastMap<Digest, Result<(), Defect>>,
+}
+
+/// The result of the liveness properties at the end of a trace, short of a violation.
+pub(super) enum Liveness {
+    Holds,
+    /// The property with this name does not hold, but an error has cut a scenario short.
+    Unjudged(Arc<str>),
+    /// A property has turned out to have a memory, so it was wrong to show it only the end.
+    NeedsEveryState,
+}
+
+/// What has happened before an evaluation.
+#[derive(Hash)]
+enum Occasion {
+    Start,
+    Step,
+    /// The node does not run the state that it has in the table.
+    Fault(NodeFault),
+}
+
+impl Properties {
+    pub(super) fn new(setup: Rc<Setup>, defers_liveness: bool) -> Self {
+        let monitor = Monitor::new(&setup.properties);
+        let memories = match &setup.prefix {
+            Some(prefix) => prefix.memories.clone(),
+            None => monitor.empty_memories(),
+        };
+
+        Self {
+            setup,
+            sees_cluster: monitor.sees_cluster(),
+            monitor,
+            defers_liveness,
+            are_clocks_advancing: false,
+            pasts: Pasts::new(memories),
+            after_evaluation: FastMap::default(),
+            evaluated: FastMap::default(),
+        }
+    }
+
+    pub(crate) fn monitor(&self) -> &Monitor {
+        &self.monitor
+    }
+
+    pub(super) fn count_pasts(&self) -> usize {
+        self.pasts.len()
+    }
+
+    /// Forgets all but this many pasts, at the end of the live run that has added the others.
+    pub(super) fn truncate_pasts(&mut self, count: usize) {
+        self.pasts.truncate(count);
+    }
+
+    /// Notes whether synchronized clocks advance one after the other just now. No property may see them differ.
+    #[inline]
+    pub(super) fn set_clocks_advancing(&mut self, are_advancing: bool) {
+        self.are_clocks_advancing = are_advancing;
+    }
+
+    /// Whether a step that took this time may be shown before the other clocks have followed.
+    #[inline]
+    pub(super) fn may_see_step(&self, elapsed: Duration) -> bool {
+        !self.are_clocks_advancing || elapsed.is_zero()
+    }
+
+    pub(super) fn observe_start(&mut self, state: &mut State, servers: &mut Servers, messages: &Messages) {
+        if self.sees_cluster || self.monitor.needs_every_state() {
+            self.observe(state, &Occasion::Start, None, servers, messages);
+        }
+    }
+
+    /// Shows a step of a node to the properties that see the whole cluster: without its replies to clients, and with them.
+    #[inline]
+    pub(super) fn observe_step(
+        &mut self,
+        state: &mut State,
+        servers: &mut Servers,
+        clients: &Clients,
+        messages: &Messages,
+    ) {
+        if self.sees_cluster {
+            self.observe(state, &Occasion::Step, None, servers, messages);
+            self.observe_replies(state, servers, clients, messages);
+        }
+    }
+
+    /// Shows the operations that have ended to the properties that see the whole cluster.
+    #[inline]
+    pub(super) fn observe_replies(
+        &mut self,
+        state: &mut State,
+        servers: &mut Servers,
+        clients: &Clients,
+        messages: &Messages,
+    ) {
+        if !self.sees_cluster {
+            return;
+        }
+
+        let known = &self.pasts.get(state.past).events;
+        if let Some(events) = clients.histories().events_after(state.history, known) {
+            self.observe(state, &Occasion::Step, Some(events), servers, messages);
+        }
+    }
+
+    /// Shows a node between its end and the step that starts it: after a change, or else after a kill. The state has the
+    /// roster after that already.
+    pub(super) fn observe_restart(
+        &mut self,
+        state: &mut State,
+        node: NodeIndex,
+        change: Option<NodeChange>,
+        servers: &mut Servers,
+        messages: &Messages,
+    ) {
+        if !servers.is_member(state, node) || !self.sees_cluster && !self.monitor.needs_every_state() {
+            return;
+        }
+
+        let faults = match change {
+            Some(change) => vec![NodeFault::Change(change, node.index())],
+            None => vec![NodeFault::Kill(vec![node.index()]), NodeFault::Restart(vec![node.index()])],
+        };
+        for fault in faults {
+            self.observe(state, &Occasion::Fault(fault), None, servers, messages);
+        }
+    }
+
+    /// Checks the properties that have to hold in every state.
+    #[inline]
+    pub(super) fn check_safety(
+        &mut self,
+        state: &State,
+        servers: &mut Servers,
+        messages: &Messages,
+    ) -> Result<(), Defect> {
+        if let Some(defect) = &self.pasts.get(state.past).violation {
+            return Err(defect.clone());
+        }
+        if !self.sees_cluster && self.monitor.needs_every_state() {
+            self.check_invariants(state, servers, messages)?;
+        }
+        Ok(())
+    }
+
+    pub(super) fn check_liveness(
+        &mut self,
+        state: &State,
+        servers: &mut Servers,
+        clients: &Clients,
+        messages: &Messages,
+    ) -> Result<Liveness, Defect> {
+        if !self.monitor.has_liveness() {
+            return Ok(Liveness::Holds);
+        }
+
+        let is_cut_short =
+            clients.histories().is_scenario_cut_short(state.history, state.budget.is_disturbed);
+        let mut past = self.pasts.get(state.past).clone();
+        let unjudged =
+            self.evaluate(state, &mut past, None, servers, messages, |monitor, scene, memories| {
+                monitor.check_liveness(scene, memories, is_cut_short)
+            });
+
+        if self.defers_liveness && !servers.is_live() && self.monitor.has_liveness_with_memory() {
+            return Ok(Liveness::NeedsEveryState);
+        }
+        Ok(unjudged?.map_or(Liveness::Holds, Liveness::Unjudged))
+    }
+
+    /// Returns the warnings about properties that had nothing to check in any state so far.
+    pub(crate) fn hollow_warnings(&self, messages: &Messages) -> Vec<String> {
+        let mut warnings: Vec<String> = self.monitor.hollow_warnings().collect();
+
+        if let Some(quiet) = self.setup.test.config.quiet_time() {
+            let has_traffic =
+                messages.iter().any(|message| !message.src.is_client() && !message.dest.is_client());
+            warnings.extend(quiet.warnings(has_traffic));
+        }
+        warnings
+    }
+
+    /// Checks the properties that see only the states of nodes, if there are no others.
+    fn check_invariants(
+        &mut self,
+        state: &State,
+        servers: &mut Servers,
+        messages: &Messages,
+    ) -> Result<(), Defect> {
+        let key = servers.nodes_as_seen(state);
+        // The ids of a live run are used again by the next one.
+        let is_kept = !servers.is_live();
+        if is_kept && let Some(known) = self.evaluated.get(&key) {
+            return known.clone();
+        }
+
+        let mut past = self.pasts.get(state.past).clone();
+        let result = self.evaluate(state, &mut past, None, servers, messages, |monitor, scene, memories| {
+            monitor.observe(scene, memories, Moment::EndOfTrace)
+        });
+        if is_kept {
+            self.evaluated.insert(key, result.clone());
+        }
+        result
+    }
+
+    /// Whether no property has to see the states before the end of a trace. One that has held sometimes still has to clear
+    /// its memory.
+    fn waits_for_end(&self, past: PastId, servers: &Servers) -> bool {
+        self.defers_liveness
+            && !servers.is_live()
+            && !self.monitor.needs_every_state()
+            && !self.pasts.get(past).memories.iter().any(Memory::is_used)
+    }
+
+    /// Evaluates all properties, with these `events` if there are new ones, and gives the state its past after that.
+    fn observe(
+        &mut self,
+        state: &mut State,
+        occasion: &Occasion,
+        events: Option<Vec<MessageId>>,
+        servers: &mut Servers,
+        messages: &Messages,
+    ) {
+        let waits_for_end = self.waits_for_end(state.past, servers);
+        if waits_for_end && events.is_none() || self.pasts.get(state.past).violation.is_some() {
+            return;
+        }
+
+        let nodes = (!waits_for_end).then(|| servers.nodes_as_seen(state));
+        let key = Digest::of((state.past, nodes, state.roster, occasion, &events));
+        let is_kept = !servers.is_live();
+        if is_kept && let Some(known) = self.after_evaluation.get(&key) {
+            state.past = *known;
+            return;
+        }
+
+        let mut past = self.pasts.get(state.past).clone();
+        if let Some(events) = events {
+            let run = Recording::from_events(&self.setup, messages, &events).into_run();
+            past.run = Rc::new(RunRecord { journal: Vec::new(), ..run });
+            past.events = events.into();
+        }
+
+        let setup = Rc::clone(&self.setup);
+        let (moment, fault) = match occasion {
+            Occasion::Start => (Moment::Start, None),
+            Occasion::Step => (Moment::EndOfTrace, None),
+            Occasion::Fault(fault) => (Moment::Fault(fault, setup.nodes()), Some(fault)),
+        };
+        if !waits_for_end {
+            let result =
+                self.evaluate(state, &mut past, fault, servers, messages, |monitor, scene, memories| {
+                    monitor.observe(scene, memories, moment)
+                });
+            past.violation = result.err();
+        }
+
+        state.past = self.pasts.intern(past);
+        if is_kept {
+            self.after_evaluation.insert(key, state.past);
+        }
+    }
+
+    /// Calls `check` with the scene of a state, in which a fault may have just hit a node.
+    fn evaluate<T>(
+        &mut self,
+        state: &State,
+        past: &mut Past,
+        fault: Option<&NodeFault>,
+        servers: &mut Servers,
+        messages: &Messages,
+        check: impl FnOnce(&mut Monitor, &Scene<'_>, &mut [Memory]) -> Result<T, PropertyViolation>,
+    ) -> Result<T, Defect> {
+        let empty = Snapshot::default();
+        let mut members = Vec::new();
+
+        for (node, mut member) in servers.members(state, messages) {
+            match fault {
+                Some(NodeFault::Kill(hit)) if hit.contains(&node) => member.condition = Condition::Down,
+                Some(NodeFault::Restart(hit)) if hit.contains(&node) => {
+                    member.condition = Condition::Starting;
+                }
+                Some(NodeFault::Change(change, hit)) if *hit == node => {
+                    member.condition = Condition::Starting;
+                    if *change == NodeChange::DiskLoss {
+                        member.storage = &empty;
+                    }
+                }
+                _ => {}
+            }
+            members.push(member);
+        }
+
+        let prefix = self.setup.prefix.iter().map(|prefix| &prefix.run);
+        let runs: Vec<&RunRecord> = prefix.chain([&*past.run]).collect();
+        let scene = Scene { members: &members, time: None, runs: &runs };
+        Ok(check(&mut self.monitor, &scene, &mut past.memories)?)
+    }
+}

@@ -1,0 +1,65 @@
+//! The table of pasts: what properties know besides the nodes.
+
+use std::rc::Rc;
+
+use crate::{
+    harness::{properties::Memory, record::RunRecord},
+    model_check::{
+        hashing::{Digest, FastMap},
+        ids::{MessageId, PastId},
+        violation::Defect,
+    },
+};
+
+/// All known pasts. Unless a property sees the whole cluster, only violations add to them.
+pub(super) struct Pasts {
+    /// The past of the initial state comes first.
+    all: Vec<Past>,
+    ids: FastMap<Digest, PastId>,
+}
+
+#[derive(Clone, Default)]
+pub(super) struct Past {
+    pub(super) memories: Vec<Memory>,
+    /// Requests and replies, in the order in which clients got the latter, which a history need not keep.
+    pub(super) events: Rc<[MessageId]>,
+    /// The same as operations.
+    pub(super) run: Rc<RunRecord>,
+    pub(super) violation: Option<Defect>,
+}
+
+impl Pasts {
+    pub(super) fn new(memories: Vec<Memory>) -> Self {
+        let first = Past { memories, ..Past::default() };
+        Self { ids: FastMap::from_iter([(first.digest(), PastId::default())]), all: vec![first] }
+    }
+
+    #[inline]
+    pub(super) fn get(&self, id: PastId) -> &Past {
+        &self.all[id.index()]
+    }
+
+    pub(super) fn len(&self) -> usize {
+        self.all.len()
+    }
+
+    /// Forgets the pasts that a live run has added.
+    pub(super) fn truncate(&mut self, len: usize) {
+        for past in self.all.drain(len..) {
+            self.ids.remove(&past.digest());
+        }
+    }
+
+    pub(super) fn intern(&mut self, past: Past) -> PastId {
+        *self.ids.entry(past.digest()).or_insert_with(|| {
+            self.all.push(past);
+            PastId::new(self.all.len() - 1)
+        })
+    }
+}
+
+impl Past {
+    fn digest(&self) -> Digest {
+        Digest::of((&self.memories, &self.events, self.violation.as_ref().map(ToString::to_string)))
+    }
+}

@@ -1,0 +1,112 @@
+//! The rules by which traces run: the test, how the nodes start, and how their clocks relate.
+
+use std::{rc::Rc, time::Duration};
+
+use crate::model_check::{
+    NodeIndex, Setup,
+    bounds::ClientPlacement,
+    hashing::PinnedHash,
+    trace::{Origin, Outcome, Settings, Trace, Version, WarmUp},
+};
+
+/// The settings of a state space. No transition changes them.
+pub(in crate::model_check) struct Rules {
+    setup: Rc<Setup>,
+    version: Version,
+    /// The outcome of each node's first start, or fewer if the others have the first.
+    start_outcomes: Vec<Outcome>,
+    warm_up: Option<WarmUp>,
+    has_synchronized_clocks: bool,
+    clock_lag: Duration,
+}
+
+impl Rules {
+    pub(super) fn new(setup: Rc<Setup>) -> Self {
+        Self {
+            version: Version::Current,
+            start_outcomes: Vec::new(),
+            warm_up: setup.warm_up(),
+            has_synchronized_clocks: setup.bounds.has_synchronized_clocks,
+            clock_lag: Duration::ZERO,
+            setup,
+        }
+    }
+
+    #[inline]
+    pub(super) fn setup(&self) -> &Rc<Setup> {
+        &self.setup
+    }
+
+    pub(crate) fn version(&self) -> Version {
+        self.version
+    }
+
+    pub(crate) fn warm_up(&self) -> Option<WarmUp> {
+        self.warm_up
+    }
+
+    #[inline]
+    pub(crate) fn has_synchronized_clocks(&self) -> bool {
+        self.has_synchronized_clocks
+    }
+
+    /// Makes the initial state that of a trace, which is taken to have this version.
+    pub(crate) fn start_as(&mut self, trace: &Trace, version: Version) {
+        self.version = version;
+        self.start_outcomes.clone_from(&trace.settings.start_outcomes);
+        self.warm_up = trace.settings.warm_up;
+    }
+
+    pub(crate) fn set_start_outcomes(&mut self, outcomes: &[Outcome]) {
+        outcomes.clone_into(&mut self.start_outcomes);
+    }
+
+    /// Lets the time of each step pass at the other nodes too, less a lag. With any lag, their timers for the same
+    /// time do not fire yet.
+    pub(crate) fn synchronize_clocks(&mut self, lag: Duration) {
+        self.has_synchronized_clocks = true;
+        self.clock_lag = lag;
+    }
+
+    pub(crate) fn let_clocks_drift(&mut self) {
+        self.has_synchronized_clocks = false;
+        self.clock_lag = Duration::ZERO;
+    }
+
+    /// Returns how far synchronized clocks advance at the other nodes in a step that takes this time.
+    pub(super) fn elapsed_at_others(&self, elapsed: Duration) -> Duration {
+        elapsed.checked_sub(self.clock_lag).unwrap_or(elapsed)
+    }
+
+    pub(super) fn start_outcome(&self, node: NodeIndex) -> Outcome {
+        let outcome = match self.warm_up {
+            Some(warm_up) => seeded_outcome(warm_up.seed, node),
+            None => self.start_outcomes.get(node.index()).copied().unwrap_or_default(),
+        };
+        self.in_version(outcome)
+    }
+
+    /// Returns the outcome that stands for a chosen one in this version of traces.
+    #[inline]
+    pub(super) fn in_version(&self, outcome: Outcome) -> Outcome {
+        if self.version == Version::Released { Outcome::RELEASED } else { outcome }
+    }
+
+    /// Returns a trace without steps that has these rules.
+    pub(super) fn empty_trace(&self, origin: Option<Origin>) -> Trace {
+        let is_varied = self.start_outcomes.iter().any(|outcome| *outcome != Outcome::FIRST);
+        let settings = Settings {
+            has_remote_clients: self.setup.bounds.clients == ClientPlacement::Remote,
+            has_synchronized_clocks: self.has_synchronized_clocks,
+            start_outcomes: if is_varied { self.start_outcomes.clone() } else { Vec::new() },
+            warm_up: self.warm_up,
+        };
+
+        Trace { settings, version: Some(self.version), ..Trace::starting_at(origin) }
+    }
+}
+
+/// Returns the outcome of a node's steps in a warm-up with this seed. Saved traces rely on it.
+pub(super) fn seeded_outcome(seed: u64, node: NodeIndex) -> Outcome {
+    Outcome::drawn(PinnedHash(seed).and(PinnedHash(node.index() as u64)).0)
+}

@@ -1,0 +1,97 @@
+//! The verdicts on histories, and the evidence that a search needs besides them to be valid.
+
+use std::rc::Rc;
+
+use crate::{
+    harness::checker::Verdict,
+    model_check::{
+        Oracle, Recording, Setup,
+        histories::{Evidence, Histories, Judgement},
+        ids::{HistoryId, MessageId},
+        messages::Messages,
+        violation::Defect,
+    },
+};
+
+/// The findings that belong to no single state. They outlast the scripts of clients.
+#[derive(Default)]
+pub(in crate::model_check) struct Verdicts {
+    evidence: Evidence,
+    missing_evidence: Option<Rc<str>>,
+    warm_up_defect: Option<Defect>,
+}
+
+impl Verdicts {
+    pub(crate) fn evidence(&self) -> &Evidence {
+        &self.evidence
+    }
+
+    /// Returns why the first trace that lacked evidence is not valid.
+    pub(crate) fn missing_evidence(&self) -> Option<&str> {
+        self.missing_evidence.as_deref()
+    }
+
+    /// Returns the defect that has ended the last warm-up early.
+    #[inline]
+    pub(super) fn warm_up_defect(&self) -> Option<&Defect> {
+        self.warm_up_defect.as_ref()
+    }
+
+    pub(super) fn set_warm_up_defect(&mut self, defect: Option<Defect>) {
+        self.warm_up_defect = defect;
+    }
+
+    /// Notes what the scripts of these histories have done besides their calls.
+    pub(crate) fn add_scripts(&mut self, histories: &Histories) {
+        let evidence = &mut self.evidence;
+        evidence.has_drawing_scenario |= histories.has_drawing_script();
+        evidence.has_timing_scenario |= histories.has_timing_script();
+        evidence.scenario_error = evidence.scenario_error.take().or_else(|| histories.any_error());
+    }
+
+    /// Notes which requests were answered in any of these histories.
+    pub(crate) fn add_exchanges(&mut self, histories: &Histories, messages: &Messages) {
+        self.evidence.add_exchanges(histories, messages);
+    }
+
+    /// Notes a liveness property that does not hold after a scenario was cut short.
+    pub(super) fn add_unjudged_property(&mut self, name: &str) {
+        if self.missing_evidence.is_none() {
+            let reason = format!(
+                "\"{name}\" was not judged where an error cuts a scenario short: let the scenario retry or ignore the error. \
+                 The property does not hold"
+            );
+            self.missing_evidence = Some(reason.into());
+        }
+    }
+
+    #[inline]
+    pub(super) fn judge_history(
+        &mut self,
+        history: HistoryId,
+        histories: &Histories,
+        setup: &Rc<Setup>,
+        messages: &Messages,
+    ) -> Verdict {
+        match setup.oracle {
+            Oracle::Calls { .. } if histories.is_linearizable(history) => Verdict::Valid,
+            Oracle::Calls { .. } => Verdict::Invalid,
+            Oracle::WholeRun => Verdict::Unknown,
+            Oracle::EveryHistory => self.workload_verdict(histories.events(history), setup, messages),
+        }
+    }
+
+    fn workload_verdict(&mut self, events: &[MessageId], setup: &Rc<Setup>, messages: &Messages) -> Verdict {
+        let Judgement { verdict, missing_evidence } = if let Some(known) = self.evidence.get(events) {
+            known.clone()
+        } else {
+            let run = Recording::from_events(setup, messages, events).into_checked_run(setup);
+            self.evidence.insert(setup, events, &run)
+        };
+
+        if verdict != Verdict::Invalid && self.missing_evidence.is_none() {
+            self.missing_evidence = missing_evidence;
+        }
+        verdict
+    }
+}

@@ -149,7 +149,7 @@ impl<'w> Cluster<'w> {
 
     /// The version that a node has, from 0. A host asks at each [`Action::Start`].
     pub fn version_of(&self, node: usize) -> usize {
-        self.inner.roster.version(node)
+        self.inner.roster().version(node)
     }
 
     /// Whether a node has lost its disk since the last call. A host asks at each [`Action::Start`].
@@ -196,7 +196,7 @@ impl<'w> Cluster<'w> {
 
     /// The history so far.
     pub fn history(&self) -> &History {
-        &self.inner.run.history
+        &self.inner.run().history
     }
 
     /// The problems so far.
@@ -211,7 +211,7 @@ impl<'w> Cluster<'w> {
     }
 
     fn copy_problems(&mut self) {
-        let new = &self.inner.run.problems[self.problems.len()..];
+        let new = &self.inner.run().problems[self.problems.len()..];
         self.problems.extend(new.iter().cloned().map(Problem::from));
     }
 }

@@ -350,7 +350,7 @@ impl TestDefinition {
             host.scenario = Some(ScenarioRun::new(&self.scripts, &clients, &host.cluster.config));
         }
         if has_properties {
-            let roster = host.cluster.roster.clone();
+            let roster = host.cluster.roster().clone();
             let mut properties = self.checked_properties();
             if let Some(names) = &host.cluster.config.only_properties {
                 properties.retain(|property| names.iter().any(|name| **name == *property.name));

@@ -65,6 +65,19 @@ fn layers_import_only_from_those_below_them() {
 }
 
 #[test]
+fn the_parts_of_a_cluster_do_not_import_the_cluster() {
+    let mut parts = sources();
+    parts.retain(|file| file.path.strip_prefix("timed/cluster/").is_some_and(|rest| rest.contains('/')));
+    assert!(!parts.is_empty(), "the parts were not found");
+
+    // Rust would let them reach its private fields, and through those every other part.
+    for file in parts {
+        let imports_cluster = file.imports().iter().flatten().any(|name| name == "Cluster");
+        assert!(!imports_cluster, "{} imports the cluster", file.path);
+    }
+}
+
+#[test]
 fn no_modules_of_a_layer_use_each_other_in_a_cycle() {
     let mut uses: BTreeMap<Vec<String>, BTreeSet<Vec<String>>> = BTreeMap::new();
 

@@ -25,7 +25,7 @@ pub(super) fn examine(process: &mut NodeProcess, Unresponsive { node, f }: Unres
     if let Some(line) = unended_message(process) {
         let deed = "wrote a message without a line end";
         let fix = "end each message with a newline (\\n)";
-        return Some(Mistake::new(node, deed, fix).shown_by(&line).cause_of(f));
+        return Some(Mistake::new(node, deed, fix).shown_by(&line).causing_timeout(f));
     }
 
     let is_in_handshake = f.is_none();

@@ -129,16 +129,18 @@ impl<'h> Host<'h> {
         let Self { mut cluster, now, logs, states, statuses, properties, holds, .. } =
             self.run_to_end(transcriber);
         if transcriber.is_stopped() {
-            return cluster.run;
+            return cluster.into_run();
         }
 
-        cluster.run.duration = now;
-        (cluster.run.logs, cluster.run.states) = (logs.into_vec(), states.into_vec());
+        let run = cluster.run_mut();
+        run.duration = now;
+        run.logs = logs.into_vec();
+        run.states = states.into_vec();
         if let Some(statuses) = statuses {
-            cluster.run.statuses = statuses.into_changes();
+            run.statuses = statuses.into_changes();
         }
 
-        let unmet = properties.as_ref().map(|properties| properties.conclude(&mut cluster.run));
+        let unmet = properties.as_ref().map(|properties| properties.conclude(run));
         let mut run = RunRecord::judge_with_liveness(cluster, checks, &unmet.unwrap_or_default());
 
         if let Some(properties) = &properties {
@@ -161,13 +163,17 @@ impl<'h> Host<'h> {
 
         // A node that has lost its disk while it was down has nothing left of its past.
         for (node, hosted) in
-            nodes.iter_mut().enumerate().filter(|(node, _)| cluster.disk_of(*node) == Disk::Lost)
+            nodes.iter_mut().enumerate().filter(|(node, _)| cluster.disk_at_start(*node) == Disk::Lost)
         {
             hosted.disk.erase();
             hosted.past = Some(NodePast::new(hosted.start(node)));
         }
 
-        let RunRecord { history_start, history, schedule, faults, journal, .. } = cluster.run;
+        let roster = cluster.roster().clone();
+        let in_flight = cluster.network().lines_in_flight().filter_map(NumberedLine::parse).collect();
+        let clients = cluster.network().clients();
+
+        let RunRecord { history_start, history, schedule, faults, journal, .. } = cluster.into_run();
         let statuses = statuses.map(Statuses::into_changes).unwrap_or_default();
         let mut prefix = Prefix {
             run: RunRecord {
@@ -178,10 +184,10 @@ impl<'h> Host<'h> {
                 ..RunRecord::of_history(history, schedule, history_start)
             },
             nodes: Vec::new(),
-            roster: cluster.roster,
-            in_flight: cluster.network.lines_in_flight().filter_map(NumberedLine::parse).collect(),
+            roster,
+            in_flight,
             unsent: Vec::new(),
-            clients: cluster.network.clients(),
+            clients,
             memories: properties.map(|properties| properties.memories).unwrap_or_default(),
         };
 
@@ -299,7 +305,7 @@ impl<'h> Host<'h> {
             self.transcribe_scenario(scenario.deadline(), result);
 
             for (dest, line) in self.output.messages() {
-                self.cluster.send_of_scenario(client, dest, line);
+                self.cluster.send_scenario_message(client, dest, line);
             }
         }
         self.scenario = Some(scenario);
@@ -433,7 +439,7 @@ impl<'h> Host<'h> {
     fn step(&mut self, node: usize, cause: Cause, input: NodeInput) {
         let hosted = &mut self.nodes[node];
         let Some(stepped) = &mut hosted.node else { return };
-        self.cluster.run.steps += 1;
+        self.cluster.run_mut().steps += 1;
         let recording = &self.cluster.config.states;
         let is_recorded = recording.as_ref().is_some_and(|recording| recording.contains(&self.now));
         let now = self.now.saturating_sub(hosted.started_at);

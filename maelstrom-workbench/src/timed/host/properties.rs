@@ -149,7 +149,7 @@ impl Host<'_> {
     #[inline]
     pub(super) fn observe_cluster(&mut self) {
         let Some(checks) = self.properties.as_mut().filter(|_| self.cluster.has_begun()) else { return };
-        let RunRecord { history, schedule, .. } = &self.cluster.run;
+        let RunRecord { history, schedule, .. } = self.cluster.run();
         let Some(known) = checks.known_entries.replace(history.len()) else {
             return self.observe(Moment::Start);
         };
@@ -195,7 +195,7 @@ impl Host<'_> {
             storage: self.nodes[node].disk.stored(),
         };
         let members: Vec<Member<'_>> = roster.members().map(member).collect();
-        let scene = Scene { members: &members, time: Some(self.now), runs: &[&self.cluster.run] };
+        let scene = Scene { members: &members, time: Some(self.now), runs: &[self.cluster.run()] };
 
         if let Err(violation) = monitor.observe(&scene, memories, moment)
             && !is_prefix

@@ -87,7 +87,7 @@ impl Host<'_> {
     /// Transcribes the operations and faults that have begun since the last call.
     #[inline]
     pub(super) fn transcribe_history(&mut self) {
-        let entries = self.cluster.run.history.outline().operations();
+        let entries = self.cluster.run().history.outline().operations();
 
         for operation in &entries[self.transcribed_entries..] {
             if operation.kind == Kind::Invoke || operation.process == Process::Nemesis {

@@ -24,7 +24,7 @@ impl Host<'_, '_> {
     /// Delivers its `init`, and the answers of services, which it has asked for. Any other message waits.
     fn deliver_to_starting_node(&mut self, node: usize, line: Arc<str>) {
         let [kind, src, _] = summary(&line);
-        let network = &self.cluster.network;
+        let network = self.cluster.network();
         let sender = network.find(&src).filter(|sender| network.service(*sender).is_none());
         let Some(sender) = sender.filter(|sender| network.is_node(*sender) || kind != "init") else {
             return self.enqueue(node, &line);

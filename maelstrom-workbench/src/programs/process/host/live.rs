@@ -52,7 +52,7 @@ impl Host<'_, '_> {
             data.store(&written, live.callers.next_msg_id)?;
         }
 
-        live.callers.advance(&mut self.cluster);
+        self.cluster.advance_calls(&mut live.callers);
         for (waiter, outcome) in live.callers.ended.drain(..) {
             let _ = waiter.send(outcome);
         }
@@ -77,7 +77,7 @@ impl Host<'_, '_> {
     pub(super) fn tell_news(&mut self) {
         let Some(live) = self.live.as_mut().filter(|_| self.cluster.has_begun()) else { return };
 
-        for problem in &self.cluster.run.problems[live.told_problems..] {
+        for problem in &self.cluster.run().problems[live.told_problems..] {
             (live.tell)(News::Trouble(problem.text.clone()));
             live.told_problems += 1;
         }
@@ -112,7 +112,7 @@ impl Host<'_, '_> {
         let Some(live) = &mut self.live else { return };
 
         match command {
-            Command::Call(call, waiter) => live.callers.send(&mut self.cluster, &call, waiter),
+            Command::Call(call, waiter) => self.cluster.send_call(&mut live.callers, &call, waiter),
             Command::Intervene(intervention, done) => {
                 let mut actions = Vec::new();
                 self.cluster.intervene(&intervention, &mut actions);
@@ -126,7 +126,7 @@ impl Host<'_, '_> {
     fn act_live(&mut self, actions: Vec<HostAction>) {
         for action in actions {
             if let (HostAction::Kill(node), Some(live)) = (&action, &mut self.live) {
-                live.callers.abandon(&mut self.cluster, *node);
+                self.cluster.abandon_calls(&mut live.callers, *node);
             }
             self.act(action);
         }

@@ -157,7 +157,7 @@ impl<'w, 'h> Host<'w, 'h> {
                 self.exit_check_interval = (self.exit_check_interval * 2).min(MAX_EXIT_CHECK_INTERVAL);
             }
         };
-        self.cluster.run.duration = self.start.elapsed();
+        self.cluster.run_mut().duration = self.start.elapsed();
         // Notices nodes that have crashed just before the end.
         self.check_exits();
         self.report_lag();
@@ -199,7 +199,7 @@ impl<'w, 'h> Host<'w, 'h> {
                 .starved(&process.name, process.group.and_then(time_without_processor).unwrap_or_default());
         }
 
-        if let Some(warning) = self.lag.warning(self.cluster.run.duration) {
+        if let Some(warning) = self.lag.warning(self.cluster.run().duration) {
             self.cluster.warn_of(WarningKind::FellBehind, warning);
         }
     }
@@ -272,7 +272,7 @@ impl<'w, 'h> Host<'w, 'h> {
 
     /// Waits for pipes, a signal, or the next deadline. Returns the pipes that are ready, each with its node.
     fn wait(&mut self) -> io::Result<Vec<(usize, Pipe)>> {
-        let read_output = self.cluster.network.in_flight < MAX_IN_FLIGHT
+        let read_output = self.cluster.network().in_flight < MAX_IN_FLIGHT
             && self.cluster.bytes_in_flight() < MAX_BYTES_IN_FLIGHT;
         if !read_output {
             let mib = MAX_BYTES_IN_FLIGHT >> 20;

@@ -78,8 +78,8 @@ impl Host<'_, '_> {
 }
 
 fn receiving_node(cluster: &Cluster<'_>, message: &Envelope<'_>) -> Option<usize> {
-    let dest = cluster.network.find(&message.dest)?;
-    cluster.network.is_node(dest).then_some(dest.0)
+    let dest = cluster.network().find(&message.dest)?;
+    cluster.network().is_node(dest).then_some(dest.0)
 }
 
 /// Sends the message in a line of a node, unless its `src` does not exist.

@@ -2,155 +2,297 @@
 //!
 //! A mistake is a warning, as Maelstrom tolerates it. It is a problem only where it explains why the set-up failed, or why a
 //! kind of operation never succeeded.
+//!
+//! | file | what it finds |
+//! | --- | --- |
+//! | `invalid_line.rs` | lines that are not messages |
+//! | `messages.rs` | messages that can't mean what their sender wanted |
+//! | `peers.rs` | replies between nodes that can't complete their calls |
+//! | `replies.rs`, `strays.rs` | replies to clients that reach no request |
+//! | `silence.rs` | requests that are never answered |
+//! | `symptoms.rs` | what only a whole run shows: floods, nothing but crashes, mostly time-outs |
+//! | `unreadable.rs` | what nodes can't read of other versions and roles |
+//!
+//! `mistake.rs` has the description of a mistake, and its weight in the verdict.
 
+mod invalid_line;
 mod messages;
+mod mistake;
 mod peers;
 mod replies;
+mod silence;
+mod strays;
+pub(super) mod symptoms;
 mod unreadable;
 
-use std::time::Duration;
+use std::{mem, time::Duration};
 
-pub(super) use self::{peers::PeerCalls, unreadable::Unreadable};
-use super::{Cluster, excerpt};
+use maelstrom_check::WORKLOAD_CHECKERS;
+
+pub(super) use self::replies::ClientMessage;
+pub(crate) use self::{invalid_line::InvalidLine, mistake::Mistake, symptoms::Unresponsive};
+use self::{
+    invalid_line::InvalidLines,
+    peers::PeerCalls,
+    replies::Replies,
+    silence::{Request, Silence},
+    unreadable::Unreadable,
+};
+use super::{
+    clients::{Clients, RequestHeader, TimedOut},
+    faults::Faults,
+    recording::Recording,
+};
 use crate::{
     Value,
-    base::history::{Kind, NO_REPLY, Process},
+    base::layout::Roster,
     harness::{
-        nemesis::FaultKind,
-        record::{Problem, ProblemKind, Warning},
-        recorder::NumberedLine,
+        network::{Address, InFlight, Network},
+        record::RunRecord,
+        reply::type_of,
+        unreadable::Runtime,
+        workload::Workload,
     },
+    timed::config::RunConfig,
 };
 
-/// The length of a message in the description of a mistake, in characters.
-pub(crate) const MAX_SHOWN: usize = 300;
-
-/// What a node did wrong.
-#[derive(Clone, Debug)]
-pub(crate) struct Mistake {
-    node: usize,
-    /// What it did, as the rest of a sentence: `replied without an id`.
-    deed: String,
-    /// What to do instead. Of the mistakes with the same fix, the first is reported.
-    fix: &'static str,
-    /// The beginning of a line that shows it.
-    line: Option<String>,
-    /// The function of an operation that certainly got no reply because of it.
-    unanswered: Option<String>,
-    time: Duration,
+/// The detectors of mistakes, and what they have found. They change nothing of a run but its problems and warnings.
+pub(crate) struct Mistakes {
+    /// Whether the workload is one of Maelstrom's, in which clients get nothing but one reply to each request.
+    has_maelstroms_workload: bool,
+    found: Vec<Mistake>,
+    /// The node that ended the run by not answering its `init` or the set-up request.
+    timed_out_in_handshake: Option<usize>,
+    invalid_lines: InvalidLines,
+    peer_calls: PeerCalls,
+    replies: Replies,
+    silence: Silence,
+    unreadable: Unreadable,
 }
 
-/// A node that did not answer its handshake, or let most of its operations time out.
-#[derive(Clone, Debug)]
-pub(crate) struct Unresponsive {
-    pub(crate) node: usize,
-    /// The function of the last of these operations; `None` in the handshake.
-    pub(crate) f: Option<String>,
-}
-
-impl Mistake {
-    pub(crate) fn new(node: usize, deed: impl Into<String>, fix: &'static str) -> Self {
-        Self { node, deed: deed.into(), fix, line: None, unanswered: None, time: Duration::ZERO }
-    }
-
-    pub(crate) fn shown_by(self, line: &str) -> Self {
-        Self { line: Some(as_written(line)), ..self }
-    }
-
-    /// Marks it as the certain cause of an operation's time-out.
-    pub(crate) fn cause_of(self, f: Option<String>) -> Self {
-        Self { unanswered: f, ..self }
-    }
-
-    /// Returns the deed and the fix, as the rest of a sentence about the node.
-    pub(crate) fn advice(&self) -> String {
-        format!("{}: {}", self.deed, self.fix)
-    }
-
-    fn text(&self, nodes: &[String]) -> String {
-        let line = self.line.as_ref().map(|line| format!("\n{line}")).unwrap_or_default();
-        format!("{} {}{line}", nodes[self.node], self.advice())
-    }
-}
-
-impl Cluster<'_> {
-    /// Records a mistake, unless one of its kind is known.
-    pub(crate) fn mistake(&mut self, mistake: Mistake) {
-        let is_same = |known: &Mistake| known.fix == mistake.fix && known.unanswered == mistake.unanswered;
-        if !self.mistakes.iter().any(is_same) {
-            self.mistakes.push(Mistake { time: self.now, ..mistake });
+/// What the detectors are shown during a run.
+impl Mistakes {
+    pub(crate) fn new(config: &RunConfig, workload: &dyn Workload) -> Self {
+        Self {
+            has_maelstroms_workload: WORKLOAD_CHECKERS.iter().any(|(name, _)| *name == workload.name()),
+            found: Vec::new(),
+            timed_out_in_handshake: None,
+            invalid_lines: InvalidLines::default(),
+            peer_calls: PeerCalls::default(),
+            replies: Replies::default(),
+            silence: Silence::default(),
+            unreadable: Unreadable::new(&config.nodes, &config.layout),
         }
     }
 
+    /// Records a mistake, unless one of its kind is known.
+    pub(crate) fn add(&mut self, now: Duration, mistake: Mistake) {
+        if !self.found.iter().any(|known| known.is_same_kind(&mistake)) {
+            self.found.push(mistake.at(now));
+        }
+    }
+
+    pub(crate) fn note_invalid_line(
+        &mut self,
+        name: &str,
+        reason: &InvalidLine,
+        line: &str,
+        recording: &mut Recording,
+    ) {
+        self.invalid_lines.add(name, reason, line, recording);
+    }
+
+    /// Notes a request of this type, which a correct node answers.
+    pub(crate) fn note_request(&mut self, now: Duration, header: RequestHeader, kind: String) {
+        self.silence.requested(header.client, header.msg_id, Request { node: header.node, kind, sent: now });
+    }
+
+    /// Notes a message to a client after the set-up, though the client may no longer be waiting.
+    #[inline]
+    pub(crate) fn note_reply(&mut self, message: ClientMessage<'_>) {
+        self.silence.replied(message.node, message.client, message.line);
+    }
+
+    /// Notes that a client no longer waits for a reply, which is then only late.
+    pub(crate) fn note_abandoned(&mut self, client: Address, msg_id: u64) {
+        self.replies.abandon(client, msg_id);
+    }
+
+    pub(crate) fn note_handshake_timeout(&mut self, node: usize) {
+        self.timed_out_in_handshake = Some(node);
+    }
+
+    /// Examines a message to a client that has completed no request. Its body is `None` if it can't be read.
+    pub(crate) fn check_stray(
+        &mut self,
+        message: ClientMessage<'_>,
+        body: Option<&Value>,
+        network: &Network,
+        clients: &Clients<'_>,
+        faults: &Faults,
+    ) {
+        // In other protocols than Maelstrom's, nodes may send clients messages of their own.
+        let is_reply = body.and_then(type_of).is_some_and(|kind| kind.ends_with("_ok") || kind == "error");
+
+        if self.has_maelstroms_workload || is_reply {
+            self.replies.check_stray(message, body, network, clients, faults);
+        }
+    }
+
+    /// Examines a message to a client before the run has begun, or to one that is closed.
+    pub(crate) fn check_for_second_init_ok(&mut self, message: ClientMessage<'_>, faults: &Faults) {
+        self.replies.check_for_second_init_ok(message, faults);
+    }
+
+    /// Examines a message that has a client as its `src`.
+    pub(crate) fn check_for_unswapped_reply(&mut self, message: ClientMessage<'_>, clients: &Clients<'_>) {
+        self.replies.check_for_unswapped(message, clients);
+    }
+
+    /// Examines a reply that has completed a request.
+    pub(crate) fn check_error_code(&mut self, message: ClientMessage<'_>, body: &Value) {
+        if let Some(mistake) = messages::check_error_code(message.node, body) {
+            self.add(message.time, mistake.shown_by(message.line));
+        }
+    }
+
+    pub(crate) fn check_service_request(
+        &mut self,
+        now: Duration,
+        message: &InFlight,
+        body: &Value,
+        network: &Network,
+    ) {
+        if network.is_node(message.src)
+            && let Some(mistake) =
+                messages::check_service_request(message.src.0, network.name(message.dest), body)
+        {
+            self.add(now, mistake.shown_by(&message.line));
+        }
+    }
+
+    pub(crate) fn check_peer_message(
+        &mut self,
+        now: Duration,
+        node: usize,
+        dest: usize,
+        line: &str,
+        names: &[String],
+    ) {
+        if let Some(mistake) = self.peer_calls.check(node, dest, line, names) {
+            self.add(now, mistake.shown_by(line));
+        }
+    }
+
+    /// Looks for a message that was meant as the reply to a request that has timed out.
+    pub(crate) fn explain_timeout(
+        &mut self,
+        request: TimedOut,
+        config: &RunConfig,
+        network: &Network,
+        clients: &Clients<'_>,
+        faults: &Faults,
+        recording: &Recording,
+    ) {
+        let TimedOut { client, msg_id, requester, at } = request;
+        self.replies.abandon(client, msg_id);
+
+        let (node, f) = clients.node_and_function(requester, &recording.run().schedule);
+        let header = RequestHeader { client, node, msg_id };
+        let requested = at.saturating_sub(clients.timeout(requester, config));
+
+        if let Some(mistake) = self.replies.explain_timeout(header, requested, f, network, faults) {
+            self.add(recording.now(), mistake);
+        }
+    }
+
+    /// Notes a message that is delivered to a node, which may be unable to read it.
+    #[inline]
+    pub(crate) fn watch_delivery(
+        &mut self,
+        message: &InFlight,
+        config: &RunConfig,
+        roster: &Roster,
+        network: &Network,
+    ) {
+        if self.unreadable.checks_compatibility() {
+            self.unreadable.watch_delivery(message, config, roster, network);
+        }
+    }
+
+    /// Examines a message of a node for errors that no client sees.
+    #[inline]
+    pub(crate) fn watch_message(
+        &mut self,
+        node: usize,
+        line: &str,
+        runtime: Runtime,
+        recording: &mut Recording,
+    ) {
+        self.unreadable.watch_message(node, line, runtime, recording);
+    }
+
+    /// Examines a log line of a node for such errors.
+    pub(crate) fn watch_log(&mut self, node: usize, name: &str, line: &str, recording: &mut Recording) {
+        self.unreadable.watch_log(node, name, line, recording);
+    }
+}
+
+/// What the detectors report.
+impl Mistakes {
     /// Turns the mistakes into problems and warnings, when the run has ended.
-    pub(crate) fn report_mistakes(&mut self) {
-        let mut mistakes = std::mem::take(&mut self.mistakes);
+    pub(crate) fn report(&mut self, config: &RunConfig, recording: &mut Recording) {
+        let mut mistakes = mem::take(&mut self.found);
+
         // A repeated id can also be a wrong one, which has a mistake of its own then.
         if mistakes.is_empty() {
-            mistakes.extend(self.second_reply.take());
+            mistakes.extend(self.replies.take_second_reply());
         }
-
-        let operations = self.run.history.outline().operations();
-        let never_succeeded = |f: &String| !operations.iter().any(|it| it.kind == Kind::Ok && it.f == *f);
-        let is_fatal = |mistake: &Mistake| {
-            self.run.set_up_failed
-                || !self.config.compat && mistake.unanswered.as_ref().is_some_and(never_succeeded)
-        };
-        let (fatal, others): (Vec<Mistake>, Vec<Mistake>) = mistakes.into_iter().partition(is_fatal);
-
-        let mut fixes = Vec::new();
-        let mut is_new = |mistake: &&Mistake| {
-            let is_new = !fixes.contains(&mistake.fix);
-            fixes.push(mistake.fix);
-            is_new
-        };
-        let nodes = &self.config.nodes;
-        let problem = |mistake: &Mistake| {
-            Problem::new(mistake.time, ProblemKind::Mistake(mistake.fix), mistake.text(nodes))
-        };
-
-        // The cause comes before the time-out that it led to.
-        self.run.problems.splice(0..0, fatal.iter().filter(&mut is_new).map(problem));
-        self.warnings
-            .extend(others.iter().filter(&mut is_new).map(|mistake| Warning::remark(mistake.text(nodes))));
+        mistake::report(mistakes, config, recording);
     }
 
-    /// Returns the first node that seems not to answer, though it was neither killed nor paused.
-    pub(crate) fn unresponsive_node(&self) -> Option<Unresponsive> {
-        if let Some(node) = self.nodes.timed_out_in_handshake {
-            return Some(Unresponsive { node, f: None });
+    /// Reports the nodes, and the types of requests, that were silent in a whole run without faults.
+    pub(crate) fn report_silence(&self, config: &RunConfig, recording: &mut Recording) {
+        // Outside Maelstrom's workloads a request may rightly block, as one for a lock does.
+        if self.has_maelstroms_workload {
+            self.silence.report(config, recording);
         }
-        if self
-            .fault_kinds
-            .iter()
-            .any(|kind| matches!(kind, FaultKind::Kill | FaultKind::Pause | FaultKind::Node(_)))
-        {
-            return None;
-        }
-
-        // For each node, by how many its time-outs outnumber its replies, and the function of the last time-out.
-        let mut balances: Vec<(i64, Option<&str>)> = vec![(0, None); self.config.nodes.len()];
-        for completion in self.run.history.outline().operations().iter().filter(|it| it.kind != Kind::Invoke)
-        {
-            let Process::Client(process) = completion.process else { continue };
-            let Some(node) = self.run.schedule.node_of(process) else { continue };
-            let (balance, last) = &mut balances[node];
-
-            if completion.error.as_ref().and_then(Value::as_str) == Some(NO_REPLY) {
-                *balance += 1;
-                *last = Some(&completion.f);
-            } else {
-                *balance -= 1;
-            }
-        }
-
-        let node = balances.iter().position(|(balance, _)| *balance > 0)?;
-        Some(Unresponsive { node, f: balances[node].1.map(str::to_owned) })
     }
-}
 
-/// Returns the beginning of a line, without the id that the network may have added.
-fn as_written(line: &str) -> String {
-    let beginning = excerpt(line, MAX_SHOWN);
-    NumberedLine::parse(&beginning).map_or_else(|| beginning.into_owned(), |numbered| numbered.line)
+    /// Warns of the types of requests that got no reply in a whole run without faults, unless something else explains it.
+    pub(crate) fn warn_of_unanswered_types(&self, recording: &mut Recording) {
+        let is_explained = !self.found.is_empty() || recording.has_problems();
+        if is_explained || !self.has_maelstroms_workload {
+            return;
+        }
+
+        for kind in self.silence.unanswered_types() {
+            recording.remark(format!(
+                "no node replied to any `{kind}` request: add a handler that replies `{kind}_ok`, if there is none"
+            ));
+        }
+    }
+
+    /// Warns of what nodes could not read, when the run has ended.
+    pub(crate) fn report_unreadable(&self, has_failed: bool, recording: &mut Recording) {
+        self.unreadable.report(has_failed, recording);
+    }
+
+    /// Returns the first of each kind of error that no client has seen.
+    pub(crate) fn unseen_errors(&self) -> impl Iterator<Item = String> {
+        self.unreadable.unseen_errors()
+    }
+
+    /// Returns a remark for each node with more invalid lines than are reported one by one.
+    pub(crate) fn further_invalid_lines(&self) -> impl Iterator<Item = String> {
+        self.invalid_lines.further()
+    }
+
+    pub(crate) fn unresponsive_node(&self, faults: &Faults, run: &RunRecord) -> Option<Unresponsive> {
+        match self.timed_out_in_handshake {
+            Some(node) => Some(Unresponsive { node, f: None }),
+            None if faults.may_have_stopped_nodes() => None,
+            None => symptoms::mostly_timeouts(run),
+        }
+    }
 }

@@ -8,7 +8,7 @@ use super::Mistake;
 use crate::{
     Value,
     harness::reply::{body_of, type_of},
-    timed::cluster::{Cluster, shown_name},
+    timed::cluster::shown_name,
 };
 
 /// The number of messages between nodes that are examined, and the size of each, in bytes.
@@ -17,7 +17,7 @@ const MAX_BYTES: usize = 64 << 10;
 
 /// The calls among the first messages between nodes.
 #[derive(Debug, Default)]
-pub(crate) struct PeerCalls {
+pub(super) struct PeerCalls {
     examined: usize,
     calls: BTreeSet<Call>,
 }
@@ -30,39 +30,48 @@ struct Call {
     caller: usize,
 }
 
-impl Cluster<'_> {
+impl PeerCalls {
     /// Examines a message from one node to another. A message `X_ok` is taken for the reply to a call `X`.
-    pub(crate) fn check_peer_message(&mut self, node: usize, dest: usize, line: &str) {
-        let PeerCalls { examined, calls } = &mut self.peer_calls;
-        if *examined == MAX_MESSAGES || line.len() > MAX_BYTES {
-            return;
+    pub(super) fn check(
+        &mut self,
+        node: usize,
+        dest: usize,
+        line: &str,
+        names: &[String],
+    ) -> Option<Mistake> {
+        if self.examined == MAX_MESSAGES || line.len() > MAX_BYTES {
+            return None;
         }
-        *examined += 1;
+        self.examined += 1;
 
         let body = body_of(line).unwrap_or_default();
-        let Some(kind) = type_of(&body) else { return };
-        let has_integer = |name| body.get(name).and_then(Value::as_integer).is_some();
+        let kind = type_of(&body)?;
 
         let Some(request) = kind.strip_suffix("_ok") else {
-            if has_integer("msg_id") {
-                calls.insert(Call { kind: kind.to_owned(), callee: dest, caller: node });
+            if has_integer(&body, "msg_id") {
+                self.calls.insert(Call { kind: kind.to_owned(), callee: dest, caller: node });
             }
-            return;
+            return None;
         };
 
-        let answered = calls.iter().filter(|call| call.kind == request && call.callee == node);
+        let answered = self.calls.iter().filter(|call| call.kind == request && call.callee == node);
         let callers: Vec<usize> = answered.map(|call| call.caller).collect();
-        let (request, to) = (shown_name(request), &self.config.nodes[dest]);
+        let request = shown_name(request);
+        let to = &names[dest];
 
-        let mistake = if callers.contains(&dest) && !has_integer("in_reply_to") {
+        let mistake = if callers.contains(&dest) && !has_integer(&body, "in_reply_to") {
             let deed = format!("answered a `{request}` of {to} without an integer `in_reply_to`");
             Mistake::new(node, deed, "if the caller waits for this reply, copy its `msg_id` to `in_reply_to`")
         } else if dest == node && !callers.is_empty() && !callers.contains(&node) {
             let deed = format!("sent its reply to another node's `{request}` to itself");
             Mistake::new(node, deed, "the `dest` of a reply is the `src` of its request")
         } else {
-            return;
+            return None;
         };
-        self.mistake(mistake.shown_by(line));
+        Some(mistake)
     }
+}
+
+fn has_integer(body: &Value, name: &str) -> bool {
+    body.get(name).and_then(Value::as_integer).is_some()
 }

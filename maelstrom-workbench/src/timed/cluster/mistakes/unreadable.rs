@@ -4,14 +4,17 @@
 use std::collections::BTreeMap;
 
 use crate::{
-    base::{journal::message_kind, layout::Layout},
+    base::{
+        journal::message_kind,
+        layout::{Layout, Roster},
+    },
     harness::{
-        network::InFlight,
+        network::{InFlight, Network},
         record::ProblemKind,
         unreadable::{Finding, Peer, Runtime, Watch, Weight, version_name},
         unseen_errors::UnseenErrors,
     },
-    timed::cluster::Cluster,
+    timed::{cluster::recording::Recording, config::RunConfig},
 };
 
 /// The number of causes of each weight that are reported. Names in a path can be data, so there may be any number.
@@ -19,13 +22,13 @@ const MAX_CAUSES: usize = 10;
 
 /// The watches of a cluster's nodes, and what they have found.
 #[derive(Debug, Default)]
-pub(crate) struct Unreadable {
+pub(super) struct Unreadable {
     /// One for each node, or none if all nodes are alike.
     nodes: Vec<WatchedNode>,
     /// The gravest finding of each cause.
     findings: BTreeMap<String, Finding>,
     /// The errors that are no findings.
-    pub(in crate::timed::cluster) unseen: UnseenErrors,
+    unseen: UnseenErrors,
 }
 
 #[derive(Debug)]
@@ -36,79 +39,99 @@ struct WatchedNode {
 }
 
 impl Unreadable {
-    pub(crate) fn new(names: &[String], layout: &Layout) -> Self {
+    pub(super) fn new(names: &[String], layout: &Layout) -> Self {
         let watched = names.iter().filter(|_| Watch::is_needed(layout));
         let nodes = watched.map(|name| WatchedNode { watch: Watch::new(name), starts: Vec::new() });
         Self { nodes: nodes.collect(), ..Self::default() }
     }
-}
 
-impl Cluster<'_> {
     /// Whether it looks for what nodes can't read of other versions and roles.
     #[inline]
-    pub(crate) fn checks_compatibility(&self) -> bool {
-        !self.unreadable.nodes.is_empty()
+    pub(super) fn checks_compatibility(&self) -> bool {
+        !self.nodes.is_empty()
     }
 
     /// Notes a message that is delivered to a node.
-    pub(in crate::timed::cluster) fn watch_delivery(&mut self, message: &InFlight) {
-        let (node, nodes) = (message.dest.0, &mut self.unreadable.nodes);
+    pub(super) fn watch_delivery(
+        &mut self,
+        message: &InFlight,
+        config: &RunConfig,
+        roster: &Roster,
+        network: &Network,
+    ) {
+        let node = message.dest.0;
+        let nodes = &mut self.nodes;
 
         // Until its `init`, what a node writes is still from its last process.
-        if self.network.is_client(message.src) && message_kind(&message.line) == "init" {
-            let version =
-                version_name(&self.config.layout, &self.config.nodes[node], self.roster.version(node));
+        if network.is_client(message.src) && message_kind(&message.line) == "init" {
+            let version = version_name(&config.layout, &config.nodes[node], roster.version(node));
             nodes[node].watch.started(&version);
 
             let sender = nodes[node].watch.sender();
-            nodes[node].starts.push((self.network.next_id, sender));
+            nodes[node].starts.push((network.next_id, sender));
         }
 
         // The sender may have been upgraded while the message was in flight.
-        let sender = self.network.is_node(message.src).then(|| {
+        let sender = network.is_node(message.src).then(|| {
             let start = nodes[message.src.0].starts.iter().rfind(|(first, _)| *first <= message.id);
-            start.map_or_else(|| Peer::new(&self.config.nodes[message.src.0]), |(_, sender)| sender.clone())
+            start.map_or_else(|| Peer::new(&config.nodes[message.src.0]), |(_, sender)| sender.clone())
         });
         nodes[node].watch.received(&message.line, |_| sender);
     }
 
     /// Examines a message that a node has sent.
     #[inline]
-    pub(in crate::timed::cluster) fn watch_message(&mut self, node: usize, line: &str, runtime: Runtime) {
-        match self.unreadable.nodes.get_mut(node).and_then(|node| node.watch.sent(line, runtime)) {
-            Some(finding) => self.record_finding(finding),
-            None => self.unreadable.unseen.sent(line),
+    pub(super) fn watch_message(
+        &mut self,
+        node: usize,
+        line: &str,
+        runtime: Runtime,
+        recording: &mut Recording,
+    ) {
+        match self.nodes.get_mut(node).and_then(|node| node.watch.sent(line, runtime)) {
+            Some(finding) => self.record_finding(finding, recording),
+            None => self.unseen.sent(line),
         }
     }
 
     /// Examines a log line of a node, with or without the time and the name that the runtime begins it with.
-    pub(crate) fn watch_log(&mut self, node: usize, line: &str) {
-        let name = &self.config.nodes[node];
+    pub(super) fn watch_log(&mut self, node: usize, name: &str, line: &str, recording: &mut Recording) {
         let after_time = line.split_once(' ').map(|(_, rest)| rest);
         let text = after_time.and_then(|rest| rest.strip_prefix(name)?.strip_prefix(' ')).unwrap_or(line);
 
-        match self.unreadable.nodes.get(node).and_then(|node| node.watch.logged(text)) {
-            Some(finding) => self.record_finding(finding),
-            None => self.unreadable.unseen.logged(name, text),
+        match self.nodes.get(node).and_then(|node| node.watch.logged(text)) {
+            Some(finding) => self.record_finding(finding, recording),
+            None => self.unseen.logged(name, text),
         }
     }
 
     /// Turns the findings that are no problems into warnings, when the run has ended.
-    pub(crate) fn report_unreadable(&mut self, has_failed: bool) {
-        let is_shown = |finding: &&Finding| match finding.weight {
-            Weight::Explanation => has_failed,
-            Weight::Warning => true,
-            Weight::Problem => false,
-        };
-        self.warnings.extend(self.unreadable.findings.values().filter(is_shown).map(Finding::to_warning));
+    pub(super) fn report(&self, has_failed: bool, recording: &mut Recording) {
+        for finding in self.findings.values() {
+            let is_shown = match finding.weight {
+                Weight::Explanation => has_failed,
+                Weight::Warning => true,
+                Weight::Problem => false,
+            };
+            if is_shown {
+                recording.warn(finding.to_warning());
+            }
+        }
 
         if has_failed {
-            self.warnings.extend(self.unreadable.unseen.warnings());
+            for warning in self.unseen.warnings() {
+                recording.warn(warning);
+            }
         }
     }
 
-    fn record_finding(&mut self, finding: Finding) {
-        let (cause, findings) = (finding.cause(), &self.unreadable.findings);
+    pub(super) fn unseen_errors(&self) -> impl Iterator<Item = String> {
+        self.unseen.firsts()
+    }
+
+    fn record_finding(&mut self, finding: Finding, recording: &mut Recording) {
+        let cause = finding.cause();
+        let findings = &self.findings;
 
         let is_known = findings.get(&cause).is_some_and(|known| known.weight >= finding.weight);
         if is_known || findings.values().filter(|known| known.weight == finding.weight).count() >= MAX_CAUSES
@@ -125,8 +148,8 @@ impl Cluster<'_> {
         };
 
         if finding.weight == Weight::Problem {
-            self.problem(ProblemKind::Unreadable(cause.clone()), finding.to_string());
+            recording.problem(ProblemKind::Unreadable(cause.clone()), finding.to_string());
         }
-        self.unreadable.findings.insert(cause, finding);
+        self.findings.insert(cause, finding);
     }
 }

@@ -1,0 +1,287 @@
+//! Clients: their requests and replies, and the operations of workers.
+//!
+//! | file | job |
+//! | --- | --- |
+//! | `worker.rs` | a client of the load, which performs one operation at a time |
+//! | `patient_call.rs` | the timeout, deadline and retries of a worker's call |
+//! | `pending_requests.rs` | the requests of workers and handshakes that have no reply yet |
+//! | `scenario.rs` | the clients of scenarios |
+//! | `callers.rs`, `call.rs` | the clients of a live cluster, and their requests |
+
+#[cfg(all(unix, feature = "programs"))]
+pub(super) mod call;
+#[cfg(all(unix, feature = "programs"))]
+pub(super) mod callers;
+mod patient_call;
+mod pending_requests;
+mod scenario;
+mod worker;
+
+use std::{collections::BTreeSet, mem, time::Duration};
+
+pub(super) use self::{
+    patient_call::PatientCall,
+    pending_requests::{Requester, TimedOut},
+    worker::NextMove,
+};
+use self::{pending_requests::PendingRequests, scenario::ScenarioClients, worker::Worker};
+use super::{
+    earlier,
+    recording::Recording,
+    transport::{Outgoing, Transport},
+};
+use crate::{
+    Value,
+    base::layout::Roster,
+    harness::{
+        handshake::Stage,
+        network::{Address, InFlight, Network},
+        reply::body_of,
+        schedule::Schedule,
+        workload::{GeneratorContext, RequestBody, Workload},
+    },
+    timed::config::RunConfig,
+};
+
+/// The clients of a run. They prepare messages, which the cluster sends.
+pub(crate) struct Clients<'w> {
+    workload: &'w dyn Workload,
+    workers: Vec<Worker<'w>>,
+    requests: PendingRequests,
+    /// The workers that pause before a retry, by the end of the pause.
+    retries: BTreeSet<(Duration, usize)>,
+    scenario: Option<ScenarioClients>,
+    /// In a live cluster, the messages to its callers, which the host takes after each step.
+    live_replies: Option<Vec<InFlight>>,
+}
+
+/// The ends and the id of a request.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct RequestHeader {
+    pub(crate) client: Address,
+    pub(crate) node: usize,
+    pub(crate) msg_id: u64,
+}
+
+/// What a message to a client has turned out to be.
+pub(crate) enum Receipt {
+    /// A message for a scenario or a live cluster's caller, which the host takes.
+    ForHost,
+    /// The reply to a request, with its body.
+    Reply(Requester, Value),
+    /// A message that completes no request, with its body if that can be read.
+    Stray(Option<Value>),
+}
+
+impl<'w> Clients<'w> {
+    pub(crate) fn new(config: &RunConfig, workload: &'w dyn Workload, transport: &mut Transport) -> Self {
+        Self {
+            workload,
+            workers: (0..config.concurrency as u64).map(|process| Worker::new(process, workload)).collect(),
+            requests: PendingRequests::default(),
+            retries: BTreeSet::new(),
+            scenario: config.scenario.then(|| ScenarioClients::new(transport.open_client())),
+            live_replies: None,
+        }
+    }
+
+    #[inline]
+    pub(crate) fn worker_mut(&mut self, worker: usize) -> &mut Worker<'w> {
+        &mut self.workers[worker]
+    }
+
+    #[inline]
+    pub(crate) fn scenario(&self) -> Option<&ScenarioClients> {
+        self.scenario.as_ref()
+    }
+
+    pub(crate) fn scenario_mut(&mut self) -> Option<&mut ScenarioClients> {
+        self.scenario.as_mut()
+    }
+
+    /// Keeps the messages that no request waits for, since requests come from outside.
+    pub(crate) fn make_live(&mut self) {
+        self.live_replies = Some(Vec::new());
+    }
+
+    pub(crate) fn is_live(&self) -> bool {
+        self.live_replies.is_some()
+    }
+
+    pub(crate) fn take_live_replies(&mut self) -> Vec<InFlight> {
+        self.live_replies.as_mut().map(mem::take).unwrap_or_default()
+    }
+
+    /// Returns the time of the next time-out or retry.
+    pub(crate) fn deadline(&self) -> Option<Duration> {
+        earlier(self.requests.deadline(), self.retries.first().map(|(due, _)| *due))
+    }
+
+    /// Prepares a request, and starts its time-out.
+    pub(crate) fn request(
+        &mut self,
+        now: Duration,
+        requester: Requester,
+        header: RequestHeader,
+        body: &RequestBody,
+        config: &RunConfig,
+        transport: &mut Transport,
+    ) -> Outgoing {
+        let RequestHeader { client, node, msg_id } = header;
+        self.requests.insert(client, msg_id, requester, now + self.timeout(requester, config));
+
+        let trigger = match requester {
+            Requester::Worker(worker) => Some(self.workers[worker].trigger()),
+            Requester::Init(_) | Requester::SetUp(..) => None,
+        };
+        transport.prepare_request(client, node, body.fields(), Some(msg_id), trigger)
+    }
+
+    /// Matches a message to a client with its request.
+    pub(crate) fn receive(
+        &mut self,
+        message: &InFlight,
+        network: &Network,
+        recording: &mut Recording,
+    ) -> Receipt {
+        if let Some(scenario) = &mut self.scenario
+            && scenario.receive(message, network, recording)
+        {
+            return Receipt::ForHost;
+        }
+
+        let pending = self.requests.get(message.dest);
+        if let (Some(replies), None) = (&mut self.live_replies, pending) {
+            replies.push(message.clone());
+            return Receipt::ForHost;
+        }
+
+        match (body_of(&message.line), pending) {
+            (Some(body), Some((msg_id, requester))) if body.get("in_reply_to") == Some(&msg_id.into()) => {
+                self.requests.remove(message.dest);
+                Receipt::Reply(requester, body)
+            }
+            (body, _) => Receipt::Stray(body),
+        }
+    }
+
+    #[inline]
+    pub(crate) fn take_timed_out(&mut self, now: Duration) -> Option<TimedOut> {
+        self.requests.remove_timed_out(now)
+    }
+
+    /// Makes a request that has timed out pending again.
+    pub(crate) fn extend(&mut self, request: TimedOut, timeout_at: Duration) {
+        self.requests.insert(request.client, request.msg_id, request.requester, timeout_at);
+    }
+
+    /// Removes the `init` of a node that was killed before it answered. Returns its client.
+    pub(crate) fn cancel_init(&mut self, node: usize) -> Option<Address> {
+        self.requests.cancel_init(node)
+    }
+
+    /// Whether a node has not answered its `init` yet.
+    #[inline]
+    pub(crate) fn has_pending_init(&self) -> bool {
+        self.requests.has_init()
+    }
+
+    /// Plans another attempt after the one that a worker has just completed, if its call wants one. Returns whether it does.
+    pub(crate) fn plan_retry(
+        &mut self,
+        worker: usize,
+        elapsed: Duration,
+        config: &RunConfig,
+        recording: &Recording,
+    ) -> bool {
+        let history = &recording.run().history;
+        let Some(pause) = self.workers[worker].pause_before_retry(elapsed, history, config) else {
+            return false;
+        };
+
+        self.retries.insert((recording.now() + pause, worker));
+        true
+    }
+
+    /// Removes the next retry, with its worker, if it is due.
+    #[inline]
+    pub(crate) fn take_due_retry(&mut self, now: Duration) -> Option<(usize, PatientCall)> {
+        let &(_, worker) = self.retries.first().filter(|(due, _)| *due <= now)?;
+        self.retries.pop_first();
+
+        Some((worker, self.workers[worker].take_call().expect("it is kept for its retry")))
+    }
+
+    /// Returns what a generator knows of a worker. It sees only the nodes that are for clients, and their workers.
+    pub(crate) fn generator_context(
+        &self,
+        worker: usize,
+        config: &RunConfig,
+        roster: &Roster,
+    ) -> GeneratorContext {
+        GeneratorContext {
+            worker: active_workers_before(worker, config, roster),
+            process: self.workers[worker].process(),
+            nodes: active_workers_before(roster.len(), config, roster),
+            concurrency: active_workers_before(self.workers.len(), config, roster),
+            compat: config.compat,
+        }
+    }
+
+    /// Returns how long a requester waits for a reply.
+    pub(crate) fn timeout(&self, requester: Requester, config: &RunConfig) -> Duration {
+        match requester {
+            Requester::Init(_) => Stage::Init.timeout(),
+            Requester::SetUp(_, stage) => stage.timeout(),
+            Requester::Worker(worker) => self.workers[worker].timeout(config),
+        }
+    }
+
+    /// Returns the node that a requester asks, and the function of its operation if it has one.
+    pub(crate) fn node_and_function(
+        &self,
+        requester: Requester,
+        schedule: &Schedule,
+    ) -> (usize, Option<&str>) {
+        match requester {
+            Requester::Init(node) | Requester::SetUp(node, _) => (node, None),
+            Requester::Worker(worker) => {
+                (self.workers[worker].node(schedule), self.workers[worker].function())
+            }
+        }
+    }
+
+    pub(crate) fn is_waiting(&self, client: Address) -> bool {
+        self.requests.get(client).is_some()
+    }
+
+    /// Returns the worker that waits for a reply at this address.
+    pub(crate) fn waiting_worker(&self, client: Address) -> Option<usize> {
+        let (_, Requester::Worker(worker)) = self.requests.get(client)? else { return None };
+        Some(worker)
+    }
+
+    /// Whether the current operation of a worker changes nothing.
+    pub(crate) fn is_reading(&self, worker: usize) -> bool {
+        self.workers[worker].function().is_some_and(|f| self.workload.is_idempotent(f))
+    }
+
+    /// Returns the `msg_id` of a client's last request. The client of a handshake sends only one.
+    pub(crate) fn last_msg_id(&self, client: Address) -> u64 {
+        self.workers.iter().find_map(|worker| worker.last_msg_id(client)).unwrap_or(1)
+    }
+}
+
+/// Counts the workers before this one whose nodes are for clients.
+fn active_workers_before(worker: usize, config: &RunConfig, roster: &Roster) -> usize {
+    if config.layout.client_roles.is_empty() {
+        return worker;
+    }
+
+    let nodes = roster.len();
+    worker / nodes * client_nodes_before(nodes, roster) + client_nodes_before(worker % nodes, roster)
+}
+
+fn client_nodes_before(end: usize, roster: &Roster) -> usize {
+    (0..end).filter(|node| roster.is_for_clients(*node)).count()
+}

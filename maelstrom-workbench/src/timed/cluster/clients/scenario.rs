@@ -1,0 +1,221 @@
+//! Scenarios: operations and faults that a test performs by itself. The host runs them; here each is one more client.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
+
+use super::RequestHeader;
+use crate::{
+    Value,
+    base::{
+        history::{History, Kind, NO_REPLY},
+        journal::Cause,
+    },
+    harness::{
+        network::{Address, InFlight, Network},
+        operation::{Completion, op_of_call},
+        recorder::Further,
+        reply::{body_of, type_of},
+        workload::Op,
+    },
+    timed::{
+        cluster::{
+            recording::Recording,
+            transport::{Outgoing, Transport},
+        },
+        config::RunConfig,
+    },
+};
+
+/// The clients of the scenarios. The requests of one can overlap, so each is an operation of one of several processes.
+#[derive(Debug)]
+pub(crate) struct ScenarioClients {
+    /// The address of each scenario.
+    addresses: Vec<Address>,
+    /// Operations without a reply, by scenario and `msg_id`.
+    pending: BTreeMap<(usize, u64), PendingCall>,
+    /// The scenario to which each process belongs.
+    owners: BTreeMap<u64, usize>,
+    /// The processes that can't begin another operation.
+    busy: BTreeSet<u64>,
+    /// The types of their messages that were administration.
+    unrecorded: BTreeSet<String>,
+    /// The replies that the host has yet to take, each with its scenario.
+    replies: Vec<(usize, Arc<str>)>,
+    has_ended: bool,
+}
+
+/// A message of a scenario that is ready to be sent.
+pub(crate) struct ScenarioMessage {
+    pub(crate) message: Outgoing,
+    /// Its header and its type, if it is an operation that awaits a reply.
+    pub(crate) request: Option<(RequestHeader, String)>,
+}
+
+#[derive(Debug)]
+struct PendingCall {
+    process: u64,
+    node: Address,
+    op: Op,
+}
+
+impl ScenarioClients {
+    pub(super) fn new(address: Address) -> Self {
+        Self {
+            addresses: vec![address],
+            owners: BTreeMap::new(),
+            pending: BTreeMap::new(),
+            busy: BTreeSet::new(),
+            unrecorded: BTreeSet::new(),
+            replies: Vec::new(),
+            has_ended: false,
+        }
+    }
+
+    /// Gives each of so many scenarios a client. Returns their names.
+    pub(crate) fn connect(
+        &mut self,
+        count: usize,
+        config: &RunConfig,
+        transport: &mut Transport,
+    ) -> Vec<Arc<str>> {
+        if !config.layout.has_former_rules {
+            self.addresses.resize_with(count, || transport.open_client());
+        }
+
+        self.addresses.iter().map(|address| Arc::clone(transport.network().name(*address))).collect()
+    }
+
+    /// Prepares a message of a scenario to a node. It is recorded as an operation, unless it is administration.
+    pub(crate) fn prepare(
+        &mut self,
+        client: usize,
+        dest: &str,
+        line: &str,
+        config: &RunConfig,
+        transport: &mut Transport,
+        recording: &mut Recording,
+    ) -> ScenarioMessage {
+        let dest = transport.network().find(dest).expect("a scenario calls nodes that exist");
+        let body = body_of(line).expect("an engine writes messages");
+        let address = self.addresses[client];
+        if config.layout.has_administration {
+            self.unrecorded.insert(type_of(&body).unwrap_or_default().to_owned());
+            return ScenarioMessage {
+                message: transport.prepare([address, dest], line, None),
+                request: None,
+            };
+        }
+
+        let process = self.claim_process(client, dest.0, config);
+        let name = transport.network().name(address);
+        recording.recorder().name_client(process, name);
+        recording.record_sender(process, name);
+
+        let msg_id = integer(&body, "msg_id");
+        let op = op_of_call(body);
+        let request =
+            msg_id.map(|msg_id| (RequestHeader { client: address, node: dest.0, msg_id }, op.f.to_string()));
+
+        let invocation = if let Some(msg_id) = msg_id {
+            self.pending.insert((client, msg_id), PendingCall { process, node: dest, op: op.clone() });
+            recording.recorder().invoke(process, &op, Further::new())
+        } else {
+            recording.recorder().one_way(process, &op)
+        };
+
+        let message = transport.prepare([address, dest], line, Some(Cause::Operation(invocation).into()));
+        ScenarioMessage { message, request }
+    }
+
+    /// Handles a message to a scenario. Returns whether it was one.
+    pub(super) fn receive(
+        &mut self,
+        message: &InFlight,
+        network: &Network,
+        recording: &mut Recording,
+    ) -> bool {
+        let Some(client) = self.addresses.iter().position(|address| *address == message.dest) else {
+            return false;
+        };
+
+        let body = body_of(&message.line).unwrap_or_default();
+        let pending = integer(&body, "in_reply_to").and_then(|msg_id| self.pending.remove(&(client, msg_id)));
+
+        // Like every client, it takes a reply from another node than it has asked. Its engine would not.
+        let line = match pending.as_ref().filter(|call| call.node != message.src) {
+            None => Arc::clone(&message.line),
+            Some(call) => {
+                let [src, dest] = [call.node, message.dest].map(|address| network.name(address));
+                format!(r#"{{"src":"{src}","dest":"{dest}","body":{body}}}"#).into()
+            }
+        };
+        self.replies.push((client, line));
+
+        let Some(PendingCall { process, op, .. }) = pending else { return true };
+        let completion = Completion::of_call(body);
+        if completion.kind() != Kind::Info {
+            self.busy.remove(&process);
+        }
+        recording.recorder().complete(process, &op, completion, Further::new());
+        true
+    }
+
+    /// Records a time-out for each call whose scenario no longer `waits` for the reply to its `msg_id`.
+    pub(crate) fn time_out_calls(&mut self, waits: impl Fn(usize, u64) -> bool, recording: &mut Recording) {
+        let abandoned: Vec<_> =
+            self.pending.keys().copied().filter(|(client, msg_id)| !waits(*client, *msg_id)).collect();
+        let calls: Vec<_> = abandoned.iter().filter_map(|call| self.pending.remove(call)).collect();
+
+        for PendingCall { process, op, .. } in calls {
+            let timeout = Completion::Info { error: Some(NO_REPLY.into()) };
+            recording.recorder().complete(process, &op, timeout, Further::new());
+        }
+    }
+
+    pub(crate) fn take_replies(&mut self) -> Vec<(usize, Arc<str>)> {
+        std::mem::take(&mut self.replies)
+    }
+
+    #[inline]
+    pub(crate) fn has_ended(&self) -> bool {
+        self.has_ended
+    }
+
+    pub(crate) fn end(&mut self) {
+        self.has_ended = true;
+        // Nobody will see the replies to a scenario that was cut short.
+        self.pending.clear();
+    }
+
+    /// Returns a warning for each operation of the workload that the scenario has performed behind its checker's back.
+    pub(crate) fn unrecorded_operations(&self, history: &History) -> impl Iterator<Item = String> {
+        let operations = self
+            .unrecorded
+            .iter()
+            .filter(|kind| history.outline().invocations().any(|(it, _)| *it.f == ***kind));
+
+        operations.map(|kind| {
+            format!("the scenario sent `{kind}`, but beside a workload its calls are not in the history, so the checker does not know of it")
+        })
+    }
+
+    /// Returns a process of this scenario and this node that has no operation, and makes it busy.
+    fn claim_process(&mut self, client: usize, node: usize, config: &RunConfig) -> u64 {
+        // Each node has one of the last workers, which have no other operations.
+        let nodes = config.nodes.len();
+        let workers = config.concurrency;
+        let worker = (workers - nodes..workers).find(|worker| worker % nodes == node);
+        let mut processes = (worker.expect("each node has one") as u64..).step_by(workers);
+
+        let claimed = processes.find(|process| {
+            *self.owners.entry(*process).or_insert(client) == client && self.busy.insert(*process)
+        });
+        claimed.expect("there are enough")
+    }
+}
+
+fn integer(body: &Value, name: &str) -> Option<u64> {
+    body.get(name).and_then(Value::as_i64).and_then(|number| number.try_into().ok())
+}

@@ -1,0 +1,260 @@
+//! A worker of the load, and its operations from their invocation to their completion.
+
+use std::time::Duration;
+
+use super::{PatientCall, RequestHeader};
+use crate::{
+    Value,
+    base::{
+        history::{History, Kind},
+        journal::{Cause, Trigger},
+    },
+    harness::{
+        network::Address,
+        operation::{Completion, ReplyReader},
+        recorder::Further,
+        schedule::Schedule,
+        workload::{Next, Op, RequestBody, Session, Workload},
+    },
+    timed::{
+        cluster::{
+            recording::Recording,
+            transport::{Outgoing, Transport},
+        },
+        config::RunConfig,
+    },
+};
+
+/// A client that performs operations, one at a time. It always talks to the same node.
+pub(crate) struct Worker<'w> {
+    workload: &'w dyn Workload,
+    process: u64,
+    client: Option<Address>,
+    next_msg_id: u64,
+    /// The current operation, and the index of its invocation in the history.
+    op: Option<Op>,
+    invocation: usize,
+    session: Option<Box<dyn Session>>,
+    /// The options of the current operation, if it is a load's call that has any.
+    call: Option<PatientCall>,
+}
+
+/// What a worker does next in its operation.
+pub(crate) enum NextMove {
+    Request(RequestBody),
+    Complete(Completion),
+}
+
+impl<'w> Worker<'w> {
+    pub(super) fn new(process: u64, workload: &'w dyn Workload) -> Self {
+        Self {
+            workload,
+            process,
+            client: None,
+            next_msg_id: 1,
+            op: None,
+            invocation: 0,
+            session: None,
+            call: None,
+        }
+    }
+
+    /// Begins an operation of the history.
+    pub(crate) fn invoke(
+        &mut self,
+        op: Op,
+        call: Option<PatientCall>,
+        transport: &mut Transport,
+        recording: &mut Recording,
+    ) -> NextMove {
+        self.connect(transport, recording);
+        self.call = call;
+
+        let next = match &mut self.session {
+            Some(session) => session.begin(&op).into(),
+            None => NextMove::Request(self.workload.request(&op)),
+        };
+
+        let further = self.further(&op, Kind::Invoke);
+        self.invocation = recording.recorder().invoke(self.process, &op, further);
+        self.op = Some(op);
+        next
+    }
+
+    /// Records an operation that has no reply, and prepares its message. The worker keeps its client, so that its next
+    /// request arrives after the message.
+    pub(crate) fn invoke_one_way(
+        &mut self,
+        op: &Op,
+        config: &RunConfig,
+        transport: &mut Transport,
+        recording: &mut Recording,
+    ) -> Outgoing {
+        let client = self.connect(transport, recording);
+        let node = self.node(&recording.run().schedule);
+
+        let invocation = recording.recorder().one_way(self.process, op);
+        self.retire_process(config);
+
+        let body = self.workload.request(op);
+        transport.prepare_request(
+            client,
+            node,
+            body.fields(),
+            None,
+            Some(Cause::Operation(invocation).into()),
+        )
+    }
+
+    /// Numbers the next request of the current operation.
+    pub(crate) fn next_header(&mut self, schedule: &Schedule) -> RequestHeader {
+        let msg_id = self.next_msg_id;
+        self.next_msg_id += 1;
+
+        RequestHeader {
+            client: self.client.expect("an operation has begun"),
+            node: self.node(schedule),
+            msg_id,
+        }
+    }
+
+    /// Returns the type of a request of the current operation.
+    pub(crate) fn request_type(&self, request: &RequestBody) -> String {
+        match (&self.op, &self.session) {
+            // An operation without a session is one request, so there is no need to parse it.
+            (Some(op), None) => op.f.to_string(),
+            _ => request.to_map().get("type").and_then(|kind| kind.as_str()).unwrap_or_default().to_owned(),
+        }
+    }
+
+    /// Continues the current operation, if there is one, with the body of a reply or with `None` after a time-out.
+    pub(crate) fn resume(
+        &mut self,
+        reply: Option<Value>,
+        config: &RunConfig,
+        recording: &mut Recording,
+    ) -> Option<NextMove> {
+        let op = self.op.as_ref()?;
+        let reader = ReplyReader { workload: self.workload, compat: config.compat };
+
+        let completion = match (reply, &mut self.session) {
+            (None, _) => reader.timed_out(op),
+            (Some(reply), None) if config.layout.has_calls => Completion::of_call(reply),
+            (Some(reply), None) => reader.complete(op, reply),
+            (Some(reply), Some(session)) => match reader.read(op, reply, |body| session.reply(op, body)) {
+                Ok(next) => return Some(next.into()),
+                Err(completion) => {
+                    recording.note_differences(reader.end_in(&mut **session, op, &completion));
+                    completion
+                }
+            },
+        };
+        Some(NextMove::Complete(completion))
+    }
+
+    /// Ends the current operation.
+    pub(crate) fn complete(
+        &mut self,
+        completion: Completion,
+        config: &RunConfig,
+        transport: &mut Transport,
+        recording: &mut Recording,
+    ) {
+        let op = self.op.take().expect("an operation has begun");
+
+        let kind = completion.kind();
+        let further = self.further(&op, kind);
+        recording.recorder().complete(self.process, &op, completion, further);
+
+        if kind == Kind::Info {
+            self.retire_process(config);
+            if config.has_maelstroms_habits()
+                && !self.workload.has_reusable_clients()
+                && let Some(client) = self.client.take()
+            {
+                transport.close_client(client);
+            }
+        }
+    }
+
+    /// Returns the pause before another attempt of the call that has just completed. Without one, the call is over.
+    pub(super) fn pause_before_retry(
+        &mut self,
+        elapsed: Duration,
+        history: &History,
+        config: &RunConfig,
+    ) -> Option<Duration> {
+        let mut call = self.call.take()?;
+        let pause = call.pause_before_retry(elapsed, history, config)?;
+
+        self.call = Some(call);
+        Some(pause)
+    }
+
+    pub(super) fn take_call(&mut self) -> Option<PatientCall> {
+        self.call.take()
+    }
+
+    pub(super) fn timeout(&self, config: &RunConfig) -> Duration {
+        let usual = config.timeout_of(self.workload);
+        self.call.as_ref().map_or(usual, |call| call.timeout(usual))
+    }
+
+    pub(super) fn process(&self) -> u64 {
+        self.process
+    }
+
+    pub(super) fn node(&self, schedule: &Schedule) -> usize {
+        schedule.node_of(self.process).expect("workers have nodes")
+    }
+
+    /// Returns the current operation as the reason for a message.
+    pub(super) fn trigger(&self) -> Trigger {
+        Cause::Operation(self.invocation).into()
+    }
+
+    /// Returns the function of the current operation.
+    pub(super) fn function(&self) -> Option<&str> {
+        self.op.as_ref().map(|op| &*op.f)
+    }
+
+    /// Returns the `msg_id` of its last request, if this is its client.
+    pub(super) fn last_msg_id(&self, client: Address) -> Option<u64> {
+        (self.client == Some(client)).then(|| self.next_msg_id - 1)
+    }
+
+    fn further(&self, op: &Op, kind: Kind) -> Further {
+        self.session.as_ref().map(|session| session.further(op, kind)).unwrap_or_default()
+    }
+
+    /// Returns its client, after it has got a new one if it had none.
+    fn connect(&mut self, transport: &mut Transport, recording: &mut Recording) -> Address {
+        let client = self.client.unwrap_or_else(|| {
+            let client = transport.open_client();
+            *self = Self {
+                client: Some(client),
+                session: self.workload.session(),
+                ..Self::new(self.process, self.workload)
+            };
+            client
+        });
+
+        recording.record_sender(self.process, transport.network().name(client));
+        client
+    }
+
+    /// Takes a new process, since one whose operation may still take effect can't begin another.
+    fn retire_process(&mut self, config: &RunConfig) {
+        self.process += config.concurrency as u64;
+    }
+}
+
+impl From<Next> for NextMove {
+    fn from(next: Next) -> Self {
+        match next {
+            Next::Request(body) => Self::Request(body),
+            Next::Done(value) => Self::Complete(Completion::Ok(value)),
+            Next::Crash => Self::Complete(Completion::Info { error: None }),
+        }
+    }
+}

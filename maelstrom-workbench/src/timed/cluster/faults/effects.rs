@@ -1,0 +1,146 @@
+//! Faults that a test asked for, and that had no effect. A pass says nothing about them.
+//!
+//! A nemesis is unused if none of its steps had an effect. A step of a scenario or of a schedule counts by itself.
+
+use std::collections::BTreeSet;
+
+use crate::{
+    base::{history::Kind, layout::Roster},
+    harness::{
+        nemesis::{Fault, FaultKind, FaultStep, LinkFaultKind, NodeChange, links_among_members},
+        network::Network,
+        record::{RunRecord, Warning, WarningKind},
+    },
+    timed::{cluster::transport::Transport, config::RunConfig},
+};
+
+/// What the steps of a run's faults have hit. The network knows which of them have hit a message.
+#[derive(Debug, Default)]
+pub(super) struct FaultEffects {
+    /// The nodes that each kind has hit, or a link of which it has blocked.
+    hit: BTreeSet<(FaultKind, usize)>,
+    /// The kinds of the steps that have hit no node, each with the nodes that it named.
+    missed: BTreeSet<(FaultKind, Vec<usize>)>,
+    /// The kinds that have come when there was something to lose.
+    met_state: BTreeSet<FaultKind>,
+}
+
+impl FaultEffects {
+    /// Notes what a step is about to hit.
+    pub(super) fn note(
+        &mut self,
+        step: &FaultStep,
+        roster: &Roster,
+        transport: &Transport,
+        run: &RunRecord,
+        has_idled: bool,
+    ) {
+        let (named, hit): (&[usize], Vec<usize>) = match step {
+            FaultStep::End(_) | FaultStep::Message(_) => return,
+            FaultStep::Begin(Fault::Links(_)) => (&[], Vec::new()),
+            FaultStep::Begin(Fault::Partition(_, links) | Fault::OneWay(links) | Fault::Hold(links)) => {
+                (&[], links_among_members(links, roster).flatten().collect())
+            }
+            FaultStep::Begin(Fault::Kill(nodes) | Fault::Pause(nodes)) => {
+                (nodes, transport.connected_among(nodes))
+            }
+            FaultStep::Begin(Fault::Clocks(clocks)) => {
+                let wrong =
+                    clocks.iter().filter(|(node, ahead_ms)| *ahead_ms != 0 && roster.is_member(*node));
+                (&[], wrong.map(|(node, _)| *node).collect())
+            }
+            FaultStep::Node(change, node) => {
+                let is_possible = roster.obstacle(*change, *node).is_none();
+                (std::slice::from_ref(node), is_possible.then_some(*node).into_iter().collect())
+            }
+        };
+
+        if hit.is_empty() {
+            self.missed.insert((step.kind(), named.to_vec()));
+        } else if !self.met_state.contains(&step.kind()) && may_have_state(run, has_idled) {
+            self.met_state.insert(step.kind());
+        }
+        self.hit.extend(hit.into_iter().map(|node| (step.kind(), node)));
+    }
+
+    /// Returns a warning for each unused fault.
+    pub(super) fn unused(&self, config: &RunConfig, roster: &Roster, network: &Network) -> Vec<Warning> {
+        let mut warnings = Vec::new();
+
+        // A schedule takes the place of the nemeses.
+        for nemesis in config.nemeses.iter().filter(|_| config.schedule.is_none()) {
+            if let Some(reason) = self.why_unused(nemesis.kind, nemesis.aimed_at(), roster, network) {
+                warnings.push(no_effect(&format!("the fault `{}`", nemesis.short_name()), reason));
+            }
+        }
+
+        for (kind, nodes) in &self.missed {
+            let has_hit_message = matches!(kind, FaultKind::Messages(_)) && network.has_hit(*kind);
+            let has_nemesis = config.nemeses.iter().any(|nemesis| nemesis.kind == *kind);
+
+            if !has_hit_message && !has_nemesis {
+                warnings.push(no_effect(&describe_step(*kind, nodes, &config.nodes), miss(*kind)));
+            }
+        }
+        warnings
+    }
+
+    /// Says why no fault of a kind had an effect on a role, if none had.
+    fn why_unused(
+        &self,
+        kind: FaultKind,
+        role: Option<&str>,
+        roster: &Roster,
+        network: &Network,
+    ) -> Option<&'static str> {
+        let Self { hit, met_state, .. } = self;
+        let has_hit_node = hit.iter().any(|(by, node)| *by == kind && roster.has_role(*node, role));
+
+        match kind {
+            FaultKind::Messages(_) if network.has_hit(kind) => None,
+            _ if !has_hit_node => Some(miss(kind)),
+            FaultKind::Partition | FaultKind::OneWay | FaultKind::Hold if !network.has_hit(kind) => {
+                Some("no message was sent over a link that it blocked")
+            }
+            FaultKind::Kill | FaultKind::Node(NodeChange::DiskLoss) if !met_state.contains(&kind) => {
+                Some("it came before there was anything to lose")
+            }
+            _ => None,
+        }
+    }
+}
+
+/// Whether an operation has succeeded or nodes have talked. Without a load, their timers may be all that is tested.
+fn may_have_state(run: &RunRecord, has_idled: bool) -> bool {
+    run.servers.received > 0
+        || has_idled
+        || run.history.outline().client_operations().any(|(_, entry)| entry.kind == Kind::Ok)
+}
+
+fn no_effect(fault: &str, reason: &str) -> Warning {
+    Warning { text: format!("{fault} had no effect: {reason}"), kind: WarningKind::UnusedFault }
+}
+
+/// Names a step: ``one `pause` of n1``.
+fn describe_step(kind: FaultKind, nodes: &[usize], names: &[String]) -> String {
+    let names: Vec<&str> = nodes.iter().map(|node| &*names[*node]).collect();
+
+    match kind {
+        // That is how a scenario partitions.
+        FaultKind::OneWay => "one partition".to_owned(),
+        _ if names.is_empty() => format!("one `{}`", kind.name()),
+        _ => format!("one `{}` of {}", kind.name(), names.join(", ")),
+    }
+}
+
+/// Says what a fault has missed that has hit nothing.
+fn miss(kind: FaultKind) -> &'static str {
+    match kind {
+        FaultKind::Partition | FaultKind::OneWay | FaultKind::Hold => "it hit no link between two nodes",
+        FaultKind::Kill | FaultKind::Pause => "it hit no running node",
+        FaultKind::Clock => "it changed the clock of no node",
+        FaultKind::Messages(LinkFaultKind::Slow) => "no message between nodes was sent while it lasted",
+        FaultKind::Messages(_) => "it hit no message between nodes",
+        FaultKind::Node(_) => "it changed no node before the load ended",
+    }
+}

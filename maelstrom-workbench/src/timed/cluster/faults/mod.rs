@@ -1,0 +1,118 @@
+//! The faults of a run so far: their kinds, what they have hit, and those that wait for a message.
+//!
+//! `effects.rs` finds the faults that had no effect, and `messages.rs` has those of single messages.
+
+mod effects;
+mod messages;
+
+pub(super) use self::messages::missed_message_fault;
+use self::{effects::FaultEffects, messages::WaitingFaults};
+use super::{
+    recording::Recording,
+    transport::{Outgoing, Transport},
+};
+use crate::{
+    base::layout::Roster,
+    harness::{
+        nemesis::{Fate, FaultKind, FaultStep, MessageFault},
+        network::{InFlight, Network},
+        record::{RunRecord, Warning},
+    },
+    timed::config::RunConfig,
+};
+
+/// The faults that have been injected.
+#[derive(Default)]
+pub(crate) struct Faults {
+    /// Their kinds, in the order of their first steps.
+    kinds: Vec<FaultKind>,
+    effects: FaultEffects,
+    waiting: WaitingFaults,
+}
+
+impl Faults {
+    /// Whether there has been no fault.
+    #[inline]
+    pub(crate) fn is_empty(&self) -> bool {
+        self.kinds.is_empty()
+    }
+
+    /// Whether a restarted node may have been paused, or have had to wait for others.
+    pub(crate) fn may_delay_init(&self) -> bool {
+        self.kinds.iter().any(|kind| !matches!(kind, FaultKind::Kill | FaultKind::Clock))
+    }
+
+    pub(crate) fn may_have_stopped_nodes(&self) -> bool {
+        self.kinds.iter().any(|kind| matches!(kind, FaultKind::Kill | FaultKind::Pause | FaultKind::Node(_)))
+    }
+
+    /// Returns the kinds of faults that can be active, also by a schedule or a scenario.
+    pub(crate) fn possibly_active(&self, config: &RunConfig) -> Vec<FaultKind> {
+        let mut kinds: Vec<FaultKind> = config.nemeses.iter().map(|nemesis| nemesis.kind).collect();
+        let others = self.kinds.iter().filter(|kind| !kinds.contains(kind));
+        kinds.extend(others.copied().collect::<Vec<_>>());
+
+        kinds.retain(|kind| !matches!(kind, FaultKind::Node(_)));
+        kinds
+    }
+
+    /// Notes a step before it takes effect. `has_idled` says that time has passed in a main phase without a load.
+    pub(crate) fn note(
+        &mut self,
+        step: &FaultStep,
+        roster: &Roster,
+        transport: &Transport,
+        run: &RunRecord,
+        has_idled: bool,
+    ) {
+        if !self.kinds.contains(&step.kind()) {
+            self.kinds.push(step.kind());
+        }
+        self.effects.note(step, roster, transport, run, has_idled);
+    }
+
+    /// Lets a drop or a delay wait for its message, or returns the copy that is to be delivered.
+    pub(crate) fn aim_at_message(
+        &mut self,
+        fault: MessageFault,
+        transport: &Transport,
+        recording: &mut Recording,
+    ) -> Option<InFlight> {
+        let link = messages::find_link(&fault, transport)?;
+
+        match fault.fate {
+            Fate::Copy(age) => messages::copy(link, fault, age, transport, recording),
+            Fate::Drop | Fate::Delay(_) => {
+                self.waiting.add(recording.now(), link, fault);
+                None
+            }
+        }
+    }
+
+    /// Returns the fate of the message that is being sent, if a fault waits for it.
+    #[inline]
+    pub(crate) fn take_fate(
+        &mut self,
+        message: &Outgoing,
+        network: &Network,
+        recording: &mut Recording,
+    ) -> Option<Fate> {
+        if self.waiting.is_empty() {
+            return None;
+        }
+
+        let hit = self.waiting.take_hit(recording.now(), message.link, &message.line)?;
+        let fate = hit.fate;
+        recording.recorder().message_hit(hit, network.next_id, &message.line);
+        Some(fate)
+    }
+
+    /// Returns a warning for each fault that the test asked for, and that had no effect.
+    pub(crate) fn unused(&self, config: &RunConfig, roster: &Roster, network: &Network) -> Vec<Warning> {
+        // A strategy is free to leave faults out.
+        if config.steering.is_some() {
+            return Vec::new();
+        }
+        self.effects.unused(config, roster, network)
+    }
+}

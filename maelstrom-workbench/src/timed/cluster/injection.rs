@@ -1,0 +1,167 @@
+//! What a fault does to the nodes and to the network. Upgrades, lost disks, joining and leaving count as faults.
+
+use super::{Cluster, HostAction};
+use crate::{
+    base::layout::NodeChange,
+    harness::{
+        handshake::INIT_MSG_ID,
+        nemesis::{Fault, FaultKind, FaultStep},
+        properties::NodeFault,
+    },
+};
+
+impl Cluster<'_> {
+    /// Makes a step of the nemesis, and records it.
+    pub(crate) fn inject(&mut self, step: &FaultStep, actions: &mut Vec<HostAction>) {
+        let elapsed = self.main_elapsed();
+        let has_idled = self.config.rate <= 0.0 && !elapsed.is_zero();
+        self.faults.note(step, self.nodes.roster(), &self.transport, self.recording.run(), has_idled);
+        self.main_phase.follow(step, elapsed);
+
+        match step {
+            FaultStep::Begin(fault) => self.begin_fault(fault.clone(), actions),
+            FaultStep::End(kind) => self.end_faults(*kind, actions),
+            FaultStep::Node(change, node) => self.change_node(*change, *node, actions),
+            FaultStep::Message(fault) => {
+                let copy = self.faults.aim_at_message(fault.clone(), &self.transport, &mut self.recording);
+                if let Some(copy) = copy {
+                    self.deliver(copy, actions);
+                }
+            }
+        }
+    }
+
+    /// Returns why a change of a node is impossible now.
+    pub(crate) fn obstacle(&self, change: NodeChange, node: usize) -> Option<String> {
+        let obstacle = self.roster().obstacle(change, node)?;
+        Some(format!("{} {obstacle}", self.config.nodes[node]))
+    }
+
+    fn begin_fault(&mut self, mut fault: Fault, actions: &mut Vec<HostAction>) {
+        let kind = fault.kind();
+
+        match &mut fault {
+            Fault::Partition(_, links) | Fault::OneWay(links) | Fault::Hold(links) => {
+                for (receiver, senders) in links {
+                    self.transport.block(kind, senders.iter().copied(), *receiver);
+                }
+            }
+            Fault::Kill(nodes) => self.kill_all(nodes, actions),
+            Fault::Pause(nodes) => {
+                nodes.retain(|node| self.transport.is_connected(*node));
+                self.nodes.pause(nodes, actions);
+            }
+            Fault::Links(fault) => self.transport.begin_link_fault(*fault),
+            Fault::Clocks(clocks) => self.nodes.skew_clocks(clocks, actions),
+        }
+
+        self.recording.recorder().fault_began(fault);
+    }
+
+    fn end_faults(&mut self, kind: FaultKind, actions: &mut Vec<HostAction>) {
+        let mut revived = None;
+
+        match kind {
+            FaultKind::Partition | FaultKind::OneWay | FaultKind::Hold => {
+                self.transport.heal(self.now(), kind);
+            }
+            FaultKind::Kill => revived = Some(self.restart_killed(actions)),
+            FaultKind::Pause => revived = Some(self.nodes.resume_all(actions)),
+            FaultKind::Messages(kind) => self.transport.end_link_fault(kind),
+            FaultKind::Clock => self.nodes.reset_clocks(actions),
+            FaultKind::Node(_) => {}
+        }
+
+        self.recording.recorder().faults_ended(kind, revived.as_deref());
+    }
+
+    /// Changes a node. That is impossible after shrinking has removed an earlier step, for example.
+    fn change_node(&mut self, change: NodeChange, node: usize, actions: &mut Vec<HostAction>) {
+        if !self.nodes.apply(change, node) {
+            return self.recording.recorder().node_changed(change, None);
+        }
+
+        match change {
+            NodeChange::Upgrade | NodeChange::Downgrade | NodeChange::DiskLoss => {
+                self.restart_if_running(node, actions);
+            }
+            NodeChange::Join => {
+                self.main_phase.set_all_up_since(None);
+                self.start_node(node, actions);
+            }
+            NodeChange::Leave => {
+                self.kill(node, actions);
+                self.note_if_all_are_up();
+            }
+        }
+
+        actions.push(HostAction::Completed(NodeFault::Change(change, node)));
+        self.main_phase.follow_roster(self.nodes.roster());
+        self.recording.recorder().node_changed(change, Some(node));
+    }
+
+    /// A node that is killed stays down, and shows the change when it restarts.
+    fn restart_if_running(&mut self, node: usize, actions: &mut Vec<HostAction>) {
+        if self.transport.is_connected(node) {
+            self.kill(node, actions);
+            self.restart(node, actions);
+        }
+    }
+
+    fn kill_all(&mut self, nodes: &[usize], actions: &mut Vec<HostAction>) {
+        let running = self.transport.connected_among(nodes);
+
+        for node in &running {
+            self.kill(*node, actions);
+        }
+        if !running.is_empty() {
+            actions.push(HostAction::Completed(NodeFault::Kill(running)));
+        }
+    }
+
+    /// Kills a node. It loses its memory and all messages in flight to it; those that it has sent are still delivered.
+    pub(super) fn kill(&mut self, node: usize, actions: &mut Vec<HostAction>) {
+        if !self.transport.is_connected(node) {
+            return;
+        }
+
+        self.nodes.kill(node, actions);
+        self.transport.disconnect_node(node);
+        self.main_phase.set_all_up_since(None);
+        if let Some(client) = self.clients.cancel_init(node) {
+            self.mistakes.note_abandoned(client, INIT_MSG_ID);
+        }
+    }
+
+    /// Restarts all killed nodes. Returns them.
+    fn restart_killed(&mut self, actions: &mut Vec<HostAction>) -> Vec<usize> {
+        let killed = self.transport.disconnected_members(self.roster());
+
+        for node in &killed {
+            self.restart(*node, actions);
+        }
+        if !killed.is_empty() {
+            actions.push(HostAction::Completed(NodeFault::Restart(killed.clone())));
+        }
+        killed
+    }
+
+    pub(super) fn restart(&mut self, node: usize, actions: &mut Vec<HostAction>) {
+        self.start_node(node, actions);
+        self.recording.observe_restart(node);
+    }
+
+    /// Starts a node after the first handshakes.
+    fn start_node(&mut self, node: usize, actions: &mut Vec<HostAction>) {
+        self.nodes.start(node, actions);
+        self.transport.connect_node(node);
+        self.send_init(node);
+    }
+
+    /// Begins the time that the cluster has to recover before the next fault, once no member is down.
+    pub(super) fn note_if_all_are_up(&mut self) {
+        if self.nodes.are_all_up() {
+            self.main_phase.set_all_up_since(Some(self.main_elapsed()));
+        }
+    }
+}

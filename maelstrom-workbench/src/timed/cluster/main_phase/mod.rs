@@ -1,0 +1,409 @@
+//! The operations and faults of the main phase, with their times: drawn from the seed, or given by a schedule.
+//!
+//! `workers.rs` chooses the worker for an operation, `recovery_clock.rs` gives the cluster time between faults, and
+//! `stimulus.rs` says what a message means for the strategy of a search.
+
+mod recovery_clock;
+pub(super) mod stimulus;
+mod workers;
+
+use std::{
+    collections::{BTreeMap, VecDeque},
+    time::Duration,
+};
+
+use maelstrom_check::__private::CompactSort;
+
+use self::{recovery_clock::RecoveryClock, workers::FreeWorkers};
+use crate::{
+    base::{
+        history::Operation,
+        layout::{Layout, Roster},
+        random::{Stream, Streams},
+    },
+    harness::{
+        nemesis::{Fate, Fault, FaultGenerator, FaultKind, FaultStep, MessageFault},
+        network::Inboxes,
+        schedule::{Schedule, Scheduled, Step},
+        workload::{Generator, GeneratorContext, Op, Workload},
+    },
+    timed::{
+        cluster::earlier,
+        config::RunConfig,
+        strategy::{Reactor, Surroundings},
+    },
+};
+
+/// The main phase. Times count from its beginning.
+pub(crate) struct MainPhase {
+    /// The time in the run at which it began.
+    start: Duration,
+    recovery: RecoveryClock,
+    workers: FreeWorkers,
+    /// The strategy of a search that causes faults, if one does.
+    reactor: Option<Box<Reactor>>,
+    ops: Ops,
+    /// Faults are drawn, or given by a schedule.
+    generators: Vec<FaultGenerator>,
+    faults: VecDeque<(Duration, FaultStep)>,
+    /// When the first of either is due. It is asked for after each event of a run, and seldom changes.
+    first_fault: Option<Duration>,
+    rate: f64,
+    time_limit: Duration,
+    /// The time until which it lasts even without operations and faults.
+    idle_until: Duration,
+}
+
+enum Ops {
+    /// One stream of operations for all workers.
+    Drawn(Box<DrawnOps>),
+    /// Each worker's own operations.
+    Scheduled(Vec<VecDeque<ScheduledOp>>),
+}
+
+#[derive(Clone)]
+struct ScheduledOp {
+    time: Duration,
+    /// Its place among the steps, in the order of their times. Operations of one instant begin in that order, so that a
+    /// replay repeats the order in which they were recorded.
+    place: usize,
+    op: Op,
+}
+
+struct DrawnOps {
+    generator: Box<dyn Generator>,
+    due: Stream,
+    content: Stream,
+    next_due: Duration,
+    /// The latest time that could have been drawn for it.
+    latest: Duration,
+    /// Whether an operation was due while no worker was free.
+    is_late: bool,
+    /// The operations that a strategy has put off, by their workers. Each is offered again when its worker has its turn.
+    put_off: BTreeMap<usize, Op>,
+}
+
+impl MainPhase {
+    pub(crate) fn new(
+        config: &RunConfig,
+        roster: &Roster,
+        workload: &dyn Workload,
+        streams: Streams,
+    ) -> Self {
+        let (ops, faults) = if let Some(schedule) = config.schedule.as_deref() {
+            scheduled(schedule, config.concurrency)
+        } else {
+            let ops = DrawnOps {
+                generator: workload.generator(),
+                due: streams.stream("operations.due"),
+                content: streams.stream("operations.content"),
+                next_due: Duration::ZERO,
+                latest: Duration::ZERO,
+                is_late: false,
+                put_off: BTreeMap::new(),
+            };
+            (Ops::Drawn(Box::new(ops)), VecDeque::new())
+        };
+        // A schedule has its own faults.
+        let recurring = config.nemeses.iter().filter(|_| config.schedule.is_none());
+        let steering = config.steering.as_ref().filter(|_| config.schedule.is_none());
+
+        let generators = recurring
+            .map(|nemesis| {
+                FaultGenerator::new(*nemesis, config.opening(nemesis), streams).compat(config.compat)
+            })
+            .collect();
+        let scenario_workers =
+            if config.scenario && !config.layout.has_administration { config.nodes.len() } else { 0 };
+        let tolerance = config.tolerance();
+        let recovery = RecoveryClock::new(tolerance.calm_recovery());
+        let reactor = steering.map(|steering| Reactor::new(steering, tolerance, config.time_limit, streams));
+
+        let scheduled_end = config.schedule.as_ref().and_then(|schedule| schedule.end);
+        let without_load = (config.rate <= 0.0).then_some(config.time_limit);
+
+        let mut phase = Self {
+            start: Duration::ZERO,
+            recovery,
+            workers: FreeWorkers::new(config.concurrency - scenario_workers, roster),
+            reactor: reactor.map(Box::new),
+            ops,
+            generators,
+            faults,
+            first_fault: None,
+            rate: config.rate,
+            time_limit: config.time_limit,
+            idle_until: scheduled_end.or(without_load).unwrap_or_default(),
+        };
+
+        phase.find_first_fault();
+        phase
+    }
+
+    pub(crate) fn begin(&mut self, now: Duration) {
+        self.start = now;
+    }
+
+    /// Converts a time of the run to one of the main phase.
+    #[inline]
+    pub(crate) fn elapsed(&self, now: Duration) -> Duration {
+        now.saturating_sub(self.start)
+    }
+
+    /// Converts a time of the main phase to one of the run.
+    #[inline]
+    pub(crate) fn run_time(&self, elapsed: Duration) -> Duration {
+        self.start + elapsed
+    }
+
+    #[inline]
+    pub(crate) fn workers(&self) -> &FreeWorkers {
+        &self.workers
+    }
+
+    /// Gives a worker no further operation until it is released.
+    pub(crate) fn occupy(&mut self, worker: usize) {
+        self.workers.free.remove(&worker);
+    }
+
+    pub(crate) fn release(&mut self, worker: usize) {
+        self.workers.free.insert(worker);
+    }
+
+    /// Lets only the workers of nodes that have clients get further operations.
+    pub(crate) fn follow_roster(&mut self, roster: &Roster) {
+        self.workers.follow(roster);
+    }
+
+    #[inline]
+    pub(crate) fn has_strategy(&self) -> bool {
+        self.reactor.is_some()
+    }
+
+    /// Returns the strategy of a search, if there is one, with what it may see of the run.
+    #[inline]
+    pub(crate) fn strategy<'r>(
+        &mut self,
+        now: Duration,
+        config: &'r RunConfig,
+        roster: &'r Roster,
+        inboxes: Option<&'r Inboxes>,
+    ) -> Option<(&mut Reactor, Surroundings<'r>)> {
+        let reactor = self.reactor.as_deref_mut()?;
+        let surroundings = Surroundings {
+            now: now.saturating_sub(self.start),
+            start: self.start,
+            all_up_since: self.recovery.since(),
+            latency: config.latency,
+            names: &config.nodes,
+            roster,
+            inboxes,
+        };
+        Some((reactor, surroundings))
+    }
+
+    fn all_up_since(&self) -> Option<Duration> {
+        self.recovery.since()
+    }
+
+    pub(crate) fn set_all_up_since(&mut self, since: Option<Duration>) {
+        self.recovery.set_all_up_since(since);
+        self.find_first_fault();
+    }
+
+    /// Notes a step of the nemesis.
+    pub(crate) fn follow(&mut self, step: &FaultStep, elapsed: Duration) {
+        match step {
+            FaultStep::Begin(Fault::Hold(_)) => self.recovery.hold_begins(elapsed),
+            FaultStep::End(FaultKind::Hold) => self.recovery.hold_ends(elapsed),
+            _ => return,
+        }
+        self.find_first_fault();
+    }
+
+    /// Returns when its schedule ends a kind of fault next, also if that is after the time limit.
+    pub(crate) fn scheduled_end(&self, kind: FaultKind) -> Option<Duration> {
+        self.faults.iter().find(|(_, step)| *step == FaultStep::End(kind)).map(|(time, _)| *time)
+    }
+
+    /// Draws everything after a time from another seed, also the times for which operations and faults wait.
+    pub(crate) fn redraw(&mut self, elapsed: Duration, seed: u64) {
+        if let Ops::Drawn(ops) = &mut self.ops {
+            ops.due.redraw(seed);
+            ops.content.redraw(seed);
+            if ops.next_due > elapsed {
+                ops.next_due = elapsed + ops.due.uniform(ops.latest.saturating_sub(elapsed));
+            }
+        }
+        self.generators.iter_mut().for_each(|generator| generator.redraw(elapsed, seed));
+        self.find_first_fault();
+        if let Some(reactor) = &mut self.reactor {
+            reactor.redraw(seed);
+        }
+    }
+
+    /// Whether copies of messages can arrive late. A strategy makes none on ordered links.
+    pub(crate) fn may_copy(&self, layout: &Layout) -> bool {
+        let is_copy =
+            |step: &FaultStep| matches!(step, FaultStep::Message(MessageFault { fate: Fate::Copy(_), .. }));
+        let by_strategy = self.reactor.as_ref().is_some_and(|reactor| reactor.may_copy());
+
+        (by_strategy && !layout.ordered_links) || self.faults.iter().any(|(_, step)| is_copy(step))
+    }
+
+    /// The time at which the next operation or fault is due.
+    pub(crate) fn deadline(&self, elapsed: Duration) -> Option<Duration> {
+        let op = match &self.ops {
+            _ if !self.has_ops(elapsed) => None,
+            Ops::Drawn(ops) if self.workers.has_available() => Some(ops.next_due),
+            // The phase ends in time even if all clients wait, or if no node has any.
+            Ops::Drawn(_) => Some(self.time_limit),
+            Ops::Scheduled(ops) => {
+                let next = self.workers.free.iter().filter_map(|worker| ops[*worker].front());
+                earlier(next.map(|next| next.time).min(), Some(self.time_limit))
+            }
+        };
+        let end = self.is_idle(elapsed).then(|| self.idle_until.min(self.time_limit));
+        earlier(earlier(self.next_fault(), self.next_reaction()), earlier(op, end))
+    }
+
+    /// Removes the next fault, if it is due.
+    pub(crate) fn take_fault(&mut self, elapsed: Duration, roster: &Roster) -> Option<FaultStep> {
+        let due = self.next_fault().filter(|due| *due <= elapsed)?;
+        self.workers.cursor += 1;
+        let all_up_since = self.all_up_since();
+        let generator = self.generators.iter_mut().find(|it| it.due(all_up_since) == Some(due));
+        let fault = match generator {
+            Some(generator) => generator.next(due, roster),
+            None => self.faults.pop_front().map(|(_, fault)| fault),
+        };
+
+        self.find_first_fault();
+        fault
+    }
+
+    /// Removes the next operation, if it is due and a worker is free.
+    pub(crate) fn take_op(
+        &mut self,
+        elapsed: Duration,
+        context: impl FnOnce(usize) -> GeneratorContext,
+    ) -> Option<(usize, Op)> {
+        if !self.has_ops(elapsed) {
+            return None;
+        }
+        match &mut self.ops {
+            Ops::Drawn(ops) if ops.next_due > elapsed => None,
+            Ops::Drawn(ops) => {
+                let Some(worker) = self.workers.next() else {
+                    ops.is_late = true;
+                    return None;
+                };
+                if std::mem::take(&mut ops.is_late) {
+                    // Missed operations are not made up for.
+                    ops.next_due = elapsed;
+                }
+                // At a very low rate, the time does not fit a duration.
+                let twice_the_mean = Duration::try_from_secs_f64(2.0 / self.rate).unwrap_or(Duration::MAX);
+                ops.latest = ops.next_due.saturating_add(twice_the_mean);
+                ops.next_due += ops.due.uniform(twice_the_mean);
+
+                let put_off = ops.put_off.remove(&worker);
+                let op = put_off
+                    .unwrap_or_else(|| ops.generator.next(&mut ops.content, &context(worker), elapsed));
+
+                // The last ones all begin at once.
+                if ops.next_due >= self.time_limit && !ops.put_off.is_empty() {
+                    ops.put_off.insert(worker, op);
+                    return None;
+                }
+                Some((worker, op))
+            }
+            Ops::Scheduled(ops) => {
+                let waiting =
+                    self.workers.free.iter().filter_map(|worker| Some((*worker, ops[*worker].front()?)));
+                let (worker, first) = waiting.min_by_key(|(_, next)| next.place)?;
+                if first.time > elapsed {
+                    return None;
+                }
+                ops[worker].pop_front().map(|next| (worker, next.op))
+            }
+        }
+    }
+
+    /// Keeps an operation that was [taken](Self::take_op) for the next turn of its worker.
+    pub(crate) fn put_off(&mut self, worker: usize, op: Op) {
+        if let Ops::Drawn(ops) = &mut self.ops {
+            ops.put_off.insert(worker, op);
+        }
+    }
+
+    /// Removes an operation that was put off, once no worker has another turn.
+    pub(crate) fn take_overdue_op(&mut self) -> Option<(usize, Op)> {
+        let Ops::Drawn(ops) = &mut self.ops else { return None };
+        if ops.next_due < self.time_limit {
+            return None;
+        }
+        std::iter::from_fn(|| ops.put_off.pop_first()).find(|(worker, _)| !self.workers.is_idle(*worker))
+    }
+
+    pub(crate) fn completed(&mut self, operation: &Operation) {
+        if let Ops::Drawn(ops) = &mut self.ops {
+            ops.generator.completed(operation);
+        }
+    }
+
+    pub(crate) fn end(&mut self, elapsed: Duration) {
+        self.time_limit = elapsed;
+    }
+
+    pub(crate) fn is_over(&self, elapsed: Duration) -> bool {
+        let has_faults = self.next_fault().is_some() || self.next_reaction().is_some();
+        !self.has_ops(elapsed) && !has_faults && !self.is_idle(elapsed)
+    }
+
+    /// Whether there is another operation. One that was due in time, but found no free worker before the time limit,
+    /// does not count.
+    fn has_ops(&self, elapsed: Duration) -> bool {
+        let has_next = match &self.ops {
+            Ops::Drawn(ops) => self.rate > 0.0 && ops.next_due < self.time_limit,
+            Ops::Scheduled(ops) => ops.iter().any(|ops| !ops.is_empty()),
+        };
+        has_next && elapsed < self.time_limit
+    }
+
+    /// Whether the phase goes on because the rate is zero, or because its schedule ends later.
+    fn is_idle(&self, elapsed: Duration) -> bool {
+        elapsed < self.idle_until.min(self.time_limit)
+    }
+
+    fn next_reaction(&self) -> Option<Duration> {
+        self.reactor.as_ref()?.deadline()
+    }
+
+    fn next_fault(&self) -> Option<Duration> {
+        self.first_fault.filter(|due| *due < self.time_limit)
+    }
+
+    fn find_first_fault(&mut self) {
+        let drawn = self.generators.iter().filter_map(|it| it.due(self.all_up_since()));
+        self.first_fault = drawn.chain(self.faults.front().map(|(due, _)| *due)).min();
+    }
+}
+
+/// Splits the steps of a schedule by worker, in the order of their times.
+fn scheduled(schedule: &Schedule, concurrency: usize) -> (Ops, VecDeque<(Duration, FaultStep)>) {
+    let mut steps: Vec<&Step> = schedule.steps.iter().collect();
+    steps.compact_sort_by_key(|step| step.time);
+
+    let mut ops = vec![VecDeque::new(); concurrency];
+    let mut faults = VecDeque::new();
+    for (place, Step { time, action }) in steps.into_iter().enumerate() {
+        match action {
+            Scheduled::Op { worker, op } => {
+                ops[worker % concurrency].push_back(ScheduledOp { time: *time, place, op: op.clone() });
+            }
+            Scheduled::Fault(fault) => faults.push_back((*time, fault.clone())),
+        }
+    }
+    (Ops::Scheduled(ops), faults)
+}

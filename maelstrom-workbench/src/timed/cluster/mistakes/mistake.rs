@@ -1,0 +1,104 @@
+//! The description of a mistake, and whether it is a problem or a warning.
+
+use std::{collections::BTreeSet, time::Duration};
+
+use crate::{
+    base::history::Kind,
+    harness::{
+        record::{Problem, ProblemKind, RunRecord},
+        recorder::NumberedLine,
+    },
+    timed::{
+        cluster::{excerpt, recording::Recording, text::MAX_SHOWN},
+        config::RunConfig,
+    },
+};
+
+/// What a node did wrong.
+#[derive(Clone, Debug)]
+pub(crate) struct Mistake {
+    node: usize,
+    /// What it did, as the rest of a sentence: `replied without an id`.
+    deed: String,
+    /// What to do instead. Of the mistakes with the same fix, the first is reported.
+    fix: &'static str,
+    /// The beginning of a line that shows it.
+    line: Option<String>,
+    /// The function of an operation that certainly got no reply because of it.
+    unanswered: Option<String>,
+    time: Duration,
+}
+
+impl Mistake {
+    pub(crate) fn new(node: usize, deed: impl Into<String>, fix: &'static str) -> Self {
+        Self { node, deed: deed.into(), fix, line: None, unanswered: None, time: Duration::ZERO }
+    }
+
+    pub(crate) fn shown_by(self, line: &str) -> Self {
+        self.quoting(as_written(line))
+    }
+
+    /// Like [`shown_by`](Self::shown_by), for a line that is already [as written](as_written).
+    pub(super) fn quoting(self, line: String) -> Self {
+        Self { line: Some(line), ..self }
+    }
+
+    pub(super) fn at(self, time: Duration) -> Self {
+        Self { time, ..self }
+    }
+
+    /// Marks it as the certain cause of an operation's time-out.
+    pub(crate) fn causing_timeout(self, f: Option<String>) -> Self {
+        Self { unanswered: f, ..self }
+    }
+
+    /// Returns the deed and the fix, as the rest of a sentence about the node.
+    pub(crate) fn advice(&self) -> String {
+        format!("{}: {}", self.deed, self.fix)
+    }
+
+    pub(super) fn is_same_kind(&self, other: &Self) -> bool {
+        self.fix == other.fix && self.unanswered == other.unanswered
+    }
+
+    /// Whether it explains why the set-up failed, or why a kind of operation never succeeded.
+    fn is_fatal(&self, config: &RunConfig, run: &RunRecord) -> bool {
+        run.set_up_failed
+            || !config.compat && self.unanswered.as_ref().is_some_and(|f| !has_succeeded(f, run))
+    }
+
+    fn text(&self, nodes: &[String]) -> String {
+        let line = self.line.as_ref().map(|line| format!("\n{line}")).unwrap_or_default();
+        format!("{} {}{line}", nodes[self.node], self.advice())
+    }
+}
+
+/// Reports the first mistake with each fix: as a problem if any is fatal, and otherwise as a warning.
+pub(super) fn report(mistakes: Vec<Mistake>, config: &RunConfig, recording: &mut Recording) {
+    let (mut fatal, mut others): (Vec<_>, Vec<_>) =
+        mistakes.into_iter().partition(|mistake| mistake.is_fatal(config, recording.run()));
+
+    let mut fixes = BTreeSet::new();
+    fatal.retain(|mistake| fixes.insert(mistake.fix));
+    others.retain(|mistake| fixes.insert(mistake.fix));
+
+    // The cause comes before the time-out that it led to.
+    let problems = fatal.iter().map(|mistake| {
+        Problem::new(mistake.time, ProblemKind::Mistake(mistake.fix), mistake.text(&config.nodes))
+    });
+    recording.prepend_problems(problems.collect());
+
+    for mistake in others {
+        recording.remark(mistake.text(&config.nodes));
+    }
+}
+
+/// Returns the beginning of a line, without the id that the network may have added.
+pub(super) fn as_written(line: &str) -> String {
+    let beginning = excerpt(line, MAX_SHOWN);
+    NumberedLine::parse(&beginning).map_or_else(|| beginning.into_owned(), |numbered| numbered.line)
+}
+
+fn has_succeeded(f: &str, run: &RunRecord) -> bool {
+    run.history.outline().operations().iter().any(|entry| entry.kind == Kind::Ok && entry.f == f)
+}

@@ -1,0 +1,115 @@
+//! Requests that got no reply at all, in time or not.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    time::Duration,
+};
+
+use maelstrom_check::__private::rule::MIN_SILENT_REQUESTS;
+
+use crate::{
+    Value,
+    harness::{network::Address, record::ProblemKind, recovery::RECOVERY_TIME, reply::body_of},
+    timed::{cluster::recording::Recording, config::RunConfig},
+};
+
+/// The number of mean latencies that a reply may take, besides the time to recover, before its node counts as silent.
+const MAX_HOPS_OF_REPLY: u32 = 100;
+
+/// The nodes and the types of requests that have been silent so far.
+#[derive(Debug, Default)]
+pub(crate) struct Silence {
+    /// The nodes that have sent anything to a client since the set-up.
+    repliers: BTreeSet<usize>,
+    /// The types of requests that any node has answered.
+    answered: BTreeSet<String>,
+    /// The requests without a reply, by client and `msg_id`. Only those are kept whose node or type was still silent.
+    unanswered: BTreeMap<(Address, u64), Request>,
+}
+
+/// A request of an operation.
+#[derive(Debug)]
+pub(crate) struct Request {
+    pub(crate) node: usize,
+    /// Its type.
+    pub(crate) kind: String,
+    pub(crate) sent: Duration,
+}
+
+/// Who or what was silent.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Silent<'s> {
+    Node(usize),
+    Kind(&'s str),
+}
+
+impl Silence {
+    pub(crate) fn requested(&mut self, client: Address, msg_id: u64, request: Request) {
+        if !self.repliers.contains(&request.node) || !self.answered.contains(&request.kind) {
+            self.unanswered.insert((client, msg_id), request);
+        }
+    }
+
+    /// Records a message of a node to a client, which may no longer be waiting.
+    pub(crate) fn replied(&mut self, node: usize, client: Address, line: &str) {
+        self.repliers.insert(node);
+
+        // This holds for nearly all replies of a run, which then need not be parsed.
+        if self.unanswered.range((client, 0)..=(client, u64::MAX)).next().is_none() {
+            return;
+        }
+
+        let msg_id = body_of(line).and_then(|body| body.get("in_reply_to").and_then(Value::as_i64));
+        let msg_id = msg_id.and_then(|msg_id| u64::try_from(msg_id).ok());
+        if let Some(request) = msg_id.and_then(|msg_id| self.unanswered.remove(&(client, msg_id))) {
+            self.answered.insert(request.kind);
+        }
+    }
+
+    /// Returns the types of which there were requests, but no reply.
+    pub(crate) fn unanswered_types(&self) -> BTreeSet<&str> {
+        let kinds = self.unanswered.values().map(|request| request.kind.as_str());
+        kinds.filter(|kind| !self.answered.contains(*kind)).collect()
+    }
+
+    /// Reports the nodes, and the types of requests, that gave no reply to any of several requests.
+    pub(crate) fn report(&self, config: &RunConfig, recording: &mut Recording) {
+        // A short run can end during the first election, or while replies are in flight.
+        let hops = config.latency.mean.saturating_mul(MAX_HOPS_OF_REPLY);
+        let patience = config.time_to_recover().max(RECOVERY_TIME);
+        let Some(sent_by) = recording.now().checked_sub(patience.saturating_add(hops)) else { return };
+
+        for (silent, count) in self.silent(sent_by) {
+            let (node, text) = match silent {
+                Silent::Node(node) => {
+                    let name = &config.nodes[node];
+                    (Some(name.clone()), format!("{name} did not reply to any of {count} requests"))
+                }
+                Silent::Kind(kind) => (None, format!("no node replied to any of {count} `{kind}` requests")),
+            };
+
+            let text = format!("{text}, though there were no faults");
+            recording.recorder().problem_of(node, ProblemKind::Silence, text);
+        }
+    }
+
+    /// Returns what was silent, with its number of requests, if there are enough and the first was sent by `sent_by`.
+    fn silent(&self, sent_by: Duration) -> Vec<(Silent<'_>, usize)> {
+        let mut times: BTreeMap<Silent<'_>, Vec<Duration>> = BTreeMap::new();
+
+        for request in self.unanswered.values() {
+            if !self.repliers.contains(&request.node) {
+                times.entry(Silent::Node(request.node)).or_default().push(request.sent);
+            }
+            // If no node has replied, their types say nothing more.
+            if !self.answered.contains(&request.kind) && !self.repliers.is_empty() {
+                times.entry(Silent::Kind(&request.kind)).or_default().push(request.sent);
+            }
+        }
+
+        times.retain(|_, times| {
+            times.len() >= MIN_SILENT_REQUESTS && times.iter().any(|sent| *sent <= sent_by)
+        });
+        times.into_iter().map(|(silent, times)| (silent, times.len())).collect()
+    }
+}

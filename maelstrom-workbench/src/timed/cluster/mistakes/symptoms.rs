@@ -1,0 +1,83 @@
+//! Symptoms of mistakes that only the record of a whole run shows.
+
+use maelstrom::ErrorCode;
+use maelstrom_check::__private::rule::MIN_SILENT_REQUESTS;
+
+use crate::{
+    Value,
+    base::history::{Kind, NO_REPLY, Operation, Process},
+    harness::{checker::format, record::RunRecord},
+};
+
+/// The number of messages between nodes up to which timers can explain them.
+const MIN_FLOOD: u64 = 50_000;
+
+/// A node that did not answer its handshake, or let most of its operations time out.
+#[derive(Clone, Debug)]
+pub(crate) struct Unresponsive {
+    pub(crate) node: usize,
+    /// The function of the last of these operations; `None` in the handshake.
+    pub(crate) f: Option<String>,
+}
+
+/// Returns a warning if nodes have sent each other far more messages than any protocol needs for the operations.
+pub(crate) fn flood(run: &RunRecord) -> Option<String> {
+    let nodes = run.schedule.nodes.len() as u64;
+    let operations = run.history.outline().invocations().count();
+    let sent = run.servers.sent;
+
+    // Flooding each value once over all links takes two messages for each pair of nodes.
+    let plausible = (1_000 + 20 * nodes * nodes).saturating_mul(operations as u64);
+    if operations == 0 || sent <= plausible.max(MIN_FLOOD) {
+        return None;
+    }
+
+    Some(format!(
+        "nodes sent each other {sent} messages for {}: forward only what is new to a node, and do not reply to \
+         replies",
+        format::count(operations, "operation")
+    ))
+}
+
+/// Returns the problem that nodes have served nothing in a whole run without faults.
+pub(crate) fn only_crashes(run: &RunRecord) -> Option<String> {
+    // A correct node may pass on an error 13, but only if it has asked someone.
+    if run.servers.sent > 0 {
+        return None;
+    }
+
+    let history = run.history.outline();
+    let count = history.invocations().count();
+    if count < MIN_SILENT_REQUESTS
+        || !history.invocations().all(|(_, completion)| completion.is_some_and(is_crash))
+    {
+        return None;
+    }
+
+    Some(format!("all {count} requests got error 13, though there were no faults and no node sent a message"))
+}
+
+/// Returns the first node that has let most of its operations time out.
+pub(super) fn mostly_timeouts(run: &RunRecord) -> Option<Unresponsive> {
+    // For each node, by how many its time-outs outnumber its replies, and the function of the last time-out.
+    let mut balances: Vec<(i64, Option<&str>)> = vec![(0, None); run.schedule.nodes.len()];
+    for completion in run.history.outline().operations().iter().filter(|it| it.kind != Kind::Invoke) {
+        let Process::Client(process) = completion.process else { continue };
+        let Some(node) = run.schedule.node_of(process) else { continue };
+        let (balance, last) = &mut balances[node];
+
+        if completion.error.as_ref().and_then(Value::as_str) == Some(NO_REPLY) {
+            *balance += 1;
+            *last = Some(&completion.f);
+        } else {
+            *balance -= 1;
+        }
+    }
+
+    let node = balances.iter().position(|(balance, _)| *balance > 0)?;
+    Some(Unresponsive { node, f: balances[node].1.map(str::to_owned) })
+}
+
+fn is_crash(completion: &Operation) -> bool {
+    completion.error_name() == Some(ErrorCode::Crash.name())
+}

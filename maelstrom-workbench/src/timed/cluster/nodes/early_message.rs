@@ -1,0 +1,58 @@
+//! Messages to nodes that are not ready for them.
+
+use crate::{
+    base::journal::{Trigger, summary},
+    harness::record::{Warning, WarningKind},
+    timed::cluster::{excerpt, recording::Recording, text::MAX_SHOWN},
+};
+
+/// How a node avoids messages to nodes that are not ready.
+const WAIT_FOR_THE_CLUSTER: &str =
+    "send to other nodes only after the first request (`init` does not count), or half a second after `init`";
+
+/// A message that waits for its receiver to be started.
+#[derive(Debug)]
+pub(crate) struct EarlyMessage {
+    pub(crate) src: usize,
+    pub(crate) dest: usize,
+    pub(crate) line: String,
+    pub(crate) trigger: Option<Trigger>,
+}
+
+impl EarlyMessage {
+    /// Says why Maelstrom would end the test.
+    pub(crate) fn refusal(&self, names: &[String]) -> String {
+        let kind = self.shown_type();
+        let from = &names[self.src];
+        let to = &names[self.dest];
+
+        format!(
+            "{from} sent `{kind}` to {to}, which does not exist yet. Maelstrom starts nodes in parallel; it would stop \
+             reading the output of {from} and end the test: {WAIT_FOR_THE_CLUSTER}"
+        )
+    }
+
+    /// Says what its sender did, as the rest of a sentence.
+    pub(crate) fn deed(&self, names: &[String]) -> String {
+        let kind = self.shown_type();
+        let to = &names[self.dest];
+
+        format!(
+            "sent `{kind}` to {to} before {to} was started. It waited here, but can end a test in Maelstrom"
+        )
+    }
+
+    fn shown_type(&self) -> String {
+        let [kind, ..] = summary(&self.line);
+        excerpt(&kind, MAX_SHOWN).into_owned()
+    }
+}
+
+/// Warns of the first message to a node that was not ready for it. It explains no failure, since it has waited.
+pub(crate) fn warn_of_early_message(sender: &str, deed: &str, recording: &mut Recording) {
+    let kind = WarningKind::EarlyMessage;
+
+    if recording.warnings().all(|warning| warning.kind != kind) {
+        recording.warn(Warning { text: format!("{sender} {deed}: {WAIT_FOR_THE_CLUSTER}"), kind });
+    }
+}

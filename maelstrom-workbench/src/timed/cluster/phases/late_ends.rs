@@ -1,0 +1,49 @@
+//! The faults that last while the last operations complete.
+//!
+//! An operation that waits for its timeout must not make a fault longer than the test allows. In Maelstrom it does.
+
+use std::{collections::BTreeMap, time::Duration};
+
+use crate::{
+    harness::{
+        nemesis::{FaultKind, FaultStep, windows},
+        schedule::Schedule,
+    },
+    timed::{cluster::main_phase::MainPhase, config::RunConfig},
+};
+
+/// The times of the main phase at which the faults that outlast it have to end.
+#[derive(Default)]
+pub(super) struct LateEnds(BTreeMap<FaultKind, Duration>);
+
+impl LateEnds {
+    /// Plans the ends of the faults that the `recorded` schedule has begun, but not ended.
+    pub(super) fn plan(recorded: &Schedule, main_phase: &MainPhase, config: &RunConfig) -> Self {
+        if config.compat {
+            return Self::default();
+        }
+
+        let mut ends = BTreeMap::new();
+        let tolerance = config.tolerance();
+        for (step, start, end) in windows(recorded.faults()) {
+            let (FaultStep::Begin(fault), None) = (step, end) else { continue };
+            let kind = fault.kind();
+
+            let latest = tolerance.max_length(kind).map(|length| start.saturating_add(length));
+            if let Some(due) = main_phase.scheduled_end(kind).or(latest) {
+                ends.entry(kind).or_insert(due);
+            }
+        }
+        Self(ends)
+    }
+
+    pub(super) fn deadline(&self) -> Option<Duration> {
+        self.0.values().min().copied()
+    }
+
+    pub(super) fn take_due(&mut self, elapsed: Duration) -> Option<FaultKind> {
+        let (&kind, _) = self.0.iter().find(|(_, due)| **due <= elapsed)?;
+        self.0.remove(&kind);
+        Some(kind)
+    }
+}

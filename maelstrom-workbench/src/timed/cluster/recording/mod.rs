@@ -1,0 +1,294 @@
+//! What a run leaves behind: its history, journal, schedule, problems and warnings.
+//!
+//! `observations.rs` keeps the events that may explain a wrong result, and `differences.rs` says what Maelstrom would do
+//! otherwise with the run's options.
+
+mod differences;
+mod observations;
+
+use std::{collections::BTreeSet, sync::Arc, time::Duration};
+
+use self::observations::{FailingOperations, Observations};
+use crate::{
+    Difference, Value,
+    base::{
+        history::nanos::nanos,
+        journal::{Event, EventKind, Trigger},
+        layout::Roster,
+    },
+    harness::{
+        checker::{CheckResult, Verdict},
+        observer::RunObserver,
+        possible_cause::PossibleCause,
+        record::{ByteCounter, Problem, ProblemKind, RunRecord, Warning, WarningKind},
+        recorder::Recorder,
+        schedule::{Schedule, Scheduled, Step},
+        workload::Workload,
+    },
+    timed::config::RunConfig,
+};
+
+/// The record of a run so far, and the clock that dates its entries.
+pub(crate) struct Recording {
+    /// The run, whose schedule lacks the steps of a scenario.
+    run: RunRecord,
+    /// The time since the run began.
+    now: Duration,
+    observer: Option<Arc<dyn RunObserver>>,
+    keeps_journal: bool,
+    /// Whether a model may ask for the client of a process.
+    keeps_senders: bool,
+    /// The memory that the journal takes, in bytes.
+    journal_bytes: u64,
+    observations: Observations,
+    warnings: BTreeSet<Warning>,
+    maelstrom_would: BTreeSet<Difference>,
+}
+
+impl Recording {
+    pub(crate) fn new(config: &RunConfig) -> Self {
+        let schedule = Schedule {
+            seed: config.seed,
+            nodes: config.nodes.clone(),
+            concurrency: config.concurrency,
+            latency: config.has_varied_latency.then_some(config.latency.mean),
+            ..Schedule::default()
+        };
+
+        let mut run = RunRecord { byte_counter: Some(ByteCounter::default()), ..RunRecord::new(schedule) };
+        let spares = config.nodes.iter().filter(|node| config.layout.spare_nodes.contains(*node));
+        run.faults.spares = spares.cloned().collect();
+
+        Self {
+            run,
+            now: Duration::ZERO,
+            observer: config.observer.clone(),
+            keeps_journal: config.journal,
+            keeps_senders: config.layout.has_calls,
+            journal_bytes: 0,
+            observations: Observations::default(),
+            warnings: BTreeSet::new(),
+            maelstrom_would: BTreeSet::new(),
+        }
+    }
+
+    #[inline]
+    pub(crate) fn now(&self) -> Duration {
+        self.now
+    }
+
+    #[inline]
+    pub(crate) fn set_time(&mut self, now: Duration) {
+        self.now = now;
+    }
+
+    #[inline]
+    pub(crate) fn run(&self) -> &RunRecord {
+        &self.run
+    }
+
+    /// Returns the run for the host and the judge to add to. The other parts use the methods below.
+    #[inline]
+    pub(crate) fn run_mut(&mut self) -> &mut RunRecord {
+        &mut self.run
+    }
+
+    pub(crate) fn into_run(self) -> RunRecord {
+        self.run
+    }
+
+    /// Returns a writer of the history at the current time.
+    #[inline]
+    pub(crate) fn recorder(&mut self) -> Recorder<'_> {
+        Recorder {
+            run: &mut self.run,
+            now: self.now,
+            keeps_journal: self.keeps_journal,
+            observer: self.observer.as_deref(),
+        }
+    }
+
+    /// Starts the history's clock.
+    pub(crate) fn begin_history(&mut self) {
+        self.run.history_start = self.now;
+        if let Some(observer) = &self.observer {
+            observer.history_begins(self.now);
+        }
+    }
+
+    /// Tells the history the client of a process, if a model may ask for it.
+    pub(crate) fn record_sender(&mut self, process: u64, client: &str) {
+        if self.keeps_senders {
+            self.recorder().sender(process, client);
+        }
+    }
+
+    /// Adds a step to the schedule, at a time of the main phase.
+    pub(crate) fn record_step(&mut self, time: Duration, action: Scheduled) {
+        self.run.schedule.steps.push(Step { time, action });
+    }
+
+    pub(crate) fn record_main_phase(&mut self, length: Duration) {
+        self.run.main_phase = length;
+    }
+
+    /// Makes the schedule last until a time of the main phase, if its steps end earlier.
+    pub(crate) fn extend_schedule(&mut self, end: Duration) {
+        let schedule = &mut self.run.schedule;
+        schedule.end = (end > schedule.length()).then_some(end);
+    }
+
+    pub(crate) fn record_abort(&mut self, has_begun: bool) {
+        self.run.set_up_failed = !has_begun;
+    }
+
+    #[inline]
+    pub(crate) fn count_sent(&mut self, has_client: bool, line: &Arc<str>) {
+        if has_client {
+            self.run.clients.sent += 1;
+        } else {
+            self.run.servers.sent += 1;
+            self.run.byte_counter.get_or_insert_default().count(line);
+        }
+    }
+
+    #[inline]
+    pub(crate) fn count_delivered(&mut self, has_client: bool) {
+        let traffic = if has_client { &mut self.run.clients } else { &mut self.run.servers };
+        traffic.received += 1;
+    }
+
+    /// Returns the number of messages that have been delivered.
+    #[inline]
+    pub(crate) fn delivered(&self) -> u64 {
+        self.run.clients.received + self.run.servers.received
+    }
+
+    /// Adds an event to the journal, and passes it to the observer.
+    #[inline]
+    pub(crate) fn log(&mut self, kind: EventKind, id: u64, trigger: Option<Trigger>, line: &Arc<str>) {
+        if self.keeps_journal {
+            self.journal_bytes += (size_of::<Event>() + line.len()) as u64;
+        }
+        if self.keeps_journal || self.observer.is_some() {
+            self.recorder().message(kind, id, trigger, line);
+        }
+    }
+
+    #[inline]
+    pub(crate) fn journal_bytes(&self) -> u64 {
+        self.journal_bytes
+    }
+
+    pub(crate) fn problem(&mut self, kind: ProblemKind, text: String) {
+        self.recorder().problem(kind, text);
+    }
+
+    pub(crate) fn node_failure(&mut self, node: usize, kind: ProblemKind, text: String) {
+        let name = self.run.schedule.nodes[node].clone();
+        self.recorder().problem_of(Some(name), kind, text);
+    }
+
+    /// Puts problems before those that they explain.
+    pub(crate) fn prepend_problems(&mut self, problems: Vec<Problem>) {
+        self.run.problems.splice(0..0, problems);
+    }
+
+    pub(crate) fn has_problems(&self) -> bool {
+        !self.run.problems.is_empty()
+    }
+
+    pub(crate) fn warn(&mut self, warning: Warning) {
+        self.warnings.insert(warning);
+    }
+
+    /// Adds a warning that is only shown.
+    pub(crate) fn remark(&mut self, text: String) {
+        self.warn(Warning { text, kind: WarningKind::Remark });
+    }
+
+    pub(crate) fn warnings(&self) -> impl Iterator<Item = &Warning> {
+        self.warnings.iter()
+    }
+
+    /// Notes what Maelstrom would have done otherwise.
+    pub(crate) fn note_differences(&mut self, differences: impl IntoIterator<Item = Difference>) {
+        self.maelstrom_would.extend(differences);
+    }
+
+    pub(crate) fn differences(&self) -> Vec<Difference> {
+        self.maelstrom_would.iter().cloned().collect()
+    }
+
+    /// Notes what Maelstrom would make of the `requested` number of clients. With `compat` that is a problem.
+    pub(crate) fn compare_concurrency(
+        &mut self,
+        requested: usize,
+        config: &RunConfig,
+        roster: &Roster,
+        workload: &dyn Workload,
+    ) {
+        for difference in differences::in_concurrency(requested, config, roster, workload) {
+            if config.compat {
+                self.problem(ProblemKind::RefusedByMaelstrom, format!("Maelstrom would {}", difference.text));
+            } else {
+                self.maelstrom_would.insert(difference);
+            }
+        }
+    }
+
+    /// Notes how Maelstrom's network differs from this one.
+    pub(crate) fn compare_network(&mut self, config: &RunConfig) {
+        if !config.compat {
+            self.note_differences(differences::in_latency(config.latency));
+        }
+    }
+
+    pub(crate) fn observe_restart(&mut self, node: usize) {
+        self.observations.restarted(node, self.history_time(self.now));
+    }
+
+    #[inline]
+    pub(crate) fn observe_peer_message(&mut self, node: usize, dest: &str, line: &str) {
+        self.observations.sent(node, dest, line, self.history_time(self.now));
+    }
+
+    /// Observes the answer of a service to a node's request.
+    pub(crate) fn observe_answer(
+        &mut self,
+        service: &'static str,
+        node: &str,
+        request: &Value,
+        stale_since: Option<Duration>,
+    ) {
+        let overwritten = stale_since.map(|time| self.history_time(time));
+        self.observations.answered(service, node, request, overwritten, self.history_time(self.now));
+    }
+
+    /// Returns what may have led to the wrong results that checkers have found.
+    pub(crate) fn possible_causes(
+        &self,
+        check_results: &[(String, CheckResult)],
+        running: &BTreeSet<usize>,
+    ) -> Vec<PossibleCause> {
+        let RunRecord { history, schedule, .. } = &self.run;
+        let results = check_results.iter().map(|(_, result)| result);
+        let wrong: Vec<_> = results.filter(|result| result.verdict() != Verdict::Valid).collect();
+        if wrong.is_empty() {
+            return Vec::new();
+        }
+
+        // The examples of a general finding show nothing about its time.
+        let evidence = wrong.iter().map(|result| result.evidence()).filter(|evidence| !evidence.is_general);
+        let indices = evidence.flat_map(|evidence| &evidence.operations);
+        let failure = FailingOperations::new(history, indices.filter_map(|index| history.position(*index)));
+
+        self.observations.possible_causes(&schedule.nodes, running, &failure)
+    }
+
+    /// Converts a time of the run to the history's clock, in ns.
+    #[inline]
+    fn history_time(&self, time: Duration) -> u64 {
+        nanos(time.saturating_sub(self.run.history_start))
+    }
+}

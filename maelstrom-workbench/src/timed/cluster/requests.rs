@@ -1,0 +1,256 @@
+//! A request from its client to its reply or time-out: in a handshake, an operation or a scenario.
+
+use std::sync::Arc;
+
+use super::{
+    Cluster,
+    clients::{NextMove, PatientCall, Receipt, RequestHeader, Requester, TimedOut},
+    mistakes::ClientMessage,
+    phases::Phase,
+    transport::MAX_KEPT_BYTES,
+};
+use crate::{
+    Value,
+    harness::{
+        handshake::{HandshakeError, INIT_MSG_ID, Stage, init_request_of},
+        network::{Address, InFlight},
+        operation::Completion,
+        workload::{Op, RequestBody, Sending},
+    },
+};
+
+impl Cluster<'_> {
+    /// Sends a request, and starts its time-out.
+    pub(super) fn send_request(&mut self, requester: Requester, header: RequestHeader, body: &RequestBody) {
+        let message =
+            self.clients.request(self.now(), requester, header, body, &self.config, &mut self.transport);
+        self.send(message);
+    }
+
+    pub(super) fn handle_reply(&mut self, message: &InFlight) {
+        let network = self.transport.network();
+        let reply = ClientMessage {
+            time: self.now(),
+            node: message.src.0,
+            client: message.dest,
+            line: &message.line,
+        };
+
+        match self.clients.receive(message, network, &mut self.recording) {
+            Receipt::ForHost => {}
+            Receipt::Reply(requester, body) => {
+                self.mistakes.check_error_code(reply, &body);
+                self.count_reply(message);
+                self.complete_request(message.dest, requester, Some(body));
+            }
+            Receipt::Stray(body) => {
+                self.mistakes.check_stray(reply, body.as_ref(), network, &self.clients, &self.faults);
+            }
+        }
+    }
+
+    /// Ends the main phase early if the history has become too large.
+    fn count_reply(&mut self, message: &InFlight) {
+        let is_within_limit = self.transport.count_reply(message);
+        if is_within_limit || !self.phases.is_main() {
+            return;
+        }
+
+        let elapsed = self.main_elapsed();
+        self.main_phase.end(elapsed);
+        self.phases.begin_draining(&self.main_phase, &self.config, &mut self.recording);
+        self.warn(format!(
+            "the load ended after {:.1} s, since the replies had reached the limit of {} MiB",
+            elapsed.as_secs_f64(),
+            MAX_KEPT_BYTES >> 20
+        ));
+    }
+
+    /// Handles the retries that are due, and the requests that have timed out. Returns whether there were any.
+    pub(super) fn handle_timeouts(&mut self) -> bool {
+        let mut any = false;
+
+        while let Some((worker, call)) = self.clients.take_due_retry(self.now()) {
+            self.attempt(worker, call.op().clone(), Some(call));
+            any = true;
+        }
+        while let Some(request) = self.clients.take_timed_out(self.now()) {
+            self.handle_timeout(request);
+            any = true;
+        }
+        any
+    }
+
+    fn handle_timeout(&mut self, request: TimedOut) {
+        if matches!(request.requester, Requester::Init(_))
+            && self.faults.may_delay_init()
+            && let Some(timeout_at) = self.phases.extended_init_timeout(self.now(), &self.config)
+        {
+            return self.clients.extend(request, timeout_at);
+        }
+
+        self.mistakes.explain_timeout(
+            request,
+            &self.config,
+            self.transport.network(),
+            &self.clients,
+            &self.faults,
+            &self.recording,
+        );
+        self.complete_request(request.client, request.requester, None);
+    }
+
+    /// Passes on the body of a reply, or `None` after a time-out.
+    fn complete_request(&mut self, client: Address, requester: Requester, reply: Option<Value>) {
+        match requester {
+            Requester::Init(node) => {
+                self.transport.close_client(client);
+                self.handle_init_reply(node, reply);
+            }
+            Requester::SetUp(node, stage) => self.handle_set_up_reply(node, stage, reply),
+            Requester::Worker(worker) => self.continue_operation(worker, reply),
+        }
+    }
+
+    /// Sends a node its `init`, from a new client.
+    pub(super) fn send_init(&mut self, node: usize) {
+        let header = RequestHeader { client: self.transport.open_client(), node, msg_id: INIT_MSG_ID };
+        let body = init_request_of(node, &self.config.nodes, self.roster());
+        self.send_request(Requester::Init(node), header, &body);
+    }
+
+    fn handle_init_reply(&mut self, node: usize, reply: Option<Value>) {
+        let is_restart = !matches!(self.phases.current(), Phase::Handshake);
+
+        match Stage::Init.check(&self.config.nodes[node], reply) {
+            // The other nodes can go on without it.
+            Err(error) if is_restart && (error.is_timeout() || self.clients.is_live()) => {
+                self.node_failure(node, (&error).into(), error.to_string());
+            }
+            Err(error) => self.fail_handshake(node, &error),
+            Ok(()) => {
+                self.nodes.mark_up(node);
+                if self.config.silent_within.is_some() {
+                    // The node is not to blame for the time in which its messages can't leave yet.
+                    let until = self.nodes.begin_startup_delay(node, self.now());
+                    self.phases.disturb_until(until);
+                }
+                if is_restart {
+                    self.note_if_all_are_up();
+                }
+            }
+        }
+    }
+
+    fn handle_set_up_reply(&mut self, node: usize, stage: Stage, reply: Option<Value>) {
+        match stage.check(&self.config.nodes[node], reply) {
+            Ok(()) => self.phases.count_set_up_reply(),
+            Err(error) => self.fail_handshake(node, &error),
+        }
+    }
+
+    fn fail_handshake(&mut self, node: usize, error: &HandshakeError) {
+        // Other nodes can time out in the same instant.
+        if self.is_done() {
+            return;
+        }
+
+        if error.is_timeout() {
+            self.mistakes.note_handshake_timeout(node);
+        }
+        self.node_failure(node, error.into(), error.to_string());
+        self.abort();
+    }
+
+    pub(super) fn invoke(&mut self, worker: usize, mut op: Op) {
+        match Sending::detach(&mut op) {
+            None => self.attempt(worker, op, None),
+            Some(Sending::OneWay) => self.send_one_way(worker, &op),
+            Some(Sending::Call(patience)) => {
+                let call = PatientCall::new(op.clone(), patience);
+                self.attempt(worker, op, Some(call));
+            }
+        }
+    }
+
+    /// Sends a message that has no reply, so its worker stays free.
+    fn send_one_way(&mut self, worker: usize, op: &Op) {
+        let client = self.clients.worker_mut(worker);
+        let message = client.invoke_one_way(op, &self.config, &mut self.transport, &mut self.recording);
+        self.send(message);
+    }
+
+    /// Begins an operation of the history.
+    fn attempt(&mut self, worker: usize, op: Op, call: Option<PatientCall>) {
+        self.main_phase.occupy(worker);
+
+        let next = self.clients.worker_mut(worker).invoke(op, call, &mut self.transport, &mut self.recording);
+        self.perform(worker, next);
+    }
+
+    fn continue_operation(&mut self, worker: usize, reply: Option<Value>) {
+        if let Some(next) = self.clients.worker_mut(worker).resume(reply, &self.config, &mut self.recording) {
+            self.perform(worker, next);
+        }
+    }
+
+    fn perform(&mut self, worker: usize, next: NextMove) {
+        match next {
+            NextMove::Request(body) => {
+                let client = self.clients.worker_mut(worker);
+                let header = client.next_header(&self.recording.run().schedule);
+
+                // After a fault, silence proves nothing.
+                if self.faults.is_empty() {
+                    self.mistakes.note_request(self.recording.now(), header, client.request_type(&body));
+                }
+                self.send_request(Requester::Worker(worker), header, &body);
+            }
+            NextMove::Complete(completion) => self.complete_operation(worker, completion),
+        }
+    }
+
+    fn complete_operation(&mut self, worker: usize, completion: Completion) {
+        let client = self.clients.worker_mut(worker);
+        client.complete(completion, &self.config, &mut self.transport, &mut self.recording);
+
+        let retries = self.clients.plan_retry(worker, self.main_elapsed(), &self.config, &self.recording);
+        if !retries {
+            self.main_phase.release(worker);
+        }
+
+        let operation = self.recording.run().history.last().expect("it was recorded");
+        self.main_phase.completed(operation);
+        self.phases.completed(worker, operation, self.now());
+    }
+
+    /// Gives each of so many scenarios a client. Returns their names, if the run has scenarios.
+    pub(crate) fn connect_scenarios(&mut self, count: usize) -> Option<Vec<Arc<str>>> {
+        Some(self.clients.scenario_mut()?.connect(count, &self.config, &mut self.transport))
+    }
+
+    /// Sends a message of a scenario to a node. It is recorded as an operation, unless it is administration.
+    pub(crate) fn send_scenario_message(&mut self, client: usize, dest: &str, line: &str) {
+        let scenario = self.clients.scenario_mut().expect("there is a scenario");
+        let prepared =
+            scenario.prepare(client, dest, line, &self.config, &mut self.transport, &mut self.recording);
+
+        if let Some((header, kind)) = prepared.request {
+            self.mistakes.note_request(self.now(), header, kind);
+        }
+        self.send(prepared.message);
+    }
+
+    /// Records a time-out for each call whose scenario no longer `waits` for the reply to its `msg_id`.
+    pub(crate) fn time_out_calls(&mut self, waits: impl Fn(usize, u64) -> bool) {
+        if let Some(scenario) = self.clients.scenario_mut() {
+            scenario.time_out_calls(waits, &mut self.recording);
+        }
+    }
+
+    /// Removes the messages that have arrived for scenarios, each with its scenario.
+    pub(crate) fn take_scenario_replies(&mut self) -> Vec<(usize, Arc<str>)> {
+        let Some(scenario) = self.clients.scenario_mut() else { return Vec::new() };
+        scenario.take_replies()
+    }
+}

@@ -1,0 +1,253 @@
+//! Messages: sent by nodes, and delivered to nodes, clients and services.
+
+use std::time::Duration;
+
+use super::{
+    Cluster, Delivery, HostAction, InvalidLine, excerpt,
+    main_phase::stimulus,
+    mistakes::ClientMessage,
+    nodes::{EarlyMessage, warn_of_early_message},
+    phases::Phase,
+    shown_name,
+    transport::{MAX_KEPT_BYTES, Outgoing},
+};
+use crate::{
+    Difference, Quirk,
+    base::journal::{EventKind, Trigger},
+    harness::{
+        nemesis::Fate,
+        network::{Address, InFlight},
+        record::{Limit, ProblemKind},
+        reply::body_of,
+        unreadable::Runtime,
+    },
+    timed::strategy::Stimulus,
+};
+
+/// The maximum length of a line in a message to the user, in characters.
+const MAX_EXCERPT: usize = 2_000;
+
+impl Cluster<'_> {
+    /// Sends a message of a node. `line` is the whole message, `dest` its receiver, and `trigger` the reason for it, if
+    /// known.
+    pub(crate) fn sent(
+        &mut self,
+        now: Duration,
+        node: usize,
+        dest: &str,
+        line: &str,
+        trigger: Option<Trigger>,
+    ) {
+        self.recording.set_time(now);
+        // A host may have read this message before it advanced the cluster.
+        self.start_due_nodes();
+
+        let Some(dest) = self.network().find(dest) else {
+            let meant = self.transport.similar_name(dest, &self.config.nodes);
+            let unknown = InvalidLine::UnknownDestination { dest: shown_name(dest), meant };
+            return self.invalid_line(now, node, &unknown, &excerpt(line, MAX_EXCERPT));
+        };
+
+        // Only simulations know triggers, and their nodes all run on this runtime.
+        let runtime = if trigger.is_some() { Runtime::Ours } else { Runtime::Unknown };
+        self.mistakes.watch_message(node, line, runtime, &mut self.recording);
+
+        let network = self.transport.network();
+        if network.is_client(dest) {
+            let reply = ClientMessage { time: now, node, client: dest, line };
+            if self.has_begun() {
+                self.mistakes.note_reply(reply);
+            }
+            if !self.has_begun() || !network.is_open(dest) {
+                self.mistakes.check_for_second_init_ok(reply, &self.faults);
+            }
+            if !network.is_open(dest) {
+                return self.handle_late_reply(reply);
+            }
+        }
+
+        if !self.nodes.is_started(dest.0) {
+            let message = EarlyMessage { src: node, dest: dest.0, line: line.to_owned(), trigger };
+            return self.handle_early_message(message);
+        }
+        if network.is_node(dest) {
+            self.recording.observe_peer_message(node, network.name(dest), line);
+        }
+        self.send_line([Address(node), dest], line, trigger);
+    }
+
+    /// Reports a line of a node's standard output that is not a valid message: the first ones as problems. `line` may be
+    /// shortened.
+    pub(crate) fn invalid_line(&mut self, now: Duration, node: usize, reason: &InvalidLine, line: &str) {
+        self.recording.set_time(now);
+        self.mistakes.note_invalid_line(&self.config.nodes[node], reason, line, &mut self.recording);
+    }
+
+    /// Reports a message whose `src` is not the node that has sent it. Returns whether the `src` exists, or did.
+    pub(crate) fn spoofed_source(&mut self, node: usize, src: &str) -> bool {
+        let Some(address) = self.network().find(src) else { return false };
+
+        // There can be any number of clients.
+        let src = if self.network().is_client(address) { "a client" } else { src };
+        let name = &self.config.nodes[node];
+        self.warn(format!(
+            "{name} sent a message with {src} as its `src`, and not with the `node_id` of its `init`"
+        ));
+        true
+    }
+
+    /// Examines a message whose `src` is not its node: it may be a reply with the addresses of its request.
+    pub(crate) fn check_for_unswapped_reply(&mut self, now: Duration, node: usize, src: &str, line: &str) {
+        if let Some(client) = self.network().find(src).filter(|src| self.network().is_client(*src)) {
+            let message = ClientMessage { time: now, node, client, line };
+            self.mistakes.check_for_unswapped_reply(message, &self.clients);
+        }
+    }
+
+    /// Examines a message from one node to another.
+    pub(crate) fn check_peer_message(&mut self, node: usize, dest: usize, line: &str) {
+        self.mistakes.check_peer_message(self.now(), node, dest, line, &self.config.nodes);
+    }
+
+    /// Warns of the first message to a node that was not ready for it.
+    pub(crate) fn warn_of_early_message(&mut self, node: usize, deed: &str) {
+        warn_of_early_message(&self.config.nodes[node], deed, &mut self.recording);
+    }
+
+    /// Keeps a message until its receiver is started. With `compat` it ends the run instead, as it can in Maelstrom.
+    fn handle_early_message(&mut self, message: EarlyMessage) {
+        if self.config.compat {
+            return self.give_up(ProblemKind::RefusedByMaelstrom, message.refusal(&self.config.nodes));
+        }
+
+        if self.config.has_maelstroms_habits() {
+            self.warn_of_early_message(message.src, &message.deed(&self.config.nodes));
+        }
+        self.nodes.keep_early_message(message);
+    }
+
+    /// Handles a message to a client that is closed.
+    fn handle_late_reply(&mut self, reply: ClientMessage<'_>) {
+        // A paused node can't avoid this, and Maelstrom does not pause nodes.
+        if !self.nodes.was_ever_paused(reply.node) {
+            let name = &self.config.nodes[reply.node];
+            let text = format!("stop listening to {name} when it replies to a client that has timed out");
+            self.recording.note_differences([Difference { quirk: Quirk::LateReply, text }]);
+        }
+
+        let body = body_of(reply.line);
+        let network = self.transport.network();
+        self.mistakes.check_stray(reply, body.as_ref(), network, &self.clients, &self.faults);
+    }
+
+    /// Sends a message that has no id yet.
+    pub(super) fn send_line(&mut self, ends: [Address; 2], line: &str, trigger: Option<Trigger>) {
+        let message = self.transport.prepare(ends, line, trigger);
+        self.send(message);
+    }
+
+    /// Sends a message. Every message of a run passes here.
+    pub(super) fn send(&mut self, message: Outgoing) {
+        let now = self.now();
+        self.phases.watch_traffic(now, &message, &self.transport, self.nodes.roster());
+        self.transport.announce(&message, &mut self.recording);
+
+        let fate = self.faults.take_fate(&message, self.transport.network(), &mut self.recording);
+        match fate {
+            Some(Fate::Delay(latency)) => self.phases.disturb_until(now + latency),
+            Some(_) => self.phases.disturb_until(now),
+            None => {}
+        }
+        self.transport.transmit(&message, fate, &mut self.recording);
+
+        if self.main_phase.has_strategy()
+            && let Some(event) = stimulus::on_send(&message, self.network(), &self.clients)
+        {
+            self.tell_strategy(event);
+        }
+
+        let limit = self.config.limits.bytes;
+        if self.network().bytes_in_flight + self.recording.journal_bytes() > limit {
+            self.end_at_limit(
+                Limit::Memory,
+                &format!("{}: messages take more than {limit} bytes", Limit::MEMORY),
+            );
+        }
+    }
+
+    /// Handles the messages that have arrived. Returns whether there were any, and `actions` is still empty.
+    pub(super) fn handle_arrivals(&mut self, actions: &mut Vec<HostAction>) -> bool {
+        let mut any = false;
+        // An action comes before the next message, since the node may reply at once.
+        while actions.is_empty() && !self.is_done() {
+            let Some((kind, message)) = self.transport.take_arrival(&mut self.recording) else { break };
+            any = true;
+
+            if kind == EventKind::Receive {
+                if self.main_phase.has_strategy()
+                    && let Some(event) = stimulus::on_arrival(&message, self.network())
+                {
+                    self.tell_strategy(event);
+                }
+                self.deliver(message, actions);
+            }
+        }
+        any && actions.is_empty()
+    }
+
+    pub(super) fn deliver(&mut self, message: InFlight, actions: &mut Vec<HostAction>) {
+        self.recording.count_delivered(self.transport.has_client([message.src, message.dest]));
+
+        let network = self.transport.network();
+        if network.is_node(message.dest) {
+            self.mistakes.watch_delivery(&message, &self.config, self.nodes.roster(), network);
+
+            let InFlight { id, dest, line, .. } = message;
+            self.nodes.end_startup_delay(dest.0);
+            actions.push(HostAction::Deliver(Delivery { node: dest.0, id, line }));
+        } else if network.service(message.dest).is_some() {
+            self.serve(&message);
+        } else {
+            self.handle_reply(&message);
+        }
+
+        let delivered = self.recording.delivered();
+        if delivered >= self.config.limits.messages {
+            self.end_at_limit(Limit::Messages, &format!("message limit exceeded: {delivered} delivered"));
+        }
+    }
+
+    fn serve(&mut self, message: &InFlight) {
+        let Some(body) = body_of(&message.line) else { return };
+        self.mistakes.check_service_request(self.now(), message, &body, self.transport.network());
+
+        let is_within_limit = self.transport.count_stored(message, &body);
+        if !is_within_limit {
+            let mib = MAX_KEPT_BYTES >> 20;
+            return self.end_at_limit(
+                Limit::Memory,
+                &format!("{}: the values in services take more than {mib} MiB", Limit::MEMORY),
+            );
+        }
+
+        if let Some(reply) = self.transport.serve(message, body, &mut self.recording) {
+            self.send(reply);
+        }
+    }
+
+    fn tell_strategy(&mut self, event: Stimulus<'_>) {
+        if let Some((reactor, run)) = self.strategy() {
+            reactor.react(event, run);
+        }
+    }
+
+    /// Ends the run at a limit, and reports the most frequent type of the messages in flight.
+    fn end_at_limit(&mut self, limit: Limit, reason: &str) {
+        if self.is_done() {
+            return;
+        }
+
+        self.problem(ProblemKind::Limit(limit), format!("{reason}, {}", self.transport.describe_in_flight()));
+        self.stop(Phase::Done);
+    }
+}

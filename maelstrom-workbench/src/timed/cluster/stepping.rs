@@ -1,0 +1,254 @@
+//! The steps of each phase, and the way from one phase to the next.
+
+use std::time::Duration;
+
+use super::{
+    Cluster, HostAction,
+    clients::{RequestHeader, Requester},
+    earlier,
+    nodes::EarlyMessage,
+    phases::Phase,
+};
+use crate::{
+    harness::{
+        handshake::SetUp,
+        nemesis::FaultStep,
+        network::Address,
+        record::{Limit, ProblemKind},
+        recovery::{FinalOperation, has_final_operations},
+        schedule::Scheduled,
+        workload::Op,
+    },
+    timed::strategy::{Admission, Reactor, Surroundings},
+};
+
+impl Cluster<'_> {
+    /// Returns the time of the phase's next step, unless that waits for messages.
+    pub(super) fn phase_deadline(&self) -> Option<Duration> {
+        match self.phases.current() {
+            Phase::Handshake => self.nodes.next_start(),
+            Phase::Main => {
+                let elapsed = self.main_elapsed();
+                let end = if self.is_scenario_running() {
+                    Some(self.config.time_limit)
+                } else {
+                    // A scenario may have ended since the last step, with nothing else left to wait for.
+                    self.main_phase.is_over(elapsed).then_some(elapsed)
+                };
+                earlier(self.main_phase.deadline(elapsed), end).map(|due| self.main_phase.run_time(due))
+            }
+            Phase::Draining => self.phases.next_late_end().map(|due| self.main_phase.run_time(due)),
+            Phase::Settling { until } => {
+                Some(if self.network().deadline().is_some() { *until } else { self.now() })
+            }
+            Phase::Recovering { since } => {
+                Some(self.now().max(self.phases.recovery_end(*since, &self.config)))
+                    .filter(|_| !self.clients.has_pending_init())
+            }
+            Phase::Final(phase) => phase.deadline(),
+            _ => None,
+        }
+    }
+
+    /// Performs the next step of the phase, or begins the next phase. Returns whether there was anything to do.
+    pub(super) fn step_phase(&mut self, actions: &mut Vec<HostAction>) -> bool {
+        let now = self.now();
+
+        match *self.phases.current() {
+            Phase::Handshake if self.nodes.are_all_up() => self.begin_set_up(),
+            Phase::Handshake => return self.start_due_nodes(),
+            Phase::SetUp { missing: 0 } => {
+                self.main_phase.begin(now);
+                self.phases.begin_main();
+            }
+            Phase::Main => return self.step_main(actions),
+            Phase::Draining if self.main_phase.workers().are_all_free() => self.end_draining(actions),
+            Phase::Draining => {
+                let Some(kind) = self.phases.take_late_end(self.main_elapsed()) else { return false };
+                self.inject_and_schedule(FaultStep::End(kind), actions);
+            }
+            Phase::Settling { until } => {
+                let is_busy = !actions.is_empty() || self.network().deadline().is_some();
+                if is_busy && now < until {
+                    return false;
+                }
+                self.phases.finish();
+            }
+            Phase::Recovering { since } => {
+                if now < self.phases.recovery_end(since, &self.config) || self.clients.has_pending_init() {
+                    return false;
+                }
+                self.phases.begin_final(self.workload, &self.config, &self.recording);
+            }
+            Phase::Final(_) => return self.step_final(),
+            Phase::SetUp { .. } | Phase::Done | Phase::Aborted => return false,
+        }
+        true
+    }
+
+    /// Sends an `init` to the nodes that are to be started by now. Returns whether there were any.
+    pub(super) fn start_due_nodes(&mut self) -> bool {
+        let mut any = false;
+        while let Some(node) = self.nodes.take_due_start(self.now()) {
+            self.send_init(node);
+            for EarlyMessage { src, dest, line, trigger } in self.nodes.take_early_messages(node) {
+                self.send_line([Address(src), Address(dest)], &line, trigger);
+            }
+            any = true;
+        }
+        any
+    }
+
+    /// Begins the phase in which the nodes that have clients get the workload's set-up request. Without one it is over at once.
+    fn begin_set_up(&mut self) {
+        self.recording.begin_history();
+
+        let nodes: Vec<usize> =
+            self.roster().members().filter(|node| self.roster().has_clients(*node)).collect();
+        let names: Vec<String> = nodes.iter().map(|node| self.config.nodes[*node].clone()).collect();
+        let set_up = SetUp::of(self.workload, &names, self.config.topology);
+        self.phases.begin_set_up(if set_up.is_some() { nodes.len() } else { 0 });
+
+        for node in nodes {
+            let client = self.transport.open_client();
+            if let Some(SetUp { request, stage }) = &set_up {
+                let header = RequestHeader { client, node, msg_id: 1 };
+                self.send_request(Requester::SetUp(node, *stage), header, request);
+            }
+        }
+    }
+
+    fn step_main(&mut self, actions: &mut Vec<HostAction>) -> bool {
+        let time = self.main_elapsed();
+        if let Some(fault) =
+            self.main_phase.take_fault(time, self.nodes.roster()).or_else(|| self.take_reaction())
+        {
+            self.inject_and_schedule(fault, actions);
+            return true;
+        }
+
+        let roster = self.nodes.roster();
+        let due = self
+            .main_phase
+            .take_op(time, |worker| self.clients.generator_context(worker, &self.config, roster));
+        if let Some((worker, op)) = due {
+            match self.admission(worker, &op) {
+                Admission::Now => self.schedule_and_invoke(worker, op),
+                Admission::Later => self.main_phase.put_off(worker, op),
+                Admission::Never => {}
+            }
+            return true;
+        }
+        if let Some((worker, op)) = self.main_phase.take_overdue_op() {
+            self.schedule_and_invoke(worker, op);
+            return true;
+        }
+
+        let is_over = self.main_phase.is_over(time) && !self.waits_for_scenario(time);
+        if is_over {
+            self.phases.begin_draining(&self.main_phase, &self.config, &mut self.recording);
+        }
+        is_over
+    }
+
+    fn inject_and_schedule(&mut self, fault: FaultStep, actions: &mut Vec<HostAction>) {
+        self.inject(&fault, actions);
+        self.recording.record_step(self.main_elapsed(), Scheduled::Fault(fault));
+    }
+
+    fn schedule_and_invoke(&mut self, worker: usize, op: Op) {
+        self.recording.record_step(self.main_elapsed(), Scheduled::Op { worker, op: op.clone() });
+        self.invoke(worker, op);
+    }
+
+    /// Returns the strategy of a search, which acts only in the main phase.
+    pub(super) fn strategy(&mut self) -> Option<(&mut Reactor, Surroundings<'_>)> {
+        if !self.phases.is_main() {
+            return None;
+        }
+        self.main_phase.strategy(self.now(), &self.config, self.nodes.roster(), self.transport.inboxes())
+    }
+
+    /// Removes the strategy's next fault, if it is due.
+    fn take_reaction(&mut self) -> Option<FaultStep> {
+        let (reactor, run) = self.strategy()?;
+        reactor.take_fault(run)
+    }
+
+    /// Draws when the strategy lets a worker make an operation.
+    fn admission(&mut self, worker: usize, op: &Op) -> Admission {
+        if !self.main_phase.has_strategy() {
+            return Admission::Now;
+        }
+
+        let node = worker % self.roster().len();
+        let is_write = !self.workload.is_idempotent(&op.f);
+        let is_optional = self.workload.has_optional_operations();
+        self.strategy()
+            .map_or(Admission::Now, |(reactor, run)| reactor.admission(node, is_write, is_optional, run))
+    }
+
+    /// Whether a scenario has to be started or continued.
+    pub(crate) fn is_scenario_running(&self) -> bool {
+        self.phases.is_main() && self.clients.scenario().is_some_and(|scenario| !scenario.has_ended())
+    }
+
+    /// Ends the scenario, and with it the main phase if there are no other operations.
+    pub(crate) fn end_scenario(&mut self) {
+        if let Some(scenario) = self.clients.scenario_mut() {
+            scenario.end();
+        }
+        if self.config.rate <= 0.0 {
+            self.main_phase.end(self.main_elapsed());
+        }
+    }
+
+    /// Whether the main phase has to go on for the scenario. At the time limit that is a problem.
+    fn waits_for_scenario(&mut self, elapsed: Duration) -> bool {
+        let is_running = self.is_scenario_running();
+        if is_running && elapsed >= self.config.time_limit {
+            let limit = self.config.time_limit;
+            self.problem(
+                ProblemKind::Limit(Limit::ScenarioTime),
+                format!("the scenario did not end within the time limit of {limit:?}"),
+            );
+            self.end_scenario();
+            return false;
+        }
+        is_running
+    }
+
+    /// Ends all faults and begins the recovery, if the run needs one.
+    fn end_draining(&mut self, actions: &mut Vec<HostAction>) {
+        // Only a recovery shows whether a restarted node ever starts.
+        let is_starting = self.clients.has_pending_init() && !self.config.compat;
+        let recovers = self.config.recovers || self.config.silent_within.is_some() || is_starting;
+
+        if !recovers && !has_final_operations(self.workload, &self.run().history) {
+            return self.phases.begin_settling(self.now(), &self.config);
+        }
+
+        for kind in self.faults.possibly_active(&self.config) {
+            self.inject(&FaultStep::End(kind), actions);
+        }
+        self.phases.begin_recovery(self.now(), &self.config, &self.nodes, self.transport.network());
+    }
+
+    fn step_final(&mut self) -> bool {
+        let workers = self.main_phase.workers();
+
+        if let Some(FinalOperation { worker, op, .. }) = self.phases.take_final_operation(self.now()) {
+            // If no node is left, their time-outs show that nothing was read.
+            if !workers.is_idle(worker) || workers.are_all_idle() {
+                self.invoke(worker, op);
+            }
+            return true;
+        }
+
+        let is_over = self.phases.are_final_operations_over() && workers.are_all_free();
+        if is_over {
+            self.phases.finish();
+        }
+        is_over
+    }
+}

@@ -66,9 +66,9 @@ fn pages_named_in_code_and_prose_exist() {
 }
 
 #[test]
-fn only_the_page_on_upgrading_names_releases() {
+fn only_the_changelog_and_the_page_on_upgrading_name_releases() {
     let mut pages = book();
-    pages.extend(["README.md", "CHANGELOG.md"].map(Page::read));
+    pages.push(Page::read("README.md"));
     pages.retain(|page| !page.path.ends_with("upgrading.md"));
 
     // Each frozen release has a folder there, named after its commit.

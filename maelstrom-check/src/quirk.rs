@@ -34,16 +34,23 @@ quirks! {
     /// a late reply mutes its node.
     LateReply = "Q-05",
     /// messages wait for the message before them.
+    ///
+    /// Partitions apply when the receiver starts to wait for a message, not on delivery. Stable latencies can be one
+    /// mean latency shorter, and clients can time out earlier. This quirk is reported for every run with latency.
     OneMessageAtATime = "Q-07",
     /// latencies are whole milliseconds.
     WholeMilliseconds = "Q-08",
     /// services do not answer unknown requests.
     SilentServices = "Q-10",
     /// `seq-kv` can show a caller an older state than before.
+    ///
+    /// The service keeps 32 states. Here a caller that is further behind sees the oldest of them.
     SeqKvGoesBack = "Q-11",
     /// the replicas of `lww-kv` never converge.
     LwwKvNeverConverges = "Q-12",
     /// `lww-kv` ignores `create_if_not_exists`.
+    ///
+    /// It returns error 20 instead. Its error 22 also has another text.
     LwwKvNeverCreates = "Q-13",
     /// `lin-kv` needs a certain number of clients.
     GroupsOfClients = "Q-14",
@@ -54,6 +61,8 @@ quirks! {
     /// replies to transactions are not compared with their requests.
     UnmatchedReplies = "Q-17",
     /// reads of elements that were never added are valid.
+    ///
+    /// So are reads of elements whose add failed. Duplicates in a read are valid here too, with a warning.
     BlindSetChecker = "Q-19",
     /// One final read is enough, of a set or a log.
     OneFinalRead = "one-final-read",
@@ -66,8 +75,13 @@ quirks! {
     /// a read of null is always legal.
     NullReads = "Q-23",
     /// the checker of `kafka` fails on some histories.
+    ///
+    /// It fails if a polled message was never sent, all polls of a key were empty, an offset is negative or huge, or
+    /// the history ends with a send.
     FailingKafkaChecker = "Q-25",
     /// an element that was never appended makes the checker fail.
+    ///
+    /// So does an element whose append has no completion. Register values that nobody wrote are overlooked.
     PhantomElements = "Q-26",
     /// writes to registers of unknown outcome are ignored.
     OpenWrites = "Q-27",
@@ -82,8 +96,12 @@ quirks! {
     /// Availability is rounded to 32 bits.
     SinglePrecisionAvailability = "availability-f32",
     /// The last poll of a log can count as unseen.
+    ///
+    /// This happens if that poll is the first to show a key that has no acknowledged send.
     SeenLast = "kafka-seen-last",
     /// Committed offsets are not checked.
+    ///
+    /// Here an offset must not go back, unless another process has committed the lower one.
     UncheckedCommits = "kafka-commits",
     /// One success of each kind of operation is both required and enough.
     SuccessOfEachKind = "success-of-each-kind",
@@ -94,6 +112,8 @@ quirks! {
     /// Errors 20 and 22 of `lin-kv` are not checked.
     UncheckedRefusals = "unchecked-refusals",
     /// A partition of two or three nodes may block no link.
+    ///
+    /// Here another partition is chosen, and this is not reported as a difference.
     EmptyPartitions = "empty-partitions",
 }
 

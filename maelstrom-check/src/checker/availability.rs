@@ -1,6 +1,4 @@
 //! The part of operations that succeeded.
-//!
-//! Source: Maelstrom 0.2.5, as read and run.
 
 use std::str::FromStr;
 

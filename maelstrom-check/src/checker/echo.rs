@@ -1,6 +1,4 @@
 //! Checks that replies echo their requests.
-//!
-//! Source: Maelstrom 0.2.5, as read and run.
 
 use super::{CheckResult, Evidence, Options, Verdict, evidence::explain_all, format};
 use crate::{

@@ -1,6 +1,6 @@
 //! Quantiles.
 //!
-//! Source: Jepsen's latency graphs and its `set-full` checker, as Maelstrom 0.2.5 has them.
+//! Source: Jepsen's latency graphs and its `set-full` checker, as Maelstrom has them.
 
 /// Returns a quantile of a sorted list, given in percent. `None` if the list is empty.
 ///

@@ -1,6 +1,4 @@
 //! Counts of operations and of exceptions, for every workload.
-//!
-//! Source: Maelstrom 0.2.5, as read and run.
 
 use std::{cmp::Reverse, collections::BTreeMap};
 

@@ -1,6 +1,4 @@
 //! Checks that IDs are unique.
-//!
-//! Source: Maelstrom 0.2.5, as read and run.
 
 use std::{cmp::Ordering, collections::HashMap};
 

@@ -56,6 +56,62 @@ use crate::{
 /// assert!(result.explanation().unwrap().starts_with("process 1 read 2 from the register between line 3 and line 4"));
 /// # Ok::<(), Box<dyn std::error::Error>>(())
 /// ```
+///
+/// # Syntax
+///
+/// EDN may have comments, metadata, `#_` and records, and its entries may also stand in a list. A line of `history.txt`
+/// looks like `0 :ok :write [:x 7]`. In a log, lines without an operation are skipped. A byte-order mark and CRLF are
+/// accepted.
+///
+/// | Missing field | What is assumed |
+/// | --- | --- |
+/// | `process` | All entries belong to one client, if none of them has the field. |
+/// | `f` | `txn`, if the value is a transaction. |
+/// | `value` | Null. A completion without a result has the value of its invocation. |
+/// | `index` | The next number, starting from 0. |
+/// | `time` | Latencies are 0, and a report shows positions in the file instead of times. |
+///
+/// # Other spellings
+///
+/// - Names of fields, types, functions and steps of transactions may be keywords or strings.
+/// - A register also takes `put`, `get` and `compare-and-set`. A transaction may have any function.
+/// - A counter also takes `inc`, `incr`, `increment`, `dec`, `decr` and `decrement`, by an amount or by 1.
+/// - `kafka` also has `crash` and `debug-topic-partitions`.
+/// - A bank's balances may be a vector, in the order of the accounts. An account that a read lacks is empty.
+/// - A result of `nil` is an empty set, bank or queue, or a counter at 0. So `nil` can't be enqueued.
+/// - Amounts are whole numbers, but may be written as `5.0` or `5M`.
+/// - The keys of `assign`, and the results of `drain` and of reading a set, may be sets or vectors.
+///
+/// # Values in EDN
+///
+/// Two values are equal if they are equal in Clojure. In addition, `##NaN` and regular expressions equal themselves.
+///
+/// | Equal | Different |
+/// | --- | --- |
+/// | `1`, `1N`, `0x1` and `2/2` | `1`, `1.0` and `1M` |
+/// | `1.5M` and `1.50M` | `:a`, `"a"`, `a` and `\a` |
+/// | `[1 2]`, `(1 2)` and `^:metadata [1 2]` | `[1 2]` and `#{1 2}` |
+/// | `#:order{:id 1}` and `{:order/id 1}` | `{0 :x}` and `{"0" :x}` |
+/// | two spellings of an `#inst` or a `#uuid` | one value with two different tags |
+///
+/// Results are JSON, so they show a keyword as its name, and other values that JSON lacks as strings of EDN. If two
+/// values would look the same, the later one is marked: after `:a`, the string `"a"` is shown as `"a (string)"`.
+///
+/// A client's value is refused if it can't be compared. Examples are `#<Foo>`, a `...` for omitted elements, a map with
+/// a repeated key, and two `#object[…]` that differ only in their addresses. Such values are allowed in metadata,
+/// errors, additional fields and the entries of the nemesis.
+///
+/// # Limits
+///
+/// Ratios and integers that are not decimal may have 128 bits, and a time 63 bits. A number beyond the range of `f64`
+/// is refused in JSON. In EDN it becomes `##Inf`, unless it ends with `M`.
+///
+/// A history may take 8 GiB of memory, counting about 300 bytes per entry and 32 per value. On Linux it is also limited
+/// to half the memory of the machine or container, and to a third of `ulimit -v`. If the dependencies between
+/// transactions exceed the same limit, at 36 bytes each, the verdict is unknown.
+///
+/// Two joined files are refused because their indices or times go back. Without these fields they look like one
+/// history. A file that was truncated between two entries looks like a shorter history.
 #[derive(Clone, Debug)]
 pub struct HistoryFile {
     history: History,
@@ -79,6 +135,11 @@ pub struct HistoryFile {
 
 impl HistoryFile {
     /// Reads a file, or the history in the folder of a run of Maelstrom or Jepsen.
+    ///
+    /// In a folder, it reads the first of `history.edn`, `history.jsonl`, `history.json`, `history.txt` and
+    /// `jepsen.log`, and writes nothing. The workload and the options come from the command line in `jepsen.log`.
+    /// Without that file, the workload comes from the path `store/WORKLOAD/TIME`. If `history.edn` lacks the results of
+    /// `kafka`'s final polls, they are taken from `history.txt`.
     ///
     /// # Errors
     /// If the folder has no history, and as for [`read`](Self::read).

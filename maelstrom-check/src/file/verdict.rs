@@ -38,6 +38,46 @@ impl HistoryFile {
     /// workload, the verdict is unknown, and the explanation names its line and the value that it should have. Explanations
     /// name each operation by its place in the file, never by its time.
     ///
+    /// # Explanations
+    ///
+    /// An operation is called `line 7` if no other entry begins on its line. Otherwise it is called `index 6` if all
+    /// entries of clients have an index, or else `entry 7`, which counts from 1 and includes the nemesis. The result
+    /// itself always uses indices.
+    ///
+    /// Explanations are shortened to 4,000 characters. For transactions they show the shortest forbidden cycle that is
+    /// found. That cycle can be of a kind that the result omits because a listed anomaly implies it.
+    ///
+    /// # Unfinished operations
+    ///
+    /// An operation without a completion is indeterminate, and causes a warning. It makes the verdict unknown in two
+    /// cases:
+    ///
+    /// - No other operation of its kind succeeded or, in `lin-kv`, was refused.
+    /// - It belongs to a set, a counter or a log, and no final or later read succeeded.
+    ///
+    /// # Banks
+    ///
+    /// A read is invalid only if it is wrong under every setup that agrees with [`with_setup`](Self::with_setup). The
+    /// result counts wrong reads under Jepsen's names:
+    ///
+    /// | Finding | Verdict if the setup does not decide it |
+    /// | --- | --- |
+    /// | `wrong-total` | invalid if two reads differ; unknown if there is only one read |
+    /// | `negative-value` | unknown |
+    /// | `unexpected-key` | unknown if no transfer names the account and another read lacks it |
+    /// | `nil-balance` | invalid |
+    ///
+    /// If no total is given, it comes from a read that ended before the first transfer began.
+    ///
+    /// # Queues
+    ///
+    /// A queue starts empty, and a value may be enqueued several times. Elements are `unexpected` or `lost`, which is
+    /// invalid, or `duplicated`, which is valid. The checker differs from Jepsen's `total-queue` in two ways:
+    ///
+    /// - An element is also unexpected if its enqueue failed, or began only after the element came out.
+    /// - An element is lost only if it was acknowledged before a successful drain began, and indeterminate dequeues or
+    ///   drains can't account for it. Other missing elements make the verdict unknown.
+    ///
     /// # Errors
     /// If no checker has this name.
     pub fn check(mut self, workload: &str, options: &Options) -> Result<CheckResult, UnknownName> {

@@ -1,6 +1,6 @@
 //! Histories: the operations of clients, in the order in which they were invoked and completed.
 //!
-//! Source: Maelstrom 0.2.5, as read and run, and Jepsen's histories. A client runs one operation at a time. It has a process
+//! The format is Jepsen's. A client runs one operation at a time. It has a process
 //! number, and takes a new one after an operation of unknown outcome.
 
 pub(crate) mod client_names;
@@ -39,6 +39,11 @@ use crate::{Value, limits::Budget};
 /// Reads of a set return ever longer lists of integers, which a history keeps packed. [`entry`](Self::entry) and
 /// [`entries`](Self::entries) unpack one at a time. The methods that return references to operations unpack all of them
 /// for good, at 32 bytes for each element of each read.
+///
+/// # Which reads are packed
+/// A `read` is packed if it has at least 32 integers, all of which fit a `u32`. If each read only inserts elements into
+/// an earlier one, memory grows with the number of operations. A read in a new order, as from a Go map, takes 2 or 4
+/// bytes per element. Other lists, as in `txn-list-append`, take 32 bytes per element.
 #[derive(Clone, Default)]
 pub struct History {
     /// Those whose values are packed have `null`. The last one is never packed.

@@ -1,6 +1,4 @@
 //! Checks that a counter is the sum of its adds.
-//!
-//! Source: Maelstrom 0.2.5, as read and run.
 
 mod compat;
 mod sums;

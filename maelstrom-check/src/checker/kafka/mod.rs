@@ -1,6 +1,6 @@
 //! Checks logs that are appended to and polled.
 //!
-//! Source: Maelstrom 0.2.5, as read and run, whose checker is Jepsen's `kafka`.
+//! Maelstrom's checker is Jepsen's `kafka`.
 
 mod commits;
 mod compat;
@@ -48,6 +48,10 @@ use crate::{checker::compact::CompactSort, history::History};
 /// has been seen if any process has polled it.
 ///
 /// The time is that of sorting each log's messages, and else linear in the size of the history.
+///
+/// A client whose final poll timed out is replaced by a client without keys. The new client's empty polls count as
+/// final reads of its node, but do not prove that a message was lost. In a recorded history without a final phase, a
+/// message is lost if no poll returned it although some poll succeeded after its send.
 pub fn check_kafka(history: &History, options: &Options) -> CheckResult {
     let result = if options.compat { compat::check(history, options) } else { check(history, options) };
     result.unwrap_or_else(CheckResult::failed)

@@ -33,6 +33,29 @@ use crate::{
 /// ("Testing for linearizability", 2017). A key that it does not decide quickly goes to a search for registers, which
 /// copes with many clients and time-outs. The budget is counted in steps and bytes, so that verdicts do not depend on the
 /// machine. Keys get what others leave of it, and one that exhausts it is unknown.
+///
+/// # Stages
+///
+/// Each key goes through three stages, until one decides it. A model of your own has only the first, with the whole
+/// budget.
+///
+/// - The general search gets about 30 steps per operation, which is enough if few operations overlap.
+/// - One pass looks for a read or `cas` of a value that no write can have provided.
+/// - The register search keeps a few candidate orders. It drops the other candidates to find a legal order, or merges
+///   them to prove that none exists. If neither works, it tries again with twice as many.
+///
+/// The register search handles up to 128 concurrent operations, not counting those that timed out. With more, the
+/// general search takes its place. The hardest histories have tens or hundreds of distinct values, many timeouts, and
+/// an anomaly that the timed-out operations almost explain.
+///
+/// # Budget
+///
+/// All keys share 400 million steps. A key gets at least 1,000 steps per operation, and an object of a model at least
+/// 10 million. Each search may use 1 GiB, or less if memory is scarce. From 30,000 operations on, one key per core is
+/// searched at a time.
+///
+/// Explaining an invalid key has a separate budget of 20 million steps, plus 1,000 per operation. If that runs out, the
+/// explanation may name a later completion than the first wrong one, and list values that the register could not hold.
 pub fn check_lin_kv(history: &History, options: &Options) -> CheckResult {
     check(history, options, budget(options)).unwrap_or_else(CheckResult::failed)
 }

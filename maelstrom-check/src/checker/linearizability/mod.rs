@@ -1,7 +1,7 @@
 //! Checks linearizability: each operation has to take effect at one moment between its invocation and its completion. The
 //! objects are the registers of `lin-kv`, or what a model specifies.
 //!
-//! Source: Maelstrom 0.2.5, as read and run, whose checker is Knossos.
+//! Maelstrom's checker is Knossos.
 
 // `search.rs` is the general search, for any specification. `register_search` takes the keys of `lin-kv` that it does not decide
 // quickly, and its `moves.rs` argues why no order is lost. `budget.rs` shares steps among keys. `legal_order.rs` finds the order

@@ -1,6 +1,6 @@
 //! Checks sets that only grow: reads have to contain every element that was added.
 //!
-//! Source: Maelstrom 0.2.5, as read and run (Jepsen's `set-full`, not linearizable).
+//! Maelstrom's checker is Jepsen's `set-full`, without its option `linearizable?`.
 
 mod compat;
 mod elements;

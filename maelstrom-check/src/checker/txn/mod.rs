@@ -1,6 +1,6 @@
 //! Checks transactions against consistency models.
 //!
-//! Source: Maelstrom 0.2.5, as read and run, whose checker is Elle 0.2.2.
+//! Maelstrom's checker is Elle 0.2.2.
 
 mod compat;
 mod cycles;
@@ -38,6 +38,10 @@ use crate::history::{History, Kind};
 ///
 /// Beyond Elle's anomalies there are `phantom-read`, a read of what no client wrote (quirk Q-26), and `response-mismatch`, a
 /// reply that does not match its request (quirk Q-17). Answers that are exactly Maelstrom's have neither.
+///
+/// A transaction depends on another if it read or overwrote the other's write, overwrote what the other read, or came
+/// later in its process or in real time. A cycle of dependencies is an anomaly. An indeterminate transaction counts as
+/// committed if one of its writes was read.
 pub fn check_txn_list_append(history: &History, options: &Options) -> CheckResult {
     check(Shape { write: "append", has_lists: true }, history, options)
 }
@@ -47,6 +51,9 @@ pub fn check_txn_list_append(history: &History, options: &Options) -> CheckResul
 /// Registers are null at first, and each other value is to be written once: if two transactions wrote the same value, and it
 /// was read, the verdict is unknown. The order of writes is searched for: a history is valid if one explains all reads. A
 /// transaction of unknown outcome has happened if one of its writes was read.
+///
+/// Only snapshot isolation and (strict) serializability need this search, since weaker models only forbid cycles of
+/// known dependencies. If the search runs out of steps, the verdict is unknown.
 pub fn check_txn_rw_register(history: &History, options: &Options) -> CheckResult {
     check(Shape { write: "w", has_lists: false }, history, options)
 }

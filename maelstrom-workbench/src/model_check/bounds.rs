@@ -151,6 +151,9 @@ impl Bounds {
     ///
     /// The time is rounded up to milliseconds, and is at most ten minutes. Keep it short, since the search
     /// repeats it whenever it rebuilds a node.
+    ///
+    /// The seed also decides which node leads, so a scenario that names nodes can pass with one seed and fail with
+    /// another. A load or a workload calls all nodes alike.
     #[must_use]
     #[doc(alias = "prefix", alias = "warm_up")]
     pub fn after(self, time: Duration) -> Self {
@@ -167,6 +170,12 @@ impl Bounds {
 
     /// Sets how many times a node can be killed. It restarts immediately, with its storage. Messages to it may be
     /// lost, calls to it may time out, and the messages of a step may never leave although its writes are on the disk.
+    ///
+    /// These losses and timeouts do not count against [`losses`](Self::losses) or [`timers`](Self::timers). Upgrades,
+    /// downgrades and lost disks also restart a node, and can also lose the messages to it.
+    ///
+    /// After each start, a node must answer `init` within 10 s. A node that is still starting at the end of a trace
+    /// gets that time, regardless of `timers`.
     #[must_use]
     pub fn kills(self, kills: u8) -> Self {
         Self { kills, ..self }
@@ -229,6 +238,10 @@ impl Bounds {
     ///
     /// They are spread evenly over the first draw of the step: two are both sides of a coin, and four are all
     /// values of `random_range(0..3)` or `random_range(0..4)`.
+    ///
+    /// A trace marks all but the first outcome, as in `(outcome 2)`. `ctx.ulid()` counts as a draw, and the ULIDs of
+    /// one millisecond are in random order. A scenario's own random numbers and the jitter of timers and backoffs have
+    /// only one outcome, and the result lists them as sampled.
     #[must_use]
     pub fn outcomes(self, outcomes: u8) -> Self {
         Self { outcomes: outcomes.max(1).into(), ..self }
@@ -245,6 +258,9 @@ impl Bounds {
     /// time passes at every node, and the timers that become due there fire in the same step.
     ///
     /// By default a node's clock advances only with its own timers, so clocks can drift apart without bound.
+    ///
+    /// Between timers a clock stands still, apart from a nanosecond after each step that reads it. A restart takes a
+    /// millisecond, so the wall clock never goes back.
     #[must_use]
     pub fn synchronized_clocks(self) -> Self {
         Self { has_synchronized_clocks: true, ..self }
@@ -275,6 +291,9 @@ impl Bounds {
     /// Sets how many random walks are made at least, within the [time](Self::time), if there are more than
     /// the [states](Self::states) that are searched. By default, walks end with the search. With a load, each
     /// sample of client scripts has an equal part of both numbers.
+    ///
+    /// For example, `Bounds::default().timers(25).states(1_000).walks(10_000)` relies almost entirely on walks, which
+    /// can reach bugs of twenty steps and more.
     #[must_use]
     pub fn walks(self, walks: u64) -> Self {
         Self { walks, ..self }

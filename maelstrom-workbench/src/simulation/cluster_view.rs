@@ -19,6 +19,81 @@ use crate::{
 };
 
 /// The whole cluster at one moment, as a property sees it: see [`always_in_cluster`](crate::Simulation::always_in_cluster).
+///
+/// Such a property is also evaluated after each disk sync and each acknowledgement. The test warns of an operation, a
+/// field or a stored key that the property asks for and never finds.
+///
+/// In the model checker, the property's memory and the order of acknowledgements are part of a state, so there are more
+/// states. A killed node is down, then starting, and then up, without a step of another node in between.
+///
+/// # Example
+/// These replicas store a write at both other nodes before they acknowledge it, and elect a leader on request:
+///
+/// ```
+/// use maelstrom::{Context, Handle, Result};
+/// use maelstrom_workbench::{Simulation, nemesis::Nemesis};
+///
+/// #[derive(Debug, Default)]
+/// struct Replica {
+///     leads_in: Option<u64>,
+/// }
+///
+/// #[maelstrom::node]
+/// impl Replica {
+///     #[rpc]
+///     async fn write(ctx: &Context<Self>, value: u64) -> Result<()> {
+///         for peer in ctx.others() {
+///             ctx.peer(peer).copy(value).await?;
+///         }
+///         Ok(())
+///     }
+///
+///     #[rpc]
+///     fn copy(&self, ctx: &Context<Self>, value: u64) -> Result<()> {
+///         ctx.storage().append(&value).map(drop)
+///     }
+///
+///     #[rpc]
+///     async fn stand(node: &Handle<Self>, ctx: &Context<Self>, term: u64) -> Result<()> {
+///         for peer in ctx.others() {
+///             ctx.peer(peer).vote(term).await?;
+///         }
+///         node.with(|replica| replica.leads_in = Some(term));
+///         Ok(())
+///     }
+///
+///     #[rpc]
+///     fn vote(&self, ctx: &Context<Self>, term: u64) -> Result<()> {
+///         if ctx.storage().get("term")? >= Some(term) {
+///             return Err(maelstrom::Error::precondition_failed("it has voted"));
+///         }
+///         ctx.storage().put("term", &term)
+///     }
+/// }
+///
+/// Simulation::<Replica>::without_model()
+///     .nodes(3)
+///     .load(|replica, random| match random.below(2) {
+///         0 => replica.write(random.below(1_000_000)).into(),
+///         _ => replica.stand(random.below(1_000)).into(),
+///     })
+///     .always_in_cluster("an acknowledged write is on a quorum of disks", |cluster| {
+///         cluster.acknowledged("write").all(|write| {
+///             let value: u64 = write.request_field("value");
+///             let copies = cluster.nodes().filter(|node| node.stored_log::<u64>().contains(&value));
+///             2 * copies.count() > cluster.nodes().len()
+///         })
+///     })
+///     .always_in_cluster("no term ever had two leaders", |cluster| {
+///         let mut leaders = cluster.memory::<std::collections::BTreeMap<u64, String>>();
+///         cluster.states::<Replica>().all(|(name, node)| {
+///             node.leads_in.is_none_or(|term| leaders.entry(term).or_insert(name.into()) == name)
+///         })
+///     })
+///     .nemesis(Nemesis::kills().interval(std::time::Duration::from_secs(1)))
+///     .run()
+///     .assert_valid();
+/// ```
 #[derive(Clone, Copy)]
 pub struct ClusterView<'c> {
     pub(super) scene: &'c Scene<'c>,

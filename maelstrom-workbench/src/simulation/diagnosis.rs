@@ -35,7 +35,7 @@ impl<N: Node> Simulation<N> {
     #[doc = concat!("```\n", include_str!("gossip.txt"), "
 use maelstrom_workbench::nemesis::Nemesis;
 
-let simulation = Simulation::<Gossip>::new(Broadcast).nemesis(Nemesis::kills());
+let simulation = Simulation::<Replica>::new(Broadcast).nemesis(Nemesis::kills());
 let failing = (0..10).find_map(|seed| simulation.shrink(seed)).unwrap();
 println!(\"{failing}\");
 assert!(failing.run.schedule.steps.len() <= 4);
@@ -46,6 +46,10 @@ assert!(failing.run.schedule.steps.len() <= 4);
 
     /// Searches for the event at which failure became inevitable: see [`turning_point`](crate::turning_point). Returns `None` if
     /// the run of this seed is valid, if most runs fail in the same way, or, with a warning, if it does not repeat.
+    ///
+    /// The search takes many reruns, so by default a failing test makes it only for short runs: up to about 5,000 steps
+    /// in [`run`](Self::run), 60,000 in [`find`](Self::find), 800 in `test --simulate` and 13,000 in `test --find`. For
+    /// a longer run, call this method, set a [`diagnosis_time`](Self::diagnosis_time), or pass `--shrink`.
     pub fn turning_point(&self, seed: u64) -> Option<TurningPoint> {
         self.test.diagnose_seed(seed, turning_point)
     }

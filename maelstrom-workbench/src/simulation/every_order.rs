@@ -68,6 +68,8 @@ Simulation::<Register>::model::<Model>()
     .assert_valid();
 ```")]
     ///
+    #[doc = include_str!("../../docs/every_order.md")]
+    ///
     /// # Panics
     /// If there is neither a scenario nor a load with operations, or if the bounds name a role that no node has.
     #[track_caller]
@@ -103,6 +105,18 @@ Simulation::<Register>::model::<Model>()
     /// let test = Simulation::<Counter>::new(UniqueIds).nodes(1).fingerprint(|node| node.last.get());
     /// test.every_order(Bounds::default()).assert_valid();
     /// ```
+    ///
+    /// Merged states must also have the same version and pending events, and the same clock if the node reads it. The
+    /// fields of events are compared by `Hash`. Without `Hash`, two events are equal only if equal steps have created
+    /// them.
+    ///
+    /// # The audit of `Debug`
+    /// When states are merged by `Debug`, the order within sets and maps does not count. To find hidden state, the
+    /// model checker repeats the search without merging. If that takes more than 30,000 steps, or 1,500 for a program,
+    /// it instead reruns every merge on a real node and makes random walks. The result then lists `Debug` as sampled.
+    ///
+    /// If two merged states behave differently, the search starts again without merging. The verdict is unknown if that
+    /// search is too large.
     #[must_use]
     pub fn fingerprint<H: Hash>(self, of_node: impl Fn(&N) -> H + Send + Sync + 'static) -> Self {
         self.fingerprint_of(of_node)
@@ -138,6 +152,13 @@ Simulation::<Register>::model::<Model>()
     \"#)
     .assert_valid();
 ```")]
+    ///
+    /// Keep the lines numbered 0, which set up the clients and the cluster. A replay ends after its last line, even if
+    /// clients are still waiting. Its verdict is unknown if no operation succeeds and no property is checked.
+    ///
+    /// In a trace that you write yourself, a stale read of a set fails only if final reads after a recovery would fail
+    /// too. If such a trace has no read, final reads decide. Unlike a search, a written trace may run more than two
+    /// versions of a role at once, and may let a majority leave.
     #[track_caller]
     #[doc(alias = "replay")]
     pub fn in_order(&self, order: &str) -> released::Exploration {

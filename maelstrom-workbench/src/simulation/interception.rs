@@ -7,7 +7,7 @@ use super::Simulation;
 impl<N: Node> Simulation<N> {
     /// Makes `HashMap`, `Instant`, `SystemTime` and `rand` follow the seed and each node's virtual clock, in dependencies
     /// too: `.intercept(maelstrom_deterministic::ClocksAndEntropy)`. It applies to all nodes of this simulation, and to no
-    /// other code. The manual's page `docs/guide/determinism.md` lists what is covered.
+    /// other code. See `docs/guide/determinism.md` in the manual, and that crate's rustdoc for what is covered.
     ///
     /// # Panics
     /// If the interceptor does not support this platform.

@@ -108,6 +108,10 @@ impl<N: Node> Simulation<N> {
     /// Lets the messages of each link arrive in the order in which they were sent, as over TCP, with any
     /// [`distribution`](Self::distribution) of latencies and in the model checker. Faults still lose messages, as
     /// broken connections do.
+    ///
+    /// In the model checker and the step debugger, only the first message of each link can be delivered, lost or
+    /// duplicated. This includes the links of clients and services. A node that restarts there loses all messages that
+    /// nodes and services have in flight to it.
     #[must_use]
     #[doc(alias("fifo", "tcp"))]
     pub fn ordered_links(mut self) -> Self {

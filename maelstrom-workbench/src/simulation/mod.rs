@@ -77,11 +77,11 @@ const MAX_WAIT: Duration = Duration::from_secs(7 * 24 * 60 * 60);
 /// use maelstrom::Context;
 /// use maelstrom_workbench::{Simulation, nemesis::Nemesis, topology::Topology, workload::Broadcast};
 ///
-/// #[derive(Default)]
-/// struct Gossip { seen: BTreeSet<u64> }
+/// #[derive(Debug, Default, Hash)]
+/// struct Replica { seen: BTreeSet<u64> }
 ///
 /// #[maelstrom::node]
-/// impl Gossip {
+/// impl Replica {
 ///     #[rpc]
 ///     fn topology(&mut self) {}
 ///
@@ -98,7 +98,7 @@ const MAX_WAIT: Duration = Duration::from_secs(7 * 24 * 60 * 60);
 ///     fn spread(&self, ctx: &Context<Self>) { ctx.peers(ctx.others()).gossip(&self.seen); }
 /// }
 ///
-/// Simulation::<Gossip>::new(Broadcast)
+/// Simulation::<Replica>::new(Broadcast)
 ///     .nodes(5)
 ///     .topology(Topology::Line)
 ///     .clients_per_node(3)
@@ -113,6 +113,8 @@ const MAX_WAIT: Duration = Duration::from_secs(7 * 24 * 60 * 60);
 ///
 /// The examples of the methods below use the same node. It tolerates partitions and lost messages, but not kills:
 /// values that only the killed node had are lost.
+///
+#[doc = include_str!("../../docs/options.md")]
 pub struct Simulation<N: Node> {
     test: TestDefinition,
     node: PhantomData<fn() -> N>,
@@ -209,6 +211,9 @@ impl<N: Node> Simulation<N> {
     }
 
     /// Sets the length of the main phase, in virtual time. The default is 60 s.
+    ///
+    /// Faults that are active at this limit last until the pending operations complete or time out, but no longer than
+    /// twice their interval.
     #[must_use]
     pub fn time_limit(mut self, limit: Duration) -> Self {
         self.test.set("time_limit").config.time_limit = limit;
@@ -216,7 +221,12 @@ impl<N: Node> Simulation<N> {
     }
 
     /// Sets how long a client waits for a reply, before its operation counts as indeterminate. It is also the default
-    /// for the calls of a [scenario](Self::scenario). Otherwise the workload decides: see `docs/guide/faults.md`.
+    /// for the calls of a [scenario](Self::scenario).
+    ///
+    /// The default is 5 s. In the workload `lin-kv` it is 1 s, or ten times the mean latency if that is longer.
+    ///
+    /// An operation that times out ends as `info` with the error `net-timeout`, and its client continues as a new
+    /// process. An operation that changes nothing, such as a read of `broadcast` or `lin-kv`, counts as failed instead.
     ///
     /// # Panics
     /// If it is zero, or longer than a week.
@@ -232,6 +242,11 @@ impl<N: Node> Simulation<N> {
 
     /// Sets how long the cluster has to recover after the last fault, before final operations begin and
     /// [liveness properties](Self::eventually) have to hold. The default is 10 s. The model checker keeps to it, too.
+    ///
+    /// The recovery lasts longer if a restarted node has not answered `init` yet.
+    ///
+    /// A workload without final reads, such as `echo`, skips the recovery, unless the test has a property or a
+    /// scenario, or a node is still starting. A test of your own protocol always has a recovery.
     ///
     /// # Panics
     /// If it is longer than a week.
@@ -249,7 +264,7 @@ impl<N: Node> Simulation<N> {
     #[doc = concat!("```\n", include_str!("gossip.txt"), "
 use maelstrom_workbench::nemesis::{Nemesis, Targets};
 
-Simulation::<Gossip>::new(Broadcast)
+Simulation::<Replica>::new(Broadcast)
     .nemesis(Nemesis::partitions())
     .nemesis(Nemesis::loss().probability(0.1))
     .nemesis(Nemesis::pauses().targets(Targets::Minority).interval(Duration::from_secs(3)))
@@ -258,7 +273,7 @@ Simulation::<Gossip>::new(Broadcast)
     .assert_valid();
 
 // A killed node loses the values that it had not sent yet.
-let report = Simulation::<Gossip>::new(Broadcast).nemesis(Nemesis::kills()).seeds(0..5).run();
+let report = Simulation::<Replica>::new(Broadcast).nemesis(Nemesis::kills()).seeds(0..5).run();
 assert!(report.first_failure().is_some());
 ```")]
     #[must_use]
@@ -291,6 +306,9 @@ assert!(report.first_failure().is_some());
 
     /// Bounds the delays that [`find`](Self::find) adds, for nodes that rely on messages being in time: it then holds no message
     /// for longer than this, and adds no latency. With zero it delays nothing. The test's own latency and faults stay as they are.
+    ///
+    /// If the test has its own [`Nemesis::holds`] with an interval below 10 s, twice that interval acts as such a
+    /// bound. With a bound of zero and no partitions, only the strategies `plain` and `swarm` run.
     #[must_use]
     pub fn max_delay(mut self, longest: Duration) -> Self {
         self.test.set("max_delay").config.max_delay = Some(longest);
@@ -312,7 +330,7 @@ assert!(report.first_failure().is_some());
     #[doc = concat!("```\n", include_str!("gossip.txt"), "
 use maelstrom_workbench::nemesis::Nemesis;
 
-let simulation = || Simulation::<Gossip>::new(Broadcast).nemesis(Nemesis::partitions());
+let simulation = || Simulation::<Replica>::new(Broadcast).nemesis(Nemesis::partitions());
 let run = simulation().run_seed(7);
 let mut schedule = run.schedule.clone();
 let again = simulation().schedule(schedule.clone()).run();
@@ -335,7 +353,7 @@ simulation().schedule(schedule).run().assert_valid();
     /// Sets the maximum number of delivered messages, after which a run ends as invalid. The default is ten million.
     ///
     #[doc = concat!("```\n", include_str!("gossip.txt"), "
-let run = Simulation::<Gossip>::new(Broadcast).message_limit(1_000).run_seed(0);
+let run = Simulation::<Replica>::new(Broadcast).message_limit(1_000).run_seed(0);
 assert!(run.explanations()[0].starts_with(\"message limit exceeded: 1000 delivered\"));
 ```")]
     #[must_use]
@@ -355,7 +373,7 @@ assert!(run.explanations()[0].starts_with(\"message limit exceeded: 1000 deliver
     /// Records a journal of all messages in each [`Run`](crate::Run).
     ///
     #[doc = concat!("```\n", include_str!("gossip.txt"), "
-let run = Simulation::<Gossip>::new(Broadcast).journal().run_seed(0);
+let run = Simulation::<Replica>::new(Broadcast).journal().run_seed(0);
 let gossip = run.journal.iter().find(|event| event.line.contains(\"gossip\")).unwrap();
 println!(\"{gossip}\");
 ```")]
@@ -367,6 +385,25 @@ println!(\"{gossip}\");
 
     /// Performs each run twice, and reports a problem if they differ. A run can't be reproduced if a node uses another
     /// source of time or randomness than its [`Context`](maelstrom::Context).
+    ///
+    /// # What is compared
+    /// Two runs must agree on each step's messages, to the byte and in order, on what the step stores, on whether it
+    /// panics, and on the node's next timer. They must also agree on the calls and faults of scenarios, the operations
+    /// of loads, the time at which they end, the verdict, and the `sometimes` properties that they reach.
+    ///
+    /// Log lines, the texts of panics and the nodes' fields are not compared. So a `HashMap` is harmless if its order
+    /// never leaves the node.
+    ///
+    /// # Reruns without this option
+    /// - A failing run and its shrunk run are repeated up to eight times, or less often if they are long.
+    /// - A counterexample of the model checker is repeated ten times, and the result says if a repetition passes.
+    /// - A simulated sweep repeats each of its first 20 failing runs once.
+    /// - A passing test of ten or more runs repeats the beginning of one run: a hundredth of the test's steps, but at
+    ///   least 1,000. A difference is only a warning.
+    ///
+    /// If a failure does not repeat, the stored run is still a failing run. It may be a rerun that fails in the same
+    /// way, in which case the folder `first-run/` has the original. With [`journal`](Self::journal), the original keeps
+    /// its messages.
     #[must_use]
     pub fn check_determinism(mut self) -> Self {
         self.test.set("check_determinism").check_determinism = true;
@@ -378,7 +415,7 @@ println!(\"{gossip}\");
     #[doc = concat!("```\n", include_str!("gossip.txt"), "
 use maelstrom_workbench::{Quirk, checker::RequiredAvailability};
 
-Simulation::<Gossip>::new(Broadcast)
+Simulation::<Replica>::new(Broadcast)
     .availability(RequiredAvailability::Total)
     .allow(Quirk::SinglePrecisionAvailability)
     .run()

@@ -20,13 +20,20 @@ impl<N: Node> Simulation<N> {
     /// [`always_in_cluster`](Self::always_in_cluster).
     ///
     #[doc = concat!("```\n", include_str!("gossip.txt"), "
-Simulation::<Gossip>::new(Broadcast)
+Simulation::<Replica>::new(Broadcast)
     .always(\"no value is invented\", |nodes| nodes.iter().all(|node| node.seen.len() <= 300))
     .eventually(\"all nodes agree\", |nodes| nodes.iter().all(|node| node.seen == nodes[0].seen))
     .sometimes(\"a node is ahead\", |nodes| nodes.iter().any(|node| node.seen.len() > nodes[0].seen.len()))
     .run()
     .assert_valid();
 ```")]
+    ///
+    /// A node is missing from the slice from its kill until its `#[init]` has returned. A property may panic because of
+    /// that, as `nodes[0]` does when no node is up. Such a panic fails the test only if it comes right after a step of
+    /// a node.
+    ///
+    /// A property sees a node's fields before the node's writes are synced, which other nodes never do. If a kill then
+    /// loses such a write, the failure mentions it.
     #[must_use]
     #[doc(alias = "invariant")]
     pub fn always(self, name: &str, holds: impl Fn(&[&N]) -> bool + Send + Sync + 'static) -> Self {
@@ -83,10 +90,10 @@ Simulation::<Gossip>::new(Broadcast)
     /// storage, the time and the acknowledged operations. It can [remember](ClusterView::memory) what it has seen.
     ///
     #[doc = concat!("```\n", include_str!("gossip.txt"), "
-Simulation::<Gossip>::new(Broadcast)
+Simulation::<Replica>::new(Broadcast)
     .always_in_cluster(\"some node has each acknowledged value\", |cluster| {
         let mut values = cluster.acknowledged(\"broadcast\").map(|broadcast| broadcast.request::<u64>());
-        values.all(|value| cluster.states::<Gossip>().any(|(_, node)| node.seen.contains(&value)))
+        values.all(|value| cluster.states::<Replica>().any(|(_, node)| node.seen.contains(&value)))
     })
     .time_limit(std::time::Duration::from_secs(5))
     .run()

@@ -22,7 +22,7 @@ impl<N: Node> Simulation<N> {
     /// are left, the result has a warning. Each call of this method adds a property of its own.
     ///
     #[doc = concat!("```\n", include_str!("gossip.txt"), "
-Simulation::<Gossip>::new(Broadcast).converges(|node| node.seen.clone()).run().assert_valid();
+Simulation::<Replica>::new(Broadcast).converges(|node| node.seen.clone()).run().assert_valid();
 ```")]
     #[must_use]
     #[doc(alias("convergence", "eventual consistency"))]
@@ -37,10 +37,10 @@ Simulation::<Gossip>::new(Broadcast).converges(|node| node.seen.clone()).run().a
     /// are left out.
     ///
     #[doc = concat!("```\n", include_str!("gossip.txt"), "
-Simulation::<Gossip>::new(Broadcast)
-    .role::<Gossip>(\"mirror\", 2)
+Simulation::<Replica>::new(Broadcast)
+    .role::<Replica>(\"mirror\", 2)
     .converges_across(|node| {
-        let mirror = node.state::<Gossip>().filter(|_| node.role() == \"mirror\")?;
+        let mirror = node.state::<Replica>().filter(|_| node.role() == \"mirror\")?;
         Some(mirror.seen.clone())
     })
     .run()
@@ -67,7 +67,7 @@ Simulation::<Gossip>::new(Broadcast)
     ///
     #[doc = concat!("```\n", include_str!("gossip.txt"), "
 // These nodes send all that they have twice a second, forever.
-let report = Simulation::<Gossip>::new(Broadcast).falls_silent(Duration::from_secs(5)).run();
+let report = Simulation::<Replica>::new(Broadcast).falls_silent(Duration::from_secs(5)).run();
 assert!(report.first_failure().is_some());
 ```")]
     ///

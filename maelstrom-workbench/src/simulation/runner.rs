@@ -56,27 +56,27 @@ impl<N: Node> Simulation<N> {
         self.test.run()
     }
 
-    /// Randomized search for a rare bug: makes up to `runs` runs, and stops at the first that fails. From the first of the
-    /// [seeds](Self::seeds) on, strategies take turns. In a search of more than 14 runs, nearly half have the options as given.
-    /// Others draw their load,
-    /// their latency and their faults, or react to what happens: they cut off a node right after it has acknowledged an operation, for
-    /// example. `docs/guide/search.md` in the repository describes them.
+    /// Searches for a rare bug: makes up to `runs` runs, and stops at the first that fails. Strategies take turns,
+    /// starting from the first of the [seeds](Self::seeds). Some keep the test's options, some draw their load, latency
+    /// and faults, and some react to the nodes. `docs/guide/search.md` in the repository lists them.
     ///
-    /// They use the faults of the test, those that the nodes [survive](Self::survives), and
-    /// [holds](crate::nemesis::Nemesis::holds) of messages. None lasts longer than its interval allows, and
-    /// [`max_delay`](Self::max_delay) bounds or excludes holds and further latency. With a scenario only faults are drawn, and no holds.
+    /// A search injects the test's own faults and the faults that the nodes [survive](Self::survives). Unless the test
+    /// has a scenario, it also [holds](crate::nemesis::Nemesis::holds) messages and adds latency, within
+    /// [`max_delay`](Self::max_delay).
     ///
     /// The result has the run that fails, or else a valid one. It depends on the options only, and not on the number of cores.
     ///
     #[doc = concat!("```\n", include_str!("gossip.txt"), "
 use maelstrom_workbench::nemesis::Nemesis;
 
-let simulation = || Simulation::<Gossip>::new(Broadcast).time_limit(Duration::from_secs(10));
+let simulation = || Simulation::<Replica>::new(Broadcast).time_limit(Duration::from_secs(10));
 simulation().survives([Nemesis::partitions(), Nemesis::loss()]).find(100).assert_valid();
 
 let report = simulation().survives([Nemesis::kills()]).find(100);
 assert!(report.first_failure().is_some());
 ```")]
+    ///
+    #[doc = include_str!("../../docs/find.md")]
     ///
     /// # Panics
     /// Like [`run`](Self::run).

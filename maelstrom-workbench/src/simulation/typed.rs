@@ -69,6 +69,9 @@ Simulation::<Register>::model::<Model>()
     .run()
     .assert_valid();
 ```")]
+    ///
+    /// A one-way message counts as an operation that may have happened at any time after it was sent. To send one,
+    /// write `node.notify(); node.read().into()`. A client of a load keeps its address after a timeout.
     #[must_use]
     #[track_caller]
     pub fn load(
@@ -106,6 +109,9 @@ Simulation::<Register>::model::<Model>()
     .run()
     .assert_valid();
 ```")]
+    ///
+    /// For concurrent calls of one client, `join` their futures. A call that times out, or that the scenario drops,
+    /// ends with `net-timeout` in the history.
     #[must_use]
     pub fn scenario(
         mut self,

@@ -144,11 +144,17 @@ impl Nemesis {
     }
 
     /// Partitions the network, like Maelstrom's `--nemesis partition`.
+    ///
+    /// The four [shapes](crate::nemesis::PartitionKind) are equally likely. A shape that would block no link between
+    /// members is drawn again, except with `maelstrom_compat`. In a ring of three, each node receives from only one
+    /// other node.
     pub fn partitions() -> Self {
         Self::of_kind(FaultKind::Partition)
     }
 
     /// Blocks links in one direction.
+    ///
+    /// It blocks all links from one node, all links to one node, or a single link.
     pub fn one_way_partitions() -> Self {
         Self::of_kind(FaultKind::OneWay)
     }
@@ -159,11 +165,16 @@ impl Nemesis {
     }
 
     /// Kills nodes, and restarts them.
+    ///
+    /// A killed node also loses the outgoing messages that were waiting for a disk sync. A real process gets SIGKILL.
     pub fn kills() -> Self {
         Self::of_kind(FaultKind::Kill)
     }
 
     /// Pauses nodes, and resumes them.
+    ///
+    /// A resumed node gets the messages that were sent meanwhile, and then each due timer fires once. A real process
+    /// gets SIGSTOP and SIGCONT.
     pub fn pauses() -> Self {
         Self::of_kind(FaultKind::Pause)
     }
@@ -174,11 +185,15 @@ impl Nemesis {
     }
 
     /// Duplicates messages.
+    ///
+    /// The copy has a latency of its own, plus the delay of [`reordering`](Self::reordering).
     pub fn duplication() -> Self {
         Self::of_kind(FaultKind::Messages(LinkFaultKind::Duplicate))
     }
 
     /// Reorders messages.
+    ///
+    /// A message that is hit gets an extra delay of up to 20 ms plus twice the mean latency.
     pub fn reordering() -> Self {
         Self::of_kind(FaultKind::Messages(LinkFaultKind::Reorder))
     }
@@ -189,6 +204,9 @@ impl Nemesis {
     }
 
     /// Changes the wall clocks of nodes, by up to some minutes in either direction. Their timers are not affected.
+    ///
+    /// The shift is between 4 ms and four minutes, and shows in `ctx.unix_time()` and in ULIDs. This is the only fault
+    /// that does not work on processes in real time.
     pub fn wrong_clocks() -> Self {
         Self::of_kind(FaultKind::Clock)
     }

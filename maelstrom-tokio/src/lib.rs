@@ -1,4 +1,6 @@
 #![doc = include_str!("../README.md")]
+#![doc = ""]
+#![doc = include_str!("../docs/details.md")]
 
 // `event_loop.rs` is the runtime that the engine drives, `handler.rs` lets handlers yield to it, `blocking` makes
 // `spawn_blocking` repeat, and `panics.rs` finds out what a task has panicked with. `remote.rs` leads from tasks back to the node,

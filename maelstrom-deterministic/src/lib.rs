@@ -1,4 +1,6 @@
 #![doc = include_str!("../README.md")]
+#![doc = ""]
+#![doc = include_str!("../docs/details.md")]
 
 // `syscall` is variadic. Only some calling conventions let an ordinary function stand in for it.
 #[cfg_attr(

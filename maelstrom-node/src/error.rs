@@ -20,6 +20,9 @@ pub type Result<T, E = Error> = std::result::Result<T, E>;
 /// An error that a handler returns becomes the reply `{"type": "error", "code": …, "text": …}`, with the further fields
 /// beside these. If no reply is expected, as for timers and events, it is logged.
 ///
+/// `?` converts `std::io::Error`, `serde_json::Error`, `Box<dyn Error>` and, with the feature `anyhow`, `anyhow::Error`
+/// into code 13. For the last two, the text has the chain of causes, and a boxed `maelstrom::Error` keeps its code.
+///
 /// ```
 /// use maelstrom::{Error, ErrorCode};
 ///

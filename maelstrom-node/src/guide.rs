@@ -1,33 +1,34 @@
 //! Pointers to the manual, which is in the repository's `docs/` directory.
 //!
-//! Read it there, or as a book with `mdbook serve docs`.
+//! Read it there, or as a book with `mdbook serve docs`. Besides the pages below, `docs/guide/gossip.md` covers gossip
+//! and reliable messages, and `docs/guide/clusters.md` covers roles, upgrades and membership.
 
 /// The tutorial: see `docs/tutorial.md` in the repository.
 pub mod first_node {}
 
-/// Handlers, replies and errors: see `docs/guide/handlers.md` in the repository.
+/// Handlers, replies and typed errors: see `docs/guide/handlers.md` in the repository.
 pub mod replies {}
 
 /// Calls, timeouts, retries, services and tasks: see `docs/guide/async.md` in the repository.
 pub mod async_handlers {}
 
-/// Timers, events, threads and shutdown: see `docs/guide/time.md` in the repository.
+/// Timers and events: see "Timers" in `docs/guide/handlers.md` in the repository.
 pub mod time {}
 
-/// Durable storage, its guarantees and snapshots: see `docs/guide/storage.md` in the repository.
+/// Durable storage and its guarantees: see `docs/guide/storage.md` in the repository.
 pub mod storage {}
 
-/// Composing nodes, and handlers in several files: see `docs/guide/parts.md` in the repository.
+/// Composing a node of other nodes: see `docs/guide/parts.md` in the repository.
 pub mod parts {}
 
-/// Protocols apart from their nodes, and their descriptions: see `docs/guide/sharing.md` in the repository.
+/// Protocols as traits: see "Sharing a protocol" in `docs/guide/parts.md` in the repository.
 pub mod sharing {}
 
-/// Logging, also with `log` and `tracing`: see `docs/guide/logging.md` in the repository.
+/// Logging: see "Logging" in `docs/guide/handlers.md` in the repository, and the module [`crate::logging`].
 pub mod logging {}
 
-/// Running a node as a service: see `docs/guide/service.md` in the repository.
+/// Running a local cluster, and embedding a node: see `docs/guide/service.md` in the repository.
 pub mod service {}
 
-/// The wire protocol, and a loop without the runtime: see `docs/wire.md` in the repository.
+/// Messages as JSON: see "Wire protocol" in `docs/formats.md` in the repository.
 pub mod wire {}

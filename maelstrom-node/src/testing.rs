@@ -8,10 +8,10 @@
 //! use maelstrom::{Context, testing::{TestNode, json}};
 //!
 //! #[derive(Default)]
-//! struct Gossip { seen: BTreeSet<u64> }
+//! struct Broadcast { seen: BTreeSet<u64> }
 //!
 //! #[maelstrom::node]
-//! impl Gossip {
+//! impl Broadcast {
 //!     #[rpc]
 //!     fn broadcast(&mut self, message: u64) { self.seen.insert(message); }
 //!
@@ -22,7 +22,7 @@
 //!     fn spread(&self, ctx: &Context<Self>) { ctx.peers(ctx.others()).gossip(&self.seen); }
 //! }
 //!
-//! let mut node = TestNode::<Gossip>::new("n1", ["n1", "n2"]);
+//! let mut node = TestNode::<Broadcast>::new("n1", ["n1", "n2"]);
 //! let reply = node.request(json!({"type": "broadcast", "message": 7})).unwrap();
 //! assert_eq!(reply, json!({"type": "broadcast_ok"}));
 //!

@@ -17,6 +17,8 @@ const DETAIL: &str = "detail";
 ///
 /// Such a handler may also return it in place of `E`. Then `?` works on calls and on storage, and callers get the same type.
 ///
+/// To pass on the error of a call that has a different typed error, write `.map_err(Error::from)?`.
+///
 /// ```
 /// use maelstrom::{CallError, Error, testing::TestNode};
 /// use serde::{Deserialize, Serialize};

@@ -10,6 +10,8 @@ use crate::error::Error;
 pub struct Later<T>(Rc<Slot<T>>);
 
 /// Completes a [`Later`]. If it is dropped without that, the sender of the request receives error 13.
+///
+/// A `Reply` cannot move to another thread. Keep it in the node, and let the thread [inject](crate::Injector) an event.
 #[must_use = "if it is dropped, the reply is error 13"]
 pub struct Reply<T>(Option<Rc<Slot<T>>>);
 

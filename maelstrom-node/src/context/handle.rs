@@ -36,7 +36,10 @@ use crate::{any_node::AnyNode, node::Node, part::NodeState};
 /// }
 /// ```
 ///
-/// See the [guide](crate::guide::async_handlers).
+/// Pass the handle on to `async` helpers, as in `Self::helper(node, ctx).await`. A `Drop` implementation that cleans up
+/// after a cancelled handler can use it too. See also the [guide](crate::guide::async_handlers).
+///
+#[doc = include_str!("../../docs/handle.md")]
 pub struct Handle<N: Node>(Rc<Shared>, PhantomData<fn(N) -> N>);
 
 /// Where handles find the state.

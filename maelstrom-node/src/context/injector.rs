@@ -19,6 +19,24 @@ const MAX_QUEUED_EVENTS: usize = 65_536;
 ///
 /// The node handles injected events in order, on its own thread, between messages. After it has ended, injecting fails;
 /// it does not wait for its injectors.
+///
+/// ```
+/// # use maelstrom::Context;
+/// # #[derive(Default)]
+/// # struct Member;
+/// # #[maelstrom::node]
+/// # impl Member {
+/// #     #[event]
+/// #     fn election(&mut self) {}
+/// # }
+/// fn elect_on_signal(ctx: &Context<Member>, signals: std::sync::mpsc::Receiver<()>) {
+///     let injector = ctx.injector();
+///     std::thread::spawn(move || {
+///         // Injecting fails once the node has ended.
+///         while signals.recv().is_ok() && injector.inject(MemberEvent::Election).is_ok() {}
+///     });
+/// }
+/// ```
 pub struct Injector<E>(Arc<Inbox<E>>);
 
 struct Inbox<E> {

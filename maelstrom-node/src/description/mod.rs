@@ -24,7 +24,14 @@ use crate::{part::Messages, protocol::Protocol};
 /// }
 ///
 /// let text = maelstrom::describe::<dyn Kv>().to_string();
-/// assert!(text.contains(r#"reply:   {"type": "get_ok", "value": u64}"#));
+/// assert!(text.starts_with(r#"Kv
+///   A store of numbers.
+///
+/// get
+///   Returns the value of a key.
+///   request: {"type": "get", "key": String}
+///   reply:   {"type": "get_ok", "value": u64}
+/// "#));
 /// ```
 pub fn describe<P: Protocol + ?Sized>() -> Description {
     Description::of(P::DECLARED)

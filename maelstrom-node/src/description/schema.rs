@@ -44,6 +44,9 @@ impl Description {
     /// - `1.0` or `1e3` for an integer, since JSON Schema does not tell them from `1` and `1000`;
     /// - an integer beyond the range of `u128` or `i128`, or beyond that of its type as the key of a map;
     /// - whatever only a type's own `Deserialize` checks.
+    ///
+    /// Type parameters need a `JsonSchema` bound. For `Bytes` and `Pairs`, the schema has only the form that nodes
+    /// write, although they also read other forms. Requests to services are not included.
     pub fn json_schema(&self) -> Value {
         let mut generators = Generators::new();
 

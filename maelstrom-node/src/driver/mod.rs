@@ -71,12 +71,12 @@ where
 ///
 /// ```no_run
 /// # use std::time::Duration;
-/// struct Gossip { interval: Duration }
+/// struct Broadcast { interval: Duration }
 ///
 /// #[maelstrom::node]
-/// impl Gossip {
+/// impl Broadcast {
 ///     #[init]
-///     fn new(interval: Duration) -> Self { Gossip { interval } }
+///     fn new(interval: Duration) -> Self { Broadcast { interval } }
 ///
 ///     #[every(self.interval)]
 ///     fn spread(&mut self) {}
@@ -84,7 +84,7 @@ where
 ///
 /// fn main() -> maelstrom::Result<()> {
 ///     let millis = std::env::args().nth(1).and_then(|arg| arg.parse().ok()).unwrap_or(300);
-///     maelstrom::run_with::<Gossip>(Duration::from_millis(millis))
+///     maelstrom::run_with::<Broadcast>(Duration::from_millis(millis))
 /// }
 /// ```
 ///

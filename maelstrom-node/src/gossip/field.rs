@@ -29,7 +29,6 @@ const OUTLIVES_TASKS: &str = "a field that gossips lives as long as the tasks of
 /// `#[maelstrom::node(gossip(field))]`.
 ///
 /// It dereferences to the state. Changes go through [`edit`](Self::edit), or a shorthand such as `insert`, and reach all replicas.
-/// A node whose `async` handlers take `&self` keeps it in a `RefCell`.
 ///
 /// ```
 /// use std::collections::BTreeSet;
@@ -54,6 +53,9 @@ const OUTLIVES_TASKS: &str = "a field that gossips lives as long as the tasks of
 /// ```
 ///
 /// The options are in the reference of [`node`](maelstrom::node#gossip), and the guarantees in `docs/guide/gossip.md`.
+///
+/// If you write a fingerprint for the model checker, hash the `Gossip` itself and not only its state. Its `Hash` also
+/// covers what the peers have acknowledged.
 pub struct Gossip<T: Merge> {
     /// Shared with the part, and given up while the part may change it. So the node reads it without a guard.
     state: OnceCell<Rc<T>>,

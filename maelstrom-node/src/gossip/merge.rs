@@ -16,6 +16,40 @@ use super::types::nesting::Nesting;
 /// This is a delta-state CRDT (Almeida, Shoker and Baquero, 2018) whose deltas are its join decomposition (Enes, Almeida, Baquero
 /// and Leitão, 2019).
 ///
+/// # Your own type
+///
+/// Implement this trait, and change the state with [`Edit::apply`](super::Edit::apply):
+///
+/// ```
+/// use maelstrom::{gossip::{Edit, Merge, check_laws}, rand::RngExt};
+///
+/// #[derive(Debug, Default, PartialEq)]
+/// struct Flags(u8);
+///
+/// impl Merge for Flags {
+///     type Delta = u8;
+///
+///     fn merge(&mut self, flags: u8) -> bool {
+///         let before = self.0;
+///         self.0 |= flags;
+///         self.0 != before
+///     }
+///
+///     fn deltas(&self) -> impl Iterator<Item = u8> {
+///         [self.0].into_iter()
+///     }
+/// }
+///
+/// check_laws(|mut flags: Edit<'_, Flags>, rng| {
+///     flags.apply(1 << rng.random_range(0..8));
+/// })
+/// .unwrap();
+/// ```
+///
+/// The laws only make replicas agree. To test which value they agree on, edit values without a node through
+/// [`Edit::recording`](super::Edit::recording). In the repository, `examples/libraries/src/automerge_list.rs`
+/// implements this trait for a document of the crate `automerge`.
+///
 /// # Copies of the content
 ///
 /// The ready types serialize as their content, without their history. What is deserialized from that, such as a reply, is a copy for

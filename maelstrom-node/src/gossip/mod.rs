@@ -1,4 +1,22 @@
 //! State that converges: every node changes its own replica, and gossip brings each change to the others.
+//!
+//! Start with [`Gossip`], the field that holds such state. Its content is any type that implements
+//! [`Merge`](trait@Merge).
+//!
+//! # How it works
+//!
+//! 1. A change is a *delta*, such as one element of a set. Each delta that changes the state is appended to a log.
+//! 2. The node sends each peer the deltas that follow the peer's position in the log, except those that came from that
+//!    peer. It resends each batch until the peer acknowledges it. The peer forwards only the deltas that were new.
+//! 3. After a restart, on a new link, or when the log has dropped deltas that a peer needs, the two nodes compare
+//!    compact summaries of their states, and send only the difference. New changes do not wait for this repair.
+//! 4. A node tells the cluster which of its peers do not answer. The nodes take turns probing the members that they
+//!    can no longer reach. An answered probe opens an extra link, which closes when it is no longer needed.
+//!
+//! A node that shuts down cleanly sends its last changes once.
+//!
+//! This is delta-state anti-entropy (Almeida, Shoker and Baquero, 2018), with the two optimisations of Enes and others
+//! (2019).
 
 // The files of this folder use only the public API of the crate, by the name `maelstrom`, and each other by `super`.
 //

@@ -3,6 +3,12 @@
 /// Who talks to whom: the option `peers` of a gossiping field.
 ///
 /// A hub, a tree and random peers *heal*: while a link is broken or a node is down, changes take any other path.
+///
+/// In a tree, a change takes up to twice as many hops as the tree is deep. With random peers it takes about log n hops.
+///
+/// `Topology` uses only the links that you give it, and both ends of a link should name each other. To follow
+/// Maelstrom's topology, call `self.seen.set_peers(&topology[ctx.id()])` in the handler of `topology`. The peers are
+/// stored, because a restarted node does not get that message again.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum Peers {

@@ -1,6 +1,37 @@
 //! Runs a node on a thread of your own program, with durable storage and timers. It needs no async runtime.
 //!
-//! The [guide](crate::guide::service) has an example.
+//! This program prints a higher ticket number each time it runs:
+//!
+//! ```no_run
+//! use maelstrom::{
+//!     Context, Result,
+//!     host::{Host, HostOptions},
+//! };
+//!
+//! #[derive(Default)]
+//! struct Tickets;
+//!
+//! #[maelstrom::node]
+//! impl Tickets {
+//!     #[rpc(reply(number))]
+//!     fn draw(&self, ctx: &Context<Self>) -> Result<u64> {
+//!         let number = ctx.storage().get::<u64>("last")?.unwrap_or(0) + 1;
+//!         ctx.storage().put("last", &number)?;
+//!         Ok(number)
+//!     }
+//! }
+//!
+//! fn main() -> Result<()> {
+//!     let host = Host::<Tickets>::start(HostOptions::new("n1", "data"))?;
+//!     let number = host.client().call(async |tickets| tickets.draw().await).wait()?;
+//!
+//!     println!("ticket {number}");
+//!     host.stop()
+//! }
+//! ```
+//!
+//! In async code, write `.await` in place of `.wait()`. To connect several hosts, use [`HostOptions::cluster`], as the
+//! [guide](crate::guide::service) shows. To do all I/O yourself, use an [`Engine`](crate::engine::Engine).
 
 // Other threads reach the node only through `inbox`. On its `thread`, the `caller` runs the calls of each `client`.
 

@@ -42,9 +42,8 @@ use crate::{
 /// `#[maelstrom::node(parts(field: P))]`.
 ///
 /// It has messages, timers, events and storage of its own, and starts when the owner's `#[init]` has returned. The owner
-/// calls its methods with its own context, [`ctx`](Self::ctx). If the handlers of the part take `&self` because one of
-/// them is `async`, it dereferences to the part; otherwise [`borrow`](Part::borrow) and
-/// [`borrow_mut`](Part::borrow_mut) return it. [`Part::detached`] is for its `async` methods.
+/// calls its methods with its own context, [`ctx`](Self::ctx). [`borrow`](Part::borrow) and
+/// [`borrow_mut`](Part::borrow_mut) return the part, and [`Part::detached`] returns a handle for its `async` methods.
 ///
 /// ```
 /// use maelstrom::{Context, Part, testing::{TestNode, json}};
@@ -77,6 +76,8 @@ use crate::{
 /// ```
 ///
 /// See the [guide](crate::guide::parts).
+///
+#[doc = include_str!("../../docs/part.md")]
 pub struct Part<P: Node>(Rc<Inner<P>>);
 
 struct Inner<P: Node> {

@@ -2,8 +2,6 @@
 //!
 //! Each command is a module with its name. This is a library only so that `cargo workbench` can build it outside of its
 //! workspace, and it has no public API.
-//!
-//! Source: Maelstrom 0.2.5, as read and run.
 
 #![cfg(unix)]
 #![forbid(unsafe_code)]

@@ -11,7 +11,7 @@ const INTRODUCTION: &str = "\
 <!-- Generated from the help texts: UPDATE_EXPECT=1 cargo test -p maelstrom-cli manual:: -->
 
 Run the program as `cargo workbench` in a clone, or as `maelstrom-workbench` once it is
-[installed](guide/command-line.md#installing). See also its [exit codes](environment.md#exit-codes) and
+[installed](guide/command-line.md#installing). See also its [exit codes](guide/command-line.md#exit-codes) and
 [deprecated commands](upgrading.md#deprecated-and-still-working). Jepsen's SSH options, such as `--no-ssh`, are accepted
 by `test` and ignored.
 

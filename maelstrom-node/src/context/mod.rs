@@ -89,6 +89,8 @@ impl<N: Node> Context<N> {
     }
 
     /// Returns the names of the nodes with this [role](NodeId::role), in order: `store0`, `store1`, … for `"store"`.
+    ///
+    /// For a role that no node has, such as a misspelt one, the iterator is empty and there is no warning.
     pub fn nodes_of<'c>(&'c self, role: &'c str) -> impl Iterator<Item = &'c NodeId> + Clone {
         self.node_ids().iter().filter(move |id| id.role() == role)
     }

@@ -56,6 +56,22 @@ const DATA_VARIABLE: &str = "MAELSTROM_DATA";
 /// }
 /// ```
 ///
+/// # Input and output
+///
+/// - Keys may come in any order, and unknown keys are ignored at any depth. Of duplicate keys, the last one counts.
+/// - Replies are numbered from 0, and requests separately from a random start.
+/// - Messages are queued until `init` has completed. A second or incomplete `init` gets an error, and has no effect.
+/// - Lines that are not messages are logged and ignored, with at most 100 warnings per second.
+/// - A sender is a client if it is not in `node_ids`, and either has sent `init`, or is named like `c1` or like a reply
+///   subject of NATS (`_INBOX.…`, `_R_.…`). If it sends a request that is only for peers, it gets error 10 with
+///   `"peers_only": true`.
+/// - Printing to stdout before this function starts breaks the protocol. If a `println!` is the first write after
+///   stderr was closed, that one call panics.
+///
+/// Input is read in blocks of up to 64 KiB, and the output for a block is written together. A lone request is answered
+/// at once. A handler that blocks or exits the process therefore delays or loses the other replies of its block. A
+/// handler that computes or waits for more than 100 ms is logged once.
+///
 /// # Errors
 /// If `#[init]` or `#[shutdown]` fails, the input cannot be read, or the storage cannot be read or written, or is
 /// that of another node. Also if the node runs tokio, and this thread does so already.

@@ -13,7 +13,7 @@ use std::{
 use super::Output;
 
 /// The assumed duration of the startup: a base, and a part for each node. With 25 nodes, participants of Maelstrom
-/// 0.2.5 appeared up to 230 ms after the first.
+/// appeared up to 230 ms after the first.
 const BASE_STARTUP_TIME: Duration = Duration::from_millis(500);
 const STARTUP_TIME_PER_NODE: Duration = Duration::from_millis(20);
 /// Maelstrom waits 10 s for the reply to `init`, which may depend on a delayed request.

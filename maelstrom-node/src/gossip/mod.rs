@@ -17,6 +17,20 @@
 //!
 //! This is delta-state anti-entropy (Almeida, Shoker and Baquero, 2018), with the two optimisations of Enes and others
 //! (2019).
+//!
+//! # Limits
+//!
+//! - If two nodes on the path of a change fail permanently at the same moment, the change may wait for the next change.
+//! - A link carries a probe every 1.5 s if one end could forget it. This applies if only one end has passed it to
+//!   `set_peers`, or if a node's `node_ids` name no other node.
+//! - A node that restarts without storage finds the cluster through its `node_ids`. If all those nodes have left, the
+//!   cluster finds it with the next change. It gets the state from each peer, and passes it on to the others once.
+//! - An `AwMap` and an `OrMap` can't read each other's data.
+//! - If the keys of a map may gain a field, use an `AwMap`. In the other maps, an old version writes to the key without
+//!   that field.
+//! - If a removal has seen only one of two concurrent changes, the other change remains. That can be the losing write
+//!   of a register, or a subtraction that makes a count negative.
+//! - Recursive structs can't derive `Merge`.
 
 // The files of this folder use only the public API of the crate, by the name `maelstrom`, and each other by `super`.
 //

@@ -1,4 +1,37 @@
-//! What the one message of the protocol consists of. `docs/wire.md` shows its JSON.
+//! What the one message of the protocol consists of.
+//!
+//! Its type begins with the name of the gossiped field:
+//!
+//! ```text
+//! {"type":"seen.gossip","$optional":true,"link":[81723,50961,12,0,"b2"],"acks":[7,8],"batch":[31,[4,15]]}
+//! ```
+//!
+//! A node draws a random *incarnation* number at each start (`life` in the code). The *id* of a delta is the
+//! SipHash-2-4 of its text, with a key of zero.
+//!
+//! - `link` has the sender's incarnation, the receiver's incarnation or `null`, the number of changes to the sender's
+//!   state, a 0, and flags.
+//! - `acks` has the numbers of batches that have arrived. They count only for that incarnation of the receiver.
+//! - `batch` has a number and deltas. A batch without deltas is a probe, and is acknowledged at once.
+//! - `question` comes with a probe. It has the first and last id of a range, and the sum of the sender's ids in that
+//!   range, modulo 2⁶⁴.
+//! - `answer` comes with the probe's acknowledgement. It has the number of ids in the range, and a sketch of them as in
+//!   `sketch.rs`. The sketch is `null` if there are no ids, or if the sums are equal.
+//! - `roster` is a checksum of the sender's `node_ids`, sent until the first acknowledgement. A receiver with another
+//!   checksum reports all its nodes.
+//! - `reports` comes with a probe, and has entries `[node, [term, version, away, detours]]`. The greater entry for a
+//!   node wins. A forgotten node has an odd term.
+//!
+//! | Flag | The sender |
+//! | --- | --- |
+//! | `b` | asks the receiver to watch whether it fails, for example because it has deltas to pass on |
+//! | `d` | wants this link only temporarily |
+//! | `g` | does not want this link; if neither end does, both drop it |
+//! | `u` | wants its acknowledgement at once |
+//! | `0`, `1`, `2` | has delivered a part of its state, all of it, or also the states of its other peers |
+//!
+//! An earlier release sends no `answer`, and therefore gets the whole state. Its flag `a` is answered with `"has": []`,
+//! which makes it send its own state. Its fourth number in `link` tells how many of its changes have arrived.
 
 use maelstrom::{Bytes, NodeId};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};

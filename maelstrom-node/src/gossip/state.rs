@@ -176,7 +176,7 @@ impl Owner {
         }
     }
 
-    /// Logs each kind of unreadable delta once. `docs/wire.md` lists the line, by which a test finds incompatible versions.
+    /// Logs each kind of unreadable delta once. `docs/formats.md` lists the line, which tests of upgrades look for.
     fn complain(&mut self, ctx: &Context<Gossiper>, error: &serde_json::Error) {
         let kind = stable_hash(&error.to_string().replace(char::is_numeric, ""));
 

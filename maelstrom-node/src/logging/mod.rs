@@ -1,6 +1,6 @@
 //! Routes events of the crates `log` and `tracing` to the log of the node that emits them.
 //!
-//! The features of these names turn it on, and need no set-up: see the [guide](crate::guide::logging).
+#![doc = include_str!("../../docs/logging.md")]
 
 #[cfg(any(feature = "log", feature = "tracing"))]
 mod filter;

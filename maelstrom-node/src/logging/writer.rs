@@ -4,7 +4,7 @@ use std::io::{self, Write};
 
 use super::scope;
 
-/// Returns a destination for [a logger of your own](crate::guide::logging). Needs the
+/// Returns a destination for [a logger of your own](crate::logging#your-own-logger-or-subscriber). Needs the
 /// feature `log` or `tracing`.
 pub fn writer() -> Writer {
     Writer { pending: Vec::new() }

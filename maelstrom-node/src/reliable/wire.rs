@@ -1,4 +1,38 @@
-//! The two messages of the protocol. `docs/wire.md` describes them.
+//! The two messages of the protocol.
+//!
+//! The runtime handles both itself, so no `#[fallback]` gets them.
+//!
+//! ```text
+//! {"type":"$reliable","stream":80712,"first":4,"messages":[{"type":"credit","amount":5}]}
+//! {"type":"$reliable_ack","stream":80712,"next":5}
+//! ```
+//!
+//! | Field | Meaning |
+//! | --- | --- |
+//! | `stream` | a random number below 2⁴⁸, which the sender keeps as long as it keeps its storage |
+//! | `first` | the number of the first message, from 0 for each receiver; the sender has no earlier ones |
+//! | `messages` | bodies without ids, oldest first: up to 64 KiB, or one longer message; may be empty |
+//! | `replaces` | optional: the other stream that the receiver named in its acknowledgement |
+//! | `next` | the number of the message that the receiver expects |
+//!
+//! # The receiver
+//!
+//! It stores one `stream` and `next` for each sender, and answers every well-formed batch with them.
+//!
+//! - For the stored stream, it handles the messages from `next` on, or from `first` if that is higher.
+//! - For a sender's first stream, or one that `replaces` the stored one, it stores the stream and handles all messages.
+//! - For any other stream it handles nothing, since the batch may date from before the sender lost its storage.
+//!
+//! # The sender
+//!
+//! It has one batch in flight to each receiver. Without an acknowledgement it retries after 0.3 s, 0.5 s and 1 s, and
+//! then every 2 s. From the third retry on, a batch has at most 256 bytes of messages. If an acknowledgement names
+//! another stream, the sender retries at once with `replaces`. If `next` is beyond all that it has sent, it starts a
+//! new stream.
+//!
+//! On a slow link it waits longer: 1.5 times the slowest of the last seven round trips, or three times their median if
+//! that is less. It waits at most 8 s for the first retry, and 2 s for each further one. In the model checker, which
+//! has no latency, the pauses are fixed.
 
 use maelstrom::{Error, PayloadSerializer, RawPayload, Result};
 use serde::{Serialize, Serializer};

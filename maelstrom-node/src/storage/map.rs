@@ -22,8 +22,9 @@ use crate::{
 
 /// A map in the storage, with keys of any type, in the order of their [`Ord`]. Made by [`Storage::map`].
 ///
-/// Changing an entry writes only that entry. The map's first use in a node's life reads all its keys, and from then on an operation
-/// takes logarithmic time. A value is decoded each time that it is read.
+/// Changing an entry writes only that entry. The map's first use after a start reads all its keys, and from then on an operation
+/// takes logarithmic time. A value is decoded each time that it is read. You may change the map while you iterate
+/// over a [`range`](Self::range).
 ///
 /// ```
 /// use maelstrom::{Context, Result, testing::{TestNode, json}};

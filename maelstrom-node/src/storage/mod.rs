@@ -106,6 +106,8 @@ use crate::error::{Error, Result};
 ///
 /// Reads return what was written before, also by the same handler. The [guide](crate::guide::storage) lists the
 /// guarantees.
+///
+#[doc = include_str!("../../docs/storage.md")]
 #[derive(Clone, Copy)]
 pub struct Storage<'c> {
     store: &'c Store,
@@ -228,7 +230,7 @@ impl<'c> Storage<'c> {
     }
 
     /// Removes the entries before `first_index` from the log, usually because a
-    /// [snapshot](crate::guide::storage) replaces them. The other entries keep their indices.
+    /// [snapshot](Self#snapshots) replaces them. The other entries keep their indices.
     ///
     /// If `first_index` is beyond the end, all entries are removed, and the next one gets that index. Does nothing
     /// if the log already begins there or later.

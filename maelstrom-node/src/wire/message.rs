@@ -63,7 +63,72 @@ impl<P> Message<P> {
 
     /// Like [`into_reply`](Self::into_reply), but takes the reply's id from a counter, and increments the counter.
     ///
-    /// The [guide](crate::guide::wire) uses it with a generated payload enum.
+    /// # A loop without the runtime
+    ///
+    /// A node's generated payload enum also works in a loop of your own. It has a variant for each message and reply,
+    /// tagged by `type` in snake case. Such a program has no timers or storage, and can't be simulated.
+    ///
+    /// ```
+    /// use std::io::{BufRead, Write};
+    ///
+    /// use maelstrom::{Error, RawMessage, Result};
+    /// use serde_json::{json, to_string};
+    ///
+    /// #[derive(Default)]
+    /// struct Echo;
+    ///
+    /// // Generates `enum EchoPayload { Echo { echo: String }, EchoOk { echo: String } }`.
+    /// #[maelstrom::node]
+    /// impl Echo {
+    ///     #[rpc(reply(echo))]
+    ///     fn echo(&self, echo: String) -> String {
+    ///         echo
+    ///     }
+    /// }
+    ///
+    /// // A program calls it with `stdin().lock()` and `stdout()`.
+    /// fn serve(input: impl BufRead, mut output: impl Write) -> Result<()> {
+    ///     // `init_ok` has the id 0.
+    ///     let mut next_id = 1;
+    ///     for line in input.lines() {
+    ///         let line = line?;
+    ///         let request = RawMessage::from_line(&line)?;
+    ///         if !request.expects_reply() {
+    ///             continue;
+    ///         }
+    ///
+    ///         let reply = match EchoPayload::decode(&request.body.payload) {
+    ///             Ok(Some(EchoPayload::Echo { echo })) => {
+    ///                 let payload = EchoPayload::EchoOk { echo: Echo.echo(echo) };
+    ///                 to_string(&request.into_next_reply(&mut next_id, payload))
+    ///             }
+    ///             Ok(_) if request.kind() == "init" => {
+    ///                 to_string(&request.into_reply(Some(0), json!({"type": "init_ok"})))
+    ///             }
+    ///             Ok(_) => to_string(&request.into_next_reply(&mut next_id, Error::not_supported("unknown type"))),
+    ///             Err(error) => to_string(&request.into_next_reply(&mut next_id, error)),
+    ///         };
+    ///         writeln!(output, "{}", reply?)?;
+    ///         output.flush()?;
+    ///     }
+    ///     Ok(())
+    /// }
+    /// # fn main() {
+    /// # let requests = [
+    /// #     r#"{"src":"c0","dest":"n1","body":{"type":"init","node_id":"n1","node_ids":["n1"],"msg_id":1}}"#,
+    /// #     r#"{"src":"c1","dest":"n1","body":{"type":"echo","echo":"a","msg_id":7}}"#,
+    /// #     r#"{"src":"c2","dest":"n1","body":{"type":"echo","echo":"b","msg_id":4}}"#,
+    /// # ];
+    /// # let replies = [
+    /// #     r#"{"src":"n1","dest":"c0","body":{"type":"init_ok","msg_id":0,"in_reply_to":1}}"#,
+    /// #     r#"{"src":"n1","dest":"c1","body":{"type":"echo_ok","echo":"a","msg_id":1,"in_reply_to":7}}"#,
+    /// #     r#"{"src":"n1","dest":"c2","body":{"type":"echo_ok","echo":"b","msg_id":2,"in_reply_to":4}}"#,
+    /// # ];
+    /// # let mut output = Vec::new();
+    /// # serve(requests.join("\n").as_bytes(), &mut output).unwrap();
+    /// # assert_eq!(String::from_utf8(output).unwrap(), replies.join("\n") + "\n");
+    /// # }
+    /// ```
     pub fn into_next_reply<R>(self, next_msg_id: &mut u64, payload: R) -> Message<R> {
         let msg_id = *next_msg_id;
         *next_msg_id += 1;

@@ -1,6 +1,7 @@
 //! Errors within nodes that no client need learn of. They change no verdict, but often explain a failure.
 //!
-//! Nodes tell them in texts, which `docs/wire.md` lists, since those are all that a program has.
+//! They are recognised by their text, because a separate program offers nothing else: log lines with a known beginning,
+//! and errors 10 and 12 between nodes whose body starts with `type`.
 
 use std::collections::BTreeMap;
 

@@ -2,6 +2,12 @@
 //!
 //! It works with every program that is built on [`maelstrom::run`]. The program finds `MAELSTROM_LOCKSTEP` in its
 //! environment, and then takes commands instead of messages; `maelstrom`'s module `lockstep` describes them.
+//!
+//! The start and each step of a program may take 10 s. On Linux, only a thirtieth of the time that it waits for a
+//! processor counts.
+//!
+//! On Linux, a simulation pins each program's main thread to one core after `init`. Threads and processes that a later
+//! handler starts inherit that core, so start them in `main` or `#[init]`.
 
 use std::{io, path::Path, process::Stdio};
 

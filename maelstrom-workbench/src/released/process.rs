@@ -1,6 +1,4 @@
 //! Runs nodes as processes: programs in any language, connected by their standard streams, in real time.
-//!
-//! Source: Maelstrom 0.2.5, as read and run.
 
 use std::{
     ffi::OsString,
@@ -44,6 +42,32 @@ pub const WITHOUT_LOAD: &str = Warning::WITHOUT_LOAD;
 /// println!("{:?}", outcome.run.verdict());
 /// # Ok::<(), std::io::Error>(())
 /// ```
+///
+/// # Start-up
+///
+/// Services exist before the first node. Nodes get their `init` in a random order, 10 ms apart but all within two
+/// seconds. As in Maelstrom, `/bin/sh` runs an executable text file that does not begin with `#!`.
+///
+/// Messages from other nodes wait until their receiver has answered `init`, also after a restart. The wait ends earlier
+/// if the receiver sends to another node, after five seconds, or at 1 MiB of messages. In compatibility mode nothing
+/// waits.
+///
+/// # Mistakes in the protocol
+///
+/// A line on stdout that is not a well-formed message to a known receiver makes the run invalid. A malformed reply
+/// makes its operation indeterminate. Other mistakes, such as a reply that reaches no client, cause a warning, unless
+/// they explain why the handshake failed or a kind of operation never succeeded.
+///
+/// If a node was mostly silent, its stdin is closed after the run. Replies that appear only then reveal a missing flush
+/// or a blocked loop.
+///
+/// # Limits
+///
+/// - With 1,000,000 messages or 128 MiB in flight, senders have to wait, and the run has a warning.
+/// - A node's log is truncated at 1 GiB.
+/// - A run is said to have *fallen behind* if the workbench missed a deadline by half a second. The same holds if its
+///   delays, or on Linux a node's waits for a processor, add up to two seconds and a fifth of the run.
+/// - The program `maelstrom-workbench` raises its soft limit of open files to at most 65,536, and nodes inherit that.
 #[derive(Debug)]
 pub struct Processes<'w>(ProcessRun<'w>);
 

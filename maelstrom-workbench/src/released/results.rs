@@ -4,7 +4,7 @@
 //! grow while it runs. A run is over when its folder has `results.json`. [`is_running`] distinguishes a run that is still
 //! running from one that was aborted.
 //!
-//! The names in `results.json` are those of Maelstrom 0.2.4. Beside the checkers' results and `valid?`, it has members that
+//! The names in `results.json` are those of Maelstrom. Beside the checkers' results and `valid?`, it has members that
 //! only this workbench knows:
 //!
 //! - `format-version`, which holds for the history and the journal, too

@@ -20,6 +20,10 @@ use crate::{
 };
 
 /// A run with one seed, and its verdict.
+///
+/// A simulated run keeps at most 32 MiB each of log lines and of states, and the last 20,000 changes of status. It ends
+/// after 10,000 panics or other failures of nodes. It reports at most ten causes of incompatibility between versions,
+/// and counts bytes separately for at most 32 types of messages.
 #[derive(Clone, Debug, Default)]
 pub struct Run {
     /// The seed.

@@ -66,6 +66,20 @@ impl<N: Node> Simulation<N> {
     /// [`Nemesis::upgrades`](crate::nemesis::Nemesis::upgrades) or a [scenario](crate::TestCluster::upgrade) decides
     /// when. A further call can upgrade `New` in turn.
     ///
+    /// In a test with several versions or roles, the run is invalid if a node cannot read:
+    ///
+    /// - another node's one-way message, unless its type is unknown and it is marked `optional`;
+    /// - the fields of a request, a reply or a typed error, even if the caller ignores the resulting error;
+    /// - a request of an unknown type, if the caller passes the error on to a client that asked for something else;
+    /// - a stored value or a value in a service, if `#[init]` or a handler fails with that error.
+    ///
+    /// There is a warning if a node ignores the error of a stored value, or if a handler without a caller, such as a
+    /// timer, fails with a peer's `not-supported`. Other such errors are named only if the run fails.
+    ///
+    /// In a model check, the verdict is unknown if a version answers a type of request only with silence or indefinite
+    /// errors, although the previous version serves it. Definite errors, as from a follower, give only a warning,
+    /// unless the version serves nothing under a load.
+    ///
     /// # Panics
     /// If `Old` is not the latest version of any role so far.
     #[must_use]

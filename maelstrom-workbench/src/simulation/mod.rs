@@ -364,6 +364,8 @@ assert!(run.explanations()[0].starts_with(\"message limit exceeded: 1000 deliver
 
     /// Sets the maximum size of the messages in flight and the journal, in bytes, after which a run ends as invalid.
     /// The default is 1 GiB. The memory of nodes is not counted.
+    ///
+    /// Messages that wait for a paused node are not counted either.
     #[must_use]
     pub fn memory_limit(mut self, bytes: u64) -> Self {
         self.test.set("memory_limit").config.limits.bytes = bytes;
@@ -385,6 +387,8 @@ println!(\"{gossip}\");
 
     /// Performs each run twice, and reports a problem if they differ. A run can't be reproduced if a node uses another
     /// source of time or randomness than its [`Context`](maelstrom::Context).
+    ///
+    /// The first step that differs is named only if it is among the first 4,000,000 steps of the run.
     ///
     /// # What is compared
     /// Two runs must agree on each step's messages, to the byte and in order, on what the step stores, on whether it

@@ -78,6 +78,21 @@ assert!(report.first_failure().is_some());
     ///
     #[doc = include_str!("../../docs/find.md")]
     ///
+    /// # Control runs
+    ///
+    /// A failure is attributed to a lack of load only if it also occurs in an idle cluster, and a second condition
+    /// holds:
+    ///
+    /// - A liveness property must hold if the test's own load comes before the run, and also if it comes after. The
+    ///   search then skips the run.
+    /// - In a test with a scenario, a liveness property or the scenario must instead also fail without the run's
+    ///   faults. The search then skips the run.
+    /// - An invariant must also fail without the run's faults. The search is then unknown, unless another run is
+    ///   invalid.
+    ///
+    /// A run that exceeds a limit on messages or memory is skipped if it had more operations than `rate` ×
+    /// `time_limit`.
+    ///
     /// # Panics
     /// Like [`run`](Self::run).
     #[doc(alias("randomized search", "swarm testing"))]

@@ -1,6 +1,6 @@
 //! The services compared with recorded replies of Maelstrom's.
 //!
-//! `golden/services.jsonl` has the requests that a node sent to the services of Maelstrom 0.2.5, one at a time, with
+//! `golden/services.jsonl` has the requests that a node sent to the services of Maelstrom, one at a time, with
 //! the replies: `{"service": name, "request": body, "reply": body or null}`. Bodies are recorded byte for byte.
 
 use std::{

@@ -18,7 +18,7 @@ const MAX_NAME: usize = 64;
 /// Returns the kind of a message, by which reports and traces name and count it. `line` is the whole message.
 ///
 /// The kind is the `type`, or `?` without one. Between nodes, the variants of the enums that the message wraps
-/// follow, each after a `/`. `docs/wire.md` has the rule.
+/// follow, each after a `/`.
 ///
 /// ```
 /// use maelstrom_workbench::journal::message_kind;
@@ -34,6 +34,18 @@ const MAX_NAME: usize = 64;
 /// let data = line(r#"{"type": "gossip", "balances": {"Alice": 3}}"#);
 /// assert_eq!(message_kind(&data), "gossip");
 /// ```
+///
+/// # The rule
+///
+/// A string field `kind`, `msg_type` or `message_type` names the variant, and nothing else is read. The name must begin
+/// with a letter, and may have up to 64 letters, digits, `_`, `-` and `.`.
+///
+/// Otherwise the first *wrapper field* is opened, up to six levels deep. JSON does not distinguish an enum from a map
+/// with one key, so a wrapper is recognised by its name: `m`, `body`, `content`, `inner`, `event`, `kind`, `tag`, `t`,
+/// or a name whose last word is `msg`, `message`, `payload`, `packet`, `envelope` or `rpc`.
+///
+/// Inside a wrapper, a variant is an object's only key if that key is capitalized, an object's `type` or `kind`, or a
+/// wrapper's string in `CamelCase`. Lists are not opened.
 pub fn message_kind(line: &str) -> Cow<'_, str> {
     Heading::of(line).kind
 }

@@ -1,6 +1,6 @@
 //! Checkers, which turn the history of a run into a verdict.
 //!
-//! `docs/checkers.md` in the repository says what each of them accepts.
+//! `docs/guide/verdicts.md` in the repository says what each of them accepts.
 
 mod model_node;
 

@@ -42,8 +42,6 @@ const WOULD_NOT_CREATE: &str = "ignore create_if_not_exists of a cas to lww-kv a
 /// waits for convergence would never end. This store follows the documentation. Also, Maelstrom ignores
 /// `create_if_not_exists` here, and prints the second value of error 22 without quotes (Q-13). This store behaves like
 /// the others.
-///
-/// Source: Maelstrom 0.2.5, as read and run.
 #[derive(Debug)]
 pub(super) struct LwwKv {
     compat: bool,

@@ -32,8 +32,6 @@
 //! [Q-13](crate::Quirk::LwwKvNeverCreates). Two differences always exist, since [`Value`] does not preserve them: the
 //! keys of a returned object are sorted, and floats may be written differently (`1e20` instead of `1.0E20`).
 //!
-//! Source: Maelstrom 0.2.5, as read and run.
-//!
 //! ```
 //! use std::time::Duration;
 //! use maelstrom_workbench::{random::Streams, service};

@@ -1,7 +1,7 @@
 //! The texts of errors and log lines by which a node shows that it can't read something.
 //!
 //! Texts are what all nodes have in common: engines in this process, programs in lock step or in real time, and those
-//! of an earlier release, which the old version in an upgrade often is. `docs/wire.md` lists them.
+//! of an earlier release, which the old version in an upgrade often is. `docs/formats.md` lists them.
 
 /// Why a message or a value can't be read.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -18,7 +18,7 @@ use crate::{
 /// effect at any later time, which makes checking expensive, so a group takes a new key once it has had too many of
 /// them.
 ///
-/// Source: Maelstrom 0.2.5, as read and run. There clients have fixed roles: one per node reads, and all others write,
+/// In Maelstrom, clients have fixed roles: one per node reads, and all others write,
 /// so that a node may never have two writers of a key; the number of clients must be a multiple of the group's
 /// size; and with more than ten nodes no key ever has an operation.
 #[derive(Clone, Copy, Debug, Default)]

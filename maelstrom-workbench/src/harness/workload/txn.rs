@@ -33,7 +33,7 @@ impl Default for TxnOptions {
 /// values read: `["r", 5, [3, 1]]`, or null for a list that does not exist. The elements appended to a key are 1, 2, 3,
 /// …, so that they are unique.
 ///
-/// Source: Maelstrom 0.2.5, as read and run. Maelstrom accepts a reply whose operations differ from the request's, and
+/// Maelstrom accepts a reply whose operations differ from the request's, and
 /// records them as done (Q-17).
 #[derive(Clone, Copy, Debug, Default)]
 pub struct TxnListAppend(pub TxnOptions);

@@ -1,6 +1,4 @@
 //! Lines from nodes, parsed, checked and normalised.
-//!
-//! Source: Maelstrom 0.2.5, as read and run.
 
 use std::{borrow::Cow, collections::BTreeMap};
 

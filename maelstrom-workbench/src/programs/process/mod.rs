@@ -9,8 +9,6 @@
 //! | [`lines`], [`envelope`], [`input`], [`startup`] | the lines that a node writes, and those that wait for it |
 //! | [`crash`], [`unresponsive`], [`lag`] | a dead node, a silent one, and an overloaded machine |
 //! | [`probe`](mod@probe), [`conformance`] | whether a program supports lock step, and follows the protocol |
-//!
-//! Source: Maelstrom 0.2.5, as read and run.
 
 pub(super) mod activity;
 pub mod conformance;

@@ -18,6 +18,23 @@ mod tutorial {
     page!("docs/tutorial.md");
 
     #[test]
+    fn the_last_node_converges_and_falls_silent() {
+        use std::time::Duration;
+
+        use maelstrom_workbench::{Bounds, Simulation, nemesis::Nemesis, workload};
+
+        let simulation = Simulation::<Converging>::new(workload::Broadcast)
+            .nodes(3)
+            .converges(|node| node.seen.clone())
+            .falls_silent(Duration::from_secs(5));
+        simulation.every_order(Bounds::default().operations(1).losses(1)).assert_valid();
+
+        let report = simulation.time_limit(Duration::from_secs(10)).nemesis(Nemesis::partitions()).run();
+        report.assert_valid();
+        assert!(report.bytes().per_operation().unwrap() < 900.0);
+    }
+
+    #[test]
     fn the_last_node_passes_the_same_tests() {
         use maelstrom_workbench::{Bounds, Simulation, nemesis::Nemesis, workload};
 
@@ -35,21 +52,17 @@ mod service {
     page!("docs/guide/service.md");
 }
 
-mod faults {
-    page!("docs/guide/faults.md");
-}
-
-mod reports {
+mod failures {
     use maelstrom::testing::{TestNode, json};
 
-    page!("docs/guide/reports.md");
+    page!("docs/guide/failures.md");
 
     #[test]
-    fn the_status_follows_the_view() {
-        let mut node = TestNode::<Replica>::new("n1", ["n1", "n2"]);
-        node.send("n2", json!({"type": "promote", "view": 2}));
+    fn the_status_follows_the_counter() {
+        let mut node = TestNode::<Tickets>::new("n1", ["n1", "n2"]);
+        node.request(json!({"type": "generate"})).unwrap();
 
-        assert_eq!(node.state().role(), "primary, view 2");
+        assert_eq!(node.state().status(), "issued 1");
     }
 }
 
@@ -61,18 +74,14 @@ mod clusters {
     page!("docs/guide/clusters.md");
 }
 
-mod time {
-    page!("docs/guide/time.md");
-}
-
 mod handlers {
-    use maelstrom::testing::{TestNode, json};
+    use maelstrom::testing::json;
 
     page!("docs/guide/handlers.md");
 
     #[test]
     fn items_are_counted() -> Result<()> {
-        assert_eq!(Shopping::default().add("milk", 1)?, 1);
+        assert_eq!(Shopping::default().add("milk", None)?, 1);
 
         let mut node = TestNode::<Shopping>::new("n1", ["n1"]);
         let reply = node.request(json!({"type": "add", "item": "milk"}))?;
@@ -113,33 +122,9 @@ mod async_handlers {
         assert_eq!(node.reply(read).unwrap().unwrap()["value"], 7);
     }
 
-    #[test]
-    fn the_mutex_lets_only_one_handler_ask() {
-        let mut node = TestNode::<Gate>::new("n1", ["n1"]);
-        let requests =
-            ["c1", "c2", "c3"].map(|client| node.start_request(client, json!({"type": "capacity"})));
-        let calls = node.sent();
-        assert_eq!(calls.len(), 1);
-
-        node.answer(&calls[0], json!({"type": "read_ok", "value": 10}));
-        for request in requests {
-            assert_eq!(node.reply(request).unwrap().unwrap()["value"], 10);
-        }
-    }
-
-    #[test]
-    fn the_channel_wakes_a_waiting_handler() {
-        let mut node = TestNode::<Gate>::new("n1", ["n1"]);
-        let wait = node.start_request("c1", json!({"type": "wait"}));
-        assert!(node.reply(wait).is_none());
-
-        node.request(json!({"type": "open", "round": 8})).unwrap();
-        assert_eq!(node.reply(wait).unwrap().unwrap()["round"], 8);
-    }
-
     #[derive(Default)]
     struct Borrower {
-        count: RefCell<u64>,
+        count: std::cell::RefCell<u64>,
     }
 
     #[maelstrom::node]
@@ -165,57 +150,10 @@ mod async_handlers {
 }
 
 mod storage {
-    use maelstrom::testing::{TestNode, json};
-
     page!("docs/guide/storage.md");
-
-    #[test]
-    fn the_vote_and_the_log_survive_a_restart() {
-        let mut node = TestNode::<Follower>::new("n1", ["n1"]);
-        node.request(json!({"type": "vote", "term": 1})).unwrap();
-        for (first, command) in [(0, "a"), (1, "b"), (1, "c")] {
-            let entries = json!([{"term": 1, "command": command}]);
-            node.request(json!({"type": "append_entries", "first": first, "entries": entries})).unwrap();
-        }
-
-        node.restart();
-        assert_eq!(node.state().log.iter().map(|entry| &entry.command).collect::<Vec<_>>(), ["a", "c"]);
-        assert!(node.request(json!({"type": "vote", "term": 1})).is_err());
-    }
-
-    #[test]
-    fn a_snapshot_replaces_the_start_of_the_log() {
-        let mut node = TestNode::<Sum>::new("n1", ["n1"]);
-        for _ in 0..250 {
-            node.request(json!({"type": "add", "delta": 2})).unwrap();
-        }
-
-        node.restart();
-        assert_eq!(node.state().total, 500);
-        assert_eq!(node.storage().first_index(), 200);
-    }
 }
 
 #[allow(unreachable_pub, reason = "the page shows the items of a library")]
-mod sharing {
-    page!("docs/guide/sharing.md");
-
-    #[test]
-    fn replicas_keep_a_value_when_all_are_killed() {
-        let simulation = Simulation::<Replica>::model::<Model>().scenario(async |cluster| {
-            cluster.client("n0").put("x".into(), 7).await?;
-            for node in ["n0", "n1", "n2"] {
-                cluster.kill(node).await;
-            }
-
-            cluster.restart().await;
-            assert_eq!(cluster.client("n1").get("x".into()).await?, 7);
-            Ok(())
-        });
-        simulation.nodes(3).seeds(0..3).run().assert_valid();
-    }
-}
-
 mod parts {
     use maelstrom::testing::{TestNode, json};
 
@@ -225,7 +163,8 @@ mod parts {
     fn the_owner_has_the_messages_timers_and_client_of_its_part() {
         let mut node = TestNode::<Members>::new("n1", ["n1", "n2", "n3"]);
         node.send("n3", json!({"type": "alive"}));
-        assert_eq!(node.request(json!({"type": "alive_nodes"})).unwrap()["alive"], json!(["n1", "n3"]));
+        assert_eq!(node.request(json!({"type": "check", "node": "n3"})).unwrap()["alive"], true);
+        assert_eq!(node.request(json!({"type": "check", "node": "n2"})).unwrap()["alive"], false);
 
         node.advance(Duration::from_millis(200));
         assert_eq!(node.sent()[0].body.payload, json!({"type": "alive"}));
@@ -233,6 +172,29 @@ mod parts {
         node.request(json!({"type": "greet", "node": "n2"})).unwrap();
         assert_eq!(node.sent()[0].body.payload, json!({"type": "alive"}));
     }
+
+    #[derive(Default)]
+    struct Counter {
+        total: u64,
+    }
+
+    #[maelstrom::node]
+    impl Counter {
+        #[rpc(reply(total))]
+        fn add(&mut self, delta: u64) -> u64 {
+            self.total += delta;
+            self.total
+        }
+    }
+
+    #[derive(Default)]
+    struct Votes {
+        yes: Part<Counter>,
+        no: Part<Counter>,
+    }
+
+    #[maelstrom::node(parts(yes: Counter as "yes.", no: Counter as "no."))]
+    impl Votes {}
 
     #[test]
     fn a_reply_has_no_prefix() {
@@ -251,39 +213,41 @@ mod parts {
     }
 
     #[test]
-    fn handlers_in_another_module_run() {
-        let mut node = TestNode::<Bank>::new("n1", ["n1"]);
-        node.request(json!({"type": "open", "account": "a", "amount": 200})).unwrap();
+    fn replicas_keep_a_value_when_all_are_killed() {
+        use maelstrom_workbench::Simulation;
 
-        node.advance(Duration::from_secs(2));
-        assert_eq!(node.request(json!({"type": "balance", "account": "a"})).unwrap()["balance"], 204);
+        let simulation = Simulation::<Replica>::model::<Store>().scenario(async |cluster| {
+            cluster.client("n0").put("x".into(), 7).await?;
+            for node in ["n0", "n1", "n2"] {
+                cluster.kill(node).await;
+            }
+
+            cluster.restart().await;
+            assert_eq!(cluster.client("n1").get("x".into()).await?, 7);
+            Ok(())
+        });
+        simulation.nodes(3).seeds(0..3).run().assert_valid();
     }
-}
-
-mod wire {
-    page!("docs/wire.md");
 
     #[test]
-    fn the_loop_numbers_its_replies() {
-        let requests = [
-            r#"{"src":"c0","dest":"n1","body":{"type":"init","node_id":"n1","node_ids":["n1"],"msg_id":1}}"#,
-            r#"{"src":"c1","dest":"n1","body":{"type":"echo","echo":"a","msg_id":7}}"#,
-            r#"{"src":"c2","dest":"n1","body":{"type":"echo","echo":"b","msg_id":4}}"#,
-        ];
-        let replies = [
-            r#"{"src":"n1","dest":"c0","body":{"type":"init_ok","msg_id":0,"in_reply_to":1}}"#,
-            r#"{"src":"n1","dest":"c1","body":{"type":"echo_ok","echo":"a","msg_id":1,"in_reply_to":7}}"#,
-            r#"{"src":"n1","dest":"c2","body":{"type":"echo_ok","echo":"b","msg_id":2,"in_reply_to":4}}"#,
-        ];
+    fn a_read_is_not_written_to_disk() {
+        let mut node = TestNode::<Replica>::new("n0", ["n0"]);
+        node.advance(Duration::from_secs(1));
+        node.run(async |replica| replica.put("x".into(), 7).await).unwrap();
+        assert!(!node.writes().is_empty());
 
-        let mut output = Vec::new();
-        serve(requests.join("\n").as_bytes(), &mut output).unwrap();
-        assert_eq!(String::from_utf8(output).unwrap(), replies.join("\n") + "\n");
+        assert_eq!(node.run(async |replica| replica.get("x".into()).await).unwrap(), 7);
+        assert!(node.writes().is_empty());
     }
 }
 
 mod simulation {
     page!("docs/guide/simulation.md");
+
+    #[test]
+    fn counts_despite_other_faults() {
+        cluster().survives([Nemesis::loss(), Nemesis::pauses()]).find(30).assert_valid();
+    }
 
     #[test]
     fn the_error_of_a_call_reaches_the_client() {

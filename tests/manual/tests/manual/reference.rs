@@ -10,6 +10,9 @@ use maelstrom_workbench::{
 
 use crate::page::{Page, files, root};
 
+/// The part of the rustdoc of `Simulation` that lists its methods.
+const OPTIONS_PAGE: &str = "maelstrom-workbench/docs/options.md";
+
 /// Returns the first cell of each table row that starts with code.
 fn first_cells(path: &str) -> Vec<String> {
     let page = Page::read(path);
@@ -26,7 +29,7 @@ fn every_quirk_is_documented() {
 #[test]
 fn every_fault_is_documented() {
     let mut faults: Vec<_> = FaultKind::ALL.iter().map(|fault| format!("`{}`", fault.name())).collect();
-    let mut documented = first_cells("docs/guide/faults.md");
+    let mut documented = first_cells("docs/guide/simulation.md");
 
     faults.sort();
     documented.sort();
@@ -82,7 +85,7 @@ fn matrix_row(option: &TestOption) -> String {
 fn the_matrix_of_options_is_that_of_their_table() {
     const HEAD: &str = "| Maelstrom |\n| --- | --- | --- | --- | --- | --- |\n";
 
-    let path = root().join("docs/options.md");
+    let path = root().join(OPTIONS_PAGE);
     let page = fs::read_to_string(&path).unwrap();
     let (before, rest) = page.split_once(HEAD).unwrap();
     let (_, after) = rest.split_once("\n\n").unwrap();
@@ -93,7 +96,7 @@ fn the_matrix_of_options_is_that_of_their_table() {
     if std::env::var_os("UPDATE_EXPECT").is_some() {
         fs::write(path, generated).unwrap();
     } else {
-        assert!(page == generated, "docs/options.md is outdated: run this test with UPDATE_EXPECT=1");
+        assert!(page == generated, "{OPTIONS_PAGE} is outdated: run this test with UPDATE_EXPECT=1");
     }
 }
 
@@ -104,17 +107,21 @@ fn every_method_of_a_simulation_is_documented() {
         methods.extend(simulation_methods(&fs::read_to_string(root().join(path)).unwrap()));
     }
 
-    let cells = first_cells("docs/options.md");
+    let cells = first_cells(OPTIONS_PAGE);
     let quoted = cells.iter().flat_map(|cell| cell.split('`').skip(1).step_by(2));
     let documented: BTreeSet<_> = quoted.map(str::to_owned).collect();
 
     let differing: Vec<_> = methods.symmetric_difference(&documented).collect();
-    assert!(differing.is_empty(), "only `Simulation` or only docs/options.md has {differing:?}");
+    assert!(differing.is_empty(), "only `Simulation` or only {OPTIONS_PAGE} has {differing:?}");
 }
 
 #[test]
 fn every_environment_variable_is_documented() {
-    let documented = first_cells("docs/environment.md");
+    // The variables of the lock-step protocol are documented with its commands.
+    let driver = fs::read_to_string(root().join("maelstrom-node/src/driver/lockstep.rs")).unwrap();
+    let mut documented: String = driver.lines().filter(|line| line.starts_with("//!")).collect();
+    documented.extend(first_cells("docs/guide/command-line.md"));
+
     let is_variable = |literal: &&str| {
         literal.starts_with("MAELSTROM_") && literal.bytes().all(|byte| matches!(byte, b'A'..=b'Z' | b'_'))
     };

@@ -25,7 +25,7 @@ use crate::{Value, base::history::History};
 /// Of the options only the number of keys and the number of writes per key are used. The messages of each key are
 /// 1, 2, 3, ….
 ///
-/// Source: Maelstrom 0.2.5, as read and run. In addition, an `assign` here has the offsets that nodes reported in the
+/// Unlike in Maelstrom, an `assign` here has the offsets that nodes reported in the
 /// field `committed`, and an indeterminate `poll` the offsets that it tried to commit.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Kafka(pub TxnOptions);

@@ -11,8 +11,6 @@
 //! report.assert_conforms();
 //! # Ok::<(), std::io::Error>(())
 //! ```
-//!
-//! Source for what Maelstrom does: Maelstrom 0.2.5, as read and run.
 
 mod battery;
 mod behaviour;

@@ -4,7 +4,7 @@
 //! that back, and gives a `form`, which is printed on one line or with the line breaks of `layout`. `results` and `history`
 //! have the shapes of the files.
 //!
-//! Source: Maelstrom 0.2.4 with Jepsen 0.3.7, and the files of their runs.
+//! Source: Maelstrom and Jepsen, and the files of their runs.
 
 mod form;
 mod history;

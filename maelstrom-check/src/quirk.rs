@@ -8,7 +8,7 @@ macro_rules! quirks {
     ($($(#[$doc:meta])+ $quirk:ident = $name:literal,)+) => {
         /// A quirk of Maelstrom: behaviour that differs from what one would expect, and is imitated only on request.
         ///
-        /// The manual's page on quirks describes each.
+        /// The manual's page `docs/quirks.md` describes each.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
         #[serde(rename_all = "kebab-case")]
         #[non_exhaustive]

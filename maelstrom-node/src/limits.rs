@@ -1,4 +1,4 @@
-//! The limits on what input can make large in a node. `docs/limits.md` lists them.
+//! The limits on what input can make large in a node. `docs/limits.md` lists those at which input is refused.
 
 /// The maximum length of a message's line, without its newline. The workbench has the same limit for a node's output.
 pub(crate) const MAX_LINE_BYTES: usize = 64 << 20;

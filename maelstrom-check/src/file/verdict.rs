@@ -47,6 +47,17 @@ impl HistoryFile {
     /// Explanations are shortened to 4,000 characters. For transactions they show the shortest forbidden cycle that is
     /// found. That cycle can be of a kind that the result omits because a listed anomaly implies it.
     ///
+    /// # Operations that do not fit the workload
+    ///
+    /// If only a few results have another shape than the workload's, the other operations can still make the history
+    /// invalid. Otherwise the verdict is unknown. It is also unknown in these cases:
+    ///
+    /// - Only some entries have keys, or the keys are in a field of their own.
+    /// - A write completes with another value, or a read with another key.
+    /// - All reads return collections where single values are written, or the reverse.
+    /// - A dequeue returns another type than all elements have.
+    /// - The registers of transactions seem to start with a value, or transactions read values but never write.
+    ///
     /// # Unfinished operations
     ///
     /// An operation without a completion is indeterminate, and causes a warning. It makes the verdict unknown in two

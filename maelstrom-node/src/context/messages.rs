@@ -24,6 +24,8 @@ impl<N: Node> Context<N> {
     /// Like [`peer`](Self::peer), for a node of another type, such as one with another [role](Self::nodes_of), or for any node
     /// with a [protocol](macro@crate::protocol): `ctx.peer_as::<dyn Kv>(id)`.
     ///
+    /// It adds no prefix to the types of messages, so `dyn Kv` does not reach a part that has one.
+    ///
     /// ```
     /// # use maelstrom::{Context, Node, Result};
     /// # #[derive(Default)]

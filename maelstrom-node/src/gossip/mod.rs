@@ -26,6 +26,7 @@
 //! - A node that restarts without storage finds the cluster through its `node_ids`. If all those nodes have left, the
 //!   cluster finds it with the next change. It gets the state from each peer, and passes it on to the others once.
 //! - An `AwMap` and an `OrMap` can't read each other's data.
+//! - If an old version reads a value and writes it back, that is a new write without the fields that it does not know.
 //! - If the keys of a map may gain a field, use an `AwMap`. In the other maps, an old version writes to the key without
 //!   that field.
 //! - If a removal has seen only one of two concurrent changes, the other change remains. That can be the losing write

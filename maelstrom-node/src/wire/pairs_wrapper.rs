@@ -16,6 +16,8 @@ use super::pairs;
 /// deltas. A map within it needs a `Pairs` of its own. For a parameter or a field, [`with = maelstrom::pairs`](pairs) does the same
 /// without changing the type.
 ///
+/// Without either, a map with such keys compiles, but fails with `key must be a string` once it has an entry.
+///
 /// ```
 /// use std::collections::BTreeMap;
 /// use maelstrom::{Pairs, testing::{TestNode, json}};

@@ -211,6 +211,8 @@ impl<'c> NodeView<'c> {
 
     /// Returns what is on its disk, and so survives a kill. A write gets there some time after its step, but before the
     /// messages of that step leave.
+    ///
+    /// If a property asks this snapshot for a key that never exists, such as a misspelt one, there is no warning.
     pub fn storage(self) -> &'c Snapshot {
         self.member.storage
     }

@@ -79,6 +79,7 @@ impl<N: Node> Simulation<N> {
     /// In a model check, the verdict is unknown if a version answers a type of request only with silence or indefinite
     /// errors, although the previous version serves it. Definite errors, as from a follower, give only a warning,
     /// unless the version serves nothing under a load.
+    /// If two versions have sent equal messages there, a report of an unreadable one names the last to send it.
     ///
     /// # Panics
     /// If `Old` is not the latest version of any role so far.

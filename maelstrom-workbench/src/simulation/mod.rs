@@ -248,6 +248,10 @@ impl<N: Node> Simulation<N> {
     /// A workload without final reads, such as `echo`, skips the recovery, unless the test has a property or a
     /// scenario, or a node is still starting. A test of your own protocol always has a recovery.
     ///
+    /// Without a recovery, a run waits only for the messages in flight, for at most 100 ms plus ten mean latencies. So
+    /// even a property that always holds can reveal a late failure, by adding a recovery. A liveness property also adds
+    /// one to a model check, and to a run with `maelstrom_compat`.
+    ///
     /// # Panics
     /// If it is longer than a week.
     #[must_use]
@@ -389,6 +393,7 @@ println!(\"{gossip}\");
     /// source of time or randomness than its [`Context`](maelstrom::Context).
     ///
     /// The first step that differs is named only if it is among the first 4,000,000 steps of the run.
+    /// If that step is a timer of a program in lock step, the output does not say which timer.
     ///
     /// # What is compared
     /// Two runs must agree on each step's messages, to the byte and in order, on what the step stores, on whether it

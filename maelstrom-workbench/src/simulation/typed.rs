@@ -27,9 +27,10 @@ impl<N: Node> Simulation<N> {
     /// Operations come from a random [`load`](Self::load) and from [scenarios](Self::scenario). See the
     /// [guide](crate::guide::own_protocol).
     ///
-    /// Only the fields of a reply are compared with the model's, not its `type`. An error other than 20, 21 or 22 fails
-    /// only if it has data, and matches the model's error in either its code or its data, but not in both. A model that
-    /// reads a static or the system's clock is not detected.
+    /// Only the fields of a reply are compared with the model's, not its `type`. An error other than 20, 21 or 22
+    /// passes if it has no data, or if at some moment of its operation the model succeeds, or has the same or an
+    /// unrelated error. `checker::check_model` has the exact rule. A model that reads a static or the system's clock is
+    /// not detected.
     pub fn model<M: Model>() -> Self {
         let mut simulation = Self::typed(Some(check_model::<M>));
         simulation.test.specification = Some(Specification::new::<M>);

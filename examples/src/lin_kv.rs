@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeMap, fmt};
 
-use maelstrom::{Context, Error, Part, Result};
+use maelstrom::{Context, Error, Handle, Part, Result};
 use serde::{Deserialize, Deserializer, Serialize, de};
 use serde_json::{Value, value::RawValue};
 
@@ -24,33 +24,34 @@ impl<R: Rules> KvNode<R> {
 
     /// Returns the value of a key. Error 20 if the key does not exist.
     #[rpc(reply(value))]
-    async fn read(&self, #[field(deserialize_with = exact)] key: Value) -> Result<Value> {
-        self.run(Command::Read { key }).await
+    async fn read(node: &Handle<Self>, #[field(deserialize_with = exact)] key: Value) -> Result<Value> {
+        Self::run(node, Command::Read { key }).await
     }
 
     /// Sets the value of a key.
     #[rpc]
     async fn write(
-        &self,
+        node: &Handle<Self>,
         #[field(deserialize_with = exact)] key: Value,
         #[field(deserialize_with = exact)] value: Value,
     ) -> Result<()> {
-        self.run(Command::Write { key, value }).await.map(drop)
+        Self::run(node, Command::Write { key, value }).await.map(drop)
     }
 
     /// Changes the value of a key. Error 20 if the key does not exist, 22 if it has another value than `from`.
     #[rpc]
     async fn cas(
-        &self,
+        node: &Handle<Self>,
         #[field(deserialize_with = exact)] key: Value,
         #[field(deserialize_with = exact)] from: Value,
         #[field(deserialize_with = exact)] to: Value,
     ) -> Result<()> {
-        self.run(Command::Cas { key, from, to }).await.map(drop)
+        Self::run(node, Command::Cas { key, from, to }).await.map(drop)
     }
 
-    async fn run(&self, command: Command) -> Result<Value> {
-        self.raft.run(self.raft.ctx(), command).await
+    async fn run(node: &Handle<Self>, command: Command) -> Result<Value> {
+        let (raft, ctx) = node.with(|kv| Part::detached(&kv.raft));
+        Raft::run(&raft, &ctx, command).await
     }
 }
 

@@ -1,6 +1,6 @@
 //! Handling of clients' requests (§8).
 
-use maelstrom::{Context, Error, ErrorCode, NodeId, Result, oneshot};
+use maelstrom::{Context, Error, ErrorCode, Handle, NodeId, Result, oneshot};
 
 use super::{
     CLIENT_TIMEOUT, Entry, HEARTBEAT, Raft, Request, Rules, StateMachine, sizes,
@@ -12,13 +12,13 @@ type AnswerReceiver<S> = oneshot::Receiver<Result<<S as StateMachine>::Answer>>;
 impl<S: StateMachine, R: Rules> Raft<S, R> {
     /// Lets the current leader execute a command, and returns its answer. Retries if there is no reply: the request keeps
     /// its id, so it is executed only once. A command of more than 4 MiB is refused with error 12.
-    pub async fn run(&self, ctx: &Context<Self>, command: S::Command) -> Result<S::Answer> {
+    pub async fn run(node: &Handle<Self>, ctx: &Context<Self>, command: S::Command) -> Result<S::Answer> {
         let request = Request { id: ctx.ulid(), command };
         sizes::check_request(&request)?;
 
         ctx.within(CLIENT_TIMEOUT, async {
             loop {
-                match self.ask_leader(ctx, &request).await {
+                match Self::ask_leader(node, ctx, &request).await {
                     Err(error) if is_open(&error) => ctx.sleep(HEARTBEAT).await,
                     answer => return answer,
                 }
@@ -27,17 +27,21 @@ impl<S: StateMachine, R: Rules> Raft<S, R> {
         .await
     }
 
-    async fn ask_leader(&self, ctx: &Context<Self>, request: &Request<S::Command>) -> Result<S::Answer> {
-        let leader = self.leader(ctx).ok_or_else(not_leader)?;
+    async fn ask_leader(
+        node: &Handle<Self>,
+        ctx: &Context<Self>,
+        request: &Request<S::Command>,
+    ) -> Result<S::Answer> {
+        let leader = node.with(|raft| raft.leader(ctx)).ok_or_else(not_leader)?;
         if leader == *ctx.id() {
-            self.execute(ctx, request.clone()).await
+            Self::execute(node, ctx, request.clone()).await
         } else {
             ctx.peer(leader).execute(request.clone()).await
         }
     }
 
     fn leader(&self, ctx: &Context<Self>) -> Option<NodeId> {
-        match &self.state.borrow().role {
+        match &self.state.role {
             Role::Follower { leader } => leader.clone(),
             Role::Candidate { .. } => None,
             Role::Leader(_) => Some(ctx.id().clone()),
@@ -46,28 +50,29 @@ impl<S: StateMachine, R: Rules> Raft<S, R> {
 
     /// Appends a command to the log. Returns the reply when the command is committed and applied.
     pub(super) async fn propose(
-        &self,
+        node: &Handle<Self>,
         ctx: &Context<Self>,
         request: Request<S::Command>,
     ) -> Result<S::Answer> {
-        let answered = self.state.borrow().answers.get(&request.id).cloned();
-        if let Some(answer) = answered {
+        if let Some(answer) = node.with(|raft| raft.state.answers.get(&request.id).cloned()) {
             return answer;
         }
-        let answer = self.enqueue(ctx, request)?;
+
+        let answer = node.with(|raft| raft.enqueue(ctx, request))?;
         // Another leader has overwritten the entry. But other nodes may still have it, and commit it later.
         answer.await.unwrap_or_else(|_| {
             Err(Error::timeout("the leader was replaced before it committed the command"))
         })
     }
 
-    fn enqueue(&self, ctx: &Context<Self>, request: Request<S::Command>) -> Result<AnswerReceiver<S>> {
-        let state = &mut *self.state.borrow_mut();
-        let Role::Leader(_) = state.role else { return Err(not_leader()) };
-        let term = state.term;
-        let index = state.log.append(&ctx.storage(), Entry { term, request: Some(request) })?;
+    fn enqueue(&mut self, ctx: &Context<Self>, request: Request<S::Command>) -> Result<AnswerReceiver<S>> {
+        let Role::Leader(_) = self.state.role else { return Err(not_leader()) };
+
+        let term = self.state.term;
+        let index = self.state.log.append(&ctx.storage(), Entry { term, request: Some(request) })?;
         let (answer, receiver) = oneshot::channel();
-        state.proposals.insert(index, Proposal { term, answer });
+        self.state.proposals.insert(index, Proposal { term, answer });
+
         self.flush(ctx);
         Ok(receiver)
     }
@@ -75,19 +80,24 @@ impl<S: StateMachine, R: Rules> Raft<S, R> {
     /// Executes a read-only command without the log (§8). This leader must have applied all entries that were committed
     /// when the command arrived, which it knows after the first entry of its term is committed. And it must still be
     /// the leader: a majority has to confirm that after the command arrived.
-    pub(super) async fn read(&self, ctx: &Context<Self>, command: S::Command) -> Result<S::Answer> {
-        let answer = self.enqueue_read(ctx, command)?;
+    pub(super) async fn read(
+        node: &Handle<Self>,
+        ctx: &Context<Self>,
+        command: S::Command,
+    ) -> Result<S::Answer> {
+        let answer = node.with(|raft| raft.enqueue_read(ctx, command))?;
         // This node is no longer the leader. The command was not executed, so a retry is safe.
         answer.await.unwrap_or_else(|_| Err(not_leader()))
     }
 
-    fn enqueue_read(&self, ctx: &Context<Self>, command: S::Command) -> Result<AnswerReceiver<S>> {
-        let state = &mut *self.state.borrow_mut();
-        let Role::Leader(leadership) = &mut state.role else { return Err(not_leader()) };
+    fn enqueue_read(&mut self, ctx: &Context<Self>, command: S::Command) -> Result<AnswerReceiver<S>> {
+        let Role::Leader(leadership) = &mut self.state.role else { return Err(not_leader()) };
+
         let (answer, receiver) = oneshot::channel();
-        let index = state.commit_index.max(leadership.start);
+        let index = self.state.commit_index.max(leadership.start);
         let came = R::confirms_reads().then(|| ctx.now());
         leadership.reads.push(Read { command, index, came, answer });
+
         self.flush(ctx);
         Ok(receiver)
     }

@@ -12,7 +12,7 @@ use serde::{Serialize, de::DeserializeOwned};
 ///
 /// ```
 /// use examples::raft::{Raft, StateMachine};
-/// use maelstrom::{Part, Result, testing::{TestNode, json}};
+/// use maelstrom::{Handle, Part, Result, testing::{TestNode, json}};
 ///
 /// #[derive(Debug, Default)]
 /// struct Total(i64);
@@ -33,8 +33,9 @@ use serde::{Serialize, de::DeserializeOwned};
 /// #[maelstrom::node(parts(raft: Raft<Total>))]
 /// impl Counter {
 ///     #[rpc(reply(value))]
-///     async fn add(&self, delta: i64) -> Result<i64> {
-///         self.raft.run(self.raft.ctx(), delta).await
+///     async fn add(node: &Handle<Self>, delta: i64) -> Result<i64> {
+///         let (raft, ctx) = node.with(|counter| Part::detached(&counter.raft));
+///         Raft::run(&raft, &ctx, delta).await
 ///     }
 /// }
 ///

@@ -32,15 +32,9 @@ mod state;
 #[cfg(test)]
 mod tests;
 
-use std::{
-    cell::{Cell, RefCell},
-    fmt,
-    marker::PhantomData,
-    ops::Range,
-    time::Duration,
-};
+use std::{fmt, marker::PhantomData, ops::Range, time::Duration};
 
-use maelstrom::{Context, Result};
+use maelstrom::{Context, Handle, Result};
 
 use self::{
     election::election_timer,
@@ -69,9 +63,9 @@ const CLIENT_TIMEOUT: Duration = Duration::from_secs(5);
 /// A node of the cluster, with its copy of the state machine. It is a part of the node that handles the clients' requests,
 /// and [`run`](Self::run)s their commands. `R` is for tests, which break its rules.
 pub struct Raft<S: StateMachine, R = Paper> {
-    state: RefCell<State<S>>,
+    state: State<S>,
     /// Whether a task that sends new entries is scheduled.
-    flushes: Cell<bool>,
+    flushes: bool,
     rules: PhantomData<fn() -> R>,
 }
 
@@ -81,41 +75,37 @@ impl<S: StateMachine, R: Rules> Raft<S, R> {
     #[init]
     fn new(ctx: &Context<Self>) -> Result<Self> {
         let state = State::restore::<R>(&ctx.storage(), election_timer(ctx))?;
-        Ok(Self { state: RefCell::new(state), flushes: Cell::new(false), rules: PhantomData })
+        Ok(Self { state, flushes: false, rules: PhantomData })
     }
 
     /// `RequestVote` (figure 2). The sender is the candidate. A node votes once per term, and only for a candidate
     /// whose log is up to date (§5.4.1).
     #[rpc(reply(term, vote_granted))]
     fn request_vote(
-        &self,
+        &mut self,
         ctx: &Context<Self>,
         term: Term,
         last_log_index: Index,
         last_log_term: Term,
     ) -> Result<(Term, bool)> {
         self.observe(ctx, term)?;
-        let (current_term, vote_granted) = {
-            let state = &mut *self.state.borrow_mut();
-            let is_free = state.voted_for.as_ref().is_none_or(|candidate| candidate == ctx.sender());
-            let is_granted =
-                term == state.term && is_free && state.log.lets_lead(last_log_index, last_log_term);
-            if is_granted {
-                state.vote(&ctx.storage(), term, Some(ctx.sender().clone()))?;
-            }
-            (state.term, is_granted)
-        };
+
+        let is_free = self.state.voted_for.as_ref().is_none_or(|candidate| candidate == ctx.sender());
+        let is_up_to_date = self.state.log.lets_lead(last_log_index, last_log_term);
+        let vote_granted = term == self.state.term && is_free && is_up_to_date;
+
         if vote_granted {
+            self.state.vote(&ctx.storage(), term, Some(ctx.sender().clone()))?;
             self.reset_election_timer(ctx);
         }
-        Ok((current_term, vote_granted))
+        Ok((self.state.term, vote_granted))
     }
 
     /// `AppendEntries` (figure 2). The sender is the leader. The reply also contains the index from which this node
     /// needs entries (end of §5.3).
     #[rpc(reply(term, success, next_index))]
     fn append_entries(
-        &self,
+        &mut self,
         ctx: &Context<Self>,
         term: Term,
         prev_log_index: Index,
@@ -124,38 +114,44 @@ impl<S: StateMachine, R: Rules> Raft<S, R> {
         leader_commit: Index,
     ) -> Result<(Term, bool, Index)> {
         self.observe(ctx, term)?;
-        if term < self.state.borrow().term {
-            return Ok((self.state.borrow().term, false, prev_log_index + 1));
+        if term < self.state.term {
+            return Ok((self.state.term, false, prev_log_index + 1));
         }
-        self.reset_election_timer(ctx);
-        let state = &mut *self.state.borrow_mut();
+
         // Also a candidate follows the leader of its term (§5.2).
-        state.role = Role::Follower { leader: Some(ctx.sender().clone()) };
-        if let Some(next_index) = state.log.conflict(prev_log_index, prev_log_term) {
+        self.state.role = Role::Follower { leader: Some(ctx.sender().clone()) };
+        self.reset_election_timer(ctx);
+
+        if let Some(next_index) = self.state.log.conflict(prev_log_index, prev_log_term) {
             return Ok((term, false, next_index));
         }
-        state.log.merge::<R>(&ctx.storage(), prev_log_index, entries)?;
+
+        self.state.log.merge::<R>(&ctx.storage(), prev_log_index, entries)?;
         let last_new = prev_log_index + entries.len();
-        state.commit(leader_commit.min(last_new));
+        self.state.commit(leader_commit.min(last_new));
         Ok((term, true, last_new + 1))
     }
 
     /// Executes a command that another node has forwarded. If this node is not the leader, or no longer, returns error
     /// 11, and the command is not executed.
     #[rpc(reply(answer))]
-    async fn execute(&self, ctx: &Context<Self>, request: Request<S::Command>) -> Result<S::Answer> {
+    async fn execute(
+        node: &Handle<Self>,
+        ctx: &Context<Self>,
+        request: Request<S::Command>,
+    ) -> Result<S::Answer> {
         let is_read_only = S::is_read_only(&request.command);
         let answer = if is_read_only {
-            self.read(ctx, request.command).await
+            Self::read(node, ctx, request.command).await
         } else {
-            self.propose(ctx, request).await
+            Self::propose(node, ctx, request).await
         };
         sizes::check_answer(answer, is_read_only)
     }
 
     #[event]
-    async fn election_timeout(&self, ctx: &Context<Self>) -> Result<()> {
-        self.campaign(ctx).await
+    async fn election_timeout(node: &Handle<Self>, ctx: &Context<Self>) -> Result<()> {
+        Self::campaign(node, ctx).await
     }
 
     #[every(HEARTBEAT)]
@@ -165,13 +161,12 @@ impl<S: StateMachine, R: Rules> Raft<S, R> {
 
     #[status]
     fn role_and_term(&self) -> String {
-        let state = self.state.borrow();
-        let role = match state.role {
+        let role = match self.state.role {
             Role::Follower { .. } => "follower",
             Role::Candidate { .. } => "candidate",
             Role::Leader(_) => "leader",
         };
-        format!("{role}, term {}", state.term)
+        format!("{role}, term {}", self.state.term)
     }
 }
 
@@ -191,7 +186,7 @@ pub struct Status<C> {
 impl<S: StateMachine, R> Raft<S, R> {
     /// Returns the state of the node, for properties in tests.
     pub fn status(&self) -> Status<S::Command> {
-        let state = self.state.borrow();
+        let state = &self.state;
         Status {
             term: state.term,
             leads: matches!(state.role, Role::Leader(_)),
@@ -205,6 +200,6 @@ impl<S: StateMachine, R> Raft<S, R> {
 impl<S: StateMachine, R> fmt::Debug for Raft<S, R> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { state, flushes, .. } = self;
-        f.debug_struct("Raft").field("state", &*state.borrow()).field("flushes", &flushes.get()).finish()
+        f.debug_struct("Raft").field("state", state).field("flushes", flushes).finish()
     }
 }

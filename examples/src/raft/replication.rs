@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use maelstrom::{Call, Context, NodeId, Result, reply};
+use maelstrom::{Call, Context, Handle, NodeId, Result, reply};
 
 use super::{
     ELECTION_TIMEOUT, HEARTBEAT, Index, Raft, Rules, StateMachine, Term,
@@ -22,22 +22,22 @@ type AppendEntriesOk = (Term, bool, Index);
 impl<S: StateMachine, R: Rules> Raft<S, R> {
     /// Sends a request to every follower for which `needs_one` holds.
     pub(super) fn replicate_to(&self, ctx: &Context<Self>, needs_one: impl Fn(&Progress) -> bool) {
-        let state = self.state.borrow();
-        let Role::Leader(leadership) = &state.role else { return };
+        let Role::Leader(leadership) = &self.state.role else { return };
         for (follower, _) in leadership.followers.iter().filter(|(_, progress)| needs_one(progress)) {
             let follower = follower.clone();
-            ctx.spawn(async move |raft, ctx| raft.replicate(&ctx, &follower).await);
+            ctx.spawn(async move |node, ctx| Self::replicate(&node, &ctx, &follower).await);
         }
     }
 
     /// Sends requests to a follower until it has all entries. Those that are appended in the meantime are sent together
     /// in the next request.
-    async fn replicate(&self, ctx: &Context<Self>, follower: &NodeId) -> Result<()> {
-        while let Some(Exchange { term, began, call }) = self.append_entries_to(ctx, follower) {
+    async fn replicate(node: &Handle<Self>, ctx: &Context<Self>, follower: &NodeId) -> Result<()> {
+        while let Some(exchange) = node.with(|raft| raft.append_entries_to(ctx, follower)) {
             // After a lost message, the next heartbeat sends the entries again.
-            let Ok(reply) = call.await else { break };
-            self.observe(ctx, reply.0)?;
-            if !self.take_reply(follower, term, began, reply) {
+            let Ok(reply) = exchange.call.await else { break };
+
+            node.with(|raft| raft.observe(ctx, reply.0))?;
+            if !node.with(|raft| raft.take_reply(follower, exchange.term, exchange.began, reply)) {
                 break;
             }
         }
@@ -45,78 +45,85 @@ impl<S: StateMachine, R: Rules> Raft<S, R> {
     }
 
     /// Returns the request to a follower with the entries that it needs, or `None` if this node is not the leader.
-    fn append_entries_to(&self, ctx: &Context<Self>, follower: &NodeId) -> Option<Exchange> {
-        let state = &mut *self.state.borrow_mut();
-        let Role::Leader(leadership) = &mut state.role else { return None };
+    fn append_entries_to(&mut self, ctx: &Context<Self>, follower: &NodeId) -> Option<Exchange> {
+        let Role::Leader(leadership) = &mut self.state.role else { return None };
         let progress = leadership.followers.get_mut(follower)?;
-        let (term, began) = (state.term, ctx.now());
+
+        let term = self.state.term;
+        let began = ctx.now();
         progress.asked = Some(began);
+
         let prev_log_index = progress.next_index - 1;
-        let prev_log_term = state.log.term(prev_log_index)?;
+        let prev_log_term = self.state.log.term(prev_log_index)?;
         let is_responsive = began < progress.confirmed + ELECTION_TIMEOUT.end;
-        let entries = state.log.batch_after(prev_log_index, is_responsive);
+        let entries = self.state.log.batch_after(prev_log_index, is_responsive);
+
         let peer = ctx.peer(follower);
-        let call = peer.append_entries(term, prev_log_index, prev_log_term, entries, state.commit_index);
+        let call = peer.append_entries(term, prev_log_index, prev_log_term, entries, self.state.commit_index);
         Some(Exchange { term, began, call })
     }
 
     /// Handles the reply of a follower, if this node is still the leader of that term. Returns whether to send another
     /// request: no other is in flight, and the follower still needs entries.
-    fn take_reply(&self, follower: &NodeId, term: Term, began: Duration, reply: AppendEntriesOk) -> bool {
-        let (_, success, next_index) = reply;
-        let is_last = {
-            let state = &mut *self.state.borrow_mut();
-            let Role::Leader(leadership) = &mut state.role else { return false };
-            let Some(progress) = leadership.followers.get_mut(follower).filter(|_| term == state.term) else {
-                return false;
-            };
-            progress.confirmed = progress.confirmed.max(began);
-            if success {
-                // Replies may be reordered, but a follower never loses a confirmed entry.
-                progress.match_index = progress.match_index.max(next_index - 1);
-                progress.next_index = progress.match_index + 1;
-            } else {
-                progress.next_index = next_index.min(progress.next_index).max(progress.match_index + 1);
-            }
-            let is_last = progress.asked == Some(began);
-            progress.asked = progress.asked.filter(|_| !is_last);
-            is_last
+    fn take_reply(&mut self, follower: &NodeId, term: Term, began: Duration, reply: AppendEntriesOk) -> bool {
+        let Role::Leader(leadership) = &mut self.state.role else { return false };
+        let Some(progress) = leadership.followers.get_mut(follower).filter(|_| term == self.state.term)
+        else {
+            return false;
         };
+
+        let (_, success, next_index) = reply;
+        progress.confirmed = progress.confirmed.max(began);
+        if success {
+            // Replies may be reordered, but a follower never loses a confirmed entry.
+            progress.match_index = progress.match_index.max(next_index - 1);
+            progress.next_index = progress.match_index + 1;
+        } else {
+            progress.next_index = next_index.min(progress.next_index).max(progress.match_index + 1);
+        }
+
+        let is_last = progress.asked == Some(began);
+        if is_last {
+            progress.asked = None;
+        }
+
         self.advance();
         is_last && self.lacks_something(follower)
     }
 
     fn lacks_something(&self, follower: &NodeId) -> bool {
-        let state = self.state.borrow();
-        let Role::Leader(leadership) = &state.role else { return false };
+        let Role::Leader(leadership) = &self.state.role else { return false };
         let Some(progress) = leadership.followers.get(follower) else { return false };
         let is_asked = leadership.reads.iter().any(|read| read.came > Some(progress.confirmed));
-        is_asked || progress.match_index < state.log.last_index()
+        is_asked || progress.match_index < self.state.log.last_index()
     }
 
     /// Commits entries that a majority has (§5.3, §5.4.2), and replies to reads.
-    pub(super) fn advance(&self) {
-        let state = &mut *self.state.borrow_mut();
-        let Role::Leader(leadership) = &state.role else { return };
-        let replicated = leadership.replicated(state.log.last_index());
+    pub(super) fn advance(&mut self) {
+        let Role::Leader(leadership) = &self.state.role else { return };
+        let replicated = leadership.replicated(self.state.log.last_index());
         // All entries before a committed one are committed.
-        if state.log.term(replicated).is_some_and(|entry| R::commits(entry, state.term)) {
-            state.commit(replicated);
+        if self.state.log.term(replicated).is_some_and(|entry| R::commits(entry, self.state.term)) {
+            self.state.commit(replicated);
         }
-        state.answer_reads();
+        self.state.answer_reads();
     }
 
     /// Sends new entries to all followers that have no request in flight; the others receive them next. Entries
     /// appended at the same time are sent together.
-    pub(super) fn flush(&self, ctx: &Context<Self>) {
-        if self.flushes.replace(true) {
+    pub(super) fn flush(&mut self, ctx: &Context<Self>) {
+        if self.flushes {
             return;
         }
-        ctx.spawn(async |raft, ctx| {
+
+        self.flushes = true;
+        ctx.spawn(async |node, ctx| {
             ctx.sleep(Duration::ZERO).await;
-            raft.flushes.set(false);
-            raft.advance();
-            raft.replicate_to(&ctx, |follower| follower.asked.is_none());
+            node.with(|raft| {
+                raft.flushes = false;
+                raft.advance();
+                raft.replicate_to(&ctx, |follower| follower.asked.is_none());
+            });
             Ok(())
         });
     }

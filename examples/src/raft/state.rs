@@ -51,7 +51,7 @@ pub(super) struct Leadership<S: StateMachine> {
     pub(super) reads: Vec<Read<S>>,
 }
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct Progress {
     /// The next entry to send, and the last one that the follower is known to have.
     pub(super) next_index: Index,
@@ -104,15 +104,6 @@ impl<S: StateMachine> State<S> {
     ) -> Result<()> {
         (self.term, self.voted_for) = (term, candidate);
         storage.put(VOTE, &(self.term, &self.voted_for))
-    }
-
-    /// Every node adopts a later term (§5.1).
-    pub(super) fn observe(&mut self, storage: &Storage<'_>, term: Term) -> Result<()> {
-        if term > self.term {
-            self.role = Role::Follower { leader: None };
-            self.vote(storage, term, None)?;
-        }
-        Ok(())
     }
 
     /// Applies newly committed entries (§5.3), and replies to the requests that wait for them.

@@ -48,11 +48,11 @@ fn log(node: &Node) -> Vec<Term> {
 }
 
 fn commit_index(node: &Node) -> Index {
-    node.state().raft.state.borrow().commit_index
+    node.state().raft.borrow().state.commit_index
 }
 
 fn leads(node: &Node) -> bool {
-    matches!(node.state().raft.state.borrow().role, Role::Leader(_))
+    matches!(node.state().raft.borrow().state.role, Role::Leader(_))
 }
 
 fn asks_for_vote(node: &mut Node, candidate: &str, term: Term, last: (Index, Term)) -> bool {

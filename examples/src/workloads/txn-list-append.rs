@@ -13,7 +13,7 @@
 use std::collections::BTreeMap;
 
 use examples::raft::{Raft, StateMachine, migrate_to_part};
-use maelstrom::{Context, Part, Result};
+use maelstrom::{Context, Handle, Part, Result};
 use serde::{Deserialize, Serialize};
 
 #[derive(Debug, Default)]
@@ -32,8 +32,9 @@ impl Database {
     /// `{"type": "txn", "txn": [["append", 9, 1], ["r", 9, null]]}`. The reply has the transaction with the values of its
     /// reads.
     #[rpc(reply(txn))]
-    async fn txn(&self, txn: Vec<MicroOp>) -> Result<Vec<MicroOp>> {
-        self.raft.run(self.raft.ctx(), txn).await
+    async fn txn(node: &Handle<Self>, txn: Vec<MicroOp>) -> Result<Vec<MicroOp>> {
+        let (raft, ctx) = node.with(|database| Part::detached(&database.raft));
+        Raft::run(&raft, &ctx, txn).await
     }
 }
 

@@ -72,13 +72,13 @@ pub(crate) fn cluster_of_figure_8<R: Rules>() -> Simulation<KvNode<R>> {
 pub(crate) fn with_properties<R: Rules>(simulation: Simulation<KvNode<R>>) -> Simulation<KvNode<R>> {
     simulation
         .always("there is one leader in a term (§5.2)", |nodes| {
-            let leaders = nodes.iter().map(|node| node.raft.status()).filter(|status| status.leads);
+            let leaders = nodes.iter().map(|node| node.raft.borrow().status()).filter(|status| status.leads);
             let mut terms: Vec<Term> = leaders.map(|leader| leader.term).collect();
             terms.sort_unstable();
             terms.windows(2).all(|pair| pair[0] != pair[1])
         })
         .always("a leader has all entries that were committed before (§5.4)", |nodes| {
-            let all: Vec<_> = nodes.iter().map(|node| node.raft.status()).collect();
+            let all: Vec<_> = nodes.iter().map(|node| node.raft.borrow().status()).collect();
             let has_all = |leader: &Status<Command>| {
                 let earlier = all.iter().filter(|other| other.term <= leader.term);
                 earlier.into_iter().all(|other| leader.log.starts_with(&other.log[..other.committed]))

@@ -7,7 +7,7 @@ use examples::{
     raft::{Raft, StateMachine},
 };
 use maelstrom::{
-    Node, Part, RawMessage, Result,
+    Handle, Node, Part, RawMessage, Result,
     engine::{Engine, EngineOptions, Output},
 };
 use serde_json::{Value, json};
@@ -205,8 +205,9 @@ struct Talker {
 #[maelstrom::node(parts(raft: Raft<Verbose>))]
 impl Talker {
     #[rpc(reply(text))]
-    async fn talk(&self, is_read_only: bool) -> Result<String> {
-        self.raft.run(self.raft.ctx(), is_read_only).await
+    async fn talk(node: &Handle<Self>, is_read_only: bool) -> Result<String> {
+        let (raft, ctx) = node.with(|talker| Part::detached(&talker.raft));
+        Raft::run(&raft, &ctx, is_read_only).await
     }
 }
 

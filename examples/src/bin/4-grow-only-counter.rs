@@ -1,7 +1,7 @@
 //! Gossip Glomers 4, grow-only counter: clients `add` to it at any node, and `read` the total, which is in the service
 //! `seq-kv`.
 //!
-//! An `async` handler can wait for the reply of a service. Other handlers run in the meantime, so all take `&self`.
+//! An `async` handler can wait for the reply of a service. Other handlers run in the meantime, so it takes no `self`.
 //!
 //! `update` reads a value, changes it, and writes it with compare-and-set; if another node was faster, it retries. So
 //! concurrent adds all count. If `seq-kv` does not reply in time, the client receives error 0, which means that the add
@@ -15,7 +15,7 @@ struct Counter;
 #[maelstrom::node]
 impl Counter {
     #[rpc]
-    async fn add(&self, ctx: &Context<Self>, delta: u64) -> Result<()> {
+    async fn add(ctx: &Context<Self>, delta: u64) -> Result<()> {
         ctx.seq_kv().update("total", 0, move |total: u64| total + delta).await?;
         Ok(())
     }
@@ -23,7 +23,7 @@ impl Counter {
     /// A sequentially consistent store may reply with an old value. But a node that has written something new sees all
     /// earlier writes, so this writes first.
     #[rpc(reply(value))]
-    async fn read(&self, ctx: &Context<Self>) -> Result<u64> {
+    async fn read(ctx: &Context<Self>) -> Result<u64> {
         ctx.seq_kv().write(("fresh", ctx.id()), ctx.ulid()).await?;
         ctx.seq_kv().read_or("total", 0).await
     }

@@ -19,7 +19,7 @@ struct Logs;
 #[maelstrom::node]
 impl Logs {
     #[rpc(reply(offset))]
-    async fn send(&self, ctx: &Context<Self>, key: String, msg: u64) -> Result<usize> {
+    async fn send(ctx: &Context<Self>, key: String, msg: u64) -> Result<usize> {
         let append = move |mut log: Log| {
             log.push((log.len(), msg));
             log
@@ -29,7 +29,7 @@ impl Logs {
     }
 
     #[rpc(reply(msgs))]
-    async fn poll(&self, ctx: &Context<Self>, offsets: Offsets) -> Result<BTreeMap<String, Log>> {
+    async fn poll(ctx: &Context<Self>, offsets: Offsets) -> Result<BTreeMap<String, Log>> {
         let mut msgs = BTreeMap::new();
         for (key, offset) in offsets {
             let mut log = ctx.lin_kv().read_or(("log", &key), Log::new()).await?;
@@ -41,7 +41,7 @@ impl Logs {
     }
 
     #[rpc]
-    async fn commit_offsets(&self, ctx: &Context<Self>, offsets: Offsets) -> Result<()> {
+    async fn commit_offsets(ctx: &Context<Self>, offsets: Offsets) -> Result<()> {
         for (key, offset) in offsets {
             ctx.lin_kv().write(("committed", key), offset).await?;
         }
@@ -50,7 +50,7 @@ impl Logs {
 
     /// Where nothing was committed, a client begins at 0. The reads are in flight at the same time.
     #[rpc(reply(offsets))]
-    async fn list_committed_offsets(&self, ctx: &Context<Self>, keys: Vec<String>) -> Result<Offsets> {
+    async fn list_committed_offsets(ctx: &Context<Self>, keys: Vec<String>) -> Result<Offsets> {
         let committed = keys.iter().map(|key| ctx.lin_kv().read_or(("committed", key), 0));
         let offsets = try_join_all(committed).await?;
         Ok(keys.into_iter().zip(offsets).collect())

@@ -2,7 +2,7 @@
 //!
 //! - Adds to `4-grow-only-counter`: an add whose reply was lost is looked up, and so is acknowledged, and counted once;
 //!   nodes do not compete for one key; adds that arrive together are stored together.
-//! - Costs: a key for each node, all of which a read has to fetch; and 30 lines more.
+//! - Costs: a key for each node, all of which a read has to fetch; and 35 lines more.
 //!
 //! If all nodes added to one key, concurrent adds would conflict. And after a lost reply, a node could not tell whether
 //! its add was stored: a retry might count it twice, and giving up might lose it. So every node has its own key with
@@ -15,9 +15,9 @@
 //! `seq-kv` may return old values, but a node always sees its own writes. So before a node reads the keys of the
 //! others, it writes a new value: after that, it sees all earlier writes.
 
-use std::{cell::Cell, time::Duration};
+use std::{rc::Rc, time::Duration};
 
-use maelstrom::{Context, ErrorCode, Result, future, lock::Mutex};
+use maelstrom::{Context, ErrorCode, Handle, Result, future, lock::Mutex};
 
 /// Clients wait for five seconds.
 const CLIENT_TIMEOUT: Duration = Duration::from_secs(4);
@@ -25,9 +25,9 @@ const CLIENT_TIMEOUT: Duration = Duration::from_secs(4);
 // `Debug` would not show the value in a `Mutex`, so the model checker merges none of its states.
 pub(crate) struct Counter {
     /// The sum of this node's adds, including those that are not stored yet.
-    total: Cell<u64>,
+    total: u64,
     /// The sum that is stored under this node's key, as far as known. The handler that holds the lock writes it.
-    stored: Mutex<u64>,
+    stored: Rc<Mutex<u64>>,
 }
 
 #[maelstrom::node]
@@ -36,18 +36,21 @@ impl Counter {
     #[init]
     async fn new(ctx: &Context<Self>) -> Result<Self> {
         let total = stored(ctx).await?;
-        Ok(Counter { total: Cell::new(total), stored: Mutex::new(total) })
+        Ok(Counter { total, stored: Rc::new(Mutex::new(total)) })
     }
 
     #[rpc]
-    async fn add(&self, ctx: &Context<Self>, delta: u64) -> Result<()> {
-        let goal = self.total.get() + delta;
-        self.total.set(goal);
-        ctx.within(CLIENT_TIMEOUT, self.store(ctx, goal)).await
+    async fn add(node: &Handle<Self>, ctx: &Context<Self>, delta: u64) -> Result<()> {
+        let goal = node.with(|counter| {
+            counter.total += delta;
+            counter.total
+        });
+
+        ctx.within(CLIENT_TIMEOUT, Self::store(node, ctx, goal)).await
     }
 
     #[rpc(reply(value))]
-    async fn read(&self, ctx: &Context<Self>) -> Result<u64> {
+    async fn read(ctx: &Context<Self>) -> Result<u64> {
         ctx.within(CLIENT_TIMEOUT, async {
             let kv = ctx.seq_kv().retries(u32::MAX);
             kv.write(("fresh", ctx.id()), ctx.ulid()).await?;
@@ -59,10 +62,12 @@ impl Counter {
 
     /// Stores the sum until at least `goal` is stored. A handler that has waited for the lock usually finds that
     /// another has stored its add as well.
-    async fn store(&self, ctx: &Context<Self>, goal: u64) -> Result<()> {
-        let mut known = self.stored.lock().await;
+    async fn store(node: &Handle<Self>, ctx: &Context<Self>, goal: u64) -> Result<()> {
+        let mutex = node.with(|counter| Rc::clone(&counter.stored));
+        let mut known = mutex.lock().await;
+
         while *known < goal {
-            let total = self.total.get();
+            let total = node.with(|counter| counter.total);
             match ctx.seq_kv().cas_or_create(ctx.id(), *known, total).await {
                 Ok(()) => *known = total,
                 // The stored sum is another: an earlier `cas` has succeeded after all.

@@ -16,13 +16,12 @@
 //! messages.
 
 use std::{
-    cell::RefCell,
     collections::{BTreeMap, HashMap},
     rc::Rc,
     time::Duration,
 };
 
-use maelstrom::{Context, ErrorCode, KeyValue, Result, lock::Mutex};
+use maelstrom::{Context, ErrorCode, Handle, KeyValue, Result, lock::Mutex};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -33,7 +32,7 @@ const CLIENT_TIMEOUT: Duration = Duration::from_secs(4);
 #[derive(Default)]
 struct Logs {
     /// The known messages of each log. The handler that holds the lock is at the end of the log.
-    known: RefCell<HashMap<String, Rc<Mutex<Vec<Value>>>>>,
+    known: HashMap<String, Rc<Mutex<Vec<Value>>>>,
 }
 
 /// The value under a log's key and an offset.
@@ -46,9 +45,9 @@ struct Entry {
 #[maelstrom::node]
 impl Logs {
     #[rpc(reply(offset))]
-    async fn send(&self, ctx: &Context<Self>, key: String, msg: Value) -> Result<usize> {
+    async fn send(node: &Handle<Self>, ctx: &Context<Self>, key: String, msg: Value) -> Result<usize> {
         let entry = Entry { msg, mark: ctx.ulid().to_string() };
-        let log = self.log(&key);
+        let log = node.with(|logs| logs.log(&key));
         ctx.within(CLIENT_TIMEOUT, async {
             let log = &mut *log.lock().await;
             loop {
@@ -76,14 +75,14 @@ impl Logs {
     /// Keys without new messages are omitted: Maelstrom's checker fails for a key that never had any.
     #[rpc(reply(msgs))]
     async fn poll(
-        &self,
+        node: &Handle<Self>,
         ctx: &Context<Self>,
         offsets: BTreeMap<String, usize>,
     ) -> Result<BTreeMap<String, Vec<(usize, Value)>>> {
         ctx.within(CLIENT_TIMEOUT, async {
             let mut messages = BTreeMap::new();
             for (key, offset) in offsets {
-                let log = self.log(&key);
+                let log = node.with(|logs| logs.log(&key));
                 let log = &mut *log.lock().await;
                 while let Some(Entry { msg, .. }) = there(store(ctx).read(("log", &key, log.len())).await)? {
                     log.push(msg);
@@ -99,7 +98,7 @@ impl Logs {
 
     /// Committed offsets never decrease.
     #[rpc]
-    async fn commit_offsets(&self, ctx: &Context<Self>, offsets: BTreeMap<String, usize>) -> Result<()> {
+    async fn commit_offsets(ctx: &Context<Self>, offsets: BTreeMap<String, usize>) -> Result<()> {
         ctx.within(CLIENT_TIMEOUT, async {
             for (key, offset) in offsets {
                 let raise = move |committed: usize| committed.max(offset);
@@ -112,7 +111,6 @@ impl Logs {
 
     #[rpc(reply(offsets))]
     async fn list_committed_offsets(
-        &self,
         ctx: &Context<Self>,
         keys: Vec<String>,
     ) -> Result<BTreeMap<String, usize>> {
@@ -130,8 +128,8 @@ impl Logs {
 }
 
 impl Logs {
-    fn log(&self, key: &str) -> Rc<Mutex<Vec<Value>>> {
-        Rc::clone(self.known.borrow_mut().entry(key.to_owned()).or_default())
+    fn log(&mut self, key: &str) -> Rc<Mutex<Vec<Value>>> {
+        Rc::clone(self.known.entry(key.to_owned()).or_default())
     }
 }
 

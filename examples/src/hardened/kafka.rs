@@ -3,7 +3,7 @@
 //!
 //! - Adds to `5c-efficient-log`: 0.2 messages per operation in place of 1.4; polls need no other node, so they are
 //!   available during partitions; the load is spread over all nodes; no service is used.
-//! - Costs: sends to another node's log take up to 20 ms longer, polls may miss the latest messages, and 125 lines more.
+//! - Costs: sends to another node's log take up to 20 ms longer, polls may miss the latest messages, and 120 lines more.
 //!
 //! # Owners and replicas
 //!
@@ -34,13 +34,12 @@
 //! duplicated messages need no storage.
 
 use std::{
-    cell::RefCell,
     collections::{BTreeMap, VecDeque},
     hash::{DefaultHasher, Hash, Hasher},
     time::Duration,
 };
 
-use maelstrom::{Context, Error, NodeId, Result, oneshot};
+use maelstrom::{Context, Error, Handle, NodeId, Result, oneshot};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -55,13 +54,8 @@ const BATCH: usize = 1_000;
 
 #[derive(Debug, Default)]
 struct Logs {
-    state: RefCell<State>,
-}
-
-#[derive(Debug, Default)]
-struct State {
     /// The known messages of each key, by offset.
-    logs: BTreeMap<String, Vec<Value>>,
+    messages: BTreeMap<String, Vec<Value>>,
     committed: BTreeMap<String, usize>,
     /// Offsets that were committed and not yet sent to the others.
     news: BTreeMap<String, usize>,
@@ -97,12 +91,13 @@ enum Item {
 #[maelstrom::node]
 impl Logs {
     #[rpc(reply(offset))]
-    async fn send(&self, ctx: &Context<Self>, key: String, msg: Value) -> Result<usize> {
+    async fn send(node: &Handle<Self>, ctx: &Context<Self>, key: String, msg: Value) -> Result<usize> {
         let owner = owner(&key, ctx.node_ids());
         if owner == ctx.id() {
-            return Ok(self.state.borrow_mut().append(ctx, key, msg, None));
+            return Ok(node.with(|logs| logs.append(ctx, key, msg, None)));
         }
-        let offset = self.state.borrow_mut().pass_on(owner, key, msg);
+
+        let offset = node.with(|logs| logs.pass_on(owner, key, msg));
         ctx.within(CLIENT_TIMEOUT, async {
             offset.await.map_err(|_| Error::crash("the request was dropped"))
         })
@@ -112,9 +107,8 @@ impl Logs {
     /// Keys without new messages are omitted: Maelstrom's checker fails for a key that never had any.
     #[rpc(reply(msgs))]
     fn poll(&self, offsets: BTreeMap<String, usize>) -> BTreeMap<String, Vec<(usize, Value)>> {
-        let state = self.state.borrow();
         let from = |(key, offset): (String, usize)| {
-            let messages = state.logs.get(&key)?.iter().enumerate().skip(offset).take(BATCH);
+            let messages = self.messages.get(&key)?.iter().enumerate().skip(offset).take(BATCH);
             let messages: Vec<_> = messages.map(|(offset, message)| (offset, message.clone())).collect();
             (!messages.is_empty()).then_some((key, messages))
         };
@@ -122,11 +116,10 @@ impl Logs {
     }
 
     #[rpc]
-    fn commit_offsets(&self, offsets: BTreeMap<String, usize>) {
-        let state = &mut *self.state.borrow_mut();
+    fn commit_offsets(&mut self, offsets: BTreeMap<String, usize>) {
         for (key, offset) in offsets {
-            if raise(&mut state.committed, &key, offset) {
-                state.news.insert(key, offset);
+            if raise(&mut self.committed, &key, offset) {
+                self.news.insert(key, offset);
             }
         }
     }
@@ -134,30 +127,27 @@ impl Logs {
     /// Returns the offsets that this node knows. A consumer that comes from another node may poll some messages again.
     #[rpc(reply(offsets))]
     fn list_committed_offsets(&self, keys: Vec<String>) -> BTreeMap<String, usize> {
-        let state = self.state.borrow();
-        keys.into_iter().filter_map(|key| state.committed.get_key_value(&key)).map(own).collect()
+        keys.into_iter().filter_map(|key| self.committed.get_key_value(&key)).map(own).collect()
     }
 
     /// A part of the sender's stream, its position, and how much of this node's stream the sender has.
     #[message(peers_only)]
-    fn sync(&self, ctx: &Context<Self>, from: usize, items: &[Item], have: usize) {
-        let state = &mut *self.state.borrow_mut();
-        let link = state.links.entry(ctx.sender().clone()).or_default();
+    fn sync(&mut self, ctx: &Context<Self>, from: usize, items: &[Item], have: usize) {
+        let link = self.links.entry(ctx.sender().clone()).or_default();
         link.acknowledge(have);
         link.owes_answer |= !items.is_empty();
         // If there is a gap, an earlier message was lost. The items will be sent again.
         let Some(known) = link.received.checked_sub(from) else { return };
         for item in items.iter().skip(known).cloned() {
-            state.receive(ctx, item);
+            self.receive(ctx, item);
         }
     }
 
     #[every(PERIOD)]
-    fn flush(&self, ctx: &Context<Self>) {
-        let state = &mut *self.state.borrow_mut();
-        let news = std::mem::take(&mut state.news);
+    fn flush(&mut self, ctx: &Context<Self>) {
+        let news = std::mem::take(&mut self.news);
         for other in ctx.others() {
-            let link = state.links.entry(other.clone()).or_default();
+            let link = self.links.entry(other.clone()).or_default();
             if !news.is_empty() {
                 link.items.push_back(Item::Committed(news.clone()));
             }
@@ -173,14 +163,14 @@ impl Logs {
     }
 }
 
-impl State {
+impl Logs {
     /// Appends a message to a log that this node owns, and sends it to the others. Returns the offset.
-    fn append(&mut self, ctx: &Context<Logs>, key: String, msg: Value, from: Option<&NodeId>) -> usize {
+    fn append(&mut self, ctx: &Context<Self>, key: String, msg: Value, from: Option<&NodeId>) -> usize {
         for other in ctx.others() {
             let item = Item::Appended(key.clone(), msg.clone(), Some(other) == from);
             self.links.entry(other.clone()).or_default().items.push_back(item);
         }
-        push(self.logs.entry(key).or_default(), msg)
+        push(self.messages.entry(key).or_default(), msg)
     }
 
     /// Forwards a message to the owner. Returns the offset when it comes back.
@@ -193,7 +183,7 @@ impl State {
     }
 
     /// Handles the next item of the sender's stream.
-    fn receive(&mut self, ctx: &Context<Logs>, item: Item) {
+    fn receive(&mut self, ctx: &Context<Self>, item: Item) {
         let from = ctx.sender();
         let link = self.links.entry(from.clone()).or_default();
         link.received += 1;
@@ -202,7 +192,7 @@ impl State {
                 self.append(ctx, key, msg, Some(from));
             }
             Item::Appended(key, msg, is_ours) => {
-                let offset = push(self.logs.entry(key).or_default(), msg);
+                let offset = push(self.messages.entry(key).or_default(), msg);
                 if let Some(client) = is_ours.then(|| link.waiting.pop_front()).flatten() {
                     // The client may have given up.
                     let _ = client.send(offset);
@@ -308,9 +298,9 @@ mod tests {
 
     #[test]
     fn the_time_of_a_poll_does_not_depend_on_its_offset() {
-        let node = Logs::default();
+        let mut node = Logs::default();
         let log = vec!["message".into(); 800_000];
-        node.state.borrow_mut().logs.insert("k".to_owned(), log);
+        node.messages.insert("k".to_owned(), log);
         let time_of_poll = |_| {
             let begun = Instant::now();
             assert_eq!(node.poll([("k".to_owned(), 799_999)].into())["k"], [(799_999, "message".into())]);
@@ -417,7 +407,7 @@ mod tests {
             .scenario(send("n0", 1))
             .scenario(send("n1", 2))
             .eventually("all nodes have the same two messages", |nodes| {
-                let log = |node: &Logs| node.state.borrow().logs.get("a").cloned().unwrap_or_default();
+                let log = |node: &Logs| node.messages.get("a").cloned().unwrap_or_default();
                 log(nodes[0]).len() == 2 && log(nodes[0]) == log(nodes[1])
             })
             .every_order(Bounds::default().timers(3).losses(1).duplicates(1))

@@ -10,7 +10,7 @@ pub struct Bank;
 impl Bank {
     /// Opens an account.
     #[rpc]
-    async fn open(&self, ctx: &Context<Self>, account: u64, amount: u64) -> Result<()> {
+    async fn open(ctx: &Context<Self>, account: u64, amount: u64) -> Result<()> {
         let first = &ctx.node_ids()[0];
         if ctx.id() != first {
             return ctx.peer(first).open(account, amount).await;
@@ -23,7 +23,7 @@ impl Bank {
 
     /// Moves an amount from one account to another. Both balances are stored, or none.
     #[rpc]
-    async fn transfer(&self, ctx: &Context<Self>, from: u64, to: u64, amount: u64) -> Result<()> {
+    async fn transfer(ctx: &Context<Self>, from: u64, to: u64, amount: u64) -> Result<()> {
         let first = &ctx.node_ids()[0];
         if ctx.id() != first {
             return ctx.peer(first).transfer(from, to, amount).await;
@@ -38,7 +38,7 @@ impl Bank {
 
     /// Returns the balance of an account.
     #[rpc(reply(amount))]
-    async fn balance(&self, ctx: &Context<Self>, account: u64) -> Result<u64> {
+    async fn balance(ctx: &Context<Self>, account: u64) -> Result<u64> {
         let first = &ctx.node_ids()[0];
         if ctx.id() != first {
             return ctx.peer(first).balance(account).await;

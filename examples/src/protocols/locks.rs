@@ -3,9 +3,9 @@
 //! A client can also be slow, and use its lock after the lease has ended. So each lease has a fencing token, which is greater
 //! than those before it: what the lock protects accepts only the newest one.
 
-use std::{cell::RefCell, collections::BTreeMap, time::Duration};
+use std::{collections::BTreeMap, time::Duration};
 
-use maelstrom::{Context, Error, Result};
+use maelstrom::{Context, Error, Handle, Result};
 
 /// How long a client has a lock.
 pub const LEASE: Duration = Duration::from_secs(2);
@@ -14,40 +14,50 @@ pub const LEASE: Duration = Duration::from_secs(2);
 #[derive(Debug, Default)]
 pub struct Locks {
     /// When leases end. Tokens are in the storage, so that none is given out twice.
-    leases: RefCell<BTreeMap<u64, Duration>>,
+    leases: BTreeMap<u64, Duration>,
 }
 
 #[maelstrom::node]
 impl Locks {
     /// Returns the token of a new lease, or error 11 while another client has the lock.
     #[rpc(reply(token))]
-    async fn acquire(&self, ctx: &Context<Self>, lock: u64) -> Result<u64> {
+    async fn acquire(node: &Handle<Self>, ctx: &Context<Self>, lock: u64) -> Result<u64> {
         let first = &ctx.node_ids()[0];
         if ctx.id() != first {
             return ctx.peer(first).acquire(lock).await;
         }
-        // After a restart, the node does not know the leases of its previous process.
-        let end = self.leases.borrow().get(&lock).copied().unwrap_or(LEASE);
-        let newest = newest(ctx, lock)?;
-        if newest > 0 && ctx.now() < end {
-            return Err(Error::temporarily_unavailable("another client has the lock"));
-        }
-        self.leases.borrow_mut().insert(lock, ctx.now() + LEASE);
-        ctx.storage().put(&lock.to_string(), &(newest + 1))?;
-        Ok(newest + 1)
+        node.with(|locks| locks.grant_lease(ctx, lock))
     }
 
     /// Ends a lease. Returns error 22 if there is a newer one.
     #[rpc]
-    async fn release(&self, ctx: &Context<Self>, lock: u64, token: u64) -> Result<()> {
+    async fn release(node: &Handle<Self>, ctx: &Context<Self>, lock: u64, token: u64) -> Result<()> {
         let first = &ctx.node_ids()[0];
         if ctx.id() != first {
             return ctx.peer(first).release(lock, token).await;
         }
+        node.with(|locks| locks.end_lease(ctx, lock, token))
+    }
+
+    fn grant_lease(&mut self, ctx: &Context<Self>, lock: u64) -> Result<u64> {
+        // After a restart, the node does not know the leases of its previous process.
+        let end = self.leases.get(&lock).copied().unwrap_or(LEASE);
+        let newest = newest(ctx, lock)?;
+        if newest > 0 && ctx.now() < end {
+            return Err(Error::temporarily_unavailable("another client has the lock"));
+        }
+
+        self.leases.insert(lock, ctx.now() + LEASE);
+        ctx.storage().put(&lock.to_string(), &(newest + 1))?;
+        Ok(newest + 1)
+    }
+
+    fn end_lease(&mut self, ctx: &Context<Self>, lock: u64, token: u64) -> Result<()> {
         if newest(ctx, lock)? != token {
             return Err(Error::precondition_failed("the token is not the newest one"));
         }
-        self.leases.borrow_mut().insert(lock, ctx.now());
+
+        self.leases.insert(lock, ctx.now());
         Ok(())
     }
 }

@@ -11,7 +11,7 @@ pub struct Queue;
 impl Queue {
     /// Adds a job. The client chooses its number, so that it can retry: a job is added once.
     #[rpc]
-    async fn push(&self, ctx: &Context<Self>, job: u64) -> Result<()> {
+    async fn push(ctx: &Context<Self>, job: u64) -> Result<()> {
         let first = &ctx.node_ids()[0];
         if ctx.id() != first {
             return ctx.peer(first).push(job).await;
@@ -21,7 +21,7 @@ impl Queue {
 
     /// Returns the oldest job that is not done.
     #[rpc(reply(job))]
-    async fn next(&self, ctx: &Context<Self>) -> Result<Option<u64>> {
+    async fn next(ctx: &Context<Self>) -> Result<Option<u64>> {
         let first = &ctx.node_ids()[0];
         if ctx.id() != first {
             return ctx.peer(first).next().await;
@@ -32,7 +32,7 @@ impl Queue {
 
     /// Acknowledges a job: it is done.
     #[rpc]
-    async fn ack(&self, ctx: &Context<Self>, job: u64) -> Result<()> {
+    async fn ack(ctx: &Context<Self>, job: u64) -> Result<()> {
         let first = &ctx.node_ids()[0];
         if ctx.id() != first {
             return ctx.peer(first).ack(job).await;

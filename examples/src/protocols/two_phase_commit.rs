@@ -5,12 +5,9 @@
 //! until it hears of the outcome. So any node may crash at any time, but an account is blocked while the coordinator of
 //! its transfer is down.
 
-use std::{
-    cell::RefCell,
-    collections::{BTreeMap, BTreeSet},
-};
+use std::collections::{BTreeMap, BTreeSet};
 
-use maelstrom::{Context, Error, ErrorCode, NodeId, Result, future::try_join};
+use maelstrom::{Context, Error, ErrorCode, Handle, NodeId, Result, future::try_join};
 use serde::{Deserialize, Serialize};
 
 /// The role of the shards.
@@ -31,12 +28,10 @@ pub struct TransferId {
 /// The node that clients talk to. It has no accounts.
 #[derive(Debug)]
 pub struct Coordinator {
-    /// Its name.
-    pub id: NodeId,
     /// The numbers of its committed transfers. They are in its storage, too.
-    pub committed: RefCell<BTreeSet<u64>>,
+    pub committed: BTreeSet<u64>,
     /// The numbers of those that it is preparing. A crash forgets them, and so aborts them.
-    undecided: RefCell<BTreeSet<u64>>,
+    undecided: BTreeSet<u64>,
 }
 
 #[maelstrom::node]
@@ -44,33 +39,30 @@ impl Coordinator {
     #[init]
     fn new(ctx: &Context<Self>) -> Result<Self> {
         let committed = ctx.storage().entries(..)?.into_iter().collect();
-        Ok(Self { id: ctx.id().clone(), committed: RefCell::new(committed), undecided: RefCell::default() })
+        Ok(Self { committed, undecided: BTreeSet::new() })
     }
 
     /// Moves an amount from one account to another.
     #[rpc]
-    async fn transfer(&self, ctx: &Context<Self>, from: u64, to: u64, amount: u32) -> Result<()> {
+    async fn transfer(
+        node: &Handle<Self>,
+        ctx: &Context<Self>,
+        from: u64,
+        to: u64,
+        amount: u32,
+    ) -> Result<()> {
         if from == to {
             return Err(Error::precondition_failed("the accounts are the same"));
         }
 
-        // No number is used twice, even after a crash.
-        let number = ctx.storage().get("transfers")?.unwrap_or(0);
-        ctx.storage().put("transfers", &(number + 1))?;
-        let id = TransferId { coordinator: self.id.clone(), number };
+        let id = node.with(|coordinator| coordinator.begin(ctx))?;
 
-        let prepare =
-            |account, change| ctx.peer_as::<Shard>(shard_of(ctx, account)).prepare(&id, account, change);
-        self.undecided.borrow_mut().insert(number);
-        let votes = try_join(prepare(from, -i64::from(amount)), prepare(to, i64::from(amount))).await;
-        self.undecided.borrow_mut().remove(&number);
+        let debit = ctx.peer_as::<Shard>(owning_shard(ctx, from)).prepare(&id, from, -i64::from(amount));
+        let credit = ctx.peer_as::<Shard>(owning_shard(ctx, to)).prepare(&id, to, i64::from(amount));
+        let votes = try_join(debit, credit).await;
 
-        if votes.is_ok() {
-            ctx.storage().append(&number)?;
-            self.committed.borrow_mut().insert(number);
-        }
-
-        let shards = BTreeSet::from([shard_of(ctx, from), shard_of(ctx, to)]);
+        node.with(|coordinator| coordinator.record_outcome(ctx, &id, votes.is_ok()))?;
+        let shards = BTreeSet::from([owning_shard(ctx, from), owning_shard(ctx, to)]);
         ctx.peers_as::<Shard>(shards).decide(&id, votes.is_ok());
 
         match votes {
@@ -83,17 +75,37 @@ impl Coordinator {
 
     /// Returns the balance of an account.
     #[rpc(reply(amount))]
-    async fn balance(&self, ctx: &Context<Self>, account: u64) -> Result<i64> {
-        ctx.peer_as::<Shard>(shard_of(ctx, account)).balance(account).read_only().await
+    async fn balance(ctx: &Context<Self>, account: u64) -> Result<i64> {
+        ctx.peer_as::<Shard>(owning_shard(ctx, account)).balance(account).read_only().await
     }
 
     /// Tells a shard the outcome of a transfer, if there is one yet.
     #[message(peers_only)]
     fn inquire(&self, ctx: &Context<Self>, id: &TransferId) {
-        if !self.undecided.borrow().contains(&id.number) {
-            let is_committed = self.committed.borrow().contains(&id.number);
+        if !self.undecided.contains(&id.number) {
+            let is_committed = self.committed.contains(&id.number);
             ctx.peer_as::<Shard>(ctx.sender()).decide(id, is_committed);
         }
+    }
+
+    fn begin(&mut self, ctx: &Context<Self>) -> Result<TransferId> {
+        // No number is used twice, even after a crash.
+        let number = ctx.storage().get("transfers")?.unwrap_or(0);
+        ctx.storage().put("transfers", &(number + 1))?;
+
+        self.undecided.insert(number);
+        Ok(TransferId { coordinator: ctx.id().clone(), number })
+    }
+
+    fn record_outcome(&mut self, ctx: &Context<Self>, id: &TransferId, is_committed: bool) -> Result<()> {
+        self.undecided.remove(&id.number);
+
+        // An abort needs no record, because it is presumed.
+        if is_committed {
+            ctx.storage().append(&id.number)?;
+            self.committed.insert(id.number);
+        }
+        Ok(())
     }
 }
 
@@ -172,7 +184,7 @@ impl Shard {
 }
 
 /// Accounts are dealt to the shards in turn.
-fn shard_of(ctx: &Context<Coordinator>, account: u64) -> &NodeId {
+fn owning_shard(ctx: &Context<Coordinator>, account: u64) -> &NodeId {
     let shards = ctx.nodes_of(SHARD);
     let place = account % shards.clone().count() as u64;
     (0..)

@@ -18,17 +18,17 @@ struct Proxy {}
 #[maelstrom::node]
 impl Proxy {
     #[rpc(reply(value))]
-    async fn read(&self, ctx: &Context<Self>, key: Value) -> Result<Value> {
+    async fn read(ctx: &Context<Self>, key: Value) -> Result<Value> {
         ctx.lin_kv().read(key).await
     }
 
     #[rpc]
-    async fn write(&self, ctx: &Context<Self>, key: Value, value: Value) -> Result<()> {
+    async fn write(ctx: &Context<Self>, key: Value, value: Value) -> Result<()> {
         ctx.lin_kv().write(key, value).await
     }
 
     #[rpc]
-    async fn cas(&self, ctx: &Context<Self>, key: Value, from: Value, to: Value) -> Result<()> {
+    async fn cas(ctx: &Context<Self>, key: Value, from: Value, to: Value) -> Result<()> {
         ctx.lin_kv().cas(key, from, to).await
     }
 }

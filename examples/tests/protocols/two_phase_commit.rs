@@ -2,7 +2,7 @@ use std::{collections::BTreeMap, time::Duration};
 
 use examples::protocols::two_phase_commit::{Coordinator, OPENING_BALANCE, SHARD, Shard};
 use maelstrom::{Error, ErrorCode, Result};
-use maelstrom_workbench::{Bounds, NodeStates, Simulation, nemesis::Nemesis};
+use maelstrom_workbench::{Bounds, ClusterView, Simulation, nemesis::Nemesis};
 use test_support::soak::Soak;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
@@ -28,12 +28,12 @@ impl Bank {
     }
 }
 
-fn only_committed_transfers_are_applied(nodes: NodeStates<'_>) -> bool {
-    let applied = || nodes.of::<Shard>().into_iter().flat_map(|shard| &shard.applied);
+fn only_committed_transfers_are_applied(cluster: ClusterView<'_>) -> bool {
+    let applied = cluster.states::<Shard>().flat_map(|(_, shard)| &shard.applied);
 
-    nodes.of::<Coordinator>().iter().all(|coordinator| {
-        let mut own = applied().filter(|id| id.coordinator == coordinator.id);
-        own.all(|id| coordinator.committed.borrow().contains(&id.number))
+    cluster.states::<Coordinator>().all(|(name, coordinator)| {
+        let mut own = applied.clone().filter(|id| id.coordinator == name);
+        own.all(|id| coordinator.committed.contains(&id.number))
     })
 }
 
@@ -42,9 +42,9 @@ fn cluster() -> Simulation<Coordinator> {
         .named("coordinator")
         .nodes(2)
         .role::<Shard>(SHARD, 2)
-        .always_across("only committed transfers are applied", only_committed_transfers_are_applied)
-        .eventually_across("no account stays locked", |nodes| {
-            nodes.of::<Shard>().iter().all(|shard| shard.prepared.is_empty())
+        .always_in_cluster("only committed transfers are applied", only_committed_transfers_are_applied)
+        .eventually_in_cluster("no account stays locked", |cluster| {
+            cluster.states::<Shard>().all(|(_, shard)| shard.prepared.is_empty())
         })
 }
 
@@ -88,9 +88,9 @@ fn transfers_are_atomic_whichever_role_crashes() {
     let kills = [Nemesis::kills().role("coordinator"), Nemesis::kills().role(SHARD)];
 
     under_load(kills.into_iter().chain([Nemesis::partitions(), Nemesis::duplication()]))
-        .sometimes_across("a transfer outlives a coordinator", |nodes| {
-            nodes.of::<Coordinator>().len() < 2
-                && nodes.of::<Shard>().iter().any(|shard| !shard.prepared.is_empty())
+        .sometimes_in_cluster("a transfer outlives a coordinator", |cluster| {
+            cluster.states::<Coordinator>().count() < 2
+                && cluster.states::<Shard>().any(|(_, shard)| !shard.prepared.is_empty())
         })
         .seeds(0..10)
         .run()

@@ -19,8 +19,8 @@ fn rolling_upgrade<New: Node>() -> Simulation<SetV1> {
 fn no_element_is_lost_in_upgrades_and_rollbacks() {
     rolling_upgrade::<SetV2>()
         .nemesis(Nemesis::partitions())
-        .sometimes_across("both versions run", |nodes| nodes.of::<SetV1>().len() == 1)
-        .sometimes_across("all nodes are upgraded", |nodes| nodes.of::<SetV2>().len() == 3)
+        .sometimes_in_cluster("both versions run", |cluster| cluster.states::<SetV1>().count() == 1)
+        .sometimes_in_cluster("all nodes are upgraded", |cluster| cluster.states::<SetV2>().count() == 3)
         .seeds(0..10)
         .run()
         .assert_valid();

@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeMap, fmt, time::Duration};
 
-use maelstrom::{Bytes, Context, Error, Result};
+use maelstrom::{Bytes, Context, Error, Handle, Result};
 use maelstrom_tokio::Remote;
 
 use super::{
@@ -67,21 +67,23 @@ impl Member {
 
     /// Sets a key of this member's map.
     #[rpc]
-    pub async fn set(&self, key: String, value: u64) {
-        self.server.with_chitchat(|chitchat| chitchat.self_node_state().set(&key, value)).await;
+    pub async fn set(node: &Handle<Self>, key: String, value: u64) {
+        let chitchat = node.with(|member| member.server.chitchat());
+        chitchat.lock().await.self_node_state().set(&key, value);
     }
 
     /// Deletes a key of this member's map.
     #[rpc]
-    pub async fn delete(&self, key: String) {
-        self.server.with_chitchat(|chitchat| chitchat.self_node_state().delete(&key)).await;
+    pub async fn delete(node: &Handle<Self>, key: String) {
+        let chitchat = node.with(|member| member.server.chitchat());
+        chitchat.lock().await.self_node_state().delete(&key);
     }
 
     /// Returns the number of keys with this prefix, in all maps.
     #[rpc(reply(keys))]
-    pub async fn count(&self, prefix: String) -> usize {
-        let count = |state: &NodeState| state.iter_prefix(&prefix).count();
-        self.server.with_chitchat(|chitchat| chitchat.node_states().values().map(count).sum()).await
+    pub async fn count(node: &Handle<Self>, prefix: String) -> usize {
+        let chitchat = node.with(|member| member.server.chitchat());
+        chitchat.lock().await.node_states().values().map(|state| state.iter_prefix(&prefix).count()).sum()
     }
 
     /// Returns what this member knows of the map of `owner`.

@@ -1,8 +1,8 @@
 //! The node: it starts the library, and passes it the requests of clients and peers.
 
-use std::{cell::Cell, collections::BTreeSet, fmt, sync::Arc, time::Duration};
+use std::{collections::BTreeSet, fmt, sync::Arc, time::Duration};
 
-use maelstrom::{Context, Error, NodeId, Result};
+use maelstrom::{Context, Error, Handle, NodeId, Result};
 use maelstrom_tokio::Remote;
 use openraft::{Config, EmptyNode};
 use serde_json::Value;
@@ -25,11 +25,12 @@ const PATIENCE: Duration = Duration::from_millis(500);
 
 /// A node of a key-value store that `openraft` replicates.
 pub struct OpenraftKv {
+    /// A handler that waits for the library takes a clone, which refers to the same instance.
     pub(crate) raft: Raft,
     pub(crate) replica: SharedReplica,
     /// Whether a leader's snapshot has moved this node forward since its start.
-    pub(crate) has_installed_snapshot: Cell<bool>,
-    last_request: Cell<RequestId>,
+    pub(crate) has_installed_snapshot: bool,
+    last_request: RequestId,
 }
 
 #[maelstrom::node(tokio)]
@@ -53,77 +54,82 @@ impl OpenraftKv {
             raft.initialize(founders).await.map_err(Error::crash)?;
         }
 
-        let last_request = Cell::new(RequestId { node: id, start, count: 0 });
-        Ok(Self { raft, replica, has_installed_snapshot: Cell::new(false), last_request })
+        let last_request = RequestId { node: id, start, count: 0 };
+        Ok(Self { raft, replica, has_installed_snapshot: false, last_request })
     }
 
     #[rpc(reply(value))]
-    async fn read(&self, ctx: &Context<Self>, key: Value) -> Result<Value> {
-        match self.leader()? {
-            leader if leader == *ctx.id() => self.read_as_leader(ctx, key).await,
+    async fn read(node: &Handle<Self>, ctx: &Context<Self>, key: Value) -> Result<Value> {
+        match node.with(|kv| kv.leader())? {
+            leader if leader == *ctx.id() => Self::read_as_leader(node, ctx, key).await,
             leader => ctx.peer(leader).read_as_leader(key).timeout(PATIENCE).await,
         }
     }
 
     #[rpc]
-    async fn write(&self, ctx: &Context<Self>, key: Value, value: Value) -> Result<()> {
-        self.submit(ctx, key, Operation::Write(value)).await
+    async fn write(node: &Handle<Self>, ctx: &Context<Self>, key: Value, value: Value) -> Result<()> {
+        Self::submit(node, ctx, key, Operation::Write(value)).await
     }
 
     #[rpc]
-    async fn cas(&self, ctx: &Context<Self>, key: Value, from: Value, to: Value) -> Result<()> {
-        self.submit(ctx, key, Operation::Cas { from, to }).await
+    async fn cas(node: &Handle<Self>, ctx: &Context<Self>, key: Value, from: Value, to: Value) -> Result<()> {
+        Self::submit(node, ctx, key, Operation::Cas { from, to }).await
     }
 
     /// Makes these nodes the voters. Only the leader agrees, and it is safe to ask again.
     #[rpc]
-    async fn set_voters(&self, voters: Vec<NodeId>) -> Result<()> {
+    async fn set_voters(node: &Handle<Self>, voters: Vec<NodeId>) -> Result<()> {
         // A leader that has removed itself goes on for a moment. Another change would trip a debug assertion.
-        if !self.voters().contains(&self.number()) {
+        if !node.with(|kv| kv.voters().contains(&kv.number())) {
             return Err(Error::temporarily_unavailable("this node is not a voter"));
         }
 
+        let raft = node.with(|kv| kv.raft.clone());
         let voters = BTreeSet::from_iter(numbers_of(&voters)?);
         for &voter in &voters {
-            if with_metrics(&self.raft, |now| now.membership_config.membership().get_node(&voter).is_none()) {
-                self.raft.add_learner(voter, EmptyNode {}, false).await.map_err(Error::crash)?;
+            if with_metrics(&raft, |now| now.membership_config.membership().get_node(&voter).is_none()) {
+                raft.add_learner(voter, EmptyNode {}, false).await.map_err(Error::crash)?;
             }
         }
 
-        self.raft.change_membership(voters, false).await.map(drop).map_err(Error::crash)
+        raft.change_membership(voters, false).await.map(drop).map_err(Error::crash)
     }
 
     #[rpc(reply(value))]
-    async fn read_as_leader(&self, ctx: &Context<Self>, key: Value) -> Result<Value> {
-        ctx.within(PATIENCE, confirm_read(&self.raft)).await?;
-        self.replica.lock().store.read(&key)
+    async fn read_as_leader(node: &Handle<Self>, ctx: &Context<Self>, key: Value) -> Result<Value> {
+        let raft = node.with(|kv| kv.raft.clone());
+        ctx.within(PATIENCE, confirm_read(&raft)).await?;
+        node.with(|kv| kv.replica.lock().store.read(&key))
     }
 
     /// The library's errors are indefinite: the entry may be in another log, and so may a copy of this request.
     #[rpc]
-    async fn propose(&self, ctx: &Context<Self>, command: Command) -> Result<()> {
-        let write = async { self.raft.client_write(command).await.map_err(Error::crash) };
+    async fn propose(node: &Handle<Self>, ctx: &Context<Self>, command: Command) -> Result<()> {
+        let raft = node.with(|kv| kv.raft.clone());
+        let write = async { raft.client_write(command).await.map_err(Error::crash) };
         ctx.within(PATIENCE, write).await?.data.map(drop)
     }
 
     #[rpc(reply(response))]
-    async fn append(&self, request: AppendRequest) -> Result<AppendResponse> {
-        self.raft.append_entries(request).await.map_err(Error::crash)
+    async fn append(node: &Handle<Self>, request: AppendRequest) -> Result<AppendResponse> {
+        let raft = node.with(|kv| kv.raft.clone());
+        raft.append_entries(request).await.map_err(Error::crash)
     }
 
     #[rpc(reply(response))]
-    async fn vote(&self, request: VoteRequest) -> Result<VoteResponse> {
-        self.raft.vote(request).await.map_err(Error::crash)
+    async fn vote(node: &Handle<Self>, request: VoteRequest) -> Result<VoteResponse> {
+        let raft = node.with(|kv| kv.raft.clone());
+        raft.vote(request).await.map_err(Error::crash)
     }
 
     #[rpc(reply(response))]
-    async fn install(&self, vote: Vote, replica: Replica) -> Result<SnapshotResponse> {
-        let is_ahead = replica.applied > self.replica.lock().applied;
-        let response =
-            self.raft.install_full_snapshot(vote, snapshot_of(replica)).await.map_err(Error::crash)?;
+    async fn install(node: &Handle<Self>, vote: Vote, replica: Replica) -> Result<SnapshotResponse> {
+        let raft = node.with(|kv| kv.raft.clone());
+        let is_ahead = replica.applied > node.with(|kv| kv.replica.lock().applied);
+        let response = raft.install_full_snapshot(vote, snapshot_of(replica)).await.map_err(Error::crash)?;
 
         if is_ahead && response.vote == vote {
-            self.has_installed_snapshot.set(true);
+            node.with(|kv| kv.has_installed_snapshot = true);
         }
         Ok(response)
     }
@@ -146,14 +152,20 @@ impl OpenraftKv {
     }
 
     /// Gives a request the id by which the store knows its copies, and takes it to the leader.
-    async fn submit(&self, ctx: &Context<Self>, key: Value, operation: Operation) -> Result<()> {
-        let last = self.last_request.get();
-        let id = RequestId { count: last.count + 1, ..last };
-        self.last_request.set(id);
+    async fn submit(
+        node: &Handle<Self>,
+        ctx: &Context<Self>,
+        key: Value,
+        operation: Operation,
+    ) -> Result<()> {
+        let id = node.with(|kv| {
+            kv.last_request.count += 1;
+            kv.last_request
+        });
 
         let command = Command { id, key, operation };
-        match self.leader()? {
-            leader if leader == *ctx.id() => self.propose(ctx, command).await,
+        match node.with(|kv| kv.leader())? {
+            leader if leader == *ctx.id() => Self::propose(node, ctx, command).await,
             leader => ctx.peer(leader).propose(command).timeout(PATIENCE).await,
         }
     }

@@ -112,7 +112,7 @@ impl OpenraftKv {
 
     /// Whether a leader's snapshot has moved it forward since its start.
     pub fn has_installed_snapshot(&self) -> bool {
-        self.has_installed_snapshot.get()
+        self.has_installed_snapshot
     }
 
     fn applied(&self) -> Option<LogId> {

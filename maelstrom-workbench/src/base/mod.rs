@@ -5,6 +5,7 @@
 //! | [`random`] | named random streams of one seed |
 //! | [`format_version`] | the versions of stored formats, which readers check first |
 //! | [`history`] | the histories of `maelstrom-check`, with Maelstrom's error codes |
+//! | [`envelope`] | the sender, the receiver and the body of a message |
 //! | [`journal`] | the events of messages, and the one rule that names a message |
 //! | [`input`] | files that people write: bounded reading, and JSON whose parts know their lines |
 //! | [`layout`] | roles, versions and spare nodes, and the rules for changing nodes |
@@ -19,6 +20,7 @@
 
 pub(crate) mod clock;
 pub(crate) mod deadline;
+pub(crate) mod envelope;
 pub mod format_version;
 pub mod history;
 pub mod input;

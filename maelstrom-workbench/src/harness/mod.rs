@@ -24,7 +24,6 @@
 //! Nothing here reads a clock or delivers a message.
 
 pub mod checker;
-mod envelope;
 pub(crate) mod handler_coverage;
 pub(crate) mod handshake;
 pub(crate) mod nemesis;

@@ -12,6 +12,7 @@ use super::{
 use crate::{
     Value,
     base::{
+        envelope::split_id,
         history::{Kind, Operation, Process, nanos::nanos},
         journal::{Event, EventKind, Trigger, carried_types},
     },
@@ -193,7 +194,7 @@ impl Recorder<'_> {
 impl NumberedLine {
     /// The inverse of [`line_with_id`].
     pub(crate) fn parse(line: &str) -> Option<Self> {
-        let (id, fields) = line.strip_prefix("{\"id\":")?.split_once(',')?;
+        let (id, fields) = split_id(line)?;
         Some(Self { id: id.parse().ok()?, line: format!("{{{fields}") })
     }
 }

@@ -4,8 +4,10 @@ use maelstrom::ErrorCode;
 use maelstrom_check::__private::{Answer, model::is_error_about_state};
 use serde::Deserialize;
 
-use super::envelope::usual_body;
-use crate::{Value, base::history::declared_fields};
+use crate::{
+    Value,
+    base::{envelope::Envelope, history::declared_fields},
+};
 
 /// What an error says about its operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -79,7 +81,9 @@ pub(crate) fn answer_of(mut body: Value) -> Answer {
 /// Returns the body of a message, or `None` if the line is no message.
 pub(crate) fn body_of(line: &str) -> Option<Value> {
     // Within a message, a value is scanned and copied before it is parsed.
-    usual_body(line).and_then(|body| body.parse().ok()).or_else(|| body_in_any_envelope(line))
+    Envelope::split(line)
+        .and_then(|envelope| envelope.body.parse().ok())
+        .or_else(|| body_in_any_envelope(line))
 }
 
 fn body_in_any_envelope(line: &str) -> Option<Value> {
@@ -132,7 +136,7 @@ mod tests {
     fn the_usual_envelope_is_skipped() {
         for id in ["", r#""id":10,"#] {
             let line = format!(r#"{{{id}"src":"n1","dest":"c1","body":{{"type":"x"}}}}"#);
-            assert_eq!(usual_body(&line), Some(r#"{"type":"x"}"#));
+            assert_eq!(Envelope::split(&line).map(|envelope| envelope.body), Some(r#"{"type":"x"}"#));
         }
     }
 

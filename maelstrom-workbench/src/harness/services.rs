@@ -2,11 +2,12 @@
 
 use std::{fmt, time::Duration};
 
-use serde::Deserialize;
-
 use crate::{
     Value,
-    base::random::{Stream, Streams},
+    base::{
+        envelope::Envelope,
+        random::{Stream, Streams},
+    },
     harness::service::{self, Answer, Service},
 };
 
@@ -27,12 +28,7 @@ pub(crate) enum Randomness<'r> {
 }
 
 /// A message that may be for a service.
-#[derive(Deserialize)]
-pub(crate) struct ServiceRequest<'r> {
-    pub(crate) src: &'r str,
-    pub(crate) dest: &'r str,
-    pub(crate) body: Value,
-}
+pub(crate) type ServiceRequest<'r> = Envelope<&'r str, Value>;
 
 /// What a service did with a request.
 pub(crate) struct Served {

@@ -11,10 +11,7 @@ use maelstrom::{
 };
 
 use crate::{
-    base::{
-        history::without_numbers,
-        journal::{is_client, leading_type},
-    },
+    base::{envelope::leading_type, history::without_numbers, journal::is_client},
     harness::record::{Warning, WarningKind},
 };
 

@@ -13,6 +13,7 @@ use super::{
 use crate::{
     Value,
     base::{
+        envelope::Envelope,
         history::Kind,
         journal::{carried_types, message_kind},
     },
@@ -89,13 +90,6 @@ pub(crate) struct Messages {
 }
 
 #[derive(Deserialize)]
-struct Envelope<'l> {
-    src: &'l str,
-    dest: &'l str,
-    body: Ids,
-}
-
-#[derive(Deserialize)]
 struct Ids {
     msg_id: Option<u64>,
     in_reply_to: Option<u64>,
@@ -165,7 +159,8 @@ impl Messages {
             return Some(*id);
         }
 
-        let Envelope { src, dest, body } = serde_json::from_str(line).expect("engines write messages");
+        let Envelope { src, dest, body } =
+            Envelope::<&str, Ids>::parse(line).expect("engines write messages");
         let ends = Link { src: self.position(src)?, dest: self.position(dest)? };
         let message = Message {
             src: self.endpoints[ends.src].address,
@@ -292,7 +287,8 @@ impl Message {
     }
 
     fn label_with_type(&self) -> Label {
-        let Envelope { src, dest, .. } = serde_json::from_str(&self.line).expect("it was parsed before");
+        let Envelope { src, dest, .. } =
+            Envelope::<&str, Ids>::parse(&self.line).expect("it was parsed before");
         let Op { f, value, .. } = op_of_call(self.body());
         let fields = (!value.is_null()).then(|| without_ulids(&value.to_string()));
 

@@ -8,6 +8,8 @@ use serde::{
 };
 use serde_json::value::RawValue;
 
+use crate::base::envelope::{Envelope, Text};
+
 /// What a message has in place of a type, a sender or a receiver that it lacks.
 const MISSING: &str = "?";
 /// The number of objects that are opened. Each takes a pass over its text.
@@ -88,18 +90,10 @@ impl<'l> Heading<'l> {
 
     /// Returns it with the type as its kind, and what the body tells besides.
     fn with_type(line: &'l str) -> (Self, Clues<'l>) {
-        #[derive(Default, Deserialize)]
-        #[serde(default)]
-        struct Envelope<'l> {
-            #[serde(borrow)]
-            src: Option<Text<'l>>,
-            #[serde(borrow)]
-            dest: Option<Text<'l>>,
-            #[serde(borrow)]
-            body: Clues<'l>,
-        }
+        let Envelope { src, dest, body } =
+            Envelope::<Option<Text<'l>>, Option<Clues<'l>>>::parse(line).unwrap_or_default();
+        let body = body.unwrap_or_default();
 
-        let Envelope { src, dest, body } = serde_json::from_str(line).unwrap_or_default();
         let own_type = body.own_type.and_then(|json| serde_json::from_str(json.get()).ok());
         let [src, dest, kind] = [src, dest, own_type].map(|text| text.map_or(MISSING.into(), |text| text.0));
 
@@ -167,10 +161,6 @@ impl<'de: 'l, 'l> Visitor<'de> for Clues<'l> {
     }
 }
 
-/// A string, which is borrowed if it has no escapes.
-#[derive(Deserialize)]
-struct Text<'l>(#[serde(borrow)] Cow<'l, str>);
-
 /// Whether this is `c0`, `c1`, and so on, as the network calls its clients.
 pub(crate) fn is_client(name: &str) -> bool {
     name.strip_prefix('c').is_some_and(|digits| digits.bytes().all(|byte| byte.is_ascii_digit()))
@@ -226,16 +216,6 @@ fn is_camel_case(name: &str) -> bool {
 
     after_capitals.next() == Some("")
         && after_capitals.all(|rest| !rest.is_empty() && rest.bytes().all(|byte| byte.is_ascii_lowercase()))
-}
-
-/// Returns the type of a message if its body begins with it, as those of the runtime do.
-#[inline]
-pub(crate) fn leading_type(line: &str) -> Option<&str> {
-    let envelope = line.strip_prefix(r#"{"src":"#)?;
-    let body = &envelope[memchr::memchr(b'{', envelope.as_bytes())?..];
-
-    let kind = body.strip_prefix(r#"{"type":""#)?;
-    Some(&kind[..memchr::memchr(b'"', kind.as_bytes())?])
 }
 
 #[cfg(test)]

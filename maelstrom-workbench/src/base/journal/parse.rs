@@ -6,6 +6,7 @@ use serde::Deserialize;
 use serde_json::value::RawValue;
 
 use super::{Cause, Event, EventKind};
+use crate::base::envelope::split_id;
 
 /// The length from which on a message is remembered, in bytes.
 const MIN_REMEMBERED: usize = 1_000;
@@ -53,7 +54,7 @@ impl Parser {
     }
 
     fn remembered(&self, message: &str) -> Option<(u64, Arc<str>)> {
-        let (id, _) = message.strip_prefix(r#"{"id":"#)?.split_once(',')?;
+        let (id, _) = split_id(message)?;
         let (id, known) = self.in_flight.get_key_value(&id.parse().ok()?)?;
 
         (**known == *message).then(|| (*id, Arc::clone(known)))

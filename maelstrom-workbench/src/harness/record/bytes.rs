@@ -6,9 +6,9 @@ use maelstrom_check::__private::CompactSort;
 use serde::{Deserialize, Serialize};
 
 use super::RunRecord;
-use crate::{
-    base::journal::{Event, EventKind, Heading, is_client, message_type},
-    harness::envelope::usual_body,
+use crate::base::{
+    envelope::{Envelope, len_without_id},
+    journal::{Event, EventKind, Heading, is_client, message_type},
 };
 
 /// The number of types that are counted by name, and the length of such a name in bytes.
@@ -128,10 +128,7 @@ impl ByteCounter {
     /// Counts a message. The id that the network has given it is not among its bytes.
     #[inline]
     pub(crate) fn count(&mut self, line: &str) {
-        let id =
-            if line.starts_with(r#"{"id":"#) { line.bytes().position(|byte| byte == b',') } else { None };
-
-        self.add(&type_of_line(line), 1, (line.len() - id.unwrap_or(0)) as u64);
+        self.add(&read_type(line), 1, len_without_id(line) as u64);
     }
 
     pub(crate) fn into_bytes(mut self, operations: u64) -> MessageBytes {
@@ -190,14 +187,9 @@ impl fmt::Display for Size {
 
 /// Returns the `type` of a message. Only a line that the runtime has not written is parsed for it.
 #[inline]
-fn type_of_line(line: &str) -> Cow<'_, str> {
-    let leading = usual_body(line).and_then(|body| body.strip_prefix(r#"{"type":""#));
-    let plain = leading.and_then(|rest| {
-        let end = rest.bytes().position(|byte| matches!(byte, b'"' | b'\\'))?;
-        rest[end..].starts_with('"').then(|| &rest[..end])
-    });
-
-    plain.map_or_else(|| message_type(line), Cow::Borrowed)
+fn read_type(line: &str) -> Cow<'_, str> {
+    let leading = Envelope::split(line).and_then(|envelope| envelope.leading_type());
+    leading.map_or_else(|| message_type(line), Cow::Borrowed)
 }
 
 #[cfg(test)]

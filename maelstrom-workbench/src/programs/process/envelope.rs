@@ -6,11 +6,14 @@ use serde::{Deserialize, de::IgnoredAny};
 use serde_json::value::RawValue;
 
 use super::{lines::begins_like_message, node::MAX_LINE};
-use crate::timed::cluster::{InvalidLine, shown_name};
+use crate::{
+    base::envelope::Envelope,
+    timed::cluster::{InvalidLine, shown_name},
+};
 
 /// A message from a node.
 #[derive(Debug, PartialEq)]
-pub(super) struct Envelope<'l> {
+pub(super) struct NodeMessage<'l> {
     /// The sender, according to the node.
     pub(super) src: Cow<'l, str>,
     /// The receiver.
@@ -27,7 +30,7 @@ pub(super) fn overlong(beginning: &[u8]) -> InvalidLine {
 }
 
 /// Parses a line.
-pub(super) fn read(line: &[u8]) -> Result<Envelope<'_>, InvalidLine> {
+pub(super) fn read(line: &[u8]) -> Result<NodeMessage<'_>, InvalidLine> {
     if !begins_like_message(line) {
         return Err(InvalidLine::NotAMessage);
     }
@@ -39,25 +42,16 @@ pub(super) fn read(line: &[u8]) -> Result<Envelope<'_>, InvalidLine> {
 }
 
 /// Most lines already have the normal form, and need only be validated.
-fn read_usual(line: &str) -> Option<Envelope<'_>> {
-    let (src, rest) = split_plain_string(line.strip_prefix(r#"{"src":""#)?)?;
-    let (dest, rest) = split_plain_string(rest.strip_prefix(r#","dest":""#)?)?;
-    let body = rest.strip_prefix(r#","body":"#)?.strip_suffix('}')?;
+fn read_usual(line: &str) -> Option<NodeMessage<'_>> {
+    let Envelope { src, dest, body } = Envelope::split_without_id(line)?;
     if !body.starts_with('{') {
         return None;
     }
     serde_json::from_str::<IgnoredAny>(body).ok()?;
-    Some(Envelope { src: src.into(), dest: dest.into(), line: line.into(), is_followed: false })
+    Some(NodeMessage { src: src.into(), dest: dest.into(), line: line.into(), is_followed: false })
 }
 
-/// Splits after a string without escapes, whose opening quotation mark is already removed.
-fn split_plain_string(text: &str) -> Option<(&str, &str)> {
-    let end = text.bytes().position(|byte| matches!(byte, b'"' | b'\\' | 0..b' '))?;
-    let rest = text[end..].strip_prefix('"')?;
-    Some((&text[..end], rest))
-}
-
-fn read_any(line: &str) -> Result<Envelope<'_>, InvalidLine> {
+fn read_any(line: &str) -> Result<NodeMessage<'_>, InvalidLine> {
     let invalid = |error: serde_json::Error| {
         if error.is_eof() {
             return InvalidLine::Unfinished;
@@ -109,7 +103,7 @@ fn read_any(line: &str) -> Result<Envelope<'_>, InvalidLine> {
     }
     let [quoted_src, quoted_dest] = [&src, &dest].map(|name| serde_json::Value::from(name.as_str()));
     let line = format!(r#"{{"src":{quoted_src},"dest":{quoted_dest},"body":{body}}}"#);
-    Ok(Envelope { src: src.into(), dest: dest.into(), line: line.into(), is_followed })
+    Ok(NodeMessage { src: src.into(), dest: dest.into(), line: line.into(), is_followed })
 }
 
 /// Describes a field that a message does not have, with its fix. One is enough: a line of a log may have many.

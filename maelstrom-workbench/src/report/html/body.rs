@@ -9,7 +9,10 @@ use serde::{
 use serde_json::value::RawValue;
 
 use super::{compact_json::compact_json, text};
-use crate::base::journal::{Clues, RELIABLE, types_in};
+use crate::base::{
+    envelope::{Envelope, Text},
+    journal::{Clues, RELIABLE, types_in},
+};
 
 /// The length of a body, and of a name, in bytes.
 const MAX_TEXT: usize = 160;
@@ -19,19 +22,16 @@ const MAX_BODY: usize = 4_000;
 const NO_TYPE: &str = "?";
 
 /// A message of the journal. Values are not parsed, however deep they are.
-#[derive(Deserialize)]
 pub(super) struct Line<'l> {
-    #[serde(borrow)]
     pub(super) src: Cow<'l, str>,
-    #[serde(borrow)]
     pub(super) dest: Cow<'l, str>,
-    #[serde(borrow)]
     body: Fields<'l>,
 }
 
 impl<'l> Line<'l> {
     pub(super) fn read(line: &'l str) -> Option<Self> {
-        serde_json::from_str(line).ok()
+        let Envelope { src: Text(src), dest: Text(dest), body } = Envelope::parse(line)?;
+        Some(Self { src, dest, body })
     }
 
     /// Returns the type as JSON.
@@ -147,9 +147,7 @@ struct Fields<'l>(Vec<(Cow<'l, str>, &'l RawValue)>);
 impl<'de: 'l, 'l> Deserialize<'de> for Fields<'l> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         struct Members;
-        /// Borrowed if it has no escapes.
-        #[derive(Deserialize)]
-        struct Name<'l>(#[serde(borrow)] Cow<'l, str>);
+
         impl<'l> Visitor<'l> for Members {
             type Value = Fields<'l>;
 
@@ -159,7 +157,7 @@ impl<'de: 'l, 'l> Deserialize<'de> for Fields<'l> {
 
             fn visit_map<A: MapAccess<'l>>(self, mut map: A) -> Result<Self::Value, A::Error> {
                 let mut fields = Vec::new();
-                while let Some((Name(name), value)) = map.next_entry()? {
+                while let Some((Text(name), value)) = map.next_entry()? {
                     fields.push((name, value));
                 }
                 Ok(Fields(fields))

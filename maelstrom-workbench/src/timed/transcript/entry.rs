@@ -10,9 +10,14 @@ use std::{
 
 use foldhash::fast::FixedState;
 use maelstrom::engine::Output;
+use serde::de::IgnoredAny;
+use serde_json::value::RawValue;
 
 use crate::{
-    base::history::{Operation, Process},
+    base::{
+        envelope::Envelope,
+        history::{Operation, Process},
+    },
     harness::record::RunRecord,
 };
 
@@ -173,5 +178,5 @@ fn fold(hash: u64) -> u32 {
 
 /// Returns the body of a message that an engine has written, or else all of it.
 fn body(line: &str) -> &str {
-    line.split_once(r#","body":"#).and_then(|(_, body)| body.strip_suffix('}')).unwrap_or(line)
+    Envelope::<IgnoredAny, &RawValue>::parse(line).map_or(line, |envelope| envelope.body.get())
 }

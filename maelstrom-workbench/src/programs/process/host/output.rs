@@ -5,7 +5,7 @@ use std::time::Duration;
 use super::{Host, HostedNode, MAX_FINAL_READS};
 use crate::{
     programs::process::{
-        envelope::{self, Envelope},
+        envelope::{self, NodeMessage},
         lines::{Fill, Line, excerpt},
     },
     timed::cluster::{Cluster, InvalidLine, Mistake, shown_name},
@@ -77,13 +77,13 @@ impl Host<'_, '_> {
     }
 }
 
-fn receiving_node(cluster: &Cluster<'_>, message: &Envelope<'_>) -> Option<usize> {
+fn receiving_node(cluster: &Cluster<'_>, message: &NodeMessage<'_>) -> Option<usize> {
     let dest = cluster.network().find(&message.dest)?;
     cluster.network().is_node(dest).then_some(dest.0)
 }
 
 /// Sends the message in a line of a node, unless its `src` does not exist.
-fn send(cluster: &mut Cluster<'_>, now: Duration, node: usize, message: &Envelope<'_>, line: &[u8]) {
+fn send(cluster: &mut Cluster<'_>, now: Duration, node: usize, message: &NodeMessage<'_>, line: &[u8]) {
     let src = &*message.src;
     if src != cluster.config.nodes[node] {
         if !cluster.spoofed_source(node, src) {

@@ -30,4 +30,5 @@ pub use crate::{
         tally::{Asked, Outcome, Outcomes, Tally},
         unobserved::unobserved,
     },
+    text::{MaxLength, prefix, shortened, shortened_with_size, without_line_number, without_position},
 };

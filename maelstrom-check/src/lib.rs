@@ -16,6 +16,7 @@ mod quirk;
 mod registry;
 #[doc(hidden)]
 pub mod rule;
+mod text;
 mod unknown_name;
 mod value;
 

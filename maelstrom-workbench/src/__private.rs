@@ -2,7 +2,7 @@
 //!
 //! **This is not public API.** Anything here can change in any release, so the program pins its exact version.
 
-pub use maelstrom_check::__private::{quantile::quantile, rule};
+pub use maelstrom_check::__private::{quantile::quantile, rule, shortened_with_size};
 
 #[cfg(all(unix, feature = "programs"))]
 pub use crate::base::terminal::harmless_line;

@@ -2,7 +2,11 @@
 
 use std::{fmt, iter, time::Duration};
 
-use crate::{Value, history::Moment};
+use crate::{
+    Value,
+    history::Moment,
+    text::{MaxLength, shortened},
+};
 
 /// Formats a time in ns: `2.31 s`, `20 ms`, `0.4 ms`.
 pub fn time(ns: u64) -> String {
@@ -89,10 +93,7 @@ pub fn value(value: &Value) -> String {
 /// Returns a text, or its beginning and `…` if it is longer than this.
 #[doc(hidden)]
 pub fn truncated(text: &str, max_chars: usize) -> String {
-    match text.char_indices().nth(max_chars) {
-        Some((end, _)) => format!("{}…", &text[..end]),
-        None => text.to_owned(),
-    }
+    shortened(text, MaxLength::Chars(max_chars)).into_owned()
 }
 
 /// Formats a count: `1 read`, `2 reads`.

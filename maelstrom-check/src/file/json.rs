@@ -5,6 +5,7 @@ use crate::{
     Value,
     history::{ReadError, simple_lines},
     limits::Budget,
+    text::without_position,
     value::MAX_DEPTH,
 };
 
@@ -40,7 +41,7 @@ pub(super) fn object(input: &mut Input<'_>, budget: &Budget) -> Result<Entry, Re
     let text = str::from_utf8(&bytes).map_err(|_| at_line("not UTF-8"))?;
     parse(text).map_err(|error| {
         let text = error.to_string();
-        let cause = text.rsplit_once(" at line ").map_or(&*text, |(cause, _)| cause);
+        let cause = without_position(&text);
 
         match error.line() {
             _ if error.is_eof() => at_line("not JSON: a `}` is missing; is the file cut off?"),

@@ -16,6 +16,7 @@ use crate::{
     Value,
     checker::format,
     limits::{self, Budget, MAX_ENTRY_BYTES},
+    text::without_line_number,
 };
 
 impl History {
@@ -147,10 +148,10 @@ fn json(line: &[u8]) -> Result<Option<Value>, String> {
     if text.trim().is_empty() {
         return Ok(None);
     }
-    text.trim_end().parse::<Value>().map(Some).map_err(|error| {
-        // The text is one line, so that its number is always 1.
-        format!("not JSON: {}", error.to_string().replace(" at line 1 column ", " at column "))
-    })
+    text.trim_end()
+        .parse::<Value>()
+        .map(Some)
+        .map_err(|error| format!("not JSON: {}", without_line_number(&error)))
 }
 
 fn required(fields: &mut BTreeMap<String, Value>, name: &str) -> Result<Value, String> {

@@ -9,6 +9,7 @@ use serde::{
 use serde_json::{Error, value::RawValue};
 
 use super::Value;
+use crate::text;
 
 /// How deeply lists and objects can be nested, as in `serde_json`. This bounds the stack.
 pub(crate) const MAX_DEPTH: usize = 128;
@@ -182,8 +183,7 @@ fn number(text: &str) -> Result<Value, Error> {
 
 /// Removes the position from an error, as it is one within an inner text.
 fn without_position(error: Error) -> Error {
-    let text = error.to_string();
-    Error::custom(text.split(" at line ").next().unwrap_or_default())
+    Error::custom(text::without_position(&error.to_string()))
 }
 
 #[cfg(test)]

@@ -3,7 +3,10 @@
 use std::{collections::BTreeMap, time::Duration};
 
 use maelstrom_workbench::{
-    __private::html::{Delivery, MessageRow, Messages},
+    __private::{
+        html::{Delivery, MessageRow, Messages},
+        shortened_with_size,
+    },
     Value,
     history::{Kind, Operation, Process},
     journal::Cause,
@@ -202,9 +205,5 @@ pub(super) fn entry_at(operation: &Operation, moment: &str) -> String {
 
 /// Returns a value as JSON, cut if it is long.
 fn short(value: &Value) -> String {
-    let text = value.to_string();
-    match text.char_indices().nth(MAX_VALUE) {
-        Some((end, _)) => format!("{}… ({} bytes)", &text[..end], text.len()),
-        None => text,
-    }
+    shortened_with_size(&value.to_string(), MAX_VALUE).into_owned()
 }

@@ -2,6 +2,7 @@
 
 use std::{collections::BTreeMap, fmt};
 
+use maelstrom_check::__private::without_position;
 use serde::{
     Deserializer as _,
     de::{DeserializeOwned, Error as _, MapAccess, SeqAccess, Visitor},
@@ -73,7 +74,7 @@ impl<'t> Json<'t> {
     /// If it is nested too deeply, or has a key twice.
     pub fn value(self) -> Result<Value, InputError> {
         // This limits the depth of the check.
-        let value = self.text.parse().map_err(|error| self.error(without_position(&error)))?;
+        let value = self.text.parse().map_err(|error| self.error(quote_cause(&error)))?;
         self.check_keys()?;
         Ok(value)
     }
@@ -89,7 +90,7 @@ impl<'t> Json<'t> {
 
         let entries = Deserializer::from_str(self.text).deserialize_map(Entries);
         let mut by_name = BTreeMap::new();
-        for (name, raw) in entries.map_err(|error| self.error(without_position(&error)))? {
+        for (name, raw) in entries.map_err(|error| self.error(quote_cause(&error)))? {
             let member = Self { text: raw.get(), ..self };
             if by_name.contains_key(&name) {
                 return Err(member.error(format_args!("`{}` is given twice", excerpt(&name))));
@@ -232,7 +233,7 @@ fn syntax_error(document: &str, error: &serde_json::Error) -> InputError {
         '\'' => "JSON has double quotes, not single ones".to_owned(),
         _ => match pasted_character(found) {
             Some(name) => format!("{name} is not JSON"),
-            None => without_position(error),
+            None => quote_cause(error),
         },
     };
 
@@ -240,6 +241,6 @@ fn syntax_error(document: &str, error: &serde_json::Error) -> InputError {
     InputError { line, cause: if place.is_empty() { cause } else { format!("{cause}, at `{place}`") } }
 }
 
-fn without_position(error: &serde_json::Error) -> String {
-    excerpt(error.to_string().split(" at line ").next().unwrap_or_default())
+fn quote_cause(error: &serde_json::Error) -> String {
+    excerpt(without_position(&error.to_string()))
 }

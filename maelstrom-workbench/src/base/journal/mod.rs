@@ -13,6 +13,7 @@ use std::{
     time::Duration,
 };
 
+use maelstrom_check::__private::without_position;
 use serde::Deserialize;
 
 pub use self::kind::message_kind;
@@ -172,7 +173,7 @@ pub fn read(mut input: impl BufRead, mut take: impl FnMut(Event)) -> io::Result<
         }
         let wrong = |error: &dyn fmt::Display| {
             let error = error.to_string();
-            let error = error.split(" at line 1 column").next().unwrap_or_default();
+            let error = without_position(&error);
             io::Error::new(io::ErrorKind::InvalidData, format!("line {number}: {error}"))
         };
         if line.len() as u64 == MAX_LINE_MIB << 20 {

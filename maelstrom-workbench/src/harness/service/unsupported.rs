@@ -5,6 +5,9 @@ use maelstrom_check::__private::format::truncated;
 use super::{Answer, kv};
 use crate::{Quirk, Value};
 
+/// The length of a quoted type, in characters.
+const MAX_TYPE: usize = 40;
+
 /// Answers requests that a service does not support.
 ///
 /// Maelstrom's services throw an exception, which is logged, and do not reply. Here the reply is error 10, as
@@ -32,8 +35,8 @@ impl UnsupportedRequests {
         let (service, known) = (self.service, self.known);
         let kind = match body.get("type") {
             None | Some(Value::Null) => "without a type".to_owned(),
-            Some(Value::String(kind)) => format!("of type `{}`", shorten(kind)),
-            Some(other) => format!("of type `{}`", shorten(&other.to_string())),
+            Some(Value::String(kind)) => format!("of type `{}`", truncated(kind, MAX_TYPE)),
+            Some(other) => format!("of type `{}`", truncated(&other.to_string(), MAX_TYPE)),
         };
         let would =
             self.would.get_or_insert_with(|| format!("stay silent about a request {kind} to {service}"));
@@ -41,9 +44,4 @@ impl UnsupportedRequests {
         let would = Some((Quirk::SilentServices, would.clone()));
         Answer { reply: Some(kv::error(10, text)), would, stale_since: None }
     }
-}
-
-fn shorten(kind: &str) -> String {
-    const MAX: usize = 40;
-    truncated(kind, MAX)
 }

@@ -18,6 +18,7 @@ mod symptom;
 use std::collections::{BTreeSet, VecDeque};
 
 use maelstrom::{Error, ErrorCode, RawMessage, RawPayload};
+use maelstrom_check::__private::{MaxLength, prefix};
 use smol_str::{SmolStr, format_smolstr};
 
 pub(crate) use self::finding::{Finding, Weight};
@@ -112,7 +113,7 @@ impl Watch {
     /// Notes a message for the node. If its sender is a node, `sender` returns it as it was when it sent that.
     pub(crate) fn received(&mut self, line: &str, sender: impl FnOnce(&str) -> Option<Peer>) {
         let Ok(message) = RawMessage::from_line(line) else { return };
-        let kind = SmolStr::new(cut(message.kind(), MAX_TYPE));
+        let kind = SmolStr::new(first_line(message.kind(), MAX_TYPE));
 
         let Some(sender) = sender(&message.src) else {
             if is_client(&message.src) && self.operations.len() < MAX_OPERATIONS {
@@ -127,7 +128,8 @@ impl Watch {
         // Each message of a batch is handled, and logged, as if it had come alone.
         if kind == RELIABLE {
             for payload in message.body.payload.field::<Vec<RawPayload<'_>>>("messages").unwrap_or_default() {
-                let (kind, is_optional) = (cut(payload.kind(), MAX_TYPE).into(), is_optional(&payload));
+                let (kind, is_optional) =
+                    (first_line(payload.kind(), MAX_TYPE).into(), is_optional(&payload));
                 self.remember(Received {
                     sender: sender.clone(),
                     kind,
@@ -145,7 +147,7 @@ impl Watch {
             msg_id: message.body.msg_id.filter(|_| message.expects_reply()),
             is_optional: is_optional(&message.body.payload),
             was_queued: false,
-            refused: refused.map(|kind| cut(kind, MAX_TYPE).into()),
+            refused: refused.map(|kind| first_line(kind, MAX_TYPE).into()),
         });
     }
 
@@ -153,11 +155,11 @@ impl Watch {
     pub(crate) fn sent(&mut self, line: &str, runtime: Runtime) -> Option<Finding> {
         let message = RawMessage::from_line(line).ok()?;
         if message.expects_reply() && self.requests.len() < MAX_OPERATIONS {
-            self.requests.insert(cut(message.kind(), MAX_TYPE).into());
+            self.requests.insert(first_line(message.kind(), MAX_TYPE).into());
         }
 
         let error = error_in(&message)?;
-        let text = cut(error.text(), MAX_TEXT);
+        let text = first_line(error.text(), MAX_TEXT);
 
         let direct = if is_client(&message.dest) {
             self.unhandled_refusal(text, Weight::Problem)
@@ -169,7 +171,7 @@ impl Watch {
 
     /// Examines a line of the node's log, without its time and name.
     pub(crate) fn logged(&self, text: &str) -> Option<Finding> {
-        let text = cut(text, MAX_TEXT);
+        let text = first_line(text, MAX_TEXT);
 
         if let Some((sender, kind, refused)) = symptom::dropped(text)
             && let Some(finding) = self.dropped(sender, kind, refused.flaw)
@@ -338,7 +340,6 @@ fn error_in(message: &RawMessage<'_>) -> Option<Error> {
 }
 
 /// Returns the beginning of the first line of a text.
-fn cut(text: &str, max_bytes: usize) -> &str {
-    let end = (0..=max_bytes.min(text.len())).rfind(|end| text.is_char_boundary(*end)).unwrap_or(0);
-    text[..end].lines().next().unwrap_or_default()
+fn first_line(text: &str, max_bytes: usize) -> &str {
+    prefix(text, MaxLength::Bytes(max_bytes)).lines().next().unwrap_or_default()
 }

@@ -3,6 +3,8 @@
 //! Texts are what all nodes have in common: engines in this process, programs in lock step or in real time, and those
 //! of an earlier release, which the old version in an upgrade often is. `docs/formats.md` lists them.
 
+use maelstrom_check::__private::without_position;
+
 /// Why a message or a value can't be read.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Flaw {
@@ -99,10 +101,6 @@ impl Flaw {
     pub(super) fn is_addition(&self) -> bool {
         matches!(self, Self::Invalid { reason, .. } if ADDITIONS.iter().any(|it| reason.starts_with(it)))
     }
-}
-
-fn without_position(reason: &str) -> &str {
-    reason.rsplit_once(" at line ").map_or(reason, |(reason, _)| reason)
 }
 
 fn flaw(text: &str) -> Flaw {

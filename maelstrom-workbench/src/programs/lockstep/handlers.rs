@@ -3,13 +3,13 @@
 use std::{cell::RefCell, collections::BTreeSet, process::Command, rc::Rc};
 
 use maelstrom::__private::DeclaredHandler;
+use maelstrom_check::__private::shortened_with_size;
 
 use super::MAX_EXCERPT;
 use crate::{
     base::terminal::harmless_line,
     harness::handler_coverage::HandlerCoverage,
     programs::process::{NodeProgram, Programs},
-    timed::cluster::excerpt,
 };
 
 /// The maximum size of the list of a program's handlers, in bytes. A search keeps it, and prints it.
@@ -55,7 +55,7 @@ impl ProcessHandlers {
         }
         let pairs: Vec<(String, Option<String>)> = serde_json::from_str(json).ok()?;
 
-        let printable = |name: &str| harmless_line(&excerpt(name, MAX_EXCERPT));
+        let printable = |name: &str| harmless_line(&shortened_with_size(name, MAX_EXCERPT));
         let handlers = pairs.iter().map(|(part, method)| DeclaredHandler {
             part: printable(part),
             method: method.as_deref().map(|method| printable(method).into()),

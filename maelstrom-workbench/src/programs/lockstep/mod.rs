@@ -23,6 +23,7 @@ use maelstrom::{
     engine::{BlockingHandler, Failure, LogLine, Output, OutputLine},
     storage::Batch,
 };
+use maelstrom_check::__private::shortened_with_size;
 use serde::de::IgnoredAny;
 
 pub(super) use self::cut_off::CutOff;
@@ -42,7 +43,7 @@ use crate::{
     },
     model_check::Bounds,
     programs::process::Programs,
-    timed::{cluster::excerpt, config::RunConfig, host::Host, transcript::Transcriber},
+    timed::{config::RunConfig, host::Host, transcript::Transcriber},
 };
 
 /// The environment variable that says when a program is to tell its node's status.
@@ -360,7 +361,7 @@ impl LockstepProcess {
     /// Handles one answer. Returns whether it was the last.
     fn answer(&mut self, line: &str) -> io::Result<bool> {
         let unknown = || {
-            let quoted = harmless_line(&excerpt(line.trim_end(), MAX_EXCERPT));
+            let quoted = harmless_line(&shortened_with_size(line.trim_end(), MAX_EXCERPT));
             io::Error::new(io::ErrorKind::InvalidData, format!("invalid answer `{quoted}`"))
         };
         let (word, rest) = line.split_once(' ').unwrap_or((line.trim_end(), ""));
@@ -389,7 +390,7 @@ impl LockstepProcess {
                 let (time, handler) = rest.split_once(' ').ok_or_else(unknown)?;
                 let time = Duration::from_nanos(time.parse().ok().ok_or_else(unknown)?);
                 let handler: String = serde_json::from_str(handler)?;
-                let handler = excerpt(&handler, MAX_EXCERPT).into_owned();
+                let handler = shortened_with_size(&handler, MAX_EXCERPT).into_owned();
 
                 let mut blocking = self.run.blocking.borrow_mut();
                 if blocking.len() < MAX_BLOCKING_HANDLERS {
@@ -400,7 +401,7 @@ impl LockstepProcess {
             "state" => self.state = serde_json::from_str(rest)?,
             "status" => {
                 let status: Option<String> = serde_json::from_str(rest)?;
-                self.status = status.map(|status| excerpt(&status, MAX_EXCERPT).into_owned());
+                self.status = status.map(|status| shortened_with_size(&status, MAX_EXCERPT).into_owned());
             }
             "fingerprint" => {
                 let hashes: Option<[u64; 2]> = serde_json::from_str(rest)?;

@@ -2,8 +2,10 @@
 
 use std::{fmt, path::PathBuf};
 
+use maelstrom_check::__private::shortened_with_size;
+
 use super::stack_trace::{StackTrace, follows_cause, is_cause};
-use crate::{base::history::without_numbers, timed::cluster::excerpt};
+use crate::base::history::without_numbers;
 
 /// The number of last lines of stdout in a description, and of lines of stderr before a stack trace.
 const CONTEXT: usize = 3;
@@ -41,7 +43,9 @@ impl Crash {
         let node = program.map_or_else(|| node.clone(), |program| format!("{node} ({program})"));
 
         match self.cause(trace) {
-            Some(cause) => format!("Node {node} crashed with {exit}: {}", excerpt(cause, MAX_SHOWN)),
+            Some(cause) => {
+                format!("Node {node} crashed with {exit}: {}", shortened_with_size(cause, MAX_SHOWN))
+            }
             None => format!("Node {node} crashed with {exit}"),
         }
     }
@@ -160,7 +164,7 @@ fn section(title: &str, lines: &[String], count: usize) -> Vec<String> {
     }
 
     let last = &lines[lines.len().saturating_sub(count)..];
-    let indented = last.iter().map(|line| format!("  {}", excerpt(line, MAX_SHOWN)));
+    let indented = last.iter().map(|line| format!("  {}", shortened_with_size(line, MAX_SHOWN)));
     [title.to_owned()].into_iter().chain(indented).collect()
 }
 

@@ -2,6 +2,7 @@
 
 use std::{borrow::Cow, collections::BTreeMap};
 
+use maelstrom_check::__private::without_line_number;
 use serde::{Deserialize, de::IgnoredAny};
 use serde_json::value::RawValue;
 
@@ -56,7 +57,7 @@ fn read_any(line: &str) -> Result<NodeMessage<'_>, InvalidLine> {
         if error.is_eof() {
             return InvalidLine::Unfinished;
         }
-        InvalidLine::InvalidJson(error.to_string().replace(" at line 1 column ", " at column "))
+        InvalidLine::InvalidJson(without_line_number(&error))
     };
     // Text after the first value is ignored, as in Maelstrom.
     let value = <&RawValue>::deserialize(&mut serde_json::Deserializer::from_str(line)).map_err(invalid)?;

@@ -1,5 +1,7 @@
 //! Texts for pages: escaped, and cut to a maximum length.
 
+use maelstrom_check::__private::{MaxLength, shortened};
+
 use crate::Value;
 
 /// Escapes a text for HTML, as content or in a quoted attribute.
@@ -19,11 +21,7 @@ pub(super) fn escape_html(text: &str) -> String {
 
 /// Returns at most `max` bytes of a text, and `…` if it was cut.
 pub(super) fn cut(text: &str, max: usize) -> String {
-    if text.len() <= max {
-        return text.to_owned();
-    }
-    let end = (0..=max).rev().find(|end| text.is_char_boundary(*end)).unwrap_or(0);
-    format!("{}…", &text[..end])
+    shortened(text, MaxLength::Bytes(max)).into_owned()
 }
 
 /// Returns a value as JSON, [cut], without formatting all of a long one.

@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use crate::timed::cluster::excerpt;
+use maelstrom_check::__private::shortened_with_size;
 
 /// The maximum size of all texts, in bytes.
 const MAX_BYTES: usize = 32 << 20;
@@ -26,7 +26,7 @@ impl<T> Recent<T> {
     pub(super) fn push(&mut self, mut item: T) {
         let text = (self.text_of)(&mut item);
         if text.len() > MAX_CHARS {
-            *text = excerpt(text, MAX_CHARS).into_owned();
+            *text = shortened_with_size(text, MAX_CHARS).into_owned();
             text.shrink_to_fit();
         }
         self.bytes += text.len();

@@ -1,10 +1,12 @@
 //! Messages of a node, and the rules for all output.
 
+use maelstrom_check::__private::shortened_with_size;
+
 use super::{
     battery::Battery,
     behaviour::{Behaviour, Checked, Needs, Observed},
 };
-use crate::{Value, timed::cluster::excerpt};
+use crate::Value;
 
 /// Maximum length of a line in findings.
 const MAX_SHOWN: usize = 300;
@@ -106,7 +108,7 @@ impl Lines {
 
 /// Returns the beginning of a line.
 pub(super) fn shown(line: &str) -> String {
-    excerpt(line, MAX_SHOWN).into_owned()
+    shortened_with_size(line, MAX_SHOWN).into_owned()
 }
 
 fn never(battery: &Battery<'_>, kind: fn(&OutputSummary) -> &Lines) -> Checked {

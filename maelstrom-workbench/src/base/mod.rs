@@ -7,6 +7,7 @@
 //! | [`history`] | the histories of `maelstrom-check`, with Maelstrom's error codes |
 //! | [`envelope`] | the sender, the receiver and the body of a message |
 //! | [`journal`] | the events of messages, and the one rule that names a message |
+//! | [`edn`] | values in Clojure's notation |
 //! | [`input`] | files that people write: bounded reading, and JSON whose parts know their lines |
 //! | [`layout`] | roles, versions and spare nodes, and the rules for changing nodes |
 //! | [`options`] | the table of a test's options |
@@ -20,6 +21,7 @@
 
 pub(crate) mod clock;
 pub(crate) mod deadline;
+pub(crate) mod edn;
 pub(crate) mod envelope;
 pub mod format_version;
 pub mod history;

@@ -11,10 +11,9 @@ pub(crate) use self::operations::{Writes, check_operation};
 pub use self::{
     file::{in_file, open_regular, read_file, read_regular},
     json::{Json, Members},
-    text::{
-        excerpt, is_dash, is_invisible, is_quote, listed, meant, pasted_character, printable, without_colours,
-    },
+    text::{excerpt, is_dash, is_invisible, is_quote, listed, meant, pasted_character, printable},
 };
+pub use super::terminal::without_colours;
 
 /// A mistake in a text. Whoever knows the file adds its name.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -1,6 +1,6 @@
 //! What copying and typing do to a text, and how a message quotes it.
 
-use std::{borrow::Cow, fmt::Write};
+use std::fmt::Write;
 
 use maelstrom_check::__private::format::truncated;
 
@@ -89,18 +89,6 @@ pub fn is_quote(character: char) -> bool {
 pub fn is_invisible(character: char) -> bool {
     !character.is_ascii() && character.is_whitespace()
         || matches!(character, '\u{ad}' | '\u{200b}'..='\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2060}' | '\u{feff}')
-}
-
-/// Removes the control sequences with which a terminal's text is coloured, such as `ESC[1;32m`.
-pub fn without_colours(text: &str) -> Cow<'_, str> {
-    const START: &str = "\u{1b}[";
-
-    let Some((first, rest)) = text.split_once(START) else { return Cow::Borrowed(text) };
-    let after_sequences = rest.split(START).map(|part| {
-        let part = part.trim_start_matches(|c: char| c.is_ascii_digit() || ";:?".contains(c));
-        part.strip_prefix(|c: char| c.is_ascii_alphabetic()).unwrap_or(part)
-    });
-    Cow::Owned([first].into_iter().chain(after_sequences).collect())
 }
 
 #[cfg(test)]

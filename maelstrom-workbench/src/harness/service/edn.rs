@@ -1,8 +1,8 @@
 //! Values in Clojure's notation, for the texts of errors.
 
-use std::fmt::{self, Write as _};
+use std::fmt;
 
-use crate::Value;
+use crate::{Value, base::edn::Dialect};
 
 /// A value as Clojure's `pr-str` prints it: `{"a" [1 nil]}`.
 pub(super) struct Edn<'v>(pub(super) &'v Value);
@@ -12,29 +12,7 @@ pub(super) struct Bare<'v>(pub(super) &'v Value);
 
 impl fmt::Display for Edn<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self.0 {
-            Value::Null => f.write_str("nil"),
-            Value::Bool(value) => write!(f, "{value}"),
-            Value::Integer(value) => write!(f, "{value}"),
-            Value::Float(value) => float(*value, f),
-            Value::String(value) => string(value, f),
-            Value::List(values) => {
-                f.write_char('[')?;
-                for (k, value) in values.iter().enumerate() {
-                    write!(f, "{}{}", if k == 0 { "" } else { " " }, Edn(value))?;
-                }
-                f.write_char(']')
-            }
-            Value::Object(fields) => {
-                f.write_char('{')?;
-                for (k, (key, value)) in fields.iter().enumerate() {
-                    f.write_str(if k == 0 { "" } else { ", " })?;
-                    string(key, f)?;
-                    write!(f, " {}", Edn(value))?;
-                }
-                f.write_char('}')
-            }
-        }
+        Dialect::Clojure.print_value(f, self.0)
     }
 }
 
@@ -45,37 +23,6 @@ impl fmt::Display for Bare<'_> {
             Value::String(value) => f.write_str(value),
             value => Edn(value).fmt(f),
         }
-    }
-}
-
-/// Writes a quoted string. Other control characters are not escaped.
-fn string(text: &str, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-    f.write_char('"')?;
-    for character in text.chars() {
-        match character {
-            '"' => f.write_str("\\\"")?,
-            '\\' => f.write_str("\\\\")?,
-            '\n' => f.write_str("\\n")?,
-            '\t' => f.write_str("\\t")?,
-            '\r' => f.write_str("\\r")?,
-            '\u{c}' => f.write_str("\\f")?,
-            '\u{8}' => f.write_str("\\b")?,
-            other => f.write_char(other)?,
-        }
-    }
-    f.write_char('"')
-}
-
-/// Writes a float like Java's `Double.toString`: `1.5`, `1.0E7`, `1.0E-4`.
-fn float(value: f64, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-    if value == 0.0 || (1e-3..1e7).contains(&value.abs()) {
-        return write!(f, "{value:?}");
-    }
-    let text = format!("{value:e}");
-    match text.split_once('e') {
-        Some((digits, exponent)) if digits.contains('.') => write!(f, "{digits}E{exponent}"),
-        Some((digits, exponent)) => write!(f, "{digits}.0E{exponent}"),
-        None => f.write_str(&text),
     }
 }
 

@@ -2,7 +2,10 @@
 
 use std::fmt::{self, Write};
 
-use crate::Value;
+use crate::{
+    Value,
+    base::edn::{Dialect, print_all},
+};
 
 /// A value in EDN.
 #[derive(Clone, Debug)]
@@ -46,14 +49,14 @@ impl Form<'_> {
     /// Prints it on one line. Unlike `Display`, this makes no dynamic call for each element.
     pub(super) fn print<W: Write>(&self, out: &mut W) -> fmt::Result {
         match self {
-            Self::Data(value) => print_data(out, value),
+            Self::Data(value) => Dialect::Edn.print_value(out, value),
             Self::Integer(number) => out.write_str(itoa::Buffer::new().format(*number)),
-            Self::Float(number) => print_float(out, *number),
+            Self::Float(number) => Dialect::Edn.print_float(out, *number),
             Self::Keyword(name) if is_keyword(name) => {
                 out.write_char(':')?;
                 out.write_str(name)
             }
-            Self::Keyword(text) | Self::String(text) => print_string(out, text),
+            Self::Keyword(text) | Self::String(text) => Dialect::Edn.print_string(out, text),
             Self::Literal(text) => out.write_str(text),
             Self::Collection(kind, forms) => {
                 print_all(out, kind.delimiters(), " ", forms, |out, form| form.print(out))
@@ -78,72 +81,6 @@ fn print_map<W: Write>(out: &mut W, entries: &[Entry<'_>]) -> fmt::Result {
         out.write_char(' ')?;
         value.print(out)
     })
-}
-
-fn print_data<W: Write>(out: &mut W, value: &Value) -> fmt::Result {
-    match value {
-        Value::Null => out.write_str("nil"),
-        Value::Bool(truth) => write!(out, "{truth}"),
-        Value::Integer(integer) => match integer.as_i64() {
-            Some(small) => out.write_str(itoa::Buffer::new().format(small)),
-            None => write!(out, "{integer}N"),
-        },
-        Value::Float(number) => print_float(out, *number),
-        Value::String(text) => print_string(out, text),
-        Value::List(values) => print_all(out, ["[", "]"], " ", values, print_data),
-        Value::Object(fields) => print_all(out, ["{", "}"], ", ", fields, |out, (name, field)| {
-            print_string(out, name)?;
-            out.write_char(' ')?;
-            print_data(out, field)
-        }),
-    }
-}
-
-fn print_all<W: Write, T>(
-    out: &mut W,
-    [open, close]: [&str; 2],
-    separator: &str,
-    items: impl IntoIterator<Item = T>,
-    print: impl Fn(&mut W, T) -> fmt::Result,
-) -> fmt::Result {
-    out.write_str(open)?;
-    for (position, item) in items.into_iter().enumerate() {
-        if position > 0 {
-            out.write_str(separator)?;
-        }
-        print(out, item)?;
-    }
-    out.write_str(close)
-}
-
-/// Prints a number as Java does: always with a fraction, and with an exponent below 10⁻³ and from 10⁷.
-fn print_float(out: &mut impl Write, number: f64) -> fmt::Result {
-    // As in `history.jsonl`, so that both files have the same history.
-    if !number.is_finite() {
-        return out.write_str("nil");
-    }
-    if number == 0.0 || (1e-3..1e7).contains(&number.abs()) {
-        return write!(out, "{number:?}");
-    }
-
-    let text = format!("{number:E}");
-    out.write_str(&if text.contains('.') { text } else { text.replace('E', ".0E") })
-}
-
-/// Prints a string with the escapes of EDN. Clojure has two more, `\b` and `\f`, which other readers refuse.
-fn print_string(out: &mut impl Write, text: &str) -> fmt::Result {
-    out.write_char('"')?;
-    for character in text.chars() {
-        match character {
-            '"' => out.write_str("\\\""),
-            '\\' => out.write_str("\\\\"),
-            '\n' => out.write_str("\\n"),
-            '\r' => out.write_str("\\r"),
-            '\t' => out.write_str("\\t"),
-            other => out.write_char(other),
-        }?;
-    }
-    out.write_char('"')
 }
 
 /// Whether every reader of EDN takes this for the name of a keyword. Nodes and users' workloads can choose any name.

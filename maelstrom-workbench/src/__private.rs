@@ -19,7 +19,7 @@ pub use crate::programs::{
 pub use crate::{
     base::{
         clock::AwakeInstant, deadline::Deadline, format_version, input, options, parallel,
-        speed::suggest_release, terminal::harmless,
+        progress::with_ticker, speed::suggest_release, terminal::harmless,
     },
     diagnosis::{
         Budget, Destination, Diagnosis, Evidence, Journal, StoreError, default_diagnosis_deadline,

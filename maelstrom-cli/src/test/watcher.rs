@@ -2,12 +2,12 @@
 
 use std::{
     io::{self, IsTerminal},
-    sync::{Mutex, MutexGuard, PoisonError, mpsc},
-    thread,
+    sync::{Mutex, MutexGuard, PoisonError},
     time::{Duration, Instant},
 };
 
 use maelstrom_workbench::{
+    __private::with_ticker,
     RunObserver,
     history::Operation,
     journal::{Event, EventKind},
@@ -32,6 +32,13 @@ pub(crate) struct Watcher {
     recorder: Option<Recorder>,
 }
 
+/// The number of messages that had been received at some time.
+#[derive(Clone, Copy)]
+struct Sample {
+    messages: u64,
+    time: Instant,
+}
+
 impl Watcher {
     /// An observer that passes everything on to a recorder.
     pub(crate) fn new(recorder: Option<Recorder>, options: &Options, progress: Progress) -> Self {
@@ -41,15 +48,20 @@ impl Watcher {
     }
 
     pub(crate) fn with_progress<T>(&self, work: impl FnOnce() -> T) -> T {
-        let (stop, stopped) = mpsc::channel();
-        thread::scope(|scope| {
-            let printer = scope.spawn(move || self.print_progress(&stopped));
-            let result = work();
-            drop(stop);
-            // A panic of the thread is printed already.
-            let _ = printer.join();
-            result
-        })
+        let interval = if self.on_terminal { TERMINAL_INTERVAL } else { LOG_INTERVAL };
+        let mut last = Sample { messages: 0, time: Instant::now() };
+
+        let result = with_ticker(
+            interval,
+            || {
+                last = self.print_progress(last);
+                interval
+            },
+            work,
+        );
+
+        self.clear_line();
+        result
     }
 
     /// Completes the files.
@@ -57,16 +69,17 @@ impl Watcher {
         self.recorder.as_ref().map_or(Ok(()), Recorder::finish)
     }
 
-    fn print_progress(&self, stopped: &mpsc::Receiver<()>) {
-        let interval = if self.on_terminal { TERMINAL_INTERVAL } else { LOG_INTERVAL };
-        let (mut before, mut at) = (0, Instant::now());
-        while stopped.recv_timeout(interval) == Err(mpsc::RecvTimeoutError::Timeout) {
-            let messages = self.progress().messages;
-            let line = self.progress().line(rate(messages - before, at.elapsed()));
-            (before, at) = (messages, Instant::now());
-            if self.on_terminal { show_progress(&line) } else { eprintln!("{line}") }
+    /// Prints a line with the rate of messages since the last sample, and returns the new sample.
+    fn print_progress(&self, last: Sample) -> Sample {
+        let now = Sample { messages: self.progress().messages, time: Instant::now() };
+        let line = self.progress().line(rate(now.messages - last.messages, now.time - last.time));
+
+        if self.on_terminal {
+            show_progress(&line);
+        } else {
+            eprintln!("{line}");
         }
-        self.clear_line();
+        now
     }
 
     /// Locks the progress. It is consistent even if a thread has panicked.

@@ -15,7 +15,7 @@
 //! | [`clock`] | the clock of time limits, which leaves out suspensions |
 //! | [`deadline`] | the one rule for the time of a search or a diagnosis |
 //! | [`speed`] | what a build without optimisation changes |
-//! | [`progress`] | the lines by which a long search shows that it goes on |
+//! | [`progress`] | the lines and the ticker by which long work shows that it goes on |
 //! | [`signals`] | whether a signal is waiting for work to end |
 //! | [`terminal`] | output that passes the capture of `cargo test`, and texts that can't control a terminal |
 

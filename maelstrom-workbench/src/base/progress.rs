@@ -1,6 +1,12 @@
-//! The lines by which a long search shows that it goes on.
+//! How long work shows that it goes on.
+//!
+//! A search reads the clock between its steps anyway, and asks [`ProgressLines`] then. Work that blocks runs [`with_ticker`].
 
-use std::time::Duration;
+use std::{
+    sync::mpsc::{self, RecvTimeoutError},
+    thread,
+    time::Duration,
+};
 
 use super::{
     clock::AwakeInstant,
@@ -51,9 +57,58 @@ impl ProgressLines {
     }
 }
 
+/// Does the work, while another thread calls `tick`: after `first_wait`, and then after the time that the last call returned.
+///
+/// No call comes after this has returned. The work matters more than its progress, so it also completes if the thread can't be
+/// started, or panics.
+pub fn with_ticker<T>(
+    first_wait: Duration,
+    mut tick: impl FnMut() -> Duration + Send,
+    work: impl FnOnce() -> T,
+) -> T {
+    thread::scope(|scope| {
+        // Dropping the sender ends the ticker, also if the work panics.
+        let (working, ended) = mpsc::channel::<()>();
+
+        let ticker = thread::Builder::new().spawn_scoped(scope, move || {
+            let mut wait = first_wait;
+            while ended.recv_timeout(wait) == Err(RecvTimeoutError::Timeout) {
+                wait = tick();
+            }
+        });
+
+        let result = work();
+        drop(working);
+
+        if let Ok(ticker) = ticker {
+            // Its panic has been printed already.
+            let _ = ticker.join();
+        }
+        result
+    })
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_ticker_waits_as_told_and_ends_with_the_work() {
+        let (sender, ticks) = mpsc::channel();
+        let mut waits = [Duration::ZERO, Duration::ZERO, Duration::MAX].into_iter();
+
+        let seen = with_ticker(
+            Duration::ZERO,
+            move || {
+                sender.send(()).unwrap();
+                waits.next().unwrap()
+            },
+            || ticks.iter().take(3).count(),
+        );
+
+        assert_eq!(seen, 3);
+        assert_eq!(ticks.iter().count(), 0);
+    }
 
     #[test]
     fn lines_come_at_growing_intervals() {

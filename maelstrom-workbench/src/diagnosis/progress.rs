@@ -2,11 +2,7 @@
 
 use std::{
     env,
-    sync::{
-        Mutex, PoisonError,
-        mpsc::{self, RecvTimeoutError},
-    },
-    thread,
+    sync::{Mutex, PoisonError},
     time::Duration,
 };
 
@@ -14,6 +10,7 @@ use crate::{
     base::{
         clock::AwakeInstant,
         deadline::Deadline,
+        progress::with_ticker,
         signals::is_interrupted,
         terminal::{current_test, write_to_terminal},
     },
@@ -76,28 +73,21 @@ impl Progress {
     pub(super) fn show_during<T>(&self, verdict: &str, work: impl FnOnce() -> T) -> T {
         let start = AwakeInstant::now();
         let test = current_test().map(|name| format!(" `{name}`")).unwrap_or_default();
-        let (is_working, ended) = mpsc::channel::<()>();
+        let mut first_line = Some(format!("{verdict}; diagnosing{test}"));
 
-        let show = move || {
-            let goes_on = |wait| ended.recv_timeout(wait) == Err(RecvTimeoutError::Timeout);
+        with_ticker(
+            FIRST_WAIT,
+            || {
+                let elapsed = start.elapsed();
+                let line = first_line.take().unwrap_or_else(|| {
+                    format!("diagnosing{test} for {} s: {}", elapsed.as_secs(), self.describe())
+                });
 
-            if goes_on(FIRST_WAIT) {
-                write_to_terminal(&format!("{verdict}; diagnosing{test}"));
-            }
-            while goes_on(start.elapsed().clamp(MIN_WAIT, MAX_WAIT)) {
-                let seconds = start.elapsed().as_secs();
-                write_to_terminal(&format!("diagnosing{test} for {seconds} s: {}", self.describe()));
-            }
-        };
-
-        thread::scope(|scope| {
-            // Without a thread there is only no progress to see.
-            let _ = thread::Builder::new().spawn_scoped(scope, show);
-
-            // It is also dropped if the work panics.
-            let _is_working = is_working;
-            work()
-        })
+                write_to_terminal(&line);
+                elapsed.clamp(MIN_WAIT, MAX_WAIT)
+            },
+            work,
+        )
     }
 
     fn describe(&self) -> String {

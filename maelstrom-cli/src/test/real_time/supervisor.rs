@@ -5,13 +5,11 @@ use std::{
     sync::{
         Arc,
         atomic::{AtomicBool, Ordering},
-        mpsc::{self, RecvTimeoutError},
     },
-    thread,
     time::Duration,
 };
 
-use maelstrom_workbench::__private::{AwakeInstant, Interrupt};
+use maelstrom_workbench::__private::{AwakeInstant, Interrupt, with_ticker};
 
 use crate::{
     output::show_progress,
@@ -40,23 +38,16 @@ impl Supervisor {
 
     /// Does the work, while a thread prints its progress and watches the time.
     pub(crate) fn watch<T>(&self, progress: impl Fn() -> String + Sync, work: impl FnOnce() -> T) -> T {
-        let (done, is_done) = mpsc::channel();
+        let mut logged_at = self.start;
+        let result = with_ticker(TERMINAL_INTERVAL, || self.tick(&progress, &mut logged_at), work);
 
-        thread::scope(|scope| {
-            let progress = &progress;
-            scope.spawn(move || self.tick_until(&is_done, progress));
-
-            let result = work();
-            drop(done);
-            result
-        })
+        self.clear_line();
+        result
     }
 
     /// Prints a line that stays, on a terminal too.
     pub(crate) fn say(&self, text: &str) {
-        if self.on_terminal {
-            show_progress("");
-        }
+        self.clear_line();
         eprintln!("{text}");
     }
 
@@ -81,22 +72,23 @@ impl Supervisor {
         Arc::clone(&self.stop)
     }
 
-    fn tick_until(&self, is_done: &mpsc::Receiver<()>, progress: &dyn Fn() -> String) {
-        let mut logged_at = self.start;
+    /// Stops the runs if their time is up, shows their progress, and returns the time until the next tick.
+    fn tick(&self, progress: &dyn Fn() -> String, logged_at: &mut AwakeInstant) -> Duration {
+        let left = self.time_limit.saturating_sub(self.start.elapsed()).as_secs();
+        let left = if self.is_stopped() { "stopping".to_owned() } else { format!("at most {left} s left") };
 
-        while is_done.recv_timeout(TERMINAL_INTERVAL) == Err(RecvTimeoutError::Timeout) {
-            let left = self.time_limit.saturating_sub(self.start.elapsed()).as_secs();
-            let left =
-                if self.is_stopped() { "stopping".to_owned() } else { format!("at most {left} s left") };
-
-            if self.on_terminal {
-                show_progress(&format!("{} · {left}", progress()));
-            } else if logged_at.elapsed() >= LOG_INTERVAL {
-                logged_at = AwakeInstant::now();
-                eprintln!("{} · {left}", progress());
-            }
+        if self.on_terminal {
+            show_progress(&format!("{} · {left}", progress()));
+        } else if logged_at.elapsed() >= LOG_INTERVAL {
+            *logged_at = AwakeInstant::now();
+            eprintln!("{} · {left}", progress());
         }
 
+        // A log gets fewer lines, but a signal has to stop the runs just as soon.
+        TERMINAL_INTERVAL
+    }
+
+    fn clear_line(&self) {
         if self.on_terminal {
             show_progress("");
         }

@@ -30,16 +30,20 @@ use crate::{
 #[derive(Debug, Args)]
 #[command(allow_negative_numbers = true, args_override_self = true, args = deprecated::ignored_by_check())]
 pub(super) struct Check {
-    /// A history in EDN, JSON or Jepsen's text, also with gzip, or `-` for standard input; or a run of this program or of
-    /// Maelstrom, by its folder or its name below the store, which is checked with the options that it was made with
+    /// A history file, or a stored run.
+    ///
+    /// A history is in EDN, JSON or Jepsen's text, and may be compressed with gzip; `-` reads standard input.
+    ///
+    /// A run of this program or of Maelstrom is given by its folder, or its name in the store. It is checked with its
+    /// original options.
     #[arg(value_name = "FILE or RUN", default_value = "latest")]
     what: PathBuf,
 
-    /// The folder of stored runs
+    /// Directory of stored runs
     #[arg(long, value_name = "DIR", default_value = "store")]
     store: PathBuf,
 
-    /// Also write an HTML report, with a picture of the anomaly
+    /// Write an HTML report, with a picture of the anomaly
     #[arg(long, value_name = "FILE")]
     report: Option<PathBuf>,
 

@@ -23,16 +23,18 @@ pub(super) struct Arguments {
     #[arg(long, value_name = "FILE", required = true)]
     bin: PathBuf,
 
-    /// Workload of the node; `none` checks only what holds for all nodes
+    /// Workload of the node.
+    ///
+    /// `none` checks only what holds for all nodes.
     #[arg(short, long, value_name = "NAME", default_value = "echo")]
     workload: String,
 
-    /// Time limit for a reply, in seconds [default: 5, and 10 for `init`]
+    /// Seconds to wait for a reply [default: 5; 10 for `init`]
     #[arg(long, alias = "patience", value_name = "S")]
     timeout: Option<String>,
 
     /// Arguments for the node program
-    #[arg(value_name = "NODE-ARGS", last = true)]
+    #[arg(value_name = "ARGS", last = true)]
     node_args: Vec<String>,
 }
 

@@ -28,19 +28,19 @@ const IN_DEMO: &str = "WORKBENCH_DEMO";
 /// Arguments of `demo`.
 #[derive(Debug, Args)]
 pub(super) struct Demo {
-    /// Test all examples, not only the solutions of fly.io's challenges
+    /// Test all examples, not only those of fly.io's challenges
     #[arg(long)]
     all: bool,
 
-    /// Run examples as processes in real time, instead of simulating them
+    /// Run the examples in real time instead of simulating them
     #[arg(long, conflicts_with = "all")]
     processes: bool,
 
-    /// Directory for results
+    /// Directory of stored runs
     #[arg(long, value_name = "DIR", default_value = DEFAULT_STORE)]
     store: PathBuf,
 
-    /// Random seed; the same seed reproduces the simulated runs
+    /// Random seed, which reproduces simulated runs
     #[arg(long, value_name = "N", default_value = "0")]
     seed: u64,
 }

@@ -7,7 +7,7 @@ use clap::{Arg, ArgAction, Args, Subcommand};
 use crate::{
     Failure, Status,
     arguments::Test,
-    check, explain, stored,
+    check, explain, help, stored,
     summary::count,
     test::{self, sweep},
 };
@@ -39,15 +39,15 @@ pub(super) struct Sweep {
     seeds: String,
 
     /// Run only the K-th of N parts
-    #[arg(long, value_name = "K/N")]
+    #[arg(long, value_name = "K/N", help_heading = help::MANY_RUNS)]
     shard: Option<String>,
 
     /// Write the result of each run to this file
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", help_heading = help::MANY_RUNS)]
     output: Option<PathBuf>,
 
     /// Print the table for a file written by --output
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", help_heading = help::MANY_RUNS)]
     table: Option<PathBuf>,
 }
 

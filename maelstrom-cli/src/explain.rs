@@ -21,17 +21,20 @@ use super::{
 #[derive(Debug, Args)]
 #[command(allow_negative_numbers = true)]
 pub(super) struct Explain {
-    /// The run's folder, or its name below the store, such as `latest`, `broadcast/latest` or
-    /// `broadcast/20240229T120000.000Z`; or any history that `check` takes
+    /// A stored run, or a history file.
+    ///
+    /// Give a name in the store, such as `broadcast/latest`, or anything else that `check` takes.
     #[arg(value_name = "RUN", default_value = "latest")]
     pub(super) run: PathBuf,
 
-    /// The folder of stored runs
+    /// Directory of stored runs
     #[arg(long, value_name = "DIR", default_value = "store")]
     pub(super) store: PathBuf,
 
-    /// The operation: an index of the history, such as 17, or a time, such as 2.31s or 410ms, for the
-    /// last one that began until then; without RUN, it is in the latest run. In a file, the number of its line
+    /// An operation, by its index or a time: 17, 2.31s or 410ms.
+    ///
+    /// A time selects the last operation that had begun by then. In a history file, give the number of its line. Without
+    /// RUN, the latest run is used.
     #[arg(value_name = "OP")]
     pub(super) op: Option<String>,
 

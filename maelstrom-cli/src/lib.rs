@@ -17,6 +17,7 @@ mod conformance;
 mod demo;
 mod deprecated;
 mod explain;
+mod help;
 mod invocation;
 mod list;
 mod new;
@@ -65,6 +66,8 @@ const CLOSED_PIPE: u8 = 128 + SIGPIPE;
 const MAX_ERROR_WIDTH: usize = 1_000;
 const MAX_ERROR_LINES: usize = 100;
 
+const TEST_EXAMPLE: &str = "test -w broadcast --bin ./node --nemesis partition";
+
 /// How a command ends.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Status {
@@ -105,6 +108,8 @@ impl<E: fmt::Display> From<E> for Failure {
 /// Tests nodes of distributed systems: simulates network, clients and faults, and checks the results
 #[derive(Debug, Parser)]
 #[command(name = "maelstrom-workbench", version, arg_required_else_help = true)]
+// Without a width of its own, clap leaves all line breaks to `help::wrap`.
+#[command(term_width = 0, mut_subcommands = help::shorten)]
 struct Cli {
     #[command(subcommand)]
     command: Command,
@@ -113,26 +118,37 @@ struct Cli {
 #[derive(Debug, Subcommand)]
 enum Command {
     /// Create a crate with a node to start from
+    #[command(after_help = help::example("new my-node -w broadcast"))]
     New(new::New),
-    /// Run a cluster to play with: call its nodes over HTTP, and kill or partition them at a prompt
+    /// Run a cluster to play with.
+    ///
+    /// Call its nodes over HTTP, and kill or partition them at a prompt.
+    #[command(after_help = help::example("run --bin ./node --data data"))]
     Run(run::Run),
-    /// Test a node program: one run, many seeds, randomized search or bounded model checking
+    /// Test a node program: one run, many, a search or a model check
+    #[command(after_help = help::example(TEST_EXAMPLE))]
+    #[command(after_long_help = [help::maelstrom_options(), help::example(TEST_EXAMPLE)].join("\n\n"))]
     Test(Box<test::Arguments>),
-    /// Test a solution of one of fly.io's challenges; without arguments, list them
+    /// Test a solution of one of fly.io's challenges
+    #[command(after_help = help::example("challenge 3b --bin ./node"))]
     Challenge(challenge::Arguments),
     /// Check that a node conforms to Maelstrom's protocol
+    #[command(after_help = help::example("conformance -w broadcast --bin ./node"))]
     Conformance(conformance::Arguments),
     /// Test the example nodes, in a clone of the repository
     Demo(demo::Demo),
-    /// Explain the verdict of a stored run or of a history, or one of its operations
+    /// Explain the verdict of a run or a history, or one operation
+    #[command(after_help = help::example("explain latest 2.3s"))]
     Explain(Box<explain::Explain>),
     /// Open a cluster in the step debugger, in the browser
+    #[command(after_help = help::example("step -w broadcast --bin ./node"))]
     Step(step::Step),
-    /// Serve a page with all stored runs, or the report of one run or history, by default on this machine only
+    /// Serve the reports of stored runs, or of a history
     Serve(Box<serve::Serve>),
     /// Check a recorded history, or check a stored run again
+    #[command(after_help = help::example("check -w lin-kv history.edn"))]
     Check(Box<check::Check>),
-    /// List workloads, faults, topologies and checkers, or print the messages of a workload
+    /// List workloads, faults, topologies and checkers
     List(list::List),
     #[command(flatten)]
     Deprecated(deprecated::Command),
@@ -197,10 +213,12 @@ fn run(words: &[String]) -> Result<Status, Failure> {
         },
         Err(error) => match error.kind() {
             ErrorKind::DisplayHelp | ErrorKind::DisplayVersion => {
-                print!("{error}");
+                print!("{}", help::wrap(&error.to_string()));
                 Ok(Status::Judged(Verdict::Valid))
             }
-            ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand => Err(Failure::bad_argument(error)),
+            ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand => {
+                Err(Failure::bad_argument(help::wrap(&error.to_string())))
+            }
             _ => Err(Failure::bad_argument(describe(&error, words))),
         },
     }

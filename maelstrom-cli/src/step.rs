@@ -22,11 +22,13 @@ const MAX_NODES: usize = 100;
 /// Arguments of `step`.
 #[derive(Debug, Args)]
 pub(super) struct Step {
-    /// Path of the node program, which has to be built on `maelstrom::run`
+    /// Path of a node program built on `maelstrom::run`
     #[arg(long, value_name = "FILE", required_unless_present = "role")]
     bin: Option<PathBuf>,
 
-    /// Workload of the clients, which also checks what they have seen
+    /// Workload of the clients.
+    ///
+    /// `list` prints all workloads.
     #[arg(short, long, value_name = "NAME", default_value = "lin-kv")]
     workload: String,
 
@@ -34,11 +36,13 @@ pub(super) struct Step {
     #[arg(long, value_name = "N", default_value = "3", requires = "bin")]
     node_count: String,
 
-    /// Trace file, one step per line: replayed at the start, and written after each step
+    /// Trace file, one step per line.
+    ///
+    /// It is replayed at the start, and written after each step.
     #[arg(long, value_name = "FILE", default_value = "steps.txt")]
     steps: PathBuf,
 
-    /// The port; 0 takes a free one
+    /// Port; 0 takes a free one
     #[arg(short, long, value_name = "N", default_value = "0")]
     port: u16,
 

@@ -31,7 +31,7 @@ use self::{
 use crate::{
     Failure, Status,
     arguments::{ArgErrors, Plan, Test, options::DEFAULT_WORKLOAD},
-    summary,
+    help, summary,
 };
 
 /// The default effort for a diagnosis. Each step of a node is a message to its process and one back.
@@ -46,8 +46,8 @@ pub(crate) struct Arguments {
     #[command(flatten)]
     test: Test,
 
-    /// Shrink the run thoroughly if it fails: simulated if the program can be, else in real time
-    #[arg(long, conflicts_with_all = ["seeds", "table"])]
+    /// Shrink a failing run thoroughly, in simulation if the program allows it, and otherwise in real time
+    #[arg(long, conflicts_with_all = ["seeds", "table"], help_heading = help::REPLAY)]
     shrink: bool,
 
     #[command(flatten)]

@@ -7,7 +7,8 @@ use std::path::PathBuf;
 use clap::{Args, Parser};
 use serde::Serialize;
 
-use super::{NodeCommand, RoleOptions, flags, role_options::ROLES};
+use super::{NodeCommand, RoleOptions, flags};
+use crate::help;
 
 /// The options of one test.
 #[derive(Clone, Debug, Args, Serialize)]
@@ -18,12 +19,14 @@ pub(crate) struct Test {
     #[serde(flatten)]
     pub(crate) options: Options,
 
-    /// Simulate the run in virtual time, reproducible by its seed; needs a program built on `maelstrom::run`
-    #[arg(long, help_heading = OURS)]
+    /// Simulate the run in virtual time.
+    ///
+    /// The program has to be built on `maelstrom::run`.
+    #[arg(long)]
     pub(crate) simulate: bool,
 
-    /// Directory for results
-    #[arg(long, value_name = "DIR", default_value = "store", help_heading = OURS)]
+    /// Directory of stored runs
+    #[arg(long, value_name = "DIR", default_value = "store", help_heading = help::OUTPUT)]
     #[serde(serialize_with = "flags::path")]
     pub(crate) store: PathBuf,
 
@@ -59,27 +62,26 @@ pub(crate) const DEFAULT_WORKLOAD: &str = "lin-kv";
 
 pub(crate) const DEFAULT_MODELS: &str = "strict-serializable";
 
-pub(crate) const OURS: &str = "Options that Maelstrom does not have";
-const IGNORED: &str = "Accepted for compatibility, without effect";
-
 /// Options for the checkers.
 #[derive(Clone, Debug, Args, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) struct CheckOptions {
-    /// Workload of the clients; `list` prints all
+    /// Workload of the clients.
+    ///
+    /// `list` prints all workloads.
     #[arg(short, long, value_name = "NAME", default_value = DEFAULT_WORKLOAD)]
     pub(crate) workload: String,
 
     /// Required availability: total, or the fraction of operations that must succeed
-    #[arg(long, value_name = "A")]
+    #[arg(long, value_name = "A", help_heading = help::CHECKS)]
     pub(crate) availability: Option<String>,
 
     /// Consistency models to check, for the txn workloads
-    #[arg(long, aliases = ["models"], value_name = "M1,M2", default_value = DEFAULT_MODELS)]
+    #[arg(long, aliases = ["models"], value_name = "M1,M2", default_value = DEFAULT_MODELS, help_heading = help::CHECKS)]
     pub(crate) consistency_models: String,
 
     /// Behave and check exactly as Maelstrom does, including its bugs
-    #[arg(long, help_heading = OURS)]
+    #[arg(long, help_heading = help::CHECKS)]
     pub(crate) maelstrom_compat: bool,
 }
 
@@ -97,134 +99,141 @@ pub(crate) struct Options {
     #[serde(flatten)]
     pub(crate) checks: CheckOptions,
 
-    /// Number of nodes, named n0, n1, …; overrides the other options for nodes
+    /// Number of nodes, named n0, n1, …
+    ///
+    /// This overrides `--node`, `--nodes` and `--nodes-file`.
     #[arg(long, aliases = ["count", "num-nodes"], value_name = "N")]
     pub(crate) node_count: Option<String>,
 
-    /// Name of a node, may be repeated [default: n1 to n5]
-    #[arg(short, long = "node", value_name = "NAME")]
+    /// Name of a node; may be repeated [default: n1 to n5]
+    #[arg(short, long = "node", value_name = "NAME", help_heading = help::NODES)]
     pub(crate) node: Vec<String>,
 
     /// Names of the nodes
-    #[arg(long, value_name = "A,B,C")]
+    #[arg(long, value_name = "A,B,C", help_heading = help::NODES)]
     pub(crate) nodes: Option<String>,
 
     /// File with the names of the nodes, one per line
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", help_heading = help::NODES)]
     #[serde(serialize_with = "flags::optional_path")]
     pub(crate) nodes_file: Option<PathBuf>,
 
     /// Number of concurrent clients; 3n means three per node that has clients
-    #[arg(long, aliases = ["clients"], value_name = "C", default_value = "1n")]
+    #[arg(long, aliases = ["clients"], value_name = "C", default_value = "1n", help_heading = help::LOAD)]
     pub(crate) concurrency: String,
 
-    /// Duration of the main phase, in seconds
+    /// Duration of the load, in seconds
     #[arg(long, aliases = ["duration", "time", "timeout"], value_name = "S", default_value = "60")]
     pub(crate) time_limit: String,
 
-    /// Operations per second, of all clients together
+    /// Total operations per second
     #[arg(long, value_name = "R", default_value = "5")]
     pub(crate) rate: String,
 
     /// Mean latency of messages between nodes, in ms
-    #[arg(long, aliases = ["delay"], value_name = "MS", default_value = "0")]
+    #[arg(long, aliases = ["delay"], value_name = "MS", default_value = "0", help_heading = help::FAULTS)]
     pub(crate) latency: String,
 
     /// Distribution of latencies: constant, uniform or exponential
-    #[arg(long, value_name = "D", default_value = "constant")]
+    #[arg(long, value_name = "D", default_value = "constant", help_heading = help::FAULTS)]
     pub(crate) latency_dist: String,
 
-    /// Faults to inject; `list` prints all. kill=5 sets the interval of one, in seconds, and kill:store aims it at a role
+    /// Faults to inject, such as `partition,kill`.
+    ///
+    /// `list` prints all faults. `kill=5` gives one its own interval, in seconds, and `kill:store` aims it at a role.
     #[arg(long, aliases = ["fault", "faults"], value_name = "F1,F2")]
     pub(crate) nemesis: Vec<String>,
 
     /// Mean time between the start and the end of a fault, in seconds
-    #[arg(long, value_name = "S", default_value = "10")]
+    #[arg(long, value_name = "S", default_value = "10", help_heading = help::FAULTS)]
     pub(crate) nemesis_interval: String,
 
     /// Topology that is suggested to the nodes, for broadcast
-    #[arg(long, value_name = "T", default_value = "grid")]
+    #[arg(long, value_name = "T", default_value = "grid", help_heading = help::LOAD)]
     pub(crate) topology: String,
 
     /// Number of keys in use at a time, for the txn workloads and kafka
-    #[arg(long, value_name = "N")]
+    #[arg(long, value_name = "N", help_heading = help::LOAD)]
     pub(crate) key_count: Option<String>,
 
     /// Maximum number of operations in a transaction
-    #[arg(long, value_name = "N", default_value = "4")]
+    #[arg(long, value_name = "N", default_value = "4", help_heading = help::LOAD)]
     pub(crate) max_txn_length: String,
 
     /// Maximum number of writes to a key
-    #[arg(long, value_name = "N", default_value = "16")]
+    #[arg(long, value_name = "N", default_value = "16", help_heading = help::LOAD)]
     pub(crate) max_writes_per_key: String,
 
     /// Print what nodes write to stderr
-    #[arg(long, aliases = ["verbose"])]
+    #[arg(long, aliases = ["verbose"], help_heading = help::OUTPUT)]
     pub(crate) log_stderr: bool,
 
     /// Print each message when it is sent
-    #[arg(long)]
+    #[arg(long, help_heading = help::OUTPUT)]
     pub(crate) log_net_send: bool,
 
     /// Print each message when it is received
-    #[arg(long)]
+    #[arg(long, help_heading = help::OUTPUT)]
     pub(crate) log_net_recv: bool,
 
-    /// Number of tests to run, up to the first that is not valid
-    #[arg(long, aliases = ["runs"], value_name = "N", default_value = "1")]
+    /// Number of tests to run, stopping at the first that is not valid
+    #[arg(long, aliases = ["runs"], value_name = "N", default_value = "1", help_heading = help::MANY_RUNS)]
     pub(crate) test_count: String,
 
-    /// Random seed; the same seed reproduces a simulated run [default: random]
-    #[arg(long, value_name = "N", help_heading = OURS)]
+    /// Random seed, which reproduces a simulated run.
+    ///
+    /// By default, a new one is drawn.
+    #[arg(long, value_name = "N")]
     pub(crate) seed: Option<String>,
 
     /// Replay the operations and faults in the schedule.json of an earlier run, with its nodes and clients
-    #[arg(long, value_name = "FILE", help_heading = OURS)]
+    #[arg(long, value_name = "FILE", help_heading = help::REPLAY)]
     #[serde(serialize_with = "flags::optional_path")]
     pub(crate) schedule: Option<PathBuf>,
 
     /// Time that a client waits for a reply, in seconds [default: 5; for lin-kv 1, or ten times the latency]
-    #[arg(long, value_name = "S", help_heading = OURS)]
+    #[arg(long, value_name = "S", help_heading = help::LOAD)]
     pub(crate) client_timeout: Option<String>,
 
     /// Time from the end of all faults to the final operations, in seconds [default: 10]
-    #[arg(long, value_name = "S", help_heading = OURS)]
+    #[arg(long, value_name = "S", help_heading = help::FAULTS)]
     pub(crate) recovery_time: Option<String>,
 
-    /// Require that nodes send nothing to nodes or services later than this many seconds after the last operation and fault
-    #[arg(long, value_name = "S", help_heading = OURS)]
+    /// Require that nodes stop sending to nodes and services within this many seconds of the last operation or fault
+    #[arg(long, value_name = "S", help_heading = help::CHECKS)]
     pub(crate) falls_silent: Option<String>,
 
-    /// Time to look for the turning point and a smaller run if a simulation fails, in seconds; 0 for neither [default: 10 s of CPU time]
-    #[arg(long, value_name = "S", help_heading = OURS)]
+    /// Seconds to spend on shrinking a failed simulation and finding its turning point; 0 skips both [default: 10 s of CPU
+    /// time]
+    #[arg(long, value_name = "S", help_heading = help::REPLAY)]
     pub(crate) diagnosis_time: Option<String>,
 
     /// Number of nodes to kill at a time: one, minority, majority or all
-    #[arg(long, value_name = "T", default_value = "one", help_heading = OURS)]
+    #[arg(long, value_name = "T", default_value = "one", help_heading = help::FAULTS)]
     pub(crate) kill_targets: String,
 
     /// Number of nodes to pause, or clocks to skew, at a time: one, minority, majority or all
-    #[arg(long, value_name = "T", default_value = "one", help_heading = OURS)]
+    #[arg(long, value_name = "T", default_value = "one", help_heading = help::FAULTS)]
     pub(crate) pause_targets: String,
 
-    /// Number of nodes that a partition aimed at a role cuts off: one, minority, majority or all
-    #[arg(long, value_name = "T", default_value = "one", help_heading = OURS)]
+    /// Number of nodes that a partition aimed at a role isolates: one, minority, majority or all
+    #[arg(long, value_name = "T", default_value = "one", help_heading = help::FAULTS)]
     pub(crate) partition_targets: String,
 
     /// Probability that a message is lost, duplicated or reordered, from 0 to 1
-    #[arg(long, value_name = "P", default_value = "0.2", help_heading = OURS)]
+    #[arg(long, value_name = "P", default_value = "0.2", help_heading = help::FAULTS)]
     pub(crate) fault_probability: String,
 
     /// Apply loss, duplicate, reorder and slow to messages of services as well
-    #[arg(long, help_heading = OURS)]
+    #[arg(long, help_heading = help::FAULTS)]
     pub(crate) fault_services: bool,
 
     #[command(flatten)]
     #[serde(flatten)]
     pub(crate) roles: RoleOptions,
 
-    /// Leave out all other nodes; a schedule does that by itself
-    #[arg(long, value_name = "A,B,C", help_heading = ROLES, requires = "schedule")]
+    /// Replay the schedule with these nodes only
+    #[arg(long, value_name = "A,B,C", requires = "schedule", help_heading = help::REPLAY)]
     pub(crate) only_nodes: Option<String>,
 
     #[command(flatten)]
@@ -247,10 +256,10 @@ impl Options {
 #[expect(clippy::struct_excessive_bools, reason = "each is an option of its own")]
 pub(crate) struct Ignored {
     /// Nodes always end with the test
-    #[arg(long, help_heading = IGNORED)]
+    #[arg(long, help_heading = help::IGNORED)]
     pub(crate) leave_db_running: bool,
     /// Logs are always plain text
-    #[arg(long, help_heading = IGNORED)]
+    #[arg(long, help_heading = help::IGNORED)]
     logging_json: bool,
     #[arg(long, hide = true)]
     no_ssh: bool,

@@ -8,31 +8,30 @@ use super::{
     NodeCommand,
     nodes::{MAX_NAME, MAX_NODES},
 };
-
-pub(super) const ROLES: &str = "Roles, upgrades and membership";
+use crate::help;
 
 /// The options as they were typed. [`Roles`](super::Roles) checks them.
 #[derive(Clone, Debug, Default, Args, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) struct RoleOptions {
     /// Add N nodes of another program, named ROLE0, ROLE1, …, as in `store:3='./store --sync'`; may be repeated
-    #[arg(long, value_name = "ROLE:N=PROGRAM", help_heading = ROLES)]
+    #[arg(long, value_name = "ROLE:N=PROGRAM", help_heading = help::ROLES)]
     pub(super) role: Vec<String>,
 
     /// Roles whose nodes get the operations of clients [default: the nodes of --bin, or else the first role]
-    #[arg(long, value_name = "R1,R2", value_delimiter = ',', help_heading = ROLES)]
+    #[arg(long, value_name = "R1,R2", value_delimiter = ',', help_heading = help::ROLES)]
     pub(super) clients_at: Vec<String>,
 
-    /// Next version of the nodes of --bin, or after `ROLE=` of a role, for the fault `upgrade`; may be repeated
-    #[arg(long, value_name = "PROGRAM", help_heading = ROLES)]
+    /// Program to which the fault `upgrade` switches nodes. Write `ROLE=PROGRAM` for a role; may be repeated
+    #[arg(long, value_name = "PROGRAM", help_heading = help::ROLES)]
     pub(super) upgrade_to: Vec<String>,
 
-    /// Further nodes of --bin, or after `ROLE=` of a role, that are absent until the fault `join`; may be repeated
-    #[arg(long, value_name = "N", help_heading = ROLES)]
+    /// Number of further nodes, which the fault `join` adds. Write `ROLE=N` for a role; may be repeated
+    #[arg(long, value_name = "N", help_heading = help::ROLES)]
     pub(super) spare_nodes: Vec<String>,
 
     /// Deliver the messages of each link in the order in which they were sent, as over TCP
-    #[arg(long, aliases = ["fifo", "tcp"], help_heading = ROLES)]
+    #[arg(long, aliases = ["fifo", "tcp"], help_heading = help::ROLES)]
     pub(super) ordered_links: bool,
 }
 

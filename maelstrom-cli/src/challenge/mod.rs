@@ -25,7 +25,7 @@ use crate::{
 /// Arguments of `challenge`.
 #[derive(Debug, Args)]
 pub(super) struct Arguments {
-    /// Number of the challenge: 1, 2, 3a, 3b, …
+    /// Number of the challenge: 1, 2, 3a, 3b, …; omit it to list all
     #[arg(value_name = "CHALLENGE")]
     name: Option<String>,
 
@@ -33,7 +33,9 @@ pub(super) struct Arguments {
     #[arg(long, value_name = "FILE")]
     bin: Option<PathBuf>,
 
-    /// Simulate the run in virtual time, reproducible by its seed; needs a program built on `maelstrom::run`
+    /// Simulate the run in virtual time.
+    ///
+    /// The program has to be built on `maelstrom::run`.
     #[arg(long)]
     simulate: bool,
 
@@ -41,11 +43,13 @@ pub(super) struct Arguments {
     #[arg(long = "processes", hide = true, conflicts_with = "simulate")]
     _processes: bool,
 
-    /// Directory for results
+    /// Directory of stored runs
     #[arg(long, value_name = "DIR", default_value = "store")]
     store: PathBuf,
 
-    /// Random seed; the same seed reproduces a simulated run [default: random]
+    /// Random seed, which reproduces a simulated run.
+    ///
+    /// By default, a new one is drawn.
     #[arg(long, value_name = "N")]
     seed: Option<String>,
 

@@ -27,16 +27,16 @@ use crate::{
 /// The default of options that a run's folder may know. It tells them from those that are given.
 const AUTO: &str = "auto";
 
-const HELP_OF_WORKLOAD: &str = "Workload of the history, also bank or queue; `auto` is that of the run's folder, or the only \
-                                one with the history's operations, or else lin-kv";
+const WORKLOAD_HELP: &str = "Workload of the history, which can also be bank or queue.\n\n\
+                             `auto` takes it from the stored run, or infers it from the operations, or else assumes lin-kv.";
 
 // How to check a history. A doc comment would become the help of the commands.
 #[derive(Debug, Args)]
 #[command(mut_arg("workload", |arg| {
-    arg.default_value(AUTO).help(HELP_OF_WORKLOAD)
+    arg.default_value(AUTO).help("Workload of the history").long_help(WORKLOAD_HELP)
 }))]
 #[command(mut_arg("consistency_models", |arg| {
-    let help = "Consistency models to check, for the txn workloads; `auto` is those of the run, or else strict-serializable";
+    let help = "Consistency models to check, for the txn workloads; `auto` takes those of the run, or else strict-serializable";
     arg.default_value(AUTO).help(help)
 }))]
 pub(crate) struct HistoryOptions {

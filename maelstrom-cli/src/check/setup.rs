@@ -4,25 +4,26 @@ use clap::Args;
 use maelstrom_check::{Value, checker::Setup};
 use maelstrom_workbench::__private::input::excerpt;
 
-use crate::arguments::{ArgErrors, options::OURS};
+use crate::{arguments::ArgErrors, help};
 
 /// What a test had set up.
 #[derive(Debug, Args)]
 pub(super) struct SetupOptions {
-    /// The value that each register starts with, as JSON, for lin-kv; otherwise null
-    #[arg(long, value_name = "VALUE", help_heading = OURS)]
+    /// Value that each register starts with, as JSON, for lin-kv [default: null]
+    #[arg(long, value_name = "VALUE", help_heading = help::CHECKS)]
     initial_value: Option<String>,
 
-    /// The sum of all balances, for bank; otherwise the reads only have to agree on one
-    #[arg(long, value_name = "N", help_heading = OURS)]
+    /// Sum of all balances, for bank. Without it, the reads only have to agree on a sum
+    #[arg(long, value_name = "N", help_heading = help::CHECKS)]
     total: Option<String>,
 
     /// All accounts, for bank
-    #[arg(long, value_name = "A1,A2", help_heading = OURS)]
+    #[arg(long, value_name = "A1,A2", help_heading = help::CHECKS)]
     accounts: Option<String>,
 
-    /// Whether negative balances are `allowed` or `forbidden`, for bank; otherwise one makes the verdict unknown
-    #[arg(long, value_name = "RULE", help_heading = OURS)]
+    /// Whether negative balances are `allowed` or `forbidden`, for bank. Without it, a negative balance makes the verdict
+    /// unknown
+    #[arg(long, value_name = "RULE", help_heading = help::CHECKS)]
     negative_balances: Option<String>,
 }
 

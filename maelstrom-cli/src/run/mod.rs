@@ -37,7 +37,7 @@ const MAX_NODES: usize = 100;
 #[derive(Debug, Args)]
 #[command(allow_negative_numbers = true, args_override_self = true)]
 pub(super) struct Run {
-    /// Path of the node program, in any language
+    /// Path of the node program
     #[arg(long, value_name = "FILE", required_unless_present = "role")]
     bin: Option<PathBuf>,
 
@@ -45,19 +45,25 @@ pub(super) struct Run {
     #[arg(long, value_name = "N", default_value = "3", requires = "bin")]
     node_count: String,
 
-    /// Add N nodes of another program, named ROLE0, ROLE1, …; may be repeated
+    /// Add N nodes of another program.
+    ///
+    /// They are named ROLE0, ROLE1, … The option may be repeated.
     #[arg(long, value_name = "ROLE:N=PROGRAM")]
     role: Vec<String>,
 
-    /// The port, on this machine only; 0 takes a free one
+    /// Port; 0 takes a free one.
+    ///
+    /// Only this machine can connect.
     #[arg(short, long, value_name = "N", default_value = "8080")]
     port: u16,
 
-    /// Folder in which nodes and services keep their data for the next start; without it they start empty
+    /// Directory that keeps data for the next start.
+    ///
+    /// Without it, nodes and services start empty.
     #[arg(long, value_name = "DIR")]
     data: Option<PathBuf>,
 
-    /// Time that a request waits for its reply, in seconds
+    /// Seconds to wait for a reply
     #[arg(long, value_name = "S", default_value = "5")]
     client_timeout: String,
 
@@ -65,7 +71,7 @@ pub(super) struct Run {
     #[arg(long)]
     log_stderr: bool,
 
-    /// The folder of stored runs, for the logs and the report
+    /// Directory of stored runs
     #[arg(long, value_name = "DIR", default_value = "store")]
     store: PathBuf,
 

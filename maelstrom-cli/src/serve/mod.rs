@@ -36,19 +36,21 @@ const TIMEOUT: Duration = Duration::from_secs(30);
 #[derive(Debug, Args)]
 #[command(allow_negative_numbers = true, args_override_self = true)]
 pub(super) struct Serve {
-    /// Serve only the report of this run, or of any history that `check` takes
+    /// Serve only the report of this run or history
     #[arg(value_name = "FILE or RUN")]
     what: Option<PathBuf>,
 
-    /// The folder of stored runs
+    /// Directory of stored runs
     #[arg(long, value_name = "DIR", default_value = "store")]
     store: PathBuf,
 
-    /// The port; 0 takes a free one
+    /// Port; 0 takes a free one
     #[arg(short, long, value_name = "N", default_value = "8080")]
     port: u16,
 
-    /// The address or name to listen on; any but a loopback one shows the store to others
+    /// Address or name to listen on.
+    ///
+    /// Any but a loopback address shows the store to other machines.
     #[arg(short = 'b', long, alias = "bind", value_name = "HOST", default_value = "127.0.0.1")]
     host: String,
 

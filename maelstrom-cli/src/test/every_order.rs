@@ -20,11 +20,11 @@ use maelstrom_workbench::{
     run_report::RunInfo,
 };
 
-use super::{find::SEARCH, plan_with_any_faults, run_info, store};
+use super::{plan_with_any_faults, run_info, store};
 use crate::{
     Failure, Status,
     arguments::{Flags, Plan, Test, command_line, flags::refused_by_model_check, warnings},
-    output,
+    help, output,
     style::{Style, warn},
 };
 
@@ -36,17 +36,20 @@ const MAX_CONCURRENCY: u8 = 7;
 /// The options of `test` for model checking.
 #[derive(Debug, Args)]
 pub(super) struct OrderOptions {
-    /// Bounded model checking: search all interleavings for a counterexample, within bounds such as
-    /// `timers=2,kills=1`: operations [default: 3], concurrency [default: 2], outcomes [default: 1], timers,
-    /// kills, losses, duplicates, downgrades, disk-losses, leaves [default: 0], upgrades, joins [default: 1],
-    /// faults-at with a role, states [default: 100000000], `synchronized-clocks` without a
-    /// number, and a warm-up before the search, such as `after=2s`
-    #[arg(long, value_name = "BOUNDS", help_heading = SEARCH, group = "search", conflicts_with_all = refused_by_model_check())]
+    /// Model check all interleavings within bounds.
+    ///
+    /// Write bounds as in `timers=2,kills=1`. The defaults are `operations=3`, `concurrency=2`, `outcomes=1`,
+    /// `upgrades=1`, `joins=1` and `states=100000000`, and 0 for `timers`, `kills`, `losses`, `duplicates`, `downgrades`,
+    /// `disk-losses` and `leaves`.
+    ///
+    /// `faults-at=ROLE` aims faults at a role, `synchronized-clocks` gives all nodes one clock, and `after=2s` lets the
+    /// cluster warm up before the search.
+    #[arg(long, value_name = "BOUNDS", group = "search", conflicts_with_all = refused_by_model_check())]
     #[arg(num_args = 0..=1, default_missing_value = "", value_parser = bounds)]
     pub(super) every_order: Option<Bounds>,
 
     /// Replay the trace in this file, such as a counterexample
-    #[arg(long, value_name = "FILE", help_heading = SEARCH, conflicts_with_all = refused_by_model_check(), conflicts_with = "every_order")]
+    #[arg(long, value_name = "FILE", conflicts_with_all = refused_by_model_check(), conflicts_with = "every_order", help_heading = help::REPLAY)]
     pub(super) in_order: Option<PathBuf>,
 }
 

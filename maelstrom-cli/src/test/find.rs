@@ -16,33 +16,36 @@ use super::{
 use crate::{
     Failure, Status,
     arguments::Test,
+    help,
     style::{Style, warn},
 };
 
 /// The options of `test` for a search.
 #[derive(Debug, Args)]
 pub(super) struct SearchOptions {
-    /// Randomized search: simulate up to N runs, with varied load and well-timed faults, until one fails
-    #[arg(long, value_name = "N", help_heading = SEARCH, group = "search", conflicts_with_all = ["seeds", "table", "schedule"])]
+    /// Search up to N simulated runs for a failure.
+    ///
+    /// This randomized search varies the load and the timing of faults.
+    #[arg(long, value_name = "N", group = "search", conflicts_with_all = ["seeds", "table", "schedule"])]
     #[arg(value_parser = crate::arguments::search_runs)]
     pub(super) find: Option<u64>,
 
-    /// Further faults that the nodes tolerate, for the randomized search
-    #[arg(long, value_name = "F1,F2", help_heading = SEARCH, requires = "find")]
+    /// Further faults that the nodes tolerate, and that --find may inject
+    #[arg(long, value_name = "F1,F2", requires = "find", help_heading = help::SEARCH)]
     survives: Option<String>,
 
-    /// Longest delay that the randomized search adds to a message, in milliseconds; 0 for none [default: 20000]
-    #[arg(long, value_name = "MS", help_heading = SEARCH, requires = "find")]
+    /// Longest delay that --find adds to a message, in ms; 0 for none [default: 20000]
+    #[arg(long, value_name = "MS", requires = "find", help_heading = help::SEARCH)]
     max_delay: Option<u32>,
 
-    /// Time limit of --find, --every-order, --seeds or --shrink [default: 60 s of CPU time for model checking; in real time 300, or
-    /// ten times --time-limit if that is more]
-    #[arg(long, value_name = "SECONDS", help_heading = SEARCH, requires = "limited")]
+    /// Time limit of --find, --every-order, --seeds or --shrink.
+    ///
+    /// By default, model checking gets 60 s of CPU time. Runs in real time get 300 s, or ten times --time-limit if that is
+    /// more.
+    #[arg(long, value_name = "SECONDS", requires = "limited", help_heading = help::SEARCH)]
     #[arg(value_parser = crate::arguments::search_seconds)]
     pub(super) search_time: Option<u64>,
 }
-
-pub(super) const SEARCH: &str = "Randomized search and bounded model checking";
 
 /// The effort for the diagnosis. It is higher than usual, since the search may have taken many runs anyway.
 const EFFORT: Effort = Effort { runs: 1_000, steps: 1_000_000 };

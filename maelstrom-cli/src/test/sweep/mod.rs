@@ -28,6 +28,7 @@ use self::{
 use crate::{
     Failure, Status,
     arguments::{ArgErrors, Plan, Test, command_line},
+    help,
     output::show_progress,
     summary::printable,
     test::{self, lock_step, reruns::Transcribed, store},
@@ -36,30 +37,29 @@ use crate::{
 /// The options of `test` for many runs.
 #[derive(Debug, Args)]
 pub(crate) struct Sweep {
-    /// Make a run with each seed from A up to B, excluded: simulated if the program can be, else in real time;
-    /// --latency, --rate and --node-count may be lists
-    #[arg(long, value_name = "A..B", help_heading = MANY, conflicts_with_all = ["seed", "table"])]
+    /// Run the test with each seed from A up to, but not including, B.
+    ///
+    /// The runs are simulated if the program allows it. --latency, --rate and --node-count may be lists.
+    #[arg(long, value_name = "A..B", help_heading = help::MANY_RUNS, conflicts_with_all = ["seed", "table"])]
     pub(crate) seeds: Option<String>,
 
     /// Run only the K-th of N shards
-    #[arg(long, value_name = "K/N", help_heading = MANY, requires = "seeds")]
+    #[arg(long, value_name = "K/N", help_heading = help::MANY_RUNS, requires = "seeds")]
     pub(crate) shard: Option<String>,
 
     /// Number of runs at a time, for --seeds and for --shrink in real time [default: by the number of cores]
-    #[arg(long, value_name = "N", help_heading = MANY, requires = "parallel")]
+    #[arg(long, value_name = "N", help_heading = help::MANY_RUNS, requires = "parallel")]
     #[arg(value_parser = clap::value_parser!(u16).range(1..=1024))]
     pub(crate) jobs: Option<u16>,
 
     /// Write the result of each run to this file, one line of JSON per run
-    #[arg(long, value_name = "FILE", help_heading = MANY, requires = "seeds")]
+    #[arg(long, value_name = "FILE", help_heading = help::MANY_RUNS, requires = "seeds")]
     pub(crate) output: Option<PathBuf>,
 
     /// Print the table for a file written by --output, or for several joined
-    #[arg(long, value_name = "FILE", help_heading = MANY)]
+    #[arg(long, value_name = "FILE", help_heading = help::MANY_RUNS)]
     pub(crate) table: Option<PathBuf>,
 }
-
-const MANY: &str = "Many runs";
 
 const MAX_SEEDS: u64 = 1_000_000;
 

@@ -139,12 +139,12 @@ impl<'w> Cluster<'w> {
 
     /// What the cluster is made of.
     pub fn layout(&self) -> &Layout {
-        &self.inner.config.layout
+        &self.inner.config().layout
     }
 
     /// Whether a node is to run from the beginning. A host starts the others at their first [`Action::Start`].
     pub fn is_founder(&self, node: usize) -> bool {
-        self.inner.is_founder(node)
+        self.inner.roster().is_founder(node)
     }
 
     /// The version that a node has, from 0. A host asks at each [`Action::Start`].

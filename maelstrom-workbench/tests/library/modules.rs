@@ -27,6 +27,21 @@ const BELOW_ENGINE: [&str; 3] = ["logging", "storage", "wire"];
 /// The modules of the runtime that run a node.
 const ENGINE_AND_ABOVE: [&str; 3] = ["context", "driver", "engine"];
 
+/// The files that coordinate the parts of `Cluster`, and the parts of `StateSpace`.
+const COORDINATORS: [&str; 11] = [
+    "injection.rs",
+    "judging.rs",
+    "live.rs",
+    "requests.rs",
+    "routing.rs",
+    "stepping.rs",
+    "actions.rs",
+    "checks.rs",
+    "fair_run/mod.rs",
+    "steps.rs",
+    "transitions.rs",
+];
+
 /// A source file without its unit tests.
 struct Source {
     /// Below `src`.
@@ -65,15 +80,21 @@ fn layers_import_only_from_those_below_them() {
 }
 
 #[test]
-fn the_parts_of_a_cluster_do_not_import_the_cluster() {
-    let mut parts = sources();
-    parts.retain(|file| file.path.strip_prefix("timed/cluster/").is_some_and(|rest| rest.contains('/')));
-    assert!(!parts.is_empty(), "the parts were not found");
+fn no_part_imports_the_whole() {
+    let sources = sources();
 
-    // Rust would let them reach its private fields, and through those every other part.
-    for file in parts {
-        let imports_cluster = file.imports().iter().flatten().any(|name| name == "Cluster");
-        assert!(!imports_cluster, "{} imports the cluster", file.path);
+    for (folder, whole) in [("timed/cluster/", "Cluster"), ("model_check/state_space/", "StateSpace")] {
+        let importers: Vec<&str> = sources
+            .iter()
+            .filter(|file| file.imports().iter().flatten().any(|name| name == whole))
+            .filter_map(|file| file.path.strip_prefix(folder))
+            .collect();
+        assert!(!importers.is_empty(), "nothing imports `{whole}`");
+
+        // Rust would let a part reach the private fields of the whole, and through those every other part.
+        for file in importers {
+            assert!(COORDINATORS.contains(&file), "{folder}{file} imports `{whole}`");
+        }
     }
 }
 

@@ -22,7 +22,6 @@ pub(crate) use self::{
     kind::{Clues, Heading, is_client, message_type},
     reliable::{RELIABLE, carried_types, message_name, types_in},
 };
-pub(crate) use crate::base::envelope::leading_type;
 use crate::base::{
     format_version::{Format, without_bom},
     history::nanos::nanos,

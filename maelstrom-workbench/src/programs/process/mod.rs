@@ -196,7 +196,7 @@ impl<'w> ProcessRun<'w> {
 /// Whether a run has tested what nodes do by themselves, such as an election. If they did nothing, it has tested nothing.
 fn is_test_without_load(cluster: &Cluster<'_>) -> bool {
     let has_operations = cluster.run().history.outline().invocations().next().is_some();
-    cluster.config.rate <= 0.0
+    cluster.config().rate <= 0.0
         && !has_operations
         && cluster.run().servers.received > 0
         && !cluster.is_interrupted()

@@ -52,7 +52,7 @@ pub use self::action::Delivery;
 pub(crate) use self::{
     action::{Disk, HostAction},
     mistakes::{InvalidLine, Mistake, Unresponsive},
-    text::{excerpt, shown_name},
+    text::shown_name,
 };
 use self::{
     clients::Clients,
@@ -76,7 +76,7 @@ use crate::{
 
 /// A run in progress.
 pub(crate) struct Cluster<'w> {
-    pub(crate) config: RunConfig,
+    config: RunConfig,
     workload: &'w dyn Workload,
     phases: Phases,
     main_phase: MainPhase,
@@ -199,6 +199,11 @@ impl Cluster<'_> {
     }
 
     #[inline]
+    pub(crate) fn config(&self) -> &RunConfig {
+        &self.config
+    }
+
+    #[inline]
     pub(crate) fn roster(&self) -> &Roster {
         self.nodes.roster()
     }
@@ -235,16 +240,6 @@ impl Cluster<'_> {
     /// Whether the run was aborted before the first operation, since a node did not start.
     pub(crate) fn set_up_failed(&self) -> bool {
         self.run().set_up_failed
-    }
-
-    /// Whether a node is to run from the beginning. A host starts the others at their first [`HostAction::Start`].
-    pub(crate) fn is_founder(&self, node: usize) -> bool {
-        self.roster().is_founder(node)
-    }
-
-    /// Whether a node has joined, or was there from the beginning, and has not left.
-    pub(crate) fn is_member(&self, node: usize) -> bool {
-        self.roster().is_member(node)
     }
 
     /// Whether a node has answered its last `init`.

@@ -2,8 +2,10 @@
 
 use std::time::Duration;
 
+use maelstrom_check::__private::shortened_with_size;
+
 use super::{
-    Cluster, Delivery, HostAction, InvalidLine, excerpt,
+    Cluster, Delivery, HostAction, InvalidLine,
     main_phase::stimulus,
     mistakes::ClientMessage,
     nodes::{EarlyMessage, warn_of_early_message},
@@ -45,7 +47,7 @@ impl Cluster<'_> {
         let Some(dest) = self.network().find(dest) else {
             let meant = self.transport.similar_name(dest, &self.config.nodes);
             let unknown = InvalidLine::UnknownDestination { dest: shown_name(dest), meant };
-            return self.invalid_line(now, node, &unknown, &excerpt(line, MAX_EXCERPT));
+            return self.invalid_line(now, node, &unknown, &shortened_with_size(line, MAX_EXCERPT));
         };
 
         // Only simulations know triggers, and their nodes all run on this runtime.

@@ -18,6 +18,7 @@ use maelstrom::{
     __private::Gap,
     engine::{LogLine, Output, OutputLine},
 };
+use maelstrom_check::__private::shortened_with_size;
 
 pub use self::scenario::ScenarioError;
 use self::{
@@ -45,7 +46,7 @@ use crate::{
         workload::Workload,
     },
     timed::{
-        cluster::{Cluster, Delivery, Disk, HostAction, excerpt},
+        cluster::{Cluster, Delivery, Disk, HostAction},
         config::RunConfig,
         transcript::Transcriber,
     },
@@ -118,7 +119,7 @@ impl<'h> Host<'h> {
             holds: StartupHolds::default(),
             now: Duration::ZERO,
         };
-        for node in (0..host.nodes.len()).filter(|node| host.cluster.is_founder(*node)) {
+        for node in (0..host.nodes.len()).filter(|node| host.cluster.roster().is_founder(*node)) {
             host.nodes[node].node = Some((host.start)(host.nodes[node].start(node))?);
         }
         Ok(host)
@@ -440,7 +441,7 @@ impl<'h> Host<'h> {
         let hosted = &mut self.nodes[node];
         let Some(stepped) = &mut hosted.node else { return };
         self.cluster.run_mut().steps += 1;
-        let recording = &self.cluster.config.states;
+        let recording = &self.cluster.config().states;
         let is_recorded = recording.as_ref().is_some_and(|recording| recording.contains(&self.now));
         let now = self.now.saturating_sub(hosted.started_at);
         let done = stepped.give(now, &input);
@@ -510,7 +511,7 @@ impl<'h> Host<'h> {
     fn report_failures(&mut self, node: usize) {
         for failure in self.output.failures.drain(..).take(MAX_FAILURES - self.failures) {
             let text = format!("{} {failure}", self.names[node]);
-            let text = excerpt(&text, MAX_FAILURE_CHARS).into_owned();
+            let text = shortened_with_size(&text, MAX_FAILURE_CHARS).into_owned();
             self.cluster.node_failure(node, ProblemKind::NodeFailure(Gist::of(&text)), text);
 
             self.failures += 1;

@@ -88,7 +88,7 @@ impl Host<'_, '_> {
             process.note("restarts without its data");
         }
 
-        let waiting = Waiting::unless_compat(&self.cluster.config, self.start.elapsed());
+        let waiting = Waiting::unless_compat(self.cluster.config(), self.start.elapsed());
         self.nodes[node] = HostedNode { dropped: old.dropped, ..HostedNode::new(process, waiting) };
     }
 }

@@ -101,15 +101,15 @@ impl<'w, 'h> Host<'w, 'h> {
         interrupt: &'h Interrupt,
     ) -> io::Result<Self> {
         let hosted = |node: usize| {
-            if !cluster.is_founder(node) {
-                return Ok(HostedNode::spare(&cluster.config.nodes[node]));
+            if !cluster.roster().is_founder(node) {
+                return Ok(HostedNode::spare(&cluster.config().nodes[node]));
             }
 
-            let waiting = Waiting::unless_compat(&cluster.config, Duration::ZERO);
+            let waiting = Waiting::unless_compat(cluster.config(), Duration::ZERO);
             start_node(Launch::first(node)).map(|process| HostedNode::new(process, waiting))
         };
         Ok(Self {
-            nodes: (0..cluster.config.nodes.len()).map(hosted).collect::<io::Result<_>>()?,
+            nodes: (0..cluster.config().nodes.len()).map(hosted).collect::<io::Result<_>>()?,
             cluster,
             start_node,
             interrupt,
@@ -328,7 +328,7 @@ impl<'w, 'h> Host<'w, 'h> {
         let text = if !self.crashes.is_empty() {
             // Other nodes mostly crash for the same reason, so only the first problem has the node's output.
             crash.headline(program, &process.stack_trace)
-        } else if self.cluster.config.compat {
+        } else if self.cluster.config().compat {
             crash.to_string()
         } else {
             crash.describe(program, &process.stack_trace, process.defect())
@@ -349,7 +349,7 @@ impl<'w, 'h> Host<'w, 'h> {
     }
 
     fn have_all_crashed(&self) -> bool {
-        let mut members = (0..self.nodes.len()).filter(|node| self.cluster.is_member(*node));
+        let mut members = (0..self.nodes.len()).filter(|node| self.cluster.roster().is_member(*node));
         members.all(|node| self.nodes[node].state == State::Crashed)
     }
 

@@ -85,7 +85,7 @@ fn receiving_node(cluster: &Cluster<'_>, message: &NodeMessage<'_>) -> Option<us
 /// Sends the message in a line of a node, unless its `src` does not exist.
 fn send(cluster: &mut Cluster<'_>, now: Duration, node: usize, message: &NodeMessage<'_>, line: &[u8]) {
     let src = &*message.src;
-    if src != cluster.config.nodes[node] {
+    if src != cluster.config().nodes[node] {
         if !cluster.spoofed_source(node, src) {
             return cluster.invalid_line(
                 now,

@@ -113,6 +113,7 @@ impl<'w> Clients<'w> {
     }
 
     /// Returns the time of the next time-out or retry.
+    #[inline]
     pub(crate) fn deadline(&self) -> Option<Duration> {
         earlier(self.requests.deadline(), self.retries.first().map(|(due, _)| *due))
     }

@@ -2,6 +2,8 @@
 
 use std::{collections::BTreeSet, time::Duration};
 
+use maelstrom_check::__private::shortened_with_size;
+
 use crate::{
     base::history::Kind,
     harness::{
@@ -9,7 +11,7 @@ use crate::{
         recorder::NumberedLine,
     },
     timed::{
-        cluster::{excerpt, recording::Recording, text::MAX_SHOWN},
+        cluster::{recording::Recording, text::MAX_SHOWN},
         config::RunConfig,
     },
 };
@@ -95,7 +97,7 @@ pub(super) fn report(mistakes: Vec<Mistake>, config: &RunConfig, recording: &mut
 
 /// Returns the beginning of a line, without the id that the network may have added.
 pub(super) fn as_written(line: &str) -> String {
-    let beginning = excerpt(line, MAX_SHOWN);
+    let beginning = shortened_with_size(line, MAX_SHOWN);
     NumberedLine::parse(&beginning).map_or_else(|| beginning.into_owned(), |numbered| numbered.line)
 }
 

@@ -1,9 +1,11 @@
 //! Messages to nodes that are not ready for them.
 
+use maelstrom_check::__private::shortened_with_size;
+
 use crate::{
     base::journal::{Trigger, summary},
     harness::record::{Warning, WarningKind},
-    timed::cluster::{excerpt, recording::Recording, text::MAX_SHOWN},
+    timed::cluster::{recording::Recording, text::MAX_SHOWN},
 };
 
 /// How a node avoids messages to nodes that are not ready.
@@ -44,7 +46,7 @@ impl EarlyMessage {
 
     fn shown_type(&self) -> String {
         let [kind, ..] = summary(&self.line);
-        excerpt(&kind, MAX_SHOWN).into_owned()
+        shortened_with_size(&kind, MAX_SHOWN).into_owned()
     }
 }
 

@@ -20,7 +20,7 @@ use crate::base::{
     random::Stream,
 };
 
-/// The time between the starts of two nodes, and the limit for all nodes. Maelstrom 0.2.5 took 230 ms for 25 nodes.
+/// The time between the starts of two nodes, and the limit for all nodes. Maelstrom took 230 ms for 25 nodes.
 const START_INTERVAL: Duration = Duration::from_millis(10);
 const MAX_START_TIME: Duration = Duration::from_secs(2);
 

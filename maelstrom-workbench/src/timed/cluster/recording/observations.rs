@@ -9,11 +9,7 @@ use maelstrom_check::__private::CompactSort;
 
 use crate::{
     Value,
-    base::{
-        history::History,
-        journal::{leading_type, message_kind},
-        layout::intended_role,
-    },
+    base::{envelope::leading_type, history::History, journal::message_kind, layout::intended_role},
     harness::possible_cause::{PossibleCause, StaleAnswer},
 };
 

@@ -55,6 +55,7 @@ pub(crate) struct Outgoing {
     pub(crate) link: [Address; 2],
     pub(crate) line: Arc<str>,
     trigger: Option<Trigger>,
+    id: u64,
 }
 
 impl Transport {
@@ -157,7 +158,7 @@ impl Transport {
     pub(crate) fn prepare(&mut self, ends: [Address; 2], line: &str, trigger: Option<Trigger>) -> Outgoing {
         let fields = line.trim_start().strip_prefix('{').unwrap_or(line);
         let line = line_with_id(&mut self.line_buffer, self.network.next_id, &[fields]);
-        Outgoing { link: ends, line, trigger }
+        Outgoing { link: ends, line, trigger, id: self.network.next_id }
     }
 
     /// Writes a client's message to a node, from the `fields` of its body. A one-way message has no `msg_id`.
@@ -178,22 +179,23 @@ impl Transport {
         let pieces = [r#""src":""#, src, r#"","dest":"#, dest, r#","body":{"#, fields, id_key, id, "}}"];
 
         let line = line_with_id(&mut self.line_buffer, self.network.next_id, &pieces);
-        Outgoing { link: [client, Address(node)], line, trigger }
+        Outgoing { link: [client, Address(node)], line, trigger, id: self.network.next_id }
     }
 
     /// Records that a message is being sent. An observer learns that before it learns of a fault that hits the message.
     #[inline]
     pub(crate) fn announce(&self, message: &Outgoing, recording: &mut Recording) {
         recording.count_sent(self.has_client(message.link), &message.line);
-        recording.log(EventKind::Send, self.network.next_id, message.trigger, &message.line);
+        recording.log(EventKind::Send, message.id, message.trigger, &message.line);
     }
 
     /// Puts a message on the network, with its `fate` if a fault has chosen it.
     #[inline]
     pub(crate) fn transmit(&mut self, message: &Outgoing, fate: Option<Fate>, recording: &mut Recording) {
-        let id = self.network.next_id;
+        debug_assert_eq!(message.id, self.network.next_id, "another message has taken its id");
+
         if !self.network.send(recording.now(), message.link, &message.line, fate) {
-            recording.log(EventKind::Lost, id, None, &message.line);
+            recording.log(EventKind::Lost, message.id, None, &message.line);
         }
     }
 

@@ -154,14 +154,14 @@ mod tests {
         let each = all.iter().map(std::slice::from_ref).chain([&all[..]]);
 
         // In some runs the nodes are never up for long enough to commit anything.
-        let max_undecided = seeds.clone().count() / 10;
+        let max_unknown = seeds.clone().count() / 10;
         for nemeses in each {
             simulation()
                 .rate(30.0)
                 .nemeses(nemeses.iter().copied())
                 .seeds(seeds.clone())
                 .run()
-                .assert_valid_or_undecided(max_undecided);
+                .assert_valid_or_unknown(max_unknown);
         }
     }
 

@@ -112,7 +112,7 @@ fn a_final_read_has_to_succeed() {
 }
 
 #[test]
-fn a_search_in_which_nothing_succeeds_is_undecided() {
+fn a_search_in_which_nothing_succeeds_is_unknown() {
     let result = Simulation::<KvNode<Paper>>::new(LinKv).nodes(3).every_order(Bounds::default());
     assert_eq!(result.verdict(), Verdict::Unknown);
     assert!(result.to_string().contains("Does it need `timers`"), "{result}");
@@ -184,11 +184,11 @@ fn what_goes_wrong_during_the_recovery_fails() {
 }
 
 #[test]
-fn a_flood_during_the_recovery_is_undecided() {
+fn a_flood_during_the_recovery_is_unknown() {
     let simulation = Simulation::<Counter>::new(GCounter).nodes(1).config(|_| Bug::Floods);
     let result = simulation.every_order(Bounds::default()).to_string();
 
-    assert!(result.starts_with("undecided") && result.contains("Do they multiply?"), "{result}");
+    assert!(result.starts_with("unknown") && result.contains("Do they multiply?"), "{result}");
 }
 
 /// Only reads. Its echo is wrong, after it has asked twice for a random number.

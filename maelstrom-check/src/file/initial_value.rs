@@ -57,7 +57,7 @@ pub(super) fn check_registers(
 
         if result.verdict() != Verdict::Invalid {
             let text = format!("the history is wrong if a register starts as null, but {seen}");
-            return undecided(&result, text, sighting.success);
+            return unknown(&result, text, sighting.success);
         }
         if progress(&result) > progress(&best) {
             best = result.assume([format!("a register starts with what is first seen in it: {seen}")]);
@@ -102,10 +102,10 @@ pub(super) fn check_collection(
     let text = format!(
         "the history is wrong if {start}, but {seen}; if that is the first value, begin the history by adding it"
     );
-    undecided(&result, text, &read)
+    unknown(&result, text, &read)
 }
 
-fn undecided(result: &CheckResult, text: String, read: &Operation) -> CheckResult {
+fn unknown(result: &CheckResult, text: String, read: &Operation) -> CheckResult {
     CheckResult::new(Verdict::Unknown, result.result().clone())
         .explain(Some(text))
         .prove(Evidence::of([read.index]))

@@ -108,7 +108,7 @@ pub(super) fn run(test: &Test, runs: u64, options: &SearchOptions) -> Result<Sta
 
     if transcribed.run.verdict() == Verdict::Unknown {
         transcribed.run.warnings.iter().for_each(warn);
-        println!("run {runs} of the search is undecided:\n");
+        println!("the verdict of run {runs} of the search is unknown:\n");
     } else {
         println!("run {runs} of the search fails:\n");
     }

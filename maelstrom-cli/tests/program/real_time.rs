@@ -104,7 +104,7 @@ fn a_sweep_of_an_ordinary_node_stores_the_runs_that_fail() {
 }
 
 #[test]
-fn runs_that_the_time_limit_cuts_off_make_a_sweep_inconclusive() {
+fn runs_that_the_time_limit_cuts_off_make_a_sweep_unknown() {
     let sandbox = sandbox!();
     sandbox.ordinary_node("$text", &counting_starts(&sandbox));
 
@@ -112,7 +112,7 @@ fn runs_that_the_time_limit_cuts_off_make_a_sweep_inconclusive() {
     let outcome = sandbox.run(&format!("{TEST} {sweep}"));
 
     assert_eq!(outcome.status, 2, "{}{}", outcome.stdout, outcome.stderr);
-    assert_contains(&outcome.stdout, "inconclusive: the time limit of 2 s ended it after 0 of 2 runs");
+    assert_contains(&outcome.stdout, "unknown: the time limit of 2 s ended it after 0 of 2 runs");
     assert_clean(&sandbox);
 }
 
@@ -135,7 +135,7 @@ fn an_interrupted_sweep_prints_its_table_and_leaves_no_process() {
     let outcome = interrupt(&sandbox, &sweep, "2 at a time", 4);
 
     assert_eq!(outcome.status, 130, "{}", outcome.stderr);
-    assert_contains(&outcome.stdout, "inconclusive: it was interrupted after 0 of 9 runs");
+    assert_contains(&outcome.stdout, "unknown: it was interrupted after 0 of 9 runs");
     assert_eq!(started(&sandbox).len(), 4);
     assert_clean(&sandbox);
 }

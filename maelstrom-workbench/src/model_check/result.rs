@@ -314,13 +314,13 @@ impl Exploration {
             ) => {
                 write!(
                     f,
-                    "undecided: the {name} test did not fail in this order of {steps}, but is not valid either"
+                    "unknown: the {name} test did not fail in this order of {steps}, but is not valid either"
                 )
             }
             Some(Doubt::Limit(_)) => {
                 write!(
                     f,
-                    "undecided: the {name} test did not fail in this order of {steps}, but has reached a limit"
+                    "unknown: the {name} test did not fail in this order of {steps}, but has reached a limit"
                 )
             }
             Some(_) => write!(f, "the {name} test can't be repeated in this order after {steps}"),
@@ -340,13 +340,13 @@ impl Exploration {
                 _ if doubt.is_about_determinism() => "can't be trusted",
                 _ => "lacks evidence",
             };
-            return write!(f, "undecided: the {name} test did not fail, but the search {but}");
+            return write!(f, "unknown: the {name} test did not fail, but the search {but}");
         }
         if let Some(property) = &self.unreached {
             let states = count(self.states, "state");
             return write!(
                 f,
-                "undecided: \"{property}\" sometimes has to hold, but did not in any of {states}"
+                "unknown: \"{property}\" sometimes has to hold, but did not in any of {states}"
             );
         }
 
@@ -362,7 +362,7 @@ impl Exploration {
         if self.states == 0 && !bounds.after.is_zero() {
             return write!(
                 f,
-                "undecided: the time for the {name} test ran out in the warm-up. Use a shorter `after`, or more time"
+                "unknown: the time for the {name} test ran out in the warm-up. Use a shorter `after`, or more time"
             );
         }
 
@@ -373,7 +373,7 @@ impl Exploration {
         };
         write!(
             f,
-            "undecided: the {name} test did not fail, but there are more orders than could be tried: {tried}. \
+            "unknown: the {name} test did not fail, but there are more orders than could be tried: {tried}. \
              Use smaller bounds, or more time"
         )
     }

@@ -48,7 +48,7 @@ pub(super) type FailureRank = (Reverse<Verdict>, u64);
 pub struct Report {
     runs: Vec<Run>,
     bytes: MessageBytes,
-    /// The first invalid run, or else the first undecided one, with its steps.
+    /// The first invalid run, or else the first unknown one, with its steps.
     failure: Option<(RunRecord, Transcript)>,
     /// The warnings of the first run that has any to print, with its seed.
     warnings: Option<(u64, Vec<String>)>,
@@ -174,26 +174,31 @@ assert_eq!(report.bytes().by_type()[0].name, \"gossip\");
     /// If not, with the seed, the steps of a smaller run that fails in the same way, the reasons, how to reproduce the run, and
     /// the path of a report in `tmp` of cargo's target directory. It is the smaller run's report, and links to that of the whole
     /// run. Its folder is a [stored run](crate::results). If the run does not repeat, the message has the first step that differs
-    /// instead of all that takes a rerun. An invalid run is shown rather than an undecided one.
+    /// instead of all that takes a rerun. An invalid run is shown rather than an unknown one.
     #[track_caller]
     pub fn assert_valid(&self) {
-        self.assert_valid_or_undecided(0);
+        self.assert_valid_or_unknown(0);
     }
 
-    /// Like [`assert_valid`](Self::assert_valid), but accepts up to this many undecided runs, and prints their reasons. Among many
-    /// seeds with faults, a few runs of a right node serve too few clients to be judged. At least one run has to be valid.
+    /// The earlier name of [`assert_valid_or_unknown`](Self::assert_valid_or_unknown).
+    #[track_caller]
+    pub fn assert_valid_or_undecided(&self, max_undecided: usize) {
+        self.assert_valid_or_unknown(max_undecided);
+    }
+
+    /// Like [`assert_valid`](Self::assert_valid), but accepts up to this many unknown runs, and prints their reasons. Among many
+    /// seeds with faults, a few runs of a correct node serve too few clients to be judged. At least one run has to be valid.
     ///
     /// # Panics
     /// Like `assert_valid`.
     #[track_caller]
-    pub fn assert_valid_or_undecided(&self, max_undecided: usize) {
+    pub fn assert_valid_or_unknown(&self, max_unknown: usize) {
         let caller = Location::caller();
         let (valid, others): (Vec<_>, Vec<_>) =
             self.runs.iter().partition(|run| run.verdict() == Verdict::Valid);
         let has_valid_run =
             !valid.is_empty() || self.searched.as_ref().is_some_and(|it| it.coverage.has_valid_run);
-        let is_accepted =
-            self.verdict() != Verdict::Invalid && others.len() <= max_undecided && has_valid_run;
+        let is_accepted = self.verdict() != Verdict::Invalid && others.len() <= max_unknown && has_valid_run;
 
         if let Some((seed, warnings)) = &self.warnings {
             for warning in warnings {
@@ -211,7 +216,7 @@ assert_eq!(report.bytes().by_type()[0].name, \"gossip\");
             let reasons: Vec<_> =
                 run.check_results.iter().filter_map(|(_, result)| result.explanation()).collect();
             eprintln!(
-                "warning, with seed {}: the run is undecided: {}",
+                "warning, with seed {}: the verdict is unknown: {}",
                 run.seed,
                 harmless(&reasons.join("; "))
             );
@@ -285,10 +290,10 @@ assert_eq!(report.bytes().by_type()[0].name, \"gossip\");
                 && run.problems.is_empty()
                 && run.tally().total().lacks_success() =>
             {
-                "inconclusive, as no operation succeeded,"
+                "unknown, as no operation succeeded,"
             }
             Verdict::Invalid => "invalid",
-            _ => "undecided",
+            _ => "unknown",
         };
         let heading = format!("the {} test is {verdict} with seed {} ({count})", self.workload(), run.seed);
 
@@ -407,7 +412,7 @@ fn other_warnings(run: &RunRecord, unused_faults: &UnusedFaults, has_all_operati
     others.map(ToString::to_string).chain(of_checkers.map(ToString::to_string)).collect()
 }
 
-/// Returns the rank of a run that is not valid. An undecided seed must not hide a later one that shows a bug.
+/// Returns the rank of a run that is not valid. An unknown seed must not hide a later one that shows a bug.
 pub(super) fn failure_rank(run: &RunRecord) -> Option<FailureRank> {
     (run.verdict() != Verdict::Valid).then(|| (Reverse(run.verdict()), run.seed))
 }

@@ -245,7 +245,7 @@ fn a_schedule_with_changes_replays_from_its_text() {
 }
 
 #[test]
-fn a_run_is_undecided_if_all_nodes_leave() {
+fn a_run_is_unknown_if_all_nodes_leave() {
     let run = under_load()
         .nodes(1)
         .scenario(async |cluster| {

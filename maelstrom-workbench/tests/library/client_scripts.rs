@@ -105,7 +105,7 @@ fn operations_come_from_several_clients_of_a_node() {
 }
 
 #[test]
-fn a_final_read_without_a_reply_is_undecided() {
+fn a_final_read_without_a_reply_is_unknown() {
     let test = set(Bug::StopsReading);
     let trace = "the clients choose their operations\n    c0 → n0: add {\"element\":0}";
 

@@ -263,7 +263,7 @@ fn a_message_can_arrive_between_timers_that_were_set_for_the_same_time() {
 }
 
 #[test]
-fn a_scenario_that_never_ends_is_undecided() {
+fn a_scenario_that_never_ends_is_unknown() {
     let result = lease(ms(200)).every_order(Bounds::default());
 
     assert_verdict(&result, Verdict::Unknown, "the scenario of client c0 ends in no trace");

@@ -63,7 +63,7 @@ mod topologies;
 mod trace_verdicts;
 mod txn;
 mod txn_orders;
-mod undecided_seeds;
+mod unknown_seeds;
 mod unseen_errors;
 mod unserving_nodes;
 mod unused;

@@ -165,7 +165,7 @@ fn a_large_search_says_that_it_has_relied_on_debug() {
 }
 
 #[test]
-fn hidden_state_in_a_search_that_is_too_large_without_merging_is_undecided() {
+fn hidden_state_in_a_search_that_is_too_large_without_merging_is_unknown() {
     let result = quiet(Some(13)).every_order(Bounds::default().timers(3).operations(2).states(20_000));
 
     assert_verdict(&result, Verdict::Unknown, "states that look equal and behave differently");
@@ -360,14 +360,14 @@ impl Global {
 }
 
 #[test]
-fn a_nondeterministic_node_is_undecided() {
+fn a_nondeterministic_node_is_unknown() {
     let result = Simulation::<Global>::new(UniqueIds).nodes(1).every_order(Bounds::default());
 
     assert_verdict(&result, Verdict::Unknown, "n0 behaves differently when its inputs are repeated");
 }
 
 #[test]
-fn a_scenario_with_state_outside_itself_is_undecided() {
+fn a_scenario_with_state_outside_itself_is_unknown() {
     static RUNS: AtomicU64 = AtomicU64::new(0);
 
     let test = Simulation::<Stored>::without_model().nodes(1).scenario(async |cluster| {

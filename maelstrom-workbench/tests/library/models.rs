@@ -100,7 +100,7 @@ fn an_error_about_the_state_has_to_be_that_of_the_model_and_others_say_nothing()
 }
 
 #[test]
-fn what_a_model_cannot_judge_is_undecided_and_says_why() {
+fn what_a_model_cannot_judge_is_unknown_and_says_why() {
     let error = |operation, field: Option<&str>| {
         let result = check_model::<Store>(&sequential(&[operation]), field, &Options::default());
         assert_eq!(result.verdict(), Verdict::Unknown);

@@ -76,20 +76,20 @@ fn a_search_ends_at_its_time_limit() {
 }
 
 #[test]
-#[should_panic = "the g-set test is inconclusive, as no operation succeeded, with seed 0 (run 1 of the search)"]
+#[should_panic = "the g-set test is unknown, as no operation succeeded, with seed 0 (run 1 of the search)"]
 fn a_search_in_which_nothing_succeeds_ends_at_once() {
     let unwritten = Laziness::RefusesAll(ErrorCode::NotSupported.number());
     unwritten.simulation(GSet).find(u64::MAX).assert_valid();
 }
 
 #[test]
-fn a_search_with_only_undecided_runs_is_unknown_and_not_shrunk() {
+fn a_search_with_only_unknown_runs_is_unknown_and_not_shrunk() {
     let unavailable = Laziness::RefusesAll(ErrorCode::TemporarilyUnavailable.number());
     let report = unavailable.simulation(UniqueIds).time_limit(Duration::from_secs(2)).find(u64::MAX);
     assert_eq!(report.verdict(), Verdict::Unknown);
     assert_eq!(
         report.runs()[0].warnings.last().unwrap(),
-        "the search skipped 18 undecided runs, the first with seed 0"
+        "the search skipped 18 unknown runs, the first with seed 0"
     );
 
     let text = std::panic::catch_unwind(|| report.assert_valid()).unwrap_err().downcast::<String>().unwrap();
@@ -111,10 +111,7 @@ fn runs_with_nothing_to_check_are_skipped_with_a_warning() {
     let report = simulation().rate(0.2).find(60);
     assert_eq!(report.verdict(), Verdict::Valid);
     let warnings = &report.runs()[0].warnings;
-    assert!(
-        warnings.iter().any(|text| text.contains(" undecided runs, the first with seed ")),
-        "{warnings:?}"
-    );
+    assert!(warnings.iter().any(|text| text.contains(" unknown runs, the first with seed ")), "{warnings:?}");
 }
 
 /// A counter that refuses reads for ever after a restart.

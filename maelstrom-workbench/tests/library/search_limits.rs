@@ -70,7 +70,7 @@ fn a_recovery_has_room_for_long_transfers() {
 }
 
 #[test]
-fn beyond_that_a_search_and_a_replay_are_undecided() {
+fn beyond_that_a_search_and_a_replay_are_unknown() {
     for (transfer, limit) in
         [(Transfer::Burst(60_000), "messages are in flight"), (Transfer::Chain(60_000), "messages in a row")]
     {

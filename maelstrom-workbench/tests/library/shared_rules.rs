@@ -28,7 +28,7 @@ enum Rejects {
     Final,
     Nothing,
     /// It can't decide a history of more than one operation.
-    NothingButIsUndecided,
+    NothingButIsUnknown,
 }
 
 const PROBES: Probes = Probes {
@@ -74,11 +74,11 @@ impl Workload for Probes {
         let is_rejected = history.operations().iter().any(|entry| match self.rejects {
             Rejects::All => entry.kind != Kind::Invoke,
             Rejects::Final => entry.is_final,
-            Rejects::Nothing | Rejects::NothingButIsUndecided => false,
+            Rejects::Nothing | Rejects::NothingButIsUnknown => false,
         });
         let verdict = match self.rejects {
             _ if is_rejected => Verdict::Invalid,
-            Rejects::NothingButIsUndecided if history.len() > 2 => Verdict::Unknown,
+            Rejects::NothingButIsUnknown if history.len() > 2 => Verdict::Unknown,
             _ => Verdict::Valid,
         };
         CheckResult::new(verdict, [("rejected", is_rejected.into())])
@@ -182,7 +182,7 @@ fn refusals_alone_are_no_evidence() {
 
 #[test]
 fn a_checker_has_to_decide_the_longest_histories() {
-    let test = test(Probes { rejects: Rejects::NothingButIsUndecided, ..PROBES }, Probed::Succeeds);
+    let test = test(Probes { rejects: Rejects::NothingButIsUnknown, ..PROBES }, Probed::Succeeds);
     let verdict = |operations| test.every_order(Bounds::default().operations(operations)).verdict();
 
     assert_eq!([verdict(1), verdict(2)], [Verdict::Valid, Verdict::Unknown]);

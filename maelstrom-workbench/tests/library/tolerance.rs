@@ -258,7 +258,7 @@ fn a_search_skips_the_runs_that_it_has_starved_or_overloaded() {
     {
         let report = test.find(60);
         assert_eq!(report.verdict(), verdict, "{:?}", report.runs()[0].explanations());
-        report.assert_valid_or_undecided(1);
+        report.assert_valid_or_unknown(1);
 
         let warnings = &report.runs()[0].warnings;
         assert!(warnings.iter().any(|text| text.contains("may have been due to their load")), "{warnings:?}");

@@ -192,7 +192,7 @@ fn independent_keys_have_a_model_each() {
 }
 
 #[test]
-fn a_call_without_its_key_is_undecided() {
+fn a_call_without_its_key_is_unknown() {
     assert_unknown(&registers(1).independent_by("name"), "has no field `name`");
 }
 
@@ -260,7 +260,7 @@ fn no_recovery_runs_after_the_time_limit() {
 }
 
 #[test]
-fn a_property_that_is_never_met_is_undecided() {
+fn a_property_that_is_never_met_is_unknown() {
     assert_unknown(
         &registers(1).independent_by("key").sometimes("never", |_| false),
         "\"never\" sometimes has to hold",

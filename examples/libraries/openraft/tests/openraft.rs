@@ -166,6 +166,6 @@ fn count(variable: &str, default: u64) -> u64 {
 #[track_caller]
 fn assert_valid_and_busy(report: &Report) {
     // Faults keep a rare run from serving any client. Its properties have held.
-    report.assert_valid_or_undecided(1 + report.runs().len() / 50);
+    report.assert_valid_or_unknown(1 + report.runs().len() / 50);
     successes::assert_busy(report, 10);
 }

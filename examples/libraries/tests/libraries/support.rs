@@ -30,7 +30,7 @@ pub(crate) fn cluster<N: Node>() -> Simulation<N> {
 
 /// The faults of any real network, also over TCP, and crashes that keep the disk.
 ///
-/// Each is short. A run in which faults never let a majority work would be undecided.
+/// Each is short. A run in which faults never let a majority work would be unknown.
 pub(crate) fn outages() -> [Nemesis; 4] {
     [
         Nemesis::partitions().interval(Duration::from_secs(1)),
@@ -61,7 +61,7 @@ pub(crate) fn agree<K: PartialEq, V: PartialEq>(pairs: impl Iterator<Item = (K, 
 #[track_caller]
 pub(crate) fn assert_valid_and_busy(report: &Report) {
     // Faults keep a rare run from serving any client. Its properties have held.
-    report.assert_valid_or_undecided(report.runs().len() / 200);
+    report.assert_valid_or_unknown(report.runs().len() / 200);
     assert_busy(report, 5);
 }
 

@@ -163,10 +163,10 @@ impl<S: Specification> Counterexample<'_, S> {
     }
 
     /// Returns how far a search came whose budget was exhausted.
-    pub(super) fn undecided(&self, prefix: usize, explored: usize) -> String {
+    pub(super) fn unknown(&self, prefix: usize, explored: usize) -> String {
         let next = self.calls.ok[prefix];
         format!(
-            "{} is undecided: the search ended after {explored} states, when the first {prefix} of {} acknowledged operations \
+            "the verdict on {} is unknown: the search ended after {explored} states, when the first {prefix} of {} acknowledged operations \
              were linearized; the next one was completed by {} at {}",
             self.name,
             self.calls.ok.len(),

@@ -149,7 +149,7 @@ mod tests {
         let check_result = check_within(&history, 1_000, 1 << 30);
         assert_eq!(check_result.verdict(), Verdict::Unknown);
         let text = check_result.explanation().unwrap();
-        assert!(text.starts_with("key 0 is undecided: "), "{text}");
+        assert!(text.starts_with("the verdict on key 0 is unknown: "), "{text}");
         assert_eq!(check_result.result()["failures"], Value::List(Vec::new()));
         assert_eq!(check_result.result()["errors"].get("0").and_then(Value::as_str), Some(text));
 
@@ -158,7 +158,7 @@ mod tests {
     }
 
     #[test]
-    fn an_undecided_single_register_has_no_key_in_its_error() {
+    fn an_unknown_single_register_has_no_key_in_its_error() {
         let history = history(300, (0..300).rev(), 0);
         let keys = Register::of_history(&history, Some(SingleObject::Register), &|_| &Value::Null).unwrap();
         let total = Budget { steps: 1_000, bytes: 1 << 30 };
@@ -167,7 +167,7 @@ mod tests {
         let result = check_registers(&history, keys, &Options::default(), budget).unwrap();
 
         let error = result.result()["errors"].get("0").and_then(Value::as_str).unwrap();
-        assert!(error.starts_with("the register is undecided: "), "{error}");
+        assert!(error.starts_with("the verdict on the register is unknown: "), "{error}");
     }
 
     #[test]

@@ -82,7 +82,7 @@ pub(super) fn check_objects<'o, 'h: 'o, D: Sync, S: Specification>(
             text.push_str(&remark);
         }
         let is = if others == 1 { "is" } else { "are" };
-        let so = if verdict == Verdict::Invalid { "invalid" } else { "undecided" };
+        let so = if verdict == Verdict::Invalid { "invalid" } else { "unknown" };
         explanation = Some(text.clone() + &format::others(others, "key", &format!("{is} {so} as well")));
     }
     let result = CheckResult::new(verdict, fields(&results, verdict)).explain(explanation).prove(evidence);
@@ -90,7 +90,7 @@ pub(super) fn check_objects<'o, 'h: 'o, D: Sync, S: Specification>(
     Ok((result.caused_by(cause), results))
 }
 
-/// Checks so many objects, with so many calls each. Those that stay undecided are checked again with what the others have
+/// Checks so many objects, with so many calls each. Those that stay unknown are checked again with what the others have
 /// left of the budget.
 fn in_rounds<'h>(
     objects: usize,
@@ -100,15 +100,15 @@ fn in_rounds<'h>(
 ) -> Result<Vec<ObjectResult<'h>>, CheckError> {
     let mut rounds = Rounds::new(budget.total.steps);
     let mut results: Vec<ObjectResult<'h>> = Vec::with_capacity(objects);
-    let mut undecided: Vec<usize> = (0..objects).collect();
+    let mut unknown: Vec<usize> = (0..objects).collect();
     let mut last_share = None;
 
-    while let Some(share) = rounds.next_share(undecided.len()) {
+    while let Some(share) = rounds.next_share(unknown.len()) {
         let budget_of = |object: usize, share: u64| budget.of_object(share, calls(object));
         let gets_more = |object: &usize| {
             last_share.is_none_or(|last| budget_of(*object, share).steps > budget_of(*object, last).steps)
         };
-        let attempts: Vec<usize> = undecided.iter().copied().filter(gets_more).collect();
+        let attempts: Vec<usize> = unknown.iter().copied().filter(gets_more).collect();
 
         let size = attempts.iter().map(|object| calls(*object)).sum();
         let checked = in_parallel(&attempts, size, |&object| {
@@ -128,7 +128,7 @@ fn in_rounds<'h>(
                 None => results.push(result),
             }
         }
-        undecided.retain(|object| results[*object].verdict == Verdict::Unknown);
+        unknown.retain(|object| results[*object].verdict == Verdict::Unknown);
         last_share = Some(share);
     }
     Ok(results)
@@ -155,7 +155,7 @@ fn check_object<'h, S: Specification>(
         }
         Outcome::Exhausted { prefix, explored } => {
             result.verdict = Verdict::Unknown;
-            result.explanation = Some(object.undecided(prefix, explored));
+            result.explanation = Some(object.unknown(prefix, explored));
         }
     }
     Ok(result)

@@ -115,7 +115,7 @@ pub(crate) fn run(test: &Test, sweep: &Sweep, time_limit: Option<Duration>) -> R
 
     print!("{}", table::text(&records));
     for gap in &gaps {
-        println!("\nthe table is inconclusive: {}", printable(gap));
+        println!("\nthe verdict is unknown: {}", printable(gap));
     }
 
     let verdicts = records.iter().map(Record::verdict).chain(gaps.iter().map(|_| Verdict::Unknown));

@@ -32,13 +32,13 @@ pub(crate) fn missing_evidence(setup: &Setup, run: &RunRecord) -> Option<String>
     let entries = run.history.operations();
     let has_failed_final = entries.iter().any(|entry| entry.is_final && entry.error.is_some());
 
-    // A checker is also undecided if too little has happened yet, which a longer trace makes up for.
-    let undecided = run.check_results.iter().map(|(_, result)| result).find(|result| {
+    // A checker is also unknown if too little has happened yet, which a longer trace makes up for.
+    let unknown = run.check_results.iter().map(|(_, result)| result).find(|result| {
         let is_error = Cause::CheckerFailed.explains(result) && run.tally().total().has_success();
         is_error || has_failed_final && result.verdict() == Verdict::Unknown
     });
 
-    gap(setup, run, Verdict::Unknown).or_else(|| Some(undecided?.explanation()?.to_owned()))
+    gap(setup, run, Verdict::Unknown).or_else(|| Some(unknown?.explanation()?.to_owned()))
 }
 
 /// Returns why a replayed trace is not valid, though nothing in it failed. No other trace makes up for it.
@@ -55,8 +55,8 @@ pub(crate) fn missing_in_replay(setup: &Setup, run: &RunRecord, steps: usize) ->
 
     // The runs of other traces lack their final operations, unless those fail.
     let mut results = run.check_results.iter().filter(|_| matches!(setup.oracle, Oracle::WholeRun));
-    let (_, undecided) = results.find(|(_, result)| result.verdict() == Verdict::Unknown)?;
-    Some(undecided.explanation().unwrap_or("the checker can't decide this trace").to_owned())
+    let (_, unknown) = results.find(|(_, result)| result.verdict() == Verdict::Unknown)?;
+    Some(unknown.explanation().unwrap_or("the checker can't decide this trace").to_owned())
 }
 
 /// Describes the first gap with this verdict that no further step could close.

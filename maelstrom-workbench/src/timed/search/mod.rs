@@ -53,7 +53,7 @@ pub struct Search {
 /// The result of a [`Search`].
 #[derive(Debug)]
 pub struct Found {
-    /// The first run that fails, or else a valid one, or else an undecided one. What it has reached, others may have.
+    /// The first run that fails, or else a valid one, or else an unknown one. What it has reached, others may have.
     pub run: RunRecord,
     /// Its configuration.
     pub config: RunConfig,
@@ -78,7 +78,7 @@ struct Findings {
     progress: ProgressLines,
     /// The numbers of the runs that were skipped, as they are neither valid nor wrong. Strategies that react starve some
     /// runs on purpose, so theirs do not count.
-    undecided: BTreeSet<u64>,
+    unknown: BTreeSet<u64>,
     has_success: bool,
     /// Whether a signal has kept a run from being made.
     is_interrupted: bool,
@@ -100,7 +100,7 @@ enum Rank {
     /// Its warning would be wrong if another run has these operations.
     LacksOperations,
     ValidVaried,
-    Undecided,
+    Unknown,
 }
 
 impl Findings {
@@ -117,7 +117,7 @@ impl Findings {
 
         let rank = match &run {
             Ok(_) if excuse.as_ref().is_some_and(|excuse| excuse.is_doubtful) => Rank::Doubtful,
-            Ok(_) if is_excused => Rank::Undecided,
+            Ok(_) if is_excused => Rank::Unknown,
             Ok((run, transcript)) if !is_wrong(run) => {
                 self.coverage.add(strategy.name, run, transcript);
                 self.has_success = self.has_success || !run.tally().total().lacks_success();
@@ -126,7 +126,7 @@ impl Findings {
                     Verdict::Valid if is_as_given && run.lacks_operations() => Rank::LacksOperations,
                     Verdict::Valid if is_as_given => Rank::ValidAsGiven,
                     Verdict::Valid => Rank::ValidVaried,
-                    _ => Rank::Undecided,
+                    _ => Rank::Unknown,
                 }
             }
             _ => Rank::Failure,
@@ -139,8 +139,8 @@ impl Findings {
         if let (Rank::ValidAsGiven | Rank::LacksOperations, Ok((run, _))) = (rank, &run) {
             self.unused_faults.add(run);
         }
-        if rank == Rank::Undecided && [PLAIN, SWARM].contains(&strategy) && !is_excused {
-            self.undecided.insert(number);
+        if rank == Rank::Unknown && [PLAIN, SWARM].contains(&strategy) && !is_excused {
+            self.unknown.insert(number);
         }
         if self.best.as_ref().is_none_or(|best| (rank, number) < (best.0, best.1)) {
             self.best = Some((rank, number, run));
@@ -160,15 +160,15 @@ impl Findings {
     }
 
     fn conclude(self, rounds: &Rounds<'_>) -> io::Result<Found> {
-        let Self { mut runs, coverage, undecided, unused_faults, gaps, best, .. } = self;
+        let Self { mut runs, coverage, unknown, unused_faults, gaps, best, .. } = self;
         let (rank, number, run) = best.ok_or(io::ErrorKind::Interrupted)?;
         let (mut run, transcript) = run?;
         run.warnings.retain(|warning| unused_faults.confirm(warning));
 
         if rank != Rank::Failure
-            && let Some(&first) = undecided.first()
+            && let Some(&first) = unknown.first()
         {
-            let skipped = count(undecided.len(), "undecided run");
+            let skipped = count(unknown.len(), "unknown run");
             let seed = rounds.seed_of(first);
             let varied = if rounds.strategy_of(first) == PLAIN { "" } else { " and varied options" };
             run.warnings.push(Warning::remark(format!(
@@ -181,7 +181,7 @@ impl Findings {
             run.warnings.extend(gaps);
             run.reached = coverage.reached();
         }
-        if matches!(rank, Rank::Failure | Rank::Doubtful | Rank::Undecided) {
+        if matches!(rank, Rank::Failure | Rank::Doubtful | Rank::Unknown) {
             runs = number + 1;
         }
 
@@ -218,7 +218,7 @@ pub fn find(
         runs: 0,
         coverage: Coverage::new(&rounds),
         progress: ProgressLines::new(start),
-        undecided: BTreeSet::new(),
+        unknown: BTreeSet::new(),
         has_success: false,
         is_interrupted: false,
         unused_faults: UnusedFaults::default(),

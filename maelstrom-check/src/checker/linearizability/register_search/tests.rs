@@ -202,7 +202,7 @@ fn the_first_call_without_an_order_is_found_with_the_values_before_it() {
                     case.describe()
                 );
             }
-            Outcome::Exhausted { .. } => panic!("undecided: {}", case.describe()),
+            Outcome::Exhausted { .. } => panic!("unknown: {}", case.describe()),
         }
     }
 }

@@ -49,13 +49,13 @@ fn simulation(seeds: Range<u64>) -> Simulation<Moody> {
 }
 
 /// Returns the message with which the assertion fails, if it does.
-fn failure(report: &Report, max_undecided: usize) -> Option<String> {
-    let outcome = catch_unwind(AssertUnwindSafe(|| report.assert_valid_or_undecided(max_undecided)));
+fn failure(report: &Report, max_unknown: usize) -> Option<String> {
+    let outcome = catch_unwind(AssertUnwindSafe(|| report.assert_valid_or_unknown(max_unknown)));
     outcome.err().map(|message| *message.downcast().unwrap())
 }
 
 #[test]
-fn an_invalid_seed_is_shown_first_and_undecided_ones_pass_only_within_their_allowance() {
+fn an_invalid_seed_is_shown_first_and_unknown_ones_pass_only_within_their_allowance() {
     let mut mixes = std::collections::BTreeSet::new();
 
     for first in 0..40 {
@@ -63,14 +63,14 @@ fn an_invalid_seed_is_shown_first_and_undecided_ones_pass_only_within_their_allo
         let seeds_with = |verdict| -> Vec<u64> {
             report.runs().iter().filter(|run| run.verdict() == verdict).map(|run| run.seed).collect()
         };
-        let (invalid, undecided) = (seeds_with(Verdict::Invalid), seeds_with(Verdict::Unknown));
+        let (invalid, unknown) = (seeds_with(Verdict::Invalid), seeds_with(Verdict::Unknown));
         mixes.insert(report.runs().iter().map(Run::verdict).collect::<Vec<_>>());
 
         for allowance in [0, 1, 3] {
-            let expected = match (invalid.first(), undecided.first()) {
+            let expected = match (invalid.first(), unknown.first()) {
                 (Some(seed), _) => Some(format!("the unique-ids test is invalid with seed {seed} ")),
-                (None, Some(seed)) if undecided.len() > allowance.min(2) => {
-                    Some(format!("the unique-ids test is undecided with seed {seed} "))
+                (None, Some(seed)) if unknown.len() > allowance.min(2) => {
+                    Some(format!("the unique-ids test is unknown with seed {seed} "))
                 }
                 _ => None,
             };

@@ -1,4 +1,7 @@
 //! Colours and emphasis in a terminal. Texts mark code with backticks, which readers are not shown.
+//!
+//! The library leaves the backticks in its texts, because users' tests may match those texts, and Rust's own panic
+//! messages mark code in the same way.
 
 use std::{
     env,

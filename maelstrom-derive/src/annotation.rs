@@ -1,4 +1,7 @@
 //! The grammar of the annotations of methods and parameters.
+//!
+//! The interval of `#[every]` may depend on `self`. Allowing only constants would be simpler, but then a test could not
+//! shorten an interval.
 
 use proc_macro2::{Ident, TokenStream, TokenTree};
 use quote::{ToTokens, quote};

@@ -1,5 +1,8 @@
 //! The owned form of a type, which a call returns for a borrowed value, and which is suggested where borrowing is an
 //! error.
+//!
+//! The owned type is derived from the syntax, because a trait can't provide it. An impl for `&T` would need `Clone` on
+//! every reply, and a type like `View<'_>` has no owned form that a trait could name.
 
 use proc_macro2::TokenStream;
 use quote::{ToTokens, quote, quote_spanned};

@@ -1,4 +1,7 @@
 //! A node's tokio runtime, which runs only in the turns that the engine gives it.
+//!
+//! Tokio runs beside the node's own executor instead of replacing it. So handlers need not be `Send`, and nodes that do
+//! not use tokio do not link it.
 
 use std::{
     rc::Rc,

@@ -2,6 +2,9 @@
 //!
 //! Tokio's own `UnhandledPanic::ShutdownRuntime` tells neither the message nor the place, and does not cover `spawn_blocking`. It
 //! also drops the other tasks while its queue is borrowed, which aborts the process if one of them has a `JoinSet`.
+//!
+//! Every panic in a task counts as a failure, even if it is caught. The hook can't see who catches a panic, and a
+//! failed assertion is still a bug when a library turns it into an error.
 
 use std::{
     cell::Cell,

@@ -1,6 +1,9 @@
 //! A list of the crate `automerge` behind [`Merge`], and a node for the workload `g-set` that gossips it.
 //!
 //! Unlike a set, the list has an order, on which all replicas agree.
+//!
+//! This example uses `automerge` because each of its changes has a hash. So the wrapper can tell whether a change is
+//! new, even while that change waits for its predecessors.
 
 use std::{collections::BTreeSet, fmt};
 

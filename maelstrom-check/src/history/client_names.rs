@@ -1,4 +1,7 @@
 //! The names of clients that call several nodes, and so are several processes: those of scenarios and of traces.
+//!
+//! Any other client is named by its process, although it gets a new process after each timeout. The entries of a
+//! history have no other name for it.
 
 use std::collections::BTreeMap;
 

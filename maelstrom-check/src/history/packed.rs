@@ -3,6 +3,10 @@
 //! A read of a set returns what an earlier read of that node did, with a few elements inserted: at the end if the node keeps
 //! a list, in between if it keeps a tree or a hash table. Such a series of lists is stored as its last list, and for each
 //! element the first list that has it. A list in a new order begins a new series, at two or four bytes for an element.
+//!
+//! The packing is hidden inside `History`, which builds a `Vec` on demand. It can't be part of `Value::List`, because
+//! that variant holds a public `Vec`, which two reads can't share. Stored files are not packed, because `jq` and
+//! Maelstrom's tools read them line by line.
 
 use std::collections::{HashMap, VecDeque};
 

@@ -1,4 +1,7 @@
 //! The faults of `--nemesis` and `--survives`, and whether they fit the cluster.
+//!
+//! A version that no fault uses is an error rather than a warning. A script sees only the exit code, and would not
+//! notice that no upgrade was tested.
 
 use std::time::Duration;
 

@@ -2,6 +2,8 @@
 //!
 //! They are copied, not shared, so cleaning, moving or committing the crate affects nothing else. Cargo checks the copy like
 //! any build of its own, and compiles again what does not fit.
+//!
+//! A shared build directory would also need an absolute path in a committed file.
 
 use std::{
     fs::{self, File},

@@ -1,4 +1,6 @@
 //! The typed client: a method for each message handler. Those of `#[rpc]` return a `Call` or `Calls`.
+//!
+//! A parameter of type `&T` is borrowed when it is sent and owned when it is received, so the client clones nothing.
 
 use proc_macro2::{Literal, TokenStream};
 use quote::{format_ident, quote};

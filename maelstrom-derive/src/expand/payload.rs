@@ -1,4 +1,7 @@
 //! The payload enum, with a variant for each message type that the node receives or sends.
+//!
+//! `Deserialize` is generated only for a protocol's enum. A node's enum may have replies that borrow or that implement
+//! only `Serialize`. Existing programs may also have written that impl themselves.
 
 use proc_macro2::{Ident, Span, TokenStream};
 use quote::{quote, quote_spanned};

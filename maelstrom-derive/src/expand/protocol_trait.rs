@@ -2,6 +2,9 @@
 //!
 //! No one signature fits all handlers, which differ in their receivers and in `async`. So the trait has none of the
 //! user's methods. Each is a `Signature`, with which `implementation` has rustc compare the node's method.
+//!
+//! The macro can't compare the signatures itself, because it can't read a trait in another crate. Exporting the trait's
+//! annotations as a macro would break the paths in them.
 
 use proc_macro2::{Ident, Literal, TokenStream};
 use quote::quote;

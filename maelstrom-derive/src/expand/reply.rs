@@ -1,4 +1,7 @@
 //! The way from a handler's return value to its reply.
+//!
+//! A handler's own error type is sent only if the handler has `typed_error`. Sending every serializable error would
+//! leak its contents to the caller.
 
 use proc_macro2::{Ident, TokenStream};
 use quote::{quote, quote_spanned};

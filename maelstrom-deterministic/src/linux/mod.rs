@@ -4,6 +4,10 @@
 //! if the calling thread is in one, and otherwise call the `real` ones. That is not enough, because std's hash keys and
 //! `rand`'s generator ask for entropy only once on a thread. So each node gets a `thread` of its own, and a
 //! further one when it is to draw anew.
+//!
+//! Stable Rust can't reset all these thread-local values, so only a new thread starts afresh. One thread for a whole
+//! run would be faster. But then a map in a property or in the harness would change the nodes' hash keys, and the step
+//! debugger and the model checker could not replay one node without the others.
 
 mod budget;
 mod real;

@@ -1,6 +1,10 @@
 //! The functions that take the place of the C library's, since the linker prefers a program's own definitions.
 //!
 //! Each has the signature of the original and asks of its caller what that does, which makes `no_mangle` sound.
+//!
+//! Existing crates can't provide these functions. `mad-turmoil` 0.2 has one random generator for the whole process, and
+//! takes the time from turmoil and tokio. The functions of `madsim` 0.2 need its own runtime. Neither crate defines
+//! `syscall`, through which `rand` 0.8, and therefore the crate `raft`, gets its entropy.
 
 use std::{
     ffi::{CStr, c_int, c_long, c_uint, c_void},

@@ -1,4 +1,8 @@
 //! [`Call`], the future of a request to one node.
+//!
+//! A call is sent only when it is awaited, so that the caller can first set its timeout, or join or race it with other
+//! calls. A timeout is Maelstrom's error 0, so a handler that passes it on with `?` correctly tells its client that the
+//! outcome is unknown.
 
 use std::{
     fmt,

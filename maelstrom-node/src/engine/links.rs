@@ -2,6 +2,9 @@
 //!
 //! It belongs to the runtime, and is no part: a node's messages have one order, whichever of its parts sends them, and a node
 //! that only sends them declares nothing.
+//!
+//! Reliable messages are always written to the node's storage. Making that optional would create two sets of
+//! guarantees. A node without a disk follows the same protocol, and just forgets its messages when it restarts.
 
 use std::{
     cell::RefCell,

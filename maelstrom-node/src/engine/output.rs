@@ -1,4 +1,7 @@
 //! The output of an engine: messages, stored records, log lines and failures.
+//!
+//! Every payload is written through `Serialize`, and the message's ids are added afterwards. So generated enums,
+//! handwritten enums and raw payloads all use the same code.
 
 use std::{any::Any, fmt, ops::Range, time::Duration};
 

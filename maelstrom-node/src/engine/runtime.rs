@@ -1,4 +1,6 @@
 //! What the contexts of an engine share, independent of the type of its node.
+//!
+//! Replies get a `msg_id` too. Maelstrom does not require one, but it makes logs easier to follow.
 
 use std::{
     any::Any,

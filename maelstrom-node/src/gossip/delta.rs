@@ -1,4 +1,7 @@
 //! [`Delta`], a change as JSON, and how much of it this version of the node understands.
+//!
+//! A delta counts as understood if decoding and encoding it again loses nothing. This test needs no version numbers,
+//! and also works for users' own types.
 
 use std::{
     any::type_name,

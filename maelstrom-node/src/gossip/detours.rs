@@ -2,6 +2,9 @@
 //!
 //! The working links of the graph divide the members into components. Detours join these in a fixed order, as in Kruskal's
 //! algorithm, and one that joins nothing is dropped. Nodes with the same reports thus agree on them.
+//!
+//! Nodes report their broken links because a node that only reads never notices that it is cut off, so the others have
+//! to look for it. Gossip with random partners would also reach that node, but would never stop sending messages.
 
 use std::collections::{BTreeMap, BTreeSet};
 

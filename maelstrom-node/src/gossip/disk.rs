@@ -1,4 +1,7 @@
 //! The stored copy of a durable state: its deltas, in the log of the part's storage.
+//!
+//! Only the built-in mergeable types continue under the stored replica name after a restart. A user's own type may rely
+//! on getting a new `Replica` at each start.
 
 use maelstrom::{Result, storage::Storage};
 

@@ -1,4 +1,7 @@
 //! [`Merge`], state that is the sum of its deltas.
+//!
+//! The trait is modelled on `Merge` and `Atomize` in the crate `lattices`: a merge reports whether it changed anything,
+//! and a state can be split into deltas. Depending on `lattices` or `crdts` would add about 30 crates to every node.
 
 use serde::{Serialize, de::DeserializeOwned};
 

@@ -1,4 +1,8 @@
 //! [`Replica`], the author of a change.
+//!
+//! A random number distinguishes the starts of a node, because a restart counter would need storage, and a clock can go
+//! back. Random numbers do not tell which start came first, so a late message from before a restart makes the two nodes
+//! compare their states again.
 
 use std::fmt;
 

@@ -2,6 +2,8 @@
 //!
 //! It is an invertible Bloom filter without counts. Each id is added to one cell of each row with exclusive or, so the ids of both
 //! sets cancel out. A cell in which one id is left shows that by its check bits, and removing this id frees further cells.
+//!
+//! Unlike a Merkle tree, a sketch finds a small difference in one round trip, however large the state is.
 
 use maelstrom::Bytes;
 

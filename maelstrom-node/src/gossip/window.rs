@@ -1,6 +1,9 @@
 //! [`Window`], the batches that a peer has not acknowledged. It sends them again, and tells when the peer is away.
 //!
 //! The receiver merges batches in any order, and keeps no account of them. All of that is here, at the sender.
+//!
+//! Merging in causal order would make the receiver buffer batches until each gap is filled. Besides, a whole state that
+//! is sent in pieces has no causal order.
 
 use super::{
     delta::{Delta, total_bytes},

@@ -1,4 +1,8 @@
 //! [`Inbox`], the receiver's side of all streams.
+//!
+//! A reliable handler can't be `async`. Either its message would be acknowledged before its work is stored, or the code
+//! before an `.await` would run again after a crash. A message counts as handled even if its handler fails, because
+//! retrying it could block the link forever.
 
 use maelstrom::{Error, NodeId, Result, storage::Storage};
 use serde_json::value::RawValue;

@@ -1,4 +1,8 @@
 //! [`Outbox`], the sender's side of all streams.
+//!
+//! Only one batch is in flight to each receiver. So batches grow by themselves under load, a lone message leaves at
+//! once, and the receiver needs no buffer. In return, a link carries only one batch per round trip, and a message may
+//! have to wait for a round trip.
 
 use std::{
     collections::{BTreeMap, BTreeSet, VecDeque},

@@ -1,4 +1,6 @@
 //! The file operations of a [`WriteAheadLog`](super::WriteAheadLog), which tests replace.
+//!
+//! The lock covers the directory rather than the log file, because compaction replaces that file.
 
 use std::{
     fs::{self, File, OpenOptions},

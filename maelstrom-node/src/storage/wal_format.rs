@@ -20,6 +20,11 @@
 //!
 //! A file is read line by line, since it may be four times as large as its data. A stated length only limits how much
 //! of a line is kept, so that neither a wrong length nor a long run of garbage takes memory.
+//!
+//! The log is text, so that a learner can read it. Storage crates hold opaque bytes, and would leave most of the work
+//! to us: making batches atomic, and distinguishing a torn last write from other damage. Besides, `redb` and `sled`
+//! would add a page store to every node, `okaywal` and `commitlog` have had no release for years, and `open-wal` is
+//! young.
 
 use std::{
     fmt,

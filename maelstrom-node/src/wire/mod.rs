@@ -2,6 +2,9 @@
 //!
 //! There are three fast paths: `scanner.rs` splits a compact line, `field_reader.rs` reads integers and raw values, and
 //! `writer.rs` serializes.
+//!
+//! The fast paths exist because the map visitor of `serde_json` alone takes longer than a small handler. Faster JSON
+//! libraries rely on `unsafe` code, and differ from `serde_json` in their error texts and raw values.
 
 mod bytes;
 mod decode;

@@ -1,4 +1,7 @@
 //! [`NodeId`], the name of a participant.
+//!
+//! Short names are stored inline rather than interned. Interning them in each engine would need a table and reference
+//! counts, and an event could not carry an id to another thread.
 
 use std::{borrow::Borrow, fmt, ops::Deref};
 

@@ -1,4 +1,7 @@
 //! What is kept of a failing run that does not repeat.
+//!
+//! A first run keeps no journal by default, because a journal would slow every passing run. So a rare failure of a
+//! nondeterministic node may be stored without its messages.
 
 use super::{Budget, Destination, Diagnosis, Journal, StoreError, is_past};
 use crate::{

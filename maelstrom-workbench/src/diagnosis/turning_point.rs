@@ -2,6 +2,10 @@
 //!
 //! To estimate the chance of failure at a time, the run is repeated up to then, and everything after is [drawn from another
 //! seed](RunConfig::redraw), several times. Bisection over the events of the run finds where the chance rises.
+//!
+//! This method needs no knowledge of the protocol. A rerun keeps the latencies and timers that are already chosen, but
+//! draws pending faults and operations again. Otherwise each of them would be decided by the event before it, and that
+//! event would be blamed.
 
 use std::{collections::BTreeMap, time::Duration};
 

@@ -1,4 +1,7 @@
 //! A program in lock step in the model checker: searched, replayed, or opened in the step debugger.
+//!
+//! Each restored state of a node gets its own process. Running many nodes in one process would be faster, but they
+//! would share statics, and a node's configuration need not be `Clone`.
 
 use std::{io, path::Path, process::Stdio, sync::Arc};
 

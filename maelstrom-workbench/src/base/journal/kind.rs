@@ -1,4 +1,8 @@
 //! The kind of a message: its type, and the variants of the enums that it wraps.
+//!
+//! Only fields with names such as `msg` are searched for variants, because missing a variant does less harm than
+//! inventing one. A user can fix a missed variant by renaming the field or adding a field `kind`. Mistaking data for a
+//! variant would split one message type into a kind for each value.
 
 use std::{borrow::Cow, fmt};
 

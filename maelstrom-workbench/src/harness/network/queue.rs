@@ -1,4 +1,7 @@
 //! Messages in flight, ordered by delivery time.
+//!
+//! A partition is applied when a message arrives. So no message has to wait behind another, as messages do in
+//! Maelstrom.
 
 use std::{
     cmp::Reverse,

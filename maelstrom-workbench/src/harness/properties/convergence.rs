@@ -1,4 +1,8 @@
 //! The property that replicas converge: they are equal once the cluster has recovered.
+//!
+//! The property takes a copy of each replica, because a reference could not leave a `RefCell`. That costs little, since
+//! copies are made only until the replicas first differ, and again at the end. This first difference also proves that
+//! there was a change to spread.
 
 use std::{cmp::Reverse, fmt::Debug};
 

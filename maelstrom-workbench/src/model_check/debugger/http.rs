@@ -1,4 +1,7 @@
 //! An HTTP/1.1 server: a thread for each connection, and one request on each. `exchange` adds bodies and keep-alive.
+//!
+//! The server is built directly on `httparse`. `tiny_http` can drop a client that never reads only through a socket
+//! timeout, which also stops an idle server. `hyper` would bring an async runtime just to serve a few files.
 
 #[cfg(all(unix, feature = "programs"))]
 pub(crate) mod exchange;

@@ -2,6 +2,9 @@
 //!
 //! A participant can't be cloned. One that rests in a state moves on with the first new step from there. For
 //! further ones it is rebuilt, by repeating the inputs that led to the state.
+//!
+//! Once a node reads its clock, the exact time becomes part of its state. Comparing stored times by their age would
+//! merge more states, but would be wrong for a node that stores a deadline or sends a timestamp.
 
 mod input;
 mod pool;

@@ -3,6 +3,9 @@
 //! Nothing tells whether a node's `Debug` shows all of it. So a search that has relied on it is repeated
 //! without merging, which settles the matter if it ends soon. Otherwise every merge is
 //! [probed](crate::model_check::local_steps::Probes), and random walks check the properties on real nodes.
+//!
+//! States are merged by their `Debug` text despite this risk, because many nodes can't derive `Hash`: `Cell` and
+//! `RefCell` do not implement it. Without merging, most searches of such nodes would end with an unknown verdict.
 
 use std::rc::Rc;
 

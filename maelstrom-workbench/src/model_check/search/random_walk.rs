@@ -2,6 +2,9 @@
 //!
 //! For a while, each starves one node or one link, since rare bugs need a node that misses what the others
 //! do.
+//!
+//! A walk runs real nodes instead of looking up their steps. Most of its states are new, so memoizing them would only
+//! cost time.
 
 use super::shrink::shrink;
 use crate::{

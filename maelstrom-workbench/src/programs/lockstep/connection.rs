@@ -1,4 +1,7 @@
 //! The pipes to a program in lock step, and the limits of one step.
+//!
+//! A program never runs ahead of the simulation, because a client's request can reach it at any time, and a process
+//! can't undo a step. Only a step in which nothing is due is deferred until the next command.
 
 use std::{
     fmt,

@@ -2,6 +2,9 @@
 //!
 //! It works with every program that is built on [`maelstrom::run`]. The program finds `MAELSTROM_LOCKSTEP` in its
 //! environment, and then takes commands instead of messages; `maelstrom`'s module `lockstep` describes them.
+//!
+//! Each start of a node creates a new process. Reusing a process would at best halve the cost of short runs, and its
+//! statics and threads would survive a kill and affect the next run.
 
 mod connection;
 mod cut_off;

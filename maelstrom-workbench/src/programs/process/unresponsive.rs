@@ -1,4 +1,6 @@
 //! Why a node does not answer, as far as its pipes tell. It is examined after the run, before it is killed.
+//!
+//! The node's stdin stays open until the run is over, because Maelstrom never closes it.
 
 use std::{thread, time::Duration};
 

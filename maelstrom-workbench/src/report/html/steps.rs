@@ -1,4 +1,7 @@
 //! What nodes did, step by step: their states, their statuses and their log lines.
+//!
+//! The table of states is built from `Debug` texts. Nodes implement `Debug` anyway, so the table needs no further trait
+//! and no schema. In return, a handwritten `Debug` in another format appears as a single column of text.
 
 use std::collections::HashMap;
 

@@ -1,4 +1,7 @@
 //! A scenario that is running: a future on the virtual clock, with an engine of its own for its calls.
+//!
+//! The engine makes the scenario's calls, timeouts and random numbers follow from the seed, as it does for a node. The
+//! scenario's faults are not in the schedule, because a replay runs the scenario again.
 
 use std::{
     cell::RefCell, error::Error, fmt, future::poll_fn, panic::Location, pin::Pin, rc::Rc, sync::Arc,

@@ -1,4 +1,8 @@
 //! The order of a search's runs: the strategy and the options of each.
+//!
+//! A round has several strategies, because any fixed mix of faults misses bugs. Short runs leave no time for a second
+//! kill, short faults cause no election, and frequent faults stall Raft. The strategies take turns and do not learn
+//! from earlier runs, so a seed and a position in the round identify a run.
 
 use super::released_round::{MAX_SHORT_SEARCH, RELEASED_ROUND};
 use crate::{

@@ -2,6 +2,9 @@
 //!
 //! Everything else that the cluster does follows from these and from the seed. Log lines, states and the texts of panics are left
 //! out: they may show an address or the order of a `HashMap`, and change nothing.
+//!
+//! Messages and stored values are compared byte for byte, because the workbench can't tell whether the order of their
+//! contents matters to the node that reads them.
 
 use std::{
     hash::{BuildHasher, Hash, Hasher},

@@ -3,6 +3,9 @@
 //! For each strongly connected component, searches for components of smaller graphs show which models are violated at all.
 //! Then there is a search for a cycle of each kind, in Elle's order, unless it is ruled out by what was not found, or
 //! implied by what was. A cycle is named by the relations of its edges, of which each counts as one.
+//!
+//! The crate `adya`, a port of Elle, is not used because it measured slower and disagreed with a recorded result. It
+//! also accepts only 64-bit integers and strings, limits its searches by the clock, and depends on `clap`.
 
 mod compat;
 mod exists;

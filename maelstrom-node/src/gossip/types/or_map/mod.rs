@@ -1,4 +1,9 @@
 //! [`OrMap`], a map of mergeable values with removal.
+//!
+//! A removal wins over a concurrent update, so that the map need not store each update separately, as `AwMap` does. If
+//! the update won without that, a counter would bring back the amount that was removed. A generation number for each
+//! key would be simpler than dots. But the map would then have to keep every removed key, and would lose the writes of
+//! a node that has restarted empty.
 
 mod editing;
 

@@ -2,6 +2,9 @@
 //!
 //! As in a timed run, a client stays at its node. Those that have not been used are interchangeable, so only
 //! the first of a node is offered. Scripts with a common beginning share its states.
+//!
+//! Because clients choose their operations during the search, a counterexample contains those operations, and can be
+//! replayed without a separate script.
 
 use std::rc::Rc;
 

@@ -2,6 +2,9 @@
 //!
 //! It follows the schedule of a recovery, with the nodes and the tables of the search. So its states have
 //! fingerprints like all others, and it ends with as few messages in flight as possible.
+//!
+//! Because the warm-up is not a timed run, programs need no extra support for it. In return, the options `latency` and
+//! `nemesis` do not apply to it.
 
 use super::{FairRun, Stop};
 use crate::model_check::{

@@ -1,6 +1,8 @@
 //! Messages to clients that no request was waiting for.
 //!
 //! Maelstrom discards them in silence, so that a reply with a wrong address or id looks like a time-out.
+//!
+//! A stray reply is blamed only if a request then times out, because a late or duplicate reply can be harmless.
 
 use std::{
     collections::{BTreeMap, BTreeSet},

@@ -3,6 +3,10 @@
 //! It starts with the order in which transactions were completed. Where that violates a choice, an edge for one of the
 //! alternatives is added, which moves as few events as possible. If neither is possible, the last of the decisions that
 //! cause this is changed. If no decision causes it, there is no such order.
+//!
+//! A correct history needs few changes to the order of completion, so this search is usually short. It uses no SAT
+//! solver, because the solvers behind Cobra, `PolySI` and Viper are written in C++, and other solvers would need a
+//! theory of acyclic graphs.
 
 use std::collections::{BTreeSet, HashMap, VecDeque};
 

@@ -152,7 +152,7 @@ impl TestDefinition {
 
         if let (Some(other), Some(blind)) = (other, blind) {
             let methods = match blind.rule {
-                DeclaredRule::Holds(_) => "`always_across` or `eventually_across`",
+                DeclaredRule::Holds(_) => "`always_in_cluster` or `eventually_in_cluster`",
                 DeclaredRule::Converges(_) => "`converges_across`",
             };
             panic!(

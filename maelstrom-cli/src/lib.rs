@@ -148,7 +148,7 @@ enum Command {
     /// Check a recorded history, or check a stored run again
     #[command(after_help = help::example("check -w lin-kv history.edn"))]
     Check(Box<check::Check>),
-    /// List workloads, faults, topologies and checkers
+    /// List workloads and faults, or print a workload's messages
     List(list::List),
     #[command(flatten)]
     Deprecated(deprecated::Command),

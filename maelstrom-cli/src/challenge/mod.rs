@@ -77,7 +77,7 @@ pub(super) fn run(arguments: &Arguments) -> Result<Status, Failure> {
     let result = match status {
         Status::Judged(Verdict::Valid) => "passed",
         Status::Judged(Verdict::Invalid) => "missed",
-        Status::Judged(Verdict::Unknown) => "unknown",
+        Status::Judged(Verdict::Unknown) => "verdict unknown",
         Status::Failed => "failed",
         Status::Interrupted(_) => "interrupted",
     };

@@ -59,8 +59,10 @@ impl ProgressLines {
 
 /// Does the work, while another thread calls `tick`: after `first_wait`, and then after the time that the last call returned.
 ///
-/// No call comes after this has returned. The work matters more than its progress, so it also completes if the thread can't be
-/// started, or panics.
+/// No call comes after this has returned. The result of the work is kept even if `tick` panics.
+///
+/// # Panics
+/// If the thread can't be started, since `tick` may be what enforces a time limit.
 pub fn with_ticker<T>(
     first_wait: Duration,
     mut tick: impl FnMut() -> Duration + Send,
@@ -70,7 +72,7 @@ pub fn with_ticker<T>(
         // Dropping the sender ends the ticker, also if the work panics.
         let (working, ended) = mpsc::channel::<()>();
 
-        let ticker = thread::Builder::new().spawn_scoped(scope, move || {
+        let ticker = scope.spawn(move || {
             let mut wait = first_wait;
             while ended.recv_timeout(wait) == Err(RecvTimeoutError::Timeout) {
                 wait = tick();
@@ -80,10 +82,8 @@ pub fn with_ticker<T>(
         let result = work();
         drop(working);
 
-        if let Ok(ticker) = ticker {
-            // Its panic has been printed already.
-            let _ = ticker.join();
-        }
+        // Its panic has been printed already.
+        let _ = ticker.join();
         result
     })
 }

@@ -12,7 +12,7 @@ use crate::{
 /// The result of a [`Search`].
 #[derive(Debug)]
 pub struct Found {
-    /// The first run that fails, or else a valid one, or else an unknown one. What it has [reached](Run::reached), others may have.
+    /// The first run that fails, or else a valid one, or else one with an unknown verdict. What it has [reached](Run::reached), others may have.
     pub run: Run,
     /// The options of this run.
     pub options: ClusterOptions,

@@ -8,6 +8,10 @@
 //! | [`typed`], [`load`], [`scenario`] | models, loads and scenarios in a node's own types |
 //! | [`properties`], [`node_states`], [`cluster_view`], [`acknowledged`], [`names`] | properties, what they see, and names that match nothing |
 //! | [`runner`], [`every_order`], [`diagnosis`] | seeds and searches; the model checker; shrinking on request |
+//! | [`ready_properties`], [`interception`] | convergence and silence; the system's clocks and entropy |
+//! | [`node_handlers`], [`single_strategy`] | the handlers that a search has not run; its strategies one by one |
+//! | [`samples`], [`trace_liveness`] | the samples of a load for the model checker; liveness that a trace can't judge |
+//! | [`deprecated`](mod@deprecated) | what only earlier releases need |
 //! | [`report`] | the runs of a test, and how it fails |
 
 mod acknowledged;

@@ -48,7 +48,7 @@ pub(super) type FailureRank = (Reverse<Verdict>, u64);
 pub struct Report {
     runs: Vec<Run>,
     bytes: MessageBytes,
-    /// The first invalid run, or else the first unknown one, with its steps.
+    /// The first invalid run, or else the first with an unknown verdict, with its steps.
     failure: Option<(RunRecord, Transcript)>,
     /// The warnings of the first run that has any to print, with its seed.
     warnings: Option<(u64, Vec<String>)>,
@@ -174,7 +174,7 @@ assert_eq!(report.bytes().by_type()[0].name, \"gossip\");
     /// If not, with the seed, the steps of a smaller run that fails in the same way, the reasons, how to reproduce the run, and
     /// the path of a report in `tmp` of cargo's target directory. It is the smaller run's report, and links to that of the whole
     /// run. Its folder is a [stored run](crate::results). If the run does not repeat, the message has the first step that differs
-    /// instead of all that takes a rerun. An invalid run is shown rather than an unknown one.
+    /// instead of all that takes a rerun. An invalid run is shown rather than one with an unknown verdict.
     #[track_caller]
     pub fn assert_valid(&self) {
         self.assert_valid_or_unknown(0);
@@ -186,8 +186,9 @@ assert_eq!(report.bytes().by_type()[0].name, \"gossip\");
         self.assert_valid_or_unknown(max_undecided);
     }
 
-    /// Like [`assert_valid`](Self::assert_valid), but accepts up to this many unknown runs, and prints their reasons. Among many
-    /// seeds with faults, a few runs of a correct node serve too few clients to be judged. At least one run has to be valid.
+    /// Like [`assert_valid`](Self::assert_valid), but accepts up to this many runs with an unknown verdict, and prints
+    /// their reasons. Among many seeds with faults, a few runs of a correct node serve too few clients to be judged.
+    /// At least one run has to be valid.
     ///
     /// # Panics
     /// Like `assert_valid`.
@@ -412,7 +413,7 @@ fn other_warnings(run: &RunRecord, unused_faults: &UnusedFaults, has_all_operati
     others.map(ToString::to_string).chain(of_checkers.map(ToString::to_string)).collect()
 }
 
-/// Returns the rank of a run that is not valid. An unknown seed must not hide a later one that shows a bug.
+/// Returns the rank of a run that is not valid. An unknown verdict must not hide a later seed that shows a bug.
 pub(super) fn failure_rank(run: &RunRecord) -> Option<FailureRank> {
     (run.verdict() != Verdict::Valid).then(|| (Reverse(run.verdict()), run.seed))
 }

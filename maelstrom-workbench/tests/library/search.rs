@@ -89,7 +89,7 @@ fn a_search_with_only_unknown_runs_is_unknown_and_not_shrunk() {
     assert_eq!(report.verdict(), Verdict::Unknown);
     assert_eq!(
         report.runs()[0].warnings.last().unwrap(),
-        "the search skipped 18 unknown runs, the first with seed 0"
+        "the search skipped 18 runs with an unknown verdict, the first with seed 0"
     );
 
     let text = std::panic::catch_unwind(|| report.assert_valid()).unwrap_err().downcast::<String>().unwrap();
@@ -111,7 +111,10 @@ fn runs_with_nothing_to_check_are_skipped_with_a_warning() {
     let report = simulation().rate(0.2).find(60);
     assert_eq!(report.verdict(), Verdict::Valid);
     let warnings = &report.runs()[0].warnings;
-    assert!(warnings.iter().any(|text| text.contains(" unknown runs, the first with seed ")), "{warnings:?}");
+    assert!(
+        warnings.iter().any(|text| text.contains(" runs with an unknown verdict, the first with seed ")),
+        "{warnings:?}"
+    );
 }
 
 /// A counter that refuses reads for ever after a restart.

@@ -49,7 +49,7 @@ pub(super) struct SharedBudget {
     pub(super) total: Budget,
     /// The steps that an object may take, however many others there are.
     pub(super) per_object: u64,
-    /// The same for each of its calls, so that no history is unknown merely for being long.
+    /// The same for each of its calls, so that no history gets an unknown verdict merely for being long.
     pub(super) per_call: u64,
     /// Whether the check is [quick](crate::checker::Options::quick).
     pub(super) is_quick: bool,
@@ -85,14 +85,14 @@ impl Rounds {
         Self { left: steps, share: 0 }
     }
 
-    /// Returns the share of each unknown object in the next round, if one is worth running.
-    pub(super) fn next_share(&mut self, unknown: usize) -> Option<u64> {
-        let full = self.left.checked_div(unknown as u64)?.max(1);
+    /// Returns the share of each pending object in the next round, if one is worth running.
+    pub(super) fn next_share(&mut self, pending: usize) -> Option<u64> {
+        let full = self.left.checked_div(pending as u64)?.max(1);
 
         // A small share comes first. It decides the easy objects, before the hard ones spend much on a search that would
         // be repeated with what the easy ones leave.
         let small = full / 16;
-        self.share = if unknown > 1 && small > 2 * self.share {
+        self.share = if pending > 1 && small > 2 * self.share {
             small
         } else if full > self.share + self.share / 4 {
             full

@@ -163,7 +163,7 @@ impl<S: Specification> Counterexample<'_, S> {
     }
 
     /// Returns how far a search came whose budget was exhausted.
-    pub(super) fn unknown(&self, prefix: usize, explored: usize) -> String {
+    pub(super) fn explain_unknown(&self, prefix: usize, explored: usize) -> String {
         let next = self.calls.ok[prefix];
         format!(
             "the verdict on {} is unknown: the search ended after {explored} states, when the first {prefix} of {} acknowledged operations \

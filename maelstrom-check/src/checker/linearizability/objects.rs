@@ -100,15 +100,15 @@ fn in_rounds<'h>(
 ) -> Result<Vec<ObjectResult<'h>>, CheckError> {
     let mut rounds = Rounds::new(budget.total.steps);
     let mut results: Vec<ObjectResult<'h>> = Vec::with_capacity(objects);
-    let mut unknown: Vec<usize> = (0..objects).collect();
+    let mut pending: Vec<usize> = (0..objects).collect();
     let mut last_share = None;
 
-    while let Some(share) = rounds.next_share(unknown.len()) {
+    while let Some(share) = rounds.next_share(pending.len()) {
         let budget_of = |object: usize, share: u64| budget.of_object(share, calls(object));
         let gets_more = |object: &usize| {
             last_share.is_none_or(|last| budget_of(*object, share).steps > budget_of(*object, last).steps)
         };
-        let attempts: Vec<usize> = unknown.iter().copied().filter(gets_more).collect();
+        let attempts: Vec<usize> = pending.iter().copied().filter(gets_more).collect();
 
         let size = attempts.iter().map(|object| calls(*object)).sum();
         let checked = in_parallel(&attempts, size, |&object| {
@@ -128,7 +128,7 @@ fn in_rounds<'h>(
                 None => results.push(result),
             }
         }
-        unknown.retain(|object| results[*object].verdict == Verdict::Unknown);
+        pending.retain(|object| results[*object].verdict == Verdict::Unknown);
         last_share = Some(share);
     }
     Ok(results)
@@ -155,7 +155,7 @@ fn check_object<'h, S: Specification>(
         }
         Outcome::Exhausted { prefix, explored } => {
             result.verdict = Verdict::Unknown;
-            result.explanation = Some(object.unknown(prefix, explored));
+            result.explanation = Some(object.explain_unknown(prefix, explored));
         }
     }
     Ok(result)

@@ -37,10 +37,10 @@ use crate::{
 /// The options of `test` for many runs.
 #[derive(Debug, Args)]
 pub(crate) struct Sweep {
-    /// Run the test with each seed from A up to, but not including, B.
+    /// Run the test with each seed in this range.
     ///
-    /// The runs are simulated if the program allows it. --latency, --rate and --node-count may be lists.
-    #[arg(long, value_name = "A..B", help_heading = help::MANY_RUNS, conflicts_with_all = ["seed", "table"])]
+    /// B is not included. The runs are simulated if the program allows it. --latency, --rate and --node-count may be lists.
+    #[arg(long, value_name = "A..B", conflicts_with_all = ["seed", "table"])]
     pub(crate) seeds: Option<String>,
 
     /// Run only the K-th of N shards

@@ -32,7 +32,7 @@ pub(crate) fn missing_evidence(setup: &Setup, run: &RunRecord) -> Option<String>
     let entries = run.history.operations();
     let has_failed_final = entries.iter().any(|entry| entry.is_final && entry.error.is_some());
 
-    // A checker is also unknown if too little has happened yet, which a longer trace makes up for.
+    // A checker also answers unknown if too little has happened yet, which a longer trace makes up for.
     let unknown = run.check_results.iter().map(|(_, result)| result).find(|result| {
         let is_error = Cause::CheckerFailed.explains(result) && run.tally().total().has_success();
         is_error || has_failed_final && result.verdict() == Verdict::Unknown

@@ -53,7 +53,7 @@ pub struct Search {
 /// The result of a [`Search`].
 #[derive(Debug)]
 pub struct Found {
-    /// The first run that fails, or else a valid one, or else an unknown one. What it has reached, others may have.
+    /// The first run that fails, or else a valid one, or else one with an unknown verdict. What it has reached, others may have.
     pub run: RunRecord,
     /// Its configuration.
     pub config: RunConfig,
@@ -168,11 +168,11 @@ impl Findings {
         if rank != Rank::Failure
             && let Some(&first) = unknown.first()
         {
-            let skipped = count(unknown.len(), "unknown run");
+            let skipped = count(unknown.len(), "run");
             let seed = rounds.seed_of(first);
             let varied = if rounds.strategy_of(first) == PLAIN { "" } else { " and varied options" };
             run.warnings.push(Warning::remark(format!(
-                "the search skipped {skipped}, the first with seed {seed}{varied}"
+                "the search skipped {skipped} with an unknown verdict, the first with seed {seed}{varied}"
             )));
         }
         if rank != Rank::Failure {

@@ -86,7 +86,7 @@
 //!     .assert_valid();
 //! ```
 //!
-//! # 4. State properties
+//! # 4. Check properties
 //!
 //! A workload sees only what clients see, while a property looks at the nodes' fields. A property must hold after every
 //! step ([`always`](Simulation::always)), after the recovery ([`eventually`](Simulation::eventually)), or at least once
@@ -155,7 +155,8 @@
 //!
 //! # 7. Model check
 //!
-//! Simulation and search sample runs. The model checker, [`every_order`](Simulation::every_order), tries every
+//! Simulations and searches try only a sample of the possible runs.
+//! The model checker, [`every_order`](Simulation::every_order), tries every
 //! interleaving of messages, timers and faults within small [`Bounds`]. It needs no luck to find the lost number.
 //!
 //! ```

@@ -21,6 +21,7 @@ use maelstrom::{
     engine::{Engine, EngineOptions, Output},
 };
 use maelstrom_workbench::{Simulation, workload};
+use serde_json::{Value, json};
 
 /// The example. Its `main` is unused here.
 #[allow(dead_code, unused_imports, reason = "its `main` and its tests are not called")]
@@ -123,18 +124,25 @@ fn bytes_per_call<N: Node<Config = ()>>(calls: usize) -> io::Result<usize> {
     let mut receive = |line: String| {
         engine.receive(Duration::ZERO, line.as_bytes());
         engine.take_output(&mut output);
-        output.messages().map(|(to, _)| to.as_str() == "seq-kv").collect::<Vec<_>>()
+        let calls = output.messages().filter(|(to, _)| to.as_str() == "seq-kv");
+        calls.map(|(_, line)| line.to_owned()).collect::<Vec<_>>()
     };
-    receive(
+    let calls_of_init = receive(
         r#"{"src":"c0","dest":"n0","body":{"type":"init","msg_id":1,"node_id":"n0","node_ids":["n0"]}}"#
             .to_owned(),
     );
-    // The counter reads its total during `init`. The other node makes no call then, and ignores this reply.
-    receive(r#"{"src":"seq-kv","dest":"n0","body":{"type":"read_ok","value":0,"in_reply_to":0}}"#.to_owned());
+
+    // The counter reads its total during `init`. The ids of calls start at random.
+    for line in calls_of_init {
+        let call: Value = serde_json::from_str(&line)?;
+        let body = json!({"type": "read_ok", "value": 0, "in_reply_to": call["body"]["msg_id"]});
+        receive(json!({"src": "seq-kv", "dest": "n0", "body": body}).to_string());
+    }
+
     let mut ask = |msg_id: usize| {
         let sent =
             receive(format!(r#"{{"src":"c1","dest":"n0","body":{{"type":"read","msg_id":{msg_id}}}}}"#));
-        assert_eq!(sent, [true], "the handler must make one call");
+        assert_eq!(sent.len(), 1, "the handler must make one call");
     };
     // The first request allocates memory that is reused, so it is not measured.
     ask(2);

@@ -129,7 +129,7 @@ impl Cluster<'_> {
         self.transport.disconnect_node(node);
         self.main_phase.set_all_up_since(None);
         if let Some(client) = self.clients.cancel_init(node) {
-            self.mistakes.note_abandoned(client, INIT_MSG_ID);
+            self.mistakes.replies.abandon(client, INIT_MSG_ID);
         }
     }
 

@@ -58,11 +58,11 @@ impl RunRecord {
 
         let is_valid = check_results.iter().all(|(_, result)| result.verdict() == Verdict::Valid);
         let has_passed = is_valid && !recording.has_problems();
-        mistakes.report_unreadable(!has_passed, &mut recording);
+        mistakes.unreadable.report(!has_passed, &mut recording);
 
         let run = recording.run();
         let mut warnings: Vec<Warning> = recording.warnings().cloned().collect();
-        warnings.extend(mistakes.further_invalid_lines().map(Warning::remark));
+        warnings.extend(mistakes.invalid_lines.further().map(Warning::remark));
         if let Some(scenario) = clients.scenario() {
             warnings.extend(scenario.unrecorded_operations(&run.history).map(Warning::remark));
         }

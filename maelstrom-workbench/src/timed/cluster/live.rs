@@ -81,7 +81,7 @@ impl Cluster<'_> {
     /// Returns the warnings so far that a person wants to see before the end. Their number is bounded.
     pub(crate) fn urgent_warnings(&self) -> impl Iterator<Item = String> {
         let remarks = self.recording.warnings().filter(|warning| warning.kind == WarningKind::Remark);
-        remarks.map(|warning| warning.text.clone()).chain(self.mistakes.unseen_errors())
+        remarks.map(|warning| warning.text.clone()).chain(self.mistakes.unreadable.unseen_errors())
     }
 
     fn kill_running(&mut self, nodes: &[usize], actions: &mut Vec<HostAction>) {

@@ -308,7 +308,7 @@ impl Cluster<'_> {
 
     /// Examines a log line of a node, with or without the time and the name that the runtime begins it with.
     pub(crate) fn watch_log(&mut self, node: usize, line: &str) {
-        self.mistakes.watch_log(node, &self.config.nodes[node], line, &mut self.recording);
+        self.mistakes.unreadable.watch_log(node, &self.config.nodes[node], line, &mut self.recording);
     }
 
     /// Warns of the types of requests that no node has replied to. Programs often ignore a type that they have no handler for.

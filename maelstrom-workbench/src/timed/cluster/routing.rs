@@ -52,7 +52,7 @@ impl Cluster<'_> {
 
         // Only simulations know triggers, and their nodes all run on this runtime.
         let runtime = if trigger.is_some() { Runtime::Ours } else { Runtime::Unknown };
-        self.mistakes.watch_message(node, line, runtime, &mut self.recording);
+        self.mistakes.unreadable.watch_message(node, line, runtime, &mut self.recording);
 
         let network = self.transport.network();
         if network.is_client(dest) {
@@ -61,7 +61,7 @@ impl Cluster<'_> {
                 self.mistakes.note_reply(reply);
             }
             if !self.has_begun() || !network.is_open(dest) {
-                self.mistakes.check_for_second_init_ok(reply, &self.faults);
+                self.mistakes.replies.check_for_second_init_ok(reply, &self.faults);
             }
             if !network.is_open(dest) {
                 return self.handle_late_reply(reply);
@@ -82,7 +82,7 @@ impl Cluster<'_> {
     /// shortened.
     pub(crate) fn invalid_line(&mut self, now: Duration, node: usize, reason: &InvalidLine, line: &str) {
         self.recording.set_time(now);
-        self.mistakes.note_invalid_line(&self.config.nodes[node], reason, line, &mut self.recording);
+        self.mistakes.invalid_lines.add(&self.config.nodes[node], reason, line, &mut self.recording);
     }
 
     /// Reports a message whose `src` is not the node that has sent it. Returns whether the `src` exists, or did.
@@ -102,7 +102,7 @@ impl Cluster<'_> {
     pub(crate) fn check_for_unswapped_reply(&mut self, now: Duration, node: usize, src: &str, line: &str) {
         if let Some(client) = self.network().find(src).filter(|src| self.network().is_client(*src)) {
             let message = ClientMessage { time: now, node, client, line };
-            self.mistakes.check_for_unswapped_reply(message, &self.clients);
+            self.mistakes.replies.check_for_unswapped(message, &self.clients);
         }
     }
 

@@ -34,11 +34,11 @@ pub(crate) enum InvalidLine {
 
 /// The number of invalid lines of each node that wrote any.
 #[derive(Default)]
-pub(super) struct InvalidLines(BTreeMap<String, u64>);
+pub(crate) struct InvalidLines(BTreeMap<String, u64>);
 
 impl InvalidLines {
     /// Counts a line of the node with this name. The first ones are problems.
-    pub(super) fn add(&mut self, name: &str, reason: &InvalidLine, line: &str, recording: &mut Recording) {
+    pub(crate) fn add(&mut self, name: &str, reason: &InvalidLine, line: &str, recording: &mut Recording) {
         let count = self.0.entry(name.to_owned()).or_default();
         *count += 1;
 
@@ -48,7 +48,7 @@ impl InvalidLines {
     }
 
     /// Says how many lines of each node were not reported one by one.
-    pub(super) fn further(&self) -> impl Iterator<Item = String> {
+    pub(crate) fn further(&self) -> impl Iterator<Item = String> {
         let many = self.0.iter().filter(|(_, count)| **count > MAX_REPORTED_LINES);
         many.map(|(node, count)| format!("{node} wrote {} further invalid lines", count - MAX_REPORTED_LINES))
     }

@@ -47,10 +47,9 @@ use crate::{
     Value,
     base::layout::Roster,
     harness::{
-        network::{Address, InFlight, Network},
+        network::{InFlight, Network},
         record::RunRecord,
         reply::type_of,
-        unreadable::Runtime,
         workload::Workload,
     },
     timed::config::RunConfig,
@@ -63,11 +62,11 @@ pub(crate) struct Mistakes {
     found: Vec<Mistake>,
     /// The node that ended the run by not answering its `init` or the set-up request.
     timed_out_in_handshake: Option<usize>,
-    invalid_lines: InvalidLines,
+    pub(super) invalid_lines: InvalidLines,
     peer_calls: PeerCalls,
-    replies: Replies,
+    pub(super) replies: Replies,
     silence: Silence,
-    unreadable: Unreadable,
+    pub(super) unreadable: Unreadable,
 }
 
 /// What the detectors are shown during a run.
@@ -92,16 +91,6 @@ impl Mistakes {
         }
     }
 
-    pub(crate) fn note_invalid_line(
-        &mut self,
-        name: &str,
-        reason: &InvalidLine,
-        line: &str,
-        recording: &mut Recording,
-    ) {
-        self.invalid_lines.add(name, reason, line, recording);
-    }
-
     /// Notes a request of this type, which a correct node answers.
     pub(crate) fn note_request(&mut self, now: Duration, header: RequestHeader, kind: String) {
         self.silence.requested(header.client, header.msg_id, Request { node: header.node, kind, sent: now });
@@ -111,11 +100,6 @@ impl Mistakes {
     #[inline]
     pub(crate) fn note_reply(&mut self, message: ClientMessage<'_>) {
         self.silence.replied(message.node, message.client, message.line);
-    }
-
-    /// Notes that a client no longer waits for a reply, which is then only late.
-    pub(crate) fn note_abandoned(&mut self, client: Address, msg_id: u64) {
-        self.replies.abandon(client, msg_id);
     }
 
     pub(crate) fn note_handshake_timeout(&mut self, node: usize) {
@@ -137,16 +121,6 @@ impl Mistakes {
         if self.has_maelstroms_workload || is_reply {
             self.replies.check_stray(message, body, network, clients, faults);
         }
-    }
-
-    /// Examines a message to a client before the run has begun, or to one that is closed.
-    pub(crate) fn check_for_second_init_ok(&mut self, message: ClientMessage<'_>, faults: &Faults) {
-        self.replies.check_for_second_init_ok(message, faults);
-    }
-
-    /// Examines a message that has a client as its `src`.
-    pub(crate) fn check_for_unswapped_reply(&mut self, message: ClientMessage<'_>, clients: &Clients<'_>) {
-        self.replies.check_for_unswapped(message, clients);
     }
 
     /// Examines a reply that has completed a request.
@@ -219,23 +193,6 @@ impl Mistakes {
             self.unreadable.watch_delivery(message, config, roster, network);
         }
     }
-
-    /// Examines a message of a node for errors that no client sees.
-    #[inline]
-    pub(crate) fn watch_message(
-        &mut self,
-        node: usize,
-        line: &str,
-        runtime: Runtime,
-        recording: &mut Recording,
-    ) {
-        self.unreadable.watch_message(node, line, runtime, recording);
-    }
-
-    /// Examines a log line of a node for such errors.
-    pub(crate) fn watch_log(&mut self, node: usize, name: &str, line: &str, recording: &mut Recording) {
-        self.unreadable.watch_log(node, name, line, recording);
-    }
 }
 
 /// What the detectors report.
@@ -271,21 +228,6 @@ impl Mistakes {
                 "no node replied to any `{kind}` request: add a handler that replies `{kind}_ok`, if there is none"
             ));
         }
-    }
-
-    /// Warns of what nodes could not read, when the run has ended.
-    pub(crate) fn report_unreadable(&self, has_failed: bool, recording: &mut Recording) {
-        self.unreadable.report(has_failed, recording);
-    }
-
-    /// Returns the first of each kind of error that no client has seen.
-    pub(crate) fn unseen_errors(&self) -> impl Iterator<Item = String> {
-        self.unreadable.unseen_errors()
-    }
-
-    /// Returns a remark for each node with more invalid lines than are reported one by one.
-    pub(crate) fn further_invalid_lines(&self) -> impl Iterator<Item = String> {
-        self.invalid_lines.further()
     }
 
     pub(crate) fn unresponsive_node(&self, faults: &Faults, run: &RunRecord) -> Option<Unresponsive> {

@@ -32,7 +32,7 @@ pub(crate) struct ClientMessage<'l> {
 
 /// The replies so far that have reached no request.
 #[derive(Default)]
-pub(super) struct Replies {
+pub(crate) struct Replies {
     strays: Strays,
     /// The first reply to a request that had its reply.
     second_reply: Option<Mistake>,
@@ -41,7 +41,8 @@ pub(super) struct Replies {
 }
 
 impl Replies {
-    pub(super) fn abandon(&mut self, client: Address, msg_id: u64) {
+    /// Notes that a client no longer waits for a reply, which is then only late.
+    pub(crate) fn abandon(&mut self, client: Address, msg_id: u64) {
         self.strays.abandon(client, msg_id);
     }
 
@@ -74,7 +75,8 @@ impl Replies {
         self.record_stray(message, flaw, clients);
     }
 
-    pub(super) fn check_for_second_init_ok(&mut self, message: ClientMessage<'_>, faults: &Faults) {
+    /// Examines a message to a client before the run has begun, or to one that is closed.
+    pub(crate) fn check_for_second_init_ok(&mut self, message: ClientMessage<'_>, faults: &Faults) {
         let ClientMessage { node, client, line, .. } = message;
         let is_init_ok =
             line.contains("init_ok") && body_of(line).is_some_and(|body| type_of(&body) == Some("init_ok"));
@@ -87,7 +89,7 @@ impl Replies {
     }
 
     /// Records a reply whose `src` is a client as a stray.
-    pub(super) fn check_for_unswapped(&mut self, message: ClientMessage<'_>, clients: &Clients<'_>) {
+    pub(crate) fn check_for_unswapped(&mut self, message: ClientMessage<'_>, clients: &Clients<'_>) {
         // A node may forward a request under its client's name.
         if body_of(message.line).is_some_and(|body| body.get("in_reply_to").is_some()) {
             self.record_stray(message, Flaw::Unswapped, clients);

@@ -22,7 +22,7 @@ const MAX_CAUSES: usize = 10;
 
 /// The watches of a cluster's nodes, and what they have found.
 #[derive(Debug, Default)]
-pub(super) struct Unreadable {
+pub(crate) struct Unreadable {
     /// One for each node, or none if all nodes are alike.
     nodes: Vec<WatchedNode>,
     /// The gravest finding of each cause.
@@ -81,7 +81,7 @@ impl Unreadable {
 
     /// Examines a message that a node has sent.
     #[inline]
-    pub(super) fn watch_message(
+    pub(crate) fn watch_message(
         &mut self,
         node: usize,
         line: &str,
@@ -95,7 +95,7 @@ impl Unreadable {
     }
 
     /// Examines a log line of a node, with or without the time and the name that the runtime begins it with.
-    pub(super) fn watch_log(&mut self, node: usize, name: &str, line: &str, recording: &mut Recording) {
+    pub(crate) fn watch_log(&mut self, node: usize, name: &str, line: &str, recording: &mut Recording) {
         let after_time = line.split_once(' ').map(|(_, rest)| rest);
         let text = after_time.and_then(|rest| rest.strip_prefix(name)?.strip_prefix(' ')).unwrap_or(line);
 
@@ -106,7 +106,7 @@ impl Unreadable {
     }
 
     /// Turns the findings that are no problems into warnings, when the run has ended.
-    pub(super) fn report(&self, has_failed: bool, recording: &mut Recording) {
+    pub(crate) fn report(&self, has_failed: bool, recording: &mut Recording) {
         for finding in self.findings.values() {
             let is_shown = match finding.weight {
                 Weight::Explanation => has_failed,
@@ -125,7 +125,8 @@ impl Unreadable {
         }
     }
 
-    pub(super) fn unseen_errors(&self) -> impl Iterator<Item = String> {
+    /// Returns the first of each kind of error that no client has seen.
+    pub(crate) fn unseen_errors(&self) -> impl Iterator<Item = String> {
         self.unseen.firsts()
     }
 

@@ -81,6 +81,8 @@ pub(crate) struct StateSpace {
     pub(super) verdicts: Verdicts,
     pub(super) recovery: Recovery,
     pub(super) pruning: Pruning,
+    /// Whether a transition is under way in which synchronized clocks advance one after the other.
+    are_clocks_advancing: bool,
 }
 
 /// A path from the initial state to a violation.
@@ -144,6 +146,7 @@ impl StateSpace {
             verdicts: Verdicts::default(),
             recovery,
             pruning: Pruning::new(reductions, limits),
+            are_clocks_advancing: false,
         }
     }
 

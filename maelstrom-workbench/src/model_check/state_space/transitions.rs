@@ -33,7 +33,7 @@ impl StateSpace {
     /// Changes a state into the one after a choice.
     #[inline]
     pub(crate) fn apply(&mut self, state: &mut State, choice: Choice) -> Applied {
-        self.properties.set_clocks_advancing(self.rules.has_synchronized_clocks());
+        self.are_clocks_advancing = self.rules.has_synchronized_clocks();
         let mut applied = self.apply_alone(state, choice.action, self.rules.in_version(choice.outcome));
 
         if self.rules.has_synchronized_clocks() && !applied.elapsed.is_zero() {
@@ -49,7 +49,7 @@ impl StateSpace {
             }
         }
 
-        self.properties.set_clocks_advancing(false);
+        self.are_clocks_advancing = false;
         applied
     }
 
@@ -179,7 +179,9 @@ impl StateSpace {
             }
         }
 
-        if !is_ignored && self.properties.may_see_step(step.elapsed()) {
+        // No property may see synchronized clocks differ, so `apply` shows such a step once all have advanced.
+        let do_clocks_differ = self.are_clocks_advancing && !step.elapsed().is_zero();
+        if !is_ignored && !do_clocks_differ {
             self.properties.observe_step(state, &mut self.servers, &self.clients, &self.messages);
         }
         Applied { is_ignored, outcomes: step.outcomes, elapsed: step.elapsed() }

@@ -6,7 +6,7 @@
 
 mod pasts;
 
-use std::{rc::Rc, sync::Arc, time::Duration};
+use std::{rc::Rc, sync::Arc};
 
 use maelstrom::storage::Snapshot;
 
@@ -34,7 +34,6 @@ pub(in crate::model_check) struct Properties {
     sees_cluster: bool,
     /// Whether liveness properties see only the ends of traces.
     defers_liveness: bool,
-    are_clocks_advancing: bool,
     pasts: Pasts,
     /// The past after an evaluation, by all that the properties saw in it.
     after_evaluation: FastMap<Digest, PastId>,
@@ -73,7 +72,6 @@ impl Properties {
             sees_cluster: monitor.sees_cluster(),
             monitor,
             defers_liveness,
-            are_clocks_advancing: false,
             pasts: Pasts::new(memories),
             after_evaluation: FastMap::default(),
             evaluated: FastMap::default(),
@@ -91,18 +89,6 @@ impl Properties {
     /// Forgets all but this many pasts, at the end of the live run that has added the others.
     pub(super) fn truncate_pasts(&mut self, count: usize) {
         self.pasts.truncate(count);
-    }
-
-    /// Notes whether synchronized clocks advance one after the other just now. No property may see them differ.
-    #[inline]
-    pub(super) fn set_clocks_advancing(&mut self, are_advancing: bool) {
-        self.are_clocks_advancing = are_advancing;
-    }
-
-    /// Whether a step that took this time may be shown before the other clocks have followed.
-    #[inline]
-    pub(super) fn may_see_step(&self, elapsed: Duration) -> bool {
-        !self.are_clocks_advancing || elapsed.is_zero()
     }
 
     pub(super) fn observe_start(&mut self, state: &mut State, servers: &mut Servers, messages: &Messages) {

@@ -159,7 +159,7 @@ fn open(gateway: Gateway, listener: TcpListener, places: &str) {
         let gateway = Arc::clone(&gateway);
         thread::spawn(move || prompt::run(&gateway));
     } else {
-        println!("Ctrl-C stops the nodes, and writes the report.");
+        println!("Commands are read only from a terminal. Ctrl-C stops the nodes, and writes the report.");
     }
     thread::spawn(move || http::serve(listener, &gateway));
 }

@@ -92,9 +92,11 @@ fn tours_and_traces_are_replayed_to_their_end() {
         assert!(failure.reason.contains("a leader has all entries"), "{}", failure.reason);
     }
 
-    // Its tours are those of a8dd321f.
-    let trace = "895d0435/store/broadcast/20261228T134313.174Z/steps.txt";
-    assert_replayed(replay_broadcast, trace, Verdict::Invalid);
+    // Their tours are those of a8dd321f.
+    for (release, run) in [("895d0435", "20261228T134313.174Z"), ("a4f57fb6", "20261230T010527.510Z")] {
+        let trace = format!("{release}/store/broadcast/{run}/steps.txt");
+        assert_replayed(replay_broadcast, &trace, Verdict::Invalid);
+    }
 }
 
 #[test]
@@ -146,7 +148,7 @@ fn operations_are_inferred_as_they_would_have_been_recorded() {
 
 #[test]
 fn maelstrom_data_names_the_storage_of_any_release() {
-    for release in ["bb78a97", "34b5fda", "a8dd321f", "895d0435"] {
+    for release in ["bb78a97", "34b5fda", "a8dd321f", "895d0435", "a4f57fb6"] {
         let folder = Sandbox::new(COUNTER);
         fs::copy(data(release).join("storage/storage.wal"), folder.path().join("storage.wal")).unwrap();
 
@@ -223,6 +225,21 @@ fn maelstrom_lockstep_jitter_adds_its_answer_to_observed_steps() {
     let outcome = sandbox::run(&mut node, "start 1 0\n");
 
     assert_eq!(outcome.stdout, "uses false false\njitter false\nready -\n", "{}", outcome.stderr);
+}
+
+#[test]
+fn maelstrom_requests_names_a_file_for_what_clients_can_send() {
+    let folder = Sandbox::new(LIN_KV);
+
+    sandbox::run(folder.command([]).env("MAELSTROM_REQUESTS", folder.path().join("requests")), "");
+
+    let expected = [
+        r#"{"type":"read","fields":[["key",V]],"is_one_way":false}"#,
+        r#"{"type":"write","fields":[["key",V],["value",V]],"is_one_way":false}"#,
+        r#"{"type":"cas","fields":[["key",V],["from",V],["to",V]],"is_one_way":false}"#,
+    ];
+    let listed = folder.read("requests").replace(r#""Value in its own encoding""#, "V");
+    assert_eq!(listed.lines().collect::<Vec<_>>(), expected);
 }
 
 #[test]

@@ -17,9 +17,11 @@ const DISK_LOSS_RUN: &str = "store/lin-kv/20261226T111221.822Z";
 const VERSION_2_TRACE_RUN: &str = "store/broadcast/20261226T111214.635Z";
 const RUN_WITH_BYTES: &str = "store/lin-kv/20261228T134313.190Z";
 const THIRD_TRACE_RUN: &str = "store/broadcast/20261228T134313.174Z";
+const RUN_WITH_KILLS: &str = "store/lin-kv/20261230T010526.798Z";
+const FOURTH_TRACE_RUN: &str = "store/broadcast/20261230T010527.510Z";
 
 /// Each stored run, with its release and its verdict.
-const RUNS: [(&str, &str, &str); 7] = [
+const RUNS: [(&str, &str, &str); 9] = [
     ("bb78a97", FIRST_RUN, "valid"),
     ("34b5fda", SHRUNK_RUN, "invalid"),
     ("34b5fda", TRACE_RUN, "invalid"),
@@ -27,6 +29,8 @@ const RUNS: [(&str, &str, &str); 7] = [
     ("a8dd321f", VERSION_2_TRACE_RUN, "invalid"),
     ("895d0435", RUN_WITH_BYTES, "invalid"),
     ("895d0435", THIRD_TRACE_RUN, "invalid"),
+    ("a4f57fb6", RUN_WITH_KILLS, "valid"),
+    ("a4f57fb6", FOURTH_TRACE_RUN, "invalid"),
 ];
 
 /// Returns a sandbox with a copy of what a release has stored.
@@ -169,9 +173,14 @@ fn a_check_keeps_the_results() {
 
         let after = results(&sandbox, run);
         for (name, member) in before.as_object().unwrap() {
-            assert_eq!(after[name], *member, "{name} of {run}");
+            assert_eq!(with_client_names(&after[name]), with_client_names(member), "{name} of {run}");
         }
     }
+}
+
+/// The model checker explains a failure with `c0`, where a check of its history says `process 0`.
+fn with_client_names(member: &Value) -> String {
+    member.to_string().replace("process ", "c")
 }
 
 #[test]
@@ -209,6 +218,7 @@ fn aborted_runs_have_a_report_and_their_command() {
         ("34b5fda", SHRUNK_RUN, "1"),
         ("a8dd321f", DISK_LOSS_RUN, "2345255906"),
         ("895d0435", RUN_WITH_BYTES, "2345255906"),
+        ("a4f57fb6", RUN_WITH_KILLS, "1"),
     ] {
         let sandbox = sandbox_of(release);
         fs::remove_file(sandbox.path().join(run).join("results.json")).unwrap();
@@ -244,6 +254,14 @@ fn sweeps_give_their_table() {
         let row: Vec<_> = table.lines().nth(1).unwrap().split_whitespace().collect();
         assert_eq!(row.join(" "), format!("g-set 5 5 0 ms 3 of 3 100.0 % {messages} 0.0 / 76.0 0.8 / 3.7"));
     }
+}
+
+#[test]
+fn a_sweep_with_bytes_gives_its_table() {
+    let table = sandbox_of("a4f57fb6").run("test --table sweep.jsonl").stdout;
+    let row: Vec<_> = table.lines().nth(1).unwrap().split_whitespace().collect();
+
+    assert_eq!(row.join(" "), "g-set 5 5 0 ms 3 of 3 100.0 % 3.68 510 0.0 / 0.0 0.8 / 3.7");
 }
 
 #[test]

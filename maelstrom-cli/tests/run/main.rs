@@ -5,6 +5,7 @@
 mod http;
 mod lifetime;
 mod nodes;
+mod released;
 mod terminal;
 
 use std::{env, process::Stdio};
@@ -15,16 +16,18 @@ fn main() {
     match env::args().nth(1).as_deref() {
         Some("--puppet") => return nodes::puppet(),
         Some("--register") => return maelstrom::run::<nodes::Register>().unwrap(),
+        Some("--lin-kv") => return maelstrom::run::<examples::lin_kv::KvNode>().unwrap(),
         _ => test_support::processes::heed_keyboard(),
     }
 
     // The `script` of other systems has other options.
     let on_terminal =
         terminal::trials().into_iter().map(|trial| trial.with_ignored_flag(!cfg!(target_os = "linux")));
-    test_support::run_waiting(on_terminal.chain(http::trials()).chain(lifetime::trials()).collect());
+    let trials = on_terminal.chain(http::trials()).chain(lifetime::trials()).chain(released::trials());
+    test_support::run_waiting(trials.collect());
 }
 
-/// Returns a sandbox whose `node` is the `puppet` or the `register`.
+/// Returns a sandbox whose `node` is the `puppet`, the `register` or the example `lin-kv`.
 fn sandbox_with(node: &str) -> Sandbox {
     let sandbox = test_support::sandbox!();
     sandbox.script(&format!("#!/bin/sh\nexec '{}' --{node}\n", env::current_exe().unwrap().display()));

@@ -33,6 +33,7 @@ pub(crate) fn trials() -> Vec<test_support::Trial> {
         a_panic_is_seen_after_the_program_has_set_a_hook,
         a_program_in_lock_step_reports_a_panic_once,
         a_program_in_lock_step_reports_its_gaps,
+        the_released_variable_asks_for_gaps,
         a_passing_test_prints_the_gap_of_any_seed_once,
         run_refuses_a_task_of_another_runtime_but_not_its_closure,
         a_program_in_lock_step_needs_interception,
@@ -54,6 +55,7 @@ pub(crate) fn play(role: &str) {
         "waiting" => maelstrom_deterministic::run::<Waiting>(),
         "panicking" => maelstrom_deterministic::run_with::<Scripted>(Script::Panic),
         "polling" => maelstrom_deterministic::run_with::<Doer>((Deed::PollForSleep, false)),
+        "threading" => maelstrom_deterministic::run_with::<Doer>((Deed::JoinThread, false)),
         "seldom-reading" => return mistakes::seldom_reading().seeds(0..20).run().assert_valid(),
         "in-main" => within_tokio(async { maelstrom_deterministic::run::<Worker>() }),
         "in-closure" => {
@@ -162,6 +164,19 @@ fn a_program_in_lock_step_reports_its_gaps() {
 
     assert_eq!(run.verdict(), Verdict::Valid);
     assert!(mistakes::gaps_in(&run.warnings)[0].contains("`yield_now`"), "{:?}", run.warnings);
+}
+
+fn the_released_variable_asks_for_gaps() {
+    let receive = |body| format!(r#"receive 0 {{"src":"c1","dest":"n0","body":{{"msg_id":1,{body}}}}}"#);
+    let commands = format!("start 1 0\n{}\n{}\n", receive(INIT), receive(r#""type":"echo","echo":"x""#));
+    let mut command = Command::new(env::current_exe().unwrap());
+    command.arg("--role=threading").env("MAELSTROM_LOCKSTEP", "1").env("MAELSTROM_LOCKSTEP_GAPS", "1");
+
+    let mut node = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
+    node.stdin.take().unwrap().write_all(commands.as_bytes()).unwrap();
+    let answers = String::from_utf8(node.wait_with_output().unwrap().stdout).unwrap();
+
+    assert!(answers.lines().any(|line| line == "gap thread"), "{answers}");
 }
 
 fn a_passing_test_prints_the_gap_of_any_seed_once() {

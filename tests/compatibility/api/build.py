@@ -35,7 +35,7 @@ class Build:
 ALL_FEATURES = Build(
     REPOSITORY,
     selection=("--workspace", "--all-features"),
-    libraries=("maelstrom", "maelstrom_check", "maelstrom_workbench", "maelstrom_deterministic"),
+    libraries=("maelstrom", "maelstrom_check", "maelstrom_workbench", "maelstrom_deterministic", "examples"),
 )
 
 # Rustdoc does not see what a `cfg` leaves out, and an item may be there only without a feature.

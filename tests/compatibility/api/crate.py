@@ -12,6 +12,9 @@ Json = Any
 # Nothing in a module of this name is promised.
 PRIVATE_MODULE = "__private"
 
+# Of these libraries, only one module is promised.
+PROMISED_MODULES = {"examples": "raft"}
+
 # The `crate_id` of the library's own items.
 LOCAL_CRATE = 0
 
@@ -108,7 +111,8 @@ class Crate:
 
         root = Item(self, self.json["root"])
         self.name = root.name
-        self.exports = sorted(walk(Export(self.name, root, is_hidden=False)), key=lambda export: export.path)
+        exports = filter(is_promised, walk(Export(self.name, root, is_hidden=False)))
+        self.exports = sorted(exports, key=lambda export: export.path)
 
     def definition(self, id: int) -> str:
         """Returns the path at which an item is defined."""
@@ -147,6 +151,11 @@ def walk(parent: Export, open_modules: tuple[Item, ...] = ()) -> Iterator[Export
             yield export
             if item and item.kind == "module":
                 yield from walk(export, open_modules)
+
+
+def is_promised(export: Export) -> bool:
+    library, module, *_ = export.path.split("::")
+    return library not in PROMISED_MODULES or module == PROMISED_MODULES[library]
 
 
 def is_defined_hidden(item: Item | None) -> bool:

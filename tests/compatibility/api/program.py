@@ -120,7 +120,8 @@ class Program:
             if item.is_non_exhaustive or item.inner["has_stripped_variants"]:
                 arms.append("_ => {}")
 
-        body = f"match it {{ {' '.join(arms)} }}"
+        # A reference to an enum without variants does not count as empty.
+        body = f"match it {{ {' '.join(arms)} }}" if arms else "match *it {}"
         self.emit(path, printer.generics(item.inner["generics"]), f"(it: &{printer.self_type})", body)
 
     def impls(self, outside: Printer, path: str, blocks: list[Item]) -> None:

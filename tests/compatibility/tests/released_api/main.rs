@@ -5,5 +5,6 @@
 
 mod r34b5fda;
 mod r895d0435;
+mod ra4f57fb6;
 mod ra8dd321f;
 mod rbb78a97;

@@ -1,0 +1,161 @@
+//! The node that wrote `data/a4f57fb6/gossip`, in a host: durable gossip of each type, a typed map, and a reliable message that
+//! still waits for `n1`.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fs,
+    path::{Path, PathBuf},
+    sync::mpsc::{Receiver, channel},
+    time::Duration,
+};
+
+use maelstrom::{
+    Context, Gossip, Result,
+    gossip::{AwMap, Counter, Max, Merge, OrMap, OrSet, Register},
+    host::{Host, HostOptions},
+};
+use serde_json::{Value, json};
+use tempfile::TempDir;
+
+/// No test depends on the speed of the machine.
+const LONG: Duration = Duration::from_secs(120);
+
+const STREAM: u64 = 129_961_608_632_642;
+
+#[derive(Debug, Default, Merge)]
+struct Shared {
+    seen: BTreeSet<u64>,
+    names: BTreeMap<String, Register<String>>,
+    items: OrMap<String, Counter>,
+    tags: OrSet<String>,
+    peak: Max<u64>,
+    stock: AwMap<String, Counter>,
+    notes: AwMap<String, Register<String>>,
+}
+
+#[derive(Debug, Default)]
+struct Keeper {
+    shared: Gossip<Shared>,
+}
+
+#[maelstrom::node(gossip(shared(durable)))]
+impl Keeper {
+    #[rpc]
+    fn fill(&mut self, ctx: &Context<Self>) -> Result<()> {
+        self.shared.edit().seen().insert(7);
+        self.shared.edit().names().entry("a".to_owned()).set("first".to_owned());
+        self.shared.edit().peak().record(9);
+        for key in ["kept", "removed"] {
+            self.shared.edit().items().entry(key.to_owned()).add(3);
+            self.shared.edit().tags().insert(key.to_owned());
+            self.shared.edit().stock().entry(key.to_owned()).add(4);
+            self.shared.edit().stock().entry(key.to_owned()).add(1);
+            self.shared.edit().notes().entry(key.to_owned()).set("old".to_owned());
+            self.shared.edit().notes().entry(key.to_owned()).set("new".to_owned());
+        }
+        self.shared.edit().items().remove("removed");
+        self.shared.edit().tags().remove("removed");
+        self.shared.edit().stock().remove("removed");
+        self.shared.edit().notes().remove("removed");
+        ctx.storage().map::<(u8, u8), u64>("cells").put(&(1, 2), &42)?;
+        ctx.peer("n1").credit(5)
+    }
+
+    #[rpc(reply(state))]
+    fn read(&self, ctx: &Context<Self>) -> Result<serde_json::Value> {
+        let cell = ctx.storage().map::<(u8, u8), u64>("cells").get(&(1, 2))?;
+        let Shared { seen, names, items, tags, peak, stock, notes } = &*self.shared;
+        Ok(serde_json::json!([seen, names, items, tags, peak, stock, notes, cell]))
+    }
+
+    #[message(reliable)]
+    fn credit(&self, amount: u64) {
+        let _ = amount;
+    }
+}
+
+#[test]
+fn gossip_and_a_typed_map_are_read_whole() {
+    let member = fs::read_to_string(data().join("expected.txt")).unwrap();
+    let expected: Value = format!("{{{member}}}").parse().unwrap();
+    let folder = copy_of_storage();
+
+    // The second start finds whatever the first has rewritten.
+    for _ in 0..2 {
+        let (host, _) = start(&folder);
+        assert_eq!(state(&host), expected["state"]);
+    }
+}
+
+#[test]
+fn new_writes_add_to_the_stored_ones() {
+    let expected = json!([[7], {"a": "first"}, {"kept": 6}, ["kept"], 9, {"kept": 10}, {"kept": "new"}, 42]);
+    let folder = copy_of_storage();
+
+    let (host, _) = start(&folder);
+    host.client().call(async |keeper| keeper.fill().timeout(LONG).await).wait().unwrap();
+    assert_eq!(state(&host), expected);
+    host.stop().unwrap();
+
+    let (host, _) = start(&folder);
+    assert_eq!(state(&host), expected);
+}
+
+#[test]
+fn what_was_removed_from_an_aw_map_stays_removed_when_a_peer_still_has_it() {
+    let author = json!(["n0", 1_077_235_116_481_u64]);
+    let note = json!([[1_798_592_737_180_549_u64, author], "new"]);
+    let deltas = json!([
+        {"stock": [[], ["removed", [author, 2], [author, 1, 1], [2, 5]], null]},
+        {"notes": [[], ["removed", [author, 4], note, null], null]},
+        {"seen": 8},
+    ]);
+    let gossip = json!({"type": "shared.gossip", "link": [1, null, 3, 0, ""], "batch": [1, deltas]});
+    let folder = copy_of_storage();
+    let (host, _) = start(&folder);
+
+    host.inbox().deliver(json!({"src": "n1", "dest": "n0", "body": gossip}).to_string()).unwrap();
+
+    let expected =
+        json!([[7, 8], {"a": "first"}, {"kept": 3}, ["kept"], 9, {"kept": 5}, {"kept": "new"}, 42]);
+    assert_eq!(state(&host), expected);
+}
+
+#[test]
+fn a_waiting_reliable_message_is_sent_under_its_number() {
+    let folder = copy_of_storage();
+    let (host, sent) = start(&folder);
+
+    // A request shows the node that its cluster is up.
+    state(&host);
+    host.stop().unwrap();
+
+    let batch = sent.iter().find(|body| body["type"] == "$reliable").unwrap();
+    assert_eq!(batch["messages"], json!([{"type": "credit", "amount": 5}]));
+    assert_eq!(batch["stream"], STREAM);
+    assert_eq!(batch["first"], 0);
+}
+
+fn data() -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("data/a4f57fb6/gossip")
+}
+
+fn copy_of_storage() -> TempDir {
+    let folder = TempDir::new().unwrap();
+    fs::copy(data().join("storage/storage.wal"), folder.path().join("storage.wal")).unwrap();
+    folder
+}
+
+/// Starts the node as `n0`. Returns its host, and the bodies that it sends to `n1`.
+fn start(storage: &TempDir) -> (Host<Keeper>, Receiver<Value>) {
+    let (wire, sent) = channel();
+    let options = HostOptions::new("n0", storage.path()).cluster(["n0", "n1"], move |_, line| {
+        let _ = wire.send(line.parse::<Value>().unwrap()["body"].take());
+    });
+
+    (Host::start(options).unwrap(), sent)
+}
+
+fn state(host: &Host<Keeper>) -> Value {
+    host.client().call(async |keeper| keeper.read().timeout(LONG).await).wait().unwrap()
+}

@@ -19,7 +19,6 @@ struct Declared<'m> {
     presence: TokenStream,
     ty: TokenStream,
     has_own_encoding: bool,
-    has_own_reader: bool,
 }
 
 /// Generates a reference to the `Messages`.
@@ -136,7 +135,6 @@ fn parameter<'m>(field: &'m Field, model: &Model) -> Declared<'m> {
         presence,
         ty,
         has_own_encoding: options.has_own_encoding(),
-        has_own_reader: options.deserialize_with.is_some(),
     }
 }
 
@@ -159,13 +157,11 @@ impl Declared<'_> {
             presence: quote!(Presence::Required),
             ty: ty.clone(),
             has_own_encoding: false,
-            has_own_reader: false,
         }
     }
 
     fn expand(&self, model: &Model) -> TokenStream {
-        let Self { name, ident, aliases, docs, presence, ty, has_own_encoding, has_own_reader } = self;
-        let written_type = ty.to_string().replace(char::is_whitespace, "");
+        let Self { name, ident, aliases, docs, presence, ty, has_own_encoding } = self;
         let (krate, docs) = (&model.krate, lines(docs));
         let module = quote!(#krate::__private::declared);
 
@@ -177,9 +173,7 @@ impl Declared<'_> {
                 docs: #docs,
                 presence: #module::#presence,
                 type_name: ::core::any::type_name::<#ty>,
-                written_type: #written_type,
                 has_own_encoding: #has_own_encoding,
-                has_own_reader: #has_own_reader,
                 schema: #module::TypeOf::<#ty>::SCHEMA,
             }
         }

@@ -235,9 +235,7 @@ impl ::maelstrom::Node for Counter {
                                     u64,
                                 >::PRESENCE,
                                 type_name: ::core::any::type_name::<u64>,
-                                written_type: "u64",
                                 has_own_encoding: false,
-                                has_own_reader: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<
                                     u64,
                                 >::SCHEMA,
@@ -270,9 +268,7 @@ impl ::maelstrom::Node for Counter {
                                 docs: &[],
                                 presence: ::maelstrom::__private::declared::Presence::Required,
                                 type_name: ::core::any::type_name::<u64>,
-                                written_type: "u64",
                                 has_own_encoding: false,
-                                has_own_reader: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<
                                     u64,
                                 >::SCHEMA,
@@ -301,9 +297,7 @@ impl ::maelstrom::Node for Counter {
                                 docs: &[],
                                 presence: ::maelstrom::__private::declared::Presence::Required,
                                 type_name: ::core::any::type_name::<BTreeMap<NodeId, u64>>,
-                                written_type: "BTreeMap<NodeId,u64>",
                                 has_own_encoding: false,
-                                has_own_reader: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<
                                     BTreeMap<NodeId, u64>,
                                 >::SCHEMA,
@@ -331,9 +325,7 @@ impl ::maelstrom::Node for Counter {
                                     Vec<u64>,
                                 >::PRESENCE,
                                 type_name: ::core::any::type_name::<Vec<u64>>,
-                                written_type: "Vec<u64>",
                                 has_own_encoding: false,
-                                has_own_reader: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<
                                     Vec<u64>,
                                 >::SCHEMA,

@@ -232,9 +232,7 @@ impl ::maelstrom::Node for Broadcast {
                                     u64,
                                 >::PRESENCE,
                                 type_name: ::core::any::type_name::<u64>,
-                                written_type: "u64",
                                 has_own_encoding: false,
-                                has_own_reader: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<
                                     u64,
                                 >::SCHEMA,
@@ -269,9 +267,7 @@ impl ::maelstrom::Node for Broadcast {
                                 docs: &[],
                                 presence: ::maelstrom::__private::declared::Presence::Required,
                                 type_name: ::core::any::type_name::<BTreeSet<u64>>,
-                                written_type: "BTreeSet<u64>",
                                 has_own_encoding: false,
-                                has_own_reader: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<
                                     BTreeSet<u64>,
                                 >::SCHEMA,
@@ -300,9 +296,7 @@ impl ::maelstrom::Node for Broadcast {
                                 type_name: ::core::any::type_name::<
                                     HashMap<NodeId, Vec<NodeId>>,
                                 >,
-                                written_type: "HashMap<NodeId,Vec<NodeId>>",
                                 has_own_encoding: false,
-                                has_own_reader: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<
                                     HashMap<NodeId, Vec<NodeId>>,
                                 >::SCHEMA,
@@ -333,9 +327,7 @@ impl ::maelstrom::Node for Broadcast {
                                     [u64],
                                 >::PRESENCE,
                                 type_name: ::core::any::type_name::<[u64]>,
-                                written_type: "[u64]",
                                 has_own_encoding: false,
-                                has_own_reader: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<
                                     [u64],
                                 >::SCHEMA,

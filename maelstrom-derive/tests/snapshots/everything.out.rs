@@ -433,9 +433,7 @@ where
                                 docs: &[],
                                 presence: ::maelstrom::__private::declared::Presence::Required,
                                 type_name: ::core::any::type_name::<u64>,
-                                written_type: "u64",
                                 has_own_encoding: false,
-                                has_own_reader: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<
                                     u64,
                                 >::SCHEMA,
@@ -447,9 +445,7 @@ where
                                 docs: &[],
                                 presence: ::maelstrom::__private::declared::Presence::Required,
                                 type_name: ::core::any::type_name::<BTreeMap<K, u64>>,
-                                written_type: "BTreeMap<K,u64>",
                                 has_own_encoding: false,
-                                has_own_reader: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<
                                     BTreeMap<K, u64>,
                                 >::SCHEMA,
@@ -474,9 +470,7 @@ where
                                 docs: &[],
                                 presence: ::maelstrom::__private::declared::Presence::Optional,
                                 type_name: ::core::any::type_name::<u8>,
-                                written_type: "u8",
                                 has_own_encoding: false,
-                                has_own_reader: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<
                                     u8,
                                 >::SCHEMA,
@@ -493,9 +487,7 @@ where
                                 docs: &[],
                                 presence: ::maelstrom::__private::declared::Presence::Flattened,
                                 type_name: ::core::any::type_name::<Status<'static>>,
-                                written_type: "Status<'static>",
                                 has_own_encoding: false,
-                                has_own_reader: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<
                                     Status<'static>,
                                 >::SCHEMA,
@@ -522,9 +514,7 @@ where
                                     K,
                                 >::PRESENCE,
                                 type_name: ::core::any::type_name::<K>,
-                                written_type: "K",
                                 has_own_encoding: false,
-                                has_own_reader: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<
                                     K,
                                 >::SCHEMA,
@@ -543,9 +533,7 @@ where
                                 type_name: ::core::any::type_name::<
                                     <Everything<K, N>>::Value,
                                 >,
-                                written_type: "<Everything<K,N>>::Value",
                                 has_own_encoding: false,
-                                has_own_reader: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<
                                     <Everything<K, N>>::Value,
                                 >::SCHEMA,
@@ -572,9 +560,7 @@ where
                                     RawValue,
                                 >::PRESENCE,
                                 type_name: ::core::any::type_name::<RawValue>,
-                                written_type: "RawValue",
                                 has_own_encoding: false,
-                                has_own_reader: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<
                                     RawValue,
                                 >::SCHEMA,
@@ -588,9 +574,7 @@ where
                                     Cow<'static, str>,
                                 >::PRESENCE,
                                 type_name: ::core::any::type_name::<Cow<'static, str>>,
-                                written_type: "Cow<'static,str>",
                                 has_own_encoding: false,
-                                has_own_reader: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<
                                     Cow<'static, str>,
                                 >::SCHEMA,
@@ -602,9 +586,7 @@ where
                                 docs: &[],
                                 presence: ::maelstrom::__private::declared::Presence::Optional,
                                 type_name: ::core::any::type_name::<str>,
-                                written_type: "str",
                                 has_own_encoding: false,
-                                has_own_reader: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<
                                     str,
                                 >::SCHEMA,
@@ -623,9 +605,7 @@ where
                                 type_name: ::core::any::type_name::<
                                     ::std::boxed::Box<RawValue>,
                                 >,
-                                written_type: "::std::boxed::Box<RawValue>",
                                 has_own_encoding: false,
-                                has_own_reader: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<
                                     ::std::boxed::Box<RawValue>,
                                 >::SCHEMA,
@@ -653,9 +633,7 @@ where
                                     [(K, u64)],
                                 >::PRESENCE,
                                 type_name: ::core::any::type_name::<[(K, u64)]>,
-                                written_type: "[(K,u64)]",
                                 has_own_encoding: false,
-                                has_own_reader: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<
                                     [(K, u64)],
                                 >::SCHEMA,
@@ -669,9 +647,7 @@ where
                                     Clock,
                                 >::PRESENCE,
                                 type_name: ::core::any::type_name::<Clock>,
-                                written_type: "Clock",
                                 has_own_encoding: false,
-                                has_own_reader: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<
                                     Clock,
                                 >::SCHEMA,

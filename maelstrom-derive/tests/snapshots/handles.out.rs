@@ -166,9 +166,7 @@ impl ::maelstrom::Node for Counter {
                                 docs: &[],
                                 presence: ::maelstrom::__private::declared::Presence::Required,
                                 type_name: ::core::any::type_name::<u64>,
-                                written_type: "u64",
                                 has_own_encoding: false,
-                                has_own_reader: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<
                                     u64,
                                 >::SCHEMA,
@@ -195,9 +193,7 @@ impl ::maelstrom::Node for Counter {
                                     NodeId,
                                 >::PRESENCE,
                                 type_name: ::core::any::type_name::<NodeId>,
-                                written_type: "NodeId",
                                 has_own_encoding: false,
-                                has_own_reader: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<
                                     NodeId,
                                 >::SCHEMA,

@@ -181,9 +181,7 @@ impl ::maelstrom::Node for Bank {
                                     String,
                                 >::PRESENCE,
                                 type_name: ::core::any::type_name::<String>,
-                                written_type: "String",
                                 has_own_encoding: false,
-                                has_own_reader: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<
                                     String,
                                 >::SCHEMA,
@@ -197,9 +195,7 @@ impl ::maelstrom::Node for Bank {
                                     String,
                                 >::PRESENCE,
                                 type_name: ::core::any::type_name::<String>,
-                                written_type: "String",
                                 has_own_encoding: false,
-                                has_own_reader: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<
                                     String,
                                 >::SCHEMA,
@@ -213,9 +209,7 @@ impl ::maelstrom::Node for Bank {
                                     u64,
                                 >::PRESENCE,
                                 type_name: ::core::any::type_name::<u64>,
-                                written_type: "u64",
                                 has_own_encoding: false,
-                                has_own_reader: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<
                                     u64,
                                 >::SCHEMA,

@@ -85,9 +85,7 @@ impl ::maelstrom::__private::protocol::Declares for dyn Kv {
                                     String,
                                 >::PRESENCE,
                                 type_name: ::core::any::type_name::<String>,
-                                written_type: "String",
                                 has_own_encoding: false,
-                                has_own_reader: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<
                                     String,
                                 >::SCHEMA,
@@ -104,9 +102,7 @@ impl ::maelstrom::__private::protocol::Declares for dyn Kv {
                                 docs: &[],
                                 presence: ::maelstrom::__private::declared::Presence::Required,
                                 type_name: ::core::any::type_name::<u64>,
-                                written_type: "u64",
                                 has_own_encoding: false,
-                                has_own_reader: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<
                                     u64,
                                 >::SCHEMA,
@@ -133,9 +129,7 @@ impl ::maelstrom::__private::protocol::Declares for dyn Kv {
                                     String,
                                 >::PRESENCE,
                                 type_name: ::core::any::type_name::<String>,
-                                written_type: "String",
                                 has_own_encoding: false,
-                                has_own_reader: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<
                                     String,
                                 >::SCHEMA,
@@ -149,9 +143,7 @@ impl ::maelstrom::__private::protocol::Declares for dyn Kv {
                                     u64,
                                 >::PRESENCE,
                                 type_name: ::core::any::type_name::<u64>,
-                                written_type: "u64",
                                 has_own_encoding: false,
-                                has_own_reader: false,
                                 schema: ::maelstrom::__private::declared::TypeOf::<
                                     u64,
                                 >::SCHEMA,

@@ -42,10 +42,7 @@ pub struct Field {
     pub presence: Presence,
     /// Unlike the macro, it sees through aliases and type parameters.
     pub type_name: fn() -> &'static str,
-    /// Its type in the source, which constants can compare.
-    pub written_type: &'static str,
     pub has_own_encoding: bool,
-    pub has_own_reader: bool,
     pub schema: SchemaSource,
 }
 

@@ -56,7 +56,12 @@ const fn check_handler(owner: &Messages, handled: &Handled, part: &PartMessages)
 
     let mut i = 0;
     while i < original.handled.message.fields.len() {
-        check_field(&callers, &original.handled.message.fields[i], &handled.message);
+        check_field(
+            &callers,
+            &original.handled.message.fields[i],
+            &original.handled.message,
+            &handled.message,
+        );
         i += 1;
     }
 
@@ -75,24 +80,16 @@ const fn check_handler(owner: &Messages, handled: &Handled, part: &PartMessages)
     }
 }
 
-/// Fails if the message `own` would lose or misread a field that callers send. It may plainly leave it out.
+/// Fails if the message `own` takes a field of the `original`, but not under each name that callers send. It may plainly leave
+/// the field out.
+///
+/// Only a loss that the names prove is refused. What a type, an encoding or a flattened value reads is not known here.
 #[track_caller]
-const fn check_field(callers: &Text, sent: &Field, own: &Shape) {
-    let about = callers.push("send `").push(sent.name);
-
-    let Some(field) = counterpart(own, sent) else { return };
-
-    match (is_flattened(sent), is_flattened(field)) {
-        (true, true) => return,
-        (true, false) => about.push("` flattened: add `#[field(flatten)]`").fail(),
-        (false, true) => about.push("` as one field: remove `flatten`").fail(),
-        (false, false) => {}
+const fn check_field(callers: &Text, sent: &Field, original: &Shape, own: &Shape) {
+    if is_flattened(sent) || has_flattened(own) {
+        return;
     }
-
-    // Another type, such as `Pairs`, may bring the encoding with it.
-    if sent.has_own_reader && !field.has_own_reader && is_equal(sent.written_type, field.written_type) {
-        about.push("` in an encoding of its own: repeat the part's `with` or `deserialize_with`").fail()
-    }
+    let Some(field) = counterpart(own, sent, original) else { return };
 
     let mut i = 0;
     while i <= sent.aliases.len() {
@@ -105,15 +102,18 @@ const fn check_field(callers: &Text, sent: &Field, own: &Shape) {
     }
 }
 
-/// Returns the field of a message that stands for `other`: by its name on the wire, or else in Rust.
-const fn counterpart(message: &Shape, other: &Field) -> Option<&'static Field> {
-    if let Some(field) = reader(message, other.name) {
+/// Returns the field of `own` that stands for one of the `original`: by its name on the wire, or else in Rust.
+const fn counterpart(own: &Shape, sent: &Field, original: &Shape) -> Option<&'static Field> {
+    if let Some(field) = reader(own, sent.name) {
         return Some(field);
     }
 
-    let mut rest = message.fields;
+    let mut rest = own.fields;
     while let [field, later @ ..] = rest {
-        if is_read_as(field.name, other) || is_equal(field.ident, other.ident) {
+        let may_read_another = has_flattened(original) || reader(original, field.name).is_some();
+        let is_namesake = is_equal(field.ident, sent.ident) && !may_read_another;
+
+        if is_read_as(field.name, sent) || is_namesake {
             return Some(field);
         }
         rest = later;
@@ -131,6 +131,17 @@ const fn reader(message: &Shape, name: &str) -> Option<&'static Field> {
         rest = later;
     }
     None
+}
+
+const fn has_flattened(message: &Shape) -> bool {
+    let mut rest = message.fields;
+    while let [field, later @ ..] = rest {
+        if is_flattened(field) {
+            return true;
+        }
+        rest = later;
+    }
+    false
 }
 
 const fn is_flattened(field: &Field) -> bool {

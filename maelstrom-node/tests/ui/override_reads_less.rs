@@ -60,28 +60,6 @@ impl RightWithOthers {
 }
 
 #[derive(Default)]
-struct WithoutEncoding {
-    server: Part<Server>,
-}
-
-#[maelstrom::node(parts(server: Server))]
-impl WithoutEncoding {
-    #[rpc(overrides = server)]
-    fn lock(_ranges: Map) {}
-}
-
-#[derive(Default)]
-struct Flattened {
-    server: Part<Server>,
-}
-
-#[maelstrom::node(parts(server: Server))]
-impl Flattened {
-    #[rpc(overrides = server)]
-    fn lock(#[field(flatten)] _ranges: Map) {}
-}
-
-#[derive(Default)]
 struct RightWithFewer {
     server: Part<Server>,
 }

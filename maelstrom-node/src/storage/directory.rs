@@ -54,7 +54,10 @@ pub(crate) trait DataFile {
 
 /// A directory of the file system, locked by this process.
 pub(crate) struct SystemDirectory {
+    /// As the user wrote it, for messages.
     path: PathBuf,
+    /// Where that led when it was locked. The working directory or a symbolic link may have changed since.
+    resolved: PathBuf,
     /// Holds the lock, which the system releases when the process ends.
     handle: File,
 }
@@ -70,14 +73,23 @@ impl SystemDirectory {
 
     fn create_and_lock(path: &Path) -> io::Result<Self> {
         create(path)?;
-        let handle = system::open_lock(path)?;
+        let resolved = fs::canonicalize(path)?;
+
+        let handle = system::open_lock(&resolved)?;
         handle.try_lock().map_err(|error| match error {
             fs::TryLockError::WouldBlock => {
                 io::Error::new(io::ErrorKind::ResourceBusy, "another process uses it")
             }
             fs::TryLockError::Error(error) => error,
         })?;
-        Ok(Self { path: path.to_owned(), handle })
+        Ok(Self { path: path.to_owned(), resolved, handle })
+    }
+}
+
+impl Drop for SystemDirectory {
+    fn drop(&mut self) {
+        // Closing is not enough: a child process that any thread is starting shares the lock until its `exec`.
+        let _ = self.handle.unlock();
     }
 }
 
@@ -104,7 +116,7 @@ impl Directory for SystemDirectory {
     }
 
     fn read(&self, name: &str) -> io::Result<Option<impl BufRead + Seek>> {
-        let path = self.path.join(name);
+        let path = self.resolved.join(name);
         match fs::metadata(&path) {
             Ok(metadata) if metadata.is_file() => Ok(Some(BufReader::new(File::open(path)?))),
             // Opening a pipe would block, and a device may have no end.
@@ -115,30 +127,30 @@ impl Directory for SystemDirectory {
     }
 
     fn open(&self, name: &str) -> io::Result<File> {
-        OpenOptions::new().write(true).open(self.path.join(name))
+        OpenOptions::new().write(true).open(self.resolved.join(name))
     }
 
     fn create(&self, name: &str) -> io::Result<File> {
-        File::create(self.path.join(name))
+        File::create(self.resolved.join(name))
     }
 
     fn rename(&self, from: &str, to: &str) -> io::Result<()> {
-        fs::rename(self.path.join(from), self.path.join(to))
+        fs::rename(self.resolved.join(from), self.resolved.join(to))
     }
 
     fn remove(&self, name: &str) -> io::Result<()> {
-        match fs::remove_file(self.path.join(name)) {
+        match fs::remove_file(self.resolved.join(name)) {
             Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
             _ => Ok(()),
         }
     }
 
     fn sync(&self) -> io::Result<()> {
-        system::sync_locked(&self.handle, &self.path)
+        system::sync_locked(&self.handle, &self.resolved)
     }
 
     fn sync_ancestors(&self) -> io::Result<()> {
-        for ancestor in fs::canonicalize(&self.path)?.ancestors().skip(1) {
+        for ancestor in self.resolved.ancestors().skip(1) {
             // A mount point is older than this node.
             #[cfg(unix)]
             if !system::is_on_same_device(&self.handle, ancestor)? {
@@ -226,5 +238,26 @@ mod system {
     pub(super) fn write_at(mut file: &File, position: u64, bytes: &[u8]) -> io::Result<()> {
         file.seek(SeekFrom::Start(position))?;
         file.write_all(bytes)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::{env, process};
+
+    use super::*;
+
+    #[test]
+    fn a_copy_of_the_descriptor_does_not_keep_the_lock() {
+        let path = env::temp_dir().join(format!("maelstrom-lock-{}", process::id()));
+        let directory = SystemDirectory::lock(&path, "the data").unwrap();
+        let as_in_a_child = directory.handle.try_clone().unwrap();
+
+        drop(directory);
+        let refusal = SystemDirectory::lock(&path, "the data").err();
+
+        drop(as_in_a_child);
+        fs::remove_dir_all(path).unwrap();
+        assert!(refusal.is_none(), "{refusal:?}");
     }
 }

@@ -109,6 +109,9 @@ fn await_unlocked(directory: &Path) -> io::Result<()> {
         }
         thread::sleep(LOCK_RETRY);
     }
+
+    // A child process that is starting would keep the lock after the file is closed.
+    let _ = lock.unlock();
     Ok(())
 }
 

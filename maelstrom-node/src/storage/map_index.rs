@@ -3,7 +3,14 @@
 //! An entry is an ordinary value under a *place* such as `$map/"cells"/[4,0]`. So hosts, files and earlier releases need to know
 //! nothing of maps. Places are sorted as text, and only a key's type knows its order. Hence an index of the decoded keys.
 
-use std::{any::Any, collections::BTreeMap, fmt, ops::Bound, panic::AssertUnwindSafe, sync::Arc};
+use std::{
+    any::Any,
+    collections::BTreeMap,
+    fmt,
+    ops::{Bound, Range},
+    panic::AssertUnwindSafe,
+    sync::Arc,
+};
 
 use serde::de::{DeserializeOwned, Error as _};
 
@@ -13,8 +20,8 @@ use crate::{
     limits::shortened,
 };
 
-/// How every place begins.
-const PLACES: &str = "$map/\"";
+/// Every place begins with `$map/"`, so they are the keys of a snapshot in this range.
+pub(super) const PLACES: Range<&str> = "$map/\"".."$map/#";
 
 /// The place of each key of one map.
 pub(super) type Index<K> = BTreeMap<K, Arc<str>>;
@@ -32,11 +39,6 @@ pub(super) struct Entry<'e> {
 /// The indexes of the maps that are in use, by their prefixes. It only saves time, so it is neither compared nor cloned.
 #[derive(Default)]
 pub(super) struct Indexes(BTreeMap<Arc<str>, AssertUnwindSafe<Box<dyn Any + Send + Sync>>>);
-
-/// Returns whether a key of a snapshot belongs to a typed map.
-pub(super) fn is_place(key: &str) -> bool {
-    key.starts_with(PLACES)
-}
 
 impl Prefix {
     pub(super) fn of(name: &str) -> Self {

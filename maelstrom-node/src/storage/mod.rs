@@ -67,6 +67,7 @@
 
 mod directory;
 pub(crate) mod durable_texts;
+mod log_entries;
 mod map;
 mod map_index;
 mod owner;
@@ -76,6 +77,7 @@ mod snapshot;
 mod store;
 #[cfg(test)]
 pub(crate) mod tests;
+mod text_size;
 mod wal_format;
 mod write_ahead_log;
 

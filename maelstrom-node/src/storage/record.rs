@@ -29,6 +29,11 @@ impl Json {
         Self(if text.contains('\n') { text.replace('\n', " ").into() } else { text.into() })
     }
 
+    /// Returns what fills the slot of a removed value. It is no JSON.
+    pub(super) fn placeholder() -> Self {
+        Self(Arc::default())
+    }
+
     /// Deserializes the value.
     ///
     /// # Errors
@@ -144,14 +149,6 @@ impl FromStr for Record {
 }
 
 impl Record {
-    /// Returns whether it drops a prefix of the log of the node or of a part.
-    pub(super) fn is_drop_prefix(&self) -> bool {
-        match self {
-            Self::Part { record, .. } => record.is_drop_prefix(),
-            record => matches!(record, Self::DropPrefix { .. }),
-        }
-    }
-
     /// Returns the approximate memory that it takes, in bytes.
     pub(super) fn size(&self) -> usize {
         let content = match self {

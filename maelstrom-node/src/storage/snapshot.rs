@@ -1,12 +1,16 @@
 //! [`Snapshot`], all data that a node has stored.
+//!
+//! No operation visits data other than what it returns or changes.
 
 use std::{collections::BTreeMap, fmt, ops::Bound, sync::Arc};
 
 use serde::de::DeserializeOwned;
 
 use super::{
-    map_index::{Entry, Index, Indexes, Prefix, is_place},
+    log_entries::LogEntries,
+    map_index::{Entry, Index, Indexes, PLACES, Prefix},
     record::{Batch, Json, Record},
+    text_size,
 };
 use crate::error::{Error, Result};
 
@@ -28,29 +32,32 @@ pub struct Snapshot {
     map: BTreeMap<Arc<str>, Json>,
     /// The index of `log[0]`.
     first_index: u64,
-    log: Vec<Json>,
+    log: LogEntries,
     /// The data of the node's parts. None of these snapshots is empty, or has parts itself.
     parts: BTreeMap<Arc<str>, Snapshot>,
     /// Those of the typed maps, whose entries are in `map`.
     indexes: Indexes,
+    /// The share of `map` in the [size](Self::size).
+    map_bytes: usize,
+    /// That of `parts`.
+    parts_bytes: usize,
 }
-
-/// The length of a record without its key and value: `["append",]` or `["put","",]`.
-const RECORD_SYNTAX_BYTES: usize = 11;
 
 static EMPTY: Snapshot = Snapshot {
     map: BTreeMap::new(),
     first_index: 0,
-    log: Vec::new(),
+    log: LogEntries::new(),
     parts: BTreeMap::new(),
     indexes: Indexes::new(),
+    map_bytes: 0,
+    parts_bytes: 0,
 };
 
 /// This text is part of a node's fingerprint, on which saved traces depend. So a new field appears only when it is
 /// in use.
 impl fmt::Debug for Snapshot {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { map, first_index, log, parts, indexes: _ } = self;
+        let Self { map, first_index, log, parts, indexes: _, map_bytes: _, parts_bytes: _ } = self;
         let mut fields = f.debug_struct("Snapshot");
 
         fields.field("map", map);
@@ -71,24 +78,12 @@ impl Snapshot {
 
     pub(super) fn apply_record(&mut self, record: &Record) {
         match record {
-            Record::Put { key, value } => {
-                self.indexes.outdate(key);
-                self.map.insert(Arc::clone(key), value.clone());
-            }
-            Record::Remove { key } => {
-                self.indexes.outdate(key);
-                self.map.remove(key);
-            }
+            Record::Put { key, value } => self.put(key, value),
+            Record::Remove { key } => self.remove(key),
             Record::Append { entry } => self.log.push(entry.clone()),
-            Record::Truncate { len } => self.log.truncate(self.entries_before(*len)),
+            Record::Truncate { len } => self.log.keep_first(self.entries_before(*len)),
             Record::DropPrefix { first_index } => self.drop_prefix(*first_index),
-            Record::Part { name, record } => {
-                let part = self.parts.entry(Arc::clone(name)).or_default();
-                part.apply_record(record);
-                if part.is_empty() {
-                    self.parts.remove(name);
-                }
-            }
+            Record::Part { name, record } => self.apply_to_part(name, record),
         }
     }
 
@@ -115,7 +110,10 @@ impl Snapshot {
 
     /// Returns the keys of the map, in order. Those of [typed maps](Self::map) are not among them.
     pub fn keys(&self) -> impl Iterator<Item = &str> {
-        self.map.keys().map(|key| &**key).filter(|key| !is_place(key))
+        let before = self.map.range::<str, _>((Bound::Unbounded, Bound::Excluded(PLACES.start)));
+        let after = self.map.range::<str, _>((Bound::Included(PLACES.end), Bound::Unbounded));
+
+        before.chain(after).map(|(key, _)| &**key)
     }
 
     /// Returns all entries of a [typed map](super::Storage::map).
@@ -209,23 +207,51 @@ impl Snapshot {
         })
     }
 
-    /// Returns the approximate size of the records as text, in bytes. It formats none of them, because a node may
-    /// drop a prefix with every write, and each time the size decides whether its file is rewritten.
+    /// Returns the size of the records as text, in bytes. It takes constant time, because at each write it decides whether
+    /// the file is rewritten.
     pub(super) fn size(&self) -> usize {
-        let of_parts =
-            self.parts.iter().map(|(name, part)| part.own_size(2 * RECORD_SYNTAX_BYTES + name.len()));
-        self.own_size(RECORD_SYNTAX_BYTES) + of_parts.sum::<usize>()
+        let log_bytes = self.log.text_bytes() + self.log.len() * text_size::APPEND;
+        self.map_bytes + text_size::drop_prefix(self.first_index) + log_bytes + self.parts_bytes
     }
 
-    fn own_size(&self, bytes_per_record: usize) -> usize {
-        let puts = self.map.iter().map(|(key, value)| key.len() + value.as_str().len());
-        let appends = self.log.iter().map(|entry| entry.as_str().len());
-        puts.chain(appends).map(|bytes| bytes + bytes_per_record).sum()
+    /// Returns the size of a part, each of whose records is wrapped in this many bytes.
+    fn wrapped_size(&self, wrapping_bytes: usize) -> usize {
+        let records = self.map.len() + usize::from(self.first_index > 0) + self.log.len();
+        self.size() + records * wrapping_bytes
+    }
+
+    fn put(&mut self, key: &Arc<str>, value: &Json) {
+        self.indexes.outdate(key);
+
+        match self.map.insert(Arc::clone(key), value.clone()) {
+            Some(old) => self.map_bytes = self.map_bytes - old.as_str().len() + value.as_str().len(),
+            None => self.map_bytes += text_size::put(key, value),
+        }
+    }
+
+    fn remove(&mut self, key: &str) {
+        self.indexes.outdate(key);
+
+        if let Some(old) = self.map.remove(key) {
+            self.map_bytes -= text_size::put(key, &old);
+        }
+    }
+
+    fn apply_to_part(&mut self, name: &Arc<str>, record: &Record) {
+        let part = self.parts.entry(Arc::clone(name)).or_default();
+        let wrapping_bytes = text_size::part(name);
+
+        self.parts_bytes -= part.wrapped_size(wrapping_bytes);
+        part.apply_record(record);
+        self.parts_bytes += part.wrapped_size(wrapping_bytes);
+
+        if part.is_empty() {
+            self.parts.remove(name);
+        }
     }
 
     fn drop_prefix(&mut self, first_index: u64) {
-        self.log.drain(..self.entries_before(first_index));
-        self.log.shrink_to(2 * self.log.len());
+        self.log.remove_first(self.entries_before(first_index));
         self.first_index = self.first_index.max(first_index);
     }
 

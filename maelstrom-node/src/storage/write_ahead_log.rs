@@ -24,7 +24,7 @@ use std::{
 };
 
 use super::{
-    Batch, Owner, Record, Snapshot,
+    Batch, Owner, Snapshot,
     directory::{DataFile, Directory},
     wal_format::{self, Contents, Unreadable},
 };
@@ -43,8 +43,6 @@ const REWRITE_RATIO: u64 = 4;
 pub(crate) struct WriteAheadLog<D: Directory> {
     directory: D,
     state: State<D::File>,
-    /// The length up to which no snapshot is compared with the file, because finding its size takes a while.
-    max_length: u64,
     /// [`MIN_REWRITE_BYTES`], except in tests.
     min_rewrite_bytes: u64,
 }
@@ -91,12 +89,7 @@ impl<D: Directory> WriteAheadLog<D> {
     /// Opens the log of a directory, removes an incomplete last line, and makes the rest durable. No file grows, so that
     /// a node can be restarted on a full disk. A damaged or newer file is an error, and leaves the directory as it is.
     pub(crate) fn open(directory: D) -> Result<(Self, Recovered)> {
-        let mut log = Self {
-            directory,
-            state: State::Missing,
-            max_length: MIN_REWRITE_BYTES,
-            min_rewrite_bytes: MIN_REWRITE_BYTES,
-        };
+        let mut log = Self { directory, state: State::Missing, min_rewrite_bytes: MIN_REWRITE_BYTES };
         let contents = log.read()?;
 
         log.directory.remove(NEW_FILE).map_err(|error| log.error("removing", NEW_FILE, error))?;
@@ -125,7 +118,7 @@ impl<D: Directory> WriteAheadLog<D> {
         }
 
         let mut file = self.take_durable_file(node)?;
-        let is_outdated = self.check_outdated(file.length, batch, snapshot);
+        let is_outdated = self.is_outdated(file.length, snapshot);
 
         // Also before a rewrite, which must not change the data.
         file.append(batch).map_err(|error| self.error("writing", FILE, error))?;
@@ -145,7 +138,6 @@ impl<D: Directory> WriteAheadLog<D> {
     #[cfg(test)]
     pub(super) fn rewrite_small_files(&mut self) {
         self.min_rewrite_bytes = 0;
-        self.max_length = 0;
     }
 
     /// Returns the path of the file, for messages.
@@ -229,18 +221,9 @@ impl<D: Directory> WriteAheadLog<D> {
         }
     }
 
-    /// Returns whether most of a file of this length is outdated, and decides when to check again.
-    fn check_outdated(&mut self, length: u64, batch: &Batch, snapshot: &Snapshot) -> bool {
-        if length <= self.max_length && !batch.records().iter().any(Record::is_drop_prefix) {
-            return false;
-        }
-
-        let limit = self.min_rewrite_bytes.max(REWRITE_RATIO * snapshot.size() as u64);
-        let is_outdated = length > limit;
-
-        // Some room, since finding the size visits all data.
-        self.max_length = if is_outdated { limit } else { limit.max(length + length / 8) };
-        is_outdated
+    /// Returns whether most of a file of this length is outdated.
+    fn is_outdated(&self, length: u64, snapshot: &Snapshot) -> bool {
+        length > self.min_rewrite_bytes.max(REWRITE_RATIO * snapshot.size() as u64)
     }
 
     /// Replaces the file, atomically. `write_data` writes the data that is durable already, and ends with a seal.

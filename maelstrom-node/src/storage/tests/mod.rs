@@ -1,5 +1,6 @@
 //! Tests of the write-ahead log on a directory that fails and loses data.
 
+mod costs;
 pub(crate) mod fake_directory;
 mod fault_sequences;
 mod modelled_disk;

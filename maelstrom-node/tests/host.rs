@@ -4,8 +4,9 @@
 
 use std::{
     collections::BTreeMap,
-    fs,
+    env, fs,
     path::Path,
+    process::Command,
     sync::mpsc::{Receiver, Sender, channel},
     thread,
     time::Duration,
@@ -17,6 +18,7 @@ use maelstrom::{
     oneshot,
 };
 use proptest::prelude::*;
+use serde_json::{Value, json};
 use tempfile::{TempDir, tempdir};
 
 /// No test depends on the speed of the machine.
@@ -51,6 +53,25 @@ impl Counter {
             ctx.peer(node).add(delta).timeout(LONG).await?;
         }
         Ok(())
+    }
+
+    #[rpc]
+    fn count_up(ctx: &Context<Self>, steps: u64) {
+        for step in 0..steps {
+            ctx.peer(ctx.id()).step(step);
+        }
+    }
+
+    /// Counts only if the steps come in order.
+    #[message]
+    fn step(&self, ctx: &Context<Self>, from: u64) -> Result<()> {
+        let is_next = self.add(ctx, 0)? == from;
+        self.add(ctx, u64::from(is_next)).map(drop)
+    }
+
+    #[message]
+    fn spin(ctx: &Context<Self>, at: NodeId) {
+        ctx.peer(&at).spin(at.clone());
     }
 
     #[rpc]
@@ -152,6 +173,25 @@ fn block(host: &Host<Counter>) -> Sender<()> {
     }));
     entered.recv().unwrap();
     release
+}
+
+/// Runs this in a process of its own, and returns what that has logged, without the times.
+fn log_of_own_process(test: fn()) -> Vec<String> {
+    const VARIABLE: &str = "IS_OWN_PROCESS";
+    if env::var_os(VARIABLE).is_some() {
+        test();
+        std::process::exit(0);
+    }
+
+    let mut command = Command::new(env::current_exe().unwrap());
+    command.args(["--exact", thread::current().name().unwrap()]).env(VARIABLE, "1");
+    let output = command.output().unwrap();
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stdout));
+
+    // On a busy machine any handler can seem to block.
+    let log = String::from_utf8(output.stderr).unwrap();
+    let lines = log.lines().filter(|line| !line.contains("block"));
+    lines.map(|line| line.split_once(' ').unwrap().1.to_owned()).collect()
 }
 
 proptest! {
@@ -374,4 +414,159 @@ fn three_hosts_reach_each_other_through_their_hooks() {
             "messages to the node itself and to its client stay in the host"
         );
     }
+}
+
+#[test]
+fn the_data_stays_where_it_is_when_the_working_directory_changes() {
+    let log = log_of_own_process(|| {
+        let [first, second] = [(); 2].map(|()| tempdir().unwrap());
+        fs::create_dir(second.path().join("data")).unwrap();
+        env::set_current_dir(&first).unwrap();
+        let host = start_in(Path::new("data"));
+
+        env::set_current_dir(&second).unwrap();
+        add(&host.client(), 7).wait().unwrap();
+        host.stop().unwrap();
+
+        assert_eq!(fs::read_dir("data").unwrap().count(), 0);
+        assert_eq!(total(&start_in(&first.path().join("data"))), 7);
+    });
+
+    assert_eq!(log, [""; 0]);
+}
+
+#[test]
+#[cfg(unix)]
+fn the_data_stays_where_it_is_when_a_link_changes() {
+    let [first, second, links] = [(); 3].map(|()| tempdir().unwrap());
+    let link = links.path().join("current");
+    std::os::unix::fs::symlink(&first, &link).unwrap();
+    let host = start_in(&link);
+
+    fs::remove_file(&link).unwrap();
+    std::os::unix::fs::symlink(&second, &link).unwrap();
+    add(&host.client(), 7).wait().unwrap();
+    host.stop().unwrap();
+
+    assert_eq!(total(&start_in(first.path())), 7);
+}
+
+#[test]
+fn a_wrong_list_of_nodes_is_refused_before_anything_is_created() {
+    const MISSING: &str = "does not list n1: list all nodes, including this one";
+    let parent = tempdir().unwrap();
+    let data = parent.path().join("data");
+
+    for (ids, flaw) in [
+        (vec![], MISSING),
+        (vec!["n2", "n3"], MISSING),
+        (vec!["n1", "n1"], "lists n1 twice: list each node once"),
+        (vec!["n2", "n1", "n2"], "lists n2 twice: list each node once"),
+        (vec!["n1", "n2", ""], "lists an empty name: remove it"),
+    ] {
+        let refusal =
+            Host::<Counter>::start(HostOptions::new("n1", &data).cluster(ids, |_, _| {})).unwrap_err();
+
+        assert_eq!(refusal.code(), ErrorCode::MalformedRequest);
+        assert_eq!(refusal.text(), format!("`HostOptions::cluster` {flaw}"));
+        assert!(!data.exists());
+    }
+}
+
+#[test]
+fn a_message_for_another_node_is_logged_and_ignored() {
+    let log = log_of_own_process(|| {
+        let (_data, host) = start();
+        host.inbox().deliver(ADD_ONE.replace("n1", "n3")).unwrap();
+        assert_eq!(total(&host), 0);
+
+        host.inbox().deliver(ADD_ONE.replace("n1", r"n\u0031")).unwrap();
+        assert_eq!(total(&host), 1);
+    });
+
+    assert_eq!(
+        log,
+        ["n1 ignored `add` from n2, which is for n3: deliver each line to the inbox of its receiver"]
+    );
+}
+
+#[test]
+fn a_reply_for_another_node_completes_no_call() {
+    let data = tempdir().unwrap();
+    let (wire, sent) = channel();
+    let hook = move |_: &NodeId, line: &str| wire.send(line.parse::<Value>().unwrap()).unwrap();
+    let host = Host::start(HostOptions::new("n1", data.path()).cluster(["n1", "n2"], hook)).unwrap();
+    let call = add_everywhere(&host, 1);
+    let request = sent.recv_timeout(LONG).unwrap();
+
+    for dest in ["n3", "n1"] {
+        let body = json!({"type": "error", "code": 14, "text": format!("for {dest}"), "in_reply_to": request["body"]["msg_id"]});
+        host.inbox().deliver(json!({"src": "n2", "dest": dest, "body": body}).to_string()).unwrap();
+    }
+
+    let error = call.wait().unwrap_err();
+    assert!(error.text().contains("for n1"), "{error}");
+}
+
+#[test]
+fn messages_to_the_node_itself_all_arrive_in_order() {
+    let (_data, host) = start();
+
+    host.client().call(async |counter| counter.count_up(3 * CAPACITY).timeout(LONG).await).wait().unwrap();
+
+    assert_eq!(total(&host), 3 * CAPACITY);
+}
+
+#[test]
+fn a_stop_delivers_what_the_last_request_sends_to_the_node_itself() {
+    let (data, host) = start();
+    let inbox = host.inbox();
+    let blocked = block(&host);
+    let call = host.client().call(async |counter| counter.count_up(5).timeout(LONG).await);
+
+    // The call and the stop have to reach the node in one turn.
+    let stopping = thread::spawn(|| host.stop());
+    while !inbox.deliver("").is_err_and(|refusal| refusal.text().contains("stopped")) {
+        thread::sleep(Duration::from_millis(1));
+    }
+    drop(blocked);
+    stopping.join().unwrap().unwrap();
+
+    call.wait().unwrap();
+    assert_eq!(total(&start_in(data.path())), 5);
+}
+
+fn spin(host: &Host<Counter>, at: &str) {
+    let message = json!({"src": "n2", "dest": "n1", "body": {"type": "spin", "at": at}});
+    host.inbox().deliver(message.to_string()).unwrap();
+}
+
+#[test]
+fn a_node_that_keeps_sending_to_itself_serves_and_stops() {
+    let log = log_of_own_process(|| {
+        let (_data, host) = start();
+        spin(&host, "n1");
+
+        assert_eq!(total(&host), 0);
+        host.stop().unwrap();
+    });
+
+    assert_eq!(log, ["n1 the node stops with 1 of its messages to itself unhandled"]);
+}
+
+#[test]
+fn a_missing_service_and_a_missing_hook_are_each_logged_once() {
+    let log = log_of_own_process(|| {
+        let (_data, host) = start();
+        for receiver in ["lin-kv", "n2", "lin-kv", "n3", "lin-tso"] {
+            spin(&host, receiver);
+        }
+    });
+
+    let expected = [
+        "n1 a host has no service lin-kv: calls to it time out unless your program answers them",
+        "n1 messages to others, such as n2, are dropped: set `HostOptions::cluster`",
+        "n1 a host has no service lin-tso: calls to it time out unless your program answers them",
+    ];
+    assert_eq!(log, expected);
 }

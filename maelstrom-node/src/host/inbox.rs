@@ -48,7 +48,7 @@ pub(super) struct Permit(pub(super) Inbox);
 
 impl Inbox {
     /// Queues a line that the [hook](super::HostOptions::cluster) of another host has got. It never blocks. A line that is
-    /// no message is logged and ignored.
+    /// no message, or is for another node, is logged and ignored.
     ///
     /// The node believes the sender that a line names, so let only your nodes reach this.
     ///

@@ -33,13 +33,15 @@
 //! In async code, write `.await` in place of `.wait()`. To connect several hosts, use [`HostOptions::cluster`], as the
 //! [guide](crate::guide::service) shows. To do all I/O yourself, use an [`Engine`](crate::engine::Engine).
 
-// Other threads reach the node only through `inbox`. On its `thread`, the `caller` runs the calls of each `client`.
+// Other threads reach the node only through `inbox`. On its `thread`, the `caller` runs the calls of each `client`,
+// and the `wiring` routes all lines.
 
 mod caller;
 mod client;
 mod inbox;
 mod options;
 mod thread;
+mod wiring;
 
 use std::{fmt, marker::PhantomData};
 
@@ -69,7 +71,8 @@ impl<N: Node> Host<N> {
     /// wait for it.
     ///
     /// # Errors
-    /// If `#[init]` fails at once, or the directory is in use, damaged, not writable, or that of another node.
+    /// If `#[init]` fails at once, or the directory is in use, damaged, not writable, or that of another node. Code 12
+    /// if the [list of nodes](HostOptions::cluster) is wrong.
     pub fn start(options: HostOptions) -> Result<Self>
     where
         N::Config: NoConfig + Send,
@@ -105,6 +108,8 @@ impl<N: Node> Host<N> {
     }
 
     /// Handles what is queued, runs `#[shutdown]`, and unlocks the directory. Pending handlers get one more second.
+    ///
+    /// Before `#[shutdown]`, the node also handles its messages to itself. If these keep causing more, that ends after a second.
     ///
     /// # Errors
     /// That of `#[shutdown]`, or the one with which the node has ended before.

@@ -1,12 +1,16 @@
 //! Options of a [`Host`](super::Host).
 
-use std::{fmt, path::PathBuf};
+use std::{collections::BTreeSet, fmt, path::PathBuf};
 
 use serde_json::json;
 
-use crate::wire::NodeId;
+use crate::{
+    error::{Error, Result},
+    limits::shortened,
+    wire::NodeId,
+};
 
-type Hook = Box<dyn FnMut(&NodeId, &str) + Send>;
+pub(super) type Hook = Box<dyn FnMut(&NodeId, &str) + Send>;
 
 /// Who a hosted node is, where it keeps its data, and how it reaches other nodes.
 pub struct HostOptions {
@@ -19,7 +23,7 @@ pub struct HostOptions {
 
 impl HostOptions {
     /// Returns the options of a node that is alone. Its storage is in the directory `data`, which is created if it does not
-    /// exist, in the same format as a program's `MAELSTROM_DATA`.
+    /// exist, in the same format as a program's `MAELSTROM_DATA`. The path is resolved once, when the host starts.
     pub fn new(id: impl Into<NodeId>, data: impl Into<PathBuf>) -> Self {
         let id = id.into();
         Self { node_ids: vec![id.clone()], id, data: data.into(), outgoing: None, joins: false }
@@ -27,6 +31,8 @@ impl HostOptions {
 
     /// Sets all nodes of the cluster, including this one, and the hook that gets each message to another: its receiver, and
     /// a line of JSON without a newline. Carry that to the receiver's [`Inbox`](super::Inbox).
+    ///
+    /// The host does not start unless the list has this node, and each name once.
     ///
     /// The hook runs on the node's thread, so it should drop a message rather than block. Its panic ends the node.
     #[must_use]
@@ -45,6 +51,30 @@ impl HostOptions {
     pub fn joins(mut self) -> Self {
         self.joins = true;
         self
+    }
+
+    /// Refuses a list of nodes from which the node would take a wrong size of a majority.
+    pub(super) fn check_node_ids(&self) -> Result<()> {
+        let refuse =
+            |flaw: &str| Err(Error::malformed_request(format_args!("`HostOptions::cluster` {flaw}")));
+
+        let mut listed = BTreeSet::new();
+        for id in &self.node_ids {
+            if id.is_empty() && *id != self.id {
+                return refuse("lists an empty name: remove it");
+            }
+            if !listed.insert(id) {
+                return refuse(&format!("lists {} twice: list each node once", shortened(id)));
+            }
+        }
+
+        if !listed.contains(&self.id) {
+            return refuse(&format!(
+                "does not list {}: list all nodes, including this one",
+                shortened(&self.id)
+            ));
+        }
+        Ok(())
     }
 
     /// Returns the message `init`. It has no id, so that it gets no reply.

@@ -1,26 +1,23 @@
 //! The thread of a host: the event loop of a program, between an inbox and a hook.
 
 use std::{
-    cell::RefCell,
     panic::{AssertUnwindSafe, catch_unwind},
-    rc::Rc,
     sync::{Arc, OnceLock},
     thread::{self, JoinHandle},
-    time::Duration,
 };
 
 use super::{
     HostOptions,
     caller::Caller,
-    inbox::{Inbox, Permit},
+    inbox::Inbox,
+    wiring::{Outside, Wiring, log},
 };
 use crate::{
     any_node::UnstartedNode,
-    driver::{EventLoop, Input, print_log, random_seed, unix_time},
-    engine::{EngineOptions, LogLine, Output},
+    driver::{EventLoop, print_log, random_seed},
+    engine::{EngineOptions, Output},
     error::{Error, Result},
     storage::SystemDirectory,
-    wire::NodeId,
 };
 
 /// That of a main thread on Unix, where the node would run as a program.
@@ -33,13 +30,6 @@ pub(super) struct HostThread {
     pub(super) inbox: Inbox,
     /// `None` when it has been joined.
     handle: Option<JoinHandle<Result<()>>>,
-}
-
-/// Both ends of the event loop. Lines come from the inbox and the caller, and go to those and to the hook.
-#[derive(Clone)]
-struct Wiring {
-    inbox: Inbox,
-    caller: Rc<RefCell<Caller>>,
 }
 
 impl HostThread {
@@ -75,55 +65,6 @@ impl Drop for HostThread {
     }
 }
 
-impl Wiring {
-    fn send(&self, output: &Output, options: &mut HostOptions) {
-        let mut caller = self.caller.borrow_mut();
-
-        for (dest, line) in output.messages() {
-            if *dest == caller.id {
-                caller.receive(line);
-            } else if *dest == options.id {
-                // Like any message, it is lost if there is no room.
-                let _ = self.inbox.deliver(line);
-            } else if let Some(hook) = &mut options.outgoing {
-                hook(dest, line);
-            } else {
-                log(
-                    &options.id,
-                    format!("messages to others, such as {dest}, are dropped: set `HostOptions::cluster`"),
-                );
-                options.outgoing = Some(Box::new(|_, _| {}));
-            }
-        }
-    }
-}
-
-impl Input for Wiring {
-    fn feed(&mut self, node: &mut EventLoop) -> Result<bool> {
-        let timeout = node.timeout().into_iter().chain(self.caller.borrow().timeout()).min();
-        let arrivals = self.inbox.take(timeout.unwrap_or(Duration::MAX));
-
-        for job in arrivals.jobs {
-            self.caller.borrow().spawn(job, Permit(self.inbox.clone()));
-        }
-        let mut requests = Output::default();
-        self.caller.borrow_mut().step(&mut requests);
-
-        node.resume();
-        for line in arrivals.lines {
-            node.receive(&line)?;
-        }
-        for (_, line) in requests.messages() {
-            node.receive(line.as_bytes())?;
-        }
-
-        if arrivals.is_end {
-            node.end_input();
-        }
-        Ok(true)
-    }
-}
-
 /// Runs the node. However that ends, nobody is left waiting for it.
 fn supervise(
     node: MakeNode,
@@ -149,14 +90,17 @@ fn supervise(
     outcome
 }
 
-fn initialize(node: UnstartedNode, mut options: HostOptions, inbox: &Inbox) -> Result<(EventLoop, Wiring)> {
+fn initialize(node: UnstartedNode, options: HostOptions, inbox: &Inbox) -> Result<(EventLoop, Wiring)> {
+    options.check_node_ids()?;
+
     let directory = SystemDirectory::lock(&options.data, "the data")?;
     let caller = Caller::new(&options.id, inbox)?;
     let init = options.init(&caller.id);
 
-    let wiring = Wiring { inbox: inbox.clone(), caller: Rc::new(RefCell::new(caller)) };
+    let wiring = Wiring::new(options.id, inbox.clone(), caller);
+    let mut outside = Outside::new(options.outgoing);
     let way_out = wiring.clone();
-    let send = Box::new(move |output: &Output| way_out.send(output, &mut options));
+    let send = Box::new(move |output: &Output| way_out.send(output, &mut outside));
     let engine_options = EngineOptions::new(random_seed()?).waker(inbox.waker()).log(print_log);
 
     let mut event_loop = EventLoop::new(node, engine_options, Some(directory), send)?;
@@ -172,8 +116,4 @@ fn initialize(node: UnstartedNode, mut options: HostOptions, inbox: &Inbox) -> R
 
 fn outcome_of(caught: thread::Result<Result<()>>) -> Result<()> {
     caught.unwrap_or_else(|_| Err(Error::crash("the node's thread panicked outside of a handler")))
-}
-
-fn log(node: &NodeId, text: String) {
-    print_log(&LogLine { time: unix_time(), node: Some(node.clone()), text });
 }

@@ -6,8 +6,10 @@ use std::{
     collections::BTreeMap,
     env, fs,
     path::Path,
+    pin::Pin,
     process::Command,
     sync::mpsc::{Receiver, Sender, channel},
+    task::{self, Waker},
     thread,
     time::Duration,
 };
@@ -569,4 +571,35 @@ fn a_missing_service_and_a_missing_hook_are_each_logged_once() {
         "n1 a host has no service lin-tso: calls to it time out unless your program answers them",
     ];
     assert_eq!(log, expected);
+}
+
+#[test]
+fn a_watched_host_can_be_stopped_and_its_end_frees_the_directory() {
+    let (data, host) = start();
+    let mut ended = host.ended();
+    add(&host.client(), 7).wait().unwrap();
+    assert!(Pin::new(&mut ended).poll(&mut task::Context::from_waker(Waker::noop())).is_pending());
+
+    let stopping = thread::spawn(|| host.stop());
+    ended.wait().unwrap();
+
+    assert_eq!(total(&start_in(data.path())), 7);
+    stopping.join().unwrap().unwrap();
+}
+
+#[test]
+fn earlier_and_later_watchers_get_the_failure_that_a_stop_returns() {
+    let (data, host) = start();
+    let earlier = [host.ended(), host.ended()];
+    fs::create_dir(data.path().join("storage.wal.new")).unwrap();
+    assert_eq!(code(add(&host.client(), 1).wait()), ErrorCode::Crash);
+
+    let [first, second] = earlier.map(HostCall::wait);
+    let later = host.ended().wait();
+    let failure = host.stop().unwrap_err();
+
+    assert!(failure.text().starts_with("writing"), "{failure}");
+    for outcome in [first, second, later] {
+        assert_eq!(outcome.unwrap_err().text(), failure.text());
+    }
 }

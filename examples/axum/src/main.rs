@@ -52,5 +52,10 @@ async fn main() -> Result<()> {
 
     let listener = tokio::net::TcpListener::bind(format!("127.0.0.1:{}", argument(2, "8080"))).await?;
     println!("http://{}", listener.local_addr()?);
-    Ok(axum::serve(listener, app).await?)
+
+    // Without its node the server could only answer 500, so it exits, and a supervisor can restart it.
+    tokio::select! {
+        served = axum::serve(listener, app) => Ok(served?),
+        outcome = host.ended() => outcome,
+    }
 }

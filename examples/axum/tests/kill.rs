@@ -1,6 +1,7 @@
-//! Kills the server while clients write.
+//! Kills the server while clients write, and lets its disk fail.
 
 use std::{
+    fs,
     io::{BufRead, BufReader},
     path::Path,
     process::{Child, Command, Stdio},
@@ -69,4 +70,17 @@ fn no_acknowledged_write_is_lost_to_a_kill() {
 
     assert_eq!(read("unwritten").status_code, 404);
     println!("{} writes survived {KILLS} kills", keys.len());
+}
+
+#[test]
+fn the_server_exits_when_its_node_has_ended() {
+    let data = tempfile::tempdir().unwrap();
+    let (mut server, url) = start(data.path());
+
+    // The first write creates a file of this name.
+    fs::create_dir(data.path().join("storage.wal.new")).unwrap();
+    let response = minreq::put(format!("{url}/key")).with_body("value").send();
+
+    assert!(!response.is_ok_and(|response| response.status_code == 200));
+    assert_eq!(server.0.wait().unwrap().code(), Some(1));
 }

@@ -29,10 +29,10 @@ pub struct HostClient<P: ?Sized> {
     protocol: PhantomData<fn(&P)>,
 }
 
-/// The result of [`HostClient::call`]. Await it on any executor, or [`wait`](Self::wait) for it. Dropping it does not cancel
-/// the call.
+/// The result of [`HostClient::call`] or [`Host::ended`](super::Host::ended). Await it on any executor, or
+/// [`wait`](Self::wait) for it. Dropping it does not cancel the call.
 #[must_use = "the call may fail"]
-pub struct HostCall<T, E = Error>(Result<oneshot::Receiver<Result<T, E>>>);
+pub struct HostCall<T, E = Error>(pub(super) Result<oneshot::Receiver<Result<T, E>>>);
 
 struct Unpark(Thread);
 

@@ -38,6 +38,7 @@
 
 mod caller;
 mod client;
+mod ending;
 mod inbox;
 mod options;
 mod thread;
@@ -118,7 +119,16 @@ impl<N: Node> Host<N> {
         self.join()
     }
 
-    /// Blocks for as long as the node runs.
+    /// Returns the node's end, to await or to [`wait`](HostCall::wait) for on any thread. It does not borrow the host, which you
+    /// can still stop.
+    ///
+    /// Its result is that of [`stop`](Self::stop) or [`join`](Self::join), and comes after the directory is unlocked. A server
+    /// should exit then, so that its supervisor restarts it.
+    pub fn ended(&self) -> HostCall<()> {
+        HostCall(Ok(self.thread.ending.watch()))
+    }
+
+    /// Blocks for as long as the node runs. To be able to stop it meanwhile, use [`ended`](Self::ended).
     ///
     /// # Errors
     /// What has ended it: a failure of the disk or of an `async` `#[init]`, or a panic of the hook.

@@ -9,6 +9,7 @@ use std::{
 use super::{
     HostOptions,
     caller::Caller,
+    ending::Ending,
     inbox::Inbox,
     wiring::{Outside, Wiring, log},
 };
@@ -28,6 +29,7 @@ type MakeNode = Box<dyn FnOnce() -> UnstartedNode + Send>;
 
 pub(super) struct HostThread {
     pub(super) inbox: Inbox,
+    pub(super) ending: Ending,
     /// `None` when it has been joined.
     handle: Option<JoinHandle<Result<()>>>,
 }
@@ -35,17 +37,19 @@ pub(super) struct HostThread {
 impl HostThread {
     pub(super) fn start(node: MakeNode, options: HostOptions) -> Result<Self> {
         let inbox = Inbox::new();
+        let ending = Ending::default();
         let has_started = Arc::new(OnceLock::new());
 
         let builder =
             thread::Builder::new().name(options.id.escape_debug().to_string()).stack_size(STACK_BYTES);
         let handle = builder.spawn({
             let inbox = inbox.clone();
+            let ending = ending.clone();
             let has_started = Arc::clone(&has_started);
-            move || supervise(node, options, &inbox, &has_started)
+            move || supervise(node, options, &inbox, &ending, &has_started)
         })?;
 
-        let mut thread = Self { inbox, handle: Some(handle) };
+        let mut thread = Self { inbox, ending, handle: Some(handle) };
         if !has_started.wait() {
             thread.join()?;
         }
@@ -70,6 +74,7 @@ fn supervise(
     node: MakeNode,
     options: HostOptions,
     inbox: &Inbox,
+    ending: &Ending,
     has_started: &OnceLock<bool>,
 ) -> Result<()> {
     let id = options.id.clone();
@@ -87,6 +92,8 @@ fn supervise(
         inbox.fail(&reason);
         log(&id, reason);
     }
+
+    ending.announce(&outcome);
     outcome
 }
 

@@ -20,7 +20,7 @@ pub use self::kind::message_kind;
 use self::parse::Parser;
 pub(crate) use self::{
     kind::{Clues, Heading, is_client, message_type},
-    reliable::{RELIABLE, carried_types, message_name, types_in},
+    reliable::{RELIABLE, carried_types, message_name, types_in, without_streams},
 };
 use crate::base::{
     format_version::{Format, without_bom},

@@ -3,11 +3,14 @@
 use std::borrow::Cow;
 
 use maelstrom::{RawMessage, RawPayload};
+use serde_json::{Map, Value};
 
 use super::message_kind;
 
 /// The type of a batch of `#[message(reliable)]`s.
 pub(crate) const RELIABLE: &str = "$reliable";
+/// The type of its acknowledgement.
+const ACKNOWLEDGEMENT: &str = "$reliable_ack";
 
 /// The number of different types that name a batch.
 const MAX_TYPES: usize = 4;
@@ -40,4 +43,15 @@ pub(crate) fn types_in(messages: &str) -> Option<String> {
         }
     }
     (!types.is_empty()).then(|| types.join("+"))
+}
+
+/// Returns the fields of a batch or an acknowledgement, except the ids of streams. Its `kind` may list the carried types.
+pub(crate) fn without_streams(kind: &str, fields: &str) -> Option<Map<String, Value>> {
+    if !matches!(kind.split('/').next(), Some(RELIABLE | ACKNOWLEDGEMENT)) {
+        return None;
+    }
+
+    let mut fields: Map<String, Value> = serde_json::from_str(fields).ok()?;
+    fields.retain(|name, _| !matches!(name.as_str(), "stream" | "replaces" | "follows"));
+    Some(fields)
 }

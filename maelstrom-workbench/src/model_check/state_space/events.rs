@@ -3,10 +3,13 @@
 use std::mem::discriminant;
 
 use super::Action;
-use crate::model_check::{
-    Address, NodeIndex,
-    messages::Messages,
-    trace::{Fate, Label, TraceEvent},
+use crate::{
+    base::journal::without_streams,
+    model_check::{
+        Address, NodeIndex,
+        messages::Messages,
+        trace::{Fate, Label, TraceEvent},
+    },
 };
 
 /// Names an action so that it differs from all others that are possible.
@@ -25,13 +28,16 @@ pub(super) fn name_action(action: Action, possible: &[Action], messages: &Messag
     }
 }
 
-/// Adds the variants of a message, if a trace names it by its type alone.
+/// Adds the variants of a message, if a trace names it by its type alone, and corrects the streams of a reliable one.
 pub(super) fn with_whole_label(event: &TraceEvent, possible: &[Action], messages: &Messages) -> TraceEvent {
     let mut event = event.clone();
 
     if let TraceEvent::Message { label, .. } = &mut event {
-        let mut candidates = possible.iter().filter_map(|action| Some(messages.get(action.message()?)));
-        if let Some(meant) = candidates.find(|message| message.has_label(label)) {
+        let candidates = possible.iter().filter_map(|action| Some(messages.get(action.message()?)));
+        let exact = candidates.clone().find(|message| message.has_label(label));
+        let similar = || candidates.clone().find(|message| differ_only_in_streams(label, message.label()));
+
+        if let Some(meant) = exact.or_else(similar) {
             label.clone_from(meant.label());
         }
     }
@@ -60,6 +66,14 @@ pub(super) fn unknown_name<'e>(
         | TraceEvent::Change { node, .. } => (!nodes.contains(node)).then_some(node),
         TraceEvent::Unrecognized(_) => None,
     }
+}
+
+/// In the traces of earlier releases, a sender of reliable messages keeps its stream when it restarts.
+fn differ_only_in_streams(saved: &Label, actual: &Label) -> bool {
+    let content = |label: &Label| without_streams(&label.kind, label.fields.as_deref()?);
+    let is_same_link = saved.src == actual.src && saved.dest == actual.dest;
+
+    is_same_link && content(saved).is_some_and(|saved| Some(saved) == content(actual))
 }
 
 /// Names an action on a message by its label, and by its position among those with the same label.

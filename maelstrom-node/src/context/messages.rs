@@ -73,7 +73,7 @@ impl<N: Node> Context<N> {
 
     /// Stops resending to a node that has left for good, and returns the number of `#[message(reliable)]`s that it has not
     /// acknowledged. It may have handled the first of them, or still do so. Those of all parts are dropped; later ones are
-    /// sent as usual.
+    /// sent as usual, and their receiver logs that some are missing.
     pub fn cancel_reliable(&self, to: impl Into<NodeId>) -> usize {
         self.runtime().mix("link");
         self.runtime().cancel_reliable(&to.into())

@@ -184,16 +184,20 @@ impl Runtime {
     ) -> Result<()> {
         let (sender, members) = (&message.src, &self.identity().node_ids);
         let batch = Batch::read(&message.body.payload)?;
-        let (bodies, cursor) = self.links.inbox.borrow_mut().admit(self.storage(), members, sender, batch)?;
+        let admission = self.links.inbox.borrow_mut().admit(self.storage(), members, sender, batch)?;
 
-        for body in bodies {
+        if let Some(doubt) = admission.doubt {
+            self.warn(format_args!("reliable messages from {sender}: {doubt}"));
+        }
+
+        for body in admission.messages {
             match unpack(message, body) {
                 Ok(mut inner) => handle(&mut inner, body.get().len()),
                 Err(error) => self.warn(format_args!("refused a reliable message from {sender}: {error}")),
             }
         }
 
-        self.send(std::slice::from_ref(sender), "", &cursor);
+        self.send(std::slice::from_ref(sender), "", &admission.acknowledgement);
         Ok(())
     }
 
@@ -204,7 +208,7 @@ impl Runtime {
         }
 
         let mut outbox = self.links.outbox.borrow_mut();
-        outbox.acknowledge(self.storage(), &message.src, cursor)?;
+        outbox.acknowledge(self.storage(), &message.src, cursor);
 
         if !outbox.waits_for(&message.src) {
             self.clear_timeout(&message.src);

@@ -40,6 +40,8 @@ pub struct EngineOptions {
 
 impl EngineOptions {
     /// Returns default options with this seed for the node's random generator.
+    ///
+    /// Give each start of a node another seed. Its peers tell its lives apart by ids that come from it.
     pub fn new(seed: u64) -> Self {
         Self {
             seed,

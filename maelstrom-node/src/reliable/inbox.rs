@@ -4,6 +4,8 @@
 //! before an `.await` would run again after a crash. A message counts as handled even if its handler fails, because
 //! retrying it could block the link forever.
 
+use std::fmt;
+
 use maelstrom::{Error, NodeId, Result, storage::Storage};
 use serde_json::value::RawValue;
 
@@ -11,50 +13,131 @@ use super::wire::{Batch, Cursor};
 
 /// The part of the storage that maps each sender to its cursor.
 const CURSORS: &str = "$reliable/from";
+/// The cursors of a sender's replaced streams are the log of a part below this one.
+const REPLACED: &str = "$reliable/replaced";
 
 /// The maximum length of the names of all senders, beyond which only those in the node's `init` are added.
 const MAX_NAMES_BYTES: usize = 1 << 20;
+/// The number of a sender's replaced streams that are remembered.
+const MAX_REPLACED: u64 = 1 << 10;
+/// The same for all senders together, beyond which only those in the node's `init` get more.
+const MAX_REPLACED_OF_ALL: u64 = 1 << 15;
 
 /// Decides which messages of a batch are new. The cursors are in the storage only.
 #[derive(Debug, Default)]
 pub(crate) struct Inbox {
     /// The length of the names of all senders.
     names_bytes: usize,
+    /// The number of the replaced streams of all senders.
+    replaced: u64,
+}
+
+/// What a receiver has to do about a batch, all in the same step.
+pub(crate) struct Admission<'m> {
+    /// To handle.
+    pub(crate) messages: Vec<&'m RawValue>,
+    /// To send.
+    pub(crate) acknowledgement: Cursor,
+    /// To log.
+    pub(crate) doubt: Option<Doubt>,
+}
+
+/// What a receiver can't know. It goes on all the same, since its sender could not tell it either.
+#[derive(Clone, Copy)]
+pub(crate) enum Doubt {
+    /// What became of the messages just before this number.
+    Gap { before: u64 },
+    /// The same, and whether a stream is one of those that it has forgotten.
+    Forgotten { first: u64 },
 }
 
 impl Inbox {
     pub(crate) fn restore(storage: Storage<'_>) -> Self {
-        Self { names_bytes: storage.part(CURSORS).keys().iter().map(String::len).sum() }
+        let senders = storage.part(CURSORS).keys();
+
+        Self {
+            names_bytes: senders.iter().map(String::len).sum(),
+            replaced: senders.iter().map(|sender| entry_count(storage.part(&replaced_part(sender)))).sum(),
+        }
     }
 
-    /// Moves the sender's cursor behind a batch. Returns the messages that it has passed, and the cursor. The caller has to
-    /// handle those and send that in the same step.
+    /// Moves the sender's cursor behind a batch, unless that may be a late one of another stream.
     pub(crate) fn admit<'m>(
         &mut self,
         storage: Storage<'_>,
         members: &[NodeId],
         sender: &NodeId,
         batch: Batch<'m>,
-    ) -> Result<(Vec<&'m RawValue>, Cursor)> {
+    ) -> Result<Admission<'m>> {
         let cursors = storage.part(CURSORS);
-        let stored = cursors.get(sender)?.map(|(stream, next)| Cursor { stream, next });
 
-        let next = match stored {
-            Some(cursor) if cursor.stream == batch.stream => cursor.next,
-            Some(cursor) if Some(cursor.stream) == batch.replaces => batch.first,
-            Some(cursor) => return Ok((Vec::new(), cursor)),
+        match cursors.get(sender)?.map(Cursor::from_stored) {
+            Some(cursor) if cursor.stream == batch.stream => pass(storage, sender, batch, cursor.next),
+            Some(cursor) if Some(cursor.stream) == batch.replaces => {
+                self.replace(storage, members, sender, batch, cursor)
+            }
+            Some(cursor) => Ok(Admission::nothing(cursor)),
             None => {
                 self.add_sender(members, sender)?;
-                batch.first
+                pass(storage, sender, batch, 0)
             }
-        };
+        }
+    }
 
-        let cursor = Cursor { stream: batch.stream, next: next.max(batch.end()) };
-        cursors.put(sender, &(cursor.stream, cursor.next))?;
+    /// Admits a batch that replaces the stream of the `current` cursor.
+    fn replace<'m>(
+        &mut self,
+        storage: Storage<'_>,
+        members: &[NodeId],
+        sender: &NodeId,
+        batch: Batch<'m>,
+        current: Cursor,
+    ) -> Result<Admission<'m>> {
+        let name = replaced_part(sender);
+        let log = storage.part(&name);
+        let has_forgotten = log.first_index() > 0;
 
-        // A gap before the batch was handled in an earlier life of this node, or the sender has cancelled it.
-        let handled = usize::try_from(next.saturating_sub(batch.first)).unwrap_or(usize::MAX);
-        Ok((batch.messages.into_iter().skip(handled).collect(), cursor))
+        let known: Vec<Cursor> =
+            log.entries(..)?.into_iter().map(Cursor::from_stored).chain([current]).collect();
+        let cursor_of = |stream| known.iter().copied().rfind(|cursor| cursor.stream == stream);
+
+        // A sender that was restored from a backup sends its old queue again.
+        if let Some(earlier) = cursor_of(batch.stream) {
+            // Going back to that stream would let its late batches in, so it takes a message that is still missing.
+            if batch.end() <= earlier.next {
+                return Ok(Admission::nothing(earlier));
+            }
+
+            self.remember(log, current, members.contains(sender))?;
+            return pass(storage, sender, batch, earlier.next);
+        }
+
+        // Where the stream before this one has got further, its numbers stood for other messages.
+        let first = batch.first;
+        let before = batch.follows.and_then(cursor_of);
+        let next = before.map_or(0, |before| before.next.min(first));
+
+        self.remember(log, current, members.contains(sender))?;
+        let mut admission = pass(storage, sender, batch, next)?;
+
+        // The oldest streams are forgotten first, so one that follows a known stream is taken to be new.
+        if has_forgotten && before.is_none() {
+            admission.doubt = Some(Doubt::Forgotten { first });
+        }
+        Ok(admission)
+    }
+
+    /// Adds the cursor of a replaced stream to its sender's log. Without room, the oldest one is forgotten.
+    fn remember(&mut self, log: Storage<'_>, cursor: Cursor, is_member: bool) -> Result<()> {
+        let has_room = entry_count(log) < MAX_REPLACED && (is_member || self.replaced < MAX_REPLACED_OF_ALL);
+        log.append(&cursor.to_stored())?;
+
+        if has_room {
+            self.replaced += 1;
+        } else {
+            log.drop_prefix(log.first_index() + 1);
+        }
+        Ok(())
     }
 
     fn add_sender(&mut self, members: &[NodeId], sender: &NodeId) -> Result<()> {
@@ -68,4 +151,56 @@ impl Inbox {
         self.names_bytes += sender.len();
         Ok(())
     }
+}
+
+impl Admission<'_> {
+    fn nothing(acknowledgement: Cursor) -> Self {
+        Self { messages: Vec::new(), acknowledgement, doubt: None }
+    }
+}
+
+impl fmt::Display for Doubt {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Gap { before } => write!(
+                f,
+                "some before number {before} are missing here, and will not be sent again: either this node's \
+                 storage was lost or restored from a backup, or the sender has cancelled them"
+            ),
+            Self::Forgotten { first } => write!(
+                f,
+                "they go on at number {first} of a stream that this node does not remember: if the sender was \
+                 restored from a backup, some may be handled again, and if this node was, some may be missing"
+            ),
+        }
+    }
+}
+
+impl Cursor {
+    fn from_stored([stream, next]: [u64; 2]) -> Self {
+        Self { stream, next }
+    }
+
+    fn to_stored(self) -> [u64; 2] {
+        [self.stream, self.next]
+    }
+}
+
+/// Stores the cursor behind a batch, and admits its messages from the number `next` on.
+fn pass<'m>(storage: Storage<'_>, sender: &NodeId, batch: Batch<'m>, next: u64) -> Result<Admission<'m>> {
+    let acknowledgement = Cursor { stream: batch.stream, next: next.max(batch.end()) };
+    storage.part(CURSORS).put(sender, &acknowledgement.to_stored())?;
+
+    let doubt = (next < batch.first).then_some(Doubt::Gap { before: batch.first });
+    let handled = usize::try_from(next.saturating_sub(batch.first)).unwrap_or(usize::MAX);
+    let messages = batch.messages.into_iter().skip(handled).collect();
+    Ok(Admission { messages, acknowledgement, doubt })
+}
+
+fn replaced_part(sender: &str) -> String {
+    format!("{REPLACED}/{sender}")
+}
+
+fn entry_count(log: Storage<'_>) -> u64 {
+    log.log_len() - log.first_index()
 }

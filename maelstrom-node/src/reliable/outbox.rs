@@ -5,23 +5,19 @@
 //! have to wait for a round trip.
 
 use std::{
-    collections::{BTreeMap, BTreeSet, VecDeque},
+    collections::{BTreeMap, BTreeSet},
     hash::{Hash, Hasher},
     rc::Rc,
     time::Duration,
 };
 
-use maelstrom::{
-    Error, NodeId, Result,
-    rand::{Rng, SeedableRng, rngs::ChaCha8Rng},
-    storage::Storage,
-};
+use maelstrom::{Error, NodeId, Result, storage::Storage};
 use serde_json::value::RawValue;
 
-use super::wire::{Batch, Cursor, MAX_MESSAGE_BYTES};
-
-/// The part of the storage that maps each receiver to its stream. The queue is the log of a part below it.
-const STREAMS: &str = "$reliable/to";
+use super::{
+    queue::{Queue, STREAMS},
+    wire::{Batch, Cursor, MAX_MESSAGE_BYTES},
+};
 
 /// The maximum length of all messages to one receiver that are not acknowledged.
 const MAX_QUEUE_BYTES: usize = 4 << 20;
@@ -42,19 +38,15 @@ pub(super) const AWAY_PAUSE: Duration = Duration::from_secs(2);
 pub(crate) struct Outbox {
     /// Differs in each life of the node.
     seed: u64,
-    queues: BTreeMap<NodeId, Queue>,
+    links: BTreeMap<NodeId, Link>,
     /// The receivers to which a batch is to be sent.
     ready: BTreeSet<NodeId>,
 }
 
-/// The messages to one receiver. All but `attempt` follows from the storage.
-#[derive(Debug, Default)]
-struct Queue {
-    stream: u64,
-    /// The number of the first message.
-    first: u64,
-    messages: VecDeque<Rc<RawValue>>,
-    bytes: usize,
+/// What a node keeps for one receiver.
+#[derive(Debug)]
+struct Link {
+    queue: Queue,
     attempt: Attempt,
 }
 
@@ -65,28 +57,23 @@ struct Attempt {
     sent_until: u64,
     /// An index of [`PAUSES`].
     timeouts: usize,
+    /// The other stream that the receiver has named.
     replaces: Option<u64>,
 }
 
 impl Outbox {
     pub(crate) fn new(seed: u64) -> Self {
-        Self { seed, queues: BTreeMap::new(), ready: BTreeSet::new() }
+        Self { seed, links: BTreeMap::new(), ready: BTreeSet::new() }
     }
 
     /// Reads the queues of the node's earlier lives.
     pub(crate) fn restore(&mut self, storage: Storage<'_>) -> Result<()> {
         for receiver in storage.part(STREAMS).keys() {
-            let stream = storage.part(STREAMS).get(&receiver)?.unwrap_or_default();
-            let name = log_name(&receiver);
-            let log = storage.part(&name);
+            let receiver = NodeId::from(receiver);
+            let queue = Queue::restore(storage, &receiver)?;
 
-            let mut queue = Queue { stream, first: log.first_index(), ..Queue::default() };
-            for message in log.entries::<Box<RawValue>>(..)? {
-                queue.push(message.into());
-            }
-
-            self.queues.insert(receiver.as_str().into(), queue);
-            self.begin_attempt(&receiver.into(), None);
+            self.links.insert(receiver.clone(), Link::new(queue));
+            self.begin_attempt(&receiver, None);
         }
         Ok(())
     }
@@ -97,73 +84,63 @@ impl Outbox {
         let message = Rc::<RawValue>::from(message);
 
         for receiver in to {
-            if !self.queues.contains_key(receiver) {
-                let stream = stream_after(self.seed, 0);
-                storage.part(STREAMS).put(receiver, &stream)?;
-                self.queues.insert(receiver.clone(), Queue { stream, ..Queue::default() });
-            }
             if !self.waits_for(receiver) {
                 self.ready.insert(receiver.clone());
             }
 
-            storage.part(&log_name(receiver)).append(&*message)?;
-            self.queues.get_mut(receiver).expect("it was added").push(Rc::clone(&message));
+            let create = || Link::new(Queue::create(storage, receiver, self.seed));
+            let link = self.links.entry(receiver.clone()).or_insert_with(create);
+            link.queue.push(storage, self.seed, Rc::clone(&message))?;
         }
         Ok(())
     }
 
     /// Handles an acknowledgement, which may be late or a duplicate.
-    pub(crate) fn acknowledge(
-        &mut self,
-        storage: Storage<'_>,
-        receiver: &NodeId,
-        cursor: Cursor,
-    ) -> Result<()> {
-        let Some(queue) = self.queues.get_mut(receiver) else { return Ok(()) };
+    pub(crate) fn acknowledge(&mut self, storage: Storage<'_>, receiver: &NodeId, cursor: Cursor) {
+        let Some(link) = self.links.get_mut(receiver) else { return };
 
-        // The receiver knows more of the stream than this node, whose storage is thus an old copy.
-        if cursor.stream == queue.stream && cursor.next > queue.end() {
-            queue.stream = stream_after(self.seed, queue.stream);
-            storage.part(STREAMS).put(receiver, &queue.stream)?;
+        if cursor.stream == link.queue.stream() {
+            link.queue.avoid_collision(storage, self.seed, cursor.next);
         }
 
-        if cursor.stream != queue.stream {
-            if queue.attempt.replaces != Some(cursor.stream) {
+        if cursor.stream != link.queue.stream() {
+            if link.replaces() != Some(cursor.stream) {
                 self.begin_attempt(receiver, Some(cursor.stream));
             }
-            return Ok(());
+            return;
         }
 
-        queue.drop_before(storage, receiver, cursor.next);
+        // If the storage is an old copy, the stream may have gone on, with other messages than those that follow here.
+        let acknowledged = cursor.next.min(link.queue.stream_end());
+        link.queue.drop_before(storage, acknowledged);
 
         // If each acknowledgement were answered, a batch that was sent twice would double all later ones.
-        if cursor.next >= queue.attempt.sent_until {
+        if cursor.next >= link.attempt.sent_until {
             self.begin_attempt(receiver, None);
         }
-        Ok(())
     }
 
     /// Notes that the pause after a batch has passed.
     pub(crate) fn time_out(&mut self, receiver: &NodeId) {
-        let Some(queue) = self.queues.get_mut(receiver) else { return };
+        let Some(Link { attempt, .. }) = self.links.get_mut(receiver) else { return };
 
-        queue.attempt.timeouts = (queue.attempt.timeouts + 1).min(PAUSES.len() - 1);
+        attempt.timeouts = (attempt.timeouts + 1).min(PAUSES.len() - 1);
         self.ready.insert(receiver.clone());
     }
 
     /// Drops the messages to a receiver, and returns their number.
     pub(crate) fn cancel(&mut self, storage: Storage<'_>, receiver: &NodeId) -> usize {
-        let Some(queue) = self.queues.get_mut(receiver) else { return 0 };
-        let count = queue.messages.len();
+        let Some(Link { queue, .. }) = self.links.get_mut(receiver) else { return 0 };
+        let count = queue.len();
 
-        queue.drop_before(storage, receiver, queue.end());
+        queue.drop_before(storage, queue.end());
         self.begin_attempt(receiver, None);
         count
     }
 
     /// Returns whether a receiver has messages to acknowledge.
     pub(crate) fn waits_for(&self, receiver: &NodeId) -> bool {
-        self.queues.get(receiver).is_some_and(|queue| !queue.messages.is_empty())
+        self.links.get(receiver).is_some_and(|link| !link.queue.is_empty())
     }
 
     #[inline]
@@ -174,33 +151,37 @@ impl Outbox {
     /// Returns a batch to send, with its receiver, and the pause after which it [times out](Self::time_out).
     pub(crate) fn take_ready(&mut self) -> Option<(NodeId, Batch<'_>, Duration)> {
         let receiver = self.ready.pop_first()?;
-        let queue = self.queues.get_mut(&receiver).expect("a receiver that is ready has a queue");
+        let link = self.links.get_mut(&receiver).expect("a receiver that is ready has a queue");
 
-        let count = queue.batch_len();
-        queue.attempt.sent_until = queue.first + count as u64;
+        let count = link.batch_len();
+        link.attempt.sent_until = link.queue.first() + count as u64;
 
-        let Queue { stream, first, ref messages, ref attempt, .. } = *queue;
-        let messages = messages.iter().take(count).map(|message| &**message).collect();
-        let batch = Batch { stream, replaces: attempt.replaces, first, messages };
-        Some((receiver, batch, PAUSES[attempt.timeouts]))
+        let batch = Batch {
+            stream: link.queue.stream(),
+            replaces: link.replaces(),
+            follows: link.queue.follows(),
+            first: link.queue.first(),
+            messages: link.queue.stream_messages().take(count).collect(),
+        };
+        Some((receiver, batch, PAUSES[link.attempt.timeouts]))
     }
 
-    /// Hashes what is not in the storage. That is nothing once all is acknowledged.
+    /// Hashes what is not in the storage, except the seed: the model checker counts a node's lives itself.
     pub(crate) fn hash_volatile(&self, hasher: &mut impl Hasher) {
-        for (receiver, queue) in self.queues.iter().filter(|(_, queue)| !queue.messages.is_empty()) {
-            (receiver, &queue.attempt, self.ready.contains(receiver)).hash(hasher);
+        for (receiver, Link { queue, attempt }) in &self.links {
+            (receiver, queue.is_inherited(), attempt, self.ready.contains(receiver)).hash(hasher);
         }
     }
 
     /// Sends a batch at once, if there are messages, and ends the backoff.
     fn begin_attempt(&mut self, receiver: &NodeId, replaces: Option<u64>) {
-        let queue = self.queues.get_mut(receiver).expect("the caller has found the queue");
+        let link = self.links.get_mut(receiver).expect("the caller has found the queue");
 
-        if queue.messages.is_empty() {
-            queue.attempt = Attempt::default();
+        if link.queue.is_empty() {
+            link.attempt = Attempt::default();
             self.ready.remove(receiver);
         } else {
-            queue.attempt = Attempt { replaces, ..Attempt::default() };
+            link.attempt = Attempt { replaces, ..Attempt::default() };
             self.ready.insert(receiver.clone());
         }
     }
@@ -218,7 +199,7 @@ impl Outbox {
             let added = added.entry(receiver).or_default();
             *added += bytes;
 
-            let queued = self.queues.get(receiver).map_or(0, |queue| queue.bytes);
+            let queued = self.links.get(receiver).map_or(0, |link| link.queue.bytes());
             if queued + *added > MAX_QUEUE_BYTES {
                 return Err(Error::temporarily_unavailable(format_args!(
                     "the queue of reliable messages to {receiver} is full: {queued} bytes are not acknowledged, and \
@@ -230,26 +211,14 @@ impl Outbox {
     }
 }
 
-impl Queue {
-    fn end(&self) -> u64 {
-        self.first + self.messages.len() as u64
+impl Link {
+    fn new(queue: Queue) -> Self {
+        Self { queue, attempt: Attempt::default() }
     }
 
-    fn push(&mut self, message: Rc<RawValue>) {
-        self.bytes += message.get().len();
-        self.messages.push_back(message);
-    }
-
-    fn drop_before(&mut self, storage: Storage<'_>, receiver: &NodeId, number: u64) {
-        while self.first < number
-            && let Some(message) = self.messages.pop_front()
-        {
-            self.first += 1;
-            self.bytes -= message.get().len();
-        }
-
-        self.messages.shrink_to(4 * self.messages.len());
-        storage.part(&log_name(receiver)).drop_prefix(self.first);
+    /// Returns the other stream that the receiver is thought to follow. Guessing it saves a round trip after a restart.
+    fn replaces(&self) -> Option<u64> {
+        self.attempt.replaces.or(self.queue.follows())
     }
 
     /// Returns the number of messages in the next batch.
@@ -258,22 +227,10 @@ impl Queue {
         let limit = if is_away { MAX_PROBE_BYTES } else { MAX_BATCH_BYTES };
 
         let mut bytes = 0;
-        let fitting = self.messages.iter().take_while(|message| {
+        let fitting = self.queue.stream_messages().take_while(|message| {
             bytes += message.get().len();
             bytes <= limit
         });
         if is_away { fitting.count() } else { fitting.count().max(1) }
     }
-}
-
-fn log_name(receiver: &str) -> String {
-    format!("{STREAMS}/{receiver}")
-}
-
-/// Returns the id of a stream, which any JSON library reads exactly. It is not drawn from the node's generator, whose numbers
-/// must not depend on whether messages are reliable.
-fn stream_after(seed: u64, previous: u64) -> u64 {
-    let mut generator = ChaCha8Rng::seed_from_u64(seed);
-    generator.set_stream(!previous);
-    generator.next_u64() >> 16
 }

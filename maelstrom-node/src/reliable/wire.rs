@@ -9,26 +9,34 @@
 //!
 //! | Field | Meaning |
 //! | --- | --- |
-//! | `stream` | a random number below 2⁴⁸, which the sender keeps as long as it keeps its storage |
-//! | `first` | the number of the first message, from 0 for each receiver; the sender has no earlier ones |
+//! | `stream` | a random number below 2⁴⁸, drawn by the life of the sender that has queued the messages |
+//! | `first` | the number of the first message, from 0 for each receiver and across streams; the sender has no earlier ones |
 //! | `messages` | bodies without ids, oldest first: up to 64 KiB, or one longer message; may be empty |
-//! | `replaces` | optional: the other stream that the receiver named in its acknowledgement |
+//! | `replaces` | optional: the other stream that the receiver named in its acknowledgement, or else `follows` |
+//! | `follows` | optional: the stream of the message before `first`, if that is another |
 //! | `next` | the number of the message that the receiver expects |
 //!
 //! # The receiver
 //!
-//! It stores one `stream` and `next` for each sender, and answers every well-formed batch with them.
+//! It stores one `stream` and `next` for each sender, and answers every well-formed batch with them. It also
+//! remembers the `next` of the last 1,024 streams that were replaced.
 //!
 //! - For the stored stream, it handles the messages from `next` on, or from `first` if that is higher.
 //! - For a sender's first stream, or one that `replaces` the stored one, it stores the stream and handles all messages.
-//! - For any other stream it handles nothing, since the batch may date from before the sender lost its storage.
+//! - If it remembers that stream, it handles only those from its `next` on. If there are none, it keeps the stored stream,
+//!   and answers with the remembered one.
+//! - For any other stream it handles nothing, since the batch may be a late one of an earlier life of the sender.
+//!
+//! It logs when it has no record of the message before `first`, and when a stream may be one that it has forgotten.
 //!
 //! # The sender
 //!
 //! It has one batch in flight to each receiver. Without an acknowledgement it retries after 0.3 s, 0.5 s and 1 s, and
 //! then every 2 s. From the third retry on, a batch has at most 256 bytes of messages. If an acknowledgement names
-//! another stream, the sender retries at once with `replaces`. If `next` is beyond all that it has sent, it starts a
-//! new stream.
+//! another stream, the sender retries at once with `replaces`.
+//!
+//! After a restart, stored messages keep their streams, and new ones get a new stream. A batch has messages of one stream,
+//! and an acknowledgement counts only for those of the stream that it names.
 //!
 //! On a slow link it waits longer: 1.5 times the slowest of the last seven round trips, or three times their median if
 //! that is less. It waits at most 8 s for the first retry, and 2 s for each further one. In the model checker, which
@@ -51,8 +59,10 @@ const MAX_LIST_BYTES: usize = 2 * MAX_MESSAGE_BYTES;
 /// The oldest messages of a stream that are not acknowledged.
 pub(crate) struct Batch<'m> {
     pub(super) stream: u64,
-    /// The stream that the receiver was found to follow instead.
+    /// The stream that the receiver is thought to follow instead.
     pub(super) replaces: Option<u64>,
+    /// The stream of the message before the first, if that is another.
+    pub(super) follows: Option<u64>,
     /// The number of the first message. The sender has no earlier ones.
     pub(super) first: u64,
     pub(super) messages: Vec<&'m RawValue>,
@@ -78,6 +88,7 @@ impl<'m> Batch<'m> {
         Ok(Self {
             stream: payload.field("stream")?,
             replaces: payload.field("replaces")?,
+            follows: payload.field("follows")?,
             first: payload.field("first")?,
             messages: payload.field("messages")?,
         })
@@ -94,6 +105,9 @@ impl Serialize for Batch<'_> {
         let mut payload = PayloadSerializer::new(serializer, BATCH).field("stream", &self.stream);
         if let Some(replaced) = &self.replaces {
             payload = payload.field("replaces", replaced);
+        }
+        if let Some(followed) = &self.follows {
+            payload = payload.field("follows", followed);
         }
 
         payload.field("first", &self.first).field("messages", &self.messages).end()

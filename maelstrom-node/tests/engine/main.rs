@@ -14,6 +14,7 @@ mod participant;
 mod parts;
 mod properties;
 mod reliable;
+mod reliable_backups;
 mod spawned_tasks;
 mod storage;
 mod support;

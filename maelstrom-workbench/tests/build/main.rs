@@ -20,10 +20,10 @@ fn main() {
 }
 
 fn copy_reliable() {
-    let mut copy = Copy::of("reliable", "inbox outbox wire");
+    let mut copy = Copy::of("reliable", "inbox outbox queue wire");
 
     // The runtime would take messages and storage with the original names for its own.
-    copy.source = copy.source.replace("$reliable", "copy");
+    copy.source = copy.source.replace("$reliable", "$copy");
 
     for mistake in reliable::MISTAKES {
         copy.plant(mistake.name, mistake.right, mistake.wrong);

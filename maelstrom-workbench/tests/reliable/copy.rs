@@ -11,7 +11,8 @@ use std::{
     hash::{Hash, Hasher},
 };
 
-use maelstrom::{Context, NodeId, RawMessage, RawPayload, Result, Timer, rand::Rng};
+use maelstrom::{Context, Node, NodeId, RawMessage, RawPayload, Result, Timer, rand::Rng};
+use serde::{Serialize, de::DeserializeOwned};
 use serde_json::value::to_raw_value;
 
 use self::protocol::{
@@ -19,70 +20,104 @@ use self::protocol::{
     outbox::Outbox,
     wire::{BATCH, Batch, Cursor},
 };
-use crate::relay::{Item, Relay, RelayEvent, RelayPayload};
 
 thread_local! {
     /// The mistake of the node that is running.
     static PLANTED: Cell<Option<usize>> = const { Cell::new(None) };
 }
 
-pub(crate) struct CopiedLinks {
+/// What carries a node's items.
+#[derive(Clone, Copy, Hash)]
+pub(crate) enum Links {
+    Runtime,
+    /// With the index of a mistake.
+    Copied(Option<usize>),
+}
+
+pub(crate) struct CopiedLinks<N: Node> {
     /// An index of the mistakes.
     mistake: Option<usize>,
     outbox: Outbox,
     inbox: Inbox,
     timers: BTreeMap<NodeId, Timer>,
+    /// Makes the event in which the node calls [`time_out`](Self::time_out).
+    timeout: fn(NodeId) -> N::Event,
 }
 
-impl CopiedLinks {
-    pub(crate) fn start(ctx: &Context<Relay>, mistake: Option<usize>) -> Result<Self> {
+impl Links {
+    pub(crate) fn start_copy<N: Node>(
+        self,
+        ctx: &Context<N>,
+        timeout: fn(NodeId) -> N::Event,
+    ) -> Result<Option<CopiedLinks<N>>> {
+        let Self::Copied(mistake) = self else { return Ok(None) };
+
         let (outbox, inbox) = (Outbox::new(ctx.rng().next_u64()), Inbox::restore(ctx.storage()));
-        let mut links = Self { mistake, outbox, inbox, timers: BTreeMap::new() };
+        let mut links = CopiedLinks { mistake, outbox, inbox, timers: BTreeMap::new(), timeout };
 
         links.step(ctx, |links| links.outbox.restore(ctx.storage()))?;
-        Ok(links)
+        Ok(Some(links))
     }
 
-    pub(crate) fn send(&mut self, ctx: &Context<Relay>, item: Item) -> Result<()> {
+    /// Returns what the names of the protocol's parts begin with.
+    pub(crate) fn storage_root(self) -> &'static str {
+        if matches!(self, Self::Runtime) { "$reliable" } else { "$copy" }
+    }
+}
+
+impl<N: Node> CopiedLinks<N> {
+    pub(crate) fn send(&mut self, ctx: &Context<N>, payload: &impl Serialize) -> Result<()> {
         let others: Vec<NodeId> = ctx.others().cloned().collect();
-        let body = to_raw_value(&RelayPayload::Deliver { item })?;
+        let body = to_raw_value(payload)?;
 
         self.step(ctx, |links| links.outbox.push(ctx.storage(), &others, body))
     }
 
+    pub(crate) fn cancel(&mut self, ctx: &Context<N>, receiver: &NodeId) -> usize {
+        self.step(ctx, |links| links.outbox.cancel(ctx.storage(), receiver))
+    }
+
     /// Returns the items to handle.
-    pub(crate) fn receive(&mut self, ctx: &Context<Relay>, message: &RawMessage<'_>) -> Result<Vec<Item>> {
+    pub(crate) fn receive<Item: DeserializeOwned>(
+        &mut self,
+        ctx: &Context<N>,
+        message: &RawMessage<'_>,
+    ) -> Result<Vec<Item>> {
         let (storage, sender, payload) = (ctx.storage(), ctx.sender(), &message.body.payload);
 
         self.step(ctx, |links| {
             if message.kind() != BATCH {
-                links.outbox.acknowledge(storage, sender, Cursor::read(payload)?)?;
+                links.outbox.acknowledge(storage, sender, Cursor::read(payload)?);
                 return Ok(Vec::new());
             }
 
-            let (bodies, cursor) =
-                links.inbox.admit(storage, ctx.node_ids(), sender, Batch::read(payload)?)?;
-            ctx.send(sender, &cursor);
-            bodies
+            let admission = links.inbox.admit(storage, ctx.node_ids(), sender, Batch::read(payload)?)?;
+            if let Some(doubt) = admission.doubt {
+                ctx.log(doubt);
+            }
+
+            ctx.send(sender, &admission.acknowledgement);
+            admission
+                .messages
                 .iter()
                 .map(|body| serde_json::from_str::<RawPayload<'_>>(body.get())?.field("item"))
                 .collect()
         })
     }
 
-    pub(crate) fn time_out(&mut self, ctx: &Context<Relay>, receiver: &NodeId) {
+    pub(crate) fn time_out(&mut self, ctx: &Context<N>, receiver: &NodeId) {
         self.step(ctx, |links| links.outbox.time_out(receiver));
     }
 
     /// Does some work with this node's mistake, and then sends batches and sets timers.
-    fn step<T>(&mut self, ctx: &Context<Relay>, work: impl FnOnce(&mut Self) -> T) -> T {
+    fn step<T>(&mut self, ctx: &Context<N>, work: impl FnOnce(&mut Self) -> T) -> T {
         PLANTED.set(self.mistake);
         let result = work(self);
 
         while let Some((receiver, batch, pause)) = self.outbox.take_ready() {
             ctx.send(&receiver, &batch);
 
-            let timer = ctx.after(pause, RelayEvent::TimeOut { receiver: receiver.clone() });
+            let timer = ctx.after(pause, (self.timeout)(receiver.clone()));
             if let Some(earlier) = self.timers.insert(receiver, timer) {
                 earlier.cancel();
             }
@@ -96,7 +131,7 @@ impl CopiedLinks {
 }
 
 /// The model checker sees the rest in the storage and in the timers.
-impl Hash for CopiedLinks {
+impl<N: Node> Hash for CopiedLinks<N> {
     fn hash<H: Hasher>(&self, hasher: &mut H) {
         self.outbox.hash_volatile(hasher);
     }

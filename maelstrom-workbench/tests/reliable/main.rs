@@ -3,6 +3,7 @@
 //! `RUNS` sets the number of runs of each search that has to pass.
 
 mod copy;
+mod generated;
 #[expect(dead_code, reason = "the build script reads the rest")]
 mod mistakes;
 mod relay;
@@ -14,8 +15,9 @@ use std::{env, time::Duration};
 use maelstrom_workbench::{Bounds, Exploration, Simulation, checker::Verdict, nemesis::Nemesis};
 
 use crate::{
-    mistakes::{Fault, MISTAKES},
-    relay::{Config, Links, Relay, cluster},
+    copy::Links,
+    mistakes::{Fault, Finder, MISTAKES},
+    relay::{Config, Relay, cluster},
 };
 
 const DEFAULT_RUNS: u64 = 100;
@@ -31,15 +33,18 @@ fn model_check(links: Links, posts: usize, faults: &[Fault], timers: u8) -> Expl
         .disk_losses(count(Fault::DiskLoss))
         .time(Duration::from_secs(3_600));
 
-    let test = cluster(Config { links, loses_disks: faults.contains(&Fault::DiskLoss) }).nodes(2);
-    let test = test.scenario(async move |cluster| {
+    posting(Config { links, loses_disks: faults.contains(&Fault::DiskLoss) }, posts).every_order(bounds)
+}
+
+/// Returns two nodes, of which n0 posts some items.
+fn posting(config: Config, posts: usize) -> Simulation<Relay> {
+    cluster(config).nodes(2).scenario(async move |cluster| {
         for _ in 0..posts {
             // A restart makes it time out.
             drop(cluster.client("n0").post().await);
         }
         Ok(())
-    });
-    test.every_order(bounds)
+    })
 }
 
 fn assert_passes_model_check(links: Links, posts: usize, faults: &[Fault], timers: u8) {
@@ -113,11 +118,14 @@ fn a_search_finds_nothing_with_lost_disks() {
 #[test]
 fn the_model_checker_finds_each_mistake_within_bounds_that_the_right_copy_passes() {
     for (index, mistake) in MISTAKES.iter().enumerate() {
-        let result = model_check(Links::Copied(Some(index)), mistake.posts, mistake.faults, 0);
+        let Finder::ModelCheck { posts, faults } = mistake.finder else { continue };
+
+        let result = model_check(Links::Copied(Some(index)), posts, faults, 0);
         let failure = result.failure.as_ref().unwrap_or_else(|| panic!("{}: {result}", mistake.name));
         println!("{}: {}", mistake.name, failure.reason.lines().next().unwrap_or_default());
 
-        model_check(Links::Copied(None), mistake.posts, mistake.faults, 0).assert_valid();
+        assert!(failure.reason.contains(mistake.breaks.name()), "{}: {result}", mistake.name);
+        model_check(Links::Copied(None), posts, faults, 0).assert_valid();
     }
 }
 
@@ -125,10 +133,11 @@ fn the_model_checker_finds_each_mistake_within_bounds_that_the_right_copy_passes
 #[ignore = "run by `cargo deep-tests`"]
 fn deep_a_search_finds_each_mistake_and_none_in_the_right_copy() {
     for (index, mistake) in MISTAKES.iter().enumerate() {
-        let loses_disks = mistake.faults.contains(&Fault::DiskLoss);
+        let Finder::ModelCheck { faults, .. } = mistake.finder else { continue };
+        let loses_disks = faults.contains(&Fault::DiskLoss);
 
         // In a timed run, no copy of a message outlives its receiver.
-        if loses_disks && mistake.faults.contains(&Fault::Duplicate) {
+        if loses_disks && faults.contains(&Fault::Duplicate) {
             continue;
         }
 

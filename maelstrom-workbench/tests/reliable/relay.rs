@@ -6,20 +6,15 @@ use maelstrom::{Context, NodeId, RawMessage, Result};
 use maelstrom_workbench::{ClusterView, NodeView, Simulation};
 use serde::{Deserialize, Serialize};
 
-use crate::copy::CopiedLinks;
+use crate::{
+    copy::{CopiedLinks, Links},
+    mistakes::Rule,
+};
 
 #[derive(Clone, Copy, Hash)]
 pub(crate) struct Config {
     pub(crate) links: Links,
     pub(crate) loses_disks: bool,
-}
-
-/// What carries the items.
-#[derive(Clone, Copy, Hash)]
-pub(crate) enum Links {
-    Runtime,
-    /// With the index of a mistake.
-    Copied(Option<usize>),
 }
 
 /// Items are ordered as they were posted.
@@ -35,7 +30,7 @@ pub(crate) struct Item {
 #[derive(Hash)]
 pub(crate) struct Relay {
     loses_disks: bool,
-    copy: Option<CopiedLinks>,
+    copy: Option<CopiedLinks<Self>>,
 }
 
 #[maelstrom::node]
@@ -46,10 +41,7 @@ impl Relay {
             ctx.storage().put("posted", &Item { disk: ctx.unix_time().as_nanos(), number: 0 })?;
         }
 
-        let copy = match links {
-            Links::Runtime => None,
-            Links::Copied(mistake) => Some(CopiedLinks::start(ctx, mistake)?),
-        };
+        let copy = links.start_copy(ctx, |receiver| RelayEvent::TimeOut { receiver })?;
         Ok(Self { loses_disks, copy })
     }
 
@@ -60,7 +52,7 @@ impl Relay {
 
         match &mut self.copy {
             None => ctx.peers(ctx.others()).deliver(item)?,
-            Some(copy) => copy.send(ctx, item)?,
+            Some(copy) => copy.send(ctx, &RelayPayload::Deliver { item })?,
         }
         ctx.storage().put("posted", &item)
     }
@@ -69,8 +61,12 @@ impl Relay {
     fn deliver(&self, ctx: &Context<Self>, item: Item) -> Result<()> {
         let last: Item = ctx.storage().get(ctx.sender())?.unwrap_or_default();
 
-        assert!(item > last, "{item:?} is handled after {last:?}");
-        assert!(self.loses_disks || item.number == last.number + 1, "{item:?} follows {last:?}");
+        assert!(item > last, "{}: {item:?} follows {last:?}", Rule::OnceInOrder.name());
+        assert!(
+            self.loses_disks || item.number == last.number + 1,
+            "{}: {item:?} follows {last:?}",
+            Rule::NoLoss.name()
+        );
         ctx.storage().put(ctx.sender(), &item)
     }
 
@@ -90,7 +86,7 @@ impl Relay {
 impl Links {
     /// Returns the number of items that a sender has dropped from its queue.
     fn acknowledged(self, sender: NodeView<'_>, receiver: NodeView<'_>) -> u64 {
-        let root = if matches!(self, Self::Runtime) { "$reliable" } else { "copy" };
+        let root = self.storage_root();
         sender.storage().part(&format!("{root}/to/{}", receiver.name())).first_index()
     }
 }
@@ -101,8 +97,8 @@ pub(crate) fn cluster(config: Config) -> Simulation<Relay> {
 
     Simulation::<Relay>::without_model()
         .config(move |_| config)
-        .always_in_cluster("what is acknowledged was handled", move |cluster| was_handled(cluster, links))
-        .eventually_in_cluster("all is acknowledged", move |cluster| {
+        .always_in_cluster(Rule::NoLoss.name(), move |cluster| was_handled(cluster, links))
+        .eventually_in_cluster(Rule::Progress.name(), move |cluster| {
             pairs(cluster)
                 .all(|(sender, receiver)| links.acknowledged(sender, receiver) == posted(sender).number)
         })

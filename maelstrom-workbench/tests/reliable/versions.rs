@@ -3,7 +3,9 @@
 use std::time::Duration;
 
 use maelstrom::{Context, Result};
-use maelstrom_workbench::{Bounds, Simulation};
+use maelstrom_workbench::{Bounds, Simulation, checker::Verdict};
+
+use crate::{copy::Links, posting, relay::Config};
 
 #[derive(Default, Hash)]
 struct Old {
@@ -67,6 +69,30 @@ fn an_unknown_type_in_a_batch_is_a_problem_unless_it_is_optional() {
             "n0 (Old) can't read the message `demand` from n1 (New, or queued while it was Old): it has no handler for this type"
         ]
     );
+}
+
+#[test]
+fn a_saved_trace_in_which_a_restarted_sender_keeps_its_stream_replays() {
+    let saved = r#"# format-version: 2
+        c0 → n0: post
+        n0 → n1: $reliable/deliver {"first":0,"messages":[{"item":{"disk":0,"number":1},"type":"deliver"}],"stream":241277072459285}
+        n1 → n0: $reliable_ack {"next":1,"stream":241277072459285}
+        n0 is killed, and restarts
+        c0 → n0: post
+        n0 → n1: $reliable/deliver {"first":1,"messages":[{"item":{"disk":0,"number":2},"type":"deliver"}],"stream":241277072459285}
+        n1 → n0: $reliable_ack {"next":2,"stream":241277072459285}"#;
+
+    let test = posting(Config { links: Links::Runtime, loses_disks: false }, 2);
+    let test = test.always_in_cluster("the end is not reached", |cluster| {
+        cluster.nodes().all(|node| node.storage().part("$reliable/to/n1").first_index() < 2)
+    });
+
+    let replay = test.in_order(saved);
+    assert!(
+        replay.failure.as_ref().is_some_and(|failure| failure.reason.contains("the end is not reached")),
+        "{replay}"
+    );
+    assert_eq!(test.in_order(&saved.replace(r#""first":1"#, r#""first":2"#)).verdict(), Verdict::Unknown);
 }
 
 #[test]

@@ -74,12 +74,12 @@ pub mod protocol {
 }
 
 pub mod gossip {
-    pub use crate::gossip::generated::*;
+    pub use crate::gossip::field::generated::*;
 }
 
 /// What `#[derive(Merge)]` needs to pass on to the fields what a map with removal asks.
 pub mod nesting {
-    pub use crate::gossip::nesting::{Claim, Effect, Nested, claim, effect, hide, of, show};
+    pub use crate::gossip::types::nesting::{Claim, Effect, Nested, claim, effect, hide, of, show};
 }
 
 /// The module of a node imports these, so that an annotation in another block gets an error with the fix. They would be

@@ -32,9 +32,8 @@ fn copy_reliable() {
 }
 
 fn copy_gossip() {
-    let modules = "delta detours disk edit field generated gossiper link log options outbox packet peers repair replica replicated \
-                   roster routing sending sketch snapshot state store waiters window";
-    let mut copy = Copy::of("gossip", modules);
+    let mut copy = Copy::of("gossip", "field gossiper link merge repair routing state types wire");
+    copy.source = copy.source.replace("crate::gossip", "crate::copy::runtime::gossip");
 
     for mistake in gossip::MISTAKES {
         copy.plant(mistake.name, mistake.right, mistake.wrong);

@@ -14,12 +14,7 @@ impl Copy {
         let folder = format!("../../maelstrom-node/src/{name}");
         println!("cargo::rerun-if-changed={folder}");
 
-        let mut source = String::new();
-        for module in modules.split(' ') {
-            let text =
-                fs::read_to_string(format!("{folder}/{module}.rs")).expect("the protocol has this file");
-            writeln!(source, "pub(crate) mod {module} {{\n{text}}}").expect("a string has room");
-        }
+        let source = modules.split(' ').map(|module| inline_module(&folder, module)).collect();
         Self { name, source, mistakes: 0 }
     }
 
@@ -45,4 +40,23 @@ impl Copy {
 
         fs::write(path, self.source).expect("the directory is writable");
     }
+}
+
+/// Returns the source of a module, with the modules in its folder.
+fn inline_module(parent: &str, name: &str) -> String {
+    let path = format!("{parent}/{name}");
+    let file = if Path::new(&path).is_dir() { format!("{path}/mod.rs") } else { format!("{path}.rs") };
+    let text = fs::read_to_string(file).expect("the protocol has this file");
+
+    let inline = |line: &str| match declared_module(line) {
+        Some(child) => inline_module(&path, child),
+        None => format!("{line}\n"),
+    };
+    let body: String = text.lines().map(inline).collect();
+
+    format!("pub(crate) mod {name} {{\n{body}}}\n")
+}
+
+fn declared_module(line: &str) -> Option<&str> {
+    line.trim_start_matches("pub(crate) ").strip_prefix("mod ")?.strip_suffix(';')
 }

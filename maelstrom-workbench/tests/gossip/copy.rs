@@ -23,14 +23,17 @@ mod runtime {
     pub(crate) mod __private {
         pub(crate) use maelstrom::__private::*;
 
-        pub(crate) use super::gossip::generated as gossip;
+        pub(crate) use super::gossip::field::generated as gossip;
     }
 
     #[allow(warnings, clippy::all, clippy::pedantic, reason = "it is a copy with mistakes")]
     pub(crate) mod gossip {
-        pub(crate) use maelstrom::gossip::Merge;
-
-        pub(crate) use self::{edit::Edit, field::Gossip, peers::Peers, replica::Replica};
+        pub(crate) use self::{
+            field::Gossip,
+            merge::{Merge, edit::Edit, replica::Replica},
+            routing::peers::Peers,
+            types::{AwMap, Counter, Register},
+        };
 
         include!(concat!(env!("OUT_DIR"), "/gossip.rs"));
     }

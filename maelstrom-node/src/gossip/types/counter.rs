@@ -5,10 +5,8 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use serde_json::Number;
 
-use super::{
-    super::{Edit, Gossip, Merge, Replica},
-    nesting::{self, Claim, Effect, Nested, Nesting},
-};
+use super::nesting::{self, Claim, Effect, Nested, Nesting};
+use crate::gossip::{Edit, Gossip, Merge, Replica};
 
 /// A counter that goes up and down. It serializes as its value.
 ///

@@ -10,7 +10,7 @@ use std::{
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-use super::super::Replica;
+use crate::gossip::Replica;
 
 /// The name of one insertion: its replica, and its number among those of that replica.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]

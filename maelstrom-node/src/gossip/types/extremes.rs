@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de::DeserializeOwned};
 
-use super::super::{Edit, Gossip, Merge};
+use crate::gossip::{Edit, Gossip, Merge};
 
 /// The greatest value that any replica has recorded. It serializes as that value, or as `null`.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]

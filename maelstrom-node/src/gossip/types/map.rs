@@ -4,10 +4,8 @@ use std::collections::{BTreeMap, btree_map::Entry};
 
 use serde::{Serialize, de::DeserializeOwned};
 
-use super::{
-    super::{Edit, Gossip, Merge},
-    nesting::{self, Claim, Effect, Nested, Nesting, hide_in},
-};
+use super::nesting::{self, Claim, Effect, Nested, Nesting, hide_in};
+use crate::gossip::{Edit, Gossip, Merge};
 
 /// A map whose values are merged key by key. A delta is a key and a delta of its value. A key appears with the first change of its value.
 impl<K, V> Merge for BTreeMap<K, V>

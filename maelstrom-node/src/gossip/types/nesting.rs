@@ -8,10 +8,10 @@ use std::{collections::BTreeMap, fmt};
 
 use serde::Serialize;
 
-use super::super::Merge;
+use crate::gossip::Merge;
 
 /// The way from a value to something within it, as the JSON of each field, key and element.
-pub(in super::super) type Path = Vec<String>;
+pub(crate) type Path = Vec<String>;
 
 /// How a map with removal looks into its values: the type of [`Merge::NESTING`].
 ///
@@ -71,7 +71,7 @@ pub enum Claim<D> {
 }
 
 impl<T: Merge> Nesting<T> {
-    pub(in super::super) const LEAF: Self = Self {
+    pub(crate) const LEAF: Self = Self {
         effect: |_| Effect::Write(Path::new()),
         show: |view, delta, _| view.merge(delta),
         hide: |view, _, _| *view = T::default(),
@@ -116,7 +116,7 @@ impl<D> Claim<D> {
         }
     }
 
-    pub(in super::super) fn whole_if(is_changed: bool) -> Self {
+    pub(crate) fn whole_if(is_changed: bool) -> Self {
         if is_changed { Self::Whole } else { Self::None }
     }
 }
@@ -147,7 +147,7 @@ pub fn claim<T: Merge>(value: &T, delta: &mut T::Delta) -> Claim<T::Delta> {
 }
 
 /// Returns whether a write leaves nothing of an earlier one to the same leaf.
-pub(in super::super) fn supersedes<V: Merge>(later: &V::Delta, earlier: V::Delta) -> bool {
+pub(crate) fn supersedes<V: Merge>(later: &V::Delta, earlier: V::Delta) -> bool {
     let mut view = V::default();
     show(&mut view, later.clone(), 0);
     !show(&mut view, earlier, 0)

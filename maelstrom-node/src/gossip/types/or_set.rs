@@ -11,10 +11,10 @@ use std::{
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de::DeserializeOwned};
 
 use super::{
-    super::{Edit, Gossip, Merge},
     dots::{Dot, DotRange, Dots},
     nesting::{self, Claim, Effect, Nested, Nesting, Path},
 };
+use crate::gossip::{Edit, Gossip, Merge};
 
 /// A set with removal: an observed-remove set. It serializes as the list of its elements.
 ///

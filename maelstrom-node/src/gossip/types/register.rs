@@ -4,7 +4,7 @@ use std::{cmp::Ordering, collections::BTreeMap, fmt, time::Duration};
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de::DeserializeOwned};
 
-use super::super::{Edit, Gossip, Merge, Replica};
+use crate::gossip::{Edit, Gossip, Merge, Replica};
 
 /// A value whose last write wins. It serializes as that value, or as `null`.
 ///

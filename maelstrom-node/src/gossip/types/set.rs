@@ -4,10 +4,8 @@ use std::collections::BTreeSet;
 
 use serde::{Serialize, de::DeserializeOwned};
 
-use super::{
-    super::{Edit, Gossip, Merge},
-    nesting::{self, Claim, Effect, Nested, Nesting, Path},
-};
+use super::nesting::{self, Claim, Effect, Nested, Nesting, Path};
+use crate::gossip::{Edit, Gossip, Merge};
 
 /// A set that only grows. A delta is an element.
 impl<T: Ord + Clone + Serialize + DeserializeOwned + 'static> Merge for BTreeSet<T> {

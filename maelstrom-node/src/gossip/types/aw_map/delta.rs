@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-use super::super::{
+use crate::gossip::types::{
     dots::{Dot, DotRange},
     nesting::Path,
 };

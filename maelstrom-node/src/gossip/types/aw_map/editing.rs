@@ -5,12 +5,16 @@ use std::{borrow::Borrow, time::Duration};
 use serde::{Serialize, de::DeserializeOwned};
 
 use super::{
-    super::{
-        super::{Edit, Gossip, Merge, Replica, edit::Place},
+    AwMap,
+    delta::{AwMapDelta, Tally, Update},
+};
+use crate::gossip::{
+    Edit, Gossip, Merge, Replica,
+    merge::edit::Place,
+    types::{
         dots::{Dot, DotRange, Dots},
         nesting::{self, Effect, Path, supersedes},
     },
-    AwMap, AwMapDelta, Tally, Update,
 };
 
 /// The value of a key.

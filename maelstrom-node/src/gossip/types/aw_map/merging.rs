@@ -5,11 +5,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Serialize, de::DeserializeOwned};
 
 use super::{
-    super::{
+    AwMap, Leaf,
+    delta::{Additions, AwMapDelta, Update},
+};
+use crate::gossip::{
+    Merge,
+    types::{
         dots::{Dot, DotRange},
         nesting::{self, Claim, Effect, Nested, Nesting, Path, hide_in},
     },
-    Additions, AwMap, AwMapDelta, Leaf, Merge, Update,
 };
 
 impl<K, V> Merge for AwMap<K, V>

@@ -20,10 +20,10 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 pub use self::delta::AwMapDelta;
 use self::delta::{Additions, Tally, Update};
 use super::{
-    super::Merge,
     dots::{Dot, Dots},
     nesting::Path,
 };
+use crate::gossip::Merge;
 
 /// A map of mergeable values with removal: an add-wins map. It serializes as a map of its keys and values.
 ///

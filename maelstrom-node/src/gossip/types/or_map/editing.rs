@@ -4,13 +4,14 @@ use std::{borrow::Borrow, time::Duration};
 
 use serde::{Serialize, de::DeserializeOwned};
 
-use super::{
-    super::{
-        super::{Edit, Gossip, Merge, Replica, edit::Place},
+use super::{Entries, OrMap, OrMapDelta};
+use crate::gossip::{
+    Edit, Gossip, Merge, Replica,
+    merge::edit::Place,
+    types::{
         dots::{Dot, DotRange, Dots},
         nesting::{self, Claim, Effect},
     },
-    Entries, OrMap, OrMapDelta,
 };
 
 /// The value of a key, for a replica that updates one of its entries.

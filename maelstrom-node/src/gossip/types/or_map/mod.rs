@@ -17,10 +17,10 @@ use std::{
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de::DeserializeOwned};
 
 use super::{
-    super::Merge,
     dots::{Dot, DotRange, Dots},
     nesting::{self, Claim, Effect, Nested, Nesting},
 };
+use crate::gossip::Merge;
 
 /// A map of mergeable values with removal: an observed-remove map. It serializes as a map of its keys and values.
 ///

@@ -1,0 +1,301 @@
+//! [`Gossip`], a field of a node that converges with the same field of the other nodes.
+//!
+//! The field owns the state, and lends it to the gossiping part for each step. If the state lived in the part's
+//! `RefCell`, a handler could not return `&self.seen` without a guard.
+
+pub(crate) mod generated;
+pub(crate) mod options;
+
+use std::{
+    any::{Any, type_name},
+    cell::OnceCell,
+    fmt,
+    hash::{Hash, Hasher},
+    marker::PhantomData,
+    ops::{Deref, DerefMut},
+    rc::Rc,
+    time::Duration,
+};
+
+use maelstrom::{Context, NodeId, Part, Result};
+
+use self::options::Options;
+use crate::gossip::{
+    Edit, Merge, Replica,
+    gossiper::{FirstEdit, Gossiper, Setup, waiters::Goal},
+    merge::{
+        delta::{Delta, stable_hasher},
+        edit::Place,
+    },
+    state::OnChange,
+};
+
+const OUTLIVES_TASKS: &str = "a field that gossips lives as long as the tasks of its node";
+
+/// A field of a node that converges with the same field of the other nodes. The node declares it as
+/// `#[maelstrom::node(gossip(field))]`.
+///
+/// It dereferences to the state. Changes go through [`edit`](Self::edit), or a shorthand such as `insert`, and reach all replicas.
+///
+/// ```
+/// use std::collections::BTreeSet;
+///
+/// use maelstrom::{Gossip, testing::{TestNode, json}};
+///
+/// #[derive(Debug, Default)]
+/// struct Broadcast { seen: Gossip<BTreeSet<u64>> }
+///
+/// #[maelstrom::node(gossip(seen))]
+/// impl Broadcast {
+///     #[rpc]
+///     fn broadcast(&mut self, message: u64) { self.seen.insert(message); }
+///
+///     #[rpc(reply(messages))]
+///     fn read(&self) -> &BTreeSet<u64> { &self.seen }
+/// }
+///
+/// let mut node = TestNode::<Broadcast>::new("n1", ["n1", "n2"]);
+/// node.request(json!({"type": "broadcast", "message": 7})).unwrap();
+/// assert!(node.state().seen.contains(&7));
+/// ```
+///
+/// The options are in the reference of [`node`](maelstrom::node#gossip), and the guarantees in `docs/guide/gossip.md`.
+///
+/// If you write a fingerprint for the model checker, hash the `Gossip` itself and not only its state. Its `Hash` also
+/// covers what the peers have acknowledged.
+pub struct Gossip<T: Merge> {
+    /// Shared with the part, and given up while the part may change it. So the node reads it without a guard.
+    state: OnceCell<Rc<T>>,
+    /// `None` until the node's `#[init]` has returned.
+    part: Option<Rc<Part<Gossiper>>>,
+    first_edit: Option<FirstEdit>,
+}
+
+/// The whole state, while the part has it.
+struct Whole<'c, T, G> {
+    gossiper: G,
+    ctx: &'c Context<Gossiper>,
+    state: PhantomData<T>,
+}
+
+impl<T: Merge> Gossip<T> {
+    /// Returns a field for the node's `#[init]` that is changed at each start, after a durable state has been loaded.
+    ///
+    /// ```
+    /// # use std::collections::BTreeSet;
+    /// # use maelstrom::{Context, Gossip, NodeId, testing::TestNode};
+    /// struct Roll { members: Gossip<BTreeSet<NodeId>> }
+    ///
+    /// #[maelstrom::node(gossip(members))]
+    /// impl Roll {
+    ///     #[init]
+    ///     fn new(ctx: &Context<Self>) -> Self {
+    ///         let me = ctx.id().clone();
+    ///         Roll { members: Gossip::starting_with(|mut members| { members.apply(me); }) }
+    ///     }
+    /// }
+    ///
+    /// assert!(TestNode::<Roll>::new("n1", ["n1"]).state().members.contains("n1"));
+    /// ```
+    pub fn starting_with(edit: impl FnOnce(Edit<'_, T>) + 'static) -> Self {
+        let first_edit: FirstEdit =
+            Box::new(|gossiper, ctx| edit(Edit::new(Whole { gossiper, ctx, state: PhantomData })));
+
+        Self { first_edit: Some(first_edit), ..Self::default() }
+    }
+
+    /// Returns the right to change the state.
+    ///
+    /// # Panics
+    /// If the field is not declared, or the node's `#[init]` has not returned. A change panics if its delta is no JSON that can be
+    /// read back, such as NaN, and then changes nothing.
+    #[track_caller]
+    pub fn edit(&mut self) -> Edit<'_, T> {
+        let part = self.lend();
+        Edit::new(Whole { gossiper: part.borrow_mut(), ctx: part.ctx(), state: PhantomData })
+    }
+
+    /// Makes these nodes the peers of this one, also after a restart with storage.
+    ///
+    /// # Panics
+    /// Unless the field has the option `peers = Peers::Topology`, and as [`edit`](Self::edit) does.
+    #[track_caller]
+    pub fn set_peers(&mut self, peers: impl IntoIterator<Item = impl Into<NodeId>>) {
+        let peers = peers.into_iter().map(Into::into).collect();
+        let part = self.part();
+
+        part.borrow_mut().set_peers(part.ctx(), peers);
+    }
+
+    /// Waits until `count` replicas, this one included, have all that this one has now. With `durable`, they have stored it.
+    ///
+    /// The future borrows nothing. It waits as long as too few replicas answer, so limit it with [`Context::within`]. Only replicas
+    /// that this node reaches directly count. From now on it keeps links to twice as many as it needs, whatever the option `peers` says.
+    ///
+    /// # Errors
+    /// Error 13 if there are fewer members than `count`. The changes are not undone.
+    ///
+    /// # Panics
+    /// As [`edit`](Self::edit) does.
+    #[track_caller]
+    pub fn wait_for_replicas(&self, count: usize) -> impl Future<Output = Result<()>> + use<T> {
+        let part = self.part();
+        let mut gossiper = part.borrow_mut();
+
+        let position = gossiper.memory.state.log.head();
+        let done =
+            gossiper.wait_for(part.ctx(), Goal::Replicated { position, peers: count.saturating_sub(1) });
+
+        async move { done.await.expect(OUTLIVES_TASKS) }
+    }
+
+    /// Returns whether this replica has got, since its start, the states of its peers and of their peers.
+    ///
+    /// Peers that are away are not waited for, but at least one has to answer, unless there is none. Once it is true, it stays so.
+    ///
+    /// # Panics
+    /// As [`edit`](Self::edit) does.
+    #[track_caller]
+    pub fn is_caught_up(&self) -> bool {
+        self.part().borrow().memory.waiters.is_caught_up()
+    }
+
+    /// Waits until this replica [has caught up](Self::is_caught_up). The future borrows nothing.
+    ///
+    /// # Panics
+    /// As [`edit`](Self::edit) does.
+    #[track_caller]
+    pub fn wait_until_caught_up(&self) -> impl Future<Output = ()> + use<T> {
+        let part = self.part();
+        let done = part.borrow_mut().wait_for(part.ctx(), Goal::CaughtUp);
+
+        async move { done.await.expect(OUTLIVES_TASKS).expect("catching up does not fail") }
+    }
+
+    /// Returns the members that this replica knows no working path to. With `Peers::All` and `Peers::Topology`, these are its own
+    /// peers that do not answer.
+    ///
+    /// A silent cluster notices nothing. A node is away about 2.5 times the option `timeout` after the first change that it misses.
+    ///
+    /// # Panics
+    /// As [`edit`](Self::edit) does.
+    #[track_caller]
+    pub fn away_peers(&self) -> Vec<NodeId> {
+        self.part().borrow().away_peers()
+    }
+
+    /// Tells all replicas that a node has left for good, so that they stop looking for it, also after a restart.
+    ///
+    /// Its changes stay. A node that was only cut off becomes a member again with its next change or start, and is stale until then.
+    ///
+    /// # Panics
+    /// As [`edit`](Self::edit) does.
+    #[track_caller]
+    pub fn forget_peer(&mut self, node: impl Into<NodeId>) {
+        let part = self.part();
+        part.borrow_mut().forget(part.ctx(), node.into());
+    }
+
+    /// Makes the part, which the node starts next.
+    pub(crate) fn prepare(&mut self, options: Options, on_change: Option<OnChange>) {
+        let view = self.state.take().expect("a field is prepared once");
+        let setup = Setup { view, options, on_change, first_edit: self.first_edit.take() };
+
+        self.part = Some(Rc::new(Part::new(setup)));
+    }
+
+    #[track_caller]
+    pub(crate) fn part(&self) -> &Rc<Part<Gossiper>> {
+        let Some(part) = &self.part else {
+            panic!(
+                "this `Gossip<{}>` has not started: declare it with `#[maelstrom::node(gossip(field))]`, never replace it, and \
+                 use `Gossip::starting_with` in `#[init]`",
+                type_name::<T>()
+            )
+        };
+        part
+    }
+
+    /// Returns the part, which may then change the state.
+    #[track_caller]
+    pub(crate) fn lend(&mut self) -> &Rc<Part<Gossiper>> {
+        if self.part.is_some() {
+            self.state.take();
+        }
+        self.part()
+    }
+}
+
+impl<T: Merge, G: DerefMut<Target = Gossiper>> Place<T> for Whole<'_, T, G> {
+    fn get(&self) -> Option<&T> {
+        let state: &dyn Any = &**self.gossiper.memory.state.store.view();
+        state.downcast_ref()
+    }
+
+    fn apply(&mut self, delta: T::Delta) -> bool {
+        // It is merged from its JSON, so this replica gets exactly what the others get.
+        let written = Delta::checked(&delta)
+            .and_then(|delta| self.gossiper.write(self.ctx, delta).map_err(|error| error.to_string()));
+
+        written.unwrap_or_else(|error| {
+            panic!("a change of a `{}` does not survive JSON: {error}", type_name::<T>())
+        })
+    }
+
+    fn author(&self) -> Replica {
+        self.gossiper.memory.state.author.clone()
+    }
+
+    fn replica(&self) -> Replica {
+        self.gossiper.memory.me.clone()
+    }
+
+    fn is_partial(&self) -> bool {
+        self.gossiper.memory.state.store.is_partial()
+    }
+
+    fn unix_time(&self) -> Duration {
+        self.ctx.unix_time()
+    }
+}
+
+impl<T: Merge> Default for Gossip<T> {
+    fn default() -> Self {
+        Self { state: OnceCell::from(Rc::default()), part: None, first_edit: None }
+    }
+}
+
+impl<T: Merge> Deref for Gossip<T> {
+    type Target = T;
+
+    fn deref(&self) -> &T {
+        self.state.get_or_init(|| {
+            let state: Rc<dyn Any> = self.part().borrow().memory.state.store.view().clone();
+            state.downcast().expect("it is the state that was lent")
+        })
+    }
+}
+
+/// Formats the state. The flag `-` adds a hash of what the protocol remembers, by which the model checker tells states apart.
+impl<T: Merge + fmt::Debug> fmt::Debug for Gossip<T> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let state: &T = self;
+        let Some(part) = self.part.as_ref().filter(|_| f.sign_minus()) else { return state.fmt(f) };
+
+        // As text, it would take half the time of a model check.
+        let mut hasher = stable_hasher();
+        part.borrow().memory.hash(&mut hasher);
+        (state, hasher.finish()).fmt(f)
+    }
+}
+
+/// Hashes the state, and what the protocol remembers.
+impl<T: Merge + Hash> Hash for Gossip<T> {
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        T::hash(self, hasher);
+
+        if let Some(part) = &self.part {
+            part.borrow().memory.hash(hasher);
+        }
+    }
+}

@@ -1,0 +1,347 @@
+//! The [part](maelstrom::Part) that gossips one field: anti-entropy by acknowledged deltas.
+//!
+//! It follows Almeida, Shoker and Baquero ("Delta state replicated data types", 2018): each change of the state is logged, and each
+//! peer gets the deltas that it has not acknowledged. As Enes and others propose ("Efficient synchronization of state-based CRDTs",
+//! 2019), only what was new is passed on, and not to its sender. Unlike theirs, it falls silent, needs no storage, and so does not
+//! merge deltas in causal order. Where the log can't tell what a peer lacks, a repair finds the difference.
+//!
+//! There are two timers, and both stop when all is acknowledged. `flush` sends new deltas. `round` sends acknowledgements that
+//! have found no batch to travel with, sends batches again, and finds the peers that are away. Neither reads a clock.
+
+mod sending;
+pub(crate) mod waiters;
+
+use std::{collections::BTreeMap, mem, rc::Rc, time::Duration};
+
+use futures_channel::oneshot;
+use maelstrom::{Context, Error, NodeId, Result, rand::Rng as _};
+
+use self::{
+    sending::Acks,
+    waiters::{Goal, Waiters},
+};
+use crate::gossip::{
+    Peers, Replica,
+    field::options::Options,
+    link::{
+        Link,
+        outbox::Outbox,
+        window::{MAX_BATCHES, Numbers},
+    },
+    merge::delta::{Delta, total_bytes},
+    routing::{
+        detours::Search,
+        roster::{MAX_STRANGERS, Roster},
+    },
+    state::{OnChange, State, replicated::Replicated},
+    wire::{Answer, Batch, Content, Header, Number, Question, Reports, Tie},
+};
+
+/// The key under which the peers of `set_peers` are stored. Maelstrom sends no second `topology`.
+const CHOSEN_PEERS: &str = "peers";
+/// Enough that two lives of a node differ, and few, since each message has two.
+const LIFE_BITS: u32 = 40;
+
+/// Gossips one field of its owner.
+#[expect(missing_debug_implementations, reason = "its field formats it")]
+pub struct Gossiper {
+    pub(crate) memory: Memory,
+    pub(crate) options: Options,
+}
+
+pub(crate) type FirstEdit = Box<dyn FnOnce(&mut Gossiper, &Context<Gossiper>)>;
+
+/// What the part begins with.
+#[expect(missing_debug_implementations, reason = "it is never kept")]
+pub struct Setup {
+    pub(crate) view: Rc<dyn Replicated>,
+    pub(crate) options: Options,
+    pub(crate) on_change: Option<OnChange>,
+    pub(crate) first_edit: Option<FirstEdit>,
+}
+
+/// All that changes.
+#[derive(Hash)]
+pub(crate) struct Memory {
+    pub(crate) me: Replica,
+    pub(crate) state: State,
+    pub(crate) roster: Roster,
+    pub(crate) links: BTreeMap<NodeId, Link>,
+    pub(crate) search: Search,
+    pub(crate) waiters: Waiters,
+    pub(crate) numbers: Numbers,
+    pub(crate) chosen_peers: Option<Vec<NodeId>>,
+    is_flush_set: bool,
+    is_round_set: bool,
+}
+
+#[maelstrom::node]
+impl Gossiper {
+    #[init]
+    fn start(ctx: &Context<Self>, setup: Setup) -> Result<Self> {
+        let Setup { view, options, on_change, first_edit } = setup;
+        options.check()?;
+
+        let me = Replica::new(ctx.id(), ctx.rng().next_u64() >> (u64::BITS - LIFE_BITS));
+        let role = options.same_role.then(|| ctx.id().role().to_owned());
+
+        let memory = Memory {
+            state: State::load(ctx, &me, view, &options, on_change)?,
+            me,
+            roster: Roster::load(ctx.storage(), ctx.others().chain([ctx.id()]).cloned().collect(), role)?,
+            links: BTreeMap::new(),
+            search: Search::default(),
+            waiters: Waiters::default(),
+            numbers: Numbers::default(),
+            chosen_peers: ctx.storage().get(CHOSEN_PEERS)?.filter(|_| options.peers == Peers::Topology),
+            is_flush_set: false,
+            is_round_set: true,
+        };
+
+        // That round greets the neighbours, which then send what this node lacks. A change before it greets them, too.
+        ctx.after(options.first_round(), GossiperEvent::Round);
+
+        let mut gossiper = Self { memory, options };
+        gossiper.choose_links(ctx);
+        gossiper.end_step(ctx);
+
+        if let Some(edit) = first_edit {
+            edit(&mut gossiper, ctx);
+        }
+        Ok(gossiper)
+    }
+
+    /// Deltas of the field with this prefix, and their acknowledgements.
+    #[message(optional, peers_only)]
+    #[allow(clippy::too_many_arguments, reason = "they are the fields of the message")]
+    fn gossip(
+        &mut self,
+        ctx: &Context<Self>,
+        link: Header,
+        #[field(default, skip_serializing_if = Vec::is_empty)] acks: Vec<Number>,
+        #[field(default, skip_serializing_if = Option::is_none)] batch: Option<Batch>,
+        #[field(default, skip_serializing_if = Option::is_none)] question: Option<Question>,
+        #[field(default, skip_serializing_if = Option::is_none)] answer: Option<Answer>,
+        #[field(default, skip_serializing_if = Option::is_none)] roster: Option<u64>,
+        #[field(default, skip_serializing_if = Vec::is_empty)] reports: Reports,
+        #[field(default, skip_serializing_if = Option::is_none)] has: Option<Vec<Delta>>,
+    ) -> Result<()> {
+        // Only an earlier release reads it.
+        drop(has);
+        self.admit(ctx)?;
+
+        let header = link;
+        let sender = Replica::new(ctx.sender(), header.life);
+
+        let has_link_changed = self.hear(&sender, &header, &acks, answer.as_ref());
+        let has_roster_changed = self.merge_roster(ctx, roster, reports);
+        if has_link_changed || has_roster_changed {
+            self.choose_links(ctx);
+        }
+
+        let is_awaited = batch.is_some_and(|batch| self.merge_batch(ctx, &sender, batch) || header.is_urgent);
+        let answer = question.map(|question| self.memory.state.snapshot().answer(question));
+
+        let link = self.open_link(ctx.sender());
+        let is_last = link.is_unwanted();
+        let is_due = is_awaited || header.asks || is_last && !link.acks.is_empty();
+        self.respond(ctx, is_due.then(|| Content { answer, wants_all: header.asks, ..Content::default() }));
+
+        if is_last {
+            self.memory.links.remove(ctx.sender());
+        } else if self.has_news_for(&self.memory.links[ctx.sender()]) {
+            self.set_flush(ctx);
+        }
+
+        self.end_step(ctx);
+        Ok(())
+    }
+
+    /// Sends new deltas: at once after a calm time, and otherwise once per interval.
+    #[event]
+    fn flush(&mut self, ctx: &Context<Self>) {
+        let Memory { state, roster, links, numbers, .. } = &mut self.memory;
+        for link in links.values_mut().filter(|link| link.is_in_use()) {
+            link.outbox.repair_if_needed(state, link.peer.as_ref(), &self.options);
+            link.outbox.collect(state, roster, link.peer.as_ref(), numbers);
+        }
+
+        self.memory.is_flush_set = self.send_to_all(ctx, Acks::WithBatches);
+        if self.memory.is_flush_set {
+            ctx.after(self.options.interval, GossiperEvent::Flush);
+        }
+        self.end_step(ctx);
+    }
+
+    #[event]
+    fn round(&mut self, ctx: &Context<Self>) {
+        // A greeting to a node that does not exist yet would end Maelstrom's test. Nor is a peer to blame for held messages.
+        if !ctx.is_cluster_up() {
+            ctx.after(self.options.first_round(), GossiperEvent::Round);
+            return;
+        }
+
+        self.memory.is_round_set = false;
+        self.memory.state.next_round();
+        self.search(ctx);
+
+        if self.age_links(ctx) {
+            self.choose_links(ctx);
+        }
+        self.send_to_all(ctx, Acks::Alone);
+
+        self.memory.links.retain(|_, link| !link.is_unwanted());
+        self.end_step(ctx);
+    }
+
+    #[shutdown]
+    fn stop(&mut self, ctx: &Context<Self>) {
+        self.send_pending(ctx);
+    }
+}
+
+/// What the field asks for.
+impl Gossiper {
+    /// Merges a change of this replica. Returns whether the node sees a change.
+    pub(crate) fn write(&mut self, ctx: &Context<Self>, delta: Delta) -> serde_json::Result<bool> {
+        let merged = self.memory.state.write(ctx, delta)?;
+        if merged.is_new {
+            self.set_flush(ctx);
+        }
+        Ok(merged.is_visible)
+    }
+
+    pub(crate) fn set_peers(&mut self, ctx: &Context<Self>, peers: Vec<NodeId>) {
+        assert!(
+            self.options.peers == Peers::Topology,
+            "`set_peers` needs the gossip option `peers = Peers::Topology`"
+        );
+
+        ctx.storage().put(CHOSEN_PEERS, &peers).expect("names are JSON");
+        self.memory.chosen_peers = Some(peers);
+
+        self.choose_links(ctx);
+        self.end_step(ctx);
+    }
+
+    pub(crate) fn forget(&mut self, ctx: &Context<Self>, node: NodeId) {
+        self.memory.roster.forget(node);
+
+        self.choose_links(ctx);
+        self.end_step(ctx);
+    }
+
+    pub(crate) fn wait_for(&mut self, ctx: &Context<Self>, goal: Goal) -> oneshot::Receiver<Result<()>> {
+        let wanted_peers = self.memory.waiters.wanted_peers();
+        let done = self.memory.waiters.add(goal);
+
+        if self.memory.waiters.wanted_peers() > wanted_peers {
+            self.choose_links(ctx);
+        }
+        self.end_step(ctx);
+        done
+    }
+}
+
+impl Gossiper {
+    /// Refuses a new link if there are too many, so that no input takes memory without a limit.
+    fn admit(&self, ctx: &Context<Self>) -> Result<()> {
+        let links = &self.memory.links;
+        let is_full = links.len() >= ctx.node_ids().len() + MAX_STRANGERS;
+
+        if is_full && !links.contains_key(ctx.sender()) {
+            return Err(Error::temporarily_unavailable(format_args!(
+                "gossip has {} peers, and takes no more",
+                links.len()
+            )));
+        }
+        Ok(())
+    }
+
+    /// Updates the link to the sender of a message. Returns whether that matters for routing.
+    fn hear(&mut self, sender: &Replica, header: &Header, acks: &[Number], answer: Option<&Answer>) -> bool {
+        let before = self.open_link(sender.node()).status();
+
+        let Memory { me, state, roster, links, .. } = &mut self.memory;
+        let link = links.get_mut(sender.node()).expect("it was opened");
+        link.meet(sender, &state.log, || Outbox::new(&state.log, roster, &self.options));
+        link.hear(header, acks, answer, me.life());
+
+        link.status() != before
+    }
+
+    /// Returns whether the roster has changed.
+    fn merge_roster(&mut self, ctx: &Context<Self>, checksum: Option<u64>, reports: Reports) -> bool {
+        for (node, report) in reports {
+            self.memory.roster.merge(node, report);
+        }
+        let has_learnt = self.spread_reports(ctx, Some(ctx.sender()));
+
+        if let Some(checksum) = checksum {
+            self.memory.roster.compare(checksum);
+        }
+        self.spread_reports(ctx, None) || has_learnt
+    }
+
+    /// Returns whether the sender is waiting: after a probe, a large batch, or many batches.
+    fn merge_batch(&mut self, ctx: &Context<Self>, sender: &Replica, (number, deltas): Batch) -> bool {
+        let acks = &mut self.open_link(sender.node()).acks;
+        acks.push(number);
+
+        let is_awaited = 2 * acks.len() >= MAX_BATCHES
+            || deltas.is_empty()
+            || 4 * total_bytes(&deltas) >= self.options.message_bytes;
+
+        if self.memory.state.receive(ctx, deltas, sender) {
+            self.set_flush(ctx);
+        }
+        is_awaited
+    }
+
+    /// Lets a round pass on all links. Returns whether a peer is newly away.
+    fn age_links(&mut self, ctx: &Context<Self>) -> bool {
+        let Memory { state, links, waiters, .. } = &mut self.memory;
+        let mut has_lost_a_peer = false;
+
+        for (node, link) in links {
+            let was_away = link.is_away();
+            link.next_round(&state.log, waiters.is_caught_up());
+
+            let is_lost = link.is_away() && !was_away;
+            has_lost_a_peer |= is_lost;
+
+            if is_lost
+                && link.tie() == Tie::Neighbour
+                && link.peer.is_none()
+                && node.role() != ctx.id().role()
+            {
+                ctx.log(format_args!(
+                    "gossip of `{}`: {node} has never answered; if its role has no such field, add the option `same_role`",
+                    self.options.field
+                ));
+            }
+        }
+        has_lost_a_peer
+    }
+
+    pub(crate) fn set_flush(&mut self, ctx: &Context<Self>) {
+        if !mem::replace(&mut self.memory.is_flush_set, true) {
+            ctx.after(Duration::ZERO, GossiperEvent::Flush);
+        }
+    }
+
+    /// Wakes the handlers that have waited for this step, and sets the next round if there is work for it.
+    fn end_step(&mut self, ctx: &Context<Self>) {
+        let Memory { state, links, search, waiters, is_round_set, .. } = &mut self.memory;
+        waiters.wake(links, search);
+        if *is_round_set {
+            return;
+        }
+
+        let is_at_rest = waiters.is_caught_up() && search.is_over() && state.is_at_rest();
+        if !is_at_rest || !links.values().all(Link::is_at_rest) {
+            *is_round_set = true;
+            ctx.after(self.options.round(), GossiperEvent::Round);
+        }
+    }
+}

@@ -1,0 +1,204 @@
+//! [`Window`], the batches that a peer has not acknowledged. It sends them again, and tells when the peer is away.
+//!
+//! The receiver merges batches in any order, and keeps no account of them. All of that is here, at the sender.
+//!
+//! Merging in causal order would make the receiver buffer batches until each gap is filled. Besides, a whole state that
+//! is sent in pieces has no causal order.
+
+use crate::gossip::{
+    merge::delta::{Delta, total_bytes},
+    repair::snapshot::Slice,
+    state::log::Position,
+    wire::{Content, Number, Question, Reports},
+};
+
+/// A batch is sent again after this many rounds, of which the first may be short.
+const ROUNDS_TO_RESEND: u8 = 3;
+/// A peer is away after this many rounds without an acknowledgement. So one lost message does not suffice.
+const ROUNDS_TO_AWAY: u8 = 5;
+
+/// A lane is full with this many batches, or with as many bytes as this many full messages have.
+/// A larger delta counts as one of these.
+pub(crate) const MAX_BATCHES: usize = 64;
+const MAX_FULL_MESSAGES: usize = 4;
+
+#[derive(Hash)]
+pub(crate) struct Window {
+    unacknowledged: Vec<Sent>,
+    /// The rounds for which an acknowledgement has been due.
+    waited: u8,
+    /// The rounds after which the peer is away. They grow on a slow link, where reports of its absence would never end.
+    pub(crate) patience: u8,
+    /// Whether the peer has to get a new batch, even if there is nothing to send.
+    must_probe: bool,
+}
+
+/// What a batch carries.
+#[derive(Hash)]
+pub(crate) enum Load {
+    Probe,
+    /// The peer has the position `follows` once it has all earlier changes.
+    Changes {
+        deltas: Vec<Delta>,
+        follows: Position,
+    },
+    Question(Slice, Question),
+    Missing(Vec<Delta>),
+    Reports(Reports),
+}
+
+/// Each lane has its own room, so new changes never wait behind a repair.
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) enum Lane {
+    Probes,
+    Changes,
+    Repair,
+    Reports,
+}
+
+#[derive(Hash)]
+struct Sent {
+    number: Number,
+    load: Load,
+    rounds_left: u8,
+    is_overdue: bool,
+}
+
+/// Hands out the numbers of a replica's batches.
+#[derive(Default, Hash)]
+pub(crate) struct Numbers(Number);
+
+impl Window {
+    pub(crate) fn new() -> Self {
+        Self { unacknowledged: Vec::new(), waited: 0, patience: ROUNDS_TO_AWAY, must_probe: false }
+    }
+
+    pub(crate) fn is_away(&self) -> bool {
+        self.waited >= self.patience
+    }
+
+    /// Whether it has sent something, or is about to, that needs an acknowledgement.
+    pub(crate) fn is_waiting(&self) -> bool {
+        self.must_probe || !self.unacknowledged.is_empty()
+    }
+
+    pub(crate) fn loads(&self, lane: Lane) -> impl Iterator<Item = &Load> {
+        self.unacknowledged.iter().map(|sent| &sent.load).filter(move |load| load.lane() == lane)
+    }
+
+    /// Returns the slices about which an answer is due.
+    pub(crate) fn questions(&self) -> impl Iterator<Item = Slice> {
+        self.loads(Lane::Repair).filter_map(|load| match load {
+            Load::Question(slice, _) => Some(slice.clone()),
+            _ => None,
+        })
+    }
+
+    pub(crate) fn is_empty(&self, lane: Lane) -> bool {
+        self.loads(lane).next().is_none()
+    }
+
+    pub(crate) fn has_room(&self, lane: Lane, message_bytes: usize) -> bool {
+        let sizes = self.loads(lane).map(|load| total_bytes(load.deltas()).min(message_bytes));
+
+        !self.is_away()
+            && self.loads(lane).count() < MAX_BATCHES
+            && sizes.sum::<usize>() < MAX_FULL_MESSAGES * message_bytes
+    }
+
+    pub(crate) fn add(&mut self, load: Load, numbers: &mut Numbers) {
+        numbers.0 += 1;
+        self.unacknowledged.push(Sent { number: numbers.0, load, rounds_left: 0, is_overdue: false });
+        self.must_probe = false;
+    }
+
+    pub(crate) fn clear(&mut self, lane: Lane) {
+        self.unacknowledged.retain(|sent| sent.load.lane() != lane);
+    }
+
+    pub(crate) fn probe(&mut self) {
+        self.must_probe = true;
+    }
+
+    /// Adds the probe that was asked for, unless another batch has taken its place.
+    pub(crate) fn add_probe(&mut self, numbers: &mut Numbers) {
+        if self.must_probe {
+            // The acknowledgement of an older probe would not show that the peer has seen the present header.
+            self.clear(Lane::Probes);
+            self.add(Load::Probe, numbers);
+        }
+    }
+
+    /// Returns what the batch with this number has carried, unless it was acknowledged before.
+    pub(crate) fn acknowledge(&mut self, number: Number) -> Option<Load> {
+        let index = self.unacknowledged.iter().position(|sent| sent.number == number)?;
+        let sent = self.unacknowledged.remove(index);
+
+        if !sent.is_overdue {
+            self.patience = ROUNDS_TO_AWAY;
+        } else if self.is_away() {
+            self.patience = self.patience.saturating_mul(2);
+        }
+
+        self.waited = 0;
+        Some(sent.load)
+    }
+
+    pub(crate) fn next_round(&mut self) {
+        if self.unacknowledged.is_empty() {
+            return;
+        }
+
+        self.waited = self.patience.min(self.waited.saturating_add(1));
+        for sent in &mut self.unacknowledged {
+            sent.rounds_left = sent.rounds_left.saturating_sub(1);
+            sent.is_overdue |= sent.rounds_left == 0;
+        }
+
+        self.must_probe |= self.is_away() && self.is_empty(Lane::Probes);
+    }
+
+    /// Returns the batches to send now. A peer that is away gets only a probe.
+    pub(crate) fn take_due(&mut self) -> Vec<Content> {
+        let is_away = self.is_away();
+        let mut due = Vec::new();
+
+        for sent in &mut self.unacknowledged {
+            if sent.rounds_left == 0 && (sent.load.lane() == Lane::Probes || !is_away) {
+                sent.rounds_left = ROUNDS_TO_RESEND;
+                due.push(sent.content());
+            }
+        }
+        due
+    }
+}
+
+impl Load {
+    pub(crate) fn deltas(&self) -> &[Delta] {
+        match self {
+            Self::Changes { deltas, .. } | Self::Missing(deltas) => deltas,
+            Self::Probe | Self::Question(..) | Self::Reports(_) => &[],
+        }
+    }
+
+    fn lane(&self) -> Lane {
+        match self {
+            Self::Probe => Lane::Probes,
+            Self::Changes { .. } => Lane::Changes,
+            Self::Question(..) | Self::Missing(_) => Lane::Repair,
+            Self::Reports(_) => Lane::Reports,
+        }
+    }
+}
+
+impl Sent {
+    fn content(&self) -> Content {
+        let batch = Content::batch(self.number, self.load.deltas().to_vec());
+
+        match &self.load {
+            Load::Question(_, question) => Content { question: Some(*question), ..batch },
+            Load::Reports(reports) => Content { reports: reports.clone(), ..batch },
+            Load::Probe | Load::Changes { .. } | Load::Missing(_) => batch,
+        }
+    }
+}

@@ -1,0 +1,178 @@
+//! [`Delta`], a change as JSON, and how much of it this version of the node understands.
+//!
+//! A delta counts as understood if decoding and encoding it again loses nothing. This test needs no version numbers,
+//! and also works for users' own types.
+
+use std::{
+    any::type_name,
+    cmp::Ordering,
+    collections::VecDeque,
+    error::Error as _,
+    fmt,
+    hash::{Hash, Hasher},
+    rc::Rc,
+};
+
+use maelstrom::storage::Json;
+use serde::{Deserialize, Deserializer, Serialize, Serializer, de::DeserializeOwned};
+use serde_json::{
+    Value,
+    value::{RawValue, to_raw_value},
+};
+
+/// A delta as JSON. Two are equal if their texts are.
+#[derive(Clone)]
+pub struct Delta(Rc<RawValue>);
+
+/// What becomes of a delta that this version decodes and encodes again.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(crate) enum Fidelity {
+    Exact,
+    /// Nothing is lost, but there are defaults for missing fields, or keys or elements have another order.
+    Respelled,
+    /// Something is lost or changed, or it can't be decoded at all.
+    Lossy,
+}
+
+impl Delta {
+    /// Encodes a new change, or tells why JSON can't carry it.
+    pub(crate) fn checked<D: Serialize>(delta: &D) -> Result<Self, String> {
+        write_delta(delta).map(|json| Self(json.into()))
+    }
+
+    /// Encodes a delta that has come from JSON.
+    ///
+    /// # Panics
+    /// If it is no JSON, such as a map with tuples as keys. That is a mistake in its type.
+    pub(crate) fn encode<D: Serialize>(delta: &D) -> Self {
+        match to_raw_value(delta) {
+            Ok(json) => Self(json.into()),
+            Err(error) => panic!("a delta of type `{}` can't be written as JSON: {error}", type_name::<D>()),
+        }
+    }
+
+    pub(crate) fn decode<D: DeserializeOwned>(&self) -> serde_json::Result<D> {
+        serde_json::from_str(self.0.get())
+    }
+
+    /// Returns its size in a message, with the comma.
+    pub(crate) fn bytes(&self) -> usize {
+        self.0.get().len() + 1
+    }
+
+    pub(crate) fn id(&self) -> u64 {
+        stable_hash(self.0.get())
+    }
+
+    /// Compares it with the copy that this version has made of it.
+    pub(crate) fn fidelity(&self, copy: &Self) -> Fidelity {
+        if self == copy {
+            return Fidelity::Exact;
+        }
+
+        match (self.decode::<Value>(), copy.decode::<Value>()) {
+            (Ok(original), Ok(copy)) if is_preserved(&original, &copy) => Fidelity::Respelled,
+            _ => Fidelity::Lossy,
+        }
+    }
+}
+
+/// Returns the JSON of a delta, or why it has none. It refuses what messages and storage refuse, such as NaN.
+pub(crate) fn write_delta<D: Serialize>(delta: &D) -> Result<Box<RawValue>, String> {
+    let json = Json::of(delta).map_err(|error| error.source().unwrap_or(&error).to_string())?;
+    serde_json::from_str(json.as_str()).map_err(|error| error.to_string())
+}
+
+pub(crate) fn total_bytes(deltas: &[Delta]) -> usize {
+    deltas.iter().map(Delta::bytes).sum()
+}
+
+/// Takes the deltas of one message from a queue: up to a size, but at least one.
+pub(crate) fn take_batch(queue: &mut VecDeque<Delta>, max_bytes: usize) -> Vec<Delta> {
+    let mut bytes = 0;
+    let fitting = queue.iter().take_while(|delta| {
+        bytes += delta.bytes();
+        bytes <= max_bytes
+    });
+
+    let count = fitting.count().max(1);
+    queue.drain(..count).collect()
+}
+
+/// Returns a hash that is the same at all nodes.
+pub(crate) fn stable_hash(text: &str) -> u64 {
+    let mut hasher = stable_hasher();
+    hasher.write(text.as_bytes());
+    hasher.finish()
+}
+
+#[expect(deprecated, reason = "its successor may change with any release of Rust")]
+pub(crate) fn stable_hasher() -> impl Hasher {
+    std::hash::SipHasher::new()
+}
+
+/// Whether a copy has all that the original says.
+fn is_preserved(original: &Value, copy: &Value) -> bool {
+    match (original, copy) {
+        (Value::Object(original), Value::Object(copy)) => {
+            original.iter().all(|(key, value)| copy.get(key).is_some_and(|copy| is_preserved(value, copy)))
+        }
+        (Value::Array(original), Value::Array(copy)) if original.len() == copy.len() => {
+            let is_in_order = original.iter().zip(copy).all(|(original, copy)| is_preserved(original, copy));
+
+            // A `HashSet` has another order each time that it is decoded.
+            is_in_order || sorted_texts(original) == sorted_texts(copy)
+        }
+        _ => original == copy,
+    }
+}
+
+fn sorted_texts(values: &[Value]) -> Vec<String> {
+    let mut texts: Vec<String> = values.iter().map(Value::to_string).collect();
+    texts.sort_unstable();
+    texts
+}
+
+impl PartialEq for Delta {
+    fn eq(&self, other: &Self) -> bool {
+        self.0.get() == other.0.get()
+    }
+}
+
+impl Eq for Delta {}
+
+impl PartialOrd for Delta {
+    fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
+        Some(self.cmp(other))
+    }
+}
+
+impl Ord for Delta {
+    fn cmp(&self, other: &Self) -> Ordering {
+        self.0.get().cmp(other.0.get())
+    }
+}
+
+impl fmt::Debug for Delta {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.0.get().fmt(f)
+    }
+}
+
+impl Hash for Delta {
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        self.0.get().hash(hasher);
+    }
+}
+
+impl Serialize for Delta {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        self.0.serialize(serializer)
+    }
+}
+
+impl<'de> Deserialize<'de> for Delta {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        Box::<RawValue>::deserialize(deserializer).map(|json| Self(json.into()))
+    }
+}

@@ -1,0 +1,151 @@
+//! [`Edit`], through which a replica changes its state, or a piece of it.
+
+use std::{any::type_name, fmt, time::Duration};
+
+use crate::gossip::{Merge, Replica};
+
+/// The right to change a mergeable value: a whole state, a field of a struct, or an entry of a map.
+///
+/// Each ready type adds its own methods, such as `insert` and `add`. All of them make a delta, and [`apply`](Self::apply) it.
+pub struct Edit<'e, T: Merge>(Box<dyn Place<T> + 'e>);
+
+/// Where a value is, and where its deltas go.
+pub(crate) trait Place<T: Merge> {
+    fn get(&self) -> Option<&T>;
+    fn apply(&mut self, delta: T::Delta) -> bool;
+    fn replica(&self) -> Replica;
+    fn unix_time(&self) -> Duration;
+
+    /// Returns the name of this replica's shares and dots. It may outlast a restart if the state has all that was written under it.
+    fn author(&self) -> Replica {
+        self.replica()
+    }
+
+    /// Returns whether this version reads only a part of some deltas, so that keys and elements that look equal may differ.
+    fn is_partial(&self) -> bool {
+        false
+    }
+}
+
+/// A value within another one.
+struct Within<'e, T: Merge, G, W> {
+    outer: Edit<'e, T>,
+    get: G,
+    wrap: W,
+}
+
+impl<'e, T: Merge> Edit<'e, T> {
+    pub(crate) fn new(place: impl Place<T> + 'e) -> Self {
+        Self(Box::new(place))
+    }
+
+    /// Returns the value. An entry of a map may have none yet.
+    pub fn get(&self) -> Option<&T> {
+        self.0.get()
+    }
+
+    /// Merges a delta, here at once and at the other replicas later. Returns whether the state has changed.
+    pub fn apply(&mut self, delta: T::Delta) -> bool {
+        self.0.apply(delta)
+    }
+
+    /// Returns the replica that makes the change.
+    pub fn replica(&self) -> Replica {
+        self.0.replica()
+    }
+
+    pub(crate) fn author(&self) -> Replica {
+        self.0.author()
+    }
+
+    pub(crate) fn is_partial(&self) -> bool {
+        self.0.is_partial()
+    }
+
+    /// Returns whether the keys and elements of an author are surely what they seem. Only then a write may replace or continue them.
+    pub(crate) fn understands(&self, author: &Replica) -> bool {
+        !self.is_partial() || *author == self.author()
+    }
+
+    /// Returns the time of this replica's wall clock, since the Unix epoch.
+    pub fn unix_time(&self) -> Duration {
+        self.0.unix_time()
+    }
+
+    /// Lends it to a method that would use it up, such as `entry`.
+    pub fn by_ref(&mut self) -> Edit<'_, T> {
+        Edit::new(self)
+    }
+
+    /// Narrows it to a value within this one. `get` finds that value, and `wrap` makes a delta of the whole from one of that.
+    pub fn within<U, G, W>(self, get: G, wrap: W) -> Edit<'e, U>
+    where
+        U: Merge,
+        G: Fn(&T) -> Option<&U> + 'e,
+        W: Fn(U::Delta) -> T::Delta + 'e,
+    {
+        Edit::new(Within { outer: self, get, wrap })
+    }
+}
+
+impl<T: Merge, U: Merge, G, W> Place<U> for Within<'_, T, G, W>
+where
+    G: Fn(&T) -> Option<&U>,
+    W: Fn(U::Delta) -> T::Delta,
+{
+    fn get(&self) -> Option<&U> {
+        self.outer.get().and_then(&self.get)
+    }
+
+    fn apply(&mut self, delta: U::Delta) -> bool {
+        self.outer.apply((self.wrap)(delta))
+    }
+
+    fn replica(&self) -> Replica {
+        self.outer.replica()
+    }
+
+    fn author(&self) -> Replica {
+        self.outer.author()
+    }
+
+    fn is_partial(&self) -> bool {
+        self.outer.is_partial()
+    }
+
+    fn unix_time(&self) -> Duration {
+        self.outer.unix_time()
+    }
+}
+
+impl<T: Merge> Place<T> for &mut Edit<'_, T> {
+    fn get(&self) -> Option<&T> {
+        self.0.get()
+    }
+
+    fn apply(&mut self, delta: T::Delta) -> bool {
+        self.0.apply(delta)
+    }
+
+    fn replica(&self) -> Replica {
+        self.0.replica()
+    }
+
+    fn author(&self) -> Replica {
+        self.0.author()
+    }
+
+    fn is_partial(&self) -> bool {
+        self.0.is_partial()
+    }
+
+    fn unix_time(&self) -> Duration {
+        self.0.unix_time()
+    }
+}
+
+impl<T: Merge> fmt::Debug for Edit<'_, T> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "Edit<{}>", type_name::<T>())
+    }
+}

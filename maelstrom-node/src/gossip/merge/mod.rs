@@ -1,0 +1,90 @@
+//! [`Merge`], state that is the sum of its deltas.
+//!
+//! The trait is modelled on `Merge` and `Atomize` in the crate `lattices`: a merge reports whether it changed anything,
+//! and a state can be split into deltas. Depending on `lattices` or `crdts` would add about 30 crates to every node.
+
+pub(crate) mod delta;
+pub(crate) mod edit;
+pub(crate) mod laws;
+mod recording;
+pub(crate) mod replica;
+
+use serde::{Serialize, de::DeserializeOwned};
+
+use crate::gossip::types::nesting::Nesting;
+
+/// State that replicas change independently, and that is equal once they have merged the same deltas.
+///
+/// The empty state is `default()`. [`check_laws`](crate::gossip::check_laws) tests each [`Law`](crate::gossip::Law) that an implementation has to
+/// obey. The main ones are:
+///
+/// - Neither the order of deltas matters, nor how often one is merged.
+/// - [`merge`](Self::merge) tells whether the state has changed. Only then gossip passes the delta on.
+/// - The [`deltas`](Self::deltas) of a state rebuild it, whichever deltas it has merged.
+///
+/// This is a delta-state CRDT (Almeida, Shoker and Baquero, 2018) whose deltas are its join decomposition (Enes, Almeida, Baquero
+/// and Leitão, 2019).
+///
+/// # Your own type
+///
+/// Implement this trait, and change the state with [`Edit::apply`](crate::gossip::Edit::apply):
+///
+/// ```
+/// use maelstrom::{gossip::{Edit, Merge, check_laws}, rand::RngExt};
+///
+/// #[derive(Debug, Default, PartialEq)]
+/// struct Flags(u8);
+///
+/// impl Merge for Flags {
+///     type Delta = u8;
+///
+///     fn merge(&mut self, flags: u8) -> bool {
+///         let before = self.0;
+///         self.0 |= flags;
+///         self.0 != before
+///     }
+///
+///     fn deltas(&self) -> impl Iterator<Item = u8> {
+///         [self.0].into_iter()
+///     }
+/// }
+///
+/// check_laws(|mut flags: Edit<'_, Flags>, rng| {
+///     flags.apply(1 << rng.random_range(0..8));
+/// })
+/// .unwrap();
+/// ```
+///
+/// The laws only make replicas agree. To test which value they agree on, edit values without a node through
+/// [`Edit::recording`](crate::gossip::Edit::recording). In the repository, `examples/libraries/src/automerge_list.rs`
+/// implements this trait for a document of the crate `automerge`.
+///
+/// # Copies of the content
+///
+/// The ready types serialize as their content, without their history. What is deserialized from that, such as a reply, is a copy for
+/// reading. It is no replica, and need not be `==` to one. Merging it can't count anything twice: a copy of a counter, or of a set or a
+/// map with removal, has no deltas, and that of a register is older than any write by the clock. To store a replica, make its field
+/// `durable`.
+#[diagnostic::on_unimplemented(
+    message = "`{Self}` can't be merged",
+    label = "does not implement `maelstrom::gossip::Merge`",
+    note = "use a set, a map or a type of `maelstrom::gossip`, or add `#[derive(Merge)]` to a struct of these"
+)]
+pub trait Merge: Default + 'static {
+    /// One small change, such as an element of a set. It is never split between messages.
+    type Delta: Clone + Serialize + DeserializeOwned + 'static;
+
+    /// How a map with removal looks into a value of this type. The ready types and the derive set it; leave it out of your own.
+    const NESTING: Nesting<Self> = Nesting::LEAF;
+
+    /// Adds a change. Returns whether the state has changed.
+    fn merge(&mut self, delta: Self::Delta) -> bool;
+
+    /// Returns the whole state, as deltas.
+    fn deltas(&self) -> impl Iterator<Item = Self::Delta>;
+
+    /// Adds to a delta what only this state can tell `on_change`, such as the keys that it removes. It is called just before the merge.
+    ///
+    /// What it adds is never serialized, and has no effect on a merge. A type that contains mergeable values passes the call on.
+    fn annotate(&self, _delta: &mut Self::Delta) {}
+}

@@ -1,0 +1,61 @@
+//! [`Replica`], the author of a change.
+//!
+//! A random number distinguishes the starts of a node, because a restart counter would need storage, and a clock can go
+//! back. Random numbers do not tell which start came first, so a late message from before a restart makes the two nodes
+//! compare their states again.
+
+use std::fmt;
+
+use maelstrom::NodeId;
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
+
+/// One life of one node, from its start to its crash.
+///
+/// A node that restarts is a new replica. So it needs no memory to keep its new changes apart from its old ones, which the
+/// other nodes still have.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct Replica {
+    node: NodeId,
+    life: u64,
+}
+
+impl Replica {
+    /// Returns a replica of a node. `life` differs from that of all its other replicas.
+    pub fn new(node: impl Into<NodeId>, life: u64) -> Self {
+        Self { node: node.into(), life }
+    }
+
+    /// Returns its node.
+    pub fn node(&self) -> &NodeId {
+        &self.node
+    }
+
+    /// Returns the author of content that has no history.
+    pub(crate) fn nobody() -> Self {
+        Self::new("", u64::MAX)
+    }
+
+    pub(crate) fn life(&self) -> u64 {
+        self.life
+    }
+}
+
+/// Formats it as `n1#7`.
+impl fmt::Debug for Replica {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}#{}", self.node, self.life)
+    }
+}
+
+impl Serialize for Replica {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        (&self.node, self.life).serialize(serializer)
+    }
+}
+
+impl<'de> Deserialize<'de> for Replica {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let (node, life) = Deserialize::deserialize(deserializer)?;
+        Ok(Self { node, life })
+    }
+}

@@ -1,0 +1,60 @@
+//! [`Snapshot`], the whole state with the ids of its deltas, by which two replicas can compare it piece by piece.
+
+use std::ops::Range;
+
+use super::sketch::Sketch;
+use crate::gossip::{
+    merge::delta::{Delta, total_bytes},
+    state::log::Position,
+    wire::{Answer, Question},
+};
+
+#[derive(Hash)]
+pub(crate) struct Snapshot {
+    pub(crate) position: Position,
+    pub(crate) bytes: usize,
+    /// In the order of `Merge::deltas`.
+    pub(crate) deltas: Vec<Delta>,
+    /// Ascending.
+    pub(crate) ids: Vec<u64>,
+    /// For each id, the index of its delta.
+    pub(crate) places: Vec<usize>,
+}
+
+/// Consecutive ids of a snapshot, by their indices. It is never empty.
+pub(crate) type Slice = Range<usize>;
+
+impl Snapshot {
+    pub(crate) fn new(position: Position, deltas: Vec<Delta>) -> Self {
+        let bytes = total_bytes(&deltas);
+
+        let mut entries: Vec<(u64, usize)> = deltas.iter().map(Delta::id).zip(0..).collect();
+        entries.sort_unstable();
+        // Twins would cancel each other in a sketch.
+        entries.dedup_by_key(|(id, _)| *id);
+
+        let (ids, places) = entries.into_iter().unzip();
+        Self { position, bytes, deltas, ids, places }
+    }
+
+    pub(crate) fn sizes(&self, slice: Slice) -> Vec<usize> {
+        self.places[slice].iter().map(|place| self.deltas[*place].bytes()).collect()
+    }
+
+    pub(crate) fn question(&self, slice: Slice) -> Question {
+        let ids = &self.ids[slice];
+        (ids[0], ids[ids.len() - 1], checksum(ids))
+    }
+
+    pub(crate) fn answer(&self, (first, last, their_checksum): Question) -> Answer {
+        let from_first = &self.ids[self.ids.partition_point(|id| *id < first)..];
+        let ids = &from_first[..from_first.partition_point(|id| *id <= last)];
+
+        let needs_sketch = !ids.is_empty() && checksum(ids) != their_checksum;
+        (ids.len(), needs_sketch.then(|| Sketch::new(ids).to_bytes()))
+    }
+}
+
+fn checksum(ids: &[u64]) -> u64 {
+    ids.iter().copied().fold(0, u64::wrapping_add)
+}

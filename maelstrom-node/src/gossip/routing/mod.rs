@@ -1,0 +1,134 @@
+//! Chooses the links of a node: to its neighbours, around broken links, and to the replicas that its handlers wait for.
+
+pub(crate) mod detours;
+pub(crate) mod peers;
+pub(crate) mod roster;
+
+use std::{collections::BTreeMap, mem};
+
+use maelstrom::{Context, NodeId};
+
+use self::{detours::Map, roster::index_in};
+use crate::gossip::{
+    gossiper::{Gossiper, Memory},
+    link::{Link, Status, outbox::Outbox},
+    wire::Tie,
+};
+
+impl Gossiper {
+    /// Makes the links that this node wants now. Each other one stays until its peer does not want it either.
+    pub(crate) fn choose_links(&mut self, ctx: &Context<Self>) {
+        let was_connected = self.memory.search.is_over();
+
+        let Memory { roster, links, .. } = &mut self.memory;
+        roster.stay(ctx.id());
+        links.retain(|node, link| !(roster.is_forgotten(node) && link.is_away()));
+
+        // The choice depends on this node's own report, and changes it.
+        self.report(ctx);
+        let mut ties = self.wanted_ties(ctx);
+
+        for (node, link) in &mut self.memory.links {
+            link.set_tie(ties.remove(node).unwrap_or(Tie::Guest));
+        }
+        for (node, tie) in ties {
+            self.open_link(&node).set_tie(tie);
+        }
+
+        self.report(ctx);
+        self.spread_reports(ctx, None);
+
+        if was_connected {
+            self.search(ctx);
+        }
+        if self.memory.links.values().any(|link| self.has_news_for(link)) {
+            self.set_flush(ctx);
+        }
+    }
+
+    /// Returns the link to a node, which is made if there is none.
+    pub(crate) fn open_link(&mut self, node: &NodeId) -> &mut Link {
+        let Memory { state, roster, links, .. } = &mut self.memory;
+
+        if !links.contains_key(node) {
+            let mut outbox = Outbox::new(&state.log, roster, &self.options);
+
+            // In a slow network, a detour would be given up before its first acknowledgement.
+            if let Some(patience) = links.values().map(|link| link.outbox.window.patience).max() {
+                outbox.window.patience = patience;
+            }
+            links.insert(node.clone(), Link::new(outbox));
+        }
+        links.get_mut(node).expect("it was made")
+    }
+
+    /// Queues the reports that have changed for all peers but their source. Returns whether there were any.
+    pub(crate) fn spread_reports(&mut self, ctx: &Context<Self>, source: Option<&NodeId>) -> bool {
+        let Memory { roster, links, .. } = &mut self.memory;
+        let news = mem::take(&mut roster.news);
+        if news.is_empty() {
+            return false;
+        }
+
+        roster.store(ctx.storage());
+        for (_, link) in links.iter_mut().filter(|(node, _)| Some(*node) != source) {
+            link.outbox.unreported.extend(news.iter().cloned());
+        }
+        true
+    }
+
+    /// Returns the members that this node does not reach.
+    pub(crate) fn away_peers(&self) -> Vec<NodeId> {
+        if self.options.peers.heals() {
+            self.memory.search.unreachable.iter().rev().cloned().collect()
+        } else {
+            self.peers_with(Link::is_away)
+        }
+    }
+
+    fn report(&mut self, ctx: &Context<Self>) {
+        if self.options.peers.heals() {
+            let away = self.peers_with(|link| link.tie() == Tie::Neighbour && link.is_away());
+            let detours = self.peers_with(|link| link.status() == Status::Spare { is_wanted: true });
+
+            self.memory.roster.publish(ctx.id(), away, detours);
+        }
+    }
+
+    fn peers_with(&self, is_wanted: fn(&Link) -> bool) -> Vec<NodeId> {
+        self.memory.links.iter().filter(|(_, link)| is_wanted(link)).map(|(node, _)| node.clone()).collect()
+    }
+
+    fn wanted_ties(&mut self, ctx: &Context<Self>) -> BTreeMap<NodeId, Tie> {
+        let Memory { roster, links, search, chosen_peers, waiters, .. } = &mut self.memory;
+        let members = roster.members();
+        let me = index_in(&members, ctx.id()).expect("a running node is a member");
+        let mut ties = BTreeMap::new();
+        waiters.members = members.len();
+
+        if let Some(graph) = self.options.peers.graph(members.len()) {
+            let detours = Map { me, members: &members, roster, links }.route(&graph, search);
+            let neighbours = graph.iter().filter_map(|edge| edge.other_end(me));
+
+            ties.extend(detours.into_iter().map(|node| (node, Tie::Extra)));
+            ties.extend(neighbours.map(|node| (members[node].clone(), Tie::Neighbour)));
+        } else {
+            let peers = chosen_peers.as_ref().unwrap_or(&members);
+            let others = peers.iter().filter(|node| *node != ctx.id() && !roster.is_forgotten(node));
+
+            ties.extend(others.map(|node| (node.clone(), Tie::Neighbour)));
+        }
+
+        // Detours do not count here, since they depend on these links.
+        let is_present = |node: &NodeId| !links.get(node).is_some_and(Link::is_away);
+        let mut count = ties.iter().filter(|(node, tie)| **tie == Tie::Neighbour && is_present(node)).count();
+
+        for node in members[me + 1..].iter().chain(&members[..me]) {
+            if count < waiters.wanted_peers() && *ties.entry(node.clone()).or_insert(Tie::Extra) == Tie::Extra
+            {
+                count += usize::from(is_present(node));
+            }
+        }
+        ties
+    }
+}

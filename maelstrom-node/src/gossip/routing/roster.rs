@@ -1,0 +1,183 @@
+//! [`Roster`]: who the members are, and what each reports of its links. It spreads like the state, and the greater report wins.
+//!
+//! While all nodes have the same `node_ids` and all links work, there is no report.
+
+use std::collections::BTreeMap;
+
+use maelstrom::{NodeId, Result, storage::Storage};
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
+
+use crate::gossip::{merge::delta::stable_hash, wire::Reports};
+
+/// The number of nodes beyond those in `init`, so that no input takes memory without a limit.
+pub(crate) const MAX_STRANGERS: usize = 4_096;
+/// The key of the terms of the nodes that have joined or were forgotten.
+const MEMBERS: &str = "members";
+
+#[derive(Debug, Hash)]
+pub(crate) struct Roster {
+    /// The nodes that `init` names, this one too, by their [`rank`].
+    configured: Vec<NodeId>,
+    checksum: u64,
+    /// The role of all members, with the option `same_role`. A peer of another version may name further nodes.
+    role: Option<String>,
+    reports: BTreeMap<NodeId, Report>,
+    /// The nodes whose reports have changed, and are in no outbox yet.
+    pub(crate) news: Vec<NodeId>,
+}
+
+/// What is known of one node.
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct Report {
+    /// Rises when the node is forgotten, and when it returns. So it is even for a member.
+    term: u64,
+    version: u64,
+    /// Its neighbours that do not answer it.
+    pub(crate) away: Vec<NodeId>,
+    /// The other ends of its working links outside the graph.
+    pub(crate) detours: Vec<NodeId>,
+}
+
+impl Roster {
+    pub(crate) fn load(
+        storage: Storage<'_>,
+        mut configured: Vec<NodeId>,
+        role: Option<String>,
+    ) -> Result<Self> {
+        configured.retain(|node| has_role(node, role.as_deref()));
+        sort(&mut configured);
+        // Any JSON library reads 48 bits exactly.
+        let checksum = stable_hash(&configured.join(" ")) >> 16;
+
+        let mut reports = BTreeMap::new();
+        for (node, term) in storage.get::<Vec<(NodeId, u64)>>(MEMBERS)?.unwrap_or_default() {
+            reports.insert(node, Report { term, ..Report::default() });
+        }
+        Ok(Self { configured, checksum, role, reports, news: Vec::new() })
+    }
+
+    /// Stores what `init` would not tell after a restart.
+    pub(crate) fn store(&self, storage: Storage<'_>) {
+        let terms = self.reports.iter().map(|(node, report)| (node, report.term));
+        let terms: Vec<_> =
+            terms.filter(|(node, term)| *term > 0 || index_in(&self.configured, node).is_none()).collect();
+
+        if !terms.is_empty() {
+            storage.put(MEMBERS, &terms).expect("names and numbers are JSON");
+        }
+    }
+
+    /// Returns the members, by their [`rank`].
+    pub(crate) fn members(&self) -> Vec<NodeId> {
+        let known =
+            self.configured.iter().chain(self.reported().filter(|node| has_role(node, self.role.as_deref())));
+        let mut members = known.filter(|node| !self.is_forgotten(node)).cloned().collect();
+
+        sort(&mut members);
+        members
+    }
+
+    pub(crate) fn is_forgotten(&self, node: &NodeId) -> bool {
+        self.report(node).is_some_and(|report| report.term % 2 == 1)
+    }
+
+    /// Whether `init` names no other node. After a restart without storage, such a node has nobody to greet.
+    pub(crate) fn starts_alone(&self) -> bool {
+        self.configured.len() == 1
+    }
+
+    pub(crate) fn checksum(&self) -> u64 {
+        self.checksum
+    }
+
+    pub(crate) fn report(&self, node: &NodeId) -> Option<&Report> {
+        self.reports.get(node)
+    }
+
+    /// Returns the nodes that have a report.
+    pub(crate) fn reported(&self) -> impl Iterator<Item = &NodeId> {
+        self.reports.keys()
+    }
+
+    pub(crate) fn reports(&self, nodes: impl IntoIterator<Item = NodeId>) -> Reports {
+        nodes.into_iter().map(|node| (node.clone(), self.reports[&node].clone())).collect()
+    }
+
+    pub(crate) fn merge(&mut self, node: NodeId, report: Report) {
+        let limit = self.configured.len() + MAX_STRANGERS;
+        let is_new = self.report(&node).map_or(self.reports.len() < limit, |known| *known < report);
+
+        if is_new && report.away.len() + report.detours.len() <= limit {
+            self.replace(node, report);
+        }
+    }
+
+    /// Makes the configured nodes known to all if a peer was started with others.
+    pub(crate) fn compare(&mut self, their_checksum: u64) {
+        if their_checksum != self.checksum {
+            for node in self.configured.clone() {
+                self.merge(node, Report::default());
+            }
+        }
+    }
+
+    pub(crate) fn forget(&mut self, node: NodeId) {
+        let term = self.report(&node).map_or(0, |report| report.term) | 1;
+        self.merge(node, Report { term, ..Report::default() });
+    }
+
+    /// Makes this node a member again if it was forgotten, since it runs.
+    pub(crate) fn stay(&mut self, me: &NodeId) {
+        if self.is_forgotten(me) {
+            let term = self.reports[me].term.wrapping_add(1);
+            self.replace(me.clone(), Report { term, ..Report::default() });
+        }
+    }
+
+    /// Corrects the report about this node, which may also be one of its earlier life.
+    pub(crate) fn publish(&mut self, me: &NodeId, away: Vec<NodeId>, detours: Vec<NodeId>) {
+        let known = self.report(me).cloned().unwrap_or_default();
+
+        if known.away != away || known.detours != detours {
+            let version = known.version.saturating_add(1);
+            self.replace(me.clone(), Report { term: known.term, version, away, detours });
+        }
+    }
+
+    fn replace(&mut self, node: NodeId, report: Report) {
+        self.news.push(node.clone());
+        self.reports.insert(node, report);
+    }
+}
+
+/// Finds a node among nodes that are sorted by their [`rank`].
+pub(crate) fn index_in(nodes: &[NodeId], node: &NodeId) -> Option<usize> {
+    nodes.binary_search_by_key(&rank(node), rank).ok()
+}
+
+/// Nodes may have been told of each other in different orders. This one puts `n2` before `n10`.
+fn rank(node: &NodeId) -> (usize, &str) {
+    (node.len(), node)
+}
+
+fn has_role(node: &NodeId, role: Option<&str>) -> bool {
+    role.is_none_or(|role| node.role() == role)
+}
+
+fn sort(nodes: &mut Vec<NodeId>) {
+    nodes.sort_unstable_by(|one, other| rank(one).cmp(&rank(other)));
+    nodes.dedup();
+}
+
+impl Serialize for Report {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        (self.term, self.version, &self.away, &self.detours).serialize(serializer)
+    }
+}
+
+impl<'de> Deserialize<'de> for Report {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let (term, version, away, detours) = Deserialize::deserialize(deserializer)?;
+        Ok(Self { term, version, away, detours })
+    }
+}

@@ -1,0 +1,79 @@
+//! The stored copy of a durable state: its deltas, in the log of the part's storage.
+//!
+//! Only the built-in mergeable types continue under the stored replica name after a restart. A user's own type may rely
+//! on getting a new `Replica` at each start.
+
+use maelstrom::{Result, storage::Storage};
+
+use super::store::Store;
+use crate::gossip::{
+    Replica,
+    merge::delta::{Delta, total_bytes},
+};
+
+/// A shorter log is not worth compacting.
+const MIN_BYTES: usize = 4 << 10;
+/// The key of the author's life, and of a checksum of the deltas that were not understood when that life began.
+const AUTHOR: &str = "author";
+
+#[derive(Hash)]
+pub(crate) struct Disk {
+    bytes: usize,
+    /// The size when it was last seen whether the state is much smaller.
+    checked_bytes: usize,
+}
+
+impl Disk {
+    /// Returns it with the stored deltas.
+    pub(crate) fn open(storage: Storage<'_>) -> Result<(Self, Vec<Delta>)> {
+        let deltas = storage.entries(..)?;
+        Ok((Self { bytes: total_bytes(&deltas), checked_bytes: 0 }, deltas))
+    }
+
+    /// Stores a delta that the state has merged. No message of the node leaves before that is durable.
+    pub(crate) fn store(&mut self, storage: Storage<'_>, delta: &Delta, store: &mut Store) {
+        self.append(storage, delta);
+
+        // The log doubles between two checks, so they take constant time per delta.
+        if self.bytes > MIN_BYTES.max(2 * self.checked_bytes) {
+            self.compact(storage, &store.compact());
+            self.checked_bytes = self.bytes;
+        }
+    }
+
+    fn compact(&mut self, storage: Storage<'_>, state: &[Delta]) {
+        if 4 * total_bytes(state) > 3 * self.bytes {
+            return;
+        }
+
+        // A crash keeps all writes of a handler, or none.
+        storage.drop_prefix(storage.log_len());
+        self.bytes = 0;
+
+        for delta in state {
+            self.append(storage, delta);
+        }
+    }
+
+    fn append(&mut self, storage: Storage<'_>, delta: &Delta) {
+        storage.append(delta).expect("a delta is JSON, and the log has indices left");
+        self.bytes += delta.bytes();
+    }
+}
+
+/// Returns the name under which a durable replica numbers its changes.
+///
+/// It goes on under its stored name, so that counters do not grow with each start. That is safe only while it sees all its earlier
+/// changes, which after a rollback it may not.
+pub(crate) fn resume_author(storage: Storage<'_>, store: &Store, me: &Replica) -> Result<Replica> {
+    let unseen = store.verbatim_checksum();
+
+    if let Some((life, unseen_before)) = storage.get::<(u64, Option<u64>)>(AUTHOR)?
+        && (unseen.is_none() || unseen == unseen_before)
+    {
+        return Ok(Replica::new(me.node(), life));
+    }
+
+    storage.put(AUTHOR, &(me.life(), unseen))?;
+    Ok(me.clone())
+}

@@ -1,0 +1,94 @@
+//! The recent deltas of a replica, in the order in which they have changed its state.
+//!
+//! Each link has a position in this log, so a delta is sent without the name of its origin. Version vectors would let
+//! any two nodes find their difference, but a node's name and a sequence number take four times the bytes of a typical
+//! delta.
+
+use std::collections::VecDeque;
+
+use crate::gossip::{
+    Replica,
+    merge::delta::{Delta, Fidelity},
+};
+
+/// The number of changes of a replica so far. It names the state that the replica had then; at 0 that is empty.
+pub(crate) type Position = u64;
+
+/// The memory of an entry, without the text of its delta.
+const ENTRY_BYTES: usize = 64;
+
+/// One log serves all peers, each of which has a position in it. So a peer that is away costs no memory of its own.
+#[derive(Hash)]
+pub(crate) struct Log {
+    /// The position before the first entry.
+    start: Position,
+    entries: VecDeque<Entry>,
+    /// The size of their deltas.
+    bytes: usize,
+    max_bytes: usize,
+}
+
+#[derive(Hash)]
+pub(crate) struct Entry {
+    pub(crate) delta: Delta,
+    pub(crate) fidelity: Fidelity,
+    /// The peer that has sent it, and so does not need it.
+    pub(crate) source: Option<Replica>,
+}
+
+impl Entry {
+    pub(crate) fn is_from(&self, peer: Option<&Replica>) -> bool {
+        peer.is_some() && self.source.as_ref() == peer
+    }
+}
+
+impl Log {
+    /// Returns an empty log, which takes up to this much memory.
+    pub(crate) fn new(max_bytes: usize) -> Self {
+        Self { start: 0, entries: VecDeque::new(), bytes: 0, max_bytes }
+    }
+
+    /// Notes that the state is not empty at the beginning.
+    pub(crate) fn skip_loaded_state(&mut self) {
+        self.start = 1;
+    }
+
+    /// Returns the first position that it covers.
+    pub(crate) fn start(&self) -> Position {
+        self.start
+    }
+
+    /// Returns the position of the present state.
+    pub(crate) fn head(&self) -> Position {
+        self.start + self.entries.len() as u64
+    }
+
+    /// Whether it has all deltas since a position.
+    pub(crate) fn covers(&self, position: Position) -> bool {
+        self.start <= position
+    }
+
+    /// Whether it has all deltas ever, in no more than this many bytes.
+    pub(crate) fn is_whole_within(&self, bytes: usize) -> bool {
+        self.covers(0) && self.bytes <= bytes
+    }
+
+    /// Returns the entries since a position that it covers.
+    pub(crate) fn since(&self, position: Position) -> impl Iterator<Item = &Entry> {
+        let index = usize::try_from(position - self.start).expect("it is not beyond the head");
+        self.entries.range(index..)
+    }
+
+    /// Adds an entry, and drops the oldest ones beyond its memory.
+    pub(crate) fn push(&mut self, entry: Entry) {
+        self.bytes += entry.delta.bytes();
+        self.entries.push_back(entry);
+
+        while self.bytes + ENTRY_BYTES * self.entries.len() > self.max_bytes
+            && let Some(oldest) = self.entries.pop_front()
+        {
+            self.bytes -= oldest.delta.bytes();
+            self.start += 1;
+        }
+    }
+}

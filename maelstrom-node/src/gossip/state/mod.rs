@@ -1,0 +1,202 @@
+//! [`State`], the way of a delta through a replica: into the store, onto the disk, into the log, and to `on_change`.
+
+mod disk;
+pub(crate) mod log;
+pub(crate) mod replicated;
+pub(crate) mod store;
+
+use std::{
+    collections::BTreeSet,
+    hash::{Hash, Hasher},
+    mem,
+    rc::Rc,
+};
+
+use maelstrom::{Context, Result};
+
+use self::{
+    disk::{Disk, resume_author},
+    log::{Entry, Log},
+    replicated::{Decoded, Replicated},
+    store::{Merged, Store},
+};
+use crate::gossip::{
+    Replica,
+    field::options::Options,
+    gossiper::Gossiper,
+    merge::delta::{Delta, stable_hash},
+    repair::snapshot::Snapshot,
+};
+
+/// The number of different errors about unreadable deltas that are logged.
+const MAX_COMPLAINTS: usize = 64;
+/// A snapshot is made anew once the changes since have this share of its size.
+const STALE_SHARE: usize = 16;
+
+pub(crate) type OnChange = Box<dyn Fn(Vec<Decoded>)>;
+
+#[derive(Hash)]
+pub(crate) struct State {
+    pub(crate) store: Store,
+    pub(crate) log: Log,
+    pub(crate) author: Replica,
+    disk: Option<Disk>,
+    cached: Option<CachedSnapshot>,
+    owner: Owner,
+}
+
+/// A snapshot takes a pass over the state, so the comparisons with all peers share one.
+#[derive(Hash)]
+struct CachedSnapshot {
+    snapshot: Rc<Snapshot>,
+    changed_bytes: usize,
+    is_in_use: bool,
+}
+
+/// What the node is told. The protocol depends on none of it.
+struct Owner {
+    field: &'static str,
+    on_change: Option<OnChange>,
+    changes: Vec<Decoded>,
+    /// The hashes of the errors that were logged.
+    complaints: BTreeSet<u64>,
+}
+
+impl State {
+    /// Begins with an empty `view`, into which it merges what is stored.
+    pub(crate) fn load(
+        ctx: &Context<Gossiper>,
+        me: &Replica,
+        view: Rc<dyn Replicated>,
+        options: &Options,
+        on_change: Option<OnChange>,
+    ) -> Result<Self> {
+        let mut state = Self {
+            store: Store::new(view),
+            log: Log::new(options.buffer_bytes),
+            author: me.clone(),
+            disk: None,
+            cached: None,
+            owner: Owner {
+                field: options.field,
+                on_change,
+                changes: Vec::new(),
+                complaints: BTreeSet::new(),
+            },
+        };
+        if !options.durable {
+            return Ok(state);
+        }
+
+        let (disk, loaded) = Disk::open(ctx.storage())?;
+        for delta in &loaded {
+            state.merge_or_keep(ctx, delta);
+        }
+        if !loaded.is_empty() {
+            state.log.skip_loaded_state();
+        }
+
+        state.disk = Some(disk);
+        state.author = resume_author(ctx.storage(), &state.store, me)?;
+        state.owner.tell();
+        Ok(state)
+    }
+
+    /// Merges a change of this node. One that can't be read back is refused.
+    pub(crate) fn write(&mut self, ctx: &Context<Gossiper>, delta: Delta) -> serde_json::Result<Merged> {
+        let merged = self.store.merge(&delta, self.owner.changes())?;
+
+        self.record(ctx, delta, merged, None);
+        self.owner.tell();
+        Ok(merged)
+    }
+
+    /// Merges the deltas of a peer. Returns whether any is new.
+    pub(crate) fn receive(&mut self, ctx: &Context<Gossiper>, deltas: Vec<Delta>, peer: &Replica) -> bool {
+        let before = self.log.head();
+
+        for delta in deltas {
+            let merged = self.merge_or_keep(ctx, &delta);
+            self.record(ctx, delta, merged, Some(peer));
+        }
+
+        self.owner.tell();
+        self.log.head() > before
+    }
+
+    /// Returns the state at a recent position, which the log covers.
+    pub(crate) fn snapshot(&mut self) -> Rc<Snapshot> {
+        self.cached.take_if(|cached| {
+            let is_stale = STALE_SHARE * cached.changed_bytes > cached.snapshot.bytes;
+            is_stale || !self.log.covers(cached.snapshot.position)
+        });
+
+        let cached = self.cached.get_or_insert_with(|| {
+            let snapshot = Rc::new(Snapshot::new(self.log.head(), self.store.compact()));
+            CachedSnapshot { snapshot, changed_bytes: 0, is_in_use: true }
+        });
+        cached.is_in_use = true;
+        Rc::clone(&cached.snapshot)
+    }
+
+    /// Drops a snapshot that was not used in the last round.
+    pub(crate) fn next_round(&mut self) {
+        self.cached.take_if(|cached| !mem::take(&mut cached.is_in_use));
+    }
+
+    /// Whether it needs no further round.
+    pub(crate) fn is_at_rest(&self) -> bool {
+        self.cached.is_none()
+    }
+
+    fn merge_or_keep(&mut self, ctx: &Context<Gossiper>, delta: &Delta) -> Merged {
+        self.store.merge(delta, self.owner.changes()).unwrap_or_else(|error| {
+            self.owner.complain(ctx, &error);
+            self.store.keep(delta)
+        })
+    }
+
+    fn record(&mut self, ctx: &Context<Gossiper>, delta: Delta, merged: Merged, source: Option<&Replica>) {
+        if !merged.is_new {
+            return;
+        }
+
+        if let Some(disk) = &mut self.disk {
+            disk.store(ctx.storage(), &delta, &mut self.store);
+        }
+        if let Some(cached) = &mut self.cached {
+            cached.changed_bytes += delta.bytes();
+        }
+        self.log.push(Entry { delta, fidelity: merged.fidelity, source: source.cloned() });
+    }
+}
+
+impl Owner {
+    /// Returns the list for the changes of this step, if the node wants them.
+    fn changes(&mut self) -> Option<&mut Vec<Decoded>> {
+        self.on_change.is_some().then_some(&mut self.changes)
+    }
+
+    fn tell(&mut self) {
+        if let Some(on_change) = self.on_change.as_ref().filter(|_| !self.changes.is_empty()) {
+            on_change(mem::take(&mut self.changes));
+        }
+    }
+
+    /// Logs each kind of unreadable delta once. `docs/formats.md` lists the line, which tests of upgrades look for.
+    fn complain(&mut self, ctx: &Context<Gossiper>, error: &serde_json::Error) {
+        let kind = stable_hash(&error.to_string().replace(char::is_numeric, ""));
+
+        if self.complaints.len() < MAX_COMPLAINTS && self.complaints.insert(kind) {
+            ctx.log(format_args!(
+                "gossip of `{}`: a delta can't be read, and is kept for other versions: {:.500}",
+                self.field,
+                error.to_string()
+            ));
+        }
+    }
+}
+
+impl Hash for Owner {
+    fn hash<H: Hasher>(&self, _: &mut H) {}
+}

@@ -1,0 +1,75 @@
+//! The state as the protocol sees it: without its type. So one copy of the protocol serves all types.
+//!
+//! The protocol handles deltas only as JSON, because the macro does not know the type of the field. The JSON also gives
+//! the exact size of each delta.
+
+use std::any::Any;
+
+use crate::gossip::{Merge, merge::delta::Delta};
+
+/// A [`Merge::Delta`] of the state's type.
+pub(crate) type Decoded = Box<dyn Any>;
+
+/// Any [`Merge`].
+pub(crate) trait Replicated: Any {
+    /// Returns a delta in this version's type, and as this version would write it.
+    fn decode(&self, delta: &Delta) -> serde_json::Result<(Decoded, Delta)>;
+
+    /// Merges a delta. If that changes the state, it adds the delta to `changes`, for `on_change`.
+    fn merge_decoded(&mut self, delta: Decoded, changes: Option<&mut Vec<Decoded>>) -> bool;
+
+    /// Merges a delta that was decoded before.
+    fn merge_again(&mut self, delta: &Delta) -> bool;
+
+    fn to_deltas(&self) -> Vec<Delta>;
+
+    /// Returns an empty state of the same type.
+    fn empty(&self) -> Box<dyn Replicated>;
+
+    fn duplicate(&self) -> Box<dyn Replicated>;
+}
+
+impl<T: Merge> Replicated for T {
+    fn decode(&self, delta: &Delta) -> serde_json::Result<(Decoded, Delta)> {
+        let decoded: T::Delta = delta.decode()?;
+        let copy = Delta::encode(&decoded);
+
+        Ok((Box::new(decoded), copy))
+    }
+
+    fn merge_decoded(&mut self, delta: Decoded, changes: Option<&mut Vec<Decoded>>) -> bool {
+        let mut delta = typed::<T>(delta);
+        let Some(changes) = changes else { return self.merge(delta) };
+
+        self.annotate(&mut delta);
+        let has_changed = self.merge(delta.clone());
+        if has_changed {
+            changes.push(Box::new(delta));
+        }
+        has_changed
+    }
+
+    fn merge_again(&mut self, delta: &Delta) -> bool {
+        self.merge(delta.decode().expect("it was decoded before"))
+    }
+
+    fn to_deltas(&self) -> Vec<Delta> {
+        self.deltas().map(|delta| Delta::encode(&delta)).collect()
+    }
+
+    fn empty(&self) -> Box<dyn Replicated> {
+        Box::new(T::default())
+    }
+
+    fn duplicate(&self) -> Box<dyn Replicated> {
+        let mut copy = T::default();
+        for delta in self.deltas() {
+            copy.merge(delta);
+        }
+        Box::new(copy)
+    }
+}
+
+pub(crate) fn typed<T: Merge>(delta: Decoded) -> T::Delta {
+    *delta.downcast().expect("a state of this type has decoded it")
+}

@@ -1,0 +1,161 @@
+//! [`Store`], all that a replica has. It upholds the rule that what was written is what arrives.
+//!
+//! Only deltas that this version fully understands are ever joined, superseded or encoded again. All others are kept, stored and
+//! passed on verbatim, and the node sees of them what it can read.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    hash::{Hash, Hasher},
+    mem,
+    rc::Rc,
+};
+
+use super::{
+    log::Entry,
+    replicated::{Decoded, Replicated},
+};
+use crate::gossip::merge::delta::{Delta, Fidelity, total_bytes};
+
+/// Fewer originals are not worth a pass over the state.
+const MIN_ORIGINALS: usize = 256;
+
+pub(crate) struct Store {
+    /// What the node reads. Its field shares it between the steps of the protocol.
+    view: Rc<dyn Replicated>,
+    /// The merge of the deltas that are fully understood, once the view has others too.
+    understood: Option<Box<dyn Replicated>>,
+    verbatim: BTreeSet<Delta>,
+    /// Deltas as they were written, by the id of this version's spelling. With them, two versions find their states equal.
+    originals: BTreeMap<u64, Delta>,
+    /// The number of originals at which the superseded ones are dropped.
+    max_originals: usize,
+}
+
+/// The effect of a delta.
+#[derive(Clone, Copy)]
+pub(crate) struct Merged {
+    /// Whether the replica did not have it, so that it is to be stored and passed on.
+    pub(crate) is_new: bool,
+    /// Whether the node sees a change.
+    pub(crate) is_visible: bool,
+    pub(crate) fidelity: Fidelity,
+}
+
+impl Store {
+    pub(crate) fn new(view: Rc<dyn Replicated>) -> Self {
+        Self {
+            view,
+            understood: None,
+            verbatim: BTreeSet::new(),
+            originals: BTreeMap::new(),
+            max_originals: MIN_ORIGINALS,
+        }
+    }
+
+    pub(crate) fn view(&self) -> &Rc<dyn Replicated> {
+        &self.view
+    }
+
+    /// Merges a delta, and adds it to `changes` if the node sees a change. One that can't be decoded changes nothing.
+    pub(crate) fn merge(
+        &mut self,
+        delta: &Delta,
+        changes: Option<&mut Vec<Decoded>>,
+    ) -> serde_json::Result<Merged> {
+        let (decoded, copy) = self.view.decode(delta)?;
+        let fidelity = delta.fidelity(&copy);
+
+        if fidelity == Fidelity::Lossy && !self.is_partial() {
+            self.understood = Some(self.view.duplicate());
+        }
+
+        let view = Rc::get_mut(&mut self.view).expect("the field lends the state for each step");
+        let is_visible = view.merge_decoded(decoded, changes);
+
+        let is_new = match &mut self.understood {
+            None => is_visible,
+            Some(_) if fidelity == Fidelity::Lossy => self.verbatim.insert(delta.clone()),
+            Some(understood) => understood.merge_again(delta),
+        };
+
+        if is_new && fidelity == Fidelity::Respelled {
+            self.keep_original(delta, &copy);
+        }
+        Ok(Merged { is_new, is_visible, fidelity })
+    }
+
+    /// Keeps a delta that can't be decoded, for the versions that can.
+    pub(crate) fn keep(&mut self, delta: &Delta) -> Merged {
+        Merged { is_new: self.verbatim.insert(delta.clone()), is_visible: false, fidelity: Fidelity::Lossy }
+    }
+
+    /// Returns all that the replica has, and drops the originals that are superseded.
+    pub(crate) fn compact(&mut self) -> Vec<Delta> {
+        let mut deltas = self.understood.as_deref().unwrap_or(&*self.view).to_deltas();
+        let mut originals = mem::take(&mut self.originals);
+
+        if !originals.is_empty() {
+            for delta in &mut deltas {
+                if let Some((id, original)) = originals.remove_entry(&delta.id()) {
+                    *delta = original.clone();
+                    self.originals.insert(id, original);
+                }
+            }
+        }
+        self.max_originals = self.originals.len() + MIN_ORIGINALS.max(deltas.len());
+
+        deltas.extend(self.verbatim.iter().cloned());
+        deltas
+    }
+
+    /// Returns deltas with the same effect as these entries. Of a hundred steps of a counter, only the last has to travel.
+    pub(crate) fn join<'e>(&self, entries: impl Iterator<Item = &'e Entry>) -> Vec<Delta> {
+        let entries: Vec<&Entry> = entries.collect();
+        let written: Vec<Delta> = entries.iter().map(|entry| entry.delta.clone()).collect();
+        if written.len() < 2 {
+            return written;
+        }
+
+        // Most deltas are exact, and need not be examined again.
+        let mut exact = self.view.empty();
+        for entry in entries.iter().filter(|entry| entry.fidelity == Fidelity::Exact) {
+            exact.merge_again(&entry.delta);
+        }
+
+        let mut all = Self::new(exact.into());
+        for entry in entries.iter().filter(|entry| entry.fidelity != Fidelity::Exact) {
+            if all.merge(&entry.delta, None).is_err() {
+                all.keep(&entry.delta);
+            }
+        }
+
+        let joined = all.compact();
+        if total_bytes(&joined) < total_bytes(&written) { joined } else { written }
+    }
+
+    /// Whether the view shows only a part of some deltas.
+    pub(crate) fn is_partial(&self) -> bool {
+        self.understood.is_some()
+    }
+
+    /// Returns a checksum of the deltas that are not fully understood, if there are any.
+    pub(crate) fn verbatim_checksum(&self) -> Option<u64> {
+        self.verbatim.iter().map(Delta::id).reduce(u64::wrapping_add)
+    }
+
+    fn keep_original(&mut self, original: &Delta, copy: &Delta) {
+        self.originals.insert(copy.id(), original.clone());
+
+        if self.originals.len() > self.max_originals {
+            self.compact();
+        }
+    }
+}
+
+/// Hashes what the model checker can't see in the view.
+impl Hash for Store {
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        let understood = self.understood.as_deref().map(Replicated::to_deltas);
+        (understood, &self.verbatim, &self.originals, self.max_originals).hash(hasher);
+    }
+}

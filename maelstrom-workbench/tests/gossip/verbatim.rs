@@ -117,21 +117,19 @@ fn a_value_that_json_would_change_is_refused() {
 }
 
 #[test]
-fn a_durable_counter_gets_a_new_share_only_if_its_last_may_be_unseen() {
+fn a_durable_counter_gets_a_share_for_each_start_that_changes_it() {
     let mut node = node();
-    let shares_after_ten_starts = |node: &mut TestNode<Node>| {
-        for _ in 0..10 {
-            count(node);
-            node.advance(ms(1));
-            node.restart();
+    for start in 0..10 {
+        if start % 2 == 0 {
+            count(&mut node);
+            count(&mut node);
         }
-        node.state().data.counts.deltas().count()
-    };
-    assert_eq!(shares_after_ten_starts(&mut node), 1);
+        node.advance(ms(1));
+        node.restart();
+    }
 
-    give(&mut node, &[json!({"owners": "eve"})]);
-    assert_eq!(shares_after_ten_starts(&mut node), 2);
-    assert_eq!(node.state().data.counts[&0].value(), 20);
+    assert_eq!(node.state().data.counts.deltas().count(), 5);
+    assert_eq!(node.state().data.counts[&0].value(), 10);
 }
 
 #[test]

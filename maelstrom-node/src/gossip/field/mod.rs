@@ -242,10 +242,6 @@ impl<T: Merge, G: DerefMut<Target = Gossiper>> Place<T> for Whole<'_, T, G> {
         })
     }
 
-    fn author(&self) -> Replica {
-        self.gossiper.memory.state.author.clone()
-    }
-
     fn replica(&self) -> Replica {
         self.gossiper.memory.me.clone()
     }

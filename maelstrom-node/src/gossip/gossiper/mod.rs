@@ -86,7 +86,7 @@ impl Gossiper {
         let role = options.same_role.then(|| ctx.id().role().to_owned());
 
         let memory = Memory {
-            state: State::load(ctx, &me, view, &options, on_change)?,
+            state: State::load(ctx, view, &options, on_change)?,
             me,
             roster: Roster::load(ctx.storage(), ctx.others().chain([ctx.id()]).cloned().collect(), role)?,
             links: BTreeMap::new(),

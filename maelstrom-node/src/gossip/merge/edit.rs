@@ -16,11 +16,6 @@ pub(crate) trait Place<T: Merge> {
     fn replica(&self) -> Replica;
     fn unix_time(&self) -> Duration;
 
-    /// Returns the name of this replica's shares and dots. It may outlast a restart if the state has all that was written under it.
-    fn author(&self) -> Replica {
-        self.replica()
-    }
-
     /// Returns whether this version reads only a part of some deltas, so that keys and elements that look equal may differ.
     fn is_partial(&self) -> bool {
         false
@@ -54,17 +49,13 @@ impl<'e, T: Merge> Edit<'e, T> {
         self.0.replica()
     }
 
-    pub(crate) fn author(&self) -> Replica {
-        self.0.author()
-    }
-
     pub(crate) fn is_partial(&self) -> bool {
         self.0.is_partial()
     }
 
     /// Returns whether the keys and elements of an author are surely what they seem. Only then a write may replace or continue them.
     pub(crate) fn understands(&self, author: &Replica) -> bool {
-        !self.is_partial() || *author == self.author()
+        !self.is_partial() || *author == self.replica()
     }
 
     /// Returns the time of this replica's wall clock, since the Unix epoch.
@@ -105,10 +96,6 @@ where
         self.outer.replica()
     }
 
-    fn author(&self) -> Replica {
-        self.outer.author()
-    }
-
     fn is_partial(&self) -> bool {
         self.outer.is_partial()
     }
@@ -129,10 +116,6 @@ impl<T: Merge> Place<T> for &mut Edit<'_, T> {
 
     fn replica(&self) -> Replica {
         self.0.replica()
-    }
-
-    fn author(&self) -> Replica {
-        self.0.author()
     }
 
     fn is_partial(&self) -> bool {

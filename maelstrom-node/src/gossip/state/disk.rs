@@ -1,19 +1,13 @@
 //! The stored copy of a durable state: its deltas, in the log of the part's storage.
-//!
-//! Only the built-in mergeable types continue under the stored replica name after a restart. A user's own type may rely
-//! on getting a new `Replica` at each start.
 
 use maelstrom::{Result, storage::Storage};
 
 use super::store::Store;
-use crate::gossip::{
-    Replica,
-    merge::delta::{Delta, total_bytes},
-};
+use crate::gossip::merge::delta::{Delta, total_bytes};
 
 /// A shorter log is not worth compacting.
 const MIN_BYTES: usize = 4 << 10;
-/// The key of the author's life, and of a checksum of the deltas that were not understood when that life began.
+/// The key of the name under which the release `a4f57fb6` goes on after a restart.
 const AUTHOR: &str = "author";
 
 #[derive(Hash)]
@@ -27,6 +21,10 @@ impl Disk {
     /// Returns it with the stored deltas.
     pub(crate) fn open(storage: Storage<'_>) -> Result<(Self, Vec<Delta>)> {
         let deltas = storage.entries(..)?;
+
+        // This may be an old copy of the disk, on which a rollback must not resume that name.
+        storage.remove(AUTHOR);
+
         Ok((Self { bytes: total_bytes(&deltas), checked_bytes: 0 }, deltas))
     }
 
@@ -59,21 +57,4 @@ impl Disk {
         storage.append(delta).expect("a delta is JSON, and the log has indices left");
         self.bytes += delta.bytes();
     }
-}
-
-/// Returns the name under which a durable replica numbers its changes.
-///
-/// It goes on under its stored name, so that counters do not grow with each start. That is safe only while it sees all its earlier
-/// changes, which after a rollback it may not.
-pub(crate) fn resume_author(storage: Storage<'_>, store: &Store, me: &Replica) -> Result<Replica> {
-    let unseen = store.verbatim_checksum();
-
-    if let Some((life, unseen_before)) = storage.get::<(u64, Option<u64>)>(AUTHOR)?
-        && (unseen.is_none() || unseen == unseen_before)
-    {
-        return Ok(Replica::new(me.node(), life));
-    }
-
-    storage.put(AUTHOR, &(me.life(), unseen))?;
-    Ok(me.clone())
 }

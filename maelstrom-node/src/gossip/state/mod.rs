@@ -15,7 +15,7 @@ use std::{
 use maelstrom::{Context, Result};
 
 use self::{
-    disk::{Disk, resume_author},
+    disk::Disk,
     log::{Entry, Log},
     replicated::{Decoded, Replicated},
     store::{Merged, Store},
@@ -39,7 +39,6 @@ pub(crate) type OnChange = Box<dyn Fn(Vec<Decoded>)>;
 pub(crate) struct State {
     pub(crate) store: Store,
     pub(crate) log: Log,
-    pub(crate) author: Replica,
     disk: Option<Disk>,
     cached: Option<CachedSnapshot>,
     owner: Owner,
@@ -66,7 +65,6 @@ impl State {
     /// Begins with an empty `view`, into which it merges what is stored.
     pub(crate) fn load(
         ctx: &Context<Gossiper>,
-        me: &Replica,
         view: Rc<dyn Replicated>,
         options: &Options,
         on_change: Option<OnChange>,
@@ -74,7 +72,6 @@ impl State {
         let mut state = Self {
             store: Store::new(view),
             log: Log::new(options.buffer_bytes),
-            author: me.clone(),
             disk: None,
             cached: None,
             owner: Owner {
@@ -97,7 +94,6 @@ impl State {
         }
 
         state.disk = Some(disk);
-        state.author = resume_author(ctx.storage(), &state.store, me)?;
         state.owner.tell();
         Ok(state)
     }

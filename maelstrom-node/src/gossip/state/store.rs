@@ -138,11 +138,6 @@ impl Store {
         self.understood.is_some()
     }
 
-    /// Returns a checksum of the deltas that are not fully understood, if there are any.
-    pub(crate) fn verbatim_checksum(&self) -> Option<u64> {
-        self.verbatim.iter().map(Delta::id).reduce(u64::wrapping_add)
-    }
-
     fn keep_original(&mut self, original: &Delta, copy: &Delta) {
         self.originals.insert(copy.id(), original.clone());
 

@@ -92,7 +92,7 @@ impl Edit<'_, Counter> {
             return;
         }
 
-        let replica = self.author();
+        let replica = self.replica();
         let share = self.get().and_then(|counter| counter.shares.get(&replica)).copied().unwrap_or_default();
         self.apply((replica, share.changes.saturating_add(1), share.sum.saturating_add(amount.into())));
     }
@@ -173,7 +173,7 @@ impl Nested for GrowCounter {
 impl Edit<'_, GrowCounter> {
     /// Adds an amount.
     pub fn add(&mut self, amount: u64) {
-        let replica = self.author();
+        let replica = self.replica();
         let sum = self.get().and_then(|counter| counter.shares.get(&replica)).copied().unwrap_or_default();
         self.apply((replica, sum.saturating_add(amount)));
     }

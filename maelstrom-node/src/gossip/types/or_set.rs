@@ -158,7 +158,7 @@ impl<T: Ord + Clone + Serialize + DeserializeOwned + 'static> Edit<'_, OrSet<T>>
         let replaced: Vec<_> = earlier.map(DotRange::of).collect();
         let is_new = !self.get().is_some_and(|set| set.contains(&element));
 
-        let dot = Dots::next(self.get().map(|set| &set.dots), self.author());
+        let dot = Dots::next(self.get().map(|set| &set.dots), self.replica());
         self.apply(OrSetDelta::new(Some((element, dot)), Vec::new()));
 
         // Apart, as in `deltas`, so that another version finds the text of the insertion again.

@@ -62,7 +62,7 @@ where
     }
 
     fn remove_at(&mut self, path: Path) -> bool {
-        let author = self.author();
+        let author = self.replica();
         let mut deltas = Vec::new();
         let mut removed = Vec::new();
 
@@ -113,7 +113,7 @@ where
     }
 
     fn add_at(&mut self, path: &Path, key: K, delta: V::Delta, amount: i128) -> bool {
-        let author = self.author();
+        let author = self.replica();
         let own = self.updates_at(path).find(|update| update.dot.replica == author);
 
         let dot = own.map_or_else(|| self.next_dot(), |update| update.dot.clone());
@@ -143,7 +143,7 @@ where
     }
 
     fn next_dot(&self) -> Dot {
-        Dots::next(self.get().map(|map| &map.dots), self.author())
+        Dots::next(self.get().map(|map| &map.dots), self.replica())
     }
 }
 
@@ -200,10 +200,6 @@ where
 
     fn replica(&self) -> Replica {
         self.map.replica()
-    }
-
-    fn author(&self) -> Replica {
-        self.map.author()
     }
 
     fn is_partial(&self) -> bool {

@@ -28,7 +28,7 @@ where
 {
     /// Narrows it to the value of a key. A missing key is created by the first change of its value.
     pub fn entry(self, key: K) -> Edit<'e, V> {
-        let author = self.author();
+        let author = self.replica();
         let present = self.get().and_then(|map| map.keys.get(&key)?.entry_for(&author));
         let present = present.filter(|dot| self.understands(&dot.replica)).cloned();
         let dot = present.unwrap_or_else(|| Dots::next(self.get().map(|map| &map.dots), author.clone()));
@@ -127,10 +127,6 @@ where
 
     fn replica(&self) -> Replica {
         author_within(&self.dot, &self.map.replica())
-    }
-
-    fn author(&self) -> Replica {
-        author_within(&self.dot, &self.map.author())
     }
 
     fn is_partial(&self) -> bool {

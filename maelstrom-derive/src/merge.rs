@@ -261,7 +261,7 @@ fn merge_impl(model: &Model) -> TokenStream {
 fn nesting_methods(Model { krate, fields, delta, .. }: &Model) -> TokenStream {
     let variants: Vec<_> = fields.iter().map(|field| &field.variant).collect();
     let names: Vec<_> = fields.iter().map(|field| &field.name).collect();
-    let wire_names = fields.iter().map(|field| &field.wire_name);
+    let wire_names: Vec<_> = fields.iter().map(|field| &field.wire_name).collect();
     let types: Vec<_> = fields.iter().map(|field| &field.ty).collect();
     let nesting = quote!(#krate::__private::nesting);
 
@@ -287,6 +287,19 @@ fn nesting_methods(Model { krate, fields, delta, .. }: &Model) -> TokenStream {
         fn claim(&self, delta: &mut Self::Delta) -> #nesting::Claim<Self::Delta> {
             match delta {
                 #(#delta::#variants(delta) => #nesting::claim::<#types>(&self.#names, delta).map(#delta::#variants),)*
+            }
+        }
+
+        fn read_foreign(json: &#nesting::RawValue) -> #nesting::Foreign<Self::Delta> {
+            #nesting::Foreign::in_field(json, |field, delta| match field {
+                #(#wire_names => ::core::option::Option::Some(#nesting::read_foreign::<#types>(delta).map(#delta::#variants)),)*
+                _ => ::core::option::Option::None,
+            })
+        }
+
+        fn overwritten(&self, delta: &Self::Delta) -> ::std::vec::Vec<::core::primitive::u64> {
+            match delta {
+                #(#delta::#variants(delta) => #nesting::overwritten::<#types>(::core::option::Option::Some(&self.#names), delta),)*
             }
         }
     }

@@ -79,7 +79,12 @@ pub mod gossip {
 
 /// What `#[derive(Merge)]` needs to pass on to the fields what a map with removal asks.
 pub mod nesting {
-    pub use crate::gossip::types::nesting::{Claim, Effect, Nested, claim, effect, hide, of, show};
+    pub use serde_json::value::RawValue;
+
+    pub use crate::gossip::types::{
+        foreign::Foreign,
+        nesting::{Claim, Effect, Nested, claim, effect, hide, of, overwritten, read_foreign, show},
+    };
 }
 
 /// The module of a node imports these, so that an annotation in another block gets an error with the fix. They would be

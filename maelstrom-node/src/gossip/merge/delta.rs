@@ -20,6 +20,8 @@ use serde_json::{
     value::{RawValue, to_raw_value},
 };
 
+use super::json::is_preserved;
+
 /// A delta as JSON. Two are equal if their texts are.
 #[derive(Clone)]
 pub struct Delta(Rc<RawValue>);
@@ -53,6 +55,10 @@ impl Delta {
 
     pub(crate) fn decode<D: DeserializeOwned>(&self) -> serde_json::Result<D> {
         serde_json::from_str(self.0.get())
+    }
+
+    pub(crate) fn json(&self) -> &RawValue {
+        &self.0
     }
 
     /// Returns its size in a message, with the comma.
@@ -109,28 +115,6 @@ pub(crate) fn stable_hash(text: &str) -> u64 {
 #[expect(deprecated, reason = "its successor may change with any release of Rust")]
 pub(crate) fn stable_hasher() -> impl Hasher {
     std::hash::SipHasher::new()
-}
-
-/// Whether a copy has all that the original says.
-fn is_preserved(original: &Value, copy: &Value) -> bool {
-    match (original, copy) {
-        (Value::Object(original), Value::Object(copy)) => {
-            original.iter().all(|(key, value)| copy.get(key).is_some_and(|copy| is_preserved(value, copy)))
-        }
-        (Value::Array(original), Value::Array(copy)) if original.len() == copy.len() => {
-            let is_in_order = original.iter().zip(copy).all(|(original, copy)| is_preserved(original, copy));
-
-            // A `HashSet` has another order each time that it is decoded.
-            is_in_order || sorted_texts(original) == sorted_texts(copy)
-        }
-        _ => original == copy,
-    }
-}
-
-fn sorted_texts(values: &[Value]) -> Vec<String> {
-    let mut texts: Vec<String> = values.iter().map(Value::to_string).collect();
-    texts.sort_unstable();
-    texts
 }
 
 impl PartialEq for Delta {

@@ -20,6 +20,13 @@ pub(crate) trait Place<T: Merge> {
     fn is_partial(&self) -> bool {
         false
     }
+
+    /// Returns the keys, as JSON, under which an `AwMap` around this map has updates that this version can't read.
+    ///
+    /// `removal` leads to the map in question. It is not applied.
+    fn sealed_keys(&self, _removal: T::Delta) -> Vec<String> {
+        Vec::new()
+    }
 }
 
 /// A value within another one.
@@ -51,6 +58,10 @@ impl<'e, T: Merge> Edit<'e, T> {
 
     pub(crate) fn is_partial(&self) -> bool {
         self.0.is_partial()
+    }
+
+    pub(crate) fn sealed_keys(&self, removal: T::Delta) -> Vec<String> {
+        self.0.sealed_keys(removal)
     }
 
     /// Returns whether the keys and elements of an author are surely what they seem. Only then a write may replace or continue them.
@@ -100,6 +111,10 @@ where
         self.outer.is_partial()
     }
 
+    fn sealed_keys(&self, removal: U::Delta) -> Vec<String> {
+        self.outer.sealed_keys((self.wrap)(removal))
+    }
+
     fn unix_time(&self) -> Duration {
         self.outer.unix_time()
     }
@@ -120,6 +135,10 @@ impl<T: Merge> Place<T> for &mut Edit<'_, T> {
 
     fn is_partial(&self) -> bool {
         self.0.is_partial()
+    }
+
+    fn sealed_keys(&self, removal: T::Delta) -> Vec<String> {
+        self.0.sealed_keys(removal)
     }
 
     fn unix_time(&self) -> Duration {

@@ -5,6 +5,7 @@
 
 pub(crate) mod delta;
 pub(crate) mod edit;
+pub(crate) mod json;
 pub(crate) mod laws;
 mod recording;
 pub(crate) mod replica;

@@ -5,10 +5,27 @@
 
 use std::any::Any;
 
-use crate::gossip::{Merge, merge::delta::Delta};
+use crate::gossip::{
+    Merge,
+    merge::delta::{Delta, stable_hash},
+    types::{
+        foreign::Foreign,
+        nesting::{self, Effect, Path},
+    },
+};
 
 /// A [`Merge::Delta`] of the state's type.
 pub(crate) type Decoded = Box<dyn Any>;
+
+/// Identifies a write to a leaf within the whole state.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct WriteId(u64);
+
+impl WriteId {
+    pub(crate) fn new(path: &Path, id_in_leaf: u64) -> Self {
+        Self(stable_hash(&path.join(",")) ^ id_in_leaf)
+    }
+}
 
 /// Any [`Merge`].
 pub(crate) trait Replicated: Any {
@@ -21,6 +38,12 @@ pub(crate) trait Replicated: Any {
     /// Merges a delta that was decoded before.
     fn merge_again(&mut self, delta: &Delta) -> bool;
 
+    /// Reads what it can of a delta that is not fully understood. The sealed delta comes with its JSON.
+    fn read_foreign(&self, delta: &Delta) -> Foreign<(Decoded, Delta)>;
+
+    /// Returns the writes that a delta would replace.
+    fn overwritten(&self, delta: &Delta) -> Vec<WriteId>;
+
     fn to_deltas(&self) -> Vec<Delta>;
 
     /// Returns an empty state of the same type.
@@ -31,10 +54,7 @@ pub(crate) trait Replicated: Any {
 
 impl<T: Merge> Replicated for T {
     fn decode(&self, delta: &Delta) -> serde_json::Result<(Decoded, Delta)> {
-        let decoded: T::Delta = delta.decode()?;
-        let copy = Delta::encode(&decoded);
-
-        Ok((Box::new(decoded), copy))
+        delta.decode().map(with_copy::<T>)
     }
 
     fn merge_decoded(&mut self, delta: Decoded, changes: Option<&mut Vec<Decoded>>) -> bool {
@@ -51,6 +71,20 @@ impl<T: Merge> Replicated for T {
 
     fn merge_again(&mut self, delta: &Delta) -> bool {
         self.merge(delta.decode().expect("it was decoded before"))
+    }
+
+    fn read_foreign(&self, delta: &Delta) -> Foreign<(Decoded, Delta)> {
+        nesting::read_foreign::<T>(delta.json()).map(with_copy::<T>)
+    }
+
+    fn overwritten(&self, delta: &Delta) -> Vec<WriteId> {
+        let Ok(delta) = delta.decode() else { return Vec::new() };
+        let Effect::Write(path) = nesting::effect::<T>(&delta) else { return Vec::new() };
+
+        nesting::overwritten(Some(self), &delta)
+            .into_iter()
+            .map(|id_in_leaf| WriteId::new(&path, id_in_leaf))
+            .collect()
     }
 
     fn to_deltas(&self) -> Vec<Delta> {
@@ -72,4 +106,9 @@ impl<T: Merge> Replicated for T {
 
 pub(crate) fn typed<T: Merge>(delta: Decoded) -> T::Delta {
     *delta.downcast().expect("a state of this type has decoded it")
+}
+
+fn with_copy<T: Merge>(delta: T::Delta) -> (Decoded, Delta) {
+    let copy = Delta::encode(&delta);
+    (Box::new(delta), copy)
 }

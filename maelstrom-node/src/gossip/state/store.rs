@@ -1,7 +1,8 @@
 //! [`Store`], all that a replica has. It upholds the rule that what was written is what arrives.
 //!
 //! Only deltas that this version fully understands are ever joined, superseded or encoded again. All others are kept, stored and
-//! passed on verbatim, and the node sees of them what it can read.
+//! passed on verbatim, and the node sees of them what it can read. Within a set or a map with removal they are *sealed*: the
+//! type itself keeps their text, until a removal covers them.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -12,9 +13,12 @@ use std::{
 
 use super::{
     log::Entry,
-    replicated::{Decoded, Replicated},
+    replicated::{Decoded, Replicated, WriteId},
 };
-use crate::gossip::merge::delta::{Delta, Fidelity, total_bytes};
+use crate::gossip::{
+    merge::delta::{Delta, Fidelity, total_bytes},
+    types::foreign::Foreign,
+};
 
 /// Fewer originals are not worth a pass over the state.
 const MIN_ORIGINALS: usize = 256;
@@ -22,13 +26,18 @@ const MIN_ORIGINALS: usize = 256;
 pub(crate) struct Store {
     /// What the node reads. Its field shares it between the steps of the protocol.
     view: Rc<dyn Replicated>,
-    /// The merge of the deltas that are fully understood, once the view has others too.
+    /// The merge of the deltas that are fully understood or sealed, once the view has others too.
     understood: Option<Box<dyn Replicated>>,
+    /// The deltas that are neither.
     verbatim: BTreeSet<Delta>,
+    /// The writes of which the view has got only a part.
+    partial_writes: BTreeSet<WriteId>,
     /// Deltas as they were written, by the id of this version's spelling. With them, two versions find their states equal.
     originals: BTreeMap<u64, Delta>,
     /// The number of originals at which the superseded ones are dropped.
     max_originals: usize,
+    /// Whether a type has got a sealed delta.
+    has_sealed: bool,
 }
 
 /// The effect of a delta.
@@ -47,8 +56,10 @@ impl Store {
             view,
             understood: None,
             verbatim: BTreeSet::new(),
+            partial_writes: BTreeSet::new(),
             originals: BTreeMap::new(),
             max_originals: MIN_ORIGINALS,
+            has_sealed: false,
         }
     }
 
@@ -69,12 +80,11 @@ impl Store {
             self.understood = Some(self.view.duplicate());
         }
 
-        let view = Rc::get_mut(&mut self.view).expect("the field lends the state for each step");
-        let is_visible = view.merge_decoded(decoded, changes);
+        let is_visible = self.view_mut().merge_decoded(decoded, changes);
 
         let is_new = match &mut self.understood {
             None => is_visible,
-            Some(_) if fidelity == Fidelity::Lossy => self.verbatim.insert(delta.clone()),
+            Some(_) if fidelity == Fidelity::Lossy => self.keep_foreign(delta),
             Some(understood) => understood.merge_again(delta),
         };
 
@@ -86,7 +96,20 @@ impl Store {
 
     /// Keeps a delta that can't be decoded, for the versions that can.
     pub(crate) fn keep(&mut self, delta: &Delta) -> Merged {
-        Merged { is_new: self.verbatim.insert(delta.clone()), is_visible: false, fidelity: Fidelity::Lossy }
+        // The node's removals look for it in the view.
+        if self.is_partial()
+            && let Some((sealed, _)) = self.view.read_foreign(delta).sealed
+        {
+            self.view_mut().merge_decoded(sealed, None);
+        }
+
+        Merged { is_new: self.keep_foreign(delta), is_visible: false, fidelity: Fidelity::Lossy }
+    }
+
+    /// Whether a delta would replace a value of which the node sees only a part.
+    pub(crate) fn erases_unread(&self, delta: &Delta) -> bool {
+        !self.partial_writes.is_empty()
+            && self.view.overwritten(delta).iter().any(|write| self.partial_writes.contains(write))
     }
 
     /// Returns all that the replica has, and drops the originals that are superseded.
@@ -138,6 +161,29 @@ impl Store {
         self.understood.is_some()
     }
 
+    fn view_mut(&mut self) -> &mut dyn Replicated {
+        Rc::get_mut(&mut self.view).expect("the field lends the state for each step")
+    }
+
+    /// Keeps a delta that is not fully understood. Returns whether it is new.
+    fn keep_foreign(&mut self, delta: &Delta) -> bool {
+        let Foreign { path, sealed, partial_write } = self.view.read_foreign(delta);
+        self.partial_writes.extend(partial_write.map(|id_in_leaf| WriteId::new(&path, id_in_leaf)));
+
+        let Some((sealed, copy)) = sealed else { return self.verbatim.insert(delta.clone()) };
+        self.has_sealed = true;
+
+        let is_new = match &mut self.understood {
+            Some(understood) => understood.merge_decoded(sealed, None),
+            None => self.view_mut().merge_decoded(sealed, None),
+        };
+
+        if is_new && copy != *delta {
+            self.keep_original(delta, &copy);
+        }
+        is_new
+    }
+
     fn keep_original(&mut self, original: &Delta, copy: &Delta) {
         self.originals.insert(copy.id(), original.clone());
 
@@ -150,7 +196,10 @@ impl Store {
 /// Hashes what the model checker can't see in the view.
 impl Hash for Store {
     fn hash<H: Hasher>(&self, hasher: &mut H) {
-        let understood = self.understood.as_deref().map(Replicated::to_deltas);
+        // `Debug` shows no sealed delta.
+        let hidden = self.understood.as_deref().or(self.has_sealed.then_some(&*self.view));
+        let understood = hidden.map(Replicated::to_deltas);
+
         (understood, &self.verbatim, &self.originals, self.max_originals).hash(hasher);
     }
 }

@@ -10,6 +10,7 @@ use std::{
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
+use super::sealed::{Sealed, SealedUpdates};
 use crate::gossip::Replica;
 
 /// The name of one insertion: its replica, and its number among those of that replica.
@@ -26,13 +27,14 @@ pub(super) struct DotRange {
     last_number: u64,
 }
 
-/// All dots that a replica knows. Each is live, with the key that it has inserted, or removed for good.
+/// All dots that a replica knows. Each is live, with the key that it has inserted, or sealed, or removed for good.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub(super) struct Dots<K> {
     /// The key is always `Some`. `None` is the bound of a search by the dot alone.
     live: BTreeSet<(Dot, Option<K>)>,
     /// The first dot and the last number of each range. No two ranges overlap or touch, so equal sets look the same.
     removed: BTreeMap<Dot, u64>,
+    pub(super) sealed: SealedUpdates<K>,
 }
 
 impl<K> Dots<K> {
@@ -83,8 +85,15 @@ impl<K: Ord + Clone> Dots<K> {
         end.with_number(last_live.max(last_removed).unwrap_or(0).saturating_add(1))
     }
 
-    pub(super) fn is_live(&self, dot: &Dot) -> bool {
-        self.live_in(&[DotRange::of(dot)]).next().is_some()
+    /// Whether a dot is live or sealed.
+    pub(super) fn holds(&self, dot: &Dot) -> bool {
+        self.held_in(&[DotRange::of(dot)]).next().is_some()
+    }
+
+    /// Returns the live and the sealed dots within some ranges.
+    pub(super) fn held_in(&self, ranges: &[DotRange]) -> impl Iterator<Item = &Dot> {
+        let sealed = ranges.iter().flat_map(|range| self.sealed.within(range)).map(|(dot, _)| dot);
+        self.live_in(ranges).map(|(dot, _)| dot).chain(sealed)
     }
 
     /// Returns the live dots within some ranges, with their keys.
@@ -111,6 +120,11 @@ impl<K: Ord + Clone> Dots<K> {
         !self.is_removed(dot) && self.live.insert((dot.clone(), Some(key.clone())))
     }
 
+    /// Keeps the sealed update of a delta. Returns whether there is one that is neither known nor removed.
+    pub(super) fn keep(&mut self, sealed: Option<Box<Sealed<K>>>) -> bool {
+        sealed.is_some_and(|sealed| !self.is_removed(&sealed.dot) && self.sealed.insert(*sealed))
+    }
+
     /// Removes dots, also those that are yet to arrive, and passes on the live ones. Returns whether anything has changed.
     pub(super) fn remove(&mut self, ranges: Vec<DotRange>, mut on_removal: impl FnMut(Dot, K)) -> bool {
         let mut has_changed = false;
@@ -124,6 +138,8 @@ impl<K: Ord + Clone> Dots<K> {
                     on_removal(dot, key);
                 }
             }
+
+            self.sealed.remove(&range);
             has_changed |= self.add_removed(range);
         }
         has_changed
@@ -132,7 +148,7 @@ impl<K: Ord + Clone> Dots<K> {
 
 impl<K> Default for Dots<K> {
     fn default() -> Self {
-        Self { live: BTreeSet::new(), removed: BTreeMap::new() }
+        Self { live: BTreeSet::new(), removed: BTreeMap::new(), sealed: SealedUpdates::default() }
     }
 }
 
@@ -185,7 +201,11 @@ impl DotRange {
         }
     }
 
-    fn contains(&self, dot: &Dot) -> bool {
+    pub(super) fn first(&self) -> &Dot {
+        &self.first
+    }
+
+    pub(super) fn contains(&self, dot: &Dot) -> bool {
         dot.replica == self.first.replica && (self.first.number..=self.last_number).contains(&dot.number)
     }
 }

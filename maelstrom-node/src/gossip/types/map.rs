@@ -3,8 +3,12 @@
 use std::collections::{BTreeMap, btree_map::Entry};
 
 use serde::{Serialize, de::DeserializeOwned};
+use serde_json::value::RawValue;
 
-use super::nesting::{self, Claim, Effect, Nested, Nesting, hide_in};
+use super::{
+    foreign::{Foreign, parse, read_entry},
+    nesting::{self, Claim, Effect, Nested, Nesting, hide_in},
+};
 use crate::gossip::{Edit, Gossip, Merge};
 
 /// A map whose values are merged key by key. A delta is a key and a delta of its value. A key appears with the first change of its value.
@@ -67,6 +71,14 @@ where
         self.get(key)
             .map_or(Claim::None, |value| nesting::claim(value, delta))
             .map(|part| (key.clone(), part))
+    }
+
+    fn read_foreign(json: &RawValue) -> Foreign<Self::Delta> {
+        parse(json).map_or_else(Foreign::opaque, |(key, delta)| read_entry::<K, V>(key, delta))
+    }
+
+    fn overwritten(&self, (key, delta): &Self::Delta) -> Vec<u64> {
+        nesting::overwritten(self.get(key), delta)
     }
 }
 

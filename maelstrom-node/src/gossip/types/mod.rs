@@ -4,6 +4,7 @@ mod aw_map;
 mod counter;
 mod dots;
 mod extremes;
+pub(crate) mod foreign;
 mod map;
 pub(crate) mod nesting;
 mod or_map;
@@ -11,6 +12,7 @@ mod or_set;
 mod register;
 #[cfg(feature = "schemars")]
 mod schemas;
+mod sealed;
 mod set;
 
 pub use self::{

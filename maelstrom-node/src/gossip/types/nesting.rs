@@ -7,7 +7,9 @@
 use std::{collections::BTreeMap, fmt};
 
 use serde::Serialize;
+use serde_json::value::RawValue;
 
+use super::foreign::{Foreign, leaf_id, read_leaf};
 use crate::gossip::Merge;
 
 /// The way from a value to something within it, as the JSON of each field, key and element.
@@ -22,6 +24,8 @@ pub struct Nesting<T: Merge> {
     show: fn(&mut T, T::Delta, i128) -> bool,
     hide: fn(&mut T, &T::Delta, usize),
     claim: fn(&T, &mut T::Delta) -> Claim<T::Delta>,
+    read_foreign: fn(&RawValue) -> Foreign<T::Delta>,
+    overwritten: fn(&T, &T::Delta) -> Vec<u64>,
 }
 
 /// A type that the maps can look into.
@@ -40,6 +44,16 @@ pub trait Nested {
 
     /// Returns how much of a delta belongs in this entry of an `OrMap`. It may take out what no other entry should get.
     fn claim(&self, delta: &mut Self::Delta) -> Claim<Self::Delta>;
+
+    /// Reads what it can of a delta that this version does not fully understand.
+    fn read_foreign(_json: &RawValue) -> Foreign<Self::Delta> {
+        Foreign::opaque()
+    }
+
+    /// Returns the ids of the writes that a delta would replace in its leaf.
+    fn overwritten(&self, _delta: &Self::Delta) -> Vec<u64> {
+        Vec::new()
+    }
 }
 
 /// What a delta does to a view.
@@ -76,6 +90,8 @@ impl<T: Merge> Nesting<T> {
         show: |view, delta, _| view.merge(delta),
         hide: |view, _, _| *view = T::default(),
         claim: |value, delta| Claim::whole_if(value.deltas().any(|earlier| supersedes::<T>(delta, earlier))),
+        read_foreign: read_leaf::<T::Delta>,
+        overwritten: overwritten_in_leaf,
     };
 }
 
@@ -90,8 +106,8 @@ impl Effect {
     #[must_use]
     pub fn under(mut self, key: &impl Serialize) -> Self {
         if let Self::Write(path) | Self::Add(path, _) | Self::Remove(path) = &mut self {
-            // A key without JSON is refused when its delta is written.
-            path.insert(0, serde_json::to_string(key).unwrap_or_default());
+            path.reserve_exact(1);
+            path.insert(0, path_step(key));
         }
         self
     }
@@ -123,7 +139,14 @@ impl<D> Claim<D> {
 
 /// Returns the [`Merge::NESTING`] of a type that the maps can look into.
 pub const fn of<T: Merge + Nested<Delta = <T as Merge>::Delta>>() -> Nesting<T> {
-    Nesting { effect: T::effect, show: T::show, hide: T::hide, claim: T::claim }
+    Nesting {
+        effect: T::effect,
+        show: T::show,
+        hide: T::hide,
+        claim: T::claim,
+        read_foreign: T::read_foreign,
+        overwritten: T::overwritten,
+    }
 }
 
 /// Is [`Nested::effect`] for any type.
@@ -146,6 +169,26 @@ pub fn claim<T: Merge>(value: &T, delta: &mut T::Delta) -> Claim<T::Delta> {
     (T::NESTING.claim)(value, delta)
 }
 
+/// Is [`Nested::read_foreign`] for any type.
+pub fn read_foreign<T: Merge>(json: &RawValue) -> Foreign<T::Delta> {
+    (T::NESTING.read_foreign)(json)
+}
+
+/// Is [`Nested::overwritten`] for any type, and for a value that may be missing.
+pub fn overwritten<T: Merge>(value: Option<&T>, delta: &T::Delta) -> Vec<u64> {
+    value.map_or_else(Vec::new, |value| (T::NESTING.overwritten)(value, delta))
+}
+
+/// Returns a field, a key or an element as a step of a path.
+pub(super) fn path_step(key: &impl Serialize) -> String {
+    // A key without JSON is refused when its delta is written.
+    let mut step = serde_json::to_string(key).unwrap_or_default();
+
+    // A map keeps the path of each leaf.
+    step.shrink_to_fit();
+    step
+}
+
 /// Returns whether a write leaves nothing of an earlier one to the same leaf.
 pub(crate) fn supersedes<V: Merge>(later: &V::Delta, earlier: V::Delta) -> bool {
     let mut view = V::default();
@@ -160,4 +203,11 @@ pub(super) fn hide_in<K: Ord, V: Merge>(map: &mut BTreeMap<K, V>, key: &K, delta
     } else if let Some(value) = map.get_mut(key) {
         hide(value, delta, kept - 1);
     }
+}
+
+fn overwritten_in_leaf<T: Merge>(leaf: &T, delta: &T::Delta) -> Vec<u64> {
+    let is_beaten = |earlier: &T::Delta| {
+        supersedes::<T>(delta, earlier.clone()) && !supersedes::<T>(earlier, delta.clone())
+    };
+    leaf.deltas().filter(is_beaten).map(|earlier| leaf_id(&earlier)).collect()
 }

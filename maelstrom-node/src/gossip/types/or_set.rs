@@ -9,10 +9,13 @@ use std::{
 };
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de::DeserializeOwned};
+use serde_json::value::RawValue;
 
 use super::{
     dots::{Dot, DotRange, Dots},
+    foreign::{Foreign, parse},
     nesting::{self, Claim, Effect, Nested, Nesting, Path},
+    sealed::{NoRemovals, Sealed},
 };
 use crate::gossip::{Edit, Gossip, Merge};
 
@@ -38,6 +41,10 @@ pub struct OrSetDelta<T> {
     removed_elements: Vec<T>,
     /// Whether it removes only what an insertion has replaced. Not serialized.
     is_replacement: bool,
+    /// Whether it removes all elements, for an `AwMap` around the set. Not serialized.
+    is_clearing: bool,
+    /// If there is one, the other fields are empty.
+    sealed: Option<Box<Sealed<T>>>,
 }
 
 impl<T> OrSet<T> {
@@ -92,7 +99,7 @@ impl<T: Ord + Clone + Serialize + DeserializeOwned + 'static> Merge for OrSet<T>
             Some((element, dot)) if self.dots.insert(&dot, &element) => {
                 self.elements.entry(element).or_default().insert(dot)
             }
-            _ => has_removed,
+            _ => self.dots.keep(delta.sealed) || has_removed,
         }
     }
 
@@ -103,7 +110,7 @@ impl<T: Ord + Clone + Serialize + DeserializeOwned + 'static> Merge for OrSet<T>
         let removals = self.dots.removed().map(|range| OrSetDelta::new(None, vec![range]));
 
         // In this order, an element that was inserted again is never missing in between.
-        insertions.chain(removals)
+        insertions.chain(self.dots.sealed.all().map(OrSetDelta::sealed)).chain(removals)
     }
 
     fn annotate(&self, delta: &mut Self::Delta) {
@@ -124,6 +131,7 @@ impl<T: Ord + Clone + Serialize + DeserializeOwned + 'static> Nested for OrSet<T
     fn effect(delta: &Self::Delta) -> Effect {
         match delta.inserted() {
             Some(element) => Effect::Write(Path::new()).under(element),
+            None if delta.is_clearing => Effect::Remove(Path::new()),
             None => Effect::removal_of(delta.removed().next()),
         }
     }
@@ -139,7 +147,7 @@ impl<T: Ord + Clone + Serialize + DeserializeOwned + 'static> Nested for OrSet<T
     }
 
     fn claim(&self, delta: &mut Self::Delta) -> Claim<Self::Delta> {
-        let is_here = |range: &DotRange| self.dots.live_in(slice::from_ref(range)).next().is_some();
+        let is_here = |range: &DotRange| self.dots.held_in(slice::from_ref(range)).next().is_some();
         if delta.inserted.is_none() && !delta.is_replacement {
             return Claim::whole_if(delta.removed.iter().any(is_here));
         }
@@ -147,6 +155,13 @@ impl<T: Ord + Clone + Serialize + DeserializeOwned + 'static> Nested for OrSet<T
         // An insertion into another entry can't stand in for those here, since that entry may end first.
         delta.removed.retain(|range| !is_here(range));
         Claim::None
+    }
+
+    fn read_foreign(json: &RawValue) -> Foreign<Self::Delta> {
+        let insertion = parse::<((&RawValue, Dot), NoRemovals)>(json);
+        let sealed = insertion.map(|((_, dot), [])| OrSetDelta::sealed(Sealed::boxed(None, dot, json)));
+
+        Foreign { sealed, ..Foreign::opaque() }
     }
 }
 
@@ -161,7 +176,7 @@ impl<T: Ord + Clone + Serialize + DeserializeOwned + 'static> Edit<'_, OrSet<T>>
         let dot = Dots::next(self.get().map(|set| &set.dots), self.replica());
         self.apply(OrSetDelta::new(Some((element, dot)), Vec::new()));
 
-        // Apart, as in `deltas`, so that another version finds the text of the insertion again.
+        // Apart, as in `deltas`, so that another version finds the text of the insertion again. Both travel in one group.
         if !replaced.is_empty() {
             self.apply(OrSetDelta { is_replacement: true, ..OrSetDelta::new(None, replaced) });
         }
@@ -196,9 +211,13 @@ impl<T: Ord + Clone + Serialize + DeserializeOwned + 'static> Edit<'_, OrSet<T>>
         }
     }
 
-    /// Removes all elements that this replica has.
+    /// Removes all elements that this replica has, also those that this version can't read.
     pub fn clear(&mut self) {
         self.retain(|_| false);
+
+        let sealed = self.get().into_iter().flat_map(|set| set.dots.sealed.dots());
+        let removed = DotRange::covering(sealed.collect());
+        self.apply(OrSetDelta { is_clearing: true, ..OrSetDelta::new(None, removed) });
     }
 
     fn insertions_of<Q: Ord + ?Sized>(&self, element: &Q) -> impl Iterator<Item = &Dot>
@@ -238,7 +257,7 @@ impl<T: Ord + Clone + Serialize + DeserializeOwned + 'static> Gossip<OrSet<T>> {
         self.edit().retain(keep);
     }
 
-    /// Removes all elements that this replica has.
+    /// Removes all elements that this replica has, also those that this version can't read.
     #[track_caller]
     pub fn clear(&mut self) {
         self.edit().clear();
@@ -284,12 +303,26 @@ impl<T> OrSetDelta<T> {
     }
 
     fn new(inserted: Option<(T, Dot)>, removed: Vec<DotRange>) -> Self {
-        Self { inserted, removed, removed_elements: Vec::new(), is_replacement: false }
+        Self {
+            inserted,
+            removed,
+            removed_elements: Vec::new(),
+            is_replacement: false,
+            is_clearing: false,
+            sealed: None,
+        }
+    }
+
+    fn sealed(sealed: Box<Sealed<T>>) -> Self {
+        Self { sealed: Some(sealed), ..Self::new(None, Vec::new()) }
     }
 }
 
 impl<T: Serialize> Serialize for OrSetDelta<T> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        if let Some(sealed) = &self.sealed {
+            return sealed.delta.serialize(serializer);
+        }
         (&self.inserted, &self.removed).serialize(serializer)
     }
 }

@@ -4,7 +4,7 @@ use std::{cmp::Ordering, collections::BTreeMap, fmt, time::Duration};
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de::DeserializeOwned};
 
-use crate::gossip::{Edit, Gossip, Merge, Replica};
+use crate::gossip::{Edit, Gossip, Merge, Replica, merge::json::unordered_text};
 
 /// A value whose last write wins. It serializes as that value, or as `null`.
 ///
@@ -185,13 +185,27 @@ impl<'de> Deserialize<'de> for Stamp {
     }
 }
 
-fn is_later<T: PartialEq + Serialize>(
+fn is_later<T: PartialEq + Serialize + DeserializeOwned>(
     (stamp, value): &(Stamp, T),
     (other_stamp, other): &(Stamp, T),
 ) -> bool {
     match stamp.cmp(other_stamp) {
         // Values need not be `Ord`, yet all replicas have to choose the same one.
-        Ordering::Equal => value != other && serde_json::to_vec(value).ok() > serde_json::to_vec(other).ok(),
+        Ordering::Equal => value != other && rank(value) > rank(other),
         order => order.is_gt(),
     }
+}
+
+/// Returns a text of a value that is the same at all replicas.
+///
+/// Earlier releases compare plain JSON, so only a value without a fixed order, such as a `HashSet`, is sorted.
+fn rank<T: Serialize + DeserializeOwned>(value: &T) -> String {
+    /// A set of two elements keeps its order in every second copy.
+    const COPIES: usize = 40;
+
+    let encode = |value: &T| serde_json::to_string(value).unwrap_or_default();
+    let text = encode(value);
+    let varies = (0..COPIES).any(|_| serde_json::from_str(&text).is_ok_and(|copy| encode(&copy) != text));
+
+    if varies { unordered_text(value) } else { text }
 }

@@ -16,6 +16,8 @@ pub(super) enum Flaw {
     Missing { field: String },
     /// A value is wrong. The path is empty if it is the whole, or unknown.
     Invalid { field: String, reason: String },
+    /// Only a part of a value can be read, and the node has overwritten the whole.
+    Erased,
 }
 
 /// A message that can't be read.
@@ -91,6 +93,10 @@ pub(super) fn bad_value(text: &str) -> Option<(String, Flaw)> {
 /// Reads the log line of a gossiped delta that can't be read. Returns the name of its field as well.
 pub(super) fn bad_delta(line: &str) -> Option<(&str, Flaw)> {
     let (field, rest) = quoted(line.strip_prefix("gossip of ")?)?;
+    if rest.starts_with(": a write replaces a value that this version reads only in part") {
+        return Some((field, Flaw::Erased));
+    }
+
     let reason = rest.strip_prefix(": a delta can't be read, and is kept for other versions: ")?;
 
     Some((field, flaw_at("", without_position(reason))))

@@ -6,7 +6,7 @@ use maelstrom::engine::Output;
 
 use super::NodePlan;
 use crate::{
-    harness::unreadable::{Finding, Peer, Runtime, Watch, version_name},
+    harness::unreadable::{Finding, Peer, Runtime, Watch},
     model_check::hashing::{Digest, FastMap},
 };
 
@@ -24,7 +24,7 @@ impl Unreadable {
 
     /// Notes the version that the node runs in. It may be the same as before.
     pub(super) fn started(&mut self, plan: &NodePlan, version: usize) {
-        self.0.started(&version_name(&plan.setup.test.config.layout, plan.name(), version));
+        self.0.started(&plan.setup.test.config.layout, version);
     }
 
     /// Notes a message. If that is from a timed run, the version of its sender is unknown.

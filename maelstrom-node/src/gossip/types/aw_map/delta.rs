@@ -1,10 +1,16 @@
 //! [`AwMapDelta`], and the update that it carries.
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use serde_json::value::RawValue;
 
-use crate::gossip::types::{
-    dots::{Dot, DotRange},
-    nesting::Path,
+use crate::gossip::{
+    merge::json::unordered_text,
+    types::{
+        dots::{Dot, DotRange},
+        foreign::parse,
+        nesting::Path,
+        sealed::{NoRemovals, Sealed, Verbatim},
+    },
 };
 
 /// A change of an [`AwMap`](super::AwMap) whose values have deltas of type `D`.
@@ -14,6 +20,8 @@ pub struct AwMapDelta<K, D> {
     pub(super) removed: Vec<DotRange>,
     /// The additions that a removal has seen. It names no key, of which its version may read only a part.
     pub(super) undone: Option<(Dot, Additions)>,
+    /// An update that this version can't read. If there is one, the other fields are empty.
+    pub(super) sealed: Option<Box<Sealed<Path>>>,
 
     // The rest is not serialized.
     /// What an edit removes, for an `AwMap` around this one.
@@ -28,6 +36,16 @@ pub(super) struct Update<K, D> {
     pub(super) key: K,
     pub(super) dot: Dot,
     pub(super) delta: D,
+    pub(super) tally: Option<Tally>,
+    /// The whole delta as it was written, if this version reads only a part of it.
+    pub(super) original: Option<Verbatim>,
+}
+
+/// The parts of an update that every version can read.
+pub(super) struct Outline<'j> {
+    pub(super) key: &'j RawValue,
+    pub(super) dot: Dot,
+    pub(super) delta: &'j RawValue,
     pub(super) tally: Option<Tally>,
 }
 
@@ -68,11 +86,20 @@ impl<K, D> AwMapDelta<K, D> {
         Self { undone: Some((dot.clone(), additions)), ..Self::new(None, Vec::new()) }
     }
 
+    pub(super) fn removing(path: Path, removed: Vec<DotRange>) -> Self {
+        Self { removed_path: Some(path), ..Self::new(None, removed) }
+    }
+
+    pub(super) fn sealed(sealed: Box<Sealed<Path>>) -> Self {
+        Self { sealed: Some(sealed), ..Self::new(None, Vec::new()) }
+    }
+
     pub(super) fn new(update: Option<Update<K, D>>, removed: Vec<DotRange>) -> Self {
         Self {
             update,
             removed,
             undone: None,
+            sealed: None,
             removed_path: None,
             removed_keys: Vec::new(),
             removed_within: Vec::new(),
@@ -80,7 +107,19 @@ impl<K, D> AwMapDelta<K, D> {
     }
 }
 
+impl<'j> Outline<'j> {
+    /// Reads a delta that has an update and nothing else.
+    pub(super) fn read(json: &'j RawValue) -> Option<Self> {
+        let ([], (key, dot, delta, tally), ()) = parse::<(NoRemovals, _, ())>(json)?;
+        Some(Self { key, dot, delta, tally })
+    }
+}
+
 impl<K, D> Update<K, D> {
+    pub(super) fn new(key: K, dot: Dot, delta: D, tally: Option<Tally>) -> Self {
+        Self { key, dot, delta, tally, original: None }
+    }
+
     /// Returns whether all of its additions are removed. Only its author knows that no more will follow.
     pub(super) fn is_spent(&self) -> bool {
         self.tally.is_some_and(|tally| tally.added.count <= tally.removed.count)
@@ -91,9 +130,7 @@ impl<K, D> Update<K, D> {
     where
         D: Serialize,
     {
-        let mut json = serde_json::to_value(&self.delta).unwrap_or_default();
-        json.sort_all_objects();
-        json.to_string()
+        unordered_text(&self.delta)
     }
 
     pub(super) fn amount(&self) -> i128 {
@@ -123,7 +160,15 @@ impl Tally {
 
 impl<K: Serialize, D: Serialize> Serialize for AwMapDelta<K, D> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let update = self.update.as_ref().map(|Update { key, dot, delta, tally }| (key, dot, delta, tally));
+        if let Some(sealed) = &self.sealed {
+            return sealed.delta.serialize(serializer);
+        }
+        if let Some(Update { original: Some(original), .. }) = &self.update {
+            return original.serialize(serializer);
+        }
+
+        let update =
+            self.update.as_ref().map(|Update { key, dot, delta, tally, .. }| (key, dot, delta, tally));
 
         // Not in the order of an `OrMapDelta`, so that neither map takes the other's removals for its own.
         (&self.removed, update, &self.undone).serialize(serializer)
@@ -133,7 +178,7 @@ impl<K: Serialize, D: Serialize> Serialize for AwMapDelta<K, D> {
 impl<'de, K: Deserialize<'de>, V: Deserialize<'de>> Deserialize<'de> for AwMapDelta<K, V> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let (removed, update, undone): (_, Option<_>, _) = Deserialize::deserialize(deserializer)?;
-        let update = update.map(|(key, dot, delta, tally)| Update { key, dot, delta, tally });
+        let update = update.map(|(key, dot, delta, tally)| Update::new(key, dot, delta, tally));
         Ok(Self { undone, ..Self::new(update, removed) })
     }
 }

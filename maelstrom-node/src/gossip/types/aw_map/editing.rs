@@ -1,19 +1,20 @@
 //! How an edit of an [`AwMap`], or of a value in it, becomes deltas.
 
-use std::{borrow::Borrow, time::Duration};
+use std::{borrow::Borrow, collections::BTreeMap, time::Duration};
 
 use serde::{Serialize, de::DeserializeOwned};
 
 use super::{
     AwMap,
-    delta::{AwMapDelta, Tally, Update},
+    delta::{Additions, AwMapDelta, Outline, Update},
 };
 use crate::gossip::{
     Edit, Gossip, Merge, Replica,
     merge::edit::Place,
     types::{
         dots::{Dot, DotRange, Dots},
-        nesting::{self, Effect, Path, supersedes},
+        nesting::{self, Effect, Path, path_step, supersedes},
+        sealed::find_key,
     },
 };
 
@@ -38,11 +39,10 @@ where
     where
         K: Borrow<Q>,
     {
-        let key = self.get().and_then(|map| map.values.get_key_value(key)).map(|(key, _)| key);
-        match Effect::removal_of(key) {
-            Effect::Remove(path) => self.remove_at(path),
-            _ => false,
-        }
+        let shown = self.get().and_then(|map| map.values.get_key_value(key)).map(|(key, _)| key.clone());
+        let received = shown.or_else(|| find_key(&self.sealed_keys_at(&Path::new()), key));
+
+        received.is_some_and(|key| self.remove_at(vec![path_step(&key)]))
     }
 
     /// Removes the keys for which `keep` returns false.
@@ -56,9 +56,10 @@ where
         }
     }
 
-    /// Removes all keys that this replica has.
+    /// Removes all keys that this replica has, also those that this version can't read.
     pub fn clear(&mut self) {
         self.retain(|_, _| false);
+        self.remove_at(Path::new());
     }
 
     fn remove_at(&mut self, path: Path) -> bool {
@@ -66,25 +67,45 @@ where
         let mut deltas = Vec::new();
         let mut removed = Vec::new();
 
-        for update in self.updates_at(&path) {
-            match update.tally {
+        for (dot, additions) in self.received_at(&path) {
+            match additions {
                 // Its author may have added more.
-                Some(Tally { added, .. }) if update.dot.replica != author => {
-                    deltas.push(AwMapDelta::undoing(&update.dot, added));
-                }
-                _ => removed.push(&update.dot),
+                Some(additions) if dot.replica != author => deltas.push(AwMapDelta::undoing(dot, additions)),
+                _ => removed.push(dot),
             }
         }
-        deltas.push(AwMapDelta {
-            removed_path: Some(path.clone()),
-            ..AwMapDelta::new(None, DotRange::covering(removed))
-        });
+        deltas.push(AwMapDelta::removing(path.clone(), DotRange::covering(removed)));
 
         let mut has_changed = false;
         for delta in deltas {
             has_changed |= self.apply(delta);
         }
         has_changed
+    }
+
+    /// Returns the dots at or below a path, readable or not. The dot of a counter has its additions.
+    fn received_at<'s>(&'s self, path: &'s Path) -> BTreeMap<&'s Dot, Option<Additions>> {
+        let mut received = BTreeMap::new();
+        let Some(map) = self.get() else { return received };
+
+        let readable = map.updates_at(path).map(|update| (&update.dot, update.tally));
+        let sealed = map.sealed_paths(path).flat_map(|path| map.dots.sealed.at(path));
+        let sealed = sealed.filter_map(|(dot, delta)| Some((dot, Outline::read(delta.json())?.tally)));
+
+        for (dot, tally) in readable.chain(sealed) {
+            let additions = received.entry(dot).or_default();
+            *additions = tally.map(|tally| tally.added).max(*additions);
+        }
+        received
+    }
+
+    /// Returns the keys with sealed updates of the map at a path. The outermost `AwMap` has them all.
+    fn sealed_keys_at(&self, path: &Path) -> Vec<String> {
+        let mut keys = self.sealed_keys(AwMapDelta::removing(path.clone(), Vec::new()));
+
+        let own = self.get().into_iter().flat_map(|map| map.sealed_paths(path));
+        keys.extend(own.filter_map(|sealed| sealed.get(path.len())).cloned());
+        keys
     }
 
     /// Returns whether the value has changed.
@@ -99,7 +120,7 @@ where
             return false;
         }
 
-        let update = Update { key, dot: self.next_dot(), delta, tally: None };
+        let update = Update::new(key, self.next_dot(), delta, None);
         self.publish(update, superseded) && is_new
     }
 
@@ -118,7 +139,7 @@ where
 
         let dot = own.map_or_else(|| self.next_dot(), |update| update.dot.clone());
         let tally = own.and_then(|update| update.tally).unwrap_or_default().plus(amount);
-        self.publish(Update { key, dot, delta, tally: Some(tally) }, Vec::new())
+        self.publish(Update::new(key, dot, delta, Some(tally)), Vec::new())
     }
 
     /// Applies an update, and then ends this replica's spent dots, under which it adds nothing more.
@@ -131,7 +152,7 @@ where
         let removed = DotRange::covering(spent.chain(&superseded).collect());
         let has_changed = self.apply(AwMapDelta::new(Some(update), Vec::new()));
 
-        // Apart, as in `deltas`, so that another version finds the text of the update again.
+        // Apart, as in `deltas`, so that another version finds the text of the update again. Both travel in one group.
         if !removed.is_empty() {
             self.apply(AwMapDelta::new(None, removed));
         }
@@ -173,7 +194,7 @@ where
         self.edit().retain(keep);
     }
 
-    /// Removes all keys that this replica has.
+    /// Removes all keys that this replica has, also those that this version can't read.
     #[track_caller]
     pub fn clear(&mut self) {
         self.edit().clear();
@@ -204,6 +225,13 @@ where
 
     fn is_partial(&self) -> bool {
         self.map.is_partial()
+    }
+
+    fn sealed_keys(&self, removal: V::Delta) -> Vec<String> {
+        match nesting::effect::<V>(&removal).under(&self.key) {
+            Effect::Remove(path) => self.map.sealed_keys_at(&path),
+            _ => Vec::new(),
+        }
     }
 
     fn unix_time(&self) -> Duration {

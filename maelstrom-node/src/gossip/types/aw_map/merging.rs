@@ -1,18 +1,24 @@
 //! How an [`AwMap`] merges a delta.
+//!
+//! A removed write stays in its leaf as a *stand-in* while that leaf has a sealed update, which may have replaced it. Otherwise a key
+//! that was only overwritten would vanish at a version that can't read the new value.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Serialize, de::DeserializeOwned};
+use serde_json::value::RawValue;
 
 use super::{
     AwMap, Leaf,
-    delta::{Additions, AwMapDelta, Update},
+    delta::{Additions, AwMapDelta, Outline, Update},
 };
 use crate::gossip::{
     Merge,
     types::{
         dots::{Dot, DotRange},
-        nesting::{self, Claim, Effect, Nested, Nesting, Path, hide_in},
+        foreign::{Foreign, parse, read_entry},
+        nesting::{self, Claim, Effect, Nested, Nesting, Path, hide_in, supersedes},
+        sealed::{Sealed, Verbatim},
     },
 };
 
@@ -29,7 +35,7 @@ where
         let has_removed = self.merge_removal(delta.removed);
         let has_undone = delta.undone.is_some_and(|(dot, additions)| self.merge_undoing(dot, additions));
         let Some((path, update)) = delta.update.and_then(|update| self.news_in(&update)) else {
-            return has_removed || has_undone;
+            return self.dots.keep(delta.sealed) || has_removed || has_undone;
         };
 
         self.put(path, update);
@@ -39,10 +45,11 @@ where
     fn deltas(&self) -> impl Iterator<Item = Self::Delta> {
         let undone = self.undone.iter().map(|(dot, additions)| AwMapDelta::undoing(dot, *additions));
         let updates = self.updates().map(|update| AwMapDelta::new(Some(update.clone()), Vec::new()));
+        let sealed = self.dots.sealed.all().map(AwMapDelta::sealed);
         let removals = self.dots.removed().map(|range| AwMapDelta::new(None, vec![range]));
 
         // In this order, a key that was overwritten is never missing in between, and a removed one never there.
-        undone.chain(updates).chain(removals)
+        undone.chain(updates).chain(sealed).chain(removals)
     }
 
     fn annotate(&self, delta: &mut Self::Delta) {
@@ -55,8 +62,9 @@ where
             .filter(|(_, update)| update.is_spent())
             .map(|(path, update)| (&update.dot, path));
         let written = news.as_ref().filter(|(_, update)| !update.is_spent()).map(|(path, _)| path);
+        let removed = self.ended_by(&delta.removed);
         let (ended, leaves): (BTreeSet<_>, BTreeSet<_>) =
-            self.dots.live_in(&delta.removed).chain(spent).unzip();
+            removed.iter().map(|(dot, path)| (dot, path)).chain(spent).unzip();
 
         // Returns one of the updates at a path, if none will be left.
         let lost_at = |path: &[String]| {
@@ -113,13 +121,31 @@ where
     }
 
     fn claim(&self, delta: &mut Self::Delta) -> Claim<Self::Delta> {
-        let is_updated = delta.update.as_ref().is_some_and(|update| self.dots.is_live(&update.dot));
-        if is_updated || delta.undone.as_ref().is_some_and(|(dot, _)| self.dots.is_live(dot)) {
+        let is_updated = delta.update.as_ref().is_some_and(|update| self.dots.holds(&update.dot));
+        if is_updated || delta.undone.as_ref().is_some_and(|(dot, _)| self.dots.holds(dot)) {
             return Claim::Whole;
         }
 
-        let removed: Vec<_> = self.dots.live_in(&delta.removed).map(|(dot, _)| DotRange::of(dot)).collect();
+        let removed: Vec<_> = self.dots.held_in(&delta.removed).map(DotRange::of).collect();
         if removed.is_empty() { Claim::None } else { Claim::Part(AwMapDelta::new(None, removed)) }
+    }
+
+    fn read_foreign(json: &RawValue) -> Foreign<Self::Delta> {
+        let Some(Outline { key, dot, delta, .. }) = Outline::read(json) else { return Foreign::opaque() };
+        let foreign = read_entry::<K, V>(key, delta);
+
+        // An update that can be read in part stays a write to its leaf, so that it can become a stand-in.
+        let sealed = match parse::<Self::Delta>(json).and_then(|delta| delta.update) {
+            Some(update) => {
+                AwMapDelta::new(Some(Update { original: Some(Verbatim::new(json)), ..update }), Vec::new())
+            }
+            None => AwMapDelta::sealed(Sealed::boxed(Some(foreign.path.clone()), dot, json)),
+        };
+        foreign.sealed_as(Some(sealed))
+    }
+
+    fn overwritten(&self, delta: &Self::Delta) -> Vec<u64> {
+        delta.updated().map_or_else(Vec::new, |(key, delta)| nesting::overwritten(self.get(key), delta))
     }
 }
 
@@ -140,7 +166,7 @@ impl<K: Ord + Clone + Serialize, V: Merge> AwMap<K, V> {
     }
 
     fn known(&self, path: &Path, dot: &Dot) -> Option<&Update<K, V::Delta>> {
-        let in_effect = self.leaves.get(path).and_then(|leaf| leaf.get(dot));
+        let in_effect = self.leaves.get(path).and_then(|leaf| leaf.get(place_in(leaf, dot).ok()?));
         in_effect.or_else(|| self.spent.get(&(dot.clone(), path.clone())))
     }
 
@@ -165,7 +191,10 @@ impl<K: Ord + Clone + Serialize, V: Merge> AwMap<K, V> {
             self.spent.insert((update.dot.clone(), path), update);
         } else {
             show(&mut self.values, &update);
-            self.leaves.entry(path).or_default().insert(update.dot.clone(), update);
+
+            let leaf = self.leaves.entry(path).or_insert_with(|| Leaf::with_capacity(1));
+            let (Ok(place) | Err(place)) = place_in(leaf, &update.dot);
+            leaf.insert(place, update);
         }
     }
 
@@ -186,11 +215,11 @@ impl<K: Ord + Clone + Serialize, V: Merge> AwMap<K, V> {
             range.remove_from(&mut self.undone);
         }
 
-        let mut ended = Vec::new();
-        let has_changed = self.dots.remove(ranges, |dot, path| ended.push((path, dot)));
+        let ended = self.ended_by(&ranges);
+        let has_changed = self.dots.remove(ranges, |_, _| {});
 
         let mut changed_leaves = BTreeMap::new();
-        for (path, dot) in ended {
+        for (dot, path) in ended {
             if let Some(update) = self.take(&path, &dot) {
                 changed_leaves.insert(path, update);
             }
@@ -202,16 +231,56 @@ impl<K: Ord + Clone + Serialize, V: Merge> AwMap<K, V> {
         has_changed
     }
 
+    /// Returns the updates that go when these dots are removed, stand-ins too.
+    fn ended_by(&self, ranges: &[DotRange]) -> BTreeSet<(Dot, Path)> {
+        let removed: BTreeSet<&Dot> = self.dots.held_in(ranges).collect();
+        let is_removed = |dot: &Dot| removed.contains(dot) || self.dots.is_removed(dot);
+
+        let sealed =
+            ranges.iter().flat_map(|range| self.dots.sealed.within(range)).flat_map(|(_, path)| path);
+        let paths: BTreeSet<&Path> = self.dots.live_in(ranges).map(|(_, path)| path).chain(sealed).collect();
+        let mut ended: BTreeSet<_> =
+            self.dots.live_in(ranges).map(|(dot, path)| (dot.clone(), path.clone())).collect();
+
+        for path in paths.into_iter().filter(|path| self.dots.sealed.at(path).next().is_some()) {
+            let Some(leaf) = self.leaves.get(path) else { continue };
+            let stays_sealed = self.dots.sealed.at(path).any(|(dot, _)| !is_removed(dot));
+
+            for update in leaf.iter().filter(|update| is_removed(&update.dot)) {
+                let name = (update.dot.clone(), path.clone());
+
+                if stays_sealed && Self::can_stand_in(update, leaf) {
+                    ended.remove(&name);
+                } else {
+                    ended.insert(name);
+                }
+            }
+        }
+        ended
+    }
+
+    /// Whether an update is a write that no other one hides. Of equal writes, the one with the last dot counts.
+    fn can_stand_in(update: &Update<K, V::Delta>, leaf: &Leaf<K, V::Delta>) -> bool {
+        let hides = |other: &Update<K, V::Delta>| {
+            supersedes::<V>(&other.delta, update.delta.clone())
+                && (other.dot > update.dot || !supersedes::<V>(&update.delta, other.delta.clone()))
+        };
+        update.tally.is_none() && !leaf.iter().any(hides)
+    }
+
     /// Forgets an update. Returns it if it was in effect.
     fn take(&mut self, path: &Path, dot: &Dot) -> Option<Update<K, V::Delta>> {
         self.spent.remove(&(dot.clone(), path.clone()));
 
         let leaf = self.leaves.get_mut(path)?;
-        let update = leaf.remove(dot);
+        let update = leaf.remove(place_in(leaf, dot).ok()?);
+
+        // An overwritten leaf has had two updates for a moment.
+        leaf.shrink_to_fit();
         if leaf.is_empty() {
             self.leaves.remove(path);
         }
-        update
+        Some(update)
     }
 
     /// A merge can't be undone, so a leaf that has lost an update is made anew of those that remain.
@@ -220,7 +289,7 @@ impl<K: Ord + Clone + Serialize, V: Merge> AwMap<K, V> {
             (1..path.len()).take_while(|&length| self.updates_at(&path[..length]).next().is_some()).count();
         hide_in(&mut self.values, &lost.key, &lost.delta, kept);
 
-        for update in self.leaves.get(path).into_iter().flat_map(Leaf::values) {
+        for update in self.leaves.get(path).into_iter().flatten() {
             show(&mut self.values, update);
         }
     }
@@ -228,4 +297,8 @@ impl<K: Ord + Clone + Serialize, V: Merge> AwMap<K, V> {
 
 fn show<K: Ord + Clone, V: Merge>(values: &mut BTreeMap<K, V>, update: &Update<K, V::Delta>) {
     nesting::show(values.entry(update.key.clone()).or_default(), update.delta.clone(), update.amount());
+}
+
+fn place_in<K, D>(leaf: &Leaf<K, D>, dot: &Dot) -> Result<usize, usize> {
+    leaf.binary_search_by(|update| update.dot.cmp(dot))
 }

@@ -62,9 +62,14 @@ use crate::gossip::Merge;
 ///
 /// An update replaces those that it supersedes. What remains of removed ones is ranges of numbers: about one for each replica and each
 /// present update. A removed counter also leaves a record for each other replica that had added to it, until that replica next updates
-/// any key. `==` compares these too.
+/// any key. A replica ends with its node's restart, and its records then stay. `==` compares these too.
 ///
 /// The history is the map's, so its values are for reading, and their own [`deltas`](Merge::deltas) do not rebuild them.
+///
+/// # Upgrades
+///
+/// A removal also undoes the updates that its version can't read. Where such an update replaces a value, this version goes on showing
+/// the last value that it could read.
 ///
 /// # Your own types
 ///
@@ -82,8 +87,8 @@ pub struct AwMap<K, V: Merge> {
     dots: Dots<Path>,
 }
 
-/// The updates that are in effect at a path. There is at least one.
-type Leaf<K, D> = BTreeMap<Dot, Update<K, D>>;
+/// The updates that are in effect at a path, in the order of their dots. There is at least one, and seldom more.
+type Leaf<K, D> = Vec<Update<K, D>>;
 
 impl<K, V: Merge> AwMap<K, V> {
     /// Returns the value of a key.
@@ -129,13 +134,18 @@ impl<K, V: Merge> AwMap<K, V> {
     }
 
     fn updates(&self) -> impl Iterator<Item = &Update<K, V::Delta>> {
-        self.leaves.values().flat_map(Leaf::values).chain(self.spent.values())
+        self.leaves.values().flatten().chain(self.spent.values())
     }
 
     /// Returns the updates that are in effect at or below a path.
     fn updates_at(&self, path: &[String]) -> impl Iterator<Item = &Update<K, V::Delta>> {
         let leaves = self.leaves.range(path.to_vec()..).take_while(move |(other, _)| other.starts_with(path));
-        leaves.flat_map(|(_, leaf)| leaf.values())
+        leaves.flat_map(|(_, leaf)| leaf)
+    }
+
+    /// Returns the paths of the sealed updates at or below a path.
+    fn sealed_paths(&self, path: &[String]) -> impl Iterator<Item = &Path> {
+        self.dots.sealed.keys_from(Some(path.to_vec())).take_while(move |other| other.starts_with(path))
     }
 
     /// Returns the updates in a form that has `Eq`, `Hash` and `Debug`, which a delta may lack.

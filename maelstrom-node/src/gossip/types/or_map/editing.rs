@@ -11,6 +11,7 @@ use crate::gossip::{
     types::{
         dots::{Dot, DotRange, Dots},
         nesting::{self, Claim, Effect},
+        sealed::find_key,
     },
 };
 
@@ -40,11 +41,14 @@ where
     where
         K: Borrow<Q>,
     {
-        let present = self.get().and_then(|map| map.keys.get_key_value(key));
-        let removed =
-            present.iter().flat_map(|(_, entries)| entries.by_dot.keys()).map(DotRange::of).collect();
-        let removed_keys = present.into_iter().map(|(key, _)| key.clone()).collect();
-        self.apply(OrMapDelta { updated: None, removed, removed_keys })
+        let Some(key) = self.received_key(key) else { return false };
+
+        let entries = self.get().and_then(|map| map.keys.get::<K>(&key));
+        let live = entries.into_iter().flat_map(|entries| entries.by_dot.keys());
+        let sealed = self.get().into_iter().flat_map(|map| map.dots.sealed.at(&key)).map(|(dot, _)| dot);
+        let removed = DotRange::covering(live.chain(sealed).collect());
+
+        self.apply(OrMapDelta { removed_keys: vec![key], ..OrMapDelta::new(None, removed) })
     }
 
     /// Removes the keys for which `keep` returns false.
@@ -58,9 +62,24 @@ where
         }
     }
 
-    /// Removes all keys that this replica has.
+    /// Removes all keys that this replica has, also those that this version can't read.
     pub fn clear(&mut self) {
         self.retain(|_, _| false);
+
+        let sealed = self.get().into_iter().flat_map(|map| map.dots.sealed.dots());
+        self.apply(OrMapDelta::clearing(DotRange::covering(sealed.collect())));
+    }
+
+    /// Finds a key, even if this version can read nothing of its value.
+    fn received_key<Q: Ord + ?Sized>(&self, wanted: &Q) -> Option<K>
+    where
+        K: Borrow<Q>,
+    {
+        let shown = self.get().and_then(|map| map.keys.get_key_value(wanted)).map(|(key, _)| key);
+        let own =
+            shown.or_else(|| self.get()?.dots.sealed.keys_from(None).find(|key| K::borrow(key) == wanted));
+
+        own.cloned().or_else(|| find_key(&self.sealed_keys(OrMapDelta::clearing(Vec::new())), wanted))
     }
 }
 
@@ -90,7 +109,7 @@ where
         self.edit().retain(keep);
     }
 
-    /// Removes all keys that this replica has.
+    /// Removes all keys that this replica has, also those that this version can't read.
     #[track_caller]
     pub fn clear(&mut self) {
         self.edit().clear();
@@ -131,6 +150,10 @@ where
 
     fn is_partial(&self) -> bool {
         self.map.is_partial()
+    }
+
+    fn sealed_keys(&self, removal: V::Delta) -> Vec<String> {
+        self.map.sealed_keys(OrMapDelta::update(self.key.clone(), self.dot.clone(), removal))
     }
 
     fn unix_time(&self) -> Duration {

@@ -15,10 +15,13 @@ use std::{
 };
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de::DeserializeOwned};
+use serde_json::value::RawValue;
 
 use super::{
     dots::{Dot, DotRange, Dots},
-    nesting::{self, Claim, Effect, Nested, Nesting},
+    foreign::{Foreign, parse, read_entry},
+    nesting::{self, Claim, Effect, Nested, Nesting, Path},
+    sealed::{NoRemovals, Sealed},
 };
 use crate::gossip::Merge;
 
@@ -55,6 +58,10 @@ pub struct OrMapDelta<K, D> {
     removed: Vec<DotRange>,
     /// Not serialized.
     removed_keys: Vec<K>,
+    /// Whether it removes all keys, for an `AwMap` around this map. Not serialized.
+    is_clearing: bool,
+    /// If there is one, the other fields are empty.
+    sealed: Option<Box<Sealed<K>>>,
 }
 
 /// The entries of one key, by the dots that have created them.
@@ -161,7 +168,7 @@ where
     fn merge(&mut self, delta: Self::Delta) -> bool {
         let has_removed = self.merge_removal(delta.removed);
         let has_updated = delta.updated.is_some_and(|(key, dot, delta)| self.merge_update(key, dot, delta));
-        has_removed || has_updated
+        self.dots.keep(delta.sealed) || has_removed || has_updated
     }
 
     fn deltas(&self) -> impl Iterator<Item = Self::Delta> {
@@ -171,7 +178,7 @@ where
         });
 
         // In this order, a key that was created again never has its old and its new value at once.
-        removals.chain(updates)
+        removals.chain(updates).chain(self.dots.sealed.all().map(OrMapDelta::sealed))
     }
 
     fn annotate(&self, delta: &mut Self::Delta) {
@@ -195,6 +202,7 @@ where
     fn effect(delta: &Self::Delta) -> Effect {
         match delta.updated() {
             Some((key, delta)) => nesting::effect::<V>(delta).under(key),
+            None if delta.is_clearing => Effect::Remove(Path::new()),
             None => Effect::removal_of(delta.removed().next()),
         }
     }
@@ -216,8 +224,24 @@ where
     }
 
     fn claim(&self, delta: &mut Self::Delta) -> Claim<Self::Delta> {
-        let is_updated = delta.updated.as_ref().is_some_and(|(_, dot, _)| self.dots.is_live(dot));
-        Claim::whole_if(is_updated || self.dots.live_in(&delta.removed).next().is_some())
+        let is_updated = delta.updated.as_ref().is_some_and(|(_, dot, _)| self.dots.holds(dot));
+        Claim::whole_if(is_updated || self.dots.held_in(&delta.removed).next().is_some())
+    }
+
+    fn read_foreign(json: &RawValue) -> Foreign<Self::Delta> {
+        let Some(((key, dot, delta), [])) = parse::<(_, NoRemovals)>(json) else { return Foreign::opaque() };
+        let mut foreign = read_entry::<K, V>(key, delta);
+
+        // A set or a map within the value keeps the update if it can, so that its own removals cover it too.
+        let sealed = match foreign.sealed.take() {
+            Some((key, delta)) => OrMapDelta::update(key, dot, delta),
+            None => OrMapDelta::sealed(Sealed::boxed(parse(key), dot, json)),
+        };
+        foreign.sealed_as(Some(sealed))
+    }
+
+    fn overwritten(&self, delta: &Self::Delta) -> Vec<u64> {
+        delta.updated().map_or_else(Vec::new, |(key, delta)| nesting::overwritten(self.get(key), delta))
     }
 }
 
@@ -262,7 +286,15 @@ impl<K, D> OrMapDelta<K, D> {
     }
 
     fn new(updated: Option<(K, Dot, D)>, removed: Vec<DotRange>) -> Self {
-        Self { updated, removed, removed_keys: Vec::new() }
+        Self { updated, removed, removed_keys: Vec::new(), is_clearing: false, sealed: None }
+    }
+
+    fn clearing(removed: Vec<DotRange>) -> Self {
+        Self { is_clearing: true, ..Self::new(None, removed) }
+    }
+
+    fn sealed(sealed: Box<Sealed<K>>) -> Self {
+        Self { sealed: Some(sealed), ..Self::new(None, Vec::new()) }
     }
 
     fn update(key: K, dot: Dot, delta: D) -> Self {
@@ -272,6 +304,9 @@ impl<K, D> OrMapDelta<K, D> {
 
 impl<K: Serialize, D: Serialize> Serialize for OrMapDelta<K, D> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        if let Some(sealed) = &self.sealed {
+            return sealed.delta.serialize(serializer);
+        }
         (&self.updated, &self.removed).serialize(serializer)
     }
 }

@@ -11,7 +11,7 @@ use crate::{
     harness::{
         network::{InFlight, Network},
         record::ProblemKind,
-        unreadable::{Finding, Peer, Runtime, Watch, Weight, version_name},
+        unreadable::{Finding, Peer, Runtime, Watch, Weight},
         unseen_errors::UnseenErrors,
     },
     timed::{cluster::recording::Recording, config::RunConfig},
@@ -64,8 +64,7 @@ impl Unreadable {
 
         // Until its `init`, what a node writes is still from its last process.
         if network.is_client(message.src) && message_kind(&message.line) == "init" {
-            let version = version_name(&config.layout, &config.nodes[node], roster.version(node));
-            nodes[node].watch.started(&version);
+            nodes[node].watch.started(&config.layout, roster.version(node));
 
             let sender = nodes[node].watch.sender();
             nodes[node].starts.push((network.next_id, sender));

@@ -1,0 +1,62 @@
+//! Compares values by their JSON. A `HashSet` has another order each time that it is decoded, so the order of a list proves nothing.
+
+use serde::Serialize;
+use serde_json::Value;
+
+/// Returns a text that does not depend on the order of keys or elements.
+pub(crate) fn unordered_text(value: &impl Serialize) -> String {
+    let mut json = serde_json::to_value(value).unwrap_or_default();
+    json.sort_all_objects();
+    sort_lists(&mut json);
+    json.to_string()
+}
+
+/// Whether a copy has all that the original says.
+pub(crate) fn is_preserved(original: &Value, copy: &Value) -> bool {
+    match (original, copy) {
+        (Value::Object(original), Value::Object(copy)) => {
+            original.iter().all(|(key, value)| copy.get(key).is_some_and(|copy| is_preserved(value, copy)))
+        }
+        (Value::Array(original), Value::Array(copy)) if original.len() == copy.len() => {
+            let is_in_order = original.iter().zip(copy).all(|(original, copy)| is_preserved(original, copy));
+            is_in_order || unordered_text(original) == unordered_text(copy)
+        }
+        _ => original == copy,
+    }
+}
+
+/// Whether a copy lacks a number, a string or a boolean of the original. A field that was renamed, or is empty, is no such loss.
+pub(crate) fn lacks_content(original: &Value, copy: &Value) -> bool {
+    let mut kept = sorted_scalars(copy).into_iter();
+    !sorted_scalars(original).into_iter().all(|scalar| kept.any(|other| other == scalar))
+}
+
+fn sort_lists(json: &mut Value) {
+    match json {
+        Value::Object(fields) => fields.values_mut().for_each(sort_lists),
+        Value::Array(elements) => {
+            elements.iter_mut().for_each(sort_lists);
+            elements.sort_by_cached_key(Value::to_string);
+        }
+        _ => {}
+    }
+}
+
+fn sorted_scalars(json: &Value) -> Vec<String> {
+    let mut scalars = Vec::new();
+    let mut unvisited = vec![json];
+
+    while let Some(json) = unvisited.pop() {
+        match json {
+            Value::Null => {}
+            Value::Object(fields) => unvisited.extend(fields.values()),
+            Value::Array(elements) => unvisited.extend(elements),
+            // A network that encodes JSON again may turn 1.0 into 1.
+            Value::Number(number) => scalars.extend(number.as_f64().map(|number| number.to_string())),
+            Value::Bool(_) | Value::String(_) => scalars.push(json.to_string()),
+        }
+    }
+
+    scalars.sort_unstable();
+    scalars
+}

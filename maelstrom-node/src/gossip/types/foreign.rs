@@ -1,0 +1,96 @@
+//! [`Foreign`], what this version can tell of a delta that it does not fully understand.
+//!
+//! The keys and dots around an unknown field or variant can still be read. So a set or a map can file the delta where it belongs.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize, de::DeserializeOwned};
+use serde_json::{Value, value::RawValue};
+
+use super::nesting::{self, Path, path_step};
+use crate::gossip::{
+    Merge,
+    merge::{
+        delta::{Delta, stable_hash},
+        json::{is_preserved, lacks_content, unordered_text},
+    },
+};
+
+/// What this version can tell of a delta of another version.
+#[derive(Debug)]
+pub struct Foreign<D> {
+    /// The way to its leaf, as far as that can be read.
+    pub(crate) path: Path,
+    /// A delta that serializes without any loss, if a type with removal has the dot to keep it under.
+    pub(crate) sealed: Option<D>,
+    /// The [`leaf_id`] of its write, if this version reads only a part of the value.
+    pub(crate) partial_write: Option<u64>,
+}
+
+impl<D> Foreign<D> {
+    /// Returns that nothing can be told.
+    pub fn opaque() -> Self {
+        Self { path: Path::new(), sealed: None, partial_write: None }
+    }
+
+    /// Reads the delta of a struct. `read` gets the name and the delta of the field, and returns `None` for an unknown one.
+    pub fn in_field(json: &RawValue, read: fn(&str, &RawValue) -> Option<Self>) -> Self {
+        let fields = parse::<BTreeMap<String, &RawValue>>(json).filter(|fields| fields.len() == 1);
+        let Some((field, delta)) = fields.and_then(|mut fields| fields.pop_first()) else {
+            return Self::opaque();
+        };
+
+        read(&field, delta).unwrap_or_else(Self::opaque).under(&field)
+    }
+
+    /// Returns the same for the value that contains this one.
+    pub fn map<E>(self, wrap: impl FnOnce(D) -> E) -> Foreign<E> {
+        Foreign { path: self.path, sealed: self.sealed.map(wrap), partial_write: self.partial_write }
+    }
+
+    pub(super) fn sealed_as<E>(self, sealed: Option<E>) -> Foreign<E> {
+        Foreign { path: self.path, sealed, partial_write: self.partial_write }
+    }
+
+    fn under(mut self, key: &impl Serialize) -> Self {
+        self.path.insert(0, path_step(key));
+        self
+    }
+}
+
+pub(super) fn read_leaf<D: Serialize + DeserializeOwned>(json: &RawValue) -> Foreign<D> {
+    let partial = parse::<D>(json).filter(|delta| compare(json, delta, lacks_content));
+    Foreign { partial_write: partial.as_ref().map(leaf_id), ..Foreign::opaque() }
+}
+
+/// Reads the key of a map, and the delta of its value.
+pub(super) fn read_entry<K: Serialize + DeserializeOwned, V: Merge>(
+    written_key: &RawValue,
+    delta: &RawValue,
+) -> Foreign<(K, V::Delta)> {
+    let Some(key) = parse::<K>(written_key) else { return Foreign::opaque() };
+    let foreign = nesting::read_foreign::<V>(delta).under(&key);
+
+    // The key is encoded again around the sealed delta.
+    if compare(written_key, &key, is_preserved) {
+        foreign.map(|delta| (key, delta))
+    } else {
+        foreign.sealed_as(None)
+    }
+}
+
+/// Identifies a write among those to its leaf.
+pub(super) fn leaf_id(delta: &impl Serialize) -> u64 {
+    stable_hash(&unordered_text(delta))
+}
+
+pub(super) fn parse<'j, T: Deserialize<'j>>(json: &'j RawValue) -> Option<T> {
+    serde_json::from_str(json.get()).ok()
+}
+
+/// Applies a test to some JSON, and to the JSON of what was read from it.
+fn compare(original: &RawValue, copy: &impl Serialize, test: fn(&Value, &Value) -> bool) -> bool {
+    // `to_value` would widen an `f32` to other digits.
+    let copy = Delta::encode(copy).decode().ok();
+    parse(original).zip(copy).is_some_and(|(original, copy)| test(&original, &copy))
+}

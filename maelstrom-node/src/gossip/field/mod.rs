@@ -157,7 +157,7 @@ impl<T: Merge> Gossip<T> {
     /// As [`edit`](Self::edit) does.
     #[track_caller]
     pub fn is_caught_up(&self) -> bool {
-        self.part().borrow().memory.waiters.is_caught_up()
+        self.part().borrow().memory.catch_up.is_done()
     }
 
     /// Waits until this replica [has caught up](Self::is_caught_up). The future borrows nothing.

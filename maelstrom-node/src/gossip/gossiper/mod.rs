@@ -2,39 +2,40 @@
 //!
 //! It follows Almeida, Shoker and Baquero ("Delta state replicated data types", 2018): each change of the state is logged, and each
 //! peer gets the deltas that it has not acknowledged. As Enes and others propose ("Efficient synchronization of state-based CRDTs",
-//! 2019), only what was new is passed on, and not to its sender. Unlike theirs, it falls silent, needs no storage, and so does not
-//! merge deltas in causal order. Where the log can't tell what a peer lacks, a repair finds the difference.
+//! 2019), only what was new is passed on, and not to its sender. Unlike theirs, it falls silent and needs no storage.
+//! Where the log can't tell what a peer lacks, a repair finds the difference.
 //!
 //! There are two timers, and both stop when all is acknowledged. `flush` sends new deltas. `round` sends acknowledgements that
 //! have found no batch to travel with, sends batches again, and finds the peers that are away. Neither reads a clock.
+//! `hurry` is a `flush` without delay, for changes that a handler waits for.
 
+mod catch_up;
+mod receiving;
 mod sending;
 pub(crate) mod waiters;
 
 use std::{collections::BTreeMap, mem, rc::Rc, time::Duration};
 
 use futures_channel::oneshot;
-use maelstrom::{Context, Error, NodeId, Result, rand::Rng as _};
+use maelstrom::{Context, NodeId, Result, rand::Rng as _};
 
 use self::{
+    catch_up::CatchUp,
     sending::Acks,
     waiters::{Goal, Waiters},
 };
 use crate::gossip::{
     Peers, Replica,
     field::options::Options,
-    link::{
-        Link,
-        outbox::Outbox,
-        window::{MAX_BATCHES, Numbers},
+    link::{Link, piece::Packer},
+    merge::delta::Delta,
+    routing::{detours::Search, recall::Recall, roster::Roster},
+    state::{OnChange, State, log::Position, replicated::Replicated},
+    wire::{
+        Answer, Batch, Content, Number, Packet, PlaceInGroup, Question, Receipt, Reports,
+        header::{Header, Tie},
+        legacy::Summary,
     },
-    merge::delta::{Delta, total_bytes},
-    routing::{
-        detours::Search,
-        roster::{MAX_STRANGERS, Roster},
-    },
-    state::{OnChange, State, replicated::Replicated},
-    wire::{Answer, Batch, Content, Header, Number, Question, Reports, Tie},
 };
 
 /// The key under which the peers of `set_peers` are stored. Maelstrom sends no second `topology`.
@@ -69,9 +70,12 @@ pub(crate) struct Memory {
     pub(crate) links: BTreeMap<NodeId, Link>,
     pub(crate) search: Search,
     pub(crate) waiters: Waiters,
-    pub(crate) numbers: Numbers,
+    pub(crate) catch_up: CatchUp,
+    pub(crate) recall: Recall,
+    pub(crate) packer: Packer,
     pub(crate) chosen_peers: Option<Vec<NodeId>>,
     is_flush_set: bool,
+    is_hurry_set: bool,
     is_round_set: bool,
 }
 
@@ -85,16 +89,20 @@ impl Gossiper {
         let me = Replica::new(ctx.id(), ctx.rng().next_u64() >> (u64::BITS - LIFE_BITS));
         let role = options.same_role.then(|| ctx.id().role().to_owned());
 
+        let state = State::load(ctx, view, &options, on_change)?;
         let memory = Memory {
-            state: State::load(ctx, view, &options, on_change)?,
+            catch_up: CatchUp::new(state.log.head() == 0),
+            state,
             me,
             roster: Roster::load(ctx.storage(), ctx.others().chain([ctx.id()]).cloned().collect(), role)?,
             links: BTreeMap::new(),
             search: Search::default(),
             waiters: Waiters::default(),
-            numbers: Numbers::default(),
+            recall: Recall::default(),
+            packer: Packer::new(options.message_bytes),
             chosen_peers: ctx.storage().get(CHOSEN_PEERS)?.filter(|_| options.peers == Peers::Topology),
             is_flush_set: false,
+            is_hurry_set: false,
             is_round_set: true,
         };
 
@@ -103,6 +111,7 @@ impl Gossiper {
 
         let mut gossiper = Self { memory, options };
         gossiper.choose_links(ctx);
+        gossiper.memory.recall.request();
         gossiper.end_step(ctx);
 
         if let Some(edit) = first_edit {
@@ -119,39 +128,20 @@ impl Gossiper {
         ctx: &Context<Self>,
         link: Header,
         #[field(default, skip_serializing_if = Vec::is_empty)] acks: Vec<Number>,
+        #[field(default, skip_serializing_if = Option::is_none)] merged: Option<Position>,
         #[field(default, skip_serializing_if = Option::is_none)] batch: Option<Batch>,
+        #[field(default, skip_serializing_if = Option::is_none)] group: Option<PlaceInGroup>,
         #[field(default, skip_serializing_if = Option::is_none)] question: Option<Question>,
         #[field(default, skip_serializing_if = Option::is_none)] answer: Option<Answer>,
         #[field(default, skip_serializing_if = Option::is_none)] roster: Option<u64>,
         #[field(default, skip_serializing_if = Vec::is_empty)] reports: Reports,
-        #[field(default, skip_serializing_if = Option::is_none)] has: Option<Vec<Delta>>,
+        #[field(default, skip_serializing_if = Option::is_none)] has: Option<Summary>,
     ) -> Result<()> {
-        // Only an earlier release reads it.
-        drop(has);
-        self.admit(ctx)?;
-
-        let header = link;
-        let sender = Replica::new(ctx.sender(), header.life);
-
-        let has_link_changed = self.hear(&sender, &header, &acks, answer.as_ref());
-        let has_roster_changed = self.merge_roster(ctx, roster, reports);
-        if has_link_changed || has_roster_changed {
-            self.choose_links(ctx);
-        }
-
-        let is_awaited = batch.is_some_and(|batch| self.merge_batch(ctx, &sender, batch) || header.is_urgent);
-        let answer = question.map(|question| self.memory.state.snapshot().answer(question));
-
-        let link = self.open_link(ctx.sender());
-        let is_last = link.is_unwanted();
-        let is_due = is_awaited || header.asks || is_last && !link.acks.is_empty();
-        self.respond(ctx, is_due.then(|| Content { answer, wants_all: header.asks, ..Content::default() }));
-
-        if is_last {
-            self.memory.links.remove(ctx.sender());
-        } else if self.has_news_for(&self.memory.links[ctx.sender()]) {
-            self.set_flush(ctx);
-        }
+        let content = Content { batch, group, reports, question, answer, has };
+        self.receive_packet(
+            ctx,
+            Packet { header: link, receipt: Receipt { acks, merged }, roster, content },
+        )?;
 
         self.end_step(ctx);
         Ok(())
@@ -160,15 +150,23 @@ impl Gossiper {
     /// Sends new deltas: at once after a calm time, and otherwise once per interval.
     #[event]
     fn flush(&mut self, ctx: &Context<Self>) {
-        let Memory { state, roster, links, numbers, .. } = &mut self.memory;
-        for link in links.values_mut().filter(|link| link.is_in_use()) {
-            link.outbox.repair_if_needed(state, link.peer.as_ref(), &self.options);
-            link.outbox.collect(state, roster, link.peer.as_ref(), numbers);
-        }
+        self.collect(Link::is_in_use);
 
         self.memory.is_flush_set = self.send_to_all(ctx, Acks::WithBatches);
         if self.memory.is_flush_set {
             ctx.after(self.options.interval, GossiperEvent::Flush);
+        }
+        self.end_step(ctx);
+    }
+
+    /// An event, so that all changes of the waiting handler leave together.
+    #[event]
+    fn hurry(&mut self, ctx: &Context<Self>) {
+        self.memory.is_hurry_set = false;
+
+        if let Some(awaited) = self.memory.waiters.awaited() {
+            self.collect(|link| link.holds_up(awaited));
+            self.send_to_all(ctx, Acks::WithBatches);
         }
         self.end_step(ctx);
     }
@@ -183,7 +181,9 @@ impl Gossiper {
 
         self.memory.is_round_set = false;
         self.memory.state.next_round();
+        self.memory.catch_up.next_round(&self.memory.links);
         self.search(ctx);
+        self.greet_forgotten(ctx);
 
         if self.age_links(ctx) {
             self.choose_links(ctx);
@@ -206,6 +206,7 @@ impl Gossiper {
     pub(crate) fn write(&mut self, ctx: &Context<Self>, delta: Delta) -> serde_json::Result<bool> {
         let merged = self.memory.state.write(ctx, delta)?;
         if merged.is_new {
+            self.memory.recall.request();
             self.set_flush(ctx);
         }
         Ok(merged.is_visible)
@@ -233,7 +234,7 @@ impl Gossiper {
 
     pub(crate) fn wait_for(&mut self, ctx: &Context<Self>, goal: Goal) -> oneshot::Receiver<Result<()>> {
         let wanted_peers = self.memory.waiters.wanted_peers();
-        let done = self.memory.waiters.add(goal);
+        let done = self.memory.waiters.add(goal, self.memory.catch_up.is_done());
 
         if self.memory.waiters.wanted_peers() > wanted_peers {
             self.choose_links(ctx);
@@ -244,68 +245,14 @@ impl Gossiper {
 }
 
 impl Gossiper {
-    /// Refuses a new link if there are too many, so that no input takes memory without a limit.
-    fn admit(&self, ctx: &Context<Self>) -> Result<()> {
-        let links = &self.memory.links;
-        let is_full = links.len() >= ctx.node_ids().len() + MAX_STRANGERS;
-
-        if is_full && !links.contains_key(ctx.sender()) {
-            return Err(Error::temporarily_unavailable(format_args!(
-                "gossip has {} peers, and takes no more",
-                links.len()
-            )));
-        }
-        Ok(())
-    }
-
-    /// Updates the link to the sender of a message. Returns whether that matters for routing.
-    fn hear(&mut self, sender: &Replica, header: &Header, acks: &[Number], answer: Option<&Answer>) -> bool {
-        let before = self.open_link(sender.node()).status();
-
-        let Memory { me, state, roster, links, .. } = &mut self.memory;
-        let link = links.get_mut(sender.node()).expect("it was opened");
-        link.meet(sender, &state.log, || Outbox::new(&state.log, roster, &self.options));
-        link.hear(header, acks, answer, me.life());
-
-        link.status() != before
-    }
-
-    /// Returns whether the roster has changed.
-    fn merge_roster(&mut self, ctx: &Context<Self>, checksum: Option<u64>, reports: Reports) -> bool {
-        for (node, report) in reports {
-            self.memory.roster.merge(node, report);
-        }
-        let has_learnt = self.spread_reports(ctx, Some(ctx.sender()));
-
-        if let Some(checksum) = checksum {
-            self.memory.roster.compare(checksum);
-        }
-        self.spread_reports(ctx, None) || has_learnt
-    }
-
-    /// Returns whether the sender is waiting: after a probe, a large batch, or many batches.
-    fn merge_batch(&mut self, ctx: &Context<Self>, sender: &Replica, (number, deltas): Batch) -> bool {
-        let acks = &mut self.open_link(sender.node()).acks;
-        acks.push(number);
-
-        let is_awaited = 2 * acks.len() >= MAX_BATCHES
-            || deltas.is_empty()
-            || 4 * total_bytes(&deltas) >= self.options.message_bytes;
-
-        if self.memory.state.receive(ctx, deltas, sender) {
-            self.set_flush(ctx);
-        }
-        is_awaited
-    }
-
     /// Lets a round pass on all links. Returns whether a peer is newly away.
     fn age_links(&mut self, ctx: &Context<Self>) -> bool {
-        let Memory { state, links, waiters, .. } = &mut self.memory;
+        let Memory { state, links, catch_up, .. } = &mut self.memory;
         let mut has_lost_a_peer = false;
 
         for (node, link) in links {
             let was_away = link.is_away();
-            link.next_round(&state.log, waiters.is_caught_up());
+            link.next_round(&state.log, catch_up.needed());
 
             let is_lost = link.is_away() && !was_away;
             has_lost_a_peer |= is_lost;
@@ -330,15 +277,25 @@ impl Gossiper {
         }
     }
 
-    /// Wakes the handlers that have waited for this step, and sets the next round if there is work for it.
+    /// Wakes the handlers that have waited for this step, and sets the timers that have work.
     fn end_step(&mut self, ctx: &Context<Self>) {
-        let Memory { state, links, search, waiters, is_round_set, .. } = &mut self.memory;
-        waiters.wake(links, search);
+        let Memory { state, links, search, waiters, catch_up, recall, is_hurry_set, is_round_set, .. } =
+            &mut self.memory;
+        catch_up.update(links, search);
+        waiters.wake(links, catch_up.is_done());
+
+        if let Some(awaited) = waiters.awaited()
+            && links.values().any(|link| link.holds_up(awaited) && link.has_news(&state.log))
+            && !mem::replace(is_hurry_set, true)
+        {
+            ctx.after(Duration::ZERO, GossiperEvent::Hurry);
+        }
+
         if *is_round_set {
             return;
         }
 
-        let is_at_rest = waiters.is_caught_up() && search.is_over() && state.is_at_rest();
+        let is_at_rest = catch_up.is_done() && search.is_over() && recall.is_over() && state.is_at_rest();
         if !is_at_rest || !links.values().all(Link::is_at_rest) {
             *is_round_set = true;
             ctx.after(self.options.round(), GossiperEvent::Round);

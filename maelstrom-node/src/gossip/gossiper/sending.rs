@@ -1,15 +1,15 @@
 //! Makes messages of the batches that are due, and of the acknowledgements that are owed.
 
-use std::mem;
-
 use maelstrom::{Context, NodeId};
 
 use super::{Gossiper, Memory};
 use crate::gossip::{
     Replica,
     link::Link,
-    merge::delta::take_batch,
-    wire::{Content, Header, Number, Transfer, UNTRACKED},
+    wire::{
+        Content, Receipt, Reports, UNTRACKED,
+        header::{Header, Reach},
+    },
 };
 
 /// When acknowledgements are sent.
@@ -24,12 +24,22 @@ pub(crate) enum Acks {
 struct Survey {
     /// The number of peers to which deltas are on their way.
     behind: usize,
-    /// The number of peers that are yet to send their state.
-    awaited: usize,
+    /// The least and the second least that the peers have delivered.
+    least_received: [Reach; 2],
     owes_reports: bool,
 }
 
 impl Gossiper {
+    /// Puts the new changes and reports into the outboxes of some links.
+    pub(super) fn collect(&mut self, is_wanted: impl Fn(&Link) -> bool) {
+        let Memory { state, roster, links, packer, .. } = &mut self.memory;
+
+        for link in links.values_mut().filter(|link| is_wanted(link)) {
+            link.outbox.repair_if_needed(state, link.peer.as_ref(), &self.options);
+            link.outbox.collect(state, roster, link.peer.as_ref(), packer);
+        }
+    }
+
     /// Sends an answer to the present message, if there is one, and the batches for which that message has made room.
     pub(crate) fn respond(&mut self, ctx: &Context<Self>, answer: Option<Content>) {
         self.fill(ctx.sender());
@@ -52,16 +62,16 @@ impl Gossiper {
             self.fill(node);
 
             let link = self.memory.links.get_mut(node).expect("the node has a link");
-            link.outbox.window.add_probe(&mut self.memory.numbers);
+            link.outbox.window.add_probe(&mut self.memory.packer);
 
             let mut due = link.outbox.window.take_due();
-            if due.is_empty() && acks == Acks::Alone && !link.acks.is_empty() {
+            if due.is_empty() && acks == Acks::Alone && !link.inbox.acks.is_empty() {
                 due.push(Content::default());
             }
 
             for content in due {
                 has_sent_news |= !content.reports.is_empty() || content.question.is_some();
-                has_sent_news |= content.batch.as_ref().is_some_and(|(_, deltas)| !deltas.is_empty());
+                has_sent_news |= content.batch.as_ref().is_some_and(|batch| !batch.deltas.is_empty());
                 self.send(ctx, node, survey, content);
             }
         }
@@ -73,32 +83,48 @@ impl Gossiper {
         let survey = self.survey();
 
         for node in &self.linked_nodes() {
-            let link = self.memory.links.get_mut(node).expect("the node has a link");
-            let mut pending = link.outbox.take_pending(&mut self.memory.state, link.peer.as_ref());
+            let Memory { state, links, packer, .. } = &mut self.memory;
+            let link = &links[node];
+            if link.is_idle() {
+                continue;
+            }
 
-            // The outbox no longer tells what the peer has.
-            let header = Header { transfer: Some(Transfer::Partial), ..self.header(node, survey) };
-
-            while !pending.is_empty() {
-                let deltas = take_batch(&mut pending, self.options.message_bytes);
-                self.transmit(ctx, node, header, Vec::new(), Content::batch(UNTRACKED, deltas));
+            let pieces = link.outbox.last_group(state, link.peer.as_ref(), packer);
+            let header = self.header(node, survey);
+            for piece in pieces {
+                self.transmit(ctx, node, header, Receipt::default(), piece.to_content(UNTRACKED));
             }
         }
     }
 
     /// Probes the unreachable members whose turn it is. An answer makes a spare link, which routing then finds.
     pub(crate) fn search(&mut self, ctx: &Context<Self>) {
-        let header = Header { life: self.memory.me.life(), ..Header::default() };
-
         for node in self.memory.search.next_turn() {
-            if !self.memory.links.contains_key(&node) {
-                self.transmit(ctx, &node, header, Vec::new(), Content::batch(UNTRACKED, Vec::new()));
+            match self.memory.links.get_mut(&node) {
+                None => self.greet(ctx, &node, Vec::new()),
+                Some(link) if link.is_idle() => link.outbox.window.probe(),
+                Some(_) => {}
+            }
+        }
+    }
+
+    /// Tells the forgotten nodes whose turn it is that they are forgotten. One that still runs then becomes a member again.
+    pub(super) fn greet_forgotten(&mut self, ctx: &Context<Self>) {
+        for node in self.memory.recall.next_turn() {
+            if !self.memory.links.get(&node).is_some_and(Link::is_in_use) {
+                self.greet(ctx, &node, self.memory.roster.terms([ctx.id(), &node]));
             }
         }
     }
 
     pub(crate) fn has_news_for(&self, link: &Link) -> bool {
-        link.is_in_use() && link.outbox.has_news(&self.memory.state.log, link.peer.as_ref())
+        link.is_in_use() && link.has_news(&self.memory.state.log)
+    }
+
+    /// Sends a probe that needs no link, and is not sent again.
+    fn greet(&self, ctx: &Context<Self>, to: &NodeId, reports: Reports) {
+        let header = Header { life: self.memory.me.life(), ..Header::default() };
+        self.transmit(ctx, to, header, Receipt::default(), Content { reports, ..Content::probe(UNTRACKED) });
     }
 
     fn linked_nodes(&self) -> Vec<NodeId> {
@@ -106,17 +132,17 @@ impl Gossiper {
     }
 
     fn fill(&mut self, node: &NodeId) {
-        if let Some(link) = self.memory.links.get_mut(node).filter(|link| link.is_in_use()) {
-            link.outbox.fill(self.options.message_bytes, &mut self.memory.numbers);
+        if let Some(link) = self.memory.links.get_mut(node).filter(|link| link.takes_awaited_changes()) {
+            link.outbox.fill(&mut self.memory.packer);
         }
     }
 
     /// Sends one message on a link, with all acknowledgements for its receiver.
     fn send(&mut self, ctx: &Context<Self>, to: &NodeId, survey: Survey, content: Content) {
         let header = self.header(to, survey);
-        let acks = mem::take(&mut self.open_link(to).acks);
+        let receipt = self.open_link(to).inbox.take_receipt();
 
-        self.transmit(ctx, to, header, acks, content);
+        self.transmit(ctx, to, header, receipt, content);
     }
 
     fn transmit(
@@ -124,43 +150,65 @@ impl Gossiper {
         ctx: &Context<Self>,
         to: &NodeId,
         header: Header,
-        acks: Vec<Number>,
+        Receipt { acks, merged }: Receipt,
         content: Content,
     ) {
-        let Content { batch, reports, question, answer, wants_all } = content;
+        let Content { batch, group, reports, question, answer, has } = content;
         let is_introduced = self.memory.links.get(to).is_some_and(|link| link.is_confirmed);
         let roster = (!is_introduced).then(|| self.memory.roster.checksum());
 
-        ctx.peer(to).gossip(header, acks, batch, question, answer, roster, reports, wants_all.then(Vec::new));
+        ctx.peer(to).gossip(header, acks, merged, batch, group, question, answer, roster, reports, has);
     }
 
     fn header(&mut self, to: &NodeId, survey: Survey) -> Header {
-        let Memory { me, state, roster, links, search, waiters, .. } = &mut self.memory;
+        let offered = self.offered_reach(&self.memory.links[to], survey);
+
+        let Memory { me, state, roster, links, waiters, .. } = &mut self.memory;
         let link = links.get_mut(to).expect("the node has a link");
 
         // If a relay fails, it is up to its peers to find another way.
         let is_relaying = survey.owes_reports || survey.behind > usize::from(link.is_behind(&state.log));
-        let awaits_others = search.is_promising() || survey.awaited > usize::from(link.awaits(Transfer::Own));
-        let has_all_others = waiters.is_caught_up() || !awaits_others;
 
         Header {
             life: me.life(),
             your_life: link.peer.as_ref().map(Replica::life),
             head: state.log.head(),
             tie: link.tie(),
-            transfer: Some(link.transferred(&state.log, has_all_others)),
+            reach: link.delivered(&state.log, offered),
             needs_watching: is_relaying && self.options.peers.heals() || roster.starts_alone(),
-            is_urgent: waiters.need_acks(),
-            ..Header::default()
+            is_urgent: waiters.awaited().is_some(),
+            legacy: None,
         }
+    }
+
+    /// Returns whose states this replica can pass on to a peer.
+    fn offered_reach(&self, link: &Link, survey: Survey) -> Reach {
+        let Memory { roster, search, catch_up, .. } = &self.memory;
+        if catch_up.is_done() {
+            return Reach::All;
+        }
+
+        // Where members have changed, the peer's reports may yet name further ones. They arrive before its state does.
+        let may_learn_of_members = roster.reported().next().is_some() && link.received == Reach::Nobody;
+        if search.is_promising() || may_learn_of_members {
+            return Reach::SENDER;
+        }
+
+        let [least, second_least] = survey.least_received;
+        let from_others = if link.is_in_use() && link.received == least { second_least } else { least };
+        from_others.passed_on()
     }
 
     fn survey(&self) -> Survey {
         let Memory { state, links, .. } = &self.memory;
 
+        let received = links.values().filter(|link| link.is_in_use()).map(|link| link.received);
+        let least_received = received
+            .fold([Reach::All; 2], |[least, second], reach| [reach.min(least), reach.clamp(least, second)]);
+
         Survey {
             behind: links.values().filter(|link| link.is_behind(&state.log)).count(),
-            awaited: links.values().filter(|link| link.awaits(Transfer::Own)).count(),
+            least_received,
             owes_reports: links.values().any(|link| link.is_in_use() && link.outbox.owes_reports()),
         }
     }

@@ -9,14 +9,13 @@ use std::{
 use futures_channel::oneshot;
 use maelstrom::{Error, NodeId, Result};
 
-use crate::gossip::{link::Link, routing::detours::Search, state::log::Position, wire::Transfer};
+use crate::gossip::{link::Link, state::log::Position};
 
 #[derive(Default, Hash)]
 pub(crate) struct Waiters {
     waiting: Vec<Waiter>,
     /// The most peers that any handler has waited for.
     max_peers: usize,
-    is_caught_up: bool,
     /// The number of members, this node included.
     pub(crate) members: usize,
 }
@@ -37,9 +36,9 @@ struct Waiter {
 }
 
 impl Waiters {
-    pub(crate) fn add(&mut self, goal: Goal) -> oneshot::Receiver<Result<()>> {
+    pub(crate) fn add(&mut self, goal: Goal, is_caught_up: bool) -> oneshot::Receiver<Result<()>> {
         if let Goal::Replicated { peers, .. } = goal
-            && !self.is_impossible(peers)
+            && !self.is_impossible(peers, is_caught_up)
         {
             self.max_peers = self.max_peers.max(peers);
         }
@@ -54,17 +53,16 @@ impl Waiters {
         self.max_peers.saturating_mul(2)
     }
 
-    pub(crate) fn is_caught_up(&self) -> bool {
-        self.is_caught_up
-    }
-
-    pub(crate) fn need_acks(&self) -> bool {
-        self.waiting.iter().any(|waiter| waiter.goal != Goal::CaughtUp)
+    /// Returns the latest position that a handler wants to be replicated.
+    pub(crate) fn awaited(&self) -> Option<Position> {
+        self.waiting.iter().rev().find_map(|waiter| match waiter.goal {
+            Goal::Replicated { position, .. } => Some(position),
+            Goal::CaughtUp => None,
+        })
     }
 
     /// Wakes those whose goal is reached, and drops those that have given up.
-    pub(crate) fn wake(&mut self, links: &BTreeMap<NodeId, Link>, search: &Search) {
-        self.is_caught_up = self.is_caught_up || !search.is_promising() && has_caught_up(links);
+    pub(crate) fn wake(&mut self, links: &BTreeMap<NodeId, Link>, is_caught_up: bool) {
         if self.waiting.is_empty() {
             return;
         }
@@ -72,7 +70,7 @@ impl Waiters {
         let known: Vec<Position> = links.values().map(|link| link.outbox.known()).collect();
 
         for waiter in mem::take(&mut self.waiting) {
-            match self.outcome(waiter.goal, &known) {
+            match self.outcome(waiter.goal, &known, is_caught_up) {
                 Some(outcome) => drop(waiter.done.send(outcome)),
                 None if waiter.done.is_canceled() => {}
                 None => self.waiting.push(waiter),
@@ -81,10 +79,10 @@ impl Waiters {
     }
 
     /// `known` has the position of each peer.
-    fn outcome(&self, goal: Goal, known: &[Position]) -> Option<Result<()>> {
-        let Goal::Replicated { position, peers } = goal else { return self.is_caught_up.then_some(Ok(())) };
+    fn outcome(&self, goal: Goal, known: &[Position], is_caught_up: bool) -> Option<Result<()>> {
+        let Goal::Replicated { position, peers } = goal else { return is_caught_up.then_some(Ok(())) };
 
-        if self.is_impossible(peers) {
+        if self.is_impossible(peers, is_caught_up) {
             let text = format!("can't wait for {} replicas: there are only {}", peers + 1, self.members);
             return Some(Err(Error::crash(text)));
         }
@@ -94,14 +92,9 @@ impl Waiters {
     }
 
     /// A node that has just started may not know of those that have joined.
-    fn is_impossible(&self, peers: usize) -> bool {
-        self.is_caught_up && peers >= self.members
+    fn is_impossible(&self, peers: usize, is_caught_up: bool) -> bool {
+        is_caught_up && peers >= self.members
     }
-}
-
-fn has_caught_up(links: &BTreeMap<NodeId, Link>) -> bool {
-    let has_a_source = links.is_empty() || links.values().any(|link| link.received == Transfer::Complete);
-    has_a_source && !links.values().any(|link| link.awaits(Transfer::Complete))
 }
 
 impl Hash for Waiter {

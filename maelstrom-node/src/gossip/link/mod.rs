@@ -1,13 +1,28 @@
 //! One end of the link between two nodes: what this end knows of the other, and what it owes it.
+//!
+//! | From | When | To |
+//! | --- | --- | --- |
+//! | no link | routing wants it, or a message arrives | *new*: the peer is unknown, and gets only what the log has |
+//! | new | a message names the peer's life | *met*: a repair can begin |
+//! | met | the peer acknowledges a batch | *confirmed*: the link has worked both ways |
+//! | any | an acknowledgement is overdue for some rounds | *away*: the peer gets only probes, until it acknowledges one |
+//! | any | a message names another life | met, with an empty inbox and outbox |
+//! | any | neither end has a [`Tie`] to it | no link |
 
+mod inbox;
 pub(crate) mod outbox;
+pub(crate) mod piece;
 pub(crate) mod window;
 
-use self::outbox::Outbox;
+use self::{inbox::Inbox, outbox::Outbox};
 use crate::gossip::{
     Replica,
     state::log::{Log, Position},
-    wire::{Answer, Header, Number, Tie, Transfer},
+    wire::{
+        Packet,
+        header::{Reach, Tie},
+        legacy::LegacyPeer,
+    },
 };
 
 /// A peer that has to be watched is probed after this many rounds without a message.
@@ -18,21 +33,20 @@ pub(crate) struct Link {
     /// The replica at the other end, once it was heard. All below but `mine` is about that replica only.
     pub(crate) peer: Option<Replica>,
     pub(crate) outbox: Outbox,
-    /// The batches that have arrived since the last message to the peer.
-    pub(crate) acks: Vec<Number>,
+    pub(crate) inbox: Inbox,
     /// Whether the peer has acknowledged anything, so that the link has worked both ways.
     pub(crate) is_confirmed: bool,
-    /// How much of the peer's state has arrived here.
-    pub(crate) received: Transfer,
-    /// The positions at which the transfer to the peer is [`Transfer::Own`] and [`Transfer::Complete`].
-    own_at: Position,
-    complete_at: Option<Position>,
+    /// Whose states have arrived here from the peer.
+    pub(crate) received: Reach,
+    /// Whose states the peer has got from here.
+    delivered: Reach,
+    /// What `delivered` becomes once the peer has the state at this position.
+    promised: Option<(Reach, Position)>,
     mine: Tie,
     theirs: Tie,
     /// The latest position of the peer.
     head: Position,
-    /// The first position of a peer of an earlier release, which does not say when its transfer is complete.
-    first_head: Option<Position>,
+    legacy: LegacyPeer,
     needs_watching: bool,
     quiet_rounds: u8,
 }
@@ -54,15 +68,15 @@ impl Link {
         Self {
             peer: None,
             outbox,
-            acks: Vec::new(),
+            inbox: Inbox::default(),
             is_confirmed: false,
-            received: Transfer::Partial,
-            own_at: 0,
-            complete_at: None,
+            received: Reach::Nobody,
+            delivered: Reach::Nobody,
+            promised: None,
             mine: Tie::Guest,
             theirs: Tie::Guest,
             head: 0,
-            first_head: None,
+            legacy: LegacyPeer::default(),
             needs_watching: false,
             quiet_rounds: 0,
         }
@@ -94,16 +108,36 @@ impl Link {
         self.outbox.window.is_away()
     }
 
-    /// Whether deltas flow on it: one end wants it, and the peer is not away.
+    /// Whether all changes flow on it: one end wants that, and the peer is not away.
     pub(crate) fn is_in_use(&self) -> bool {
-        (self.mine != Tie::Guest || self.theirs != Tie::Guest) && !self.is_away()
+        (self.mine.is_route() || self.theirs.is_route()) && !self.is_away()
     }
 
-    /// Whether it can be dropped. The other end of an extra link comes back by itself.
+    /// Whether the peer can count as a replica for which handlers wait.
+    pub(crate) fn takes_awaited_changes(&self) -> bool {
+        self.is_in_use() || self.mine == Tie::Standby && !self.is_away()
+    }
+
+    /// Whether the state at a position for which a handler waits has yet to be sent on it.
+    pub(crate) fn holds_up(&self, awaited: Position) -> bool {
+        self.takes_awaited_changes() && self.outbox.collected() < awaited
+    }
+
+    /// Whether it only stands by, and so would not notice that its peer fails.
+    pub(crate) fn is_idle(&self) -> bool {
+        !self.is_in_use() && self.outbox.is_at_rest() && !self.is_unwanted()
+    }
+
+    /// Whether the next interval has something to send, if changes flow on it.
+    pub(crate) fn has_news(&self, log: &Log) -> bool {
+        self.outbox.has_news(log, self.peer.as_ref())
+    }
+
+    /// Whether it can be dropped. An end that still wants it comes back by itself.
     pub(crate) fn is_unwanted(&self) -> bool {
         let is_given_up = match self.theirs {
             Tie::Neighbour => false,
-            Tie::Extra => self.is_away(),
+            Tie::Detour | Tie::Standby => self.is_away(),
             Tie::Guest => self.peer.is_some() || self.is_away(),
         };
         self.mine == Tie::Guest && is_given_up
@@ -112,19 +146,18 @@ impl Link {
     /// Begins again if a message comes from another replica than the last. That one may lack what the last acknowledged.
     ///
     /// A late message of an earlier replica causes this too. Then the answer to the probe comes from the living one.
-    pub(crate) fn meet(&mut self, sender: &Replica, log: &Log, new_outbox: impl FnOnce() -> Outbox) {
+    pub(crate) fn meet(&mut self, sender: &Replica, new_outbox: impl FnOnce() -> Outbox) {
         if self.peer.as_ref().is_some_and(|peer| peer != sender) {
             *self = Self { mine: self.mine, ..Self::new(new_outbox()) };
             self.outbox.window.probe();
         }
 
-        if self.peer.replace(sender.clone()).is_none() {
-            self.own_at = log.head();
-        }
+        self.peer = Some(sender.clone());
     }
 
     /// Takes in what a message says about the link. `my_life` is that of this replica.
-    pub(crate) fn hear(&mut self, header: &Header, acks: &[Number], answer: Option<&Answer>, my_life: u64) {
+    pub(crate) fn hear(&mut self, packet: &Packet, my_life: u64) {
+        let Packet { header, receipt, .. } = packet;
         self.theirs = header.tie;
         self.quiet_rounds = 0;
 
@@ -135,31 +168,39 @@ impl Link {
         }
 
         if header.your_life == Some(my_life) {
-            let transfer = header.transfer.unwrap_or_else(|| self.transfer_by_position(header));
+            self.received = self.received.max(self.legacy.reach(header));
 
-            self.received = self.received.max(transfer);
-            self.is_confirmed |= !acks.is_empty();
-            self.outbox.acknowledge(acks, answer);
+            if !receipt.acks.is_empty() {
+                self.is_confirmed = true;
+                self.outbox.acknowledge(receipt, packet.answer());
+            }
         }
     }
 
-    /// Returns how much of the state the peer has. `has_all_others` tells whether the other peers have sent theirs.
-    pub(crate) fn transferred(&mut self, log: &Log, has_all_others: bool) -> Transfer {
-        if has_all_others && self.peer.is_some() {
-            self.complete_at.get_or_insert(log.head());
+    /// Returns whose states the peer has got from here. `offered` tells whose this replica has now.
+    pub(crate) fn delivered(&mut self, log: &Log, offered: Reach) -> Reach {
+        // Without the reports, the peer may not know of all members that it has to wait for.
+        if self.peer.is_none() || self.outbox.owes_reports() {
+            return self.delivered;
         }
 
         let known = self.outbox.known();
-        if self.complete_at.is_some_and(|position| position <= known) {
-            Transfer::Complete
-        } else if self.own_at <= known {
-            Transfer::Own
-        } else {
-            Transfer::Partial
+        if let Some((reach, _)) = self.promised.take_if(|(_, position)| *position <= known) {
+            self.delivered = reach;
         }
+
+        if self.delivered < offered && self.promised.is_none() {
+            if log.head() <= known {
+                self.delivered = offered;
+            } else {
+                self.promised = Some((offered, log.head()));
+            }
+        }
+        self.delivered
     }
 
-    pub(crate) fn next_round(&mut self, log: &Log, is_caught_up: bool) {
+    /// `needed` is what this replica has to receive to catch up.
+    pub(crate) fn next_round(&mut self, log: &Log, needed: Reach) {
         self.outbox.next_round(log);
         if self.outbox.window.is_waiting() {
             return;
@@ -167,21 +208,21 @@ impl Link {
 
         self.quiet_rounds += u8::from(self.is_watched());
 
-        // Only an answer tells that a transfer is over.
-        if self.quiet_rounds >= QUIET_ROUNDS || !is_caught_up && self.awaits(Transfer::Complete) {
+        // Only an answer tells whose states have arrived.
+        if self.quiet_rounds >= QUIET_ROUNDS || self.awaits(needed) {
             self.quiet_rounds = 0;
             self.outbox.window.probe();
         }
     }
 
-    /// Whether the peer is yet to send this much of its state.
-    pub(crate) fn awaits(&self, transfer: Transfer) -> bool {
-        self.is_in_use() && self.received < transfer
+    /// Whether the peer is yet to send these states.
+    pub(crate) fn awaits(&self, reach: Reach) -> bool {
+        self.is_in_use() && self.received < reach
     }
 
     /// Whether it needs no further round.
     pub(crate) fn is_at_rest(&self) -> bool {
-        self.acks.is_empty() && !self.outbox.window.is_waiting() && !self.is_watched()
+        self.inbox.acks.is_empty() && self.outbox.is_at_rest() && !self.is_watched()
     }
 
     /// Whether deltas are on their way to the peer.
@@ -194,10 +235,5 @@ impl Link {
         // Only a neighbour greets after a restart.
         let may_be_forgotten = self.mine == Tie::Neighbour && self.theirs != Tie::Neighbour;
         may_be_forgotten || self.needs_watching
-    }
-
-    fn transfer_by_position(&mut self, header: &Header) -> Transfer {
-        let first_head = *self.first_head.get_or_insert(header.head);
-        if header.known >= first_head { Transfer::Complete } else { Transfer::Partial }
     }
 }

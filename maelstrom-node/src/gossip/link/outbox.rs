@@ -7,18 +7,20 @@ use std::{
 
 use maelstrom::NodeId;
 
-use super::window::{Lane, Load, Numbers, Window};
+use super::{
+    piece::{Packer, Piece},
+    window::{Lane, Load, Window},
+};
 use crate::gossip::{
     Replica,
     field::options::Options,
-    merge::delta::{Delta, take_batch},
     repair::Repair,
     routing::roster::Roster,
     state::{
         State,
         log::{Log, Position},
     },
-    wire::{Answer, Number},
+    wire::{Answer, Receipt},
 };
 
 #[derive(Hash)]
@@ -26,14 +28,23 @@ pub(crate) struct Outbox {
     pub(crate) window: Window,
     /// The position up to which the state is on its way. `None` until a repair begins.
     cursor: Option<Position>,
-    /// The changes between the position `follows` and the cursor that are in no batch yet.
-    changes: VecDeque<Delta>,
-    follows: Position,
+    /// The groups that the peer is not known to have merged, oldest first.
+    unmerged: VecDeque<Span>,
+    /// The pieces of the latest changes that are not in the window yet.
+    changes: VecDeque<Piece>,
+    /// A repair that still has questions.
     repair: Option<Repair>,
-    /// The position of the last repair that was finished.
-    repaired: Position,
+    /// The pieces of what a repair has found that are not in the window yet.
+    missing: VecDeque<Piece>,
     /// The nodes whose latest report is in no batch yet.
     pub(crate) unreported: BTreeSet<NodeId>,
+}
+
+/// The positions that a peer has before and after a group.
+#[derive(Clone, Copy, Hash)]
+struct Span {
+    start: Position,
+    end: Position,
 }
 
 impl Outbox {
@@ -42,27 +53,31 @@ impl Outbox {
         Self {
             window: Window::new(),
             cursor: log.is_whole_within(options.small_bytes()).then_some(0),
+            unmerged: VecDeque::new(),
             changes: VecDeque::new(),
-            follows: 0,
             repair: None,
-            repaired: 0,
+            missing: VecDeque::new(),
             unreported: roster.reported().cloned().collect(),
         }
     }
 
-    /// Returns the position up to which the peer is known to have the state.
+    /// Returns the position up to which the peer is known to have merged the state.
     pub(crate) fn known(&self) -> Position {
-        match (self.cursor, self.window.loads(Lane::Changes).next()) {
-            _ if self.repair.is_some() => self.repaired,
-            (None, _) => self.repaired,
-            (_, Some(Load::Changes { follows, .. })) => *follows,
-            _ if !self.changes.is_empty() => self.follows,
-            (Some(cursor), _) => cursor,
-        }
+        self.unmerged.front().map_or(self.collected(), |span| span.start)
+    }
+
+    /// Returns the position up to which the state is on its way.
+    pub(crate) fn collected(&self) -> Position {
+        self.cursor.unwrap_or(0)
     }
 
     pub(crate) fn owes_reports(&self) -> bool {
         !self.unreported.is_empty() || !self.window.is_empty(Lane::Reports)
+    }
+
+    /// Whether it needs no further round.
+    pub(crate) fn is_at_rest(&self) -> bool {
+        !self.window.is_waiting() && !self.repair.as_ref().is_some_and(Repair::is_put_off)
     }
 
     /// Whether the next interval has something to do.
@@ -76,20 +91,23 @@ impl Outbox {
         state: &State,
         roster: &Roster,
         peer: Option<&Replica>,
-        numbers: &mut Numbers,
+        packer: &mut Packer,
     ) {
-        if let Some(cursor) = self.uncollected_since(&state.log) {
-            // A delta does not go back to where it came from (Enes and others).
-            let entries = state.log.since(cursor).filter(|entry| !entry.is_from(peer));
+        if let Some(start) = self.uncollected_since(&state.log) {
+            let deltas = state.changes_since(start, peer);
+            let end = state.log.head();
+            self.cursor = Some(end);
 
-            self.changes = state.store.join(entries).into();
-            self.follows = cursor;
-            self.cursor = Some(state.log.head());
+            if !deltas.is_empty() {
+                let after = self.unmerged.back().map_or(0, |span| span.end);
+                self.changes = packer.pack(deltas, after, end);
+                self.unmerged.push_back(Span { start, end });
+            }
         }
 
         if self.can_report() {
             let reports = roster.reports(mem::take(&mut self.unreported));
-            self.window.add(Load::Reports(reports), numbers);
+            self.window.add(Load::Reports(reports), packer);
         }
     }
 
@@ -100,76 +118,126 @@ impl Outbox {
         }
 
         let snapshot = state.snapshot();
+        self.unmerged.push_back(Span { start: self.collected(), end: snapshot.position });
         self.cursor = Some(snapshot.position);
         self.repair = Some(Repair::new(snapshot, options.small_bytes()));
     }
 
-    /// Cuts batches, as far as there is room for them.
-    pub(crate) fn fill(&mut self, message_bytes: usize, numbers: &mut Numbers) {
-        while !self.changes.is_empty() && self.window.has_room(Lane::Changes, message_bytes) {
-            let deltas = take_batch(&mut self.changes, message_bytes);
-            self.window.add(Load::Changes { deltas, follows: self.follows }, numbers);
+    /// Moves questions and pieces into the window, as far as it has room.
+    pub(crate) fn fill(&mut self, packer: &mut Packer) {
+        while self.window.has_room(Lane::Repair, packer.message_bytes)
+            && let Some(load) = self.next_for_repair(packer)
+        {
+            self.window.add(load, packer);
         }
 
-        let Some(repair) = &mut self.repair else { return };
-        while self.window.has_room(Lane::Repair, message_bytes) {
-            let load = match repair.unasked.pop() {
-                Some(slice) => Load::Question(slice.clone(), repair.snapshot.question(slice)),
-                None if self.window.questions().next().is_some() || repair.is_done() => break,
-                None => Load::Missing(take_batch(repair.missing(), message_bytes)),
-            };
-            self.window.add(load, numbers);
+        while self.window.has_room(Lane::Changes, packer.message_bytes)
+            && let Some(piece) = self.changes.pop_front()
+        {
+            self.window.add(Load::Changes(piece), packer);
         }
-        self.end_finished_repair();
     }
 
     /// A question is acknowledged at once, with its answer. So no message acknowledges two.
-    pub(crate) fn acknowledge(&mut self, numbers: &[Number], answer: Option<&Answer>) {
-        for &number in numbers {
+    pub(crate) fn acknowledge(&mut self, receipt: &Receipt, answer: &Answer) {
+        for &number in &receipt.acks {
             if let Some(Load::Question(slice, _)) = self.window.acknowledge(number) {
                 self.repair.as_mut().expect("its questions end with a repair").learn(slice, answer);
             }
         }
-        self.end_finished_repair();
+
+        while let Some(&Span { end, .. }) = self.unmerged.front() {
+            let has_arrived = !self.is_on_its_way(end);
+
+            if receipt.merged >= Some(end) || has_arrived && receipt.ignores_groups() {
+                self.unmerged.pop_front();
+            } else if has_arrived {
+                // The peer has dropped its end of the link, with the pieces that it held.
+                self.rewind();
+            } else {
+                break;
+            }
+        }
     }
 
     pub(crate) fn next_round(&mut self, log: &Log) {
         self.window.next_round();
+        if let Some(repair) = &mut self.repair {
+            repair.ask_again();
+        }
 
         // Otherwise each peer that is away could keep a snapshot of its own in memory.
         if self.window.is_away() && self.covered_cursor(log).is_none() {
-            self.window.clear(Lane::Repair);
-            self.repair = None;
-            self.changes = VecDeque::new();
-            self.cursor = None;
+            self.rewind();
         }
     }
 
-    /// Returns all that the peer may lack, for a node that stops and can't wait for answers.
-    pub(crate) fn take_pending(&mut self, state: &mut State, peer: Option<&Replica>) -> VecDeque<Delta> {
-        if self.cursor.is_some_and(|cursor| !state.log.covers(cursor)) {
-            return state.store.compact().into();
+    /// Returns all that the peer may lack as one group, for a node that stops and can't wait for answers.
+    pub(crate) fn last_group(
+        &self,
+        state: &mut State,
+        peer: Option<&Replica>,
+        packer: &mut Packer,
+    ) -> VecDeque<Piece> {
+        let known = self.known();
+        let deltas =
+            if state.log.covers(known) { state.changes_since(known, peer) } else { state.store.compact() };
+
+        if deltas.is_empty() { VecDeque::new() } else { packer.pack(deltas, 0, state.log.head()) }
+    }
+
+    fn next_for_repair(&mut self, packer: &mut Packer) -> Option<Load> {
+        if let Some((slice, question)) = self.repair.as_mut().and_then(Repair::next_question) {
+            return Some(Load::Question(slice, question));
         }
 
-        let mut pending = mem::take(&mut self.changes);
-        let in_flight = self.window.loads(Lane::Changes).chain(self.window.loads(Lane::Repair));
-        pending.extend(in_flight.flat_map(Load::deltas).cloned());
-
-        let entries = state.log.since(self.cursor.unwrap_or(state.log.start()));
-        pending.extend(state.store.join(entries.filter(|it| !it.is_from(peer))));
-
-        if let Some(repair) = &mut self.repair {
-            for slice in self.window.questions().chain(mem::take(&mut repair.unasked)) {
-                repair.send_whole(slice);
-            }
-            pending.append(repair.missing());
+        let has_all_answers = self.window.is_empty(Lane::Repair);
+        if let Some(repair) = self.repair.take_if(|repair| has_all_answers && !repair.is_put_off()) {
+            self.pack_missing(repair, packer);
         }
-        pending
+        self.missing.pop_front().map(Load::Missing)
+    }
+
+    fn pack_missing(&mut self, repair: Repair, packer: &mut Packer) {
+        let end = repair.position();
+        let deltas = repair.into_missing();
+
+        // An empty group is needed only if later changes wait for it.
+        if deltas.is_empty() && self.unmerged.back().is_some_and(|last| last.end == end) {
+            self.unmerged.pop_back();
+        } else {
+            self.missing = packer.pack(deltas, 0, end);
+        }
+    }
+
+    /// Whether a piece of the group with this end is yet to be made, sent or acknowledged.
+    fn is_on_its_way(&self, end: Position) -> bool {
+        let mut pieces = self.window.pieces().chain(self.changes.front()).chain(self.missing.front());
+
+        pieces.any(|piece| piece.place.group.end == end)
+            || self.repair.as_ref().is_some_and(|repair| repair.position() == end)
+    }
+
+    /// Gives up all groups that the peer has not merged. The next interval sends their content anew.
+    fn rewind(&mut self) {
+        self.cursor = Some(self.known()).filter(|known| *known > 0);
+        self.unmerged.clear();
+
+        self.window.clear(Lane::Changes);
+        self.changes = VecDeque::new();
+
+        self.window.clear(Lane::Repair);
+        self.repair = None;
+        self.missing = VecDeque::new();
     }
 
     /// A peer that was never heard may not exist, and is not worth a snapshot.
     fn needs_repair(&self, log: &Log, peer: Option<&Replica>) -> bool {
-        peer.is_some() && self.repair.is_none() && self.covered_cursor(log).is_none()
+        peer.is_some() && self.covered_cursor(log).is_none() && !self.is_repairing()
+    }
+
+    fn is_repairing(&self) -> bool {
+        self.repair.is_some() || !self.missing.is_empty() || !self.window.is_empty(Lane::Repair)
     }
 
     fn covered_cursor(&self, log: &Log) -> Option<Position> {
@@ -183,13 +251,5 @@ impl Outbox {
 
     fn can_report(&self) -> bool {
         !self.unreported.is_empty() && self.window.is_empty(Lane::Reports)
-    }
-
-    fn end_finished_repair(&mut self) {
-        let is_acknowledged = self.window.is_empty(Lane::Repair);
-
-        if let Some(repair) = self.repair.take_if(|repair| is_acknowledged && repair.is_done()) {
-            self.repaired = repair.snapshot.position;
-        }
     }
 }

@@ -1,14 +1,9 @@
 //! [`Window`], the batches that a peer has not acknowledged. It sends them again, and tells when the peer is away.
-//!
-//! The receiver merges batches in any order, and keeps no account of them. All of that is here, at the sender.
-//!
-//! Merging in causal order would make the receiver buffer batches until each gap is filled. Besides, a whole state that
-//! is sent in pieces has no causal order.
 
+use super::piece::{Packer, Piece};
 use crate::gossip::{
-    merge::delta::{Delta, total_bytes},
+    merge::delta::total_bytes,
     repair::snapshot::Slice,
-    state::log::Position,
     wire::{Content, Number, Question, Reports},
 };
 
@@ -37,17 +32,13 @@ pub(crate) struct Window {
 #[derive(Hash)]
 pub(crate) enum Load {
     Probe,
-    /// The peer has the position `follows` once it has all earlier changes.
-    Changes {
-        deltas: Vec<Delta>,
-        follows: Position,
-    },
+    Changes(Piece),
     Question(Slice, Question),
-    Missing(Vec<Delta>),
+    Missing(Piece),
     Reports(Reports),
 }
 
-/// Each lane has its own room, so new changes never wait behind a repair.
+/// Each lane has its own room, so new changes travel during a repair, and the log does not overflow again meanwhile.
 #[derive(Clone, Copy, PartialEq)]
 pub(crate) enum Lane {
     Probes,
@@ -64,10 +55,6 @@ struct Sent {
     is_overdue: bool,
 }
 
-/// Hands out the numbers of a replica's batches.
-#[derive(Default, Hash)]
-pub(crate) struct Numbers(Number);
-
 impl Window {
     pub(crate) fn new() -> Self {
         Self { unacknowledged: Vec::new(), waited: 0, patience: ROUNDS_TO_AWAY, must_probe: false }
@@ -82,16 +69,12 @@ impl Window {
         self.must_probe || !self.unacknowledged.is_empty()
     }
 
-    pub(crate) fn loads(&self, lane: Lane) -> impl Iterator<Item = &Load> {
+    fn loads(&self, lane: Lane) -> impl Iterator<Item = &Load> {
         self.unacknowledged.iter().map(|sent| &sent.load).filter(move |load| load.lane() == lane)
     }
 
-    /// Returns the slices about which an answer is due.
-    pub(crate) fn questions(&self) -> impl Iterator<Item = Slice> {
-        self.loads(Lane::Repair).filter_map(|load| match load {
-            Load::Question(slice, _) => Some(slice.clone()),
-            _ => None,
-        })
+    pub(crate) fn pieces(&self) -> impl Iterator<Item = &Piece> {
+        self.unacknowledged.iter().filter_map(|sent| sent.load.piece())
     }
 
     pub(crate) fn is_empty(&self, lane: Lane) -> bool {
@@ -99,16 +82,19 @@ impl Window {
     }
 
     pub(crate) fn has_room(&self, lane: Lane, message_bytes: usize) -> bool {
-        let sizes = self.loads(lane).map(|load| total_bytes(load.deltas()).min(message_bytes));
+        let sizes = self
+            .loads(lane)
+            .filter_map(Load::piece)
+            .map(|piece| total_bytes(&piece.deltas).min(message_bytes));
 
         !self.is_away()
             && self.loads(lane).count() < MAX_BATCHES
             && sizes.sum::<usize>() < MAX_FULL_MESSAGES * message_bytes
     }
 
-    pub(crate) fn add(&mut self, load: Load, numbers: &mut Numbers) {
-        numbers.0 += 1;
-        self.unacknowledged.push(Sent { number: numbers.0, load, rounds_left: 0, is_overdue: false });
+    pub(crate) fn add(&mut self, load: Load, packer: &mut Packer) {
+        let number = packer.next_number();
+        self.unacknowledged.push(Sent { number, load, rounds_left: 0, is_overdue: false });
         self.must_probe = false;
     }
 
@@ -121,11 +107,11 @@ impl Window {
     }
 
     /// Adds the probe that was asked for, unless another batch has taken its place.
-    pub(crate) fn add_probe(&mut self, numbers: &mut Numbers) {
+    pub(crate) fn add_probe(&mut self, packer: &mut Packer) {
         if self.must_probe {
             // The acknowledgement of an older probe would not show that the peer has seen the present header.
             self.clear(Lane::Probes);
-            self.add(Load::Probe, numbers);
+            self.add(Load::Probe, packer);
         }
     }
 
@@ -174,17 +160,17 @@ impl Window {
 }
 
 impl Load {
-    pub(crate) fn deltas(&self) -> &[Delta] {
+    fn piece(&self) -> Option<&Piece> {
         match self {
-            Self::Changes { deltas, .. } | Self::Missing(deltas) => deltas,
-            Self::Probe | Self::Question(..) | Self::Reports(_) => &[],
+            Self::Changes(piece) | Self::Missing(piece) => Some(piece),
+            Self::Probe | Self::Question(..) | Self::Reports(_) => None,
         }
     }
 
     fn lane(&self) -> Lane {
         match self {
             Self::Probe => Lane::Probes,
-            Self::Changes { .. } => Lane::Changes,
+            Self::Changes(_) => Lane::Changes,
             Self::Question(..) | Self::Missing(_) => Lane::Repair,
             Self::Reports(_) => Lane::Reports,
         }
@@ -193,12 +179,13 @@ impl Load {
 
 impl Sent {
     fn content(&self) -> Content {
-        let batch = Content::batch(self.number, self.load.deltas().to_vec());
+        let probe = Content::probe(self.number);
 
         match &self.load {
-            Load::Question(_, question) => Content { question: Some(*question), ..batch },
-            Load::Reports(reports) => Content { reports: reports.clone(), ..batch },
-            Load::Probe | Load::Changes { .. } | Load::Missing(_) => batch,
+            Load::Probe => probe,
+            Load::Question(_, question) => Content { question: Some(*question), ..probe },
+            Load::Reports(reports) => Content { reports: reports.clone(), ..probe },
+            Load::Changes(piece) | Load::Missing(piece) => piece.to_content(self.number),
         }
     }
 }

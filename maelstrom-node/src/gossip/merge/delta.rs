@@ -6,7 +6,6 @@
 use std::{
     any::type_name,
     cmp::Ordering,
-    collections::VecDeque,
     error::Error as _,
     fmt,
     hash::{Hash, Hasher},
@@ -91,18 +90,6 @@ pub(crate) fn write_delta<D: Serialize>(delta: &D) -> Result<Box<RawValue>, Stri
 
 pub(crate) fn total_bytes(deltas: &[Delta]) -> usize {
     deltas.iter().map(Delta::bytes).sum()
-}
-
-/// Takes the deltas of one message from a queue: up to a size, but at least one.
-pub(crate) fn take_batch(queue: &mut VecDeque<Delta>, max_bytes: usize) -> Vec<Delta> {
-    let mut bytes = 0;
-    let fitting = queue.iter().take_while(|delta| {
-        bytes += delta.bytes();
-        bytes <= max_bytes
-    });
-
-    let count = fitting.count().max(1);
-    queue.drain(..count).collect()
 }
 
 /// Returns a hash that is the same at all nodes.

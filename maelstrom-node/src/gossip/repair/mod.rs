@@ -6,33 +6,37 @@
 mod sketch;
 pub(crate) mod snapshot;
 
-use std::{collections::VecDeque, rc::Rc};
+use std::rc::Rc;
 
 use self::{
-    sketch::Sketch,
+    sketch::{CAPACITY, Sketch, WIRE_BYTES},
     snapshot::{Slice, Snapshot},
 };
-use crate::gossip::{merge::delta::Delta, wire::Answer};
+use crate::gossip::{
+    merge::delta::Delta,
+    state::log::Position,
+    wire::{Answer, Question},
+};
 
 /// The least number of pieces into which a slice is split.
 const MIN_PIECES: usize = 4;
 
 #[derive(Hash)]
 pub(crate) struct Repair {
-    pub(crate) snapshot: Rc<Snapshot>,
+    snapshot: Rc<Snapshot>,
     /// The slices that are yet to be asked about.
-    pub(crate) unasked: Vec<Slice>,
+    unasked: Vec<Slice>,
+    /// The slices to ask about again in the next round.
+    put_off: Vec<Slice>,
     /// The places in the snapshot of the deltas that were found to be missing.
     found: Vec<usize>,
-    /// Those deltas, once all are known.
-    missing: VecDeque<Delta>,
 }
 
 impl Repair {
     /// A state of up to `small_bytes` is sent without a question.
     pub(crate) fn new(snapshot: Rc<Snapshot>, small_bytes: usize) -> Self {
         let all = 0..snapshot.ids.len();
-        let mut repair = Self { snapshot, unasked: Vec::new(), found: Vec::new(), missing: VecDeque::new() };
+        let mut repair = Self { snapshot, unasked: Vec::new(), put_off: Vec::new(), found: Vec::new() };
 
         if repair.snapshot.bytes <= small_bytes {
             repair.send_whole(all);
@@ -42,28 +46,41 @@ impl Repair {
         repair
     }
 
-    /// Takes in the answer about a slice. A peer of an earlier release gives none.
-    pub(crate) fn learn(&mut self, slice: Slice, answer: Option<&Answer>) {
+    /// Returns the position whose state the peer will have.
+    pub(crate) fn position(&self) -> Position {
+        self.snapshot.position
+    }
+
+    pub(crate) fn next_question(&mut self) -> Option<(Slice, Question)> {
+        self.unasked.pop().map(|slice| (slice.clone(), self.snapshot.question(slice)))
+    }
+
+    /// Takes in the answer about a slice.
+    pub(crate) fn learn(&mut self, slice: Slice, answer: &Answer) {
         match answer {
-            None | Some((0, _)) => self.send_whole(slice),
-            Some((_, None)) => {}
-            Some((count, Some(sketch))) => self.compare(slice, *count, sketch),
+            Answer::Empty => self.send_whole(slice),
+            Answer::Equal { .. } => {}
+            Answer::Differs { count, sketch } => self.compare(slice, *count, sketch),
+            Answer::Later => self.put_off.push(slice),
         }
     }
 
-    pub(crate) fn send_whole(&mut self, slice: Slice) {
-        self.found.extend(&self.snapshot.places[slice]);
+    pub(crate) fn is_put_off(&self) -> bool {
+        !self.put_off.is_empty()
     }
 
-    /// Returns the deltas to send. They keep the order of their type, so that no removal overtakes the value that replaces it.
-    pub(crate) fn missing(&mut self) -> &mut VecDeque<Delta> {
+    pub(crate) fn ask_again(&mut self) {
+        self.unasked.append(&mut self.put_off);
+    }
+
+    /// Returns the deltas to send. They keep the order of their type, in which a write precedes the removal of what it replaces.
+    pub(crate) fn into_missing(mut self) -> Vec<Delta> {
         self.found.sort_unstable();
-        self.missing.extend(self.found.drain(..).map(|place| self.snapshot.deltas[place].clone()));
-        &mut self.missing
+        self.found.iter().map(|place| self.snapshot.deltas[*place].clone()).collect()
     }
 
-    pub(crate) fn is_done(&self) -> bool {
-        self.unasked.is_empty() && self.found.is_empty() && self.missing.is_empty()
+    fn send_whole(&mut self, slice: Slice) {
+        self.found.extend(&self.snapshot.places[slice]);
     }
 
     fn compare(&mut self, slice: Slice, their_count: usize, sketch: &[u8]) {
@@ -78,14 +95,14 @@ impl Repair {
 
     fn split(&mut self, slice: Slice, their_count: usize) {
         let least_difference = slice.len().abs_diff(their_count);
-        let pieces = (least_difference / sketch::CAPACITY).max(MIN_PIECES).min(slice.len());
+        let pieces = (least_difference / CAPACITY).max(MIN_PIECES).min(slice.len());
 
         // At worst, the peer has the largest deltas already.
         let mut sizes = self.snapshot.sizes(slice.clone());
         sizes.sort_unstable();
         let wasted_bytes: usize = sizes.iter().rev().take(their_count).sum();
 
-        if pieces == 1 || wasted_bytes <= pieces * sketch::WIRE_BYTES {
+        if pieces == 1 || wasted_bytes <= pieces * WIRE_BYTES {
             return self.send_whole(slice);
         }
 

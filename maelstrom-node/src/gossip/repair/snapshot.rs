@@ -43,15 +43,18 @@ impl Snapshot {
 
     pub(crate) fn question(&self, slice: Slice) -> Question {
         let ids = &self.ids[slice];
-        (ids[0], ids[ids.len() - 1], checksum(ids))
+        Question { first: ids[0], last: ids[ids.len() - 1], checksum: checksum(ids) }
     }
 
-    pub(crate) fn answer(&self, (first, last, their_checksum): Question) -> Answer {
-        let from_first = &self.ids[self.ids.partition_point(|id| *id < first)..];
-        let ids = &from_first[..from_first.partition_point(|id| *id <= last)];
+    pub(crate) fn answer(&self, question: Question) -> Answer {
+        let from_first = &self.ids[self.ids.partition_point(|id| *id < question.first)..];
+        let ids = &from_first[..from_first.partition_point(|id| *id <= question.last)];
 
-        let needs_sketch = !ids.is_empty() && checksum(ids) != their_checksum;
-        (ids.len(), needs_sketch.then(|| Sketch::new(ids).to_bytes()))
+        match ids.len() {
+            0 => Answer::Empty,
+            count if checksum(ids) == question.checksum => Answer::Equal { count },
+            count => Answer::Differs { count, sketch: Sketch::new(ids).to_bytes() },
+        }
     }
 }
 

@@ -17,7 +17,7 @@ use super::{
 use crate::gossip::link::{Link, Status};
 
 /// A node probes no more unreachable members in one round.
-const MAX_PROBES: usize = 8;
+pub(super) const MAX_PROBES: usize = 8;
 /// It probes the same one at most once in this many rounds.
 const MIN_PERIOD: usize = 3;
 /// The rounds that the answer to a probe may take.

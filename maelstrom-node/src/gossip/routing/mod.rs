@@ -2,17 +2,18 @@
 
 pub(crate) mod detours;
 pub(crate) mod peers;
+pub(crate) mod recall;
 pub(crate) mod roster;
 
 use std::{collections::BTreeMap, mem};
 
 use maelstrom::{Context, NodeId};
 
-use self::{detours::Map, roster::index_in};
+use self::{detours::Map, peers::eccentricity, roster::index_in};
 use crate::gossip::{
     gossiper::{Gossiper, Memory},
     link::{Link, Status, outbox::Outbox},
-    wire::Tie,
+    wire::header::Tie,
 };
 
 impl Gossiper {
@@ -27,6 +28,7 @@ impl Gossiper {
         // The choice depends on this node's own report, and changes it.
         self.report(ctx);
         let mut ties = self.wanted_ties(ctx);
+        self.check_idle_links(&ties);
 
         for (node, link) in &mut self.memory.links {
             link.set_tie(ties.remove(node).unwrap_or(Tie::Guest));
@@ -37,6 +39,11 @@ impl Gossiper {
 
         self.report(ctx);
         self.spread_reports(ctx, None);
+
+        self.memory.recall.forgotten = self.forgotten_peers();
+        if !self.memory.catch_up.is_done() {
+            self.memory.catch_up.set_hops(self.hops_to_farthest(ctx));
+        }
 
         if was_connected {
             self.search(ctx);
@@ -86,6 +93,42 @@ impl Gossiper {
         }
     }
 
+    /// Probes all idle links when a new detour is taken. Otherwise those that are broken would be tried one after another.
+    fn check_idle_links(&mut self, ties: &BTreeMap<NodeId, Tie>) {
+        let links = &mut self.memory.links;
+        let takes_idle_link =
+            links.iter().any(|(node, link)| link.is_idle() && ties.get(node) == Some(&Tie::Detour));
+
+        for link in links.values_mut().filter(|link| takes_idle_link && link.is_idle()) {
+            link.outbox.window.probe();
+        }
+    }
+
+    /// Returns the forgotten nodes that this node may talk to.
+    fn forgotten_peers(&self) -> Vec<NodeId> {
+        let Memory { roster, chosen_peers, .. } = &self.memory;
+        let is_allowed = |node: &NodeId| chosen_peers.as_ref().is_none_or(|peers| peers.contains(node));
+
+        roster.reported().filter(|node| roster.is_forgotten(node) && is_allowed(node)).cloned().collect()
+    }
+
+    /// Returns a number of hops within which all members are that can be reached.
+    fn hops_to_farthest(&self, ctx: &Context<Self>) -> usize {
+        let Memory { roster, links, .. } = &self.memory;
+        let members = roster.members();
+        let me = index_in(&members, ctx.id()).expect("a running node is a member");
+
+        if let Some(graph) = self.options.peers.graph(members.len()).filter(|_| roster.is_intact()) {
+            return eccentricity(&graph, members.len(), me);
+        }
+
+        // At worst, all members but this node's neighbours form a line behind one of these.
+        let is_neighbour = |node: &&NodeId| {
+            links.get(*node).is_some_and(|link| link.tie() == Tie::Neighbour && !link.is_away())
+        };
+        members.len() - members.iter().filter(is_neighbour).count()
+    }
+
     fn report(&mut self, ctx: &Context<Self>) {
         if self.options.peers.heals() {
             let away = self.peers_with(|link| link.tie() == Tie::Neighbour && link.is_away());
@@ -110,7 +153,7 @@ impl Gossiper {
             let detours = Map { me, members: &members, roster, links }.route(&graph, search);
             let neighbours = graph.iter().filter_map(|edge| edge.other_end(me));
 
-            ties.extend(detours.into_iter().map(|node| (node, Tie::Extra)));
+            ties.extend(detours.into_iter().map(|node| (node, Tie::Detour)));
             ties.extend(neighbours.map(|node| (members[node].clone(), Tie::Neighbour)));
         } else {
             let peers = chosen_peers.as_ref().unwrap_or(&members);
@@ -124,7 +167,8 @@ impl Gossiper {
         let mut count = ties.iter().filter(|(node, tie)| **tie == Tie::Neighbour && is_present(node)).count();
 
         for node in members[me + 1..].iter().chain(&members[..me]) {
-            if count < waiters.wanted_peers() && *ties.entry(node.clone()).or_insert(Tie::Extra) == Tie::Extra
+            if count < waiters.wanted_peers()
+                && *ties.entry(node.clone()).or_insert(Tie::Standby) != Tie::Neighbour
             {
                 count += usize::from(is_present(node));
             }

@@ -1,5 +1,7 @@
 //! [`Peers`]: who talks to whom while all links work.
 
+use std::collections::VecDeque;
+
 /// Who talks to whom: the option `peers` of a gossiping field.
 ///
 /// A hub, a tree and random peers *heal*: while a link is broken or a node is down, changes take any other path.
@@ -69,6 +71,25 @@ impl Edge {
     pub(crate) fn other_end(self, node: usize) -> Option<usize> {
         if node == self.0 { Some(self.1) } else { (node == self.1).then_some(self.0) }
     }
+}
+
+/// Returns the number of hops from a node to the farthest one, in a graph of this many nodes.
+pub(crate) fn eccentricity(graph: &[Edge], size: usize, node: usize) -> usize {
+    let mut neighbours = vec![Vec::new(); size];
+    for &Edge(one, other) in graph {
+        neighbours[one].push(other);
+        neighbours[other].push(one);
+    }
+
+    let mut hops = vec![None; size];
+    let mut queue = VecDeque::from([(node, 0)]);
+    while let Some((node, distance)) = queue.pop_front() {
+        if hops[node].is_none() {
+            hops[node] = Some(distance);
+            queue.extend(neighbours[node].iter().map(|next| (*next, distance + 1)));
+        }
+    }
+    hops.into_iter().flatten().max().unwrap_or(0)
 }
 
 fn tree(size: usize, children: usize) -> Vec<Edge> {

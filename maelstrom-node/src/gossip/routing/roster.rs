@@ -103,6 +103,17 @@ impl Roster {
         nodes.into_iter().map(|node| (node.clone(), self.reports[&node].clone())).collect()
     }
 
+    /// Returns the reports of those of these nodes that were ever forgotten.
+    pub(crate) fn terms(&self, nodes: [&NodeId; 2]) -> Reports {
+        let has_term = |node: &&NodeId| self.report(node).is_some_and(|report| report.term > 0);
+        self.reports(nodes.into_iter().filter(has_term).cloned())
+    }
+
+    /// Whether no node reports a broken link.
+    pub(crate) fn is_intact(&self) -> bool {
+        self.reports.values().all(|report| report.away.is_empty())
+    }
+
     pub(crate) fn merge(&mut self, node: NodeId, report: Report) {
         let limit = self.configured.len() + MAX_STRANGERS;
         let is_new = self.report(&node).map_or(self.reports.len() < limit, |known| *known < report);

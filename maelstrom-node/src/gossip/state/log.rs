@@ -53,9 +53,9 @@ impl Log {
         self.start = 1;
     }
 
-    /// Returns the first position that it covers.
-    pub(crate) fn start(&self) -> Position {
-        self.start
+    /// Drops all entries. A peer that may lack them then gets a repair.
+    pub(crate) fn clear(&mut self) {
+        *self = Self { start: self.head(), ..Self::new(self.max_bytes) };
     }
 
     /// Returns the position of the present state.

@@ -16,7 +16,7 @@ use maelstrom::{Context, Result};
 
 use self::{
     disk::Disk,
-    log::{Entry, Log},
+    log::{Entry, Log, Position},
     replicated::{Decoded, Replicated},
     store::{Merged, Store},
 };
@@ -125,6 +125,11 @@ impl State {
 
         self.owner.tell();
         self.log.head() > before
+    }
+
+    /// Returns the changes since a position that the log covers. A delta does not go back to where it came from (Enes and others).
+    pub(crate) fn changes_since(&self, position: Position, peer: Option<&Replica>) -> Vec<Delta> {
+        self.store.join(self.log.since(position).filter(|entry| !entry.is_from(peer)))
     }
 
     /// Returns the state at a recent position, which the log covers.

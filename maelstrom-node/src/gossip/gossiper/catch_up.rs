@@ -1,0 +1,96 @@
+//! [`CatchUp`], which tells when a replica that has started has the states of all members that it can reach.
+//!
+//! Its peers may have just started too. So each says how far the states reach that it has delivered: one hop further than the least
+//! that it has got from its other peers. In a tree, this ends at the leaves. In a cycle, it ends when no member can be further away.
+
+use std::collections::BTreeMap;
+
+use maelstrom::NodeId;
+
+use crate::gossip::{link::Link, routing::detours::Search, wire::header::Reach};
+
+/// The rounds for which a node that knows no peer waits to be found. Nodes that have joined it probe it twice in this time.
+const ROUNDS_TO_BE_FOUND: u8 = 8;
+/// A peer may have changes of a node that is no member.
+const MIN_HOPS: usize = 2;
+
+#[derive(Hash)]
+pub(crate) struct CatchUp {
+    is_done: bool,
+    /// No member that can be reached is more hops away.
+    hops: usize,
+    rounds_alone: u8,
+    first_copy: FirstCopy,
+}
+
+/// An empty replica gets the state from one peer, and only then compares it with the others. Otherwise each would send a copy.
+#[derive(Hash)]
+enum FirstCopy {
+    Wanted,
+    ComingFrom(NodeId),
+    NotNeeded,
+}
+
+impl CatchUp {
+    pub(crate) fn new(is_empty: bool) -> Self {
+        let first_copy = if is_empty { FirstCopy::Wanted } else { FirstCopy::NotNeeded };
+        Self { is_done: false, hops: MIN_HOPS, rounds_alone: 0, first_copy }
+    }
+
+    pub(crate) fn is_done(&self) -> bool {
+        self.is_done
+    }
+
+    /// Returns what each peer still has to deliver.
+    pub(crate) fn needed(&self) -> Reach {
+        if self.is_done { Reach::Nobody } else { Reach::Hops(self.hops) }
+    }
+
+    pub(crate) fn set_hops(&mut self, hops: usize) {
+        self.hops = hops.max(MIN_HOPS);
+    }
+
+    pub(crate) fn next_round(&mut self, links: &BTreeMap<NodeId, Link>) {
+        if !self.is_done && links.is_empty() {
+            self.rounds_alone = self.rounds_alone.saturating_add(1);
+        }
+    }
+
+    pub(crate) fn update(&mut self, links: &BTreeMap<NodeId, Link>, search: &Search) {
+        if self.is_done {
+            return;
+        }
+
+        if let FirstCopy::ComingFrom(source) = &self.first_copy
+            && !links.get(source).is_some_and(|link| link.awaits(Reach::SENDER))
+        {
+            self.first_copy = FirstCopy::NotNeeded;
+        }
+
+        let needed = self.needed();
+        let is_alone = links.is_empty() && self.rounds_alone >= ROUNDS_TO_BE_FOUND;
+        let has_a_source = links.values().any(|link| link.received >= needed);
+        let awaits_more = search.is_promising() || links.values().any(|link| link.awaits(needed));
+
+        if (is_alone || has_a_source) && !awaits_more {
+            *self = Self { is_done: true, ..Self::new(false) };
+        }
+    }
+
+    /// Returns whether a peer may compare its state with this replica's now.
+    pub(crate) fn admit_question(&mut self, peer: &NodeId) -> bool {
+        if matches!(self.first_copy, FirstCopy::Wanted) {
+            self.first_copy = FirstCopy::ComingFrom(peer.clone());
+        }
+        !matches!(&self.first_copy, FirstCopy::ComingFrom(source) if source != peer)
+    }
+
+    /// Notes that a group of a peer was merged. Returns whether that was the first copy of the state.
+    pub(crate) fn note_group(&mut self, peer: &NodeId) -> bool {
+        let is_first_copy = matches!(&self.first_copy, FirstCopy::ComingFrom(source) if source == peer);
+        if is_first_copy {
+            self.first_copy = FirstCopy::NotNeeded;
+        }
+        is_first_copy
+    }
+}

@@ -1,0 +1,139 @@
+//! Takes in a message, and decides whether it needs an answer at once.
+
+use maelstrom::{Context, Error, Result};
+
+use super::{Gossiper, Memory};
+use crate::gossip::{
+    Replica,
+    link::{outbox::Outbox, window::MAX_BATCHES},
+    merge::delta::{Delta, total_bytes},
+    routing::roster::MAX_STRANGERS,
+    wire::{Answer, Batch, Content, Packet, PlaceInGroup, Question, Reports, header::Header},
+};
+
+impl Gossiper {
+    pub(super) fn receive_packet(&mut self, ctx: &Context<Self>, packet: Packet) -> Result<()> {
+        self.admit(ctx)?;
+
+        let sender = Replica::new(ctx.sender(), packet.header.life);
+        let has_link_changed = self.hear(&sender, &packet);
+        let has = packet.requested_summary();
+
+        let Packet { header, roster, content, .. } = packet;
+        if self.merge_roster(ctx, roster, content.reports) || has_link_changed {
+            self.choose_links(ctx);
+        }
+
+        let mut is_due = has.is_some();
+        if let Some(batch) = content.batch {
+            is_due |= self.owe_ack(ctx, &batch) || header.is_urgent;
+            self.merge_batch(ctx, &header, content.group, batch.deltas);
+        }
+        let answer = content.question.map(|question| self.answer(ctx, question));
+
+        let link = self.open_link(ctx.sender());
+        let is_last = link.is_unwanted();
+        is_due |= is_last && !link.inbox.acks.is_empty();
+
+        // No reports flow on an unused link, yet its ends may have forgotten each other.
+        let reports =
+            if link.is_in_use() { Vec::new() } else { self.memory.roster.terms([ctx.id(), ctx.sender()]) };
+        self.respond(ctx, is_due.then(|| Content { reports, answer, has, ..Content::default() }));
+
+        if is_last {
+            self.memory.links.remove(ctx.sender());
+        } else if self.has_news_for(&self.memory.links[ctx.sender()]) {
+            self.set_flush(ctx);
+        }
+        Ok(())
+    }
+
+    /// Refuses a new link if there are too many, so that no input takes memory without a limit.
+    fn admit(&self, ctx: &Context<Self>) -> Result<()> {
+        let links = &self.memory.links;
+        let is_full = links.len() >= ctx.node_ids().len() + MAX_STRANGERS;
+
+        if is_full && !links.contains_key(ctx.sender()) {
+            return Err(Error::temporarily_unavailable(format_args!(
+                "gossip has {} peers, and takes no more",
+                links.len()
+            )));
+        }
+        Ok(())
+    }
+
+    /// Updates the link to the sender of a message. Returns whether that matters for routing.
+    fn hear(&mut self, sender: &Replica, packet: &Packet) -> bool {
+        let before = self.open_link(sender.node()).status();
+
+        let Memory { me, state, roster, links, .. } = &mut self.memory;
+        let link = links.get_mut(sender.node()).expect("it was opened");
+        link.meet(sender, || Outbox::new(&state.log, roster, &self.options));
+        link.hear(packet, me.life());
+
+        link.status() != before
+    }
+
+    /// Returns whether the roster has changed.
+    fn merge_roster(&mut self, ctx: &Context<Self>, checksum: Option<u64>, reports: Reports) -> bool {
+        for (node, report) in reports {
+            self.memory.roster.merge(node, report);
+        }
+        let has_learnt = self.spread_reports(ctx, Some(ctx.sender()));
+
+        if let Some(checksum) = checksum {
+            self.memory.roster.compare(checksum);
+        }
+        self.spread_reports(ctx, None) || has_learnt
+    }
+
+    /// Returns whether the sender is waiting: after a probe, a large batch, or many batches.
+    fn owe_ack(&mut self, ctx: &Context<Self>, batch: &Batch) -> bool {
+        let acks = &mut self.open_link(ctx.sender()).inbox.acks;
+        acks.push(batch.number);
+
+        2 * acks.len() >= MAX_BATCHES
+            || batch.deltas.is_empty()
+            || 4 * total_bytes(&batch.deltas) >= self.options.message_bytes
+    }
+
+    fn merge_batch(
+        &mut self,
+        ctx: &Context<Self>,
+        header: &Header,
+        place: Option<PlaceInGroup>,
+        deltas: Vec<Delta>,
+    ) {
+        let is_for_other_life = header.your_life.is_some_and(|life| life != self.memory.me.life());
+        let ready = match place {
+            // The group builds on what that life had. The sender begins again when it hears of this one.
+            Some(_) if is_for_other_life => return,
+            Some(place) => self.open_link(ctx.sender()).inbox.accept(place, deltas),
+            None => deltas,
+        };
+
+        let Memory { state, links, catch_up, recall, chosen_peers, .. } = &mut self.memory;
+        if !state.receive(ctx, ready, &Replica::new(ctx.sender(), header.life)) {
+            return;
+        }
+
+        // The other peers most likely have this state too, so a comparison is cheaper than passing it on.
+        if catch_up.note_group(ctx.sender()) && links.len() > 1 {
+            state.log.clear();
+        }
+
+        // In a given topology, the writer may have no link of its own to the forgotten nodes.
+        if chosen_peers.is_some() {
+            recall.request();
+        }
+        self.set_flush(ctx);
+    }
+
+    fn answer(&mut self, ctx: &Context<Self>, question: Question) -> Answer {
+        if self.memory.catch_up.admit_question(ctx.sender()) {
+            self.memory.state.snapshot().answer(question)
+        } else {
+            Answer::Later
+        }
+    }
+}

@@ -1,0 +1,132 @@
+//! [`Header`], what every message says about its link.
+
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
+
+use super::legacy::{LegacyHeader, NOTHING_KNOWN};
+use crate::gossip::state::log::Position;
+
+/// What every message says about its link.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Header {
+    /// The [life](crate::gossip::Replica) of the sender.
+    pub(crate) life: u64,
+    /// The life of the receiver that `reach`, the group and the acknowledgements are meant for.
+    pub(crate) your_life: Option<u64>,
+    /// The position of the sender's state.
+    pub(crate) head: Position,
+    pub(crate) tie: Tie,
+    pub(crate) reach: Reach,
+    /// Whether the receiver has to notice if the sender fails, since others depend on that.
+    pub(crate) needs_watching: bool,
+    /// Whether a handler waits for the acknowledgement.
+    pub(crate) is_urgent: bool,
+    pub(crate) legacy: Option<LegacyHeader>,
+}
+
+/// Why one end has a link.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+pub(crate) enum Tie {
+    /// It always wants the link, and so greets the other end after a restart.
+    Neighbour,
+    /// It wants the link for now, as a way around a broken one.
+    Detour,
+    /// It keeps the link to count replicas, and sends changes on it only while a handler waits for them.
+    Standby,
+    /// It only serves the other end.
+    #[default]
+    Guest,
+}
+
+/// Whose states the receiver has got from the sender since they met.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub(crate) enum Reach {
+    #[default]
+    Nobody,
+    /// The nodes up to this many hops from the receiver. All of them may have just started too.
+    Hops(usize),
+    /// All nodes that the sender reaches without the receiver.
+    All,
+}
+
+impl Tie {
+    /// Whether this end wants all changes to flow on the link.
+    pub(crate) fn is_route(self) -> bool {
+        matches!(self, Self::Neighbour | Self::Detour)
+    }
+
+    fn flags(self) -> &'static str {
+        match self {
+            Self::Neighbour => "",
+            Self::Detour => "d",
+            Self::Standby => "gw",
+            Self::Guest => "g",
+        }
+    }
+
+    fn from_flags(flags: &str) -> Self {
+        [Self::Detour, Self::Standby, Self::Guest]
+            .into_iter()
+            .find(|tie| flags.contains(tie.flags()))
+            .unwrap_or(Self::Neighbour)
+    }
+}
+
+impl Reach {
+    pub(crate) const SENDER: Self = Self::Hops(1);
+
+    /// Returns what a node that has got this much can pass on.
+    pub(crate) fn passed_on(self) -> Self {
+        match self {
+            Self::Nobody => Self::SENDER,
+            Self::Hops(hops) => Self::Hops(hops + 1),
+            Self::All => Self::All,
+        }
+    }
+
+    fn flags(self) -> String {
+        match self {
+            Self::Nobody => "0".to_owned(),
+            Self::Hops(hops) => "1".to_owned() + &"+".repeat(hops - 1),
+            Self::All => "2".to_owned(),
+        }
+    }
+
+    fn from_flags(flags: &str) -> Option<Self> {
+        flags.chars().find_map(|flag| match flag {
+            '0' => Some(Self::Nobody),
+            '1' => Some(Self::Hops(1 + flags.matches('+').count())),
+            '2' => Some(Self::All),
+            _ => None,
+        })
+    }
+}
+
+/// It is most of a typical message, so it is a list, and its flags are letters.
+impl Serialize for Header {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let watching = if self.needs_watching { "b" } else { "" };
+        let urgency = if self.is_urgent { "u" } else { "" };
+        let flags = [watching, urgency, self.tie.flags(), &self.reach.flags()].concat();
+
+        (self.life, self.your_life, self.head, NOTHING_KNOWN, flags).serialize(serializer)
+    }
+}
+
+impl<'de> Deserialize<'de> for Header {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let (life, your_life, head, known, flags): (_, _, _, _, String) =
+            Deserialize::deserialize(deserializer)?;
+        let reach = Reach::from_flags(&flags);
+
+        Ok(Self {
+            life,
+            your_life,
+            head,
+            tie: Tie::from_flags(&flags),
+            reach: reach.unwrap_or_default(),
+            needs_watching: flags.contains('b'),
+            is_urgent: flags.contains('u'),
+            legacy: reach.is_none().then(|| LegacyHeader::new(known, &flags)),
+        })
+    }
+}

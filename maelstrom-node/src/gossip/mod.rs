@@ -9,11 +9,13 @@
 //! 2. The node sends each peer the deltas that follow the peer's position in the log, except those that came from that
 //!    peer. It resends each batch until the peer acknowledges it. The peer forwards only the deltas that were new.
 //! 3. After a restart, on a new link, or when the log has dropped deltas that a peer needs, the two nodes compare
-//!    compact summaries of their states, and send only the difference. New changes do not wait for this repair.
-//! 4. A node tells the cluster which of its peers do not answer. The nodes take turns probing the members that they
+//!    compact summaries of their states, and send only the difference.
+//! 4. The peer merges such a repair, or the changes of an interval, only when all of it and all before it has arrived.
+//! 5. A node tells the cluster which of its peers do not answer. The nodes take turns probing the members that they
 //!    can no longer reach. An answered probe opens an extra link, which closes when it is no longer needed.
 //!
-//! A node that shuts down cleanly sends its last changes once.
+//! A node that shuts down cleanly sends its last changes once. They do not reach a peer that is down, nor one that has
+//! just restarted if the state fills more than four messages.
 //!
 //! This is delta-state anti-entropy (Almeida, Shoker and Baquero, 2018), with the two optimisations of Enes and others
 //! (2019).
@@ -24,9 +26,11 @@
 //! - A link carries a probe every 1.5 s if one end could forget it. This applies if only one end has passed it to
 //!   `set_peers`, or if a node's `node_ids` name no other node.
 //! - A node that restarts without storage finds the cluster through its `node_ids`. If all those nodes have left, the
-//!   cluster finds it with the next change. It gets the state from each peer, and passes it on to the others once.
+//!   cluster finds it with the next change. If they all lose their data at once, they catch up with each other alone.
 //! - An `AwMap` and an `OrMap` can't read each other's data.
 //! - If an old version reads a value and writes it back, that is a new write without the fields that it does not know.
+//!   The node logs the first such write.
+//! - Gossip can't look into a handwritten `Merge`. A map within one does not remove the updates that it can't read.
 //! - If the keys of a map may gain a field, use an `AwMap`. In the other maps, an old version writes to the key without
 //!   that field.
 //! - If a removal has seen only one of two concurrent changes, the other change remains. That can be the losing write

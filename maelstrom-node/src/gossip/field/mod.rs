@@ -131,9 +131,10 @@ impl<T: Merge> Gossip<T> {
     ///
     /// The future borrows nothing. It waits as long as too few replicas answer, so limit it with [`Context::within`]. Only replicas
     /// that this node reaches directly count. From now on it keeps links to twice as many as it needs, whatever the option `peers` says.
+    /// These links carry changes only while a handler waits, and such changes do not wait for the `interval`.
     ///
     /// # Errors
-    /// Error 13 if there are fewer members than `count`. The changes are not undone.
+    /// Error 13 if there are fewer members than `count`, once this replica has caught up. The changes are not undone.
     ///
     /// # Panics
     /// As [`edit`](Self::edit) does.
@@ -149,9 +150,10 @@ impl<T: Merge> Gossip<T> {
         async move { done.await.expect(OUTLIVES_TASKS) }
     }
 
-    /// Returns whether this replica has got, since its start, the states of its peers and of their peers.
+    /// Returns whether this replica has got, since its start, the states of all members that it can reach.
     ///
-    /// Peers that are away are not waited for, but at least one has to answer, unless there is none. Once it is true, it stays so.
+    /// Members that are away are not waited for, but at least one has to answer. A node that knows no other waits four times the option
+    /// `timeout` for nodes that have joined it. Once it is true, it stays so.
     ///
     /// # Panics
     /// As [`edit`](Self::edit) does.
@@ -187,6 +189,7 @@ impl<T: Merge> Gossip<T> {
     /// Tells all replicas that a node has left for good, so that they stop looking for it, also after a restart.
     ///
     /// Its changes stay. A node that was only cut off becomes a member again with its next change or start, and is stale until then.
+    /// It may have forgotten this node too, so each start and change is followed by a greeting to it, at most once in 1.5 `timeout`s.
     ///
     /// # Panics
     /// As [`edit`](Self::edit) does.

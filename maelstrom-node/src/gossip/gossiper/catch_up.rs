@@ -19,7 +19,8 @@ pub(crate) struct CatchUp {
     is_done: bool,
     /// No member that can be reached is more hops away.
     hops: usize,
-    rounds_alone: u8,
+    /// The rounds for which it still waits to be found.
+    listening_rounds: u8,
     first_copy: FirstCopy,
 }
 
@@ -34,7 +35,7 @@ enum FirstCopy {
 impl CatchUp {
     pub(crate) fn new(is_empty: bool) -> Self {
         let first_copy = if is_empty { FirstCopy::Wanted } else { FirstCopy::NotNeeded };
-        Self { is_done: false, hops: MIN_HOPS, rounds_alone: 0, first_copy }
+        Self { is_done: false, hops: MIN_HOPS, listening_rounds: 0, first_copy }
     }
 
     pub(crate) fn is_done(&self) -> bool {
@@ -50,10 +51,18 @@ impl CatchUp {
         self.hops = hops.max(MIN_HOPS);
     }
 
-    pub(crate) fn next_round(&mut self, links: &BTreeMap<NodeId, Link>) {
-        if !self.is_done && links.is_empty() {
-            self.rounds_alone = self.rounds_alone.saturating_add(1);
-        }
+    /// Makes it wait for the members that it does not know. The first one to show up may have started empty too.
+    pub(crate) fn listen(&mut self) {
+        self.listening_rounds = ROUNDS_TO_BE_FOUND;
+    }
+
+    /// Whether further peers may show up soon.
+    pub(crate) fn expects_peers(&self, search: &Search) -> bool {
+        self.listening_rounds > 0 || search.is_promising()
+    }
+
+    pub(crate) fn next_round(&mut self) {
+        self.listening_rounds = self.listening_rounds.saturating_sub(1);
     }
 
     pub(crate) fn update(&mut self, links: &BTreeMap<NodeId, Link>, search: &Search) {
@@ -68,11 +77,10 @@ impl CatchUp {
         }
 
         let needed = self.needed();
-        let is_alone = links.is_empty() && self.rounds_alone >= ROUNDS_TO_BE_FOUND;
-        let has_a_source = links.values().any(|link| link.received >= needed);
-        let awaits_more = search.is_promising() || links.values().any(|link| link.awaits(needed));
+        let has_a_source = links.is_empty() || links.values().any(|link| link.received >= needed);
+        let awaits_more = self.expects_peers(search) || links.values().any(|link| link.awaits(needed));
 
-        if (is_alone || has_a_source) && !awaits_more {
+        if has_a_source && !awaits_more {
             *self = Self { is_done: true, ..Self::new(false) };
         }
     }

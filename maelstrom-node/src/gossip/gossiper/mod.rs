@@ -111,7 +111,12 @@ impl Gossiper {
 
         let mut gossiper = Self { memory, options };
         gossiper.choose_links(ctx);
-        gossiper.memory.recall.request();
+
+        let Memory { roster, links, catch_up, recall, .. } = &mut gossiper.memory;
+        if roster.starts_alone() || links.is_empty() {
+            catch_up.listen();
+        }
+        recall.request();
         gossiper.end_step(ctx);
 
         if let Some(edit) = first_edit {
@@ -181,7 +186,7 @@ impl Gossiper {
 
         self.memory.is_round_set = false;
         self.memory.state.next_round();
-        self.memory.catch_up.next_round(&self.memory.links);
+        self.memory.catch_up.next_round();
         self.search(ctx);
         self.greet_forgotten(ctx);
 

@@ -16,12 +16,20 @@ impl Gossiper {
         self.admit(ctx)?;
 
         let sender = Replica::new(ctx.sender(), packet.header.life);
+        let has_restarted = self.open_link(ctx.sender()).peer.as_ref().is_some_and(|known| *known != sender);
         let has_link_changed = self.hear(&sender, &packet);
         let has = packet.requested_summary();
 
         let Packet { header, roster, content, .. } = packet;
-        if self.merge_roster(ctx, roster, content.reports) || has_link_changed {
+        let has_roster_changed = self.merge_roster(ctx, roster, content.reports);
+        if has_restarted {
+            self.announce_restart(ctx);
+        }
+        if has_roster_changed || has_link_changed || has_restarted {
             self.choose_links(ctx);
+        }
+        if has_roster_changed || has_restarted {
+            self.memory.recall.request();
         }
 
         let mut is_due = has.is_some();
@@ -85,6 +93,16 @@ impl Gossiper {
             self.memory.roster.compare(checksum);
         }
         self.spread_reports(ctx, None) || has_learnt
+    }
+
+    /// Sends a report through the cluster, as a change would go. It may reach nodes that have forgotten the restarted peer.
+    fn announce_restart(&mut self, ctx: &Context<Self>) {
+        let Memory { roster, links, chosen_peers, .. } = &mut self.memory;
+        let greets_everybody = !self.options.peers.heals() && chosen_peers.is_none();
+
+        if !greets_everybody && links.values().filter(|link| link.is_in_use()).count() > 1 {
+            roster.renew(ctx.id());
+        }
     }
 
     /// Returns whether the sender is waiting: after a probe, a large batch, or many batches.

@@ -5,7 +5,8 @@ use maelstrom::{Context, NodeId};
 use super::{Gossiper, Memory};
 use crate::gossip::{
     Replica,
-    link::Link,
+    link::{Link, window::MAX_FULL_MESSAGES},
+    merge::delta::{Delta, total_bytes},
     wire::{
         Content, Receipt, Reports, UNTRACKED,
         header::{Header, Reach},
@@ -78,21 +79,33 @@ impl Gossiper {
         has_sent_news
     }
 
-    /// Sends each peer all that it may lack, once.
+    /// Sends each peer all that it may lack, once, for a node that stops and can't wait for answers.
     pub(crate) fn send_pending(&mut self, ctx: &Context<Self>) {
         let survey = self.survey();
+        let mut whole = None;
 
         for node in &self.linked_nodes() {
-            let Memory { state, links, packer, .. } = &mut self.memory;
+            let header = self.header(node, survey);
+            let Memory { state, links, .. } = &mut self.memory;
             let link = &links[node];
-            if link.is_idle() {
+
+            let known = link.outbox.known();
+            let changes = state.log.covers(known).then(|| state.changes_since(known, link.peer.as_ref()));
+            if link.is_idle() || changes.as_ref().is_some_and(Vec::is_empty) {
                 continue;
             }
 
-            let pieces = link.outbox.last_group(state, link.peer.as_ref(), packer);
-            let header = self.header(node, survey);
-            for piece in pieces {
-                self.transmit(ctx, node, header, Receipt::default(), piece.to_content(UNTRACKED));
+            // A peer that has restarted unnoticed can take only the whole state.
+            let whole = whole.get_or_insert_with(|| state.store.compact());
+            let is_small = total_bytes(whole) <= MAX_FULL_MESSAGES * self.options.message_bytes;
+            let changes = changes.filter(|_| known > 0);
+            let needs_whole = is_small || changes.is_none();
+
+            if let Some(changes) = changes {
+                self.send_last_group(ctx, node, header, changes);
+            }
+            if needs_whole {
+                self.send_last_group(ctx, node, Header { your_life: None, ..header }, whole.clone());
             }
         }
     }
@@ -119,6 +132,12 @@ impl Gossiper {
 
     pub(crate) fn has_news_for(&self, link: &Link) -> bool {
         link.is_in_use() && link.has_news(&self.memory.state.log)
+    }
+
+    fn send_last_group(&mut self, ctx: &Context<Self>, to: &NodeId, header: Header, deltas: Vec<Delta>) {
+        for piece in self.memory.packer.pack(deltas, 0, header.head) {
+            self.transmit(ctx, to, header, Receipt::default(), piece.to_content(UNTRACKED));
+        }
     }
 
     /// Sends a probe that needs no link, and is not sent again.
@@ -190,7 +209,7 @@ impl Gossiper {
 
         // Where members have changed, the peer's reports may yet name further ones. They arrive before its state does.
         let may_learn_of_members = roster.reported().next().is_some() && link.received == Reach::Nobody;
-        if search.is_promising() || may_learn_of_members {
+        if catch_up.expects_peers(search) || may_learn_of_members {
             return Reach::SENDER;
         }
 

@@ -172,20 +172,6 @@ impl Outbox {
         }
     }
 
-    /// Returns all that the peer may lack as one group, for a node that stops and can't wait for answers.
-    pub(crate) fn last_group(
-        &self,
-        state: &mut State,
-        peer: Option<&Replica>,
-        packer: &mut Packer,
-    ) -> VecDeque<Piece> {
-        let known = self.known();
-        let deltas =
-            if state.log.covers(known) { state.changes_since(known, peer) } else { state.store.compact() };
-
-        if deltas.is_empty() { VecDeque::new() } else { packer.pack(deltas, 0, state.log.head()) }
-    }
-
     fn next_for_repair(&mut self, packer: &mut Packer) -> Option<Load> {
         if let Some((slice, question)) = self.repair.as_mut().and_then(Repair::next_question) {
             return Some(Load::Question(slice, question));

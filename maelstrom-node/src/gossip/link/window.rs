@@ -15,7 +15,7 @@ const ROUNDS_TO_AWAY: u8 = 5;
 /// A lane is full with this many batches, or with as many bytes as this many full messages have.
 /// A larger delta counts as one of these.
 pub(crate) const MAX_BATCHES: usize = 64;
-const MAX_FULL_MESSAGES: usize = 4;
+pub(crate) const MAX_FULL_MESSAGES: usize = 4;
 
 #[derive(Hash)]
 pub(crate) struct Window {

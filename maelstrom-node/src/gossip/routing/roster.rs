@@ -1,6 +1,6 @@
 //! [`Roster`]: who the members are, and what each reports of its links. It spreads like the state, and the greater report wins.
 //!
-//! While all nodes have the same `node_ids` and all links work, there is no report.
+//! While all nodes have the same `node_ids`, all links work and no node restarts, there is no report.
 
 use std::collections::BTreeMap;
 
@@ -153,6 +153,12 @@ impl Roster {
             let version = known.version.saturating_add(1);
             self.replace(me.clone(), Report { term: known.term, version, away, detours });
         }
+    }
+
+    /// Makes the report about this node spread again.
+    pub(crate) fn renew(&mut self, me: &NodeId) {
+        let known = self.report(me).cloned().unwrap_or_default();
+        self.replace(me.clone(), Report { version: known.version.saturating_add(1), ..known });
     }
 
     fn replace(&mut self, node: NodeId, report: Report) {

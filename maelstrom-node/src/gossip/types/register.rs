@@ -107,7 +107,7 @@ where
     /// Writes several registers with one stamp, so that all of them order two such calls in the same way. Returns that stamp.
     ///
     /// It is later than the stamps of these registers, and than those in `after`, such as the stamps of what a transaction has read. Of
-    /// several values for a key, the last one counts. Other replicas may get the writes one by one.
+    /// several values for a key, the last one counts.
     pub fn set_all(
         &mut self,
         writes: impl IntoIterator<Item = (K, T)>,

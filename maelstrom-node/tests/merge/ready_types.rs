@@ -1,14 +1,16 @@
 //! Each ready type obeys the laws, and does what its documentation says.
 
 use std::{
-    collections::{BTreeMap, BTreeSet},
+    collections::{BTreeMap, BTreeSet, HashSet},
     time::Duration,
 };
 
-use maelstrom::gossip::{Counter, Edit, GrowCounter, Max, Merge, Min, OrMap, OrSet, Register, check_laws};
+use maelstrom::gossip::{
+    AwMap, Counter, Edit, GrowCounter, Max, Merge, Min, OrMap, OrSet, Register, check_laws,
+};
 use rand::{RngExt, rngs::ChaCha8Rng};
 
-use crate::support::{Site, json};
+use crate::support::{Site, json, through_json};
 
 fn small(rng: &mut ChaCha8Rng) -> u8 {
     rng.random_range(0..3)
@@ -241,4 +243,23 @@ fn an_insertion_may_carry_the_removal_of_what_it_replaces() {
     let mut site = Site::<OrSet<u8>>::in_life("n1", 7);
     site.edit().extend([4, 4]);
     assert_eq!(set, site.state);
+}
+
+#[test]
+fn replicas_agree_on_values_without_a_fixed_order() {
+    let mut writer = Site::<AwMap<u8, Register<HashSet<u8>>>>::new("n1");
+    let stamp = writer.edit().stamp_after([]);
+    writer.edit().entry(0).set_at(stamp.clone(), (0..9).collect());
+
+    let mut rival = Site::<AwMap<u8, Register<HashSet<u8>>>>::new("n2");
+    rival.edit().entry(0).set_at(stamp, (1..9).collect());
+    writer.learn_from(&rival);
+
+    for _ in 0..20 {
+        let mut reader = Site::new("n3");
+        reader.learn_from(&writer);
+
+        assert_eq!(reader.state, writer.state);
+        assert!(!reader.state.merge(through_json(&writer.deltas[0])));
+    }
 }

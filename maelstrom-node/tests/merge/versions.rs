@@ -53,13 +53,17 @@ impl<T: Merge> Holder<T> {}
 struct Pair {
     old: TestNode<Holder<Shop<OldItem>>>,
     new: TestNode<Holder<Shop<Item>>>,
+    sent_by_old: String,
 }
 
 impl Pair {
     /// Returns two nodes that have an edit of the newer one.
     fn after(edit: fn(Edit<'_, Shop<Item>>)) -> Self {
-        let mut pair =
-            Self { old: TestNode::new("n1", ["n1", "n2"]), new: TestNode::new("n2", ["n1", "n2"]) };
+        let mut pair = Self {
+            old: TestNode::new("n1", ["n1", "n2"]),
+            new: TestNode::new("n2", ["n1", "n2"]),
+            sent_by_old: String::new(),
+        };
 
         edit(pair.new.state_mut().shop.edit());
         pair.settle();
@@ -77,6 +81,7 @@ impl Pair {
             self.new.advance(Duration::from_millis(100));
 
             for message in self.old.sent() {
+                self.sent_by_old += &json(&message);
                 self.new.receive_line(json(&message));
             }
             for message in self.new.sent() {
@@ -159,4 +164,22 @@ fn a_state_repeats_each_value_in_the_delta_that_has_written_it() {
     let written: Vec<_> = site.deltas.iter().map(json).collect();
     let values = site.state.deltas().map(|delta| json(&delta)).filter(|text| text.contains("sku"));
     assert_eq!(values.filter(|text| written.contains(text)).count(), 4);
+}
+
+#[test]
+fn removed_values_that_were_read_in_part_are_not_passed_on() {
+    let mut pair = Pair::after(|mut shop| {
+        shop.by_ref().items().insert(NOTED);
+        shop.by_ref().records().entry(NOTED).record(5);
+        shop.names().entry(NOTED).set(5);
+    });
+    pair.edit_old().items().clear();
+    pair.edit_old().records().clear();
+    pair.edit_old().names().clear();
+    pair.settle();
+
+    pair.new.restart();
+    pair.sent_by_old.clear();
+    assert_eq!(pair.settle().deltas().count(), 3);
+    assert!(!pair.sent_by_old.contains("note"), "{}", pair.sent_by_old);
 }

@@ -1,16 +1,24 @@
-//! The checks of `protocol.rs` find each mistake in a copy of the protocol.
+//! The checks of `protocol.rs` and `rules.rs` find each mistake in a copy of the protocol.
 //!
 //! That the copy compiles here also shows that the protocol needs only the public API of the runtime.
 
 use std::{
+    collections::BTreeSet,
     panic::catch_unwind,
-    sync::atomic::{AtomicUsize, Ordering},
+    sync::{
+        Mutex,
+        atomic::{AtomicUsize, Ordering},
+    },
 };
 
-use crate::mistakes::MISTAKES;
+use crate::mistakes::{MISTAKES, Symptom};
+
+const IS_PLANTED: bool = true;
 
 /// The index of the mistake that the copy makes. One test uses the copy, from several threads.
 static PLANTED: AtomicUsize = AtomicUsize::new(usize::MAX);
+/// The first symptom that the running check has seen.
+static SEEN: Mutex<Option<Symptom>> = Mutex::new(None);
 
 pub(crate) fn is_planted(index: usize) -> bool {
     PLANTED.load(Ordering::Relaxed) == index
@@ -32,39 +40,52 @@ mod runtime {
             field::Gossip,
             merge::{Merge, edit::Edit, replica::Replica},
             routing::peers::Peers,
-            types::{AwMap, Counter, Register},
+            types::{AwMap, Register},
         };
 
         include!(concat!(env!("OUT_DIR"), "/gossip.rs"));
     }
 }
 
-mod protocol {
-    use super::runtime;
-
-    const IS_PLANTED: bool = true;
-
-    macro_rules! checks {
-        ($($(#[$attribute:meta])* $check:ident),* $(,)?) => {
-            pub(super) const CHECKS: &[(&str, fn())] = &[$((stringify!($check), $check)),*];
-        };
-    }
-
-    include!("protocol.rs");
+fn note(symptom: Symptom) {
+    SEEN.lock().expect("nothing panics with the lock").get_or_insert(symptom);
 }
 
-#[test]
-fn each_mistake_is_found() {
-    let check = |name| protocol::CHECKS.iter().find(|(check, _)| *check == name).expect("the check exists").1;
-
-    // Without a mistake the copy is right.
-    check("every_graph_heals_behind_a_partition")();
-
-    let is_missed = |index: &usize| {
-        PLANTED.store(*index, Ordering::Relaxed);
-        catch_unwind(check(MISTAKES[*index].found_by)).is_ok()
+macro_rules! checks {
+    ($($(#[$attribute:meta])* $check:ident),* $(,)?) => {
+        pub(super) const CHECKS: &[(&str, fn())] = &[$((stringify!($check), $check)),*];
     };
-    let missed: Vec<&str> = (0..MISTAKES.len()).filter(is_missed).map(|index| MISTAKES[index].name).collect();
+}
 
-    assert!(missed.is_empty(), "{missed:#?}");
+include!("checks.rs");
+
+#[test]
+fn each_mistake_shows_its_own_symptom() {
+    let check = |name| {
+        protocol::CHECKS
+            .iter()
+            .chain(rules::CHECKS)
+            .find(|(check, _)| *check == name)
+            .expect("the check exists")
+            .1
+    };
+
+    // Without a mistake, the copy passes each check that is relied on.
+    for name in MISTAKES.iter().map(|mistake| mistake.found_by).collect::<BTreeSet<_>>() {
+        check(name)();
+    }
+
+    let mut surprises = Vec::new();
+    for (index, mistake) in MISTAKES.iter().enumerate() {
+        PLANTED.store(index, Ordering::Relaxed);
+        let outcome = catch_unwind(check(mistake.found_by));
+
+        let seen = SEEN.lock().unwrap().take();
+        match outcome {
+            Ok(()) => surprises.push(format!("{}: not found", mistake.name)),
+            Err(_) if seen == Some(mistake.symptom) => {}
+            Err(_) => surprises.push(format!("{}: {seen:?} in place of {:?}", mistake.name, mistake.symptom)),
+        }
+    }
+    assert!(surprises.is_empty(), "{surprises:#?}");
 }

@@ -7,16 +7,22 @@ mod copy;
 mod generated;
 #[expect(dead_code, reason = "the build script reads the rest")]
 mod mistakes;
+mod network;
 mod rename;
+mod upgrades;
 mod verbatim;
 mod waiting;
 mod wire;
 
-/// The checks of `protocol.rs`, on the runtime as it is.
-mod protocol {
+/// The checks of `protocol.rs` and `rules.rs`, on the runtime as it is.
+mod unplanted {
     use maelstrom as runtime;
 
+    use crate::mistakes::Symptom;
+
     const IS_PLANTED: bool = false;
+
+    fn note(_: Symptom) {}
 
     macro_rules! checks {
         ($($(#[$attribute:meta])* $check:ident),* $(,)?) => {
@@ -26,5 +32,5 @@ mod protocol {
         };
     }
 
-    include!("protocol.rs");
+    include!("checks.rs");
 }

@@ -1,4 +1,4 @@
-// A set that gossips, and checks of the protocol. This file is compiled twice: `runtime` is the crate, or a copy with mistakes.
+// A set that gossips, and checks of the protocol by simulation and model checking. `checks.rs` includes this file.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -8,7 +8,8 @@ use std::{
 
 use maelstrom::{Context, NodeId};
 use maelstrom_workbench::{
-    Bounds, Run, ScenarioError, Simulation, TestCluster,
+    Bounds, Exploration, Run, ScenarioError, Simulation, TestCluster,
+    checker::Verdict,
     journal::EventKind,
     nemesis::{Fault, Nemesis, Targets},
     network::Distribution,
@@ -130,6 +131,30 @@ async fn len_at(cluster: &TestCluster<Set>, node: &str) -> Result<usize, Scenari
     Ok(cluster.client(node).read().await?.len())
 }
 
+/// Notes the symptom of an invalid run, by its checker or by the name of its property.
+fn note_failure(run: Option<&Run>) {
+    let Some(run) = run.filter(|run| run.verdict() == Verdict::Invalid) else { return };
+
+    match run.problems.first() {
+        None => note(Symptom::Loss),
+        Some(problem) if problem.text.contains("the replicas converge") => note(Symptom::Divergence),
+        Some(problem) if problem.text.contains("traffic stops") => note(Symptom::Noise),
+        Some(_) => {}
+    }
+}
+
+trait RequireValid {
+    fn require_valid(&self);
+}
+
+impl RequireValid for Exploration {
+    #[track_caller]
+    fn require_valid(&self) {
+        note_failure(self.failure.as_ref().map(|failure| &failure.run));
+        self.assert_valid();
+    }
+}
+
 /// A message between nodes.
 struct Sent {
     time: Duration,
@@ -140,6 +165,7 @@ struct Sent {
 
 fn gossip_of(simulation: Simulation<Set>) -> Vec<Sent> {
     let report = simulation.journal().seeds(0..1).run();
+    note_failure(report.first_failure());
     report.assert_valid();
 
     let run: &Run = &report.runs()[0];
@@ -163,7 +189,7 @@ fn a_durable_change_survives_in_every_order() {
     let one_kill = || bounds().operations(1).kills(1);
 
     for bounds in [one_kill().timers(1).kills(2), one_kill().losses(1).duplicates(1)] {
-        tuned(Simulation::new(Broadcast), 2, DURABLE).every_order(bounds).assert_valid();
+        tuned(Simulation::new(Broadcast), 2, DURABLE).every_order(bounds).require_valid();
     }
 }
 
@@ -171,11 +197,11 @@ fn a_hub_relays_in_every_order() {
     adding_at(&["n1", "n2"], 3, HUB)
         .falls_silent(ms(5_000))
         .every_order(bounds().losses(1).duplicates(1))
-        .assert_valid();
+        .require_valid();
 }
 
 fn an_empty_node_gets_everything_back_in_every_order() {
-    adding_at(&["n0", "n1"], 2, HUB).every_order(bounds().timers(1).kills(1)).assert_valid();
+    adding_at(&["n0", "n1"], 2, HUB).every_order(bounds().timers(1).kills(1)).require_valid();
 }
 
 fn a_late_message_of_an_earlier_life_does_no_harm_in_every_order() {
@@ -186,21 +212,21 @@ fn a_late_message_of_an_earlier_life_does_no_harm_in_every_order() {
         }
         Ok(())
     });
-    twice.every_order(bounds().timers(1).kills(1).losses(1)).assert_valid();
+    twice.every_order(bounds().timers(1).kills(1).losses(1)).require_valid();
 }
 
 fn deep_a_state_in_pieces_arrives_in_every_order() {
     cluster(2, TINY)
         .scenario(async |cluster| Ok(cluster.client("n0").fill(0, 2).await?))
         .every_order(bounds().timers(1).kills(1).losses(1))
-        .assert_valid();
+        .require_valid();
 }
 
 fn the_loss_of_a_hub_heals_in_every_order() {
     // After the greetings, nothing else would show that the hub is gone.
     adding_at(&["n1"], 3, HUB)
         .every_order(bounds().after(ms(2_000)).timers(2).losses(1).leaves(1))
-        .assert_valid();
+        .require_valid();
 }
 
 fn deep_no_search_finds_a_difference() {
@@ -306,7 +332,7 @@ fn a_detour_carries_only_the_difference() {
     };
 
     let (small, large) = (deltas_after_the_cut(200), deltas_after_the_cut(2_000));
-    assert!(small.max(large) < 300, "{small} and {large} deltas");
+    require!(Cost, small.max(large) < 300, "{small} and {large} deltas");
 }
 
 /// The side with the hub goes on for many batches, and must still know what the other side had.
@@ -364,7 +390,7 @@ fn a_delta_crosses_each_link_of_a_tree_once() {
     let sent =
         gossip_of(adding_at(&["n0", "n3", "n6"], 7, Tuning { peers: Peers::tree(2), ..HUB }).latency(ms(50)));
 
-    assert_eq!(sent.iter().map(|sent| sent.deltas).sum::<usize>(), 3 * 6);
+    require_eq!(Cost, sent.iter().map(|sent| sent.deltas).sum::<usize>(), 3 * 6);
     assert!(sent.last().expect("there is gossip").time < ms(5_000), "it falls silent");
 }
 
@@ -379,7 +405,7 @@ fn a_node_that_joins_is_not_forgotten() {
         cluster.client("n1").broadcast(2).await?;
         cluster.sleep(ms(5_000)).await;
 
-        assert_eq!(len_at(&cluster, "n2").await?, 2);
+        require_eq!(Staleness, len_at(&cluster, "n2").await?, 2);
         Ok(())
     }));
 }
@@ -430,7 +456,8 @@ fn any_path_is_enough() {
                 cluster.sleep(ms(40_000)).await;
 
                 for node in cluster.nodes() {
-                    assert_eq!(len_at(&cluster, node).await?, 100, "{node} in {peers:?} with the stride {stride}");
+                    let len = len_at(&cluster, node).await?;
+                    require!(Staleness, len == 100, "{node} has {len} in {peers:?} with the stride {stride}");
                 }
                 Ok(())
             }));
@@ -479,7 +506,7 @@ fn a_durable_restart_costs_what_was_missed() {
         let later = || sent.iter().filter(|sent| sent.time > ms(9_000));
         let bytes = later().map(|sent| sent.bytes as u64).sum::<u64>();
 
-        assert_eq!(later().map(|sent| sent.deltas as u64).sum::<u64>(), missed);
+        require_eq!(Cost, later().map(|sent| sent.deltas as u64).sum::<u64>(), missed);
         assert!(bytes < 5_000 + 250 * missed, "{bytes} bytes for {missed} elements");
     }
 }

@@ -137,6 +137,9 @@ fn more_replicas_than_members_are_refused() {
     let mut node = TestNode::<Store>::with_seed(Peers::Hub, 0, "n0", ["n0"]).allow_failures();
     node.request(json!({"type": "put", "key": 1, "replicas": 1})).unwrap();
 
+    // Until then, nodes that have joined it may show up.
+    node.advance(secs(4));
+
     let error = node.request(json!({"type": "put", "key": 2, "replicas": 2})).unwrap_err();
     assert_eq!(error.text(), "can't wait for 2 replicas: there are only 1");
 }
@@ -224,9 +227,16 @@ fn all_see_who_is_away_until_one_forgets_it() {
         let report = test.falls_silent(secs(1)).run();
         report.assert_valid();
 
-        let mut sent = report.runs()[0].journal.iter().filter(|event| event.kind == EventKind::Send);
-        let last = sent.rfind(|event| event.line.contains(r#""dest":"n0""#)).unwrap();
-        assert!(last.time < secs(20), "{peers:?}: {last}");
+        // It only gets greetings, after the start and the change at 23 s.
+        let sent = report.runs()[0].journal.iter().filter(|event| event.kind == EventKind::Send);
+        let greetings: Vec<_> =
+            sent.filter(|event| event.time > secs(20) && event.line.contains(r#""dest":"n0""#)).collect();
+
+        assert!((1..=6).contains(&greetings.len()), "{peers:?}: {greetings:?}");
+        assert!(
+            greetings.iter().all(|event| (secs(23)..secs(28)).contains(&event.time)),
+            "{peers:?}: {greetings:?}"
+        );
     }
 }
 

@@ -87,7 +87,7 @@ fn no_header_or_summary_makes_a_node_fail() {
 
         node.send("n0", json!({
             "type": "total.gossip", "link": [a, life, b, c, flags], "acks": acks, "batch": [c, []], "has": has,
-            "question": [a, b, c], "answer": [c, sketch], "roster": a, "reports": reports,
+            "question": [a, b, c], "answer": [c, sketch], "roster": a, "merged": b, "group": [a, c], "reports": reports,
         }));
         node.advance(Duration::from_millis(200));
     }

@@ -4,7 +4,10 @@
 
 use std::{collections::BTreeMap, env, ops::Range, process::Command, time::Duration};
 
-use maelstrom::{Node, NodeId};
+use maelstrom::{
+    Node, NodeId,
+    gossip::{AwMap, Edit, Register, Replica},
+};
 use maelstrom_workbench::{
     Report, Run, ScenarioError, Simulation, TestCluster,
     journal::{Event, EventKind},
@@ -50,12 +53,27 @@ fn main() {
 
     // First, since a child inherits this process's peak of memory.
     resources(scale);
+    memory_of_a_key(100_000 / scale);
 
     bytes_per_value(scale);
     silence();
     after_a_partition(scale);
     large_cluster(scale);
     faults::print(usize::try_from(scale).expect("it is small"));
+}
+
+/// Measures how far this process's peak of memory rises, so nothing large may run before it.
+fn memory_of_a_key(keys: u64) {
+    let peak = || getrusage(UsageWho::RUSAGE_SELF).expect("the system counts").max_rss().unsigned_abs();
+    let bytes_per_unit = if cfg!(target_os = "macos") { 1 } else { 1_024 };
+    let before = peak();
+
+    let mut map = AwMap::<u64, Register<u64>>::default();
+    for key in 0..keys {
+        Edit::recording(&mut map, Replica::new("n1", 0), Duration::ZERO, &mut Vec::new()).entry(key).set(key);
+    }
+
+    println!("a key of an AwMap of registers takes {} bytes", (peak() - before) * bytes_per_unit / keys);
 }
 
 fn bytes_per_value(scale: u64) {

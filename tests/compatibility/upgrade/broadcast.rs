@@ -14,6 +14,9 @@ struct Copies {
     elements: OrSet<u64>,
     /// Each key is removed at once.
     removed: OrMap<u64, Counter>,
+    /// Each key is overwritten at once.
+    #[cfg(feature = "aw-map")]
+    rewritten: maelstrom::gossip::AwMap<u64, Register<u64>>,
 }
 
 #[derive(Debug, Default)]
@@ -38,6 +41,11 @@ impl Broadcast {
 
         self.copies.edit().removed().entry(message).add(1);
         self.copies.edit().removed().remove(&message);
+
+        #[cfg(feature = "aw-map")]
+        for value in [0, message] {
+            self.copies.edit().rewritten().entry(message).set(value);
+        }
     }
 
     #[rpc(reply(messages))]
@@ -48,6 +56,11 @@ impl Broadcast {
 
 impl Copies {
     fn agree_on(&self, value: u64) -> bool {
+        #[cfg(feature = "aw-map")]
+        if self.rewritten.get(&value).and_then(Register::get) != Some(&value) {
+            return false;
+        }
+
         self.registers.get(&value).and_then(Register::get) == Some(&value)
             && self.counters.get(&value).map(Counter::value) == Some(1)
             && self.elements.contains(&value)

@@ -5,13 +5,25 @@ use std::time::Duration;
 use maelstrom::gossip::Peers;
 use test_support::{random::Stream, time::ms};
 
-pub(super) const SPARE_NODES: usize = 2;
+/// A way around a cut link needs three nodes. A single founder is joined by the others at once.
+pub(super) const MIN_MEMBERS: usize = 3;
+const SPARE_NODES: usize = 2;
+
+const DEFAULT_MESSAGE_BYTES: usize = 64 << 10;
+const DEFAULT_BUFFER_BYTES: usize = 4 << 20;
+/// Room for one delta, for a few, and for many.
+const MESSAGE_BYTES: [usize; 4] = [1, 300, 1_500, DEFAULT_MESSAGE_BYTES];
+const BUFFER_BYTES: [usize; 4] = [100, 800, 4_000, DEFAULT_BUFFER_BYTES];
 
 #[derive(Debug)]
 pub(super) struct Case {
     pub(super) seed: u64,
     pub(super) founders: usize,
     pub(super) latency: Duration,
+    /// Whether messages are at times lost, duplicated and reordered.
+    pub(super) is_stormy: bool,
+    /// Whether all changes go to one place within maps with removal, in quick succession.
+    pub(super) is_contended: bool,
     pub(super) tuning: Tuning,
     pub(super) troubles: Vec<Trouble>,
     /// What is used of the new version. Without any, all nodes have that version from the start.
@@ -22,15 +34,18 @@ pub(super) struct Case {
 pub(super) struct Tuning {
     pub(super) peers: Peers,
     pub(super) durable: bool,
-    /// Whether a message and the log have room for only one delta.
-    pub(super) is_tiny: bool,
+    pub(super) message_bytes: usize,
+    pub(super) buffer_bytes: usize,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(super) enum Trouble {
     Removals,
-    Kills,
+    Stops,
+    LostDisks,
+    RestoredDisks,
     Cuts,
+    Forgetting,
     Joins,
     Leaves,
 }
@@ -48,32 +63,45 @@ impl Case {
         use self::{Addition::*, Trouble::*};
 
         let random = &mut Stream::new(seed, "case");
-        let graphs =
-            [Peers::All, Peers::Hub, Peers::tree(32), Peers::tree(2), Peers::random(2), Peers::Topology];
         let additions = some_of(random, &[OptionField, Variant, MergeField, GossipedField]);
 
         Self {
             seed,
-            founders: 3 + random.index(5),
+            founders: one_of(random, &[1, 3, 4, 5, 6, 7]),
             latency: ms(one_of(random, &[0, 5, 50])),
-            tuning: Tuning {
-                peers: one_of(random, &graphs),
-                durable: random.coin(),
-                is_tiny: random.below(3) == 0,
-            },
-            troubles: some_of(random, &[Removals, Kills, Cuts, Joins, Leaves]),
+            is_stormy: random.coin(),
+            tuning: Tuning::draw(random),
+            troubles: some_of(
+                random,
+                &[Removals, Stops, LostDisks, RestoredDisks, Cuts, Forgetting, Joins, Leaves],
+            ),
             additions: if random.coin() { additions } else { Vec::new() },
+            is_contended: random.below(4) == 0,
         }
+    }
+
+    /// Returns the number of nodes, with those that may join.
+    pub(super) fn nodes(&self) -> usize {
+        self.founders.max(MIN_MEMBERS) + SPARE_NODES
     }
 }
 
 impl Tuning {
-    pub(super) fn message_bytes(self) -> usize {
-        if self.is_tiny { 1 } else { 64 << 10 }
+    pub(super) fn is_tiny(self) -> bool {
+        self.message_bytes < DEFAULT_MESSAGE_BYTES || self.buffer_bytes < DEFAULT_BUFFER_BYTES
     }
 
-    pub(super) fn buffer_bytes(self) -> usize {
-        if self.is_tiny { 100 } else { 4 << 20 }
+    fn draw(random: &mut Stream) -> Self {
+        let graphs =
+            [Peers::All, Peers::Hub, Peers::tree(32), Peers::tree(2), Peers::random(2), Peers::Topology];
+        let has_defaults = random.coin();
+
+        Self {
+            peers: one_of(random, &graphs),
+            durable: random.coin(),
+            message_bytes: if has_defaults { DEFAULT_MESSAGE_BYTES } else { one_of(random, &MESSAGE_BYTES) },
+            buffer_bytes: if has_defaults { DEFAULT_BUFFER_BYTES } else { one_of(random, &BUFFER_BYTES) },
+        }
     }
 }
 

@@ -1,21 +1,39 @@
 //! Generated clusters, compared with a specification of what was written, since equal replicas can be equally wrong.
 //!
-//! `case.rs` draws a cluster and `script.rs` what happens to it. `run.rs` does that to the `nodes.rs`, which have the `types.rs`.
-//! `CASES` and `FIRST_CASE` select the cases of the deep test. A single case is printed with its steps.
+//! | Job | Files |
+//! | --- | --- |
+//! | what happens | `case` draws a cluster, `script` draws each `step` and `change`, and `run` performs them |
+//! | where | the `cluster` has a `network` and a `process` for each of the `nodes`, which gossip the `types` and `tags` |
+//! | what is right | after every message and timer, the `observer` reads a node's `receipts`, and the `specification` says what these changes of the `history` amount to |
+//!
+//! `failure` lists the rules. `CASES` and `FIRST_CASE` select the cases of the deep test. A single case is printed with its steps.
 
 mod case;
+mod change;
+mod cluster;
+mod failure;
+mod history;
+mod network;
 mod nodes;
+mod observer;
+mod process;
+mod receipts;
 mod run;
 mod script;
 mod specification;
+mod step;
+mod tags;
 mod types;
 
-use std::env;
+use std::{collections::BTreeMap, env};
 
-use self::case::Case;
+use self::{
+    case::Case,
+    failure::{Failure, Rule},
+};
 
-/// Together they have each trouble and each addition.
-const QUICK_CASES: [u64; 8] = [0, 1, 27, 45, 50, 221, 280, 290];
+/// Together they have each trouble and each addition, and each has broken a rule in the release `a4f57fb6`.
+const QUICK_CASES: [u64; 8] = [1, 2, 12, 16, 35, 42, 63, 194];
 const DEEP_CASES: u64 = 100;
 
 #[test]
@@ -34,7 +52,7 @@ fn deep_what_was_written_arrives() {
 }
 
 fn check(seeds: &[u64]) {
-    let mut failed = Vec::new();
+    let mut failed = BTreeMap::<Rule, Vec<u64>>::new();
 
     for &seed in seeds {
         let case = Case::draw(seed);
@@ -42,16 +60,15 @@ fn check(seeds: &[u64]) {
         println!("{case:?}");
 
         if seeds.len() == 1 {
-            for step in &steps {
-                println!("  {step:?}");
+            for (index, step) in steps.iter().enumerate() {
+                println!("  {index}: {step:?}");
             }
         }
 
-        let failures = run::run(&case, steps);
-        for (kind, text) in &failures {
-            println!("  FAILED {kind:?}: {text}");
+        if let Err(Failure { rule, text }) = run::run(&case, steps) {
+            println!("  FAILED {rule:?}: {text}");
+            failed.entry(rule).or_default().push(seed);
         }
-        failed.extend((!failures.is_empty()).then_some(seed));
     }
 
     assert!(

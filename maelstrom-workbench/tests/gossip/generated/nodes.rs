@@ -1,27 +1,40 @@
-//! The nodes, which all take the same requests.
+//! The nodes, which all take the same requests, but for one about the added field.
 
-use std::collections::BTreeSet;
+use std::{any::Any, collections::BTreeSet};
 
-use maelstrom::{Gossip, NodeId};
+use maelstrom::{Gossip, Node, NodeId, gossip::Merge};
 
 use super::{
     case::Tuning,
-    specification::{Change, Facts, Leaf, Place, Value},
+    change::{Change, Facts, View},
+    receipts::Receipt,
     types::{NewState, OldState, Piece},
 };
 
-pub(super) type New = TwoFields<NewState>;
+/// A node that the test can read between any two steps.
+pub(super) trait Readable: Node<Config = Tuning, State = Self> {
+    fn view(&self) -> View;
+
+    /// Returns the state, if it is that of the new version.
+    fn new_state(&self) -> Option<&NewState>;
+}
+
+#[derive(Default, Merge)]
+struct Receipted<S: Merge> {
+    receipts: BTreeSet<Receipt>,
+    content: S,
+}
 
 pub(super) struct OneField {
     tuning: Tuning,
-    state: Gossip<OldState>,
+    state: Gossip<Receipted<OldState>>,
 }
 
 #[maelstrom::node(gossip(state(
     peers = self.tuning.peers,
     durable = self.tuning.durable,
-    message_bytes = self.tuning.message_bytes(),
-    buffer_bytes = self.tuning.buffer_bytes(),
+    message_bytes = self.tuning.message_bytes,
+    buffer_bytes = self.tuning.buffer_bytes,
 )))]
 impl OneField {
     #[init]
@@ -34,30 +47,30 @@ impl OneField {
         self.state.set_peers(peers);
     }
 
-    #[rpc(reply(is_made))]
-    fn change(&mut self, change: Change) -> bool {
-        make(&mut self.state, &change)
+    #[rpc]
+    fn forget(&mut self, peer: NodeId) {
+        self.state.forget_peer(peer);
     }
 
-    #[rpc(reply(facts))]
-    fn read(&self) -> Facts {
-        facts_of(&*self.state)
+    #[rpc]
+    fn change(&mut self, first: Receipt, changes: Vec<Change>) {
+        make(&mut self.state, first, &changes);
     }
 }
 
 pub(super) struct TwoFields<S: Piece> {
     tuning: Tuning,
-    state: Gossip<S>,
+    state: Gossip<Receipted<S>>,
     /// Always durable, since a rollback may leave no node that has the field.
-    added: Gossip<BTreeSet<Value>>,
+    added: Gossip<BTreeSet<Receipt>>,
 }
 
 #[maelstrom::node(gossip(
     state(
         peers = self.tuning.peers,
         durable = self.tuning.durable,
-        message_bytes = self.tuning.message_bytes(),
-        buffer_bytes = self.tuning.buffer_bytes(),
+        message_bytes = self.tuning.message_bytes,
+        buffer_bytes = self.tuning.buffer_bytes,
     ),
     added(peers = self.tuning.peers, durable),
 ))]
@@ -68,45 +81,63 @@ impl<S: Piece> TwoFields<S> {
     }
 
     #[rpc]
-    pub(super) fn link(&mut self, peers: Vec<NodeId>) {
+    fn link(&mut self, peers: Vec<NodeId>) {
         self.state.set_peers(&peers);
         self.added.set_peers(peers);
     }
 
-    #[rpc(reply(is_made))]
-    pub(super) fn change(&mut self, change: Change) -> bool {
-        if let Change::Write(Place { leaf: Leaf::AddedSet, .. }, value) = change {
-            self.added.insert(value);
-            return true;
-        }
-        make(&mut self.state, &change)
+    #[rpc]
+    fn forget(&mut self, peer: NodeId) {
+        self.state.forget_peer(peer);
     }
 
-    #[rpc(reply(facts))]
-    pub(super) fn read(&self) -> Facts {
-        let place = Place { path: Vec::new(), leaf: Leaf::AddedSet };
-        let added = self.added.iter().map(|value| (place.clone(), value.clone()));
+    #[rpc]
+    fn change(&mut self, first: Receipt, changes: Vec<Change>) {
+        make(&mut self.state, first, &changes);
+    }
 
-        added.chain(facts_of(&*self.state)).collect()
+    #[rpc]
+    fn add(&mut self, receipt: Receipt) {
+        self.added.insert(receipt);
     }
 }
 
-/// Makes a change, unless it removes an element that the node does not see. Returns whether it was made.
-fn make<S: Piece>(state: &mut Gossip<S>, change: &Change) -> bool {
-    if let Change::RemoveElement(_, number) = change
-        && !facts_of(&**state)
-            .iter()
-            .any(|(place, value)| place.leaf == Leaf::OrSet && value.number == *number)
-    {
-        return false;
+impl Readable for OneField {
+    fn view(&self) -> View {
+        view_of(&self.state)
     }
 
-    S::change(state.edit(), change.path(), change);
-    true
+    fn new_state(&self) -> Option<&NewState> {
+        None
+    }
 }
 
-fn facts_of(state: &impl Piece) -> Facts {
+impl<S: Piece> Readable for TwoFields<S> {
+    fn view(&self) -> View {
+        View { added: Some(self.added.iter().copied().collect()), ..view_of(&self.state) }
+    }
+
+    fn new_state(&self) -> Option<&NewState> {
+        let content: &dyn Any = &self.state.content;
+        content.downcast_ref()
+    }
+}
+
+fn make<S: Piece>(state: &mut Gossip<Receipted<S>>, first: Receipt, changes: &[Change]) {
+    for (receipt, change) in (first..).zip(changes) {
+        S::change(state.edit().content(), change.path(), change);
+        state.edit().receipts().insert(receipt);
+    }
+}
+
+fn view_of<S: Piece>(state: &Gossip<Receipted<S>>) -> View {
     let mut facts = Facts::new();
-    state.list(&[], &mut facts);
-    facts
+    state.content.list(&mut Vec::new(), &mut facts);
+
+    View {
+        receipts: state.receipts.iter().copied().collect(),
+        facts,
+        added: None,
+        is_caught_up: state.is_caught_up(),
+    }
 }

@@ -1,154 +1,254 @@
-//! Simulates the steps of a case, and collects what is wrong.
+//! Performs the steps of a case, until a rule is broken.
 
-use std::{
-    collections::BTreeMap,
-    sync::{Arc, Mutex},
-    time::Duration,
-};
+use std::{collections::BTreeMap, time::Duration};
 
-use maelstrom::Node;
-use maelstrom_workbench::{
-    ScenarioError, Simulation, TestCluster,
-    checker::Verdict,
-    nemesis::{Fault, FaultKind},
-};
-use test_support::time::secs;
+use maelstrom::storage::Snapshot;
+use serde_json::{Value, json};
+use test_support::time::{ms, secs};
 
 use super::{
-    case::{Addition, Case, SPARE_NODES, Tuning},
-    nodes::{New, OneField, TwoFields},
-    script::{CALM, Step},
-    specification::Specification,
-    types::OldState,
+    case::Case,
+    change::{Version, View},
+    cluster::{Cluster, name},
+    failure::{Checked, Failure, Rule},
+    observer::Observer,
+    receipts::{Receipt, Receipts},
+    step::{CALM, Step},
+    tags,
 };
 
-/// The first failure of each kind.
-pub(super) type Failures = BTreeMap<Failure, String>;
+/// A case with more messages and timers has nodes that answer each other for ever, in which no time need pass.
+const MAX_EVENTS: usize = 2_000_000;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Failure {
-    WrongState,
-    Stale,
-    NotSilent,
-    /// Anything else, such as a node that does not start.
-    InvalidRun,
+struct Runner<'c> {
+    case: &'c Case,
+    cluster: Cluster<'c>,
+    observer: Observer,
+    backups: BTreeMap<usize, Backup>,
+    events: usize,
 }
 
-struct Runner<N: Node> {
-    cluster: TestCluster<N>,
-    specification: Specification,
-    failures: Arc<Mutex<Failures>>,
+#[derive(Clone, Default)]
+struct Backup {
+    disk: Snapshot,
+    view: View,
 }
 
-pub(super) fn run(case: &Case, steps: Vec<Step>) -> Failures {
-    if case.additions.is_empty() {
-        run_from::<New>(case, steps)
-    } else if case.additions.contains(&Addition::GossipedField) {
-        run_from::<OneField>(case, steps)
-    } else {
-        run_from::<TwoFields<OldState>>(case, steps)
-    }
-}
+pub(super) fn run(case: &Case, steps: Vec<Step>) -> Checked {
+    tags::reset_orders();
+    let mut runner = Runner {
+        case,
+        cluster: Cluster::new(case),
+        observer: Observer::new(case),
+        backups: BTreeMap::new(),
+        events: 0,
+    };
 
-fn run_from<N: Node<Config = Tuning>>(case: &Case, steps: Vec<Step>) -> Failures {
-    let failures = Arc::<Mutex<Failures>>::default();
-    let shared = Arc::clone(&failures);
-
-    let simulation = simulation::<N>(case).scenario(async move |cluster| {
-        let mut runner =
-            Runner { cluster, specification: Specification::default(), failures: Arc::clone(&shared) };
-
-        for step in &steps {
-            runner.perform(step.clone()).await?;
+    for (index, step) in steps.into_iter().enumerate() {
+        if let Err(Failure { rule, text }) = runner.perform(step) {
+            return rule.broken(format!("in step {index}, at {:?}, {text}", runner.cluster.now));
         }
-        Ok(())
-    });
-
-    let report = simulation.run();
-    let mut failures = failures.lock().expect("nothing panics with the lock").clone();
-
-    if report.verdict() != Verdict::Valid {
-        // Silence is the only property.
-        let kind =
-            if report.violated_property().is_some() { Failure::NotSilent } else { Failure::InvalidRun };
-        failures.insert(kind, report.runs()[0].explanations().into_iter().next().unwrap_or_default());
     }
-    failures
+    Ok(())
 }
 
-fn simulation<N: Node<Config = Tuning>>(case: &Case) -> Simulation<N> {
-    let tuning = case.tuning;
-    let simulation = Simulation::<N>::without_model()
-        .nodes(case.founders)
-        .config(move |_| tuning)
-        .spare_nodes("n", SPARE_NODES)
-        .latency(case.latency)
-        .time_limit(secs(3_600))
-        .falls_silent(CALM)
-        .diagnosis_time(Duration::ZERO)
-        .seeds(case.seed..case.seed + 1);
-
-    if case.additions.is_empty() { simulation } else { simulation.upgrade_with::<N, New>(move |_| tuning) }
-}
-
-impl<N: Node> Runner<N> {
-    async fn perform(&mut self, step: Step) -> Result<(), ScenarioError> {
-        let cluster = &self.cluster;
-        let name = |node: usize| &cluster.nodes()[node];
-        let client = |node: usize| cluster.client_as::<New>(name(node));
-
+impl Runner<'_> {
+    fn perform(&mut self, step: Step) -> Checked {
         match step {
-            Step::Change(node, change) => {
-                if client(node).change(change.clone()).await? {
-                    self.specification.note(change);
-                }
+            Step::Change { node, first, changes } => {
+                // The clock orders the writes of a register.
+                self.sleep(ms(1))?;
+                self.observer.note_changes(node, &changes);
+                self.request(node, json!({"type": "change", "first": first, "changes": changes}))?;
             }
-            Step::Sleep(time) => cluster.sleep(time).await,
-            Step::Kill(nodes) => cluster.inject(Fault::Kill { nodes }).await,
-            Step::Restart => cluster.restart().await,
-            Step::Upgrade(node) => cluster.upgrade(name(node)).await,
-            Step::RollBack(node) => cluster.downgrade(name(node)).await,
-            Step::Join(node) => cluster.join(name(node)).await,
-            Step::Leave(node) => cluster.leave(name(node)).await,
-            Step::Ring(mut nodes) => {
-                for _ in 0..nodes.len() {
-                    client(nodes[1]).link(vec![name(nodes[0]).clone(), name(nodes[2]).clone()]).await?;
-                    nodes.rotate_left(1);
-                }
+            Step::Add(node, receipt) => {
+                self.observer.note_addition(node, receipt);
+                self.request(node, json!({"type": "add", "receipt": receipt}))?;
             }
-            Step::Cut { from, to, is_mutual } => {
-                let mut blocked = vec![(to, vec![from])];
-                blocked.extend(is_mutual.then(|| (from, vec![to])));
-                cluster.inject(Fault::StartOneWay { blocked }).await;
+            Step::Forget { node, peer } => {
+                self.request(node, json!({"type": "forget", "peer": name(peer)}))?;
             }
-            Step::Heal => cluster.inject(Fault::End(FaultKind::OneWay)).await,
-            Step::ExpectValue(nodes, place, value) => {
-                for node in nodes {
-                    if !client(node).read().await?.contains(&(place.clone(), value.clone())) {
-                        self.fail(Failure::Stale, format!("n{node} lacks {value:?} at {:?}", cluster.now()));
-                    }
-                }
-            }
-            Step::ExpectAll(nodes) => {
-                let expected = self.specification.facts();
+            Step::Ring(nodes) => self.link(nodes)?,
 
-                for node in nodes {
-                    let found = client(node).read().await?;
-                    if found != expected {
-                        let text = format!(
-                            "n{node} lacks {:?}, and has {:?}",
-                            &expected - &found,
-                            &found - &expected
-                        );
-                        self.fail(Failure::WrongState, text);
-                    }
-                }
+            Step::Sleep(time) => self.sleep(time)?,
+            Step::Proceed(events) => self.proceed(events)?,
+
+            Step::Start(node, version) => self.start(node, version)?,
+            Step::Join(node, version) => {
+                self.cluster.machines[node].node_ids = [self.cluster.running(), vec![node]].concat();
+                self.start(node, version)?;
+            }
+            Step::Kill(node) => {
+                self.observer.note_stop(node);
+                self.cluster.kill(node);
+            }
+            Step::ShutDown(node) => {
+                self.observer.note_stop(node);
+                self.cluster.shut_down(node)?;
+            }
+
+            Step::BackUp(node) => self.back_up(node),
+            Step::RestoreDisk(node) => self.replace_disk(node, self.backups[&node].clone()),
+            Step::LoseDisk(node) => self.replace_disk(node, Backup::default()),
+
+            Step::LoseSome(node) => self.cluster.network.lose_some_from(node),
+            Step::Cut(links) => {
+                self.observer.note_faulty_network();
+                self.cluster.network.cut = links;
+            }
+            Step::Storm => {
+                self.observer.note_faulty_network();
+                self.cluster.network.is_stormy = true;
+            }
+            Step::Heal => {
+                self.cluster.network.cut.clear();
+                self.cluster.network.is_stormy = false;
+            }
+
+            Step::AwaitCaughtUp(node) => self.await_caught_up(node)?,
+            Step::ExpectChange(receipt) => self.expect_change(receipt)?,
+            Step::Settle(rule) => self.settle(rule)?,
+            Step::ExpectSilence => self.expect_silence()?,
+        }
+        Ok(())
+    }
+
+    fn start(&mut self, node: usize, version: Version) -> Checked {
+        self.observer.note_start(node, version);
+        self.cluster.start(node, version)?;
+        self.check(node)
+    }
+
+    fn request(&mut self, node: usize, body: Value) -> Checked {
+        self.cluster.request(node, body)?;
+        self.check(node)
+    }
+
+    fn link(&mut self, mut ring: Vec<usize>) -> Checked {
+        for _ in 0..ring.len() {
+            self.request(ring[1], json!({"type": "link", "peers": [name(ring[0]), name(ring[2])]}))?;
+            ring.rotate_left(1);
+        }
+        Ok(())
+    }
+
+    fn back_up(&mut self, node: usize) {
+        let backup = Backup { disk: self.cluster.machines[node].disk.clone(), view: self.view(node).clone() };
+        self.backups.insert(node, backup);
+    }
+
+    fn replace_disk(&mut self, node: usize, backup: Backup) {
+        self.observer.nodes[node].is_restored = self.case.tuning.durable && !backup.disk.is_empty();
+        self.observer.nodes[node].view = backup.view;
+        self.cluster.machines[node].disk = backup.disk;
+    }
+
+    fn sleep(&mut self, time: Duration) -> Checked {
+        let end = self.cluster.now + time;
+
+        while self.handle_event(end)? {}
+        Ok(())
+    }
+
+    fn proceed(&mut self, events: usize) -> Checked {
+        let end = self.cluster.now + secs(1);
+
+        (0..events).try_for_each(|_| self.handle_event(end).map(drop))
+    }
+
+    fn await_caught_up(&mut self, node: usize) -> Checked {
+        let end = self.cluster.now + CALM;
+
+        while !self.view(node).is_caught_up {
+            if !self.handle_event(end)? {
+                return Rule::ReplicasConverge.broken(format!("n{node} has not caught up"));
             }
         }
         Ok(())
     }
 
-    fn fail(&self, kind: Failure, text: String) {
-        self.failures.lock().expect("nothing panics with the lock").entry(kind).or_insert(text);
+    fn expect_change(&self, receipt: Receipt) -> Checked {
+        match self.cluster.running().into_iter().find(|node| !self.view(*node).receipts.contains(receipt)) {
+            Some(node) => Rule::ChangesAreFresh.broken(format!("n{node} lacks change {receipt}")),
+            None => Ok(()),
+        }
+    }
+
+    fn settle(&mut self, rule: Rule) -> Checked {
+        self.sleep(CALM)?;
+
+        let running = self.cluster.running();
+        self.expect_same(rule, "state", |view| view.receipts)?;
+
+        // A node without the field passes nothing of it on.
+        if running.iter().all(|node| self.cluster.process(*node).view().added.is_some()) {
+            self.expect_same(rule, "added", |view| view.added.unwrap_or_default())?;
+        }
+
+        for &node in &running {
+            if !self.view(node).is_caught_up {
+                return rule.broken(format!("n{node} has not caught up"));
+            }
+
+            // `==` also compares what does not show, and so may have changed unnoticed.
+            let receipts = self.view(node).receipts;
+            self.observer
+                .check_equality(&self.cluster, node, receipts)
+                .map_err(|failure| failure.of(node))?;
+        }
+
+        self.observer.note_settled(running);
+        Ok(())
+    }
+
+    fn expect_same(&self, rule: Rule, field: &str, receipts: fn(&View) -> Receipts) -> Checked {
+        let running = self.cluster.running();
+        let all =
+            running.iter().map(|node| receipts(self.view(*node))).fold(Receipts::default(), Receipts::union);
+
+        for node in running {
+            let missing = all.without(receipts(self.view(node)));
+            if !missing.is_empty() {
+                return rule.broken(format!("n{node} lacks {missing:?} of `{field}`"));
+            }
+        }
+        Ok(())
+    }
+
+    fn expect_silence(&mut self) -> Checked {
+        let start = self.cluster.now;
+        self.sleep(CALM)?;
+
+        let members = self.cluster.running();
+        for (link, time) in &self.cluster.network.last_sent {
+            // A node that has left is looked for, and the only founder is watched, since it could forget all others.
+            let is_watched = self.case.founders == 1 && (link.from == 0 || link.to == 0);
+
+            if *time > start && members.contains(&link.to) && !is_watched {
+                return Rule::TrafficStops.broken(format!("{link:?} was used at {time:?}"));
+            }
+        }
+        Ok(())
+    }
+
+    /// Lets a node handle a message or its timers, and checks it. Returns whether there were any by `end`.
+    fn handle_event(&mut self, end: Duration) -> Checked<bool> {
+        let Some(node) = self.cluster.step(end)? else { return Ok(false) };
+
+        self.events += 1;
+        if self.events > MAX_EVENTS {
+            return Rule::TrafficStops.broken(format!("there were {MAX_EVENTS} messages and timers"));
+        }
+
+        self.check(node)?;
+        Ok(true)
+    }
+
+    fn check(&mut self, node: usize) -> Checked {
+        self.observer.check(&self.cluster, node).map_err(|failure| failure.of(node))
+    }
+
+    fn view(&self, node: usize) -> &View {
+        &self.observer.nodes[node].view
     }
 }

@@ -6,9 +6,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use maelstrom::gossip::{AwMap, Counter, Edit, GrowCounter, Max, Merge, OrMap, OrSet, Register};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 
-use super::specification::{Change, Facts, Leaf, Mode, Place, Value, Within};
-
-pub(super) const DEPTH: usize = 2;
+use super::{
+    change::{Change, Facts, Leaf, Mode, Place, Removal, Value, Within},
+    tags::Tags,
+};
 
 pub(super) type OldState = Containers<Containers<OldRecord>>;
 pub(super) type NewState = Containers<Containers<NewRecord>>;
@@ -19,13 +20,13 @@ pub(super) trait Piece: Merge {
     fn change(edit: Edit<'_, Self>, path: &[Within], change: &Change);
 
     /// Adds what can be read of this piece, to which `path` leads.
-    fn list(&self, path: &[Within], facts: &mut Facts);
+    fn list(&self, path: &mut Vec<Within>, facts: &mut Facts);
 }
 
 /// A version of [`Value`].
 trait Element: Ord + Clone + Serialize + DeserializeOwned + From<Value> + Into<Value> + 'static {}
 
-#[derive(Default, Merge)]
+#[derive(Default, PartialEq, Merge)]
 pub(super) struct Containers<P: Merge> {
     field: P,
     map: BTreeMap<u8, P>,
@@ -38,18 +39,19 @@ pub(super) struct OldRecord {
     leaves: Leaves<OldValue>,
 }
 
-#[derive(Default, Merge)]
+#[derive(Default, PartialEq, Merge)]
 pub(super) struct NewRecord {
     leaves: Leaves<Value>,
     added: Counter,
 }
 
-#[derive(Merge)]
+#[derive(PartialEq, Merge)]
 pub(super) struct Leaves<V> {
     elements: BTreeSet<V>,
     or_set: OrSet<V>,
     keys: BTreeMap<V, GrowCounter>,
     register: Register<V>,
+    tags: Register<Tags>,
     greatest: Max<V>,
     counter: Counter,
 }
@@ -67,32 +69,31 @@ enum OldMode {
 
 impl<P: Piece> Piece for Containers<P> {
     fn change(edit: Edit<'_, Self>, path: &[Within], change: &Change) {
-        if let ([Within::OrMap(key)], Change::RemoveKey(_)) = (path, change) {
-            edit.or_map().remove(key);
-            return;
+        match (path, change) {
+            ([Within::OrMap(key)], Change::Remove(Removal::Key(_))) => _ = edit.or_map().remove(key),
+            ([Within::AwMap(key)], Change::Remove(Removal::Key(_))) => _ = edit.aw_map().remove(key),
+            ([Within::OrMap(_)], Change::Remove(Removal::AllKeys(_))) => edit.or_map().clear(),
+            ([Within::AwMap(_)], Change::Remove(Removal::AllKeys(_))) => edit.aw_map().clear(),
+            _ => P::change(narrow(edit, path[0]), &path[1..], change),
         }
-        if let ([Within::AwMap(key)], Change::RemoveKey(_)) = (path, change) {
-            edit.aw_map().remove(key);
-            return;
-        }
-
-        let inner = match path[0] {
-            Within::Struct => edit.field(),
-            Within::Map(key) => edit.map().entry(key),
-            Within::OrMap(key) => edit.or_map().entry(key),
-            Within::AwMap(key) => edit.aw_map().entry(key),
-        };
-        P::change(inner, &path[1..], change);
     }
 
-    fn list(&self, path: &[Within], facts: &mut Facts) {
-        let of_map = self.map.iter().map(|(key, piece)| (Within::Map(*key), piece));
-        let of_or_map = self.or_map.iter().map(|(key, piece)| (Within::OrMap(*key), piece));
-        let of_aw_map = self.aw_map.iter().map(|(key, piece)| (Within::AwMap(*key), piece));
+    fn list(&self, path: &mut Vec<Within>, facts: &mut Facts) {
+        let mut list = |within, piece: &P| {
+            path.push(within);
+            piece.list(path, facts);
+            path.pop();
+        };
 
-        for (within, piece) in of_map.chain(of_or_map).chain(of_aw_map).chain([(Within::Struct, &self.field)])
-        {
-            piece.list(&[path, &[within]].concat(), facts);
+        list(Within::Struct, &self.field);
+        for (key, piece) in &self.map {
+            list(Within::Map(*key), piece);
+        }
+        for (key, piece) in self.or_map.iter() {
+            list(Within::OrMap(*key), piece);
+        }
+        for (key, piece) in self.aw_map.iter() {
+            list(Within::AwMap(*key), piece);
         }
     }
 }
@@ -102,7 +103,7 @@ impl Piece for OldRecord {
         Leaves::change(edit.leaves(), path, change);
     }
 
-    fn list(&self, path: &[Within], facts: &mut Facts) {
+    fn list(&self, path: &mut Vec<Within>, facts: &mut Facts) {
         self.leaves.list(path, facts);
     }
 }
@@ -115,7 +116,7 @@ impl Piece for NewRecord {
         }
     }
 
-    fn list(&self, path: &[Within], facts: &mut Facts) {
+    fn list(&self, path: &mut Vec<Within>, facts: &mut Facts) {
         self.leaves.list(path, facts);
         list_counter(&self.added, path, Leaf::AddedCounter, facts);
     }
@@ -124,8 +125,8 @@ impl Piece for NewRecord {
 impl<V: Element> Piece for Leaves<V> {
     fn change(edit: Edit<'_, Self>, _: &[Within], change: &Change) {
         match change {
-            Change::Write(place, value) => write(edit, place.leaf, value.clone()),
-            Change::RemoveElement(_, number) => {
+            Change::Write(place, value) => write(edit, place.leaf, *value),
+            Change::Remove(Removal::Element(_, number)) => {
                 let mut set = edit.or_set();
                 let elements: Vec<V> = set.get().into_iter().flat_map(OrSet::iter).cloned().collect();
 
@@ -133,29 +134,31 @@ impl<V: Element> Piece for Leaves<V> {
                     set.remove(element);
                 }
             }
-            Change::RemoveKey(_) => unreachable!("its path ends at a container"),
+            Change::Remove(Removal::AllElements(_)) => edit.or_set().clear(),
+            Change::Remove(Removal::Key(_) | Removal::AllKeys(_)) => {
+                unreachable!("its path ends at a container")
+            }
         }
     }
 
-    fn list(&self, path: &[Within], facts: &mut Facts) {
-        let mut add = |leaf, values: Vec<&V>| {
-            let place = Place { path: path.to_vec(), leaf };
-            facts.extend(values.into_iter().map(|value| (place.clone(), value.clone().into())));
-        };
-
-        add(Leaf::Set, self.elements.iter().collect());
-        add(Leaf::OrSet, self.or_set.iter().collect());
-        add(Leaf::Keys, self.keys.keys().collect());
-        add(Leaf::Register, Vec::from_iter(self.register.get()));
-        add(Leaf::Max, Vec::from_iter(self.greatest.get()));
+    fn list(&self, path: &mut Vec<Within>, facts: &mut Facts) {
+        list_values(&self.elements, path, Leaf::Set, facts);
+        list_values(self.or_set.iter(), path, Leaf::OrSet, facts);
+        list_values(self.keys.keys(), path, Leaf::Keys, facts);
+        list_values(self.register.get(), path, Leaf::Register, facts);
+        list_values(self.greatest.get(), path, Leaf::Max, facts);
         list_counter(&self.counter, path, Leaf::Counter, facts);
+
+        if let Some(least) = self.tags.get().and_then(|tags| tags.iter().min()) {
+            list_values([&Value::plain(*least)], path, Leaf::Tags, facts);
+        }
     }
 }
 
 impl<V> Default for Leaves<V> {
     fn default() -> Self {
-        let (elements, or_set, keys, register, greatest, counter) = Default::default();
-        Self { elements, or_set, keys, register, greatest, counter }
+        let (elements, or_set, keys, register, tags, greatest, counter) = Default::default();
+        Self { elements, or_set, keys, register, tags, greatest, counter }
     }
 }
 
@@ -176,21 +179,43 @@ impl From<OldValue> for Value {
     }
 }
 
+fn narrow<P: Merge>(edit: Edit<'_, Containers<P>>, within: Within) -> Edit<'_, P> {
+    match within {
+        Within::Struct => edit.field(),
+        Within::Map(key) => edit.map().entry(key),
+        Within::OrMap(key) => edit.or_map().entry(key),
+        Within::AwMap(key) => edit.aw_map().entry(key),
+    }
+}
+
 fn write<V: Element>(edit: Edit<'_, Leaves<V>>, leaf: Leaf, value: Value) {
     match leaf {
         Leaf::Set => _ = edit.elements().insert(value.into()),
         Leaf::OrSet => _ = edit.or_set().insert(value.into()),
         Leaf::Keys => edit.keys().entry(value.into()).add(1),
         Leaf::Register => edit.register().set(value.into()),
+        Leaf::Tags => edit.tags().set((value.number..).take(3).collect()),
         Leaf::Max => _ = edit.greatest().record(value.into()),
         Leaf::Counter => edit.counter().add(value.number),
-        Leaf::AddedCounter | Leaf::AddedSet => unreachable!("only the new version can write this"),
+        Leaf::AddedCounter => unreachable!("only the new version can write this"),
     }
 }
 
 fn list_counter(counter: &Counter, path: &[Within], leaf: Leaf, facts: &mut Facts) {
     // All amounts are positive.
     if counter.value() != 0 {
-        facts.insert((Place { path: path.to_vec(), leaf }, Value::plain(counter.value())));
+        list_values([&Value::plain(counter.value())], path, leaf, facts);
+    }
+}
+
+fn list_values<'v, V: Element>(
+    values: impl IntoIterator<Item = &'v V>,
+    path: &[Within],
+    leaf: Leaf,
+    facts: &mut Facts,
+) {
+    for value in values {
+        let path = path.try_into().expect("all leaves have the same depth");
+        facts.push((Place { path, leaf }, value.clone().into()));
     }
 }

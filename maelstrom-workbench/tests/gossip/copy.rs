@@ -40,7 +40,7 @@ mod runtime {
             field::Gossip,
             merge::{Merge, edit::Edit, replica::Replica},
             routing::peers::Peers,
-            types::{AwMap, Register},
+            types::{AwMap, Max, Register},
         };
 
         include!(concat!(env!("OUT_DIR"), "/gossip.rs"));

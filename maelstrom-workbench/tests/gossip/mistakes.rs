@@ -32,7 +32,7 @@ pub(crate) const MISTAKES: &[Mistake] = &[
         name: "a batch is sent only once",
         right: "sent.rounds_left.saturating_sub(1)",
         wrong: "sent.rounds_left",
-        found_by: "a_hub_relays_in_every_order",
+        found_by: "a_late_message_of_an_earlier_life_does_no_harm_in_every_order",
         symptom: Symptom::Divergence,
     },
     Mistake {
@@ -124,7 +124,8 @@ pub(crate) const MISTAKES: &[Mistake] = &[
         right: "their_checksum != self.checksum",
         wrong: "false",
         found_by: "a_node_that_joins_is_not_forgotten",
-        symptom: Symptom::Staleness,
+        // The new node has to watch the hub for ever.
+        symptom: Symptom::Noise,
     },
     Mistake {
         name: "nobody watches the only founder",

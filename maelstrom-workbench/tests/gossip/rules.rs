@@ -6,7 +6,7 @@ use maelstrom::{
     Handle, Message, Result,
     testing::{TestNode, Value, json},
 };
-use runtime::gossip::{AwMap, Gossip, Peers, Register};
+use runtime::gossip::{AwMap, Gossip, Max, Peers, Register};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 
 use crate::network::{Network, exchange, start};
@@ -24,6 +24,7 @@ checks![
     an_empty_hub_gets_one_copy,
     an_old_version_keeps_what_it_can_not_read,
     an_old_version_removes_what_it_can_not_read,
+    no_write_loses_against_a_removed_value,
     an_old_version_shows_the_last_value_that_it_could_read,
 ];
 
@@ -290,13 +291,14 @@ impl Cell for Value {
 struct Version<C: Cell> {
     rows: Gossip<AwMap<u64, Register<C>>>,
     tags: Gossip<BTreeSet<C::Tag>>,
+    peaks: Gossip<AwMap<u64, Max<C::Tag>>>,
 }
 
-#[maelstrom::node(crate = runtime, gossip(rows(durable), tags(durable)))]
+#[maelstrom::node(crate = runtime, gossip(rows(durable), tags(durable), peaks))]
 impl<C: Cell> Version<C> {
     #[init]
     fn new() -> Self {
-        Self { rows: Gossip::default(), tags: Gossip::default() }
+        Self { rows: Gossip::default(), tags: Gossip::default(), peaks: Gossip::default() }
     }
 }
 
@@ -320,7 +322,7 @@ fn an_old_version_keeps_what_it_can_not_read() {
     let mut empty = start::<Version<Value>>((), 1, 2, 2);
     exchange(&mut old, &mut empty);
 
-    let Version { rows, tags } = empty.state();
+    let Version { rows, tags, .. } = empty.state();
     require_eq!(Loss, json!([**rows, **tags]), json!([{"1": {"size": 5, "unit": "m"}, "2": "huge"}, [1_000]]));
 }
 
@@ -350,4 +352,20 @@ fn an_old_version_shows_the_last_value_that_it_could_read() {
     new.state_mut().rows.remove(&1);
     exchange(&mut old, &mut new);
     require_eq!(Leftover, old.state().rows.len(), 0);
+}
+
+fn no_write_loses_against_a_removed_value() {
+    let (mut old, mut new) = versions();
+    old.state_mut().peaks.entry(1).record(9);
+    exchange(&mut old, &mut new);
+
+    new.state_mut().peaks.remove(&1);
+    new.state_mut().peaks.entry(1).record(1_000);
+    exchange(&mut old, &mut new);
+
+    new.state_mut().peaks.remove(&1);
+    old.state_mut().peaks.entry(1).record(3);
+    exchange(&mut old, &mut new);
+
+    require_eq!(Loss, json!(*new.state().peaks), json!({"1": 3}));
 }

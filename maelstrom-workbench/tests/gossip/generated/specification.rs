@@ -105,7 +105,7 @@ impl Reading<'_> {
 
     fn fate(&self, write: &Write) -> Fate {
         if write.is_undone(self.receipts) {
-            return if self.may_stand_in(write) { Fate::MayCount } else { Fate::Removed };
+            return if self.may_have_stand_in() { Fate::MayCount } else { Fate::Removed };
         }
 
         let is_in_doubt = write.threatened_by.overlaps(self.receipts)
@@ -142,9 +142,12 @@ impl Reading<'_> {
         matches!(self.place.path, [Within::OrMap(_), Within::AwMap(_)])
     }
 
-    /// An old version shows the last value that it could read for as long as the key has survived all removals.
-    fn may_stand_in(&self, write: &Write) -> bool {
-        self.unreadable_successors(write).any(|successor| !write.is_undone(successor.seen))
+    /// In an `AwMap`, an old version can't tell an overwrite from a removal and a new write. So it may show a removed value in
+    /// place of one that it can't read.
+    fn may_have_stand_in(&self) -> bool {
+        let is_in_aw_map = self.place.path.iter().any(|within| matches!(within, Within::AwMap(_)));
+
+        is_in_aw_map && self.unreadable_writes().next().is_some()
     }
 
     fn was_shown(&self, write: &Write) -> bool {
@@ -152,12 +155,16 @@ impl Reading<'_> {
     }
 
     fn unreadable_successors(&self, write: &Write) -> impl Iterator<Item = &Write> {
+        self.unreadable_writes().filter(|other| other.beats(write))
+    }
+
+    fn unreadable_writes(&self) -> impl Iterator<Item = &Write> {
         let is_replaceable = matches!(self.place.leaf, Leaf::Register | Leaf::Max);
         let rivals = if is_replaceable && self.version == Version::Old { &self.writes[..] } else { &[] };
 
         rivals.iter().copied().filter(|other| {
             let is_readable = self.version.read(self.place.leaf, other.value).is_some();
-            !is_readable && other.beats(write) && !other.is_undone(self.receipts)
+            !is_readable && !other.is_undone(self.receipts)
         })
     }
 

@@ -110,7 +110,9 @@ where
 
     /// Returns whether the value has changed.
     fn write_at(&mut self, path: &Path, key: K, delta: V::Delta) -> bool {
-        let understood = || self.updates_at(path).filter(|update| self.understands(&update.dot.replica));
+        // Other replicas have dropped a stand-in, so no write may lose against it.
+        let counts = |dot: &Dot| self.understands(&dot.replica) && !self.is_removed(dot);
+        let understood = || self.updates_at(path).filter(|update| counts(&update.dot));
         let superseded = understood().filter(|update| supersedes::<V>(&delta, update.delta.clone()));
         let superseded: Vec<_> = superseded.map(|update| update.dot.clone()).collect();
 
@@ -161,6 +163,10 @@ where
 
     fn updates_at<'s>(&'s self, path: &'s Path) -> impl Iterator<Item = &'s Update<K, V::Delta>> {
         self.get().into_iter().flat_map(|map| map.updates_at(path))
+    }
+
+    fn is_removed(&self, dot: &Dot) -> bool {
+        self.get().is_some_and(|map| map.dots.is_removed(dot))
     }
 
     fn next_dot(&self) -> Dot {

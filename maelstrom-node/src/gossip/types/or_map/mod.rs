@@ -34,6 +34,8 @@ use crate::gossip::Merge;
 ///   created, or else the first in the order of their creators.
 /// - But what removes, overwrites or updates something within the value goes to the entries that have it, so that the end of another
 ///   entry does not bring it back. A subtraction goes to one entry that has the counter.
+/// - In a nested [`AwMap`](crate::gossip::AwMap), the new value of an overwrite goes to one entry. A concurrent removal of that entry
+///   leaves neither the old value nor the new one.
 ///
 /// A counter in it is thus the sum of all that was added to the entries that remain. Removed keys and values are not kept. What remains
 /// of them is ranges of numbers: about one for each replica and each present entry. `==` compares these too.

@@ -118,8 +118,12 @@ impl Script<'_> {
         let [mut victims, _] = self.two_sides();
         let founders = self.founders();
 
-        // Together, the founders would take themselves for the whole cluster.
-        if founders.len() > 1 && founders.iter().all(|founder| victims.contains(founder)) {
+        // Together, the founders would take themselves for the whole cluster. So would the only one, with the node at which the
+        // detour around a former member ends.
+        let has_all_nodes = self.members.len() == self.case.founders + self.joined;
+        let needs_founder = founders.len() > 1 || victims.len() > 1 && !has_all_nodes;
+
+        if needs_founder && founders.iter().all(|founder| victims.contains(founder)) {
             let spared = one_of(&mut self.random, &founders);
             victims.retain(|victim| *victim != spared);
         }

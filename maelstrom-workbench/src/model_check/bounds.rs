@@ -36,8 +36,6 @@ pub struct Bounds {
     pub(super) has_synchronized_clocks: bool,
     /// Whether a node may use the id of an answered request again, so that more states are equal.
     pub(super) may_reuse_ids: bool,
-    /// Whether every scenario may be taken to stop at its first timeout, so that fewer messages are marked as stranded.
-    pub(super) do_scenarios_give_up: bool,
     pub(super) has_reductions: bool,
     pub(super) states: usize,
     pub(super) walks: u64,
@@ -76,7 +74,6 @@ impl Default for Bounds {
             clients: ClientPlacement::Local,
             has_synchronized_clocks: false,
             may_reuse_ids: true,
-            do_scenarios_give_up: true,
             has_reductions: true,
             states: 100_000_000,
             walks: 0,
@@ -100,7 +97,6 @@ impl Bounds {
             duplicates: Self::UNLIMITED,
             changes: [Some(Self::UNLIMITED); CHANGES],
             has_careful_operator: false,
-            do_scenarios_give_up: false,
             outcomes: Outcome::MAX_COUNT,
             operations: usize::MAX,
             concurrency: Self::MAX_CONCURRENCY,

@@ -38,7 +38,7 @@ pub(super) enum Refutation {
     CostlyVerification,
     LivenessRemembers,
     ClientsAreKnown,
-    /// A node needs time to start or reads its clock, or a client waits just as long as a node.
+    /// A node needs time to start or reads its clock, or a client waits for a node's timer.
     TimeMatters,
 }
 

@@ -59,6 +59,8 @@ struct Replay {
     steps: Vec<TraceStep>,
     /// Those of each step.
     effects: Vec<Vec<String>>,
+    /// The steps that matter in a recovery that has failed.
+    recovery: Vec<String>,
 }
 
 impl Replay {
@@ -68,7 +70,7 @@ impl Replay {
 
         let state = space.initial_state();
         let recording = Recording::new(&mut space, &state);
-        Self { space, state, recording, steps: Vec::new(), effects: Vec::new() }
+        Self { space, state, recording, steps: Vec::new(), effects: Vec::new(), recovery: Vec::new() }
     }
 
     fn run(mut self, trace: &Trace) -> Replayed {
@@ -87,7 +89,7 @@ impl Replay {
         };
         result.depth = self.steps.len();
 
-        let Self { mut space, state, recording, steps, effects } = self;
+        let Self { mut space, state, recording, steps, effects, recovery } = self;
         let mut run = if result.doubt.is_none() {
             recording.into_ended_run(&mut space, &state)
         } else {
@@ -95,7 +97,8 @@ impl Replay {
         };
         if run.verdict() == Verdict::Invalid {
             run.warnings.extend(space.servers.take_warnings(true).into_iter().map(Warning::remark));
-            result.failure = Some(FailingOrder::new(&Trace { steps, ..space.empty_trace() }, effects, run));
+            result.failure =
+                Some(FailingOrder::new(&Trace { steps, ..space.empty_trace() }, effects, recovery, run));
         } else if result.doubt.is_none() {
             let reason = missing_in_replay(space.setup(), &run, result.depth);
             let untimed = space
@@ -108,6 +111,7 @@ impl Replay {
 
         result.warnings = space.servers.take_warnings(false);
         if result.failure.is_none() {
+            result.warnings.extend(space.verdicts.unanswered.warnings());
             result.warnings.extend(space.properties.hollow_warnings(&space.messages));
         }
 
@@ -126,7 +130,7 @@ impl Replay {
     }
 
     fn follow(&mut self, trace: &Trace) -> Result<(), ImpossibleStep> {
-        let Self { space, state, recording, steps, effects } = self;
+        let Self { space, state, recording, steps, effects, recovery } = self;
 
         space.check_start(trace)?;
         if let Err(violation) = space.check(state) {
@@ -151,7 +155,11 @@ impl Replay {
             }
         }
 
-        if let Err(violation) = space.check_end(state) {
+        space.recovery.begin_log();
+        let violation = space.check_end(state).err();
+        *recovery = space.recovery.end_log(violation.as_ref());
+
+        if let Some(violation) = violation {
             recording.add_violation(space, &violation);
         }
         Ok(())

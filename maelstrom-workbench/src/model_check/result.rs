@@ -65,7 +65,7 @@ pub struct FailingOrder {
     /// What is wrong at the end.
     pub reason: String,
     /// Whether it is certain that no trace of fewer steps fails within the bounds. It never is with sampled
-    /// client scripts, final reads or liveness properties, nor after a random walk.
+    /// client scripts, nor after a recovery or a random walk.
     pub is_shortest: bool,
     /// The same as a run, with a step in each millisecond.
     pub run: RunRecord,
@@ -75,6 +75,8 @@ pub struct FailingOrder {
     pub(super) does_repeat: bool,
     /// Each step as it was found, with the replies and the handlers of timers that its line lacks.
     effects: Vec<(String, Vec<String>)>,
+    /// The steps that matter in the recovery after the last step.
+    recovery: Vec<String>,
     /// The number of lines before the first step.
     header: usize,
     version: Option<Version>,
@@ -96,7 +98,12 @@ pub(super) struct ScriptCount {
 }
 
 impl FailingOrder {
-    pub(super) fn new(trace: &Trace, effects: Vec<Vec<String>>, run: RunRecord) -> Self {
+    pub(super) fn new(
+        trace: &Trace,
+        effects: Vec<Vec<String>>,
+        recovery: Vec<String>,
+        run: RunRecord,
+    ) -> Self {
         let reason = match run.problems.first() {
             Some(problem) => problem.text.clone(),
             None => run.explanations().into_iter().next().unwrap_or_default(),
@@ -111,6 +118,7 @@ impl FailingOrder {
             needs_clock_drift: false,
             does_repeat: true,
             effects: trace.steps.iter().map(ToString::to_string).zip(effects).collect(),
+            recovery,
             header: trace.header().len(),
             version: trace.version,
         }
@@ -278,6 +286,9 @@ impl Exploration {
             for effect in unchanged.into_iter().flat_map(|(_, effects)| effects) {
                 writeln!(f, "      {EFFECT_MARK} {effect}")?;
             }
+        }
+        for step in &failure.recovery {
+            writeln!(f, "      {EFFECT_MARK} {step}")?;
         }
         write!(
             f,

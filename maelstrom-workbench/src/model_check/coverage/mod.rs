@@ -147,7 +147,7 @@ impl Coverage {
         for service in CHOOSING_SERVICES {
             let mut requests = space.messages.iter().filter(|message| message.dest == Address::Services);
             if requests.any(|request| request.label().dest == service) {
-                let until = if space.recovery.has_end_checks() { " before a recovery" } else { "" };
+                let until = if space.has_recoveries() { " before a recovery" } else { "" };
                 self.exhaustive.push(format!("the answers of {service}{until}"));
             }
         }

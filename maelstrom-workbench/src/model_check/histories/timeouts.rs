@@ -30,6 +30,10 @@ impl Histories {
         calls
     }
 
+    pub(in crate::model_check) fn has_open_call(&self, id: HistoryId, messages: &Messages) -> bool {
+        self.history(id).clients.iter().any(|client| client.open_requests(messages).next().is_some())
+    }
+
     pub(in crate::model_check) fn is_open(&self, id: HistoryId, request: MessageId) -> bool {
         self.history(id).operations().any(|it| it.request == request && it.reply.is_none())
     }
@@ -62,16 +66,6 @@ impl Histories {
         let has_one_call = state.open_requests(messages).count() == 1;
 
         self.scripts[client.index()].state(state.script).timer.filter(|_| has_one_call)
-    }
-
-    /// Whether a scenario would go on after the timeout of any call in any history.
-    pub(in crate::model_check) fn has_persistent_scenario(&mut self, messages: &mut Messages) -> bool {
-        (0..self.all.len()).map(HistoryId::new).any(|id| {
-            let calls = self.open_calls(id, messages);
-            calls
-                .into_iter()
-                .any(|call| self.is_scenario(call.client) && self.goes_on_after(id, call, messages))
-        })
     }
 
     /// Whether a timeout would show anything of a script that waiting for ever does not.

@@ -251,7 +251,7 @@ impl Participant for RunningNode {
         output.clear();
 
         let before = self.unix_time();
-        self.plan.setup.handlers.reset(matches!(event, StepInput::Timers(_)));
+        self.plan.setup.handlers.reset(matches!(event, StepInput::Timers(_) | StepInput::Wait(_)));
         let handled = self.handle(Beginning { name, outcome }, event);
         self.fired = self.plan.setup.handlers.take();
 

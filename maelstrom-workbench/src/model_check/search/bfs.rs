@@ -1,6 +1,6 @@
 //! Breadth-first search: all states within the bounds, and the shortest path to a violation.
 
-use super::{frontier::Frontier, shrink::follow};
+use super::{confirm::trace_of, frontier::Frontier, shrink::follow};
 use crate::model_check::{
     Action, Choice, State, StateSpace,
     doubt::SearchLimit,
@@ -169,7 +169,7 @@ impl Bfs {
         let Scratch { actions, successor } = scratch;
         let id = StateId::new(self.expanded);
 
-        let has_end_checks = space.must_check_end(state);
+        let has_end_checks = space.may_check_later_end(state);
         let mut onward = Onward::default();
 
         space.list_actions(state, actions);
@@ -228,7 +228,7 @@ impl Bfs {
 
         // A trace can end where no delivery leads deeper: none is left, or messages circulate, and this is
         // the deepest state of their cycle. Timers need not fire, and faults need not happen.
-        if has_end_checks && !onward.goes_deeper {
+        if has_end_checks && !onward.goes_deeper && space.must_check_end(state) {
             if !onward.stranded_goes_deeper {
                 self.check_end(space, state, id, &[])?;
             }
@@ -307,6 +307,12 @@ impl Bfs {
 
         if had_evidence && space.verdicts.missing_evidence().is_some() {
             self.lacks_evidence = Some(self.path(space, id, last).all);
+        }
+
+        if space.verdicts.unanswered.lacks_trace() {
+            let choices = self.path(space, id, last).all;
+            let trace = trace_of(space, &choices);
+            space.verdicts.unanswered.set_trace(&trace);
         }
         Ok(())
     }

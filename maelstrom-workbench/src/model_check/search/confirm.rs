@@ -22,6 +22,9 @@ const REPETITIONS: usize = 10;
 
 /// Makes these choices in a live run. Returns its trace, history and journal if it fails.
 pub(super) fn confirm(space: &mut StateSpace, choices: &[Choice]) -> Option<FailingOrder> {
+    // The warnings of other traces explain nothing about this one.
+    space.servers.take_warnings(false);
+
     // A counterexample that was found in time is worth a few more runs.
     without_limits(space, |space| {
         let mut failure = record(space, choices).1?;
@@ -51,20 +54,19 @@ pub(super) fn fails_in_replay(plan: Plan<'_>, failure: &FailingOrder) -> bool {
 }
 
 fn record(space: &mut StateSpace, choices: &[Choice]) -> (Trace, Option<FailingOrder>) {
-    // Those of other traces explain nothing about this one.
-    space.servers.take_warnings(false);
-
     space.live(|space, initial| {
         let mut recording = Recording::new(space, &initial);
         let mut trace = space.empty_trace();
         let mut effects = Vec::new();
 
+        space.recovery.begin_log();
         let result = space.walk_from(initial, follow(choices), |space, state: &mut State, choice| {
             let transition = space.take(state, choice);
             recording.add_transition(space, &transition);
             effects.push(space.describe_effects(&transition));
             trace.steps.push(transition.step);
         });
+        let recovery = space.recovery.end_log(result.as_ref().err());
 
         let failure = result.err().and_then(|violation| {
             recording.add_violation(space, &violation);
@@ -79,7 +81,7 @@ fn record(space: &mut StateSpace, choices: &[Choice]) -> (Trace, Option<FailingO
             }
 
             // The search has its own test of histories, but only the checker's finding is a witness.
-            (run.verdict() == Verdict::Invalid).then(|| FailingOrder::new(&trace, effects, run))
+            (run.verdict() == Verdict::Invalid).then(|| FailingOrder::new(&trace, effects, recovery, run))
         });
         (trace, failure)
     })

@@ -51,8 +51,6 @@ enum Difference {
     /// A node tells requests apart by their ids.
     RequestIds,
     HiddenState,
-    /// A scenario goes on after a timeout.
-    Timeouts,
     Reduction(Refutation),
 }
 
@@ -96,7 +94,6 @@ fn search(mut plan: Plan<'_>, watch: &Watch) -> Exploration {
                     reductions.withdraw(Refutation::TimeMatters);
                 }
                 Err(Difference::HiddenState) => merging = Merging::Never,
-                Err(Difference::Timeouts) => plan.bounds.do_scenarios_give_up = false,
                 Err(Difference::Reduction(refutation)) => reductions.withdraw(refutation),
             }
         }
@@ -130,9 +127,6 @@ fn verify(mut pass: Pass<'_>) -> Result<Pass<'_>, Difference> {
 
     if relies_on_merging && let Some(refutation) = pass.space.refutation() {
         return Err(Difference::Reduction(refutation));
-    }
-    if relies_on_merging && pass.has_missed_timeouts {
-        return Err(Difference::Timeouts);
     }
     if relies_on_merging && pass.space.servers.merging() != Merging::Never {
         if pass.space.servers.needs_clocks() {

@@ -22,8 +22,6 @@ pub(super) struct Pass<'p> {
     pub(super) result: Exploration,
     /// What a complete search of one set of scripts has lacked.
     unfinished_client: Option<Doubt>,
-    /// Whether it has taken scenarios to give up at a timeout, and one does not.
-    pub(super) has_missed_timeouts: bool,
 }
 
 impl<'p> Pass<'p> {
@@ -33,7 +31,7 @@ impl<'p> Pass<'p> {
         let result = Exploration::of_search(setup.name(), setup.bounds);
         let space = StateSpace::for_search(setup, merging, reductions, limits);
 
-        let mut pass = Self { plan, space, result, unfinished_client: None, has_missed_timeouts: false };
+        let mut pass = Self { plan, space, result, unfinished_client: None };
         pass.search_all_scripts();
         pass
     }
@@ -65,6 +63,7 @@ impl<'p> Pass<'p> {
         // What keeps a test from its evidence is often an error within a node.
         let is_unknown = result.doubt.is_some() || result.unreached.is_some();
         result.warnings.extend(space.servers.take_warnings(is_unknown));
+        result.warnings.extend(space.verdicts.unanswered.warnings());
         result.warnings.extend(space.properties.hollow_warnings(&space.messages));
         result.bounds_of_changes = changes::bounds(space.setup());
         result.coverage = Some(Coverage::of(&space, &result));
@@ -142,8 +141,6 @@ impl<'p> Pass<'p> {
     fn add_evidence(&mut self, is_sample: bool, is_complete: bool) {
         let space = &mut self.space;
         space.verdicts.add_scripts(space.clients.histories());
-
-        self.has_missed_timeouts = self.has_missed_timeouts || space.may_miss_timeouts();
 
         // Otherwise the result needs no evidence, and the time may be over.
         if is_complete {

@@ -179,16 +179,6 @@ impl StateSpace {
         })
     }
 
-    /// Whether a scenario might go on after a restart has lost a message that was not marked as stranded.
-    pub(crate) fn may_miss_timeouts(&mut self) -> bool {
-        let has_unmarked_losses = self.setup().bounds.do_scenarios_give_up
-            && self.clients.histories().has_scenarios()
-            && self.servers.has_restarts()
-            && !self.recovery.has_end_checks();
-
-        has_unmarked_losses && !self.must_stop() && self.clients.has_persistent_scenario(&mut self.messages)
-    }
-
     /// Whether a kill within a step does the same as one after it.
     fn is_needless_kill(&mut self, state: &State, action: Action) -> bool {
         let Some(Address::Node(node)) = action.actor(&self.messages) else { return true };

@@ -10,6 +10,7 @@ use super::{
 use crate::{
     harness::checker::Verdict,
     model_check::{
+        histories::OpenCall,
         ids::{HistoryId, MessageId},
         reductions::Refutation,
         violation::{Defect, Violation},
@@ -29,14 +30,28 @@ impl StateSpace {
     }
 
     /// Whether a trace that ends in this state can fail there.
-    #[inline]
     pub(crate) fn must_check_end(&self, state: &State) -> bool {
-        self.recovery.has_end_checks() || self.servers.starting_node(state).is_some()
+        self.has_end_checks_at_nodes(state) || !self.waiting_calls(state).is_empty()
+    }
+
+    /// Whether a trace through this state can fail at its end.
+    #[inline]
+    pub(crate) fn may_check_later_end(&self, state: &State) -> bool {
+        self.has_end_checks_at_nodes(state) || self.clients.may_still_call(state.history, &self.messages)
+    }
+
+    /// Returns the calls whose nodes still owe a reply. A node that has stopped since the call owes none.
+    pub(super) fn waiting_calls(&self, state: &State) -> Vec<OpenCall> {
+        let mut calls = self.clients.histories().open_calls(state.history, &self.messages);
+        calls.retain(|call| !self.network.is_stranded(state, call.request));
+        calls
     }
 
     /// Whether any trace had a recovery, or could have had one.
     pub(crate) fn has_recoveries(&self) -> bool {
-        self.recovery.has_end_checks() || self.servers.has_observed(|node| node.has_started_slowly)
+        self.recovery.has_end_checks()
+            || self.recovery.has_run_for_client
+            || self.servers.has_observed(|node| node.has_started_slowly)
     }
 
     /// Lets the cluster recover from the last state of a trace, and checks what needs time. It also passes
@@ -75,6 +90,11 @@ impl StateSpace {
 
     pub(super) fn history_verdict(&mut self, history: HistoryId) -> Verdict {
         self.verdicts.judge_history(history, self.clients.histories(), self.rules.setup(), &self.messages)
+    }
+
+    #[inline]
+    fn has_end_checks_at_nodes(&self, state: &State) -> bool {
+        self.recovery.has_end_checks() || self.servers.starting_node(state).is_some()
     }
 
     fn check_participants(&mut self, state: &State) -> Result<(), Violation> {

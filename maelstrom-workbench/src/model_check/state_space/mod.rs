@@ -34,6 +34,7 @@ mod servers;
 mod state;
 mod steps;
 mod transitions;
+mod unanswered;
 mod verdicts;
 
 use std::rc::Rc;

@@ -3,13 +3,14 @@
 
 use std::rc::Rc;
 
-use super::fair_run::Checkpoint;
+use super::fair_run::{Checkpoint, RecoveryLog};
 use crate::{
     base::history::History,
     harness::{recovery::has_final_operations, workload::Op},
     model_check::{
         Oracle, Setup,
         hashing::{Digest, FastMap, FastSet},
+        violation::Violation,
     },
 };
 
@@ -18,6 +19,10 @@ pub(in crate::model_check) struct Recovery {
     final_phase: Option<Rc<FinalPhase>>,
     checks_final_operations: bool,
     has_end_checks: bool,
+    /// Whether some trace had a recovery only because a client was still waiting.
+    pub(super) has_run_for_client: bool,
+    /// Only a trace that may be printed has one.
+    pub(super) log: Option<RecoveryLog>,
     /// The end of a recovery in which no client takes part, by places on its way.
     shortcuts: FastMap<Digest, Checkpoint>,
     /// The states after a recovery that have passed their checks.
@@ -41,12 +46,14 @@ impl Recovery {
             final_phase,
             checks_final_operations,
             has_end_checks: has_liveness || has_to_fall_silent || checks_final_operations,
+            has_run_for_client: false,
+            log: None,
             shortcuts: FastMap::default(),
             passed_ends: FastSet::default(),
         }
     }
 
-    /// Whether a trace that has passed every step can still fail at its end.
+    /// Whether every trace needs a recovery, even if no client is waiting.
     #[inline]
     pub(crate) fn has_end_checks(&self) -> bool {
         self.has_end_checks
@@ -77,6 +84,17 @@ impl Recovery {
 
     pub(super) fn add_passed(&mut self, end: Digest) {
         self.passed_ends.insert(end);
+    }
+
+    /// Records the steps of the next recovery.
+    pub(crate) fn begin_log(&mut self) {
+        self.log = Some(RecoveryLog::default());
+    }
+
+    /// Returns a line for each recorded step that matters.
+    pub(crate) fn end_log(&mut self, violation: Option<&Violation>) -> Vec<String> {
+        let log = self.log.take();
+        log.zip(violation).map(|(log, violation)| log.explain(violation)).unwrap_or_default()
     }
 
     /// Forgets all that refers to histories. The shortcuts do not.

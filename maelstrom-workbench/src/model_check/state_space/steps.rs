@@ -84,12 +84,16 @@ impl StateSpace {
         let fired = &transition.shown.fired;
         let timers = (!fired.is_empty()).then(|| format!("it handles {}", format::list(fired, "and")));
 
-        // A reply to a remote client is a step of its own.
+        timers.into_iter().chain(self.describe_local_replies(&transition.sent)).collect()
+    }
+
+    /// Returns the replies among these messages that reach their clients at once. A reply to a remote client is a step of its own.
+    pub(super) fn describe_local_replies(&self, sent: &[MessageId]) -> Vec<String> {
         let is_local = self.setup().bounds.clients == ClientPlacement::Local;
-        let sent = transition.sent.iter().map(|message| self.messages.get(*message));
+        let sent = sent.iter().map(|message| self.messages.get(*message));
         let replies = sent.filter(|message| is_local && message.dest.is_client());
 
-        timers.into_iter().chain(replies.map(|reply| reply.label().to_string())).collect()
+        replies.map(|reply| reply.label().to_string()).collect()
     }
 
     /// Leaves out single timers, kills within steps, disk losses and leaves, which would lengthen the list of every cluster.

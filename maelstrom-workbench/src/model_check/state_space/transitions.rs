@@ -306,10 +306,8 @@ impl StateSpace {
 
     /// Marks the messages and the calls for a node that stops, or is not a member.
     fn strand(&mut self, state: &mut State, node: NodeIndex) {
-        // Nothing else tells a message that is lost from one that stays in flight.
-        let may_wait_for_it =
-            self.clients.histories().has_scenarios() && !self.setup().bounds.do_scenarios_give_up;
-        let do_losses_matter = self.must_check_end(state) || may_wait_for_it;
+        // Only the end of a trace tells a message that is lost from one that stays in flight.
+        let do_losses_matter = self.may_check_later_end(state);
 
         let calls = self.clients.calls_to_strand(state, node, &mut self.messages);
         self.network.strand(state, node, &calls, do_losses_matter, &self.messages);

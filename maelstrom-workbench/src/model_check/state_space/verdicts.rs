@@ -2,6 +2,7 @@
 
 use std::rc::Rc;
 
+use super::unanswered::UnansweredCalls;
 use crate::{
     harness::checker::Verdict,
     model_check::{
@@ -19,6 +20,7 @@ pub(in crate::model_check) struct Verdicts {
     evidence: Evidence,
     missing_evidence: Option<Rc<str>>,
     warm_up_defect: Option<Defect>,
+    pub(crate) unanswered: UnansweredCalls,
 }
 
 impl Verdicts {

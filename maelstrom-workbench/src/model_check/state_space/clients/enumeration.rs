@@ -68,6 +68,13 @@ impl Clients {
         Some(self.first_request(history, sender, op, messages))
     }
 
+    /// Whether a client has an open call, or may have one in a later state. A person can always make one.
+    pub(crate) fn may_still_call(&self, history: HistoryId, messages: &Messages) -> bool {
+        self.min_spare > 0
+            || self.histories.has_open_call(history, messages)
+            || self.are_choosing && self.count_operations(history, messages) < self.setup.bounds.operations
+    }
+
     /// Whether the bounds allow a further operation, but not while so many wait.
     pub(super) fn is_held_up_by_concurrency(&self, history: HistoryId, messages: &Messages) -> bool {
         let bounds = self.setup.bounds;

@@ -37,11 +37,6 @@ impl Clients {
         }
     }
 
-    /// Whether a scenario would go on after the timeout of any call in any history.
-    pub(crate) fn has_persistent_scenario(&mut self, messages: &mut Messages) -> bool {
-        self.histories.has_persistent_scenario(messages)
-    }
-
     /// Returns the open calls of scenarios that would go on after a timeout.
     pub(crate) fn persistent_calls(&mut self, state: &State, messages: &mut Messages) -> Vec<OpenCall> {
         if !self.histories.has_scenarios() {
@@ -55,7 +50,7 @@ impl Clients {
         calls
     }
 
-    /// Returns the open calls to a node whose timeout can make a difference once it has stopped.
+    /// Returns the open calls that a node takes with it when it stops, and those on their way whose timeout can make a difference.
     pub(crate) fn calls_to_strand(
         &mut self,
         state: &State,
@@ -78,7 +73,7 @@ impl Clients {
 
         // A load that loses a request is only another load.
         let has_arrived = !state.in_flight.contains(&call.request);
-        (has_arrived || self.histories.is_scenario(call.client)) && self.goes_on_after(state, call, messages)
+        has_arrived || self.histories.is_scenario(call.client) && self.goes_on_after(state, call, messages)
     }
 
     fn goes_on_after(&mut self, state: &State, call: OpenCall, messages: &mut Messages) -> bool {

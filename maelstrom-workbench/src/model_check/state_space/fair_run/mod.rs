@@ -3,13 +3,15 @@
 //!
 //! A node's clock catches up only when it is about to make a step, which saves the states in between.
 //!
-//! [`warm_up`] follows it before the first step of a trace, and [`trace_end`] after the last.
+//! [`warm_up`] follows it before the first step of a trace, and [`trace_end`] after the last. Its [`log`] explains a failure.
 
+mod log;
 mod trace_end;
 mod warm_up;
 
 use std::time::Duration;
 
+pub(super) use self::log::RecoveryLog;
 use super::{Action, State, StateSpace, rules::seeded_outcome};
 use crate::{
     harness::properties::{SentMessage, TrafficWatch},
@@ -55,6 +57,10 @@ pub(super) struct FairRun<'s> {
     has_stale_answers: bool,
     /// What nodes have sent in the last time to recover, if they have to fall silent.
     traffic_watch: Option<TrafficWatch>,
+    /// Whether it ends as soon as no client waits, since nothing else is checked at its end.
+    ends_when_served: bool,
+    /// Whether its steps go into the [`RecoveryLog`].
+    is_logged: bool,
     progress: Progress,
 }
 
@@ -100,6 +106,8 @@ impl<'s> FairRun<'s> {
             is_watched: false,
             seed: None,
         };
+        let is_logged = space.recovery.log.is_some();
+
         Self {
             space,
             state,
@@ -107,12 +115,18 @@ impl<'s> FairRun<'s> {
             stale_answers: 0,
             has_stale_answers: false,
             traffic_watch: None,
+            ends_when_served: false,
+            is_logged,
             progress,
         }
     }
 
     fn now(&self) -> Duration {
         self.progress.now
+    }
+
+    fn is_served(&self) -> bool {
+        self.ends_when_served && self.space.waiting_calls(&self.state).is_empty()
     }
 
     /// Returns a hash of all that decides what follows.
@@ -162,6 +176,9 @@ impl<'s> FairRun<'s> {
         for round in 1_u32.. {
             self.deliver_round()?;
             if noted < self.noted() {
+                if self.is_served() {
+                    return Ok(());
+                }
                 noted = self.noted();
                 places.clear();
             }
@@ -391,6 +408,10 @@ impl<'s> FairRun<'s> {
 
     /// Checks what holds for every step of a trace, and that messages do not multiply.
     fn check_step(&mut self, step: Action) -> Result<(), Stop> {
+        if self.is_logged {
+            self.log_step(step);
+        }
+
         let space = &mut *self.space;
         if space.setup().bounds.clients == ClientPlacement::Local {
             self.events.extend(

@@ -9,13 +9,14 @@ use crate::{
     harness::{
         checker::Verdict,
         handshake::Stage,
+        operation::Completion,
         properties::TrafficWatch,
         recovery::{FINAL_PHASE_LIMIT, FinalOperation, FinalOperations},
         workload::Op,
     },
     model_check::{
-        NodeIndex, Recording, doubt::SearchLimit, ids::MessageId, participant::Failure,
-        state_space::recovery::FinalPhase, violation::Defect,
+        NodeIndex, Recording, doubt::SearchLimit, histories::OpenCall, ids::MessageId, participant::Failure,
+        reductions::Refutation, state_space::recovery::FinalPhase, violation::Defect,
     },
 };
 
@@ -40,9 +41,10 @@ impl FairRun<'_> {
     }
 
     pub(crate) fn check_end(&mut self) -> Result<(), Stop> {
+        self.log_states();
         self.await_starts()?;
         if !self.space.recovery.has_end_checks() {
-            return Ok(());
+            return self.recover_for_clients();
         }
         self.recover()?;
 
@@ -101,12 +103,71 @@ impl FairRun<'_> {
         Ok(())
     }
 
+    /// Lets the cluster recover for as long as a client waits. Otherwise a deadlock would pass as a trace that ends early.
+    fn recover_for_clients(&mut self) -> Result<(), Stop> {
+        self.ends_when_served = true;
+
+        // These deliveries are also the steps of a longer trace, which shows any violation better.
+        if self.deliver_round().is_err() || self.is_served() {
+            return Ok(());
+        }
+
+        let Self { space, state, .. } = self;
+        let has_timer = space.servers.node_indices().any(|node| space.servers.timer(state, node).is_some());
+        if has_timer && space.pruning.reductions().freezes_time && !space.servers.is_live() {
+            space.pruning.refute(Refutation::TimeMatters);
+            return Err(Stop::Interrupted);
+        }
+
+        space.recovery.has_run_for_client = true;
+        self.recover()
+    }
+
     fn recover(&mut self) -> Result<(), Stop> {
         // What was in flight arrives before any time passes.
         self.run_for(Duration::ZERO)?;
+        let waiting = self.space.waiting_calls(&self.state);
+        let earlier_events = self.events.len();
+
+        self.let_clients_finish()?;
+        self.note_unanswered(&waiting, earlier_events);
+        Ok(())
+    }
+
+    /// Notes the calls that are still open, and those that were `waiting` until a node gave up on them.
+    fn note_unanswered(&mut self, waiting: &[OpenCall], earlier_events: usize) {
+        let Self { space, state, events, .. } = self;
+
+        for call in space.waiting_calls(state) {
+            space.verdicts.unanswered.add(space.messages.get(call.request), None);
+        }
+
+        // After a fault, a node may well time out.
+        if state.budget.is_disturbed {
+            return;
+        }
+
+        let histories = space.clients.histories();
+        let has_handled_errors = !histories.is_scenario_cut_short(state.history, false);
+
+        for call in waiting.iter().filter(|call| !(has_handled_errors && histories.is_scenario(call.client)))
+        {
+            let request = space.messages.get(call.request);
+            let mut later = events[earlier_events..].iter().map(|event| space.messages.get(*event));
+
+            if let Some(reply) = later.find(|event| event.is_reply_to(request))
+                && Completion::of_call(reply.body()).kind() == Kind::Info
+            {
+                space.verdicts.unanswered.add(request, Some(reply));
+            }
+        }
+    }
+
+    /// Lets the time to recover pass, again and again until nothing more happens to a client.
+    fn let_clients_finish(&mut self) -> Result<(), Stop> {
         let mut timeouts = 0;
 
-        loop {
+        while !self.is_served() {
             let before = self.state.history;
             let since = self.now();
             self.run_for_time_to_recover()?;
@@ -128,6 +189,7 @@ impl FairRun<'_> {
                 self.time_out(request)?;
             }
         }
+        Ok(())
     }
 
     /// Returns the first call of a scenario that would go on after a timeout, with how long it waits.
@@ -142,6 +204,9 @@ impl FairRun<'_> {
     }
 
     fn perform_final_phase(&mut self) -> Result<(), Stop> {
+        // The history shows these operations.
+        self.is_logged = false;
+
         match self.space.recovery.final_phase().cloned().as_deref() {
             Some(FinalPhase::Fixed(op)) => {
                 self.space.servers.node_indices().try_for_each(|node| self.perform_final(node, op.clone()))

@@ -72,7 +72,7 @@ impl Pruning {
             return Some(Refutation::ClientsAreKnown);
         }
 
-        // A slow start needs a recovery. Tests that have one for another reason never freeze time.
+        // A slow start needs a recovery. Tests whose every trace has one never freeze time.
         if self.reductions.freezes_time && servers.has_observed(|node| node.has_started_slowly) {
             return Some(Refutation::TimeMatters);
         }

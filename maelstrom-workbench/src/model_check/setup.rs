@@ -194,6 +194,11 @@ impl Setup {
         matches!(self.oracle, Oracle::EveryHistory) && self.workload().session().is_some()
     }
 
+    /// Returns the number of clients that choose their operations at each node. Even one operation at a time can come from two.
+    pub(super) fn clients_per_node(&self) -> usize {
+        self.bounds.concurrency.max(2)
+    }
+
     /// Returns the number of clients without a script that these scripts need: at each node, one for each
     /// operation that can wait, and one for final operations.
     pub(super) fn spare_clients(&self, scripts: &Scripts) -> usize {

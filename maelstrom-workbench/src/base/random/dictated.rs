@@ -2,14 +2,12 @@
 
 use super::Stream;
 
-/// Above this bound a draw stays random. Its result is likely meant to be unique.
+/// Above this bound a draw stays random.
 const MAX_DICTATED_BOUND: u64 = 1 << 12;
 
 /// The results of the draws below a bound, as digits that count down from the greatest result.
 #[derive(Clone, Debug)]
 pub(crate) enum Dictation {
-    /// A digit for each draw, and then zeros.
-    Digits(Vec<u64>),
     /// The digits of this number, the lowest first, with the bounds as their bases.
     Number(u64),
     /// The greatest digits.
@@ -32,11 +30,6 @@ impl Stream {
     pub(crate) fn dictated_bounds(&self) -> &[u64] {
         self.dictated.as_ref().map_or(&[], |dictated| &dictated.bounds)
     }
-
-    /// Whether anything was drawn that was not dictated.
-    pub(crate) fn has_random_draws(&self) -> bool {
-        self.generator.get_word_pos() > 0
-    }
 }
 
 impl Dictated {
@@ -44,7 +37,6 @@ impl Dictated {
         let greatest = bound.checked_sub(1).filter(|_| bound <= MAX_DICTATED_BOUND)?;
 
         let digit = match &mut self.dictation {
-            Dictation::Digits(digits) => digits.get(self.bounds.len()).copied().unwrap_or_default(),
             Dictation::Number(rest) => std::mem::replace(rest, *rest / bound) % bound,
             Dictation::Last => greatest,
         };

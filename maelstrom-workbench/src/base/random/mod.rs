@@ -5,13 +5,14 @@
 //! floating-point functions whose last digit depends on the machine.
 
 mod dictated;
+mod tape;
 
 use std::time::Duration;
 
 use rand::{Rng, SeedableRng, rngs::ChaCha8Rng};
 
-use self::dictated::Dictated;
-pub(crate) use self::dictated::Dictation;
+use self::{dictated::Dictated, tape::Tape};
+pub(crate) use self::{dictated::Dictation, tape::Drawn};
 
 /// The streams of one run.
 #[derive(Clone, Copy, Debug)]
@@ -30,7 +31,7 @@ impl Streams {
         let mut key = [0; 32];
         key[..8].copy_from_slice(&self.seed.to_le_bytes());
         key[8..16].copy_from_slice(&hash(name.as_bytes()).to_le_bytes());
-        Stream { generator: ChaCha8Rng::from_seed(key), dictated: None }
+        Stream { generator: ChaCha8Rng::from_seed(key), dictated: None, tape: None }
     }
 }
 
@@ -39,6 +40,7 @@ impl Streams {
 pub struct Stream {
     generator: ChaCha8Rng,
     dictated: Option<Box<Dictated>>,
+    tape: Option<Box<Tape>>,
 }
 
 impl Stream {
@@ -64,6 +66,9 @@ impl Stream {
     /// Draws an integer below `bound`, which must not be zero.
     #[expect(clippy::missing_panics_doc, reason = "the high half of 128 bits always fits")]
     pub fn below(&mut self, bound: u64) -> u64 {
+        if let Some(tape) = &mut self.tape {
+            return tape.below(bound);
+        }
         if let Some(number) = self.dictated.as_mut().and_then(|dictated| dictated.below(bound)) {
             return number;
         }
@@ -82,7 +87,7 @@ impl Stream {
     /// Draws a number from 0 (inclusive) to 1 (exclusive).
     pub fn fraction(&mut self) -> f64 {
         #[expect(clippy::cast_precision_loss, reason = "53 bits are what a float has")]
-        let bits = (self.generator.next_u64() >> 11) as f64;
+        let bits = self.below(1 << 53) as f64;
         bits / 9_007_199_254_740_992.0
     }
 

@@ -9,6 +9,8 @@ use crate::Value;
 pub struct Domain {
     pub(crate) operations: Vec<Op>,
     pub(crate) is_whole: bool,
+    /// What a user might expect it to have, but it lacks.
+    pub(crate) gaps: Vec<String>,
 }
 
 impl Domain {
@@ -25,7 +27,7 @@ impl Domain {
                 distinct.push(op);
             }
         }
-        Self { operations: distinct, is_whole: false }
+        Self { operations: distinct, is_whole: false, gaps: Vec::new() }
     }
 
     /// Returns the addition of the next number to a set, and a read.

@@ -1,10 +1,12 @@
 //! What a search covered: exhaustively, by samples, or not at all.
 
 pub(super) mod changes;
+mod domain;
 pub(super) mod versions;
 
 use std::fmt;
 
+pub(super) use self::domain::EnumeratedOperations;
 use super::{
     Address, Exploration, StateSpace, domain::Domains, doubt::Doubt, histories::MAX_TIMEOUTS, search::Audit,
 };
@@ -18,11 +20,12 @@ pub(super) struct Coverage {
     exhaustive: Vec<String>,
     sampled: Vec<String>,
     not_checked: Vec<String>,
+    domain: EnumeratedOperations,
 }
 
 impl Coverage {
-    pub(super) fn of(space: &StateSpace, result: &Exploration) -> Self {
-        let mut coverage = Self::default();
+    pub(super) fn of(space: &StateSpace, result: &Exploration, domain: EnumeratedOperations) -> Self {
+        let mut coverage = Self { domain, ..Self::default() };
 
         coverage.add_warm_up(space);
         coverage.add_interleavings(space);
@@ -128,9 +131,10 @@ impl Coverage {
             let domain = Domains::default().first(setup.workload(), setup.oracle);
             let part = if domain.is_some_and(|domain| domain.is_whole) { "" } else { " from a small domain" };
             let concurrency = setup.bounds.concurrency.min(setup.bounds.operations);
+            let clients = count(setup.clients_per_node().min(setup.bounds.operations), "client");
 
             self.exhaustive
-                .push(format!("client scripts of up to {operations}{part}, {concurrency} at a time"));
+                .push(format!("client scripts of up to {operations}{part}, {concurrency} at a time, by up to {clients} per node"));
         }
         if space.clients.histories().has_skipped_error_data() {
             self.not_checked.push(
@@ -222,6 +226,6 @@ impl fmt::Display for Coverage {
             let text = if items.is_empty() { "nothing".to_owned() } else { items.join("; ") };
             write!(f, "\n  {heading:<12} {text}")?;
         }
-        Ok(())
+        self.domain.fmt(f)
     }
 }

@@ -8,7 +8,7 @@ use super::{
 };
 use crate::model_check::{
     Address, Exploration, Oracle, StateSpace,
-    coverage::{Coverage, changes, versions},
+    coverage::{Coverage, EnumeratedOperations, changes, versions},
     doubt::Doubt,
     local_steps::Merging,
     reductions::Reductions,
@@ -22,6 +22,7 @@ pub(super) struct Pass<'p> {
     pub(super) result: Exploration,
     /// What a complete search of one set of scripts has lacked.
     unfinished_client: Option<Doubt>,
+    domain: EnumeratedOperations,
 }
 
 impl<'p> Pass<'p> {
@@ -31,14 +32,15 @@ impl<'p> Pass<'p> {
         let result = Exploration::of_search(setup.name(), setup.bounds);
         let space = StateSpace::for_search(setup, merging, reductions, limits);
 
-        let mut pass = Self { plan, space, result, unfinished_client: None };
+        let mut pass =
+            Self { plan, space, result, unfinished_client: None, domain: EnumeratedOperations::default() };
         pass.search_all_scripts();
         pass
     }
 
     /// Returns the result, with what it lacks and what it covers.
     pub(super) fn into_result(self) -> Exploration {
-        let Self { mut space, mut result, unfinished_client, .. } = self;
+        let Self { mut space, mut result, unfinished_client, domain, .. } = self;
         if result.failure.is_some() {
             result.doubt = result.doubt.filter(Doubt::is_about_determinism);
             return result;
@@ -66,7 +68,7 @@ impl<'p> Pass<'p> {
         result.warnings.extend(space.verdicts.unanswered.warnings());
         result.warnings.extend(space.properties.hollow_warnings(&space.messages));
         result.bounds_of_changes = changes::bounds(space.setup());
-        result.coverage = Some(Coverage::of(&space, &result));
+        result.coverage = Some(Coverage::of(&space, &result, domain));
         result
     }
 
@@ -141,6 +143,7 @@ impl<'p> Pass<'p> {
     fn add_evidence(&mut self, is_sample: bool, is_complete: bool) {
         let space = &mut self.space;
         space.verdicts.add_scripts(space.clients.histories());
+        space.clients.domains().for_each(|domain| self.domain.add(domain));
 
         // Otherwise the result needs no evidence, and the time may be over.
         if is_complete {

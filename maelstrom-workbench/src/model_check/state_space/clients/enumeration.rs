@@ -68,6 +68,11 @@ impl Clients {
         Some(self.first_request(history, sender, op, messages))
     }
 
+    /// Returns the domains from which clients have chosen so far.
+    pub(crate) fn domains(&self) -> impl Iterator<Item = &Domain> {
+        self.enumeration.domains.iter()
+    }
+
     /// Whether a client has an open call, or may have one in a later state. A person can always make one.
     pub(crate) fn may_still_call(&self, history: HistoryId, messages: &Messages) -> bool {
         self.min_spare > 0
@@ -142,8 +147,7 @@ impl Clients {
         let mut senders = Vec::new();
 
         for node in servers.node_indices().filter(|node| servers.has_clients(state, *node)) {
-            // Even one operation at a time can come from two clients.
-            for client in self.unscripted_at(node).take(self.setup.bounds.concurrency.max(2)) {
+            for client in self.unscripted_at(node).take(self.setup.clients_per_node()) {
                 let is_idle = self.histories.is_idle(history, client);
                 if is_idle {
                     senders.push(self.histories.sender(history, client, node));

@@ -53,7 +53,14 @@ pub(crate) trait SimulatedNode {
     }
 
     /// Returns its state as text, if it implements `Debug`.
-    fn debug_state(&mut self) -> io::Result<Option<String>>;
+    fn debug_state(&mut self) -> io::Result<Option<String>> {
+        Ok(self.own_debug_state())
+    }
+
+    /// Like [`debug_state`](Self::debug_state), but only for a node in this process.
+    fn own_debug_state(&self) -> Option<String> {
+        None
+    }
 
     /// See [`AnyEngine::status`]. A program tells it in a timed run for a report, and otherwise with its state.
     fn status(&self) -> Option<String>;
@@ -138,8 +145,8 @@ impl SimulatedNode for AnyEngine {
         Self::is_short_of_threads(self)
     }
 
-    fn debug_state(&mut self) -> io::Result<Option<String>> {
-        Ok(Self::debug_state(self))
+    fn own_debug_state(&self) -> Option<String> {
+        Self::debug_state(self)
     }
 
     fn status(&self) -> Option<String> {

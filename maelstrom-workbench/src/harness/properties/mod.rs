@@ -10,6 +10,7 @@ mod convergence;
 mod difference;
 mod memory;
 mod scene;
+mod states;
 mod traffic;
 mod values;
 mod violation;
@@ -149,8 +150,12 @@ impl Monitor {
                 Ok(None) => continue,
                 Ok(Some(holds)) => holds,
                 Err(_) if watched.property.when == When::Eventually && !is_end => false,
-                Err(panic) => return Err(panic),
+                Err(panic) => return Err(panic.showing(states::describe(scene))),
             };
+            if !holds && (is_end || watched.property.when == When::Always) {
+                watched.explain(scene);
+            }
+
             let property = &watched.property;
             if property.when == When::Always && !holds {
                 return Err(property
@@ -199,8 +204,9 @@ impl Monitor {
                 match watched.evaluate(scene, &memory.clone(), Moment::EndOfTrace) {
                     Ok(Some(true) | None) => {}
                     _ if is_scenario_cut_short => unjudged = Some(Arc::clone(&watched.property.name)),
-                    Err(panic) => return Err(panic),
+                    Err(panic) => return Err(panic.showing(states::describe(scene))),
                     Ok(Some(false)) => {
+                        watched.explain(scene);
                         let kind = ViolationKind::Liveness { since: None };
                         let violation = watched.property.violation(kind, Moment::EndOfTrace);
                         return Err(violation.showing(watched.values.take()));
@@ -242,6 +248,13 @@ impl Monitor {
 impl Watched {
     fn is_convergence(&self) -> bool {
         matches!(self.property.rule, Rule::Converges(_))
+    }
+
+    /// Adds the states of the nodes to a failure that has no values of its own.
+    fn explain(&mut self, scene: &Scene<'_>) {
+        if self.values.is_none() && self.property.when != When::Sometimes {
+            self.values = states::describe(scene);
+        }
     }
 
     /// Returns whether it holds, or `None` if this scene can't tell.

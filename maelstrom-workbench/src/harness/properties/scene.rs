@@ -32,7 +32,7 @@ pub(crate) enum Condition<'s> {
     Down,
     /// Its `#[init]` has not returned.
     Starting,
-    Up(&'s dyn Any),
+    Up(&'s dyn SimulatedNode),
 }
 
 impl<'s> Scene<'s> {
@@ -45,14 +45,14 @@ impl<'s> Scene<'s> {
 impl<'s> Condition<'s> {
     /// Returns that of a node in this process, which is `None` while it is down.
     pub(crate) fn of(node: Option<&'s dyn SimulatedNode>) -> Self {
-        node.map_or(Self::Down, |node| node.state().map_or(Self::Starting, Self::Up))
+        node.map_or(Self::Down, |node| if node.state().is_some() { Self::Up(node) } else { Self::Starting })
     }
 }
 
 impl<'s> Member<'s> {
     pub(crate) fn state(&self) -> Option<&'s dyn Any> {
         match self.condition {
-            Condition::Up(state) => Some(state),
+            Condition::Up(node) => node.state(),
             Condition::Down | Condition::Starting => None,
         }
     }

@@ -11,7 +11,8 @@ thread_local! {
     static LAST: Cell<Option<String>> = const { Cell::new(None) };
 }
 
-/// Returns `holds`. If that is false, and the property that calls this fails, its failure shows the `values`.
+/// Returns `holds`. If that is false, and the property that calls this fails, its failure shows the `values` instead
+/// of the states of the nodes.
 ///
 /// It works in every `always…` and `eventually…` method and in every mode, and changes no verdict. Of several
 /// false conditions in one evaluation, the last one is shown. The values are formatted only for a false condition.
@@ -50,5 +51,5 @@ pub(super) fn collect<T>(evaluate: impl FnOnce() -> T) -> (T, Option<String>) {
     LAST.set(None);
     let result = evaluate();
 
-    (result, LAST.take())
+    (result, LAST.take().map(|values| format!("values: {values}")))
 }

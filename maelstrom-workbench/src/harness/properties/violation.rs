@@ -43,7 +43,7 @@ pub(crate) struct PropertyViolation {
     pub(super) kind: ViolationKind,
     /// It is `None` for a liveness property that never held, and for traffic that goes on.
     pub(super) after: Option<Cause>,
-    /// What the property has [said](super::with_values) about it.
+    /// What the property has [said](super::with_values) about it, or else the states of the nodes.
     pub(super) values: Option<Box<str>>,
 }
 
@@ -139,7 +139,7 @@ impl PropertyViolation {
         let headline = self.headline(clock);
 
         match &self.values {
-            Some(values) => format!("{headline}\nvalues: {values}"),
+            Some(values) => format!("{headline}\n{values}"),
             None => headline,
         }
     }

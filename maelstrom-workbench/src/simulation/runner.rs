@@ -90,6 +90,11 @@ assert!(report.first_failure().is_some());
     /// - An invariant must also fail without the run's faults. The search is then unknown, unless another run is
     ///   invalid.
     ///
+    /// A run is *overloaded* if it has more operations than `rate` × `time_limit`, or if in any period it has over five
+    /// more than `rate` gives. If a property fails in such a run, the search removes operations until the run is no
+    /// longer overloaded. The failure counts if it remains. Otherwise the search skips a liveness property that only
+    /// needs more time, and is unknown for any other property.
+    ///
     /// A run that exceeds a limit on messages or memory is skipped if it had more operations than `rate` ×
     /// `time_limit`.
     ///
@@ -148,10 +153,11 @@ impl TestDefinition {
         let found = search::find(&search, &config, &|config| {
             Ok(self.run_transcribed(config, Transcriber::for_search()))
         });
-        let Found { mut run, transcript, runs, runs_to_repeat, mut coverage, strategy, .. } =
+        let Found { mut run, transcript, runs, runs_to_repeat, mut coverage, strategy, config } =
             found.expect("no run returns an error");
 
-        let simulation = Self { strategy, ..self.clone() };
+        let mut simulation = Self { strategy, ..self.clone() };
+        simulation.config.shrinks_from = config.shrinks_from;
         simulation.spot_check(&mut run, &transcript, runs);
 
         coverage.expect(self.sometimes_properties());

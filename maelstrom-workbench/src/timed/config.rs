@@ -57,6 +57,9 @@ pub struct RunConfig {
     pub seed: u64,
     /// The operations and faults of the main phase, if they are not to be drawn from the seed.
     pub schedule: Option<Arc<Schedule>>,
+    /// A part of the run's schedule that fails too, with a load that the test could have made. Shrinking begins there, since it might
+    /// otherwise end with a mere overload.
+    pub shrinks_from: Option<Arc<Schedule>>,
     /// The time after which a simulation draws from another seed, and that seed. Messages in flight keep their latencies.
     pub redraw: Option<(Duration, u64)>,
     /// Whether to record a journal of all messages.
@@ -124,6 +127,7 @@ impl RunConfig {
             topology: Topology::default(),
             seed: 0,
             schedule: None,
+            shrinks_from: None,
             redraw: None,
             journal: false,
             states: None,

@@ -1,7 +1,8 @@
 //! Control runs, which tell whether a failure is due to the load of a run, and not to its nodes.
 //!
 //! Properties and scenarios are written for the test's own load. A search varies that load, and shrinking takes it away. Then "a
-//! seat is sold" fails without any bug, and so does an invariant that requests uphold, as they renew a lease.
+//! seat is sold" fails without any bug, and so does an invariant that requests uphold, as they renew a lease. With too much
+//! load, "all jobs are done" fails for a correct worker.
 
 use std::{collections::BTreeSet, time::Duration};
 
@@ -53,6 +54,26 @@ impl ControlRuns<'_> {
         let varied = &self.run.schedule;
         self.run_in_turn(kind, varied, &own_load).is_none()
             && self.run_in_turn(kind, &own_load, varied).is_none()
+    }
+
+    /// Whether the problem is gone if the nodes get as much time as the test's own rate would have given them.
+    pub(crate) fn is_backlog(&mut self, kind: &ProblemKind) -> bool {
+        let varied = &self.run.schedule;
+        let rest =
+            Schedule { end: Some(self.config.tolerance().load.time_for(varied)), ..Schedule::default() };
+
+        matches!(kind, ProblemKind::Liveness(_) | ProblemKind::Traffic)
+            && self.run_in_turn(kind, varied, &rest).is_none()
+    }
+
+    /// Whether a schedule with fewer operations has the problem too, and not just because it lacks them.
+    pub(crate) fn still_fails(&mut self, kind: &ProblemKind, fewer: &Schedule, own_load: &Schedule) -> bool {
+        if self.time_of_failure(kind, fewer.clone()).is_none() {
+            return false;
+        }
+
+        let run = &RunRecord::new(fewer.clone());
+        !ControlRuns { run, config: self.config, rerun: self.rerun }.lacks_load(kind, own_load)
     }
 
     fn run_idle(&mut self, kind: &ProblemKind) -> Option<Duration> {

@@ -114,7 +114,10 @@ pub(crate) fn shrink(
 
     let named = smaller_schedules::named_operations(original);
     let only_named = Schedule { end: None, ..with_operations(&original.schedule, &named) };
-    let is_enough = !named.is_empty() && search.try_schedule(only_named);
+    let is_enough = match config.shrinks_from.as_deref() {
+        Some(thinned) => search.try_schedule(thinned.clone()),
+        None => !named.is_empty() && search.try_schedule(only_named),
+    };
 
     // One more run of this size may exceed the limits.
     if !is_enough && (original.steps > effort.steps || !search.try_beginning(original, &named)) {

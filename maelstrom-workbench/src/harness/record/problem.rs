@@ -127,7 +127,7 @@ impl Problem {
     }
 
     /// Returns the first line of its text, and the rest.
-    pub(super) fn headline_and_details(&self) -> (&str, &str) {
+    pub(crate) fn headline_and_details(&self) -> (&str, &str) {
         self.text.split_at(self.text.find('\n').unwrap_or(self.text.len()))
     }
 }

@@ -3,17 +3,15 @@
 //! A node is only wrong if it fails within that. So every run that the test has not asked for takes its limits from here: the
 //! runs of strategies, those that look for a turning point, and the smaller runs of shrinking, which [`Strain`] compares.
 
+mod load;
 mod strain;
 
 use std::time::Duration;
 
-pub(crate) use self::strain::Strain;
+pub(crate) use self::{load::LoadLimit, strain::Strain};
 use crate::{
     base::layout::Roster,
-    harness::{
-        nemesis::{FaultKind, LinkFaultKind, Nemesis},
-        schedule::Schedule,
-    },
+    harness::nemesis::{FaultKind, LinkFaultKind, Nemesis},
 };
 
 /// Shorter holds would begin and end more often than any option allows.
@@ -23,13 +21,12 @@ const SHORTEST_HOLD: Duration = Duration::from_millis(2);
 #[derive(Clone, Debug)]
 pub(crate) struct Tolerance {
     faults: Vec<Nemesis>,
-    /// The number of operations in a run, on average.
-    operations: f64,
+    pub(crate) load: LoadLimit,
 }
 
 impl Tolerance {
     pub(crate) fn new(faults: Vec<Nemesis>, rate: f64, time_limit: Duration) -> Self {
-        Self { faults, operations: rate * time_limit.as_secs_f64() }
+        Self { faults, load: LoadLimit::new(rate, time_limit) }
     }
 
     /// Adds holds, unless the test has its own. A network can always delay a message.
@@ -107,13 +104,6 @@ impl Tolerance {
     /// Returns how long the cluster needs without holds after a node was down, if holds do not count as time to recover.
     pub(crate) fn calm_recovery(&self) -> Option<Duration> {
         self.faults.iter().any(|fault| fault.suspends_recovery).then(|| self.longest_recovery())
-    }
-
-    /// Whether a run with this tolerance was given more operations than one with the `declared`, and has made more.
-    #[expect(clippy::cast_precision_loss, reason = "counts are far below 2^52")]
-    pub(crate) fn exceeds_load(&self, declared: &Self, schedule: &Schedule) -> bool {
-        let made = schedule.steps.iter().filter(|step| !step.is_fault()).count();
-        self.operations > declared.operations && made as f64 > declared.operations
     }
 
     /// Returns the longest time that a kill or a change of a node waits for the cluster to recover.

@@ -1,8 +1,8 @@
 //! Failures that a search does not count, since the load that it has chosen may be their cause.
 
-use std::io;
+use std::{io, sync::Arc};
 
-use super::Attempt;
+use super::{Attempt, thinning::thin_out};
 use crate::{
     harness::{
         checker::CheckResult,
@@ -19,11 +19,28 @@ pub(super) struct Excuse {
     pub(super) is_doubtful: bool,
 }
 
+/// What a problem of a varied run is due to. Of several problems, the one with the first of these counts.
+enum Blame {
+    /// With the part of an overloaded run that shows it.
+    Nodes(Option<Schedule>),
+    Unknown(Variation),
+    Load(Variation),
+}
+
+/// How a run's load differs from the test's.
+#[derive(Clone, Copy)]
+enum Variation {
+    TooLittle,
+    TooMuch,
+}
+
 impl Excuse {
-    /// Makes a failing run unknown if its `varied` load may explain each of its problems.
+    /// Makes a failing run unknown if its `varied` load may explain each of its problems. If an overloaded run is the fault of the
+    /// nodes after all, `varied` gets the smaller schedule that shows it.
     pub(super) fn apply(
         run: &mut RunRecord,
-        [given, varied]: [&RunConfig; 2],
+        given: &RunConfig,
+        varied: &mut RunConfig,
         own_load: &Schedule,
         make_run: &dyn Fn(RunConfig) -> Attempt,
     ) -> io::Result<Option<Self>> {
@@ -35,41 +52,96 @@ impl Excuse {
         let rerun = &mut |config| Some(make_run(config).map_err(|it| error = Some(it)).ok()?.0);
         let mut controls = ControlRuns { run, config: given, rerun };
 
-        let is_overloaded = varied.tolerance().exceeds_load(&given.tolerance(), &run.schedule);
-        let mut counted = None;
-        let mut doubtful = None;
-
-        for (position, Problem { kind, .. }) in run.problems.iter().enumerate() {
-            let lacks_load = kind.is_of_test() && controls.lacks_load(kind, own_load);
-            let is_explained =
-                lacks_load && kind.is_lack_of_progress() || matches!(kind, ProblemKind::Limit(_));
-
-            if !(lacks_load || is_overloaded && kind.is_of_test()) {
-                counted.get_or_insert(position);
-            } else if !is_explained {
-                doubtful.get_or_insert(position);
-            }
-        }
+        let blames =
+            run.problems.iter().map(|Problem { kind, .. }| blame(kind, &mut controls, varied, own_load));
+        let gravest = blames.enumerate().min_by_key(|(_, blame)| blame.rank());
         error.map_or(Ok(()), Err)?;
 
-        if let Some(counted) = counted {
-            run.problems.swap(0, counted);
-            return Ok(None);
-        }
+        let Some((position, blame)) = gravest else { return Ok(None) };
+        run.problems.swap(0, position);
 
-        let problem = std::mem::take(&mut run.problems).remove(doubtful.unwrap_or(0));
-        let advice = if is_overloaded {
-            "the run had more operations than the test's own. If that is no excuse, raise `rate` or `time_limit`"
-        } else {
-            "that also happens in an idle cluster, and the search has varied the load. If that is no excuse, lower `rate`"
-        };
-        run.check_results
-            .insert(0, ("load".to_owned(), CheckResult::failed(format!("{}; but {advice}", problem.text))));
-
-        let name = problem.kind.property().map(|name| format!("\"{name}\""));
-        Ok(Some(Self {
-            expectation: name.unwrap_or_else(|| "a scenario or a limit".to_owned()),
-            is_doubtful: doubtful.is_some(),
-        }))
+        Ok(match blame {
+            Blame::Nodes(None) => None,
+            Blame::Nodes(Some(thinned)) => {
+                // The others may be due to the overload.
+                run.problems.truncate(1);
+                varied.shrinks_from = Some(Arc::new(thinned));
+                None
+            }
+            Blame::Unknown(variation) => {
+                Some(Self { expectation: make_unknown(run, variation), is_doubtful: true })
+            }
+            Blame::Load(variation) => {
+                Some(Self { expectation: make_unknown(run, variation), is_doubtful: false })
+            }
+        })
     }
+}
+
+impl Blame {
+    fn rank(&self) -> u8 {
+        match self {
+            Self::Nodes(_) => 0,
+            Self::Unknown(_) => 1,
+            Self::Load(_) => 2,
+        }
+    }
+}
+
+fn blame(
+    kind: &ProblemKind,
+    controls: &mut ControlRuns<'_>,
+    varied: &RunConfig,
+    own_load: &Schedule,
+) -> Blame {
+    if !kind.is_of_test() {
+        return Blame::Nodes(None);
+    }
+
+    let is_limit = matches!(kind, ProblemKind::Limit(_));
+    if controls.lacks_load(kind, own_load) {
+        let is_explained = is_limit || kind.is_lack_of_progress();
+        return if is_explained {
+            Blame::Load(Variation::TooLittle)
+        } else {
+            Blame::Unknown(Variation::TooLittle)
+        };
+    }
+
+    let schedule = &controls.run.schedule;
+    let limit = controls.config.tolerance().load;
+    let load = varied.tolerance().load;
+
+    // Limits are sums over a run, and a run that reaches one is too slow to repeat often.
+    if is_limit && limit.is_outnumbered(load, schedule) {
+        return Blame::Load(Variation::TooMuch);
+    }
+    if is_limit || !limit.is_exceeded(load, schedule) {
+        return Blame::Nodes(None);
+    }
+
+    match thin_out(schedule, limit, &mut |fewer| controls.still_fails(kind, fewer, own_load)) {
+        Some(thinned) => Blame::Nodes(Some(thinned)),
+        None if controls.is_backlog(kind) => Blame::Load(Variation::TooMuch),
+        None => Blame::Unknown(Variation::TooMuch),
+    }
+}
+
+/// Turns the first problem of a run into the reason why it is unknown. Returns what has failed.
+fn make_unknown(run: &mut RunRecord, variation: Variation) -> String {
+    let advice = match variation {
+        Variation::TooMuch => {
+            "that took more operations or a higher rate than the test's own. If that is no excuse, raise the test's rate"
+        }
+        Variation::TooLittle => {
+            "that also happens in an idle cluster, and the search has varied the load. If that is no excuse, lower the test's rate"
+        }
+    };
+
+    let problem = std::mem::take(&mut run.problems).remove(0);
+    let (headline, details) = problem.headline_and_details();
+    run.check_results
+        .insert(0, ("load".to_owned(), CheckResult::failed(format!("{headline}; but {advice}{details}"))));
+
+    problem.kind.property().map_or_else(|| "a scenario or a limit".to_owned(), |name| format!("\"{name}\""))
 }

@@ -5,6 +5,7 @@ mod excuses;
 mod progress;
 mod released_round;
 mod round;
+mod thinning;
 
 use std::{
     collections::BTreeSet,
@@ -86,8 +87,8 @@ struct Findings {
     unused_faults: UnusedFaults,
     /// Those of all runs, since each may have hidden a failure.
     gaps: BTreeSet<Warning>,
-    /// The run to return, with its number.
-    best: Option<(Rank, u64, Attempt)>,
+    /// The run to return, with its number and its configuration.
+    best: Option<(Rank, u64, Attempt, RunConfig)>,
 }
 
 /// A search returns the first run of the first rank that it has.
@@ -104,7 +105,14 @@ enum Rank {
 }
 
 impl Findings {
-    fn add(&mut self, number: u64, strategy: &Named, run: Attempt, excuse: Option<Excuse>) {
+    fn add(
+        &mut self,
+        number: u64,
+        strategy: &Named,
+        run: Attempt,
+        config: RunConfig,
+        excuse: Option<Excuse>,
+    ) {
         if run.as_ref().is_err_and(|error| error.kind() == io::ErrorKind::Interrupted) {
             self.is_interrupted = true;
             return;
@@ -143,7 +151,7 @@ impl Findings {
             self.unknown.insert(number);
         }
         if self.best.as_ref().is_none_or(|best| (rank, number) < (best.0, best.1)) {
-            self.best = Some((rank, number, run));
+            self.best = Some((rank, number, run, config));
         }
         if self.first_failure().is_none() {
             self.progress.show(&|| progress::describe(&self.coverage));
@@ -151,7 +159,7 @@ impl Findings {
     }
 
     fn first_failure(&self) -> Option<u64> {
-        self.best.as_ref().filter(|(rank, ..)| *rank == Rank::Failure).map(|(_, number, _)| *number)
+        self.best.as_ref().filter(|(rank, ..)| *rank == Rank::Failure).map(|(_, number, ..)| *number)
     }
 
     /// Whether the run with this number is not needed.
@@ -161,7 +169,7 @@ impl Findings {
 
     fn conclude(self, rounds: &Rounds<'_>) -> io::Result<Found> {
         let Self { mut runs, coverage, unknown, unused_faults, gaps, best, .. } = self;
-        let (rank, number, run) = best.ok_or(io::ErrorKind::Interrupted)?;
+        let (rank, number, run, config) = best.ok_or(io::ErrorKind::Interrupted)?;
         let (mut run, transcript) = run?;
         run.warnings.retain(|warning| unused_faults.confirm(warning));
 
@@ -188,7 +196,7 @@ impl Findings {
         let strategy = rounds.strategy_of(number);
         Ok(Found {
             run,
-            config: rounds.config_of(number),
+            config,
             runs,
             transcript,
             runs_to_repeat: rounds.runs_until(strategy),
@@ -229,7 +237,7 @@ pub fn find(
     let own_load = OnceLock::new();
     let make = |number| {
         let strategy = rounds.strategy_of(number);
-        let varied = rounds.config_of(number);
+        let mut varied = rounds.config_of(number);
         let mut excuse = None;
 
         let attempt = without_messages(|| {
@@ -238,11 +246,11 @@ pub fn find(
             // The first run has the options as given, and ends before any other begins.
             let own_load = own_load.get_or_init(|| record.schedule.clone());
             if strategy != PLAIN {
-                excuse = Excuse::apply(&mut record, [config, &varied], own_load, run)?;
+                excuse = Excuse::apply(&mut record, config, &mut varied, own_load, run)?;
             }
             Ok((record, transcript))
         });
-        lock().add(number, strategy, attempt, excuse);
+        lock().add(number, strategy, attempt, varied, excuse);
     };
     let work = |number| {
         let is_late = search.time_limit.is_some_and(|limit| start.elapsed() >= limit);

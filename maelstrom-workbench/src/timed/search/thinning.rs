@@ -1,0 +1,49 @@
+//! Shrinks an overloaded run to a load that its test could have made.
+//!
+//! A search does this for many runs, so it removes only operations, and only until the rest is within the limit. The diagnosis
+//! goes on from there.
+
+use crate::harness::{schedule::Schedule, tolerance::LoadLimit};
+
+/// The operations are removed in about this many pieces. A failure that needs all of them is no race of a few.
+const PIECES: usize = 12;
+const MAX_PASSES: usize = 6;
+
+/// Returns a schedule with all faults and some operations of the `overloaded` one that is within the limit, and still `fails`.
+pub(super) fn thin_out(
+    overloaded: &Schedule,
+    limit: LoadLimit,
+    fails: &mut dyn FnMut(&Schedule) -> bool,
+) -> Option<Schedule> {
+    let mut smallest = Schedule { end: Some(overloaded.length()), ..overloaded.clone() };
+
+    for _ in 0..MAX_PASSES {
+        let within = limit.applied_to(&smallest);
+        if fails(&within) {
+            return Some(within);
+        }
+
+        let before = smallest.steps.len();
+        smallest = without_needless_pieces(smallest, fails);
+        if smallest.steps.len() == before {
+            return None;
+        }
+    }
+    Some(limit.applied_to(&smallest)).filter(|within| fails(within))
+}
+
+/// Goes from the end, so that the positions of the other pieces stay valid.
+fn without_needless_pieces(mut schedule: Schedule, fails: &mut dyn FnMut(&Schedule) -> bool) -> Schedule {
+    let operations: Vec<usize> =
+        (0..schedule.steps.len()).filter(|step| !schedule.steps[*step].is_fault()).collect();
+
+    for piece in operations.rchunks(operations.len().div_ceil(PIECES).max(1)) {
+        let kept = schedule.steps.iter().enumerate().filter(|(step, _)| piece.binary_search(step).is_err());
+        let fewer = Schedule { steps: kept.map(|(_, step)| step.clone()).collect(), ..schedule.clone() };
+
+        if fails(&fewer) {
+            schedule = fewer;
+        }
+    }
+    schedule
+}

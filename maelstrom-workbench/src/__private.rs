@@ -44,7 +44,7 @@ pub use crate::{
     simulation::single_strategy::SingleStrategy,
     timed::{
         config::{RunConfig, clients},
-        search::{Found, Search, find},
+        search::{Found, Search, check_strategy, find},
         strategy::Steering,
         transcript::{Finding, Transcriber, Transcript},
     },

@@ -37,8 +37,8 @@ pub(crate) fn for_maelstrom(plan: &Plan, clients: Option<usize>) -> String {
 pub(crate) fn for_workbench(plan: &Plan, seed: u64) -> String {
     let mut options = words(&flags_of_run(plan), |option| option.is_repeated);
 
-    if let Source::Reaction { runs, .. } = plan.source {
-        options.extend(["--find".to_owned(), runs.to_string()]);
+    if let Source::Reaction { .. } = plan.source {
+        options.extend(["--find", "1"].map(str::to_owned));
     }
     options.extend(["--seed".to_owned(), seed.to_string()]);
     command(workbench(), plan, options)
@@ -69,8 +69,9 @@ fn flags_of_run(plan: &Plan) -> Flags {
     match &plan.source {
         Source::Arguments => {}
         Source::Search => flags.set("--nemesis", faults_of_found(plan)),
-        Source::Reaction { given, survives, .. } => {
+        Source::Reaction { given, survives, strategy } => {
             cluster = given;
+            flags.set("--strategy", *strategy);
             flags.set("--survives", survives.as_str());
             flags.set("--max-delay", cluster.max_delay.map(|delay| delay.as_millis().to_string()));
         }

@@ -82,7 +82,7 @@ mod tests {
     fn the_table_has_the_flags_of_a_test_and_no_others() {
         let listed: BTreeSet<&str> = selected(|_| true).map(|flag| &flag[2..]).collect();
         let fields = DEFAULTS.0.as_object().unwrap().keys().map(String::as_str);
-        assert_eq!(listed, fields.chain(["survives", "max-delay"]).collect());
+        assert_eq!(listed, fields.chain(["survives", "max-delay", "strategy"]).collect());
 
         let command = crate::test::Arguments::augment_args(Command::new("test"));
         assert!(listed.is_subset(&command.get_arguments().filter_map(clap::Arg::get_long).collect()));

@@ -11,7 +11,7 @@ use std::{
 };
 
 use maelstrom_workbench::{
-    __private::{Found, Program, RunConfig, ScheduleReplay, Shrunk, clients},
+    __private::{Found, Program, RunConfig, ScheduleReplay, Search, Shrunk, check_strategy, clients},
     checker::{self, RequiredAvailability},
     cluster::{Layout, RunLimits},
     nemesis::Nemesis,
@@ -68,7 +68,7 @@ pub(super) enum Source {
     Search,
     /// A strategy of such a search that reacts to the run, or whose holds spare recoveries. No option stands for that, but a search with the `given` options
     /// makes the same run.
-    Reaction { given: Box<RunConfig>, survives: String, runs: u64 },
+    Reaction { given: Box<RunConfig>, survives: String, strategy: &'static str },
     /// Shrinking, which chose the nodes, the clients and the schedule in this file.
     Shrinking { schedule: PathBuf },
 }
@@ -81,7 +81,7 @@ impl Plan {
 
         let source = if cluster.needs_search() {
             let (given, survives) = (Box::new(self.cluster.clone()), survives.unwrap_or_default().to_owned());
-            Source::Reaction { given, survives, runs: found.runs_to_repeat }
+            Source::Reaction { given, survives, strategy: found.strategy_name() }
         } else {
             Source::Search
         };
@@ -118,6 +118,13 @@ impl Plan {
             );
             faults::check_used(&self.named_faults, &self.cluster.layout, &mut errors);
         }
+        errors.into_result()
+    }
+
+    /// Checks that the strategy of a search exists, and suits the test.
+    pub(crate) fn check_strategy(&self, search: &Search) -> Result<(), ArgErrors> {
+        let mut errors = ArgErrors::default();
+        errors.check("--strategy", check_strategy(search, &self.cluster));
         errors.into_result()
     }
 

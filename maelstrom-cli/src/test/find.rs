@@ -38,6 +38,10 @@ pub(super) struct SearchOptions {
     #[arg(long, value_name = "MS", requires = "find", help_heading = help::SEARCH)]
     max_delay: Option<u32>,
 
+    /// The only strategy of --find. With a seed, it identifies a run
+    #[arg(long, value_name = "NAME", requires = "find", help_heading = help::SEARCH)]
+    strategy: Option<String>,
+
     /// Time limit of --find, --every-order, --seeds or --shrink.
     ///
     /// By default, model checking gets 60 s of CPU time. Runs in real time get 300 s, or ten times --time-limit if that is
@@ -54,6 +58,7 @@ const EFFORT: Effort = Effort { runs: 1_000, steps: 1_000_000 };
 pub(super) fn run(test: &Test, runs: u64, options: &SearchOptions) -> Result<Status, Failure> {
     let mut plan = plan_with_any_faults(&Test { simulate: true, ..test.clone() })?;
     plan.cluster.max_delay = options.max_delay.map(|ms| Duration::from_millis(ms.into()));
+    plan.cluster.only_strategy.clone_from(&options.strategy);
 
     let search = Search {
         runs,
@@ -62,6 +67,7 @@ pub(super) fn run(test: &Test, runs: u64, options: &SearchOptions) -> Result<Sta
     };
 
     plan.check_faults(if options.survives.is_some() { "--nemesis and --survives" } else { "--nemesis" })?;
+    plan.check_strategy(&search)?;
     lock_step::require_for(test, lock_step::FIND)?;
 
     store::root(&plan);

@@ -41,7 +41,11 @@ fn deep_the_run_of_a_strategy_is_repeated_by_a_short_search_and_shrunk_to_its_co
     assert_eq!(sandbox.run(&sandbox.shrunk_command()).status, 1);
     assert_eq!(history(""), shrunk);
 
-    assert!(command("reproduce").contains(" --survives duplicate --find "), "{}", found.stdout);
+    assert!(
+        command("reproduce").contains(" --survives duplicate --strategy late-copies --find 1 "),
+        "{}",
+        found.stdout
+    );
     assert_eq!(sandbox.run(command("reproduce")).status, 1);
     assert_eq!(history(""), whole);
 }

@@ -103,6 +103,7 @@ pub const OPTIONS: &[TestOption] = &[
     option(&["nemesis", "nemeses"], &["--nemesis"], STRICTLY_TIMED, Present),
     option(&["survives"], &["--survives"], SEARCH, Absent),
     option(&["max_delay"], &["--max-delay"], SEARCH, Absent),
+    option(&["strategy"], &["--strategy"], SEARCH, Absent),
     option(&[], &["--kill-targets", "--pause-targets", "--partition-targets"], TIMED, Absent),
     option(&[], &["--fault-probability", "--fault-services"], STRICTLY_TIMED, Absent),
     option(&["client_timeout"], &["--client-timeout"], TIMED_OR_TYPED, Contrary),

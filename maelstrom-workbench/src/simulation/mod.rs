@@ -323,6 +323,14 @@ assert!(report.first_failure().is_some());
         self
     }
 
+    /// Makes all runs of [`find`](Self::find) with one strategy. A failing search prints this call, because a strategy and a seed
+    /// identify a run: `.seeds(7..8).strategy("swarm").find(1)`.
+    #[must_use]
+    pub fn strategy(mut self, name: &str) -> Self {
+        self.test.set("strategy").config.only_strategy = Some(name.to_owned());
+        self
+    }
+
     /// Sets the time after which [`find`](Self::find) begins no further run, by the wall clock.
     #[must_use]
     pub fn search_time(mut self, limit: Duration) -> Self {

@@ -65,8 +65,6 @@ pub struct Report {
 #[derive(Clone, Debug)]
 pub(super) struct Searched {
     pub(super) runs: u64,
-    /// The number of runs with which a search from the kept run's seed repeats it.
-    pub(super) runs_to_repeat: u64,
     pub(super) coverage: Coverage,
 }
 
@@ -280,8 +278,9 @@ assert_eq!(report.bytes().by_type()[0].name, \"gossip\");
     /// Returns the message of a failing assertion.
     fn describe_failure(&self, run: &RunRecord, transcript: &Transcript, caller: &Location<'_>) -> String {
         let seeds = format!(".seeds({}..{})", run.seed, run.seed + 1);
-        let (seeds, count) = if let Some(Searched { runs, runs_to_repeat, .. }) = &self.searched {
-            (format!("{seeds}.find({runs_to_repeat})"), format!("run {runs} of the search"))
+        let (seeds, count) = if let Some(Searched { runs, .. }) = &self.searched {
+            let strategy = self.test.strategy.name;
+            (format!("{seeds}.strategy({strategy:?}).find(1)"), format!("run {runs} of the search"))
         } else {
             let failed = self.runs.iter().filter(|run| run.verdict() != Verdict::Valid).count();
             (seeds, format!("{failed} of {} seeds failed", self.runs.len()))

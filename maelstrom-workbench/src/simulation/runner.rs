@@ -99,7 +99,7 @@ assert!(report.first_failure().is_some());
     /// `time_limit`.
     ///
     /// # Panics
-    /// Like [`run`](Self::run).
+    /// Like [`run`](Self::run), and if the [`strategy`](Self::strategy) does not exist or does not suit the test.
     #[doc(alias("randomized search", "swarm testing"))]
     #[track_caller]
     pub fn find(&self, runs: u64) -> Report {
@@ -150,10 +150,14 @@ impl TestDefinition {
         self.check_setup();
         let search = Search { runs, ..self.search.clone() };
         let config = self.config_of(self.seeds.start, self.config.journal);
+        if let Err(mistake) = search::check_strategy(&search, &config) {
+            panic!("{mistake}");
+        }
+
         let found = search::find(&search, &config, &|config| {
             Ok(self.run_transcribed(config, Transcriber::for_search()))
         });
-        let Found { mut run, transcript, runs, runs_to_repeat, mut coverage, strategy, config } =
+        let Found { mut run, transcript, runs, mut coverage, strategy, config, .. } =
             found.expect("no run returns an error");
 
         let mut simulation = Self { strategy, ..self.clone() };
@@ -161,7 +165,7 @@ impl TestDefinition {
         simulation.spot_check(&mut run, &transcript, runs);
 
         coverage.expect(self.sometimes_properties());
-        simulation.report(vec![run], transcript, Some(Searched { runs, runs_to_repeat, coverage }))
+        simulation.report(vec![run], transcript, Some(Searched { runs, coverage }))
     }
 
     #[track_caller]

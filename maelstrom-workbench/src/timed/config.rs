@@ -49,6 +49,8 @@ pub struct RunConfig {
     pub replayed_faults: Vec<Nemesis>,
     /// The longest time by which a search may delay a message, if that is bounded.
     pub max_delay: Option<Duration>,
+    /// The name of the strategy of all runs of a search, if they are not to take turns.
+    pub only_strategy: Option<String>,
     /// Whether a search has chosen the mean latency, so that the run's schedule has to bring it along.
     pub has_varied_latency: bool,
     /// The topology that workloads such as broadcast propose to the nodes.
@@ -123,6 +125,7 @@ impl RunConfig {
             steering: None,
             replayed_faults: Vec::new(),
             max_delay: None,
+            only_strategy: None,
             has_varied_latency: false,
             topology: Topology::default(),
             seed: 0,

@@ -31,7 +31,7 @@ fn a_search_adds_the_faults_that_nodes_are_said_to_survive() {
 }
 
 #[test]
-#[should_panic = "reproduce: `.seeds(14..15).find(3)` at "]
+#[should_panic = "reproduce: `.seeds(14..15).strategy(\"swarm\").find(1)` at "]
 fn a_failing_search_says_how_to_reproduce_the_run() {
     simulation().survives([Nemesis::loss()]).find(30).assert_valid();
 }

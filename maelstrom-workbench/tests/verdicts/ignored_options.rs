@@ -44,6 +44,7 @@ pub(crate) fn set<N: Node>(test: Simulation<N>, method: &str) -> Simulation<N> {
         "nemeses" => test.nemeses([kills, Nemesis::loss()]),
         "survives" => test.survives([kills]),
         "max_delay" => test.max_delay(Duration::ZERO),
+        "strategy" => test.strategy("swarm"),
         "client_timeout" => test.client_timeout(Duration::from_nanos(1)),
         "search_time" => test.search_time(Duration::ZERO),
         "diagnosis_time" => test.diagnosis_time(Duration::ZERO),

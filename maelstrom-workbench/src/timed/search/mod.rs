@@ -104,6 +104,24 @@ enum Rank {
     Unknown,
 }
 
+impl Search {
+    fn rounds<'c>(&self, config: &'c RunConfig) -> Result<Rounds<'c>, String> {
+        let rounds = Rounds::new(config, &self.survives);
+
+        match &config.only_strategy {
+            Some(name) => rounds.with_only(name),
+            None => Ok(rounds.limited_to(self.runs)),
+        }
+    }
+}
+
+impl Found {
+    /// Returns the name of the strategy that makes its run from its seed.
+    pub fn strategy_name(&self) -> &'static str {
+        self.strategy.name
+    }
+}
+
 impl Findings {
     fn add(
         &mut self,
@@ -206,11 +224,19 @@ impl Findings {
     }
 }
 
+/// Checks the strategy that a test names, if it names one.
+///
+/// # Errors
+/// If there is no such strategy, or if it does not suit the test.
+pub fn check_strategy(search: &Search, config: &RunConfig) -> Result<(), String> {
+    search.rounds(config).map(drop)
+}
+
 /// Makes runs on all cores, up to the first that fails. Only their seeds, faults, loads and latencies differ from `config`.
 /// How many cores there are makes no difference to the result, and neither does the time limit, unless it ends the search.
 ///
 /// # Errors
-/// If `run` returns one. One of the kind `Interrupted` only ends the search, unless no run has ended before.
+/// If [`check_strategy`] or `run` returns one. One of the kind `Interrupted` only ends the search, unless no run has ended before.
 ///
 /// # Panics
 /// If `run` does.
@@ -220,7 +246,7 @@ pub fn find(
     run: &(dyn Fn(RunConfig) -> Attempt + Sync),
 ) -> io::Result<Found> {
     let start = AwakeInstant::now();
-    let rounds = Rounds::new(config, &search.survives).limited_to(search.runs);
+    let rounds = search.rounds(config).map_err(io::Error::other)?;
     let findings = Mutex::new(Findings {
         gaps: BTreeSet::new(),
         runs: 0,
@@ -235,6 +261,11 @@ pub fn find(
     let lock = || findings.lock().unwrap_or_else(PoisonError::into_inner);
 
     let own_load = OnceLock::new();
+    if rounds.strategy_of(0) != PLAIN {
+        let (plain, _) = without_messages(|| run(config.clone()))?;
+        own_load.get_or_init(|| plain.schedule);
+    }
+
     let make = |number| {
         let strategy = rounds.strategy_of(number);
         let mut varied = rounds.config_of(number);
@@ -243,7 +274,7 @@ pub fn find(
         let attempt = without_messages(|| {
             let (mut record, transcript) = run(varied.clone())?;
 
-            // The first run has the options as given, and ends before any other begins.
+            // Otherwise the first run has the options as given. It ends before any other begins.
             let own_load = own_load.get_or_init(|| record.schedule.clone());
             if strategy != PLAIN {
                 excuse = Excuse::apply(&mut record, config, &mut varied, own_load, run)?;

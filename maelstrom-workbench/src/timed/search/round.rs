@@ -2,7 +2,7 @@
 //!
 //! A round has several strategies, because any fixed mix of faults misses bugs. Short runs leave no time for a second
 //! kill, short faults cause no election, and frequent faults stall Raft. The strategies take turns and do not learn
-//! from earlier runs, so a seed and a position in the round identify a run.
+//! from earlier runs, so a strategy and a seed identify a run.
 
 use super::released_round::{MAX_SHORT_SEARCH, RELEASED_ROUND};
 use crate::{
@@ -45,8 +45,8 @@ pub(crate) struct Rounds<'o> {
     test: Test,
     /// The strategy of each run of a round.
     places: Vec<&'static Named>,
-    /// Whether it has the [released round](super::released_round).
-    is_short: bool,
+    /// The strategies that would vary its runs if they all suited the test.
+    listed: Vec<&'static Named>,
 }
 
 impl<'o> Rounds<'o> {
@@ -76,7 +76,7 @@ impl<'o> Rounds<'o> {
             is_scripted: given.scenario || given.schedule.is_some(),
         };
 
-        let mut rounds = Self { given, test, places: Vec::new(), is_short: false };
+        let mut rounds = Self { given, test, places: Vec::new(), listed: VARIED.to_vec() };
         rounds.places = with_plain_runs(&rounds.suitable(&VARIED));
         rounds
     }
@@ -86,15 +86,27 @@ impl<'o> Rounds<'o> {
         if runs > MAX_SHORT_SEARCH {
             return self;
         }
-        Self { places: self.suitable(&RELEASED_ROUND), is_short: true, ..self }
+        Self { places: self.suitable(&RELEASED_ROUND), listed: RELEASED_ROUND.to_vec(), ..self }
+    }
+
+    /// Returns the rounds of a search in which all runs have the strategy with this name.
+    pub(super) fn with_only(self, name: &str) -> Result<Self, String> {
+        let Some(strategy) = strategy::named(name) else {
+            let known = strategy::ALL.map(|strategy| strategy.name).join(", ");
+            return Err(format!("there is no strategy `{name}`; there are {known}"));
+        };
+        if let Some(lack) = (strategy.lack)(&self.test) {
+            return Err(format!("the strategy `{name}` needs {lack}"));
+        }
+
+        Ok(Self { places: vec![strategy], listed: Vec::new(), ..self })
     }
 
     /// Returns each strategy of the search, with what the test lacks for it.
     pub(super) fn strategies(&self) -> impl Iterator<Item = (&'static str, Option<&'static str>)> {
-        let listed: &[&Named] = if self.is_short { &RELEASED_ROUND } else { &VARIED };
+        let is_used = |strategy: &&Named| self.places.contains(strategy) || self.listed.contains(strategy);
 
-        let used =
-            strategy::ALL.into_iter().filter(|strategy| *strategy == PLAIN || listed.contains(strategy));
+        let used = strategy::ALL.into_iter().filter(is_used);
         used.map(|strategy| (strategy.name, (strategy.lack)(&self.test)))
     }
 
@@ -115,8 +127,8 @@ impl<'o> Rounds<'o> {
         let round = number / self.places.len() as u64;
         let offset = count(self.strategy_of(number), &self.places[..self.place_of(number)]);
 
-        // No strategy has more runs than the plain one.
-        let earlier_seeds = round.wrapping_mul(self.runs_per_round(PLAIN) as u64);
+        // No strategy has more runs than the first.
+        let earlier_seeds = round.wrapping_mul(self.runs_per_round(self.places[0]) as u64);
         self.given.seed.wrapping_add(earlier_seeds).wrapping_add(offset as u64)
     }
 

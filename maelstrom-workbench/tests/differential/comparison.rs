@@ -185,7 +185,8 @@ impl Case {
         }
 
         // A recovery goes on after the last step.
-        if length < shortest && !self.protocol.recovers {
+        if length < shortest && !self.protocol.recovers && !self.features.contains(Feature::RecoveryForClient)
+        {
             return Err("the counterexample is shorter than any trace".to_owned());
         }
         Ok(())

@@ -62,6 +62,7 @@ features! {
     LossByKill,
     KillBeforeSending,
     Recovery,
+    RecoveryForClient,
     ValidVerdict,
     ViolatedInvariant,
     FailedScenario,

@@ -12,7 +12,7 @@ use crate::{
     histories::{Histories, HistoryId},
     message::Message,
     observation::{NodeView, Observation},
-    protocol::{Budget, Grains, NODE_NAMES, Protocol},
+    protocol::{Budget, ClientCall, Grains, NODE_NAMES, Protocol},
     replica::Input,
     services::Services,
     witness::SharedFindings,
@@ -62,6 +62,8 @@ struct World {
     in_flight: Vec<InFlight>,
     /// The replies that each client has received.
     replies: Vec<Vec<u8>>,
+    /// The clients whose open call has reached a node that was then killed.
+    abandoned: BTreeSet<usize>,
     services: Services,
     left: Budget,
     /// What an invariant has seen within the last step, if that has killed a node.
@@ -129,6 +131,7 @@ impl Enumeration<'_> {
             nodes: self.histories.empty(),
             in_flight: Vec::new(),
             replies: vec![Vec::new(); self.protocol.clients.len()],
+            abandoned: BTreeSet::new(),
             services: Services::new(),
             left: self.protocol.budget,
             survivors: None,
@@ -151,7 +154,7 @@ impl Enumeration<'_> {
         }
         self.observe(world, Reach::After(depth))?;
 
-        if self.protocol.recovers && world.in_flight.is_empty() {
+        if self.needs_recovery(world) && world.in_flight.is_empty() {
             self.recover(world)?;
         }
 
@@ -195,7 +198,7 @@ impl Enumeration<'_> {
             let is_queued = self.is_queued(world, index);
 
             // Only a recovery tells a message that is lost from one that stays in flight.
-            if *is_stranded && self.protocol.recovers {
+            if *is_stranded && self.needs_recovery(world) {
                 self.findings.note(Feature::LossByKill);
                 let mut next = world.clone();
                 next.in_flight.remove(index);
@@ -308,20 +311,43 @@ impl Enumeration<'_> {
             world.in_flight.retain(|sent| !sent.is_stranded);
         }
 
+        for client in 0..world.replies.len() {
+            let name = format!("c{client}");
+            let has_arrived = world.in_flight.iter().all(|sent| sent.message.link()[0] != name);
+
+            if has_arrived && self.open_call(&world, client).is_some_and(|call| call.node == node) {
+                world.abandoned.insert(client);
+            }
+        }
+
         let mut survivors = self.views(&world);
         survivors.remove(node);
         self.step(World { survivors: Some(survivors), ..world }, node, Input::Kill)
     }
 
+    fn open_call(&self, world: &World, client: usize) -> Option<&ClientCall> {
+        self.protocol.clients[client].get(world.replies[client].len())
+    }
+
+    fn needs_recovery(&self, world: &World) -> bool {
+        let is_waiting =
+            |client| self.open_call(world, client).is_some() && !world.abandoned.contains(&client);
+        self.protocol.recovers || (0..world.replies.len()).any(is_waiting)
+    }
+
     fn recover(&mut self, world: &World) -> Result<(), Unsuitable> {
-        self.findings.note(Feature::Recovery);
+        self.findings.note(if self.protocol.recovers {
+            Feature::Recovery
+        } else {
+            Feature::RecoveryForClient
+        });
 
         let mut recovery = Recovery { starts: self.clocks(world), ends: BTreeSet::new() };
         let round = Round { end: self.protocol.recovery_time(), earlier_replies: world.reply_count() };
         self.continue_recovery(&mut recovery, world, round, 0, Reach::InRecovery)?;
 
         let reach = if recovery.ends.len() == 1 { Reach::InRecovery } else { Reach::Possibly };
-        for end in recovery.ends {
+        for end in recovery.ends.into_iter().filter(|_| self.protocol.recovers) {
             self.record(Observation::Recovered(end), reach);
         }
         Ok(())
@@ -336,6 +362,10 @@ impl Enumeration<'_> {
         mut elapsed: Grains,
         reach: Reach,
     ) -> Result<(), Unsuitable> {
+        if world.in_flight.is_empty() && !self.needs_recovery(world) {
+            return Ok(());
+        }
+
         let due_after = |(history, start): (&HistoryId, &Grains)| {
             self.histories.outcome(*history).deadline.map(|deadline| deadline - start)
         };
@@ -405,6 +435,7 @@ impl Enumeration<'_> {
         for message in &self.histories.outcome(world.nodes[node]).sent {
             if let Message::ToClient { client, value } = *message {
                 world.replies[client].push(value);
+                world.abandoned.remove(&client);
                 self.send_next_request(world, client);
             } else {
                 world.send(message.clone());

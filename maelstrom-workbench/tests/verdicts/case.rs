@@ -167,6 +167,13 @@ impl Case {
         if run.seed == seed {
             note(coverage::BY_STRATEGY);
         }
+
+        let mut strategies = report.coverage().expect("it is a search").runs_by_strategy();
+        if !strategies
+            .any(|(name, _)| self.wrong.repeat_found(name, run.seed).runs()[0].schedule == run.schedule)
+        {
+            self.disagree(Rule::FailureReplays, "no strategy repeats the run of a search", &run.schedule);
+        }
         self.check_failure(run, report.shrink(), &allowance)
     }
 

@@ -36,6 +36,8 @@ pub(crate) struct Facts {
     pub(crate) clients: Clients,
     /// The operations per second that a test may have.
     pub(crate) rates: &'static [u32],
+    /// The time limit of its tests.
+    pub(crate) seconds: u64,
     /// The kinds of faults of which each can show the mistake. Most tests have one of them.
     pub(crate) shown_by: &'static [&'static str],
     /// Bounds within which a timed run can show the mistake, if the model checker has such bounds.
@@ -98,6 +100,7 @@ impl Facts {
             needs_bounded_delays: false,
             clients,
             rates: &[10, 20],
+            seconds: if clients == Clients::WholeLoad { 2 } else { 1 },
             shown_by: &[],
             shown_within: None,
             excuse: None,

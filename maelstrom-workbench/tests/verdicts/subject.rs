@@ -26,6 +26,7 @@ pub(crate) trait Subject {
 
     fn simulate(&self, seed: u64) -> Run;
     fn search(&self, runs: u64) -> Report;
+    fn repeat_found(&self, strategy: &str, seed: u64) -> Report;
     fn shrink_seed(&self, seed: u64) -> Option<Shrunk>;
     fn has_turning_point(&self, seed: u64) -> bool;
     fn replay_schedule(&self, schedule: &Schedule) -> Run;
@@ -59,6 +60,11 @@ impl<N: Node> Subject for Simulation<N> {
 
     fn search(&self, runs: u64) -> Report {
         using!(self.find(runs))
+    }
+
+    fn repeat_found(&self, strategy: &str, seed: u64) -> Report {
+        let simulation = self.clone();
+        using!(simulation.seeds(seed..seed + 1).strategy(strategy).find(1))
     }
 
     fn shrink_seed(&self, seed: u64) -> Option<Shrunk> {

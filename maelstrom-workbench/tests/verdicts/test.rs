@@ -95,7 +95,7 @@ impl Test {
             client_count,
             client_timeout: draw.millis(&[100, 150]),
             rate: draw.one_of(facts.rates),
-            time_limit: Duration::from_secs(if facts.clients == Clients::WholeLoad { 2 } else { 1 }),
+            time_limit: Duration::from_secs(facts.seconds),
             // A scenario's restart would also end a kill of the nemesis, and no schedule shows that.
             by_hand: draw_fault_by_hand(facts, draw).filter(|kind| *kind != "kill" || !has("kill")),
             extra,

@@ -98,10 +98,10 @@ pub(super) fn leaves(value: &Value) -> Vec<(String, &Value)> {
                 );
             }
             Value::List(items) if !items.is_empty() => {
-                pending.extend(items.iter().map(|item| (path.clone(), item)))
+                pending.extend(items.iter().map(|item| (path.clone(), item)));
             }
             Value::Null | Value::List(_) | Value::Object(_) => {
-                leaves.push((format!("{path}.(empty)"), value))
+                leaves.push((format!("{path}.(empty)"), value));
             }
             _ => leaves.push((path, value)),
         }

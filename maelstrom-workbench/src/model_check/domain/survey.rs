@@ -23,6 +23,7 @@ const MAX_RUNS: usize = 20_000;
 const MAX_BORDERS: usize = 16;
 
 #[derive(Default)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 pub(super) struct Survey {
     pub(super) types: BTreeMap<String, CallsOfType>,
     /// Whether the load can make more than a few calls of some type, or calls that were not seen.
@@ -131,7 +132,9 @@ impl Survey {
         let is_new_branch =
             self.branches.insert(branch(call)) || is_new_shape && of_type.examples.len() <= MAX_SHAPES;
         if is_new_branch || !self.is_large {
-            let draws = first_free..call.draws.len().min(MAX_VARIED_DRAWS);
+            // A key may have been drawn before the type.
+            let first = if is_new_branch { 0 } else { first_free };
+            let draws = first..call.draws.len().min(MAX_VARIED_DRAWS);
             self.pending.extend(draws.map(|draw| Pending { call: call.clone(), draw, is_new_branch }));
         }
         self.is_large |= call.draws.len() > MAX_VARIED_DRAWS;

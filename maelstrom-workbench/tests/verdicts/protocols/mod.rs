@@ -7,6 +7,7 @@ mod election;
 mod gossip;
 mod lease;
 mod ledger;
+mod locks;
 mod memory_set;
 mod migration;
 mod payments;
@@ -17,6 +18,8 @@ mod stamps;
 mod store;
 mod tally;
 mod versions;
+mod weighted;
+mod worker;
 
 use crate::protocol::Planted;
 
@@ -29,6 +32,7 @@ pub(crate) fn all() -> impl Iterator<Item = &'static Planted> {
         gossip::PLANTED,
         lease::PLANTED,
         ledger::PLANTED,
+        locks::PLANTED,
         memory_set::PLANTED,
         migration::PLANTED,
         payments::PLANTED,
@@ -39,6 +43,8 @@ pub(crate) fn all() -> impl Iterator<Item = &'static Planted> {
         store::PLANTED,
         tally::PLANTED,
         versions::PLANTED,
+        weighted::PLANTED,
+        worker::PLANTED,
     ];
     of_each_protocol.into_iter().flatten()
 }

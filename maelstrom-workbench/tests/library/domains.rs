@@ -1,0 +1,87 @@
+//! The operations that the model checker enumerates for a load, as its result prints them.
+
+use expect_test::expect;
+use maelstrom::testing::{Value, json};
+use maelstrom_workbench::{Bounds, Simulation, random::Stream};
+
+#[derive(Debug, Default, Hash)]
+struct Sink;
+
+#[maelstrom::node]
+impl Sink {
+    #[rpc]
+    fn get(key: Value) {
+        drop(key);
+    }
+
+    #[rpc]
+    fn put(entry: Value) {
+        drop(entry);
+    }
+}
+
+type Parameter = fn(&mut Stream) -> Value;
+
+/// Returns the row of the result, for a load in which one call in a million is a `get`.
+fn domain(key: Parameter, entry: Parameter) -> String {
+    let test =
+        Simulation::<Sink>::without_model().nodes(1).always("true", |_| true).load(move |sink, random| {
+            if random.fraction() < 1e-6 {
+                sink.get(key(random)).into()
+            } else {
+                sink.put(entry(random)).into()
+            }
+        });
+
+    let output = test.every_order(Bounds::default().operations(2)).to_string();
+    assert!(output.contains("by up to 2 clients per node"), "{output}");
+
+    let (_, row) = output.split_once("\n  domain").expect("it has that row");
+    let lines: Vec<&str> = row.lines().take_while(|line| line.starts_with("    ")).map(str::trim).collect();
+    lines.join("\n")
+}
+
+#[test]
+fn nested_keys_meet_whatever_their_range() {
+    let row = domain(
+        |random| json!(random.below(10)),
+        |random| json!([{"age": random.below(9), "key": random.below(900)}]),
+    );
+    expect![[""]].assert_eq(&row);
+}
+
+#[test]
+fn each_nested_variant_is_there() {
+    let row = domain(
+        |_| json!(1),
+        |random| match random.below(100) {
+            37 => json!({"Clear": random.below(9)}),
+            0..50 => json!({"Add": random.below(9)}),
+            _ => Value::Null,
+        },
+    );
+    expect![[""]].assert_eq(&row);
+}
+
+#[test]
+fn a_load_may_draw_until_two_results_differ() {
+    let row = domain(
+        |_| json!(1),
+        |random| {
+            let from = random.below(5);
+            json!([from, std::iter::repeat_with(|| random.below(5)).find(|to| *to != from)])
+        },
+    );
+    expect![[""]].assert_eq(&row);
+}
+
+#[test]
+fn ids_stay_unique_and_the_result_says_so() {
+    expect![[""]].assert_eq(&domain(|_| json!(1), |random| json!(random.below(1_000_000))));
+}
+
+#[test]
+fn keys_that_do_not_meet_are_named() {
+    let row = domain(|random| json!(5 + random.below(5)), |random| json!({"key": random.below(10)}));
+    expect![[""]].assert_eq(&row);
+}

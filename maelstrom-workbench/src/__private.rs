@@ -37,6 +37,7 @@ pub use crate::{
     model_check::{
         Exploration, FailingOrder,
         debugger::http,
+        like_stateright,
         trace::{MAX_STEPS_FILE_MIB, rewrite_steps},
         without_reductions,
     },

@@ -5,7 +5,7 @@ mod actors;
 
 use std::{env, process::Command, time::Duration};
 
-use maelstrom_workbench::{__private::without_reductions, Exploration};
+use maelstrom_workbench::{__private::like_stateright, Exploration};
 use nix::sys::{
     resource::{UsageWho, getrusage},
     time::TimeVal,
@@ -60,7 +60,7 @@ fn search_once(tool: &str, search: usize) {
     let (protocol, servers, clients, all_states) = SEARCHES[search];
     // Only CPU time counts, however busy the machine is.
     let bounds = bounds().time(Duration::from_secs(3_600));
-    let bounds = if tool == "unreduced" { without_reductions(bounds) } else { bounds };
+    let bounds = if tool == "unreduced" { like_stateright(bounds) } else { bounds };
 
     let states = match (tool, protocol) {
         ("stateright", "Paxos") => actors::states(servers, clients, actors::Paxos),

@@ -37,6 +37,8 @@ pub struct Bounds {
     /// Whether a node may use the id of an answered request again, so that more states are equal.
     pub(super) may_reuse_ids: bool,
     pub(super) has_reductions: bool,
+    /// Whether the search looks for all the ends of traces at which a client still waits.
+    pub(super) seeks_deadlocks: bool,
     pub(super) states: usize,
     pub(super) walks: u64,
     /// The limit that the user has set.
@@ -52,9 +54,15 @@ pub(super) enum ClientPlacement {
     Remote,
 }
 
-/// Lets a search visit every state, so that their number can be compared with that of another tool.
+/// Lets a search visit every state, so that its result can be compared with a reduced one.
 pub fn without_reductions(bounds: Bounds) -> Bounds {
     Bounds { has_reductions: false, ..bounds }
+}
+
+/// Lets a search visit the same states as Stateright. That never delivers a message which its receiver ignores, and so misses
+/// a deadlock after a lost wake-up.
+pub fn like_stateright(bounds: Bounds) -> Bounds {
+    Bounds { seeks_deadlocks: false, ..without_reductions(bounds) }
 }
 
 impl Default for Bounds {
@@ -75,6 +83,7 @@ impl Default for Bounds {
             has_synchronized_clocks: false,
             may_reuse_ids: true,
             has_reductions: true,
+            seeks_deadlocks: true,
             states: 100_000_000,
             walks: 0,
             time: None,

@@ -134,7 +134,7 @@ impl fmt::Display for Doubt {
                 )
             }
             Self::SilentNode { node } => {
-                write!(out, "{node} replied to no request in any trace. Does it need `timers`?")
+                write!(out, "{node} replied to no request in any trace")
             }
             Self::UnservingNodes(text) | Self::UnfitModel(text) => out.write_str(text),
             #[cfg(all(unix, feature = "programs"))]
@@ -145,11 +145,9 @@ impl fmt::Display for Doubt {
                 "the scenario of client {client} ends in no trace, since an error stops it {error}. Does it need \
                  `timers` or a warm-up (`after`)?"
             ),
-            Self::UnfinishedClient { client, error: None } => write!(
-                out,
-                "the scenario of client {client} ends in no trace, since it waits for a reply. Does it need \
-                 `timers`?"
-            ),
+            Self::UnfinishedClient { client, error: None } => {
+                write!(out, "the scenario of client {client} ends in no trace, since it waits for a reply")
+            }
             Self::MissingEvidence { reason, trace } => {
                 out.write_str(reason)?;
                 let Some(trace) = trace else { return Ok(()) };

@@ -49,7 +49,7 @@ mod violation;
 mod watch;
 
 pub use self::{
-    bounds::{Bounds, without_reductions},
+    bounds::{Bounds, like_stateright, without_reductions},
     result::{Exploration, FailingOrder},
 };
 pub(crate) use self::{

@@ -300,7 +300,7 @@ fn a_property_has_to_see_upgraded_nodes() {
 fn a_property_of_a_type_that_no_node_has_does_not_pass() {
     let run = under_load().always_across("none gossips", |nodes| nodes.of::<Gossip>().is_empty()).run_seed(0);
 
-    assert!(run.problems[0].text.ends_with("no role or version is a `Gossip`"), "{:?}", run.problems);
+    assert!(run.problems[0].text.contains("no role or version is a `Gossip`\n"), "{:?}", run.problems);
 }
 
 #[test]

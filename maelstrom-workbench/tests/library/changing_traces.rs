@@ -159,9 +159,11 @@ fn a_declared_upgrade_is_tried_by_default() {
     .assert_eq(&replayed_steps(&test, two_operations()));
     expect![[r#"
         the Coordinator test is valid in every order within these bounds: timers=0, kills=0, losses=0, duplicates=0, operations=2 (up to 6 steps)
-          exhaustive   the order of message deliveries; client scripts of up to 2 operations, 2 at a time
+          exhaustive   the order of message deliveries; client scripts of up to 2 operations, 2 at a time, by up to 2 clients per node
           sampled      nothing
-          not checked  timers, kills, lost messages, duplicated messages, upgrades, downgrades, disk losses (bound 0); partitions, pauses and clock jumps as such; 1 version of `store` that no node ran: `Store, version 2`"#]].assert_eq(&coverage(&test.every_order(two_operations().upgrades(0))));
+          not checked  timers, kills, lost messages, duplicated messages, upgrades, downgrades, disk losses (bound 0); partitions, pauses and clock jumps as such; 1 version of `store` that no node ran: `Store, version 2`
+          domain       read
+                       write {"value":1}"#]].assert_eq(&coverage(&test.every_order(two_operations().upgrades(0))));
 }
 
 #[test]
@@ -170,9 +172,11 @@ fn a_version_that_can_not_be_rolled_back_fails_with_a_downgrade() {
 
     expect![[r#"
         the Coordinator test is valid in every order within these bounds: timers=0, kills=0, losses=0, duplicates=0, upgrades=1, operations=2 (up to 7 steps)
-          exhaustive   the order of message deliveries; up to 1 upgrade; client scripts of up to 2 operations, 2 at a time
-          sampled      one downtime of each restart
-          not checked  timers, kills, lost messages, duplicated messages, downgrades, disk losses (bound 0); partitions, pauses and clock jumps as such; a restart between a write and the messages that wait for it (bound `kills`)"#]].assert_eq(&coverage(&test.every_order(two_operations())));
+          exhaustive   the order of message deliveries; up to 1 upgrade; client scripts of up to 2 operations, 2 at a time, by up to 2 clients per node
+          sampled      one downtime of each restart; one schedule per recovery
+          not checked  timers, kills, lost messages, duplicated messages, downgrades, disk losses (bound 0); partitions, pauses and clock jumps as such; a restart between a write and the messages that wait for it (bound `kills`)
+          domain       read
+                       write {"value":1}"#]].assert_eq(&coverage(&test.every_order(two_operations())));
     assert!(replayed_steps(&test, two_operations().downgrades(1)).contains("store0 is downgraded"));
 }
 
@@ -387,9 +391,11 @@ fn a_spare_node_joins_by_default_and_then_gets_final_reads() {
         .sometimes("a founder knows no spare node", |nodes| nodes.len() == 1 && nodes[0].known.is_empty());
     expect![[r#"
         the broadcast test is valid in every order within these bounds: timers=0, kills=0, losses=0, duplicates=0, joins=1, operations=2 (up to 9 steps)
-          exhaustive   the order of message deliveries; up to 1 join; client scripts of up to 2 operations, 2 at a time
+          exhaustive   the order of message deliveries; up to 1 join; client scripts of up to 2 operations, 2 at a time, by up to 2 clients per node
           sampled      one schedule per recovery
-          not checked  timers, kills, lost messages, duplicated messages, disk losses, leaves (bound 0); partitions, pauses and clock jumps as such"#]].assert_eq(&coverage(&test.every_order(two_operations())));
+          not checked  timers, kills, lost messages, duplicated messages, disk losses, leaves (bound 0); partitions, pauses and clock jumps as such
+          domain       broadcast 0, 1
+                       read"#]].assert_eq(&coverage(&test.every_order(two_operations())));
 }
 
 #[test]

@@ -263,8 +263,8 @@ fn a_message_can_arrive_between_timers_that_were_set_for_the_same_time() {
 }
 
 #[test]
-fn a_scenario_that_never_ends_is_unknown() {
+fn a_scenario_that_waits_for_a_timer_ends_in_the_recovery() {
     let result = lease(ms(200)).every_order(Bounds::default());
 
-    assert_verdict(&result, Verdict::Unknown, "the scenario of client c0 ends in no trace");
+    assert_verdict(&result, Verdict::Valid, "one schedule per recovery");
 }

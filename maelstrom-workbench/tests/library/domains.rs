@@ -47,7 +47,9 @@ fn nested_keys_meet_whatever_their_range() {
         |random| json!(random.below(10)),
         |random| json!([{"age": random.below(9), "key": random.below(900)}]),
     );
-    expect![[""]].assert_eq(&row);
+    expect![[r#"
+        get {"key":1}, {"key":2}
+        put {"entry":[{"age":1,"key":1}]}, {"entry":[{"age":1,"key":2}]}, {"entry":[{"age":2,"key":1}]}, {"entry":[{"age":2,"key":2}]}"#]].assert_eq(&row);
 }
 
 #[test]
@@ -60,7 +62,9 @@ fn each_nested_variant_is_there() {
             _ => Value::Null,
         },
     );
-    expect![[""]].assert_eq(&row);
+    expect![[r#"
+        get {"key":1}
+        put {"entry":null}, {"entry":{"Add":1}}, {"entry":{"Add":2}}, {"entry":{"Clear":1}}, {"entry":{"Clear":2}}"#]].assert_eq(&row);
 }
 
 #[test]
@@ -72,16 +76,27 @@ fn a_load_may_draw_until_two_results_differ() {
             json!([from, std::iter::repeat_with(|| random.below(5)).find(|to| *to != from)])
         },
     );
-    expect![[""]].assert_eq(&row);
+    expect![[r#"
+        get {"key":1}
+        put {"entry":[1,0]}, {"entry":[1,2]}, {"entry":[2,1]}, {"entry":[2,4]}"#]]
+    .assert_eq(&row);
 }
 
 #[test]
 fn ids_stay_unique_and_the_result_says_so() {
-    expect![[""]].assert_eq(&domain(|_| json!(1), |random| json!(random.below(1_000_000))));
+    expect![[r#"
+        get {"key":1}
+        put {"entry":457824}, {"entry":826447}
+        missing: two calls with the same number out of more than 4,096, which is taken for a unique id"#]]
+    .assert_eq(&domain(|_| json!(1), |random| json!(random.below(1_000_000))));
 }
 
 #[test]
 fn keys_that_do_not_meet_are_named() {
     let row = domain(|random| json!(5 + random.below(5)), |random| json!({"key": random.below(10)}));
-    expect![[""]].assert_eq(&row);
+    expect![[r#"
+        get {"key":6}, {"key":7}
+        put {"entry":{"key":1}}, {"entry":{"key":2}}
+        missing: `get` and `put` with the same `key`"#]]
+    .assert_eq(&row);
 }

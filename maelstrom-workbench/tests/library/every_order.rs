@@ -5,7 +5,7 @@ use std::{cell::Cell, time::Duration};
 use expect_test::expect;
 use maelstrom::{Context, Result, rand::RngExt};
 use maelstrom_workbench::{
-    __private::without_reductions, Bounds, Simulation, TestCluster, checker::Verdict, nemesis::Nemesis,
+    __private::like_stateright, Bounds, Simulation, TestCluster, checker::Verdict, nemesis::Nemesis,
 };
 use test_support::protocols::{self, abd::Abd, paxos::Paxos, put_and_two_gets, put_then_get};
 
@@ -49,7 +49,7 @@ fn the_shortest_failing_order_is_described() {
            3. c1 → n0: read
               ↳ n0 → c1: read_ok {"value":0}
           so c1 (at n0) got {"value":0} from `read` at 3 ms, but given the operations before and during it, the reply could only be {"value":2}; up to there, the history would be linearizable without the `write {"value":2}` by c1 (at n0) that ended at 1 ms
-          33 states were searched"#]].assert_eq(&result.to_string());
+          35 states were searched"#]].assert_eq(&result.to_string());
 }
 
 #[test]
@@ -62,7 +62,10 @@ fn properties_and_assertions_are_checked_in_every_order() {
         .every_order(Bounds::default());
     let failure = result.failure.as_ref().unwrap();
     assert_eq!(failure.steps.last().unwrap(), r#"n0 → n1: written {"value":1}"#);
-    assert_eq!(failure.reason, r#"the invariant "n1 does not know it" is violated after the last step"#);
+    assert_eq!(
+        failure.reason,
+        "the invariant \"n1 does not know it\" is violated after the last step\nn0, n1: Hasty { value: 1 }"
+    );
     let result = test()
         .scenario(async |cluster| {
             cluster.client("n0").write(1).await?;
@@ -222,7 +225,7 @@ fn only_steps_that_read_the_clock_or_draw_change_what_the_next_one_gets() {
 
 #[test]
 fn paxos_has_as_many_states_as_in_stateright() {
-    let result = put_then_get::<Paxos>(3, 2).every_order(without_reductions(protocols::bounds()));
+    let result = put_then_get::<Paxos>(3, 2).every_order(like_stateright(protocols::bounds()));
     assert_eq!(result.states, 16_668);
     result.assert_valid();
 }
@@ -230,7 +233,7 @@ fn paxos_has_as_many_states_as_in_stateright() {
 #[test]
 #[ignore = "searches more than a million states"]
 fn paxos_with_three_clients_has_as_many_states_as_in_stateright() {
-    let result = put_then_get::<Paxos>(3, 3).every_order(without_reductions(protocols::bounds()));
+    let result = put_then_get::<Paxos>(3, 3).every_order(like_stateright(protocols::bounds()));
     assert_eq!(result.states, 1_194_428);
     result.assert_valid();
 }
@@ -238,8 +241,7 @@ fn paxos_with_three_clients_has_as_many_states_as_in_stateright() {
 #[test]
 fn a_register_has_as_many_states_as_in_stateright() {
     for (servers, clients, states) in [(2, 2, 544), (3, 1, 1_449)] {
-        let result =
-            put_then_get::<Abd>(servers, clients).every_order(without_reductions(protocols::bounds()));
+        let result = put_then_get::<Abd>(servers, clients).every_order(like_stateright(protocols::bounds()));
         assert_eq!(result.states, states);
         result.assert_valid();
     }

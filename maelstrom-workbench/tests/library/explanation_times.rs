@@ -80,7 +80,7 @@ fn a_liveness_property_tells_its_last_lapse_from_the_end_of_the_run() {
 
     assert!(explanation.contains("it stopped holding at 2.00"), "{explanation}");
     assert!(explanation.contains(" s, after n0 handled `lock` from c0, and"), "{explanation}");
-    assert!(explanation.ends_with(&format!("before the run ended (at {end:.3} s)")), "{explanation}");
+    assert!(explanation.contains(&format!("before the run ended (at {end:.3} s)\n")), "{explanation}");
 }
 
 #[test]

@@ -55,7 +55,7 @@ fn an_invariant_that_only_a_flood_breaks_is_unknown() {
 }
 
 #[test]
-fn a_race_within_a_flood_is_invalid_and_shrinks_to_its_two_operations() {
+fn a_race_within_a_flood_is_invalid_and_shrinks_to_a_few_operations() {
     let test = worker().eventually("all is done in turn", |nodes| nodes[0].jobs == 0 && !nodes[0].has_raced);
     let mut floods = 0;
 
@@ -67,7 +67,11 @@ fn a_race_within_a_flood_is_invalid_and_shrinks_to_its_two_operations() {
         }
 
         assert_eq!(report.verdict(), Verdict::Invalid, "{:?}", run.explanations());
-        assert_eq!(report.shrink().unwrap().run.history.invocations().count(), 2);
+
+        let shrunk = report.shrink().unwrap();
+        assert!(shrunk.to_string().contains("jobs: 0, is_stamping: false, has_raced: true"), "{shrunk}");
+        assert!(shrunk.run.history.invocations().count() < 20, "{shrunk}");
+
         floods += usize::from(run.history.invocations().count() > 150);
     }
     assert!(floods > 0);

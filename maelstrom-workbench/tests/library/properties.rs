@@ -184,11 +184,16 @@ fn kills() -> Nemesis {
 
 /// Returns the first problem of a run.
 fn problem<N: maelstrom::Node>(test: &Simulation<N>) -> String {
-    test.run_seed(0).problems.first().map(|problem| problem.text.clone()).unwrap_or_default()
+    test.run_seed(0).problems.first().map(|problem| headline(&problem.text).to_owned()).unwrap_or_default()
 }
 
 fn reason(result: &Exploration) -> &str {
-    &result.failure.as_ref().unwrap_or_else(|| panic!("{result}")).reason
+    headline(&result.failure.as_ref().unwrap_or_else(|| panic!("{result}")).reason)
+}
+
+/// Leaves out the states of the nodes.
+fn headline(failure: &str) -> &str {
+    failure.split("\nn").next().unwrap()
 }
 
 fn no_faults() -> Bounds {
@@ -205,12 +210,12 @@ fn an_acknowledged_write_is_on_a_quorum_of_disks() {
 
     let report = timed(false).nemesis(kills()).seeds(0..5).run();
     let failure = report.first_failure().unwrap();
-    let printed = &failure.problems[0].text;
+    let printed = headline(&failure.problems[0].text);
     assert!(printed.starts_with("the invariant \"quorum\" is violated after n"), "{printed}");
     assert!(printed.ends_with(" acknowledged `write`"), "{printed}");
 
     let shrunk = report.shrink().unwrap().run;
-    assert!(shrunk.problems[0].text.ends_with(" acknowledged `write`"), "{:?}", shrunk.problems);
+    assert!(headline(&shrunk.problems[0].text).ends_with(" acknowledged `write`"), "{:?}", shrunk.problems);
     assert_eq!(shrunk.history.invocations().count(), 1);
 
     let replayed = timed(false).nemesis(kills()).schedule(failure.schedule.clone()).run();

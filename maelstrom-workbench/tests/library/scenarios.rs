@@ -68,7 +68,7 @@ fn a_scenario_with_a_seed_is_reproduced_also_from_its_schedule() {
 }
 
 fn problem(run: &Run) -> &str {
-    &run.problems[0].text
+    run.problems[0].text.lines().next().unwrap()
 }
 
 #[test]

@@ -145,7 +145,17 @@ fn a_scenario_that_retries_for_ever_has_not_ended() {
         Ok(())
     });
 
-    assert_verdict(&test.every_order(Bounds::default()), Verdict::Unknown, "ends in no trace");
+    assert_verdict(&test.every_order(Bounds::default()), Verdict::Unknown, "does not end in a recovery");
+}
+
+#[test]
+fn a_scenario_that_never_ends_is_unknown() {
+    let test = bank().scenario(async |cluster| {
+        cluster.client("n0").open().await?;
+        Ok(cluster.client("n0").hang().await?)
+    });
+
+    assert_verdict(&test.every_order(Bounds::default()), Verdict::Unknown, "client c0 ends in no trace");
 }
 
 fn entering(code: ErrorCode) -> Simulation<Bank> {

@@ -143,9 +143,11 @@ fn the_result_lists_its_coverage_and_ignored_options() {
 
     expect![[r#"
         the g-set test is valid in every order within these bounds: timers=0, kills=0, losses=0, duplicates=1, operations=1 (up to 3 steps)
-          exhaustive   the order of message deliveries; up to 1 duplicated message; client scripts of up to 1 operation, 1 at a time
+          exhaustive   the order of message deliveries; up to 1 duplicated message; client scripts of up to 1 operation, 1 at a time, by up to 1 client per node
           sampled      one schedule per recovery
           not checked  timers, kills, lost messages (bound 0); partitions, pauses and clock jumps as such
+          domain       add 0
+                       read
           ignored      `nemesis`, `rate` (for timed runs; `Bounds` set the faults and limits here)"#]].assert_eq(without_statistics);
 }
 

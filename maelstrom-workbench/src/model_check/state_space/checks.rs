@@ -37,7 +37,9 @@ impl StateSpace {
     /// Whether a trace through this state can fail at its end.
     #[inline]
     pub(crate) fn may_check_later_end(&self, state: &State) -> bool {
-        self.has_end_checks_at_nodes(state) || self.clients.may_still_call(state.history, &self.messages)
+        self.has_end_checks_at_nodes(state)
+            || self.setup().bounds.seeks_deadlocks
+                && self.clients.may_still_call(state.history, &self.messages)
     }
 
     /// Returns the calls whose nodes still owe a reply. A node that has stopped since the call owes none.

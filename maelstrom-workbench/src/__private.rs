@@ -18,7 +18,7 @@ pub use crate::programs::{
 };
 pub use crate::{
     base::{
-        clock::AwakeInstant, deadline::Deadline, format_version, input, options, parallel,
+        clock::AwakeInstant, deadline::Deadline, format_version, http, input, options, parallel,
         progress::with_ticker, speed::suggest_release, terminal::harmless,
     },
     diagnosis::{
@@ -35,9 +35,7 @@ pub use crate::{
         schedule::{Schedule, ScheduleReplay, Scheduled, Step},
     },
     model_check::{
-        Exploration, FailingOrder,
-        debugger::http,
-        like_stateright,
+        Exploration, FailingOrder, like_stateright,
         trace::{MAX_STEPS_FILE_MIB, rewrite_steps},
         without_reductions,
     },
@@ -55,7 +53,12 @@ pub use crate::{
 #[cfg(all(unix, feature = "programs"))]
 pub mod live {
     pub use crate::{
-        model_check::debugger::http::exchange::{MAX_BODY, Received, Unreceived, json, run as serve},
+        base::http::{
+            body::{MAX_BODY, Unreceived},
+            connection::Received,
+            response::json,
+            serve,
+        },
         programs::process::live::{DataFolder, LiveRecord, LiveRun, News, Remote},
         timed::cluster::live::{BadCall, Call, CallOutcome, Intervention},
     };

@@ -16,6 +16,7 @@ pub(crate) fn trials() -> Vec<Trial> {
         values_pass_unchanged_and_spoil_no_report,
         each_error_has_its_status_and_json,
         foreign_and_malformed_http_is_refused,
+        each_legal_spelling_of_a_request_is_served,
         a_body_arrives_however_it_is_framed,
         concurrent_clients_get_their_own_replies_beside_stalled_ones,
     ]
@@ -101,6 +102,9 @@ fn foreign_and_malformed_http_is_refused() {
         (POST.replace("localhost", "other.test"), 403),
         (format!("{POST}Origin: http://other.test\r\n"), 403),
         (format!("{POST}Origin: null\r\n"), 403),
+        (POST.replace("/n0", "http://other.test/n0"), 403),
+        (POST.replace("Host: localhost\r\n", ""), 400),
+        (format!("{POST}Host: localhost\r\n"), 400),
         (POST.replace("POST", "GET"), 405),
         ("POST\r\n".to_owned(), 400),
         (format!("{POST}Content-Length: -1\r\n"), 400),
@@ -112,6 +116,21 @@ fn foreign_and_malformed_http_is_refused() {
         assert_eq!(live.connect().send(&request).send("\r\n").response().0, status, "{request}");
     }
     assert_has(&live.stop(Signal::TERM).1, "requests         0 in ");
+}
+
+fn each_legal_spelling_of_a_request_is_served() {
+    let sandbox = sandbox_with("puppet");
+    let live = start(&sandbox, "");
+
+    for request in [
+        POST.replace("localhost", "LOCALHOST"),
+        format!("{POST}Origin: http://LocalHost\r\n"),
+        POST.replace("/n0", "HTTP://127.0.0.1/n0"),
+        POST.replace("POST /n0/mirror", "GET http://localhost"),
+    ] {
+        assert_eq!(live.connect().send(&request).send("\r\n").response().0, 200, "{request}");
+    }
+    assert_eq!(live.post("/n0/mirror", "\u{feff}{\"value\":1}"), mirrored("1"));
 }
 
 fn a_body_arrives_however_it_is_framed() {

@@ -9,6 +9,7 @@
 //! | [`journal`] | the events of messages, and the one rule that names a message |
 //! | [`edn`] | values in Clojure's notation |
 //! | [`input`] | files that people write: bounded reading, and JSON whose parts know their lines |
+//! | [`http`] | the one HTTP server |
 //! | [`layout`] | roles, versions and spare nodes, and the rules for changing nodes |
 //! | [`options`] | the table of a test's options |
 //! | [`parallel`] | the pool of worker threads |
@@ -25,6 +26,7 @@ pub(crate) mod edn;
 pub(crate) mod envelope;
 pub mod format_version;
 pub mod history;
+pub mod http;
 pub mod input;
 pub mod journal;
 pub(crate) mod layout;

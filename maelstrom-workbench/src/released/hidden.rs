@@ -15,9 +15,7 @@ pub mod format_version {
 
 #[doc(hidden)]
 pub mod http {
-    pub use crate::model_check::debugger::http::{
-        HTML, JSON, Request, Response, Server, TEXT, percent_decoded,
-    };
+    pub use crate::base::http::{HTML, JSON, Request, Response, Server, TEXT, percent_decoded};
 }
 
 #[doc(hidden)]

@@ -3,8 +3,6 @@
 //! It takes transitions of the model checker's state space, and keeps them in a [`tree`]. [`session`] has
 //! what a person can do, [`page`] shows one point, and [`server`] loads and serves it all.
 
-#[doc(hidden)]
-pub mod http;
 mod opening;
 mod page;
 mod query;

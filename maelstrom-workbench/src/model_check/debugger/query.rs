@@ -7,11 +7,8 @@ use std::{
 
 use maelstrom_check::__private::CompactCollect;
 
-use super::{
-    http::percent_decoded,
-    tree::{PointId, Tree},
-};
-use crate::model_check::NodeIndex;
+use super::tree::{PointId, Tree};
+use crate::{base::http::percent_decoded, model_check::NodeIndex};
 
 pub(super) struct Query {
     pub(super) place: Place,

@@ -14,7 +14,6 @@ use rand::{TryRng, rngs::SysRng};
 
 use super::{
     ByHand,
-    http::{HTML, Request, Response, Server},
     page::MAX_RANDOM_STEPS,
     query::{Command, Place, Query},
     session::Followed,
@@ -22,6 +21,7 @@ use super::{
 };
 use crate::{
     base::{
+        http::{HTML, Request, Response, Server},
         input::{in_file, read_file},
         terminal::write_to_terminal,
     },

@@ -77,6 +77,8 @@ impl Call {
             return Err(BadCall::Init);
         }
 
+        // Editors on Windows write this mark, which RFC 8259 lets a reader ignore.
+        let json = json.strip_prefix("\u{feff}".as_bytes()).unwrap_or(json);
         let json = if json.trim_ascii().is_empty() { b"{}" } else { json };
         let mut fields: Fields<'_> = serde_json::from_slice(json).map_err(BadCall::NoObject)?;
         if field::<String>(&fields, "type").is_some_and(|repeated| repeated == kind) {

@@ -29,6 +29,7 @@ pub mod logging;
 mod node;
 mod own_time;
 mod part;
+mod participant;
 mod protocol;
 mod reliable;
 #[allow(missing_docs, clippy::missing_errors_doc)]

@@ -36,7 +36,6 @@
 //! also call them directly. [`TestNode::context`] returns a context for them.
 
 mod host;
-mod participant;
 
 use std::{fmt, marker::PhantomData, pin::pin, time::Duration};
 
@@ -44,7 +43,7 @@ use serde::Serialize;
 pub use serde_json::{Value, json};
 
 use self::host::Host;
-pub use self::participant::Participant;
+pub use crate::participant::Participant;
 use crate::{
     any_node::UnstartedNode,
     context::{Context, Injector},

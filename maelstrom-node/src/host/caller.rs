@@ -12,8 +12,8 @@ use crate::{
     driver::{print_log, random_seed, unix_time},
     engine::{Engine, EngineOptions, Output, Runtime},
     error::Result,
+    participant::Participant,
     task::{self, BoxFuture},
-    testing::Participant,
     wire::NodeId,
 };
 

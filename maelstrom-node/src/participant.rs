@@ -1,4 +1,4 @@
-//! [`Participant`], through which tests call nodes in their own types.
+//! [`Participant`], through which hosts and tests call nodes in their own types.
 
 use std::{
     convert::Infallible,

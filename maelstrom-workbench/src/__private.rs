@@ -59,7 +59,7 @@ pub mod live {
             response::json,
             serve,
         },
-        programs::process::live::{DataFolder, LiveRecord, LiveRun, News, Remote},
+        programs::process::live::{DataFolder, LiveRecord, LiveRun, News, NodeState, Remote},
         timed::cluster::live::{BadCall, Call, CallOutcome, Intervention},
     };
 }

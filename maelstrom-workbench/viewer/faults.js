@@ -99,7 +99,7 @@ function name(plot, fault, [from, to], y) {
     /** @type {Point[]} */
     const inside = [9, 28].map((margin) => [from + margin, y + 4]);
     const isInside = labels.write("down", inside, { colour: "lost", isOnShape: true, area: { ...area, right: to } });
-    if (!isInside) labels.write("killed", beside, { colour: "lost", area });
+    if (!isInside) labels.write(labelOf(fault).label, beside, { colour: "lost", area });
     return;
   }
 

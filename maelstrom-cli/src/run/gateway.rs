@@ -1,6 +1,6 @@
 //! The way of a request into the cluster, and the status of its answer.
 
-use std::{fmt::Display, net::SocketAddr, time::Duration};
+use std::{fmt::Display, net::SocketAddr, path::PathBuf, time::Duration};
 
 use maelstrom::ErrorCode;
 use maelstrom_workbench::{
@@ -18,6 +18,8 @@ pub(super) struct Gateway {
     pub(super) remote: Remote,
     pub(super) nodes: Vec<String>,
     pub(super) requests: Requests,
+    /// The folder with the nodes' statuses.
+    pub(super) statuses: PathBuf,
     pub(super) address: SocketAddr,
     pub(super) timeout: Duration,
 }
@@ -62,22 +64,16 @@ impl Gateway {
                 let text = format!("{node} ended before it replied; the request may have taken effect");
                 Answer::error(ErrorCode::Crash, text).with_status("502 Bad Gateway")
             }
-            CallOutcome::TimedOut => {
+            CallOutcome::TimedOut { mistake: Some(mistake) } => {
+                Answer::error(ErrorCode::Timeout, format!("{mistake}; the request may have taken effect"))
+            }
+            CallOutcome::TimedOut { mistake: None } => {
                 let seconds = self.timeout.as_secs_f64();
                 let text =
                     format!("{node} did not reply within {seconds} s; the request may still take effect");
                 Answer::error(ErrorCode::Timeout, text)
             }
         }
-    }
-
-    /// Returns a line for each node.
-    pub(super) fn status(&self) -> String {
-        let line = |(node, process)| match process {
-            Some(id) => format!("{node} is up, as process {id}\n"),
-            None => format!("{node} is down\n"),
-        };
-        self.nodes.iter().zip(self.remote.processes().unwrap_or_default()).map(line).collect()
     }
 }
 

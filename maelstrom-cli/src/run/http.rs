@@ -8,7 +8,10 @@ use maelstrom_workbench::__private::{
     live::{self, MAX_BODY, Received, Unreceived},
 };
 
-use super::gateway::{Answer, Gateway};
+use super::{
+    gateway::{Answer, Gateway},
+    status,
+};
 use crate::arguments::command_line::quoted;
 
 /// Connections that are served at the same time, and so requests that wait for replies.
@@ -23,19 +26,25 @@ pub(super) fn serve(listener: TcpListener, gateway: &Gateway) {
     live::serve(&server, &|received| respond(received, gateway));
 }
 
-/// Returns a sentence with a command to try.
+/// Returns a sentence with a command to try, and what the nodes may need first.
 pub(super) fn suggestion(gateway: &Gateway) -> String {
     let node = &gateway.nodes[0];
-    let example = gateway.requests.example(node);
+    // The name `localhost` may lead to another server, which has the same port on IPv6.
+    let base = format!("{}/{node}", gateway.address);
 
-    let opening =
-        if example.is_complete { "Try" } else { "Try this, with a type and values of your protocol" };
-    let url = format!("localhost:{}/{node}/{}", gateway.address.port(), example.kind);
-    format!(
-        "{opening}:\n\n  curl {} -H 'content-type: application/json' -d {}\n",
-        quoted(&url),
-        quoted(&example.fields)
-    )
+    let (opening, url, fields) = match gateway.requests.example(node) {
+        Some(example) => {
+            let opening = if example.is_complete { "Try" } else { "Try this, with values of your protocol" };
+            let url = format!("{base}/{}", example.kind);
+            (opening, quoted(&url).into_owned(), example.fields)
+        }
+        // Without quotes, a shell refuses the command until it is filled in.
+        None => ("Fill in a request of your protocol", format!("{base}/<TYPE>"), "{<FIELDS>}".to_owned()),
+    };
+
+    let command = format!("curl {url} -H 'content-type: application/json' -d {}", quoted(&fields));
+    let topology = gateway.requests.note_on_topology(&gateway.nodes).unwrap_or_default();
+    format!("{opening}:\n\n  {command}\n{topology}")
 }
 
 fn respond(received: Received<'_>, gateway: &Gateway) -> Response {
@@ -74,7 +83,12 @@ fn route(request: &Request, body: &[u8], gateway: &Gateway) -> Response {
 }
 
 fn overview(gateway: &Gateway) -> String {
-    format!("{USAGE}. {}\n{}{}", suggestion(gateway), gateway.status(), gateway.requests.list(&gateway.nodes))
+    format!(
+        "{USAGE}. {}\n{}{}",
+        suggestion(gateway),
+        status::describe(gateway),
+        gateway.requests.list(&gateway.nodes)
+    )
 }
 
 impl From<Answer> for Response {

@@ -1,11 +1,13 @@
 //! `run`: a cluster to play with.
 //!
-//! `http.rs` and `prompt.rs` both reach it through `gateway.rs`. `requests.rs` has what its nodes say that they handle.
+//! `http.rs` and `prompt.rs` both reach it through `gateway.rs`. `requests.rs` has what its nodes say that they handle,
+//! and `status.rs` how they are.
 
 mod gateway;
 mod http;
 mod prompt;
 mod requests;
+mod status;
 
 use std::{
     net::TcpListener,
@@ -88,13 +90,15 @@ pub(super) fn run(arguments: &Run) -> Result<Status, Failure> {
         .map_err(|error| format!("--store {}: {error}", arguments.store.display()))?;
 
     let (folder, timeout) = (LiveRun::requests_in(&store), cluster.client_timeout);
+    let statuses = LiveRun::statuses_in(&store);
     let mut unopened = Some((listener, cluster.nodes.clone(), arguments.places(&store)));
     let tell = move |news| match news {
         News::Trouble(text) => warn(text),
         News::Ready(remote) => {
             let (listener, nodes, places) = unopened.take().expect("a cluster becomes ready once");
             let requests = Requests::new(folder.clone());
-            open(Gateway { remote, nodes, requests, address, timeout }, listener, &places);
+            let gateway = Gateway { remote, nodes, requests, statuses: statuses.clone(), address, timeout };
+            open(gateway, listener, &places);
         }
     };
 

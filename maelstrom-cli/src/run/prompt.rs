@@ -9,7 +9,7 @@ use std::{
 
 use maelstrom_workbench::__private::{input::excerpt, live::Intervention};
 
-use super::gateway::Gateway;
+use super::{gateway::Gateway, status};
 use crate::style::say;
 
 const HELP: &str = "\
@@ -18,7 +18,7 @@ kill NODE…         kill nodes, which keep only what they have stored
 restart [NODE…]    restart nodes; without names, those that are down
 partition NODE…    cut nodes off from the others
 heal               end the partition
-status             show which nodes are up
+status             show the nodes, their statuses, and the partition
 quit               stop, and write the report; so do Ctrl-C and Ctrl-D
 ";
 
@@ -30,8 +30,7 @@ pub(super) fn has_keyboard() -> bool {
 /// Obeys lines until the input ends, and then stops the cluster.
 pub(super) fn run(gateway: &Gateway) {
     let node = &gateway.nodes[0];
-    let example = gateway.requests.example(node);
-    println!("Or type here: {node} {} {}", example.kind, example.fields);
+    println!("Or type here: {}", example(node, gateway));
     println!("Other commands: kill {node}, restart, partition {node}, heal, status, help, quit");
 
     while let Some(line) = read_line().filter(|line| !matches!(line.trim(), "quit" | "exit")) {
@@ -56,7 +55,7 @@ fn obey(line: &str, gateway: &Gateway) -> Result<String, String> {
     let intervention = match first_word(line) {
         ("", _) => return Ok(String::new()),
         ("help" | "?", _) => return Ok(format!("{HELP}{}", gateway.requests.list(&gateway.nodes))),
-        ("status", _) => return Ok(gateway.status()),
+        ("status", _) => return Ok(status::describe(gateway)),
         ("kill", names) => Intervention::Kill(named(names, gateway)?),
         ("restart", "") => Intervention::Restart(down(gateway)?),
         ("restart", names) => Intervention::Restart(named(names, gateway)?),
@@ -84,10 +83,16 @@ fn call(node: &str, rest: &str, gateway: &Gateway) -> Result<String, String> {
 
     let (kind, fields) = rest.split_at(rest.find([' ', '\t', '{']).unwrap_or(rest.len()));
     if kind.is_empty() {
-        let example = gateway.requests.example(node);
-        return Err(format!("the type is missing, as in `{node} {} {}`", example.kind, example.fields));
+        return Err(format!("the type is missing, as in `{}`", example(node, gateway)));
     }
     Ok(gateway.call(node, kind, fields.as_bytes()).json + "\n")
+}
+
+fn example(node: &str, gateway: &Gateway) -> String {
+    match gateway.requests.example(node) {
+        Some(example) => format!("{node} {} {}", example.kind, example.fields),
+        None => format!("{node} <TYPE> {{<FIELDS>}}"),
+    }
 }
 
 fn named(names: &str, gateway: &Gateway) -> Result<Vec<usize>, String> {
@@ -108,8 +113,8 @@ fn one_side(names: &str, gateway: &Gateway) -> Result<Vec<usize>, String> {
 }
 
 fn down(gateway: &Gateway) -> Result<Vec<usize>, String> {
-    let processes = gateway.remote.processes().unwrap_or_default();
-    let nodes: Vec<usize> = (0..processes.len()).filter(|node| processes[*node].is_none()).collect();
+    let states = gateway.remote.states().unwrap_or_default();
+    let nodes: Vec<usize> = (0..states.len()).filter(|node| states[*node].process.is_none()).collect();
 
     if nodes.is_empty() {
         return Err("no node is down; name those to kill and restart".to_owned());

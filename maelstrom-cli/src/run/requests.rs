@@ -65,17 +65,28 @@ impl Requests {
         Arc::clone(&file.requests)
     }
 
-    /// Returns the request that is most likely to succeed at an empty node.
-    pub(super) fn example(&self, node: &str) -> Example {
-        let requests = self.of(node);
-        let best = requests.iter().min_by_key(|request| request.rank());
+    /// Returns the declared request that is most likely to succeed at an empty node. A guess might crash the node.
+    pub(super) fn example(&self, node: &str) -> Option<Example> {
+        self.of(node).iter().min_by_key(|request| request.rank()).map(Declared::example)
+    }
 
-        let echo = || Example {
-            kind: "echo".to_owned(),
-            fields: r#"{"echo": "hello"}"#.to_owned(),
-            is_complete: false,
+    /// Returns a paragraph about `topology`, unless all nodes are known not to handle it.
+    pub(super) fn note_on_topology(&self, nodes: &[String]) -> Option<String> {
+        let may_need_it = |node: &&String| {
+            let requests = self.of(node);
+            requests.is_empty() || requests.iter().any(|request| request.kind == "topology")
         };
-        best.map_or_else(echo, Declared::example)
+        let nodes: Vec<&String> = nodes.iter().filter(may_need_it).collect();
+        let (hub, others) = nodes.split_first()?;
+
+        // A star connects all nodes, and is short.
+        let mut neighbours = BTreeMap::from([(*hub, others.to_vec())]);
+        neighbours.extend(others.iter().map(|other| (*other, vec![*hub])));
+
+        let fields = serde_json::json!({"topology": neighbours});
+        Some(format!(
+            "\nNodes get only `init`. If yours learn their neighbours from `topology`, first send each one that request:\n\n  {fields}\n"
+        ))
     }
 
     /// Returns a paragraph with the requests of each program.

@@ -13,6 +13,8 @@ const POST: &str = "POST /n0/mirror HTTP/1.1\r\nHost: localhost\r\n";
 pub(crate) fn trials() -> Vec<Trial> {
     test_support::trials![
         the_suggested_request_works_and_a_one_way_message_does_not_wait,
+        a_node_that_declares_no_requests_is_suggested_none,
+        topology_is_mentioned_unless_no_node_handles_it,
         values_pass_unchanged_and_spoil_no_report,
         each_error_has_its_status_and_json,
         foreign_and_malformed_http_is_refused,
@@ -31,7 +33,7 @@ fn the_suggested_request_works_and_a_one_way_message_does_not_wait() {
     let live = start(&sandbox, "--role spare:1=./node");
 
     let words = shlex::split(&live.suggestion).unwrap();
-    let path = words[0].strip_prefix(&format!("localhost:{}", live.port)).unwrap();
+    let path = words[0].strip_prefix(&format!("127.0.0.1:{}", live.port)).unwrap();
     assert_eq!(live.post(path, &words[4]), (200, r#"{"type":"put_ok"}"#.to_owned()));
     assert_has(&live.post("/n0/get", "").1, r#""value":1"#);
 
@@ -41,6 +43,26 @@ fn the_suggested_request_works_and_a_one_way_message_does_not_wait() {
 
     assert_eq!(live.post("/n0/vote", "").0, 403);
     assert!(!overview(&live).contains("vote"));
+}
+
+fn a_node_that_declares_no_requests_is_suggested_none() {
+    let sandbox = sandbox_with("puppet");
+    let live = start(&sandbox, "");
+
+    let form = "/n0/<TYPE> -H 'content-type: application/json' -d '{<FIELDS>}'";
+    assert_eq!(live.suggestion, format!("127.0.0.1:{}{form}", live.port));
+}
+
+fn topology_is_mentioned_unless_no_node_handles_it() {
+    const STAR: &str = r#"{"topology":{"n0":["n1","n2"],"n1":["n0"],"n2":["n0"]}}"#;
+
+    for (node, is_mentioned) in [("puppet", true), ("labelled", true), ("register", false)] {
+        let sandbox = sandbox_with(node);
+        let mut live = start(&sandbox, "");
+
+        assert_eq!(live.read_until("Logs are in").contains(STAR), is_mentioned, "{node}");
+        assert_eq!(overview(&live).contains(STAR), is_mentioned, "{node}");
+    }
 }
 
 fn values_pass_unchanged_and_spoil_no_report() {

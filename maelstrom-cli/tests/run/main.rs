@@ -4,6 +4,7 @@
 
 mod http;
 mod lifetime;
+mod mistakes;
 mod nodes;
 mod released;
 mod terminal;
@@ -16,6 +17,7 @@ fn main() {
     match env::args().nth(1).as_deref() {
         Some("--puppet") => return nodes::puppet(),
         Some("--register") => return maelstrom::run::<nodes::Register>().unwrap(),
+        Some("--labelled") => return maelstrom::run::<nodes::Labelled>().unwrap(),
         Some("--lin-kv") => return maelstrom::run::<examples::lin_kv::KvNode>().unwrap(),
         _ => test_support::processes::heed_keyboard(),
     }
@@ -23,11 +25,15 @@ fn main() {
     // The `script` of other systems has other options.
     let on_terminal =
         terminal::trials().into_iter().map(|trial| trial.with_ignored_flag(!cfg!(target_os = "linux")));
-    let trials = on_terminal.chain(http::trials()).chain(lifetime::trials()).chain(released::trials());
+    let trials = on_terminal
+        .chain(http::trials())
+        .chain(lifetime::trials())
+        .chain(mistakes::trials())
+        .chain(released::trials());
     test_support::run_waiting(trials.collect());
 }
 
-/// Returns a sandbox whose `node` is the `puppet`, the `register` or the example `lin-kv`.
+/// Returns a sandbox whose `node` is the `puppet`, the `register`, the `labelled` one or the example `lin-kv`.
 fn sandbox_with(node: &str) -> Sandbox {
     let sandbox = test_support::sandbox!();
     sandbox.script(&format!("#!/bin/sh\nexec '{}' --{node}\n", env::current_exe().unwrap().display()));

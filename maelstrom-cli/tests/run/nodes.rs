@@ -1,6 +1,10 @@
-//! The nodes under test: one on our runtime, and one that does as it is told without it.
+//! The nodes under test: two on our runtime, and one that does as it is told without it.
 
-use std::{collections::BTreeMap, io, process, thread};
+use std::{
+    collections::BTreeMap,
+    io::{self, Write},
+    process, thread,
+};
 
 use maelstrom::{Context, Result};
 use serde_json::{Value, json, value::RawValue};
@@ -29,6 +33,27 @@ impl Register {
     }
 }
 
+#[derive(Default)]
+pub(crate) struct Labelled {
+    label: String,
+}
+
+#[maelstrom::node]
+impl Labelled {
+    #[rpc]
+    fn topology() {}
+
+    #[rpc]
+    fn label(&mut self, label: String) {
+        self.label = label;
+    }
+
+    #[status]
+    fn status(&self) -> String {
+        self.label.clone()
+    }
+}
+
 pub(crate) fn puppet() {
     let mut relayed = BTreeMap::new();
     let mut greetings = 0;
@@ -43,6 +68,13 @@ pub(crate) fn puppet() {
         let mut asker = (message["src"].to_string(), field("msg_id").to_owned());
         let mut reply = format!(r#""type":"mirror_ok","value":{}"#, field("value"));
         match field("type").trim_matches('"') {
+            "ignore" => continue,
+            "print" => {
+                let text: String = serde_json::from_str(field("text")).unwrap();
+                print!("{}", text.replace("CLIENT", &asker.0).replace("ID", &asker.1));
+                io::stdout().flush().unwrap();
+                continue;
+            }
             _ if body.contains_key("in_reply_to") => {
                 asker = relayed.remove(field("in_reply_to")).unwrap();
                 reply = format!(r#""type":"relay_ok","reply":{}"#, message["body"]);
@@ -68,7 +100,10 @@ pub(crate) fn puppet() {
                 eprint!("{}", ("x".repeat(9_999) + "\n").repeat(2_000));
             }
             "hang" => thread::park(),
-            "crash" => process::exit(3),
+            "crash" => {
+                eprintln!("panic: alas\n\tat line {}", field("line"));
+                process::exit(3);
+            }
             _ => {}
         }
         send(&asker.0, &format!(r#"{{{reply},"in_reply_to":{}}}"#, asker.1));

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use super::{
     output_writer::{OutputWriter, SendMessages},
+    status_file::StatusFile,
     unix_time,
 };
 use crate::{
@@ -37,6 +38,7 @@ pub(crate) struct EventLoop {
     stopwatch: Stopwatch,
     now: Duration,
     lines_since_resume: u32,
+    pub(super) status_file: Option<StatusFile>,
 }
 
 impl EventLoop {
@@ -67,7 +69,7 @@ impl EventLoop {
         }
 
         let writer = OutputWriter::new(storage, send);
-        Ok(Self { engine, writer, stopwatch, now: Duration::ZERO, lines_since_resume: 0 })
+        Ok(Self { engine, writer, stopwatch, now: Duration::ZERO, lines_since_resume: 0, status_file: None })
     }
 
     /// Runs until the input ends, `#[init]` fails, or the storage cannot be written.
@@ -124,6 +126,11 @@ impl EventLoop {
     }
 
     pub(crate) fn flush(&mut self) -> Result<()> {
+        // This comes first, so that whoever has a reply finds the status that goes with it.
+        if let Some(file) = &mut self.status_file {
+            file.update(&self.engine);
+        }
+
         self.writer.flush(self.engine.runtime())
     }
 }

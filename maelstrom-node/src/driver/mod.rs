@@ -4,6 +4,7 @@ mod event_loop;
 mod introduction;
 mod lockstep;
 mod output_writer;
+mod status_file;
 #[cfg(any(windows, test))]
 mod threaded_input;
 #[cfg(unix)]
@@ -21,6 +22,7 @@ use std::{
 use rand::{TryRng, rngs::SysRng};
 
 pub(crate) use self::event_loop::{EventLoop, Input};
+use self::status_file::StatusFile;
 #[cfg(unix)]
 use self::unix as system;
 #[cfg(windows)]
@@ -149,7 +151,9 @@ fn run_any(node: UnstartedNode, interception: Option<&Interception>) -> Result<(
         }
     };
 
-    EventLoop::new(node, options, directory, Box::new(send))?.run(&mut input)
+    let mut event_loop = EventLoop::new(node, options, directory, Box::new(send))?;
+    event_loop.status_file = StatusFile::if_requested();
+    event_loop.run(&mut input)
 }
 
 pub(crate) fn random_seed() -> Result<u64> {

@@ -18,8 +18,8 @@ use crate::{
     },
     harness::{
         nemesis::{
-            Fault, FaultKind, FaultLog, FaultStep, MessageEvent, MessageFault, NodeChange, NodeEvent,
-            links_to_json,
+            CrashWindow, Fault, FaultKind, FaultLog, FaultStep, MessageEvent, MessageFault, NodeChange,
+            NodeEvent, links_to_json,
         },
         workload::Op,
     },
@@ -109,6 +109,20 @@ impl Recorder<'_> {
         };
 
         self.lasting_fault(FaultStep::End(kind), Value::Null, done);
+    }
+
+    pub(crate) fn node_crashed(&mut self, node: usize) {
+        let start = self.history_time();
+        self.run.faults.crashes.push(CrashWindow { node, start, end: None });
+    }
+
+    /// Records the restart of a node, if it was down after a crash.
+    pub(crate) fn crash_ended(&mut self, node: usize) {
+        let now = self.history_time();
+
+        if let Some(last) = self.run.faults.crashes.iter_mut().rfind(|crash| crash.node == node) {
+            last.end.get_or_insert(now);
+        }
     }
 
     /// Records a change of a node, or without one a change that was impossible.

@@ -15,6 +15,22 @@ pub struct FaultLog {
     pub messages: Vec<MessageEvent>,
     /// The nodes that were no members at the beginning, though faults of links may name them.
     pub(crate) spares: Vec<String>,
+    /// The crashes in a live cluster. The nemesis has not caused them, so they are not in the history.
+    pub(crate) crashes: Vec<CrashWindow>,
+}
+
+/// The time from the crash of a node until its restart, if it has had one.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct CrashWindow {
+    pub(crate) node: usize,
+    pub(crate) start: u64,
+    pub(crate) end: Option<u64>,
+}
+
+impl CrashWindow {
+    pub(crate) fn what(&self, nodes: &[String]) -> String {
+        format!("{} crashed and stayed down", nodes[self.node])
+    }
 }
 
 impl FaultLog {

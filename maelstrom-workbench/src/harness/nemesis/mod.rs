@@ -26,6 +26,7 @@ use std::{fmt, str::FromStr, time::Duration};
 pub(crate) use self::{
     details::links_to_json,
     fault_generator::FaultGenerator,
+    log::CrashWindow,
     opening::Opening,
     partition::{isolation, links_among_members, separation},
     told::FaultSubject,

@@ -76,6 +76,7 @@ impl FaultLog {
             changes: entries.clone().filter_map(change_of_node).collect(),
             spares: entries.clone().find_map(spare_nodes).unwrap_or_default(),
             messages: entries.filter_map(fault_of_message).collect(),
+            crashes: Vec::new(),
         }
     }
 }

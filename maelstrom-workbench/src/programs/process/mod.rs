@@ -82,6 +82,8 @@ pub struct ProcessRun<'w> {
     pub data: Option<PathBuf>,
     /// The directory in which nodes on our runtime list what clients can send them.
     requests: Option<PathBuf>,
+    /// The directory in which they keep their statuses.
+    statuses: Option<PathBuf>,
     /// The maximum number of bytes that are queued for a node.
     pub(crate) input_limit: usize,
     /// Whether their stderr is copied to this program's.
@@ -114,6 +116,7 @@ impl<'w> ProcessRun<'w> {
             node_logs: None,
             data: None,
             requests: None,
+            statuses: None,
             input_limit: MAX_QUEUED_BYTES,
             echo_stderr: false,
             stop: Arc::default(),
@@ -177,6 +180,7 @@ impl<'w> ProcessRun<'w> {
             None => command.env_remove(DATA),
         };
         command.envs(self.requests.iter().map(|directory| ("MAELSTROM_REQUESTS", directory.join(name))));
+        command.envs(self.statuses.iter().map(|directory| ("MAELSTROM_STATUS", directory.join(name))));
 
         let log = self.node_logs.as_ref().map(|directory| directory.join(format!("{name}.log")));
         let mut process = NodeProcess::start(

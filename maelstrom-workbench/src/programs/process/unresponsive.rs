@@ -24,10 +24,8 @@ const POLL_INTERVAL: Duration = Duration::from_millis(5);
 
 /// Returns the mistake that keeps a node from answering, if one shows. May close its input.
 pub(super) fn examine(process: &mut NodeProcess, Unresponsive { node, f }: Unresponsive) -> Option<Mistake> {
-    if let Some(line) = unended_message(process) {
-        let deed = "wrote a message without a line end";
-        let fix = "end each message with a newline (\\n)";
-        return Some(Mistake::new(node, deed, fix).shown_by(&line).causing_timeout(f));
+    if let Some(mistake) = unended_message(process, node) {
+        return Some(mistake.causing_timeout(f));
     }
 
     let is_in_handshake = f.is_none();
@@ -67,10 +65,14 @@ pub(super) fn examine(process: &mut NodeProcess, Unresponsive { node, f }: Unres
     }
 }
 
-/// Returns what follows the last line break of its output, if that begins with a whole message.
-fn unended_message(process: &NodeProcess) -> Option<String> {
+/// Finds a whole message after the last line break of its output. This does not disturb the node.
+pub(super) fn unended_message(process: &NodeProcess, node: usize) -> Option<Mistake> {
     let rest = process.unended_output();
-    envelope::read(rest).is_ok().then(|| excerpt(rest))
+    envelope::read(rest).ok()?;
+
+    let deed = "wrote a message without a line end";
+    let fix = "end each message with a newline (\\n)";
+    Some(Mistake::new(node, deed, fix).shown_by(&excerpt(rest)))
 }
 
 /// Waits for a successful reply to a client. Errors do not count, since the end of input makes pending calls fail.

@@ -327,6 +327,16 @@ fn faults(run: &RunRecord) -> Vec<FaultWindow> {
         })
     };
     let mut faults: Vec<_> = run.fault_windows().into_iter().flat_map(windows).collect();
+    faults.extend(run.faults.crashes.iter().map(|crash| {
+        let node = &run.schedule.nodes[crash.node];
+        FaultWindow {
+            what: crash.what(&run.schedule.nodes),
+            node: Some(node.clone()),
+            start: micros(crash.start),
+            end: crash.end.map(micros),
+            stops: stops(&Effect::Killed(node.clone())),
+        }
+    }));
     faults.extend(run.faults.changes.iter().map(|event| FaultWindow {
         what: event.what(),
         node: Some(event.node.clone()),

@@ -75,6 +75,10 @@ fn fault_labels(run: &RunRecord) -> BTreeMap<String, FaultLabel> {
             FaultLabel { kind: Shape::Window, label: fault.effect.label() },
         );
     }
+    for crash in &run.faults.crashes {
+        let label = FaultLabel { kind: Shape::Window, label: "crashed".to_owned() };
+        labels.insert(crash.what(&run.schedule.nodes), label);
+    }
     for event in &run.faults.changes {
         labels.insert(event.what(), FaultLabel { kind: Shape::Change, label: event.label() });
     }

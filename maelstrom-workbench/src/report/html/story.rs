@@ -11,7 +11,7 @@ use crate::{
     harness::{
         nemesis::{Fate, FaultSubject, MessageEvent, MessageFault},
         possible_cause::PossibleCause,
-        record::{MinorityActivity, Problem, Reason, RunRecord},
+        record::{MinorityActivity, Problem, ProblemKind, Reason, RunRecord},
     },
 };
 
@@ -55,7 +55,10 @@ pub(super) fn story(run: &RunRecord, data: &ReportData) -> Vec<StoryStep> {
     }
     // Of steps at the same time, the first ones here come first.
     let mut kinds = BTreeSet::new();
-    let problems = run.problems.iter().filter(|problem| kinds.insert(&problem.kind)).take(MAX_STEPS);
+    // A live cluster goes on after a crash, so each one is an event of its own.
+    let is_live_crash = |problem: &Problem| run.is_unchecked && problem.kind == ProblemKind::Crash;
+    let problems =
+        run.problems.iter().filter(|it| kinds.insert(&it.kind) || is_live_crash(it)).take(MAX_STEPS);
     let mut steps: Vec<StoryStep> = problems.map(|it| problem(run, data, it)).collect();
     steps.extend(reasons.iter().filter_map(|reason| possible_cause(data, reason)));
     steps.extend(data.evidence.iter().filter_map(|index| operation(data, *index)));

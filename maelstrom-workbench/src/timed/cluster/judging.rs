@@ -1,10 +1,18 @@
 //! The check of a run that has ended. It takes the cluster apart, and collects what each part has to report.
 
-use super::{Cluster, faults::missed_message_fault, mistakes::symptoms};
-use crate::harness::{
-    checker::{Options, Verdict},
-    properties::PropertyViolation,
-    record::{Problem, ProblemKind, RunRecord, Warning, judge},
+use super::{
+    Cluster,
+    faults::missed_message_fault,
+    mistakes::{Mistakes, symptoms},
+    recording::Recording,
+};
+use crate::{
+    Value,
+    harness::{
+        checker::{CheckResult, Options, Verdict},
+        properties::PropertyViolation,
+        record::{Problem, ProblemKind, RunRecord, Warning, judge},
+    },
 };
 
 impl RunRecord {
@@ -58,11 +66,9 @@ impl RunRecord {
 
         let is_valid = check_results.iter().all(|(_, result)| result.verdict() == Verdict::Valid);
         let has_passed = is_valid && !recording.has_problems();
-        mistakes.unreadable.report(!has_passed, &mut recording);
+        let mut warnings = collect_warnings(&mistakes, !has_passed, &mut recording);
 
         let run = recording.run();
-        let mut warnings: Vec<Warning> = recording.warnings().cloned().collect();
-        warnings.extend(mistakes.invalid_lines.further().map(Warning::remark));
         if let Some(scenario) = clients.scenario() {
             warnings.extend(scenario.unrecorded_operations(&run.history).map(Warning::remark));
         }
@@ -80,4 +86,25 @@ impl RunRecord {
         let maelstrom_would = recording.differences();
         Self { check_results, possible_causes, maelstrom_would, warnings, ..recording.into_run() }
     }
+
+    /// Collects the problems and warnings of a live cluster. No checker sees its history.
+    pub(crate) fn without_check(cluster: Cluster<'_>) -> Self {
+        let Cluster { config, mut mistakes, mut recording, .. } = cluster;
+
+        mistakes.report(&config, &mut recording);
+        // Only a person knows whether the replies were right, so they get all that might explain a wrong one.
+        let warnings = collect_warnings(&mistakes, true, &mut recording);
+
+        let explanation = "the replies were not checked; `run` only records them".to_owned();
+        let unknown = CheckResult::new(Verdict::Unknown, [("model", Value::Null)]).explain(Some(explanation));
+        let check_results = vec![("workload".to_owned(), unknown)];
+        Self { check_results, is_unchecked: true, warnings, ..recording.into_run() }
+    }
+}
+
+fn collect_warnings(mistakes: &Mistakes, has_failed: bool, recording: &mut Recording) -> Vec<Warning> {
+    mistakes.unreadable.report(has_failed, recording);
+
+    let further = mistakes.invalid_lines.further().map(Warning::remark);
+    recording.warnings().cloned().chain(further).collect()
 }

@@ -1,10 +1,13 @@
 //! A live cluster: it has no load and no end, and its requests and faults come from outside.
 
+use std::time::Duration;
+
 pub use super::clients::call::{BadCall, Call, CallOutcome};
-pub(crate) use super::clients::callers::Callers;
-use super::{Cluster, HostAction};
+pub(crate) use super::clients::callers::{Callers, Waiter};
+use super::{Cluster, HostAction, Mistake};
 use crate::harness::{
     nemesis::{Fault, FaultKind, FaultStep, PartitionKind, separation},
+    network::Address,
     record::WarningKind,
     service::lasting::Entry,
 };
@@ -23,10 +26,14 @@ pub enum Intervention {
 }
 
 impl Cluster<'_> {
-    /// Makes it live before it starts, with what its services had in earlier runs.
-    pub(crate) fn make_live(&mut self, entries: Vec<Entry>) {
+    /// Makes it live before it starts, with what its services had in earlier runs, and an id that those have not used.
+    pub(crate) fn make_live(&mut self, entries: Vec<Entry>, first_msg_id: u64, timeout: Duration) {
         self.transport.restore_services(entries);
-        self.clients.make_live();
+        self.clients.make_live(Callers::new(first_msg_id, timeout));
+    }
+
+    pub(crate) fn callers(&self) -> &Callers {
+        self.clients.callers()
     }
 
     /// Returns what services have written since the last call.
@@ -34,30 +41,58 @@ impl Cluster<'_> {
         self.transport.take_service_writes()
     }
 
-    /// Sends a call from one of the `callers`. The host keeps them, as only it knows who waits for a call.
-    pub(crate) fn send_call<T>(&mut self, callers: &mut Callers<T>, call: &Call, waiter: T) {
-        let timeout = self.config.timeout_of(self.workload);
+    pub(crate) fn send_call(&mut self, call: &Call, waiter: Waiter) {
+        let callers = self.clients.callers_mut();
 
-        if let Some(message) =
-            callers.prepare(call, waiter, timeout, &mut self.transport, &mut self.recording)
-        {
+        if let Some(message) = callers.prepare(call, waiter, &mut self.transport, &mut self.recording) {
             self.send(message);
         }
     }
 
-    /// Ends the calls that have got their replies, or have timed out.
-    pub(crate) fn advance_calls<T>(&mut self, callers: &mut Callers<T>) {
-        callers.advance(&mut self.recording, self.clients.take_live_replies());
+    /// Ends the calls whose time is up. `examine` finds a mistake in what a node has written, but not sent.
+    pub(crate) fn end_overdue_calls(&mut self, examine: impl Fn(usize) -> Option<Mistake>) {
+        while let Some((header, sent_at)) = self.callers().overdue(self.now()) {
+            let in_reply =
+                self.mistakes.replies.explain_timeout(header, sent_at, None, self.network(), &self.faults);
+            let mistake = in_reply.or_else(|| examine(header.node));
+
+            let sentence = mistake.as_ref().map(|mistake| mistake.sentence(&self.config.nodes));
+            let outcome = CallOutcome::TimedOut { mistake: sentence };
+            self.clients.callers_mut().give_up(&mut self.recording, header.msg_id, outcome);
+
+            if let Some(mistake) = mistake {
+                self.mistake(mistake);
+            }
+        }
     }
 
     /// Ends the calls to a node whose process has ended.
-    pub(crate) fn abandon_calls<T>(&mut self, callers: &mut Callers<T>, node: usize) {
-        callers.abandon(&mut self.recording, node);
+    pub(crate) fn abandon_calls(&mut self, node: usize) {
+        self.clients.callers_mut().abandon(&mut self.recording, node);
+    }
+
+    pub(crate) fn take_ended_calls(&mut self) -> Vec<(Waiter, CallOutcome)> {
+        self.clients.callers_mut().take_ended()
     }
 
     /// Takes a node off the network that has ended by itself, so that it can be restarted.
     pub(crate) fn remove_crashed(&mut self, node: usize, actions: &mut Vec<HostAction>) {
+        // A crash excuses a repeated reply as a kill does.
+        let kill = FaultStep::Begin(Fault::Kill(vec![node]));
+        self.faults.note(&kill, self.nodes.roster(), &self.transport, self.recording.run(), true);
+
         self.kill(node, actions);
+        self.recording.recorder().node_crashed(node);
+    }
+
+    /// Whether a node is down because it has ended by itself.
+    pub(crate) fn has_crashed(&self, node: usize) -> bool {
+        self.run().faults.crashes.iter().any(|crash| crash.node == node && crash.end.is_none())
+    }
+
+    /// Whether a partition lies between two nodes.
+    pub(crate) fn are_separated(&self, one: usize, other: usize) -> bool {
+        self.network().blocked.contains(&(FaultKind::Partition, Address(one), Address(other)))
     }
 
     pub(crate) fn intervene(&mut self, intervention: &Intervention, actions: &mut Vec<HostAction>) {
@@ -81,7 +116,12 @@ impl Cluster<'_> {
     /// Returns the warnings so far that a person wants to see before the end. Their number is bounded.
     pub(crate) fn urgent_warnings(&self) -> impl Iterator<Item = String> {
         let remarks = self.recording.warnings().filter(|warning| warning.kind == WarningKind::Remark);
-        remarks.map(|warning| warning.text.clone()).chain(self.mistakes.unreadable.unseen_errors())
+        let mistakes = self.mistakes.found().iter().map(|mistake| mistake.text(&self.config.nodes));
+
+        remarks
+            .map(|warning| warning.text.clone())
+            .chain(mistakes)
+            .chain(self.mistakes.unreadable.unseen_errors())
     }
 
     fn kill_running(&mut self, nodes: &[usize], actions: &mut Vec<HostAction>) {
@@ -95,11 +135,13 @@ impl Cluster<'_> {
     fn restart_only(&mut self, nodes: &[usize], actions: &mut Vec<HostAction>) {
         for node in nodes {
             self.restart(*node, actions);
+            self.recording.recorder().crash_ended(*node);
         }
         self.recording.recorder().faults_ended(FaultKind::Kill, Some(nodes));
 
         // In a history all kills end together, so those of other nodes begin again.
-        let others = self.transport.disconnected_members(self.roster());
+        let mut others = self.transport.disconnected_members(self.roster());
+        others.retain(|node| !self.has_crashed(*node));
         if !others.is_empty() {
             self.recording.recorder().fault_began(Fault::Kill(others));
         }

@@ -38,6 +38,7 @@ impl Cluster<'_> {
 
         match self.clients.receive(message, network, &mut self.recording) {
             Receipt::ForHost => {}
+            Receipt::ErrorForCaller(body) => self.mistakes.check_error_code(reply, &body),
             Receipt::Reply(requester, body) => {
                 self.mistakes.check_error_code(reply, &body);
                 self.count_reply(message);

@@ -27,6 +27,8 @@ impl Cluster<'_> {
     pub(super) fn phase_deadline(&self) -> Option<Duration> {
         match self.phases.current() {
             Phase::Handshake => self.nodes.next_start(),
+            // A live cluster has no load, and no end.
+            Phase::Main if self.clients.is_live() => None,
             Phase::Main => {
                 let elapsed = self.main_elapsed();
                 let end = if self.is_scenario_running() {
@@ -61,6 +63,7 @@ impl Cluster<'_> {
                 self.main_phase.begin(now);
                 self.phases.begin_main();
             }
+            Phase::Main if self.clients.is_live() => return false,
             Phase::Main => return self.step_main(actions),
             Phase::Draining if self.main_phase.workers().are_all_free() => self.end_draining(actions),
             Phase::Draining => {

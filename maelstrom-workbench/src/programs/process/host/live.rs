@@ -1,19 +1,18 @@
 //! What the event loop does besides for a live cluster.
 
-use std::{collections::BTreeSet, io, sync::mpsc::SyncSender};
+use std::{collections::BTreeSet, io};
 
 use super::{Host, HostedNode, State};
 use crate::{
-    programs::process::live::{Command, DataFolder, Inbox, News, Remote},
-    timed::cluster::{
-        HostAction,
-        live::{CallOutcome, Callers, Intervention},
+    programs::process::{
+        live::{Command, DataFolder, Inbox, News, NodeState, Remote},
+        unresponsive,
     },
+    timed::cluster::{HostAction, live::Intervention},
 };
 
 /// The connection of a host to the outside.
 pub(in crate::programs::process) struct Live {
-    pub(in crate::programs::process) callers: Callers<SyncSender<CallOutcome>>,
     pub(super) inbox: Inbox,
     /// It is handed out when all nodes are ready.
     remote: Option<Remote>,
@@ -29,16 +28,7 @@ impl Live {
         data: Option<DataFolder>,
         tell: Box<dyn FnMut(News)>,
     ) -> Self {
-        let callers = Callers::new(data.as_ref().map_or(1, DataFolder::unused_msg_id));
-        Self {
-            callers,
-            inbox,
-            remote: Some(remote),
-            data,
-            tell,
-            told_problems: 0,
-            told_warnings: BTreeSet::new(),
-        }
+        Self { inbox, remote: Some(remote), data, tell, told_problems: 0, told_warnings: BTreeSet::new() }
     }
 }
 
@@ -49,11 +39,11 @@ impl Host<'_, '_> {
 
         let written = self.cluster.take_service_writes();
         if let Some(data) = &mut live.data {
-            data.store(&written, live.callers.next_msg_id)?;
+            data.store(&written, self.cluster.callers().next_msg_id)?;
         }
 
-        self.cluster.advance_calls(&mut live.callers);
-        for (waiter, outcome) in live.callers.ended.drain(..) {
+        self.cluster.end_overdue_calls(|node| unresponsive::unended_message(&self.nodes[node].process, node));
+        for (waiter, outcome) in self.cluster.take_ended_calls() {
             let _ = waiter.send(outcome);
         }
 
@@ -109,24 +99,33 @@ impl Host<'_, '_> {
     }
 
     fn obey(&mut self, command: Command) {
-        let Some(live) = &mut self.live else { return };
-
         match command {
-            Command::Call(call, waiter) => self.cluster.send_call(&mut live.callers, &call, waiter),
+            Command::Call(call, waiter) => self.cluster.send_call(&call, waiter),
             Command::Intervene(intervention, done) => {
                 let mut actions = Vec::new();
                 self.cluster.intervene(&intervention, &mut actions);
                 self.act_live(actions);
                 let _ = done.send(());
             }
-            Command::Processes(waiter) => _ = waiter.send(self.nodes.iter().map(process_id).collect()),
+            Command::States(waiter) => {
+                let states = (0..self.nodes.len()).map(|node| self.state(node));
+                let _ = waiter.send(states.collect());
+            }
+        }
+    }
+
+    fn state(&self, node: usize) -> NodeState {
+        NodeState {
+            process: process_id(&self.nodes[node]),
+            has_crashed: self.cluster.has_crashed(node),
+            is_cut_off_from_first: self.cluster.are_separated(0, node),
         }
     }
 
     fn act_live(&mut self, actions: Vec<HostAction>) {
         for action in actions {
-            if let (HostAction::Kill(node), Some(live)) = (&action, &mut self.live) {
-                self.cluster.abandon_calls(&mut live.callers, *node);
+            if let HostAction::Kill(node) = action {
+                self.cluster.abandon_calls(node);
             }
             self.act(action);
         }

@@ -219,7 +219,7 @@ impl<'w, 'h> Host<'w, 'h> {
 
     /// Returns the time at which the host has to act, even if no node does.
     fn deadline(&self) -> Duration {
-        let of_calls = self.live.as_ref().and_then(|live| live.callers.deadline());
+        let of_calls = self.live.as_ref().and_then(|_| self.cluster.callers().deadline());
         self.cluster.deadline().into_iter().chain(of_calls).fold(self.next_exit_check, Duration::min)
     }
 
@@ -325,8 +325,10 @@ impl<'w, 'h> Host<'w, 'h> {
         let process = &self.nodes[node].process;
         let crash = process.crash(exit);
         let program = process.program.as_deref();
-        let text = if !self.crashes.is_empty() {
-            // Other nodes mostly crash for the same reason, so only the first problem has the node's output.
+        let is_known = self.crashes.iter().any(|earlier| earlier.kind_of_error() == crash.kind_of_error());
+        let is_serving = self.live.is_some() && self.cluster.has_begun();
+        let text = if is_known && !is_serving {
+            // In a test or at the start, nodes mostly crash for the same reason, so only its first problem has the node's output.
             crash.headline(program, &process.stack_trace)
         } else if self.cluster.config().compat {
             crash.to_string()
@@ -335,7 +337,7 @@ impl<'w, 'h> Host<'w, 'h> {
         };
         self.crashes.push(crash);
         self.cluster.node_failure(node, ProblemKind::Crash, text);
-        if self.live.is_some() && self.cluster.has_begun() {
+        if is_serving {
             return self.await_restart(node);
         }
 

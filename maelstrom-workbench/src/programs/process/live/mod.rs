@@ -15,19 +15,17 @@ use std::{
 
 use self::recording::Recording;
 pub(super) use self::remote::{Command, Inbox};
-pub use self::{data_folder::DataFolder, remote::Remote};
+pub use self::{
+    data_folder::DataFolder,
+    remote::{NodeState, Remote},
+};
 use super::{
     Interrupt, ProcessRun, Programs,
-    host::{Host, Live},
+    host::{Host, Launch, Live},
 };
 use crate::{
     Value,
-    base::history::History,
-    harness::{
-        checker::{CheckResult, Options, Verdict},
-        record::RunRecord,
-        workload::Typed,
-    },
+    harness::{record::RunRecord, workload::Typed},
     report::{html::RunInfo, results::Store},
     timed::{
         cluster::Cluster,
@@ -35,8 +33,6 @@ use crate::{
     },
 };
 
-/// A century, which still fits a history's clock.
-const FOR_EVER: Duration = Duration::from_secs(100 * 365 * 86_400);
 /// The size of a node's log, in bytes.
 const MAX_LOG: u64 = 16 << 20;
 
@@ -88,13 +84,18 @@ impl LiveRun {
         store.path().join("requests")
     }
 
+    /// Returns the folder in which each node on our runtime keeps its status, as the first line of a file of its name.
+    pub fn statuses_in(store: &Store) -> PathBuf {
+        store.path().join("statuses")
+    }
+
     /// Runs the nodes until a signal comes or the [`Remote`] stops them, and writes the report.
     ///
     /// # Errors
     /// If a program can't be started, or a file or pipe can't be used.
     pub fn run(self, store: &Store, tell: Box<dyn FnMut(News)>) -> io::Result<LiveRecord> {
-        let workload =
-            Typed { name: Self::WORKLOAD, model: Some(unchecked), independent_by: None, load: None };
+        // The protocol is unknown, so there is no set-up, load or model.
+        let workload = Typed { name: Self::WORKLOAD, model: None, independent_by: None, load: None };
         let processes = self.processes(store, &workload)?;
 
         let options = Value::object([("workload", Self::WORKLOAD.into()), ("nodes", self.nodes.into())]);
@@ -103,12 +104,17 @@ impl LiveRun {
 
         let config = RunConfig { observer: Some(Arc::clone(&recording) as _), ..processes.config.clone() };
         let mut cluster = Cluster::new(config, &workload);
-        cluster.make_live(self.data.as_ref().map(DataFolder::entries).transpose()?.unwrap_or_default());
+        let entries = self.data.as_ref().map(DataFolder::entries).transpose()?.unwrap_or_default();
+        let first_msg_id = self.data.as_ref().map_or(1, DataFolder::unused_msg_id);
+        cluster.make_live(entries, first_msg_id, self.client_timeout);
         let mut live = Live::new(remote::connect(Arc::clone(&processes.stop))?, self.data, tell);
 
         // It lasts until the report is written, so that a second Ctrl-C does not lose that.
         let interrupt = Interrupt::new()?;
-        let start = |launch| {
+        let start = |launch: Launch| {
+            // The status of its last process, if it had one, is no longer true.
+            let _ = fs::remove_file(Self::statuses_in(store).join(&processes.config.nodes[launch.node]));
+
             let mut process = processes.start_node(&processes.programs, launch)?;
             process.log_limit = MAX_LOG;
             Ok(process)
@@ -117,54 +123,31 @@ impl LiveRun {
         host.live = Some(&mut live);
         let (cluster, _, interrupted) = host.run(&processes.stop)?;
 
-        let (requests, has_failed) = (live.callers.sent, cluster.is_done());
+        let (requests, has_failed) = (cluster.callers().sent, cluster.is_done());
         // Requests that still wait end now.
         drop(live);
+        let mut run = RunRecord::without_check(cluster);
 
-        let mut run = record_of(cluster);
         run.warnings.extend(recording.warning(run.history_start));
         let stored = recording.recorder.finish().and_then(|()| run.write_recorded(store, interrupted, info));
         Ok(LiveRecord { run, requests, interrupted, has_failed, stored })
     }
 
     fn processes<'w>(&self, store: &Store, workload: &'w Typed) -> io::Result<ProcessRun<'w>> {
-        let config = RunConfig {
-            rate: 0.0,
-            time_limit: FOR_EVER,
-            client_timeout: Some(self.client_timeout),
-            limits: RunLimits::NONE,
-            ..RunConfig::new(&self.nodes)
-        };
+        let config = RunConfig { rate: 0.0, limits: RunLimits::NONE, ..RunConfig::new(&self.nodes) };
         let data = self.data.as_ref().map_or_else(|| store.data(), |data| data.root.clone());
         let requests = path::absolute(Self::requests_in(store))?;
+        let statuses = path::absolute(Self::statuses_in(store))?;
         fs::create_dir_all(&requests)?;
+        fs::create_dir_all(&statuses)?;
 
         Ok(ProcessRun {
             node_logs: Some(path::absolute(store.node_logs())?),
             data: Some(path::absolute(data)?),
             requests: Some(requests),
+            statuses: Some(statuses),
             echo_stderr: self.echo_stderr,
             ..ProcessRun::new(self.programs.clone(), config, workload)
         })
     }
-}
-
-/// Returns the record of a cluster, without anything that rests on a judgement of its history.
-fn record_of(cluster: Cluster<'_>) -> RunRecord {
-    let options = Options::default();
-    let run = RunRecord::judge(cluster, &options);
-    let check_results = vec![("workload".to_owned(), unchecked(&run.history, None, &options))];
-
-    RunRecord {
-        check_results,
-        is_unchecked: true,
-        possible_causes: Vec::new(),
-        maelstrom_would: Vec::new(),
-        ..run
-    }
-}
-
-fn unchecked(_: &History, _: Option<&str>, _: &Options) -> CheckResult {
-    let explanation = "the replies were not checked; `run` only records them".to_owned();
-    CheckResult::new(Verdict::Unknown, [("model", Value::Null)]).explain(Some(explanation))
 }

@@ -24,10 +24,21 @@ pub struct Remote {
     stop: Arc<AtomicBool>,
 }
 
+/// What the host knows of a node.
+#[derive(Debug)]
+pub struct NodeState {
+    /// The id of its process, unless it is down.
+    pub process: Option<i32>,
+    /// Whether it is down because it has ended by itself.
+    pub has_crashed: bool,
+    /// Whether a partition separates it from the first node. A partition has two sides.
+    pub is_cut_off_from_first: bool,
+}
+
 pub(in crate::programs::process) enum Command {
     Call(Call, SyncSender<CallOutcome>),
     Intervene(Intervention, SyncSender<()>),
-    Processes(SyncSender<Vec<Option<i32>>>),
+    States(SyncSender<Vec<NodeState>>),
 }
 
 pub(in crate::programs::process) struct Inbox {
@@ -54,9 +65,9 @@ impl Remote {
         self.ask(|waiter| Command::Intervene(intervention, waiter))
     }
 
-    /// Returns for each node the id of its process, unless it is down.
-    pub fn processes(&self) -> Option<Vec<Option<i32>>> {
-        self.ask(Command::Processes)
+    /// Returns the state of each node.
+    pub fn states(&self) -> Option<Vec<NodeState>> {
+        self.ask(Command::States)
     }
 
     /// Ends the run, as dropping this does.

@@ -57,7 +57,10 @@ pub enum CallOutcome {
     /// Its node ended before it answered.
     NodeEnded,
     /// No reply came in time.
-    TimedOut,
+    TimedOut {
+        /// The mistake of a node that explains this, as a sentence.
+        mistake: Option<String>,
+    },
 }
 
 /// A message to a client.

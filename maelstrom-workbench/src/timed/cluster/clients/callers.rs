@@ -1,10 +1,13 @@
 //! The clients of a live cluster. They are reused, and only their first operations are recorded, so that nothing grows.
 
-use std::{collections::BTreeMap, time::Duration};
+use std::{collections::BTreeMap, mem, ops::RangeInclusive, sync::mpsc::SyncSender, time::Duration};
 
 use maelstrom_check::__private::client_names;
 
-use super::call::{Call, CallOutcome, Reply, recordable};
+use super::{
+    Receipt, RequestHeader,
+    call::{Call, CallOutcome, Reply, recordable},
+};
 use crate::{
     base::{
         history::{Kind, NO_REPLY},
@@ -14,6 +17,7 @@ use crate::{
         network::{Address, InFlight},
         operation::Completion,
         recorder::Further,
+        reply::body_of,
         workload::Op,
     },
     timed::cluster::{
@@ -26,15 +30,22 @@ use crate::{
 const MAX_OPERATIONS: u64 = 10_000;
 const MAX_BYTES: usize = 4 << 20;
 
-/// Clients with one request each. A `T` tells the host who waits for that.
-pub(crate) struct Callers<T> {
+/// Where the host sends the outcome of a call.
+pub(crate) type Waiter = SyncSender<CallOutcome>;
+
+/// Clients with one request each.
+pub(crate) struct Callers {
     /// The clients of each node that have no request.
     idle: BTreeMap<usize, Vec<Caller>>,
     /// By `msg_id`, which is also the order of their time-outs.
-    pending: BTreeMap<u64, Pending<T>>,
+    pending: BTreeMap<u64, Pending>,
     /// The requests that have ended, for the host to take.
-    pub(crate) ended: Vec<(T, CallOutcome)>,
+    ended: Vec<(Waiter, CallOutcome)>,
+    ids: BTreeMap<Address, RequestIds>,
+    /// Lower ids belong to earlier runs with the same data.
+    first_msg_id: u64,
     pub(crate) next_msg_id: u64,
+    timeout: Duration,
     /// The number of requests that were sent, and of those in the history.
     pub(crate) sent: u64,
     recorded: u64,
@@ -47,22 +58,33 @@ struct Caller {
     process: Option<u64>,
 }
 
-struct Pending<T> {
+/// The ids of one client's requests.
+#[derive(Default)]
+struct RequestIds {
+    last: u64,
+    /// From the first request that got no reply to the last such one. A set of them would grow for ever.
+    abandoned: Option<RangeInclusive<u64>>,
+}
+
+struct Pending {
     node: usize,
     caller: Caller,
     /// The operation, if the request is in the history.
     op: Option<Op>,
-    timeout_at: Duration,
-    waiter: T,
+    sent_at: Duration,
+    waiter: Waiter,
 }
 
-impl<T> Callers<T> {
-    pub(crate) fn new(next_msg_id: u64) -> Self {
+impl Callers {
+    pub(crate) fn new(first_msg_id: u64, timeout: Duration) -> Self {
         Self {
             idle: BTreeMap::new(),
             pending: BTreeMap::new(),
             ended: Vec::new(),
-            next_msg_id,
+            ids: BTreeMap::new(),
+            first_msg_id,
+            next_msg_id: first_msg_id,
+            timeout,
             sent: 0,
             recorded: 0,
             recorded_bytes: 0,
@@ -70,15 +92,26 @@ impl<T> Callers<T> {
     }
 
     pub(crate) fn deadline(&self) -> Option<Duration> {
-        self.pending.values().next().map(|pending| pending.timeout_at)
+        self.pending.values().next().map(|pending| pending.sent_at + self.timeout)
+    }
+
+    pub(super) fn last_msg_id(&self, client: Address) -> Option<u64> {
+        self.ids.get(&client).map(|ids| ids.last)
+    }
+
+    pub(super) fn is_waiting(&self, client: Address) -> bool {
+        self.last_msg_id(client).is_some_and(|msg_id| self.pending.contains_key(&msg_id))
+    }
+
+    pub(crate) fn take_ended(&mut self) -> Vec<(Waiter, CallOutcome)> {
+        mem::take(&mut self.ended)
     }
 
     /// Prepares the message of a call, unless its node is down.
     pub(crate) fn prepare(
         &mut self,
         call: &Call,
-        waiter: T,
-        timeout: Duration,
+        waiter: Waiter,
         transport: &mut Transport,
         recording: &mut Recording,
     ) -> Option<Outgoing> {
@@ -101,36 +134,64 @@ impl<T> Callers<T> {
             self.idle.entry(node).or_default().push(caller);
             self.ended.push((waiter, CallOutcome::Sent));
         } else {
-            let timeout_at = recording.now() + timeout;
-            self.pending.insert(self.next_msg_id, Pending { node, caller, op, timeout_at, waiter });
+            let sent_at = recording.now();
+            self.ids.entry(caller.address).or_default().last = self.next_msg_id;
+            self.pending.insert(self.next_msg_id, Pending { node, caller, op, sent_at, waiter });
             self.next_msg_id += 1;
         }
         Some(message)
     }
 
-    /// Ends the requests that have got their replies, or have timed out.
-    pub(crate) fn advance(&mut self, recording: &mut Recording, replies: Vec<InFlight>) {
-        for message in replies {
-            if let Ok(reply) = serde_json::from_str::<Reply<'_>>(&message.line)
-                && let Some(msg_id) = reply.in_reply_to()
-                && self.pending.get(&msg_id).is_some_and(|pending| pending.caller.address == message.dest)
-            {
-                self.end(recording, msg_id, reply.outcome());
-            }
+    /// Ends the request that a message answers, if there is one.
+    pub(super) fn receive(&mut self, message: &InFlight, recording: &mut Recording) -> Receipt {
+        let stray = || Receipt::Stray(body_of(&message.line));
+        let Ok(reply) = serde_json::from_str::<Reply<'_>>(&message.line) else { return stray() };
+        let Some(msg_id) = reply.in_reply_to() else { return stray() };
+
+        let is_awaited =
+            self.pending.get(&msg_id).is_some_and(|pending| pending.caller.address == message.dest);
+        if !is_awaited {
+            return if self.may_be_late(message.dest, msg_id) { Receipt::ForHost } else { stray() };
         }
 
-        while let Some((&msg_id, first)) = self.pending.first_key_value()
-            && first.timeout_at <= recording.now()
-        {
-            self.end(recording, msg_id, CallOutcome::TimedOut);
-        }
+        let outcome = reply.outcome();
+        let error = match outcome {
+            CallOutcome::Reply { error: Some(_), .. } => body_of(&message.line),
+            _ => None,
+        };
+        self.end(recording, msg_id, outcome);
+        error.map_or(Receipt::ForHost, Receipt::ErrorForCaller)
+    }
+
+    /// Returns a request whose time is up, and when it was sent.
+    pub(crate) fn overdue(&self, now: Duration) -> Option<(RequestHeader, Duration)> {
+        let (&msg_id, first) = self.pending.first_key_value()?;
+        let header = RequestHeader { client: first.caller.address, node: first.node, msg_id };
+
+        (first.sent_at + self.timeout <= now).then_some((header, first.sent_at))
+    }
+
+    /// Ends a request without a reply.
+    pub(crate) fn give_up(&mut self, recording: &mut Recording, msg_id: u64, outcome: CallOutcome) {
+        let Some(pending) = self.pending.get(&msg_id) else { return };
+
+        let ids = self.ids.entry(pending.caller.address).or_default();
+        let first = ids.abandoned.as_ref().map_or(msg_id, |earlier| *earlier.start());
+        ids.abandoned = Some(first..=msg_id);
+
+        self.end(recording, msg_id, outcome);
     }
 
     /// Ends the requests to a node whose process has ended.
     pub(crate) fn abandon(&mut self, recording: &mut Recording, node: usize) {
         while let Some((&msg_id, _)) = self.pending.iter().find(|(_, pending)| pending.node == node) {
-            self.end(recording, msg_id, CallOutcome::NodeEnded);
+            self.give_up(recording, msg_id, CallOutcome::NodeEnded);
         }
+    }
+
+    fn may_be_late(&self, client: Address, msg_id: u64) -> bool {
+        let abandoned = self.ids.get(&client).and_then(|ids| ids.abandoned.as_ref());
+        (1..self.first_msg_id).contains(&msg_id) || abandoned.is_some_and(|ids| ids.contains(&msg_id))
     }
 
     /// Counts a request. Returns whether the history has room for it.

@@ -8,23 +8,21 @@
 //! | `scenario.rs` | the clients of scenarios |
 //! | `callers.rs`, `call.rs` | the clients of a live cluster, and their requests |
 
-#[cfg(all(unix, feature = "programs"))]
 pub(super) mod call;
-#[cfg(all(unix, feature = "programs"))]
 pub(super) mod callers;
 mod patient_call;
 mod pending_requests;
 mod scenario;
 mod worker;
 
-use std::{collections::BTreeSet, mem, time::Duration};
+use std::{collections::BTreeSet, time::Duration};
 
+use self::{callers::Callers, pending_requests::PendingRequests, scenario::ScenarioClients, worker::Worker};
 pub(super) use self::{
     patient_call::PatientCall,
     pending_requests::{Requester, TimedOut},
     worker::NextMove,
 };
-use self::{pending_requests::PendingRequests, scenario::ScenarioClients, worker::Worker};
 use super::{
     earlier,
     recording::Recording,
@@ -51,8 +49,8 @@ pub(crate) struct Clients<'w> {
     /// The workers that pause before a retry, by the end of the pause.
     retries: BTreeSet<(Duration, usize)>,
     scenario: Option<ScenarioClients>,
-    /// In a live cluster, the messages to its callers, which the host takes after each step.
-    live_replies: Option<Vec<InFlight>>,
+    /// Only a live cluster has them.
+    callers: Option<Callers>,
 }
 
 /// The ends and the id of a request.
@@ -67,6 +65,8 @@ pub(crate) struct RequestHeader {
 pub(crate) enum Receipt {
     /// A message for a scenario or a live cluster's caller, which the host takes.
     ForHost,
+    /// An error that has ended the request of such a caller, with its body.
+    ErrorForCaller(Value),
     /// The reply to a request, with its body.
     Reply(Requester, Value),
     /// A message that completes no request, with its body if that can be read.
@@ -81,7 +81,7 @@ impl<'w> Clients<'w> {
             requests: PendingRequests::default(),
             retries: BTreeSet::new(),
             scenario: config.scenario.then(|| ScenarioClients::new(transport.open_client())),
-            live_replies: None,
+            callers: None,
         }
     }
 
@@ -99,17 +99,22 @@ impl<'w> Clients<'w> {
         self.scenario.as_mut()
     }
 
-    /// Keeps the messages that no request waits for, since requests come from outside.
-    pub(crate) fn make_live(&mut self) {
-        self.live_replies = Some(Vec::new());
+    /// Lets requests come from outside.
+    pub(crate) fn make_live(&mut self, callers: Callers) {
+        self.callers = Some(callers);
     }
 
+    #[inline]
     pub(crate) fn is_live(&self) -> bool {
-        self.live_replies.is_some()
+        self.callers.is_some()
     }
 
-    pub(crate) fn take_live_replies(&mut self) -> Vec<InFlight> {
-        self.live_replies.as_mut().map(mem::take).unwrap_or_default()
+    pub(crate) fn callers(&self) -> &Callers {
+        self.callers.as_ref().expect("the cluster is live")
+    }
+
+    pub(crate) fn callers_mut(&mut self) -> &mut Callers {
+        self.callers.as_mut().expect("the cluster is live")
     }
 
     /// Returns the time of the next time-out or retry.
@@ -152,9 +157,8 @@ impl<'w> Clients<'w> {
         }
 
         let pending = self.requests.get(message.dest);
-        if let (Some(replies), None) = (&mut self.live_replies, pending) {
-            replies.push(message.clone());
-            return Receipt::ForHost;
+        if let (Some(callers), None) = (&mut self.callers, pending) {
+            return callers.receive(message, recording);
         }
 
         match (body_of(&message.line), pending) {
@@ -254,6 +258,7 @@ impl<'w> Clients<'w> {
 
     pub(crate) fn is_waiting(&self, client: Address) -> bool {
         self.requests.get(client).is_some()
+            || self.callers.as_ref().is_some_and(|callers| callers.is_waiting(client))
     }
 
     /// Returns the worker that waits for a reply at this address.
@@ -269,7 +274,8 @@ impl<'w> Clients<'w> {
 
     /// Returns the `msg_id` of a client's last request. The client of a handshake sends only one.
     pub(crate) fn last_msg_id(&self, client: Address) -> u64 {
-        self.workers.iter().find_map(|worker| worker.last_msg_id(client)).unwrap_or(1)
+        let of_worker = self.workers.iter().find_map(|worker| worker.last_msg_id(client));
+        of_worker.or_else(|| self.callers.as_ref()?.last_msg_id(client)).unwrap_or(1)
     }
 }
 

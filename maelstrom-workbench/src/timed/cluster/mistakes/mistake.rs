@@ -69,9 +69,14 @@ impl Mistake {
             || !config.compat && self.unanswered.as_ref().is_some_and(|f| !has_succeeded(f, run))
     }
 
-    fn text(&self, nodes: &[String]) -> String {
+    pub(crate) fn text(&self, nodes: &[String]) -> String {
         let line = self.line.as_ref().map(|line| format!("\n{line}")).unwrap_or_default();
-        format!("{} {}{line}", nodes[self.node], self.advice())
+        self.sentence(nodes) + &line
+    }
+
+    /// Returns its text without the line that shows it.
+    pub(crate) fn sentence(&self, nodes: &[String]) -> String {
+        format!("{} {}", nodes[self.node], self.advice())
     }
 }
 

@@ -117,8 +117,11 @@ impl Mistakes {
     ) {
         // In other protocols than Maelstrom's, nodes may send clients messages of their own.
         let is_reply = body.and_then(type_of).is_some_and(|kind| kind.ends_with("_ok") || kind == "error");
+        // The caller of a live cluster takes nothing but its reply, whatever the type of that is.
+        let has_id = body.is_some_and(|body| body.get("in_reply_to").is_some());
+        let is_for_caller = clients.is_live() && (has_id || clients.is_waiting(message.client));
 
-        if self.has_maelstroms_workload || is_reply {
+        if self.has_maelstroms_workload || is_reply || is_for_caller {
             self.replies.check_stray(message, body, network, clients, faults);
         }
     }
@@ -197,6 +200,11 @@ impl Mistakes {
 
 /// What the detectors report.
 impl Mistakes {
+    /// Returns the mistakes so far, one of each kind.
+    pub(crate) fn found(&self) -> &[Mistake] {
+        &self.found
+    }
+
     /// Turns the mistakes into problems and warnings, when the run has ended.
     pub(crate) fn report(&mut self, config: &RunConfig, recording: &mut Recording) {
         let mut mistakes = mem::take(&mut self.found);

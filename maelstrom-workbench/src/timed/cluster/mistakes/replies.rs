@@ -97,7 +97,7 @@ impl Replies {
     }
 
     /// Returns the mistake in the stray that was meant as the reply to a request, for an operation with the function `f`.
-    pub(super) fn explain_timeout(
+    pub(crate) fn explain_timeout(
         &self,
         header: RequestHeader,
         requested: Duration,

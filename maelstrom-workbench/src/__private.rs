@@ -18,7 +18,7 @@ pub use crate::programs::{
 };
 pub use crate::{
     base::{
-        clock::AwakeInstant, deadline::Deadline, format_version, http, input, options, parallel,
+        cargo, clock::AwakeInstant, deadline::Deadline, format_version, http, input, options, parallel,
         progress::with_ticker, speed::suggest_release, terminal::harmless,
     },
     diagnosis::{

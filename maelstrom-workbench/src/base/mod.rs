@@ -9,6 +9,7 @@
 //! | [`journal`] | the events of messages, and the one rule that names a message |
 //! | [`edn`] | values in Clojure's notation |
 //! | [`input`] | files that people write: bounded reading, and JSON whose parts know their lines |
+//! | [`cargo`] | the directories of cargo's workspaces and builds |
 //! | [`http`] | the one HTTP server |
 //! | [`layout`] | roles, versions and spare nodes, and the rules for changing nodes |
 //! | [`options`] | the table of a test's options |
@@ -20,6 +21,7 @@
 //! | [`signals`] | whether a signal is waiting for work to end |
 //! | [`terminal`] | output that passes the capture of `cargo test`, and texts that can't control a terminal |
 
+pub mod cargo;
 pub(crate) mod clock;
 pub(crate) mod deadline;
 pub(crate) mod edn;

@@ -3,7 +3,6 @@
 use std::{
     collections::BTreeMap,
     env,
-    ffi::OsStr,
     fmt::Write as _,
     fs::{self, File, TryLockError},
     io::{self, BufReader, BufWriter, Write},
@@ -26,6 +25,7 @@ use crate::base::terminal::write_to_terminal;
 use crate::{
     Value,
     base::{
+        cargo,
         history::{History, nanos::nanos},
         journal,
     },
@@ -120,8 +120,8 @@ impl Store {
         Self { folder, report: REPORT, is_for_scripts: true, _lock: None }
     }
 
-    /// Creates the folder for the run of a failing test: in `tmp` of cargo's target directory, or in the system's temporary
-    /// directory for a documentation test. A test that fails again replaces it. `name` distinguishes the runs of a test.
+    /// Creates the folder for the run of a failing test, in `tmp` of cargo's target directory. A test that fails again
+    /// replaces it. `name` distinguishes the runs of a test.
     pub(crate) fn of_test(name: &str) -> io::Result<Self> {
         let folder = Self::folder_of_test(name);
         if folder.exists() {
@@ -141,11 +141,9 @@ impl Store {
 
     fn folder_of_test(name: &str) -> PathBuf {
         let program = env::current_exe().unwrap_or_default();
-        // `target/debug/deps/name-hash`
-        let deps = program.parent().filter(|folder| folder.file_name() == Some(OsStr::new("deps")));
-        let target = deps.and_then(|deps| deps.parent()?.parent());
-        let reports =
-            target.map_or_else(env::temp_dir, |target| target.join("tmp")).join("maelstrom-reports");
+        let package = env::var_os("CARGO_MANIFEST_DIR").map(PathBuf::from);
+        let reports = cargo::temporary_directory(&program, package.as_deref()).join("maelstrom-reports");
+
         let thread = thread::current();
         let test = thread.name().unwrap_or("test");
         reports.join(format!("{}-{}", file_name(test), file_name(name)))

@@ -85,7 +85,11 @@ pub(crate) fn launched_manifest() -> Option<PathBuf> {
 
 /// Returns the profile of a program that is in cargo's target directory, and `None` for an installed one.
 pub(crate) fn build_profile(program: &Path) -> Option<&str> {
-    let directory = program.parent().filter(|directory| directory.join(".cargo-lock").exists())?;
+    // Without the launcher, a wrong guess only makes commands name the program by its path.
+    let is_built_here =
+        |directory: &&Path| launched_manifest().is_some() || directory.join(".cargo-lock").exists();
+    let directory = program.parent().filter(is_built_here)?;
+
     match directory.file_name()?.to_str()? {
         "debug" => Some("dev"),
         profile => Some(profile),

@@ -4,73 +4,91 @@
 //! any build of its own, and compiles again what does not fit.
 //!
 //! A shared build directory would also need an absolute path in a committed file.
+//!
+//! Cargo's folders are private, and differ between its releases. So all are copied, and none has to exist.
 
 use std::{
-    fs::{self, File},
+    fs::{self, File, Metadata},
     io,
     path::{Path, PathBuf},
 };
 
+use maelstrom_workbench::__private::cargo::{CACHE_TAG, Workspace};
+
 use crate::origin::launched_manifest;
+
+/// The files that cargo locks while it writes, in older and in newer releases.
+const LOCKS: [&str; 2] = [".cargo-lock", ".cargo-build-lock"];
+/// Cargo's notes about a build are smaller than this, in bytes.
+const MIN_PROGRAM_SIZE: u64 = 1 << 20;
 
 /// A build of `cargo workbench` with the profile of a new crate.
 pub(super) struct Build {
-    /// Its folder `debug`.
-    folder: PathBuf,
-    /// Whether it lies in the target directory of its own workspace. If not, the user has set one for all crates.
-    is_private: bool,
+    /// The directory of the workspace that the launcher has written.
+    workspace: PathBuf,
 }
 
 impl Build {
     /// Returns the build to which the running program belongs, if it is such a build.
     pub(super) fn of(program: &Path) -> Option<Self> {
-        let own_folder = launched_manifest()?.with_file_name("target/debug");
-        let folder = program.parent().filter(|folder| folder.ends_with("debug"))?;
-
-        let is_private = own_folder.canonicalize().is_ok_and(|own| own == folder);
-        Some(Self { folder: folder.to_owned(), is_private })
+        let workspace = launched_manifest()?.parent()?.to_owned();
+        program.parent()?.ends_with("debug").then_some(Self { workspace })
     }
 
-    /// Copies the libraries into the target directory of a new crate.
+    /// Copies the libraries to where cargo will build a new crate, if there is anything to copy.
     pub(super) fn copy_to(&self, new_crate: &Path) -> io::Result<()> {
-        // Otherwise the crate finds them where they are.
-        if !self.is_private {
+        let (Ok(own), Ok(new)) = (Workspace::load(&self.workspace), Workspace::load(new_crate)) else {
+            return Ok(());
+        };
+        let from = own.build_directory().join("debug");
+        let to = new.build_directory().join("debug");
+
+        // With one directory for all crates, the new one finds the libraries where they are.
+        if to.exists() || !from.exists() {
             return Ok(());
         }
 
-        // Cargo holds this lock while it writes.
-        let lock = File::open(self.folder.join(".cargo-lock"))?;
-        lock.lock_shared()?;
+        let locks: Vec<File> = LOCKS.iter().filter_map(|name| File::open(from.join(name)).ok()).collect();
+        for lock in &locks {
+            // Cargo, too, does without locks where the file system has none.
+            let _ = lock.lock_shared();
+        }
 
-        let target = new_crate.join("target/debug");
-        let copy =
-            |folder: &str, is_wanted| copy_folder(&self.folder.join(folder), &target.join(folder), is_wanted);
+        // Cargo must not trust a copy that was cut short, so that has another name.
+        let unfinished = to.with_extension("unfinished");
+        copy_folder(&from, &unfinished).inspect_err(|_| drop(fs::remove_dir_all(&unfinished)))?;
+        fs::rename(unfinished, &to)?;
 
-        // Programs are large, and of no use to the crate.
-        copy("deps", |name| name.starts_with("lib"))?;
-        copy("build", |_| true)?;
-        // These come last, so that cargo trusts nothing of a copy that was cut short.
-        copy(".fingerprint", |_| true)
+        // Backups skip a directory with this file, which cargo writes only into one that it creates itself.
+        let _ = fs::copy(from.with_file_name(CACHE_TAG), to.with_file_name(CACHE_TAG));
+        Ok(())
     }
 }
 
-/// Copies the wanted entries of a folder with their times, which cargo compares.
-fn copy_folder(from: &Path, to: &Path, is_wanted: fn(&str) -> bool) -> io::Result<()> {
+/// Copies the useful entries of a folder with their times, which cargo compares.
+fn copy_folder(from: &Path, to: &Path) -> io::Result<()> {
     fs::create_dir_all(to)?;
 
     for entry in fs::read_dir(from)? {
         let entry = entry?;
-        if !is_wanted(&entry.file_name().to_string_lossy()) {
+        let metadata = entry.metadata()?;
+        if is_useless(&entry.file_name().to_string_lossy(), &metadata) {
             continue;
         }
 
-        let (copy, metadata) = (to.join(entry.file_name()), entry.metadata()?);
+        let copy = to.join(entry.file_name());
         if metadata.is_dir() {
-            copy_folder(&entry.path(), &copy, |_| true)?;
-        } else {
+            copy_folder(&entry.path(), &copy)?;
+        } else if metadata.is_file() {
             fs::copy(entry.path(), &copy)?;
             File::open(&copy)?.set_modified(metadata.modified()?)?;
         }
     }
     Ok(())
+}
+
+/// Whether an entry is large and of no use to another crate, like any program but a build script. A wrong guess costs only time.
+fn is_useless(name: &str, metadata: &Metadata) -> bool {
+    let is_program = metadata.is_file() && metadata.len() >= MIN_PROGRAM_SIZE && !name.contains('.');
+    name == "incremental" || (is_program && !name.starts_with("build"))
 }

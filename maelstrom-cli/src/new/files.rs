@@ -20,32 +20,79 @@ pub(super) enum Libraries {
     OfProgram,
 }
 
-pub(super) fn write(
-    directory: &Path,
-    name: &str,
-    workload: &WorkloadEntry,
-    origin: &Origin,
-    invocation: &Invocation,
-    libraries: Libraries,
-) -> io::Result<()> {
-    fs::create_dir_all(directory.join("src"))?;
-    fs::write(directory.join("Cargo.toml"), manifest(name, workload.name, origin, libraries))?;
-    fs::write(directory.join(".gitignore"), "/target\n/store\n")?;
-    fs::write(directory.join("messages.jsonl"), template::messages(workload.node_template))?;
-    fs::write(directory.join("src/main.rs"), workload.node_template)?;
+/// All that a new crate can have, with each folder after its files.
+const ENTRIES: [&str; 8] = [
+    "Cargo.toml",
+    "Cargo.lock",
+    ".gitignore",
+    "messages.jsonl",
+    "src/main.rs",
+    "src",
+    ".cargo/config.toml",
+    ".cargo",
+];
 
-    if let Invocation::Alias(clone) = invocation {
-        fs::create_dir_all(directory.join(".cargo"))?;
-        fs::write(directory.join(".cargo/config.toml"), config(clone))?;
+/// A crate to be written.
+pub(super) struct Files<'c> {
+    pub(super) directory: &'c Path,
+    pub(super) name: &'c str,
+    pub(super) workload: &'c WorkloadEntry,
+    pub(super) origin: &'c Origin,
+    pub(super) invocation: &'c Invocation,
+}
+
+impl Files<'_> {
+    /// Writes a member of a workspace, whose root has the profiles and the lock file.
+    pub(super) fn write_member(&self) -> io::Result<()> {
+        let Self { directory, name, workload, origin, invocation } = *self;
+
+        fs::create_dir_all(directory.join("src"))?;
+        fs::write(directory.join("Cargo.toml"), package(name, workload.name, origin, Libraries::Minimal))?;
+        fs::write(directory.join(".gitignore"), "/target\n/store\n")?;
+        fs::write(directory.join("messages.jsonl"), template::messages(workload.node_template))?;
+        fs::write(directory.join("src/main.rs"), workload.node_template)?;
+
+        if let Invocation::Alias(clone) = invocation {
+            fs::create_dir_all(directory.join(".cargo"))?;
+            fs::write(directory.join(".cargo/config.toml"), config(clone, name))?;
+        }
+        Ok(())
     }
-    if let Origin::Clone(clone) = origin {
-        // The same versions of dependencies are already downloaded.
-        fs::copy(clone.join("Cargo.lock"), directory.join("Cargo.lock"))?;
+
+    /// Turns that member into a workspace of its own.
+    pub(super) fn make_standalone(&self, libraries: Libraries) -> io::Result<()> {
+        let Self { directory, name, workload, origin, .. } = *self;
+        fs::write(directory.join("Cargo.toml"), manifest(name, workload.name, origin, libraries))?;
+
+        if let Origin::Clone(clone) = origin {
+            // The same versions of dependencies are already downloaded.
+            fs::copy(clone.join("Cargo.lock"), directory.join("Cargo.lock"))?;
+        }
+        Ok(())
     }
-    Ok(())
+
+    /// Removes what was written. The directory had none of it before.
+    pub(super) fn remove(&self) {
+        for entry in ENTRIES {
+            let path = self.directory.join(entry);
+            let _ = fs::remove_file(&path).or_else(|_| fs::remove_dir(&path));
+        }
+    }
 }
 
 fn manifest(name: &str, workload: &str, origin: &Origin, libraries: Libraries) -> String {
+    format!(
+        "{package}
+# Not part of a workspace in a directory above, whose profiles would replace these.
+[workspace]
+
+{profiles}",
+        package = package(name, workload, origin, libraries),
+        profiles = profiles(origin, libraries),
+    )
+}
+
+fn package(name: &str, workload: &str, origin: &Origin, libraries: Libraries) -> String {
     format!(
         r#"[package]
 name = "{name}"
@@ -56,12 +103,7 @@ edition = "2024"
 maelstrom = {{ {node} }}
 serde = {{ version = "1", features = ["derive"] }}
 
-{dev_dependencies}
-# Not part of a workspace in a directory above, whose profiles would replace these.
-[workspace]
-
-{profiles}"#,
-        profiles = profiles(origin, libraries),
+{dev_dependencies}"#,
         node = source(origin, "maelstrom-node"),
         dev_dependencies = dev_dependencies(workload, origin, libraries),
     )
@@ -126,7 +168,7 @@ fn feature_of(workload: &str) -> Option<&str> {
     }
 }
 
-fn config(clone: &Path) -> String {
+fn config(clone: &Path, name: &str) -> String {
     let manifest = clone.join("Cargo.toml").to_string_lossy().into_owned();
     let words = [
         "run",
@@ -139,14 +181,16 @@ fn config(clone: &Path) -> String {
         "workbench-launcher",
         "--",
     ];
-    // A string replaces an alias in a directory above, such as the clone's own; an array would be appended to it. But
-    // cargo splits a string at blanks.
-    let alias = if manifest.contains(char::is_whitespace) {
-        serde_json::Value::from(words.as_slice())
+
+    // A string replaces an alias in a directory above, such as the clone's own, while an array clashes with it. But cargo
+    // splits a string at blanks, so such a path goes into an array with a name of its own.
+    let aliases = if manifest.contains(char::is_whitespace) {
+        let words = serde_json::Value::from(words.as_slice());
+        format!("workbench = \"workbench-for-{name}\"\nworkbench-for-{name} = {words}")
     } else {
-        serde_json::Value::from(words.join(" "))
+        format!("workbench = {}", toml_string(&words.join(" ")))
     };
-    format!("# Tests nodes: see `cargo workbench --help`.\n[alias]\nworkbench = {alias}\n")
+    format!("# Tests nodes: see `cargo workbench --help`.\n[alias]\n{aliases}\n")
 }
 
 /// Returns the text as a TOML string, which has the same escapes as JSON.
@@ -156,6 +200,8 @@ fn toml_string(text: &str) -> String {
 
 #[cfg(test)]
 mod tests {
+    use std::process::Command;
+
     use super::*;
 
     fn assert_source(manifest: &str, source: &str) {
@@ -201,10 +247,25 @@ mod tests {
     }
 
     #[test]
-    fn the_alias_is_a_string_unless_the_path_has_blanks() {
-        let alias = |clone: &str| config(Path::new(clone)).lines().last().unwrap_or_default().to_owned();
-        let string = r#"workbench = "run --quiet --profile quick --manifest-path /a/Cargo.toml -p workbench-launcher --""#;
-        assert_eq!(alias("/a"), string);
-        assert!(alias("/a b").contains(r#""--manifest-path","/a b/Cargo.toml","-p""#));
+    fn the_alias_reaches_the_clone_from_within_it_even_if_its_path_has_blanks() {
+        for folder in ["projects", "My Projects"] {
+            let root = tempfile::tempdir().unwrap();
+            let clone = root.path().join(folder);
+            let write = |path: &str, text: &str| {
+                fs::create_dir_all(clone.join(path).parent().unwrap()).unwrap();
+                fs::write(clone.join(path), text).unwrap();
+            };
+
+            write("Cargo.toml", "package.name = 'workbench-launcher'\nprofile.quick.inherits = 'dev'");
+            write("src/main.rs", r#"fn main() { print!("{:?}", std::env::args().nth(1)) }"#);
+            write(".cargo/config.toml", "alias.workbench = 'version'");
+            write("outer/.cargo/config.toml", &config(&clone, "outer"));
+            write("outer/inner/.cargo/config.toml", &config(&clone, "inner"));
+
+            let mut cargo = Command::new(env!("CARGO"));
+            cargo.args(["workbench", "list"]).env("CARGO_TARGET_DIR", clone.join("target"));
+            let output = cargo.current_dir(clone.join("outer/inner")).output().unwrap();
+            assert_eq!(output.stdout, br#"Some("list")"#, "{output:?}");
+        }
     }
 }

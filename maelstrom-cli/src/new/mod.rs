@@ -3,6 +3,7 @@
 mod build_copy;
 mod files;
 mod name;
+mod surroundings;
 pub(super) mod template;
 
 use std::{
@@ -12,11 +13,16 @@ use std::{
 
 use clap::Args;
 use maelstrom_workbench::{
+    __private::cargo::Workspace,
     checker::Verdict,
     workload::{self, WorkloadEntry},
 };
 
-use self::{build_copy::Build, files::Libraries};
+use self::{
+    build_copy::Build,
+    files::{Files, Libraries},
+    surroundings::{Surroundings, outer_workspace},
+};
 use crate::{
     Failure, Status, arguments::command_line::quoted, challenge, invocation::Invocation, origin::Origin,
     style::warn,
@@ -39,29 +45,65 @@ pub(super) fn run(new: &New) -> Result<Status, Failure> {
     let program = env::current_exe()?.canonicalize()?;
     let origin = Origin::of(&program)?;
     let invocation = Invocation::of(&program);
-    let build = Build::of(&program);
+
+    let files =
+        Files { directory: &new.path, name: &name, workload, origin: &origin, invocation: &invocation };
+    let surroundings = Surroundings::survey(&new.path)?;
+    let outer = create(&files, &surroundings, Build::of(&program)).map_err(|error| {
+        files.remove();
+        surroundings.restore();
+        format!("{}: {error}", new.path.display())
+    })?;
+
+    let target = outer.as_ref().map_or(Path::new("target"), |outer| &outer.target_directory);
+    println!("{}", next_steps(&files, target));
+    if let Some(outer) = &outer {
+        println!("The crate is a member of the workspace at {}, and has its profiles.", outer.root.display());
+    }
+    println!("{}", describe_dependency(&origin));
+    Ok(Status::Judged(Verdict::Valid))
+}
+
+/// Writes the crate. Returns the workspace around it, if that has it as a member.
+fn create(
+    files: &Files<'_>,
+    surroundings: &Surroundings,
+    build: Option<Build>,
+) -> Result<Option<Workspace>, String> {
+    let unwritten = |error| format!("the crate could not be written ({error})");
+
+    files.write_member().map_err(unwritten)?;
+    surroundings.check()?;
+    if surroundings.has_manifest
+        && let Some(outer) = outer_workspace(files.directory)
+    {
+        return Ok(Some(outer));
+    }
+
     let libraries = if build.is_some() { Libraries::OfProgram } else { Libraries::Minimal };
+    files.make_standalone(libraries).map_err(unwritten)?;
+    surroundings.check()?;
 
-    files::write(&new.path, &name, workload, &origin, &invocation, libraries)
-        .map_err(|error| format!("{}: the crate could not be written ({error})", new.path.display()))?;
-
-    if let Some(Err(error)) = build.map(|build| build.copy_to(&new.path)) {
+    if let Some(Err(error)) = build.map(|build| build.copy_to(files.directory)) {
         warn(format_args!(
             "the compiled libraries can't be copied ({error}), so the crate will compile them again"
         ));
     }
-
-    println!("{}", next_steps(&new.path, &name, workload, &invocation.command()));
-    println!("{}", describe_dependency(&origin));
-    Ok(Status::Judged(Verdict::Valid))
+    Ok(None)
 }
 
 /// Returns the name and the workload of the new crate, or all errors of the arguments.
 fn check(new: &New) -> Result<(String, &'static WorkloadEntry), Vec<String>> {
     let workload = workload::find(&new.workload).map_err(|unknown| format!("--workload: {unknown}"));
     let name = name::of(&new.path);
-    let occupied = (!is_free(&new.path))
-        .then(|| format!("{} exists and is not an empty directory; choose another path", new.path.display()));
+    let path = new.path.display();
+    let occupied = if climbs_out_of_missing(&new.path) {
+        Some(format!("{path} has `..` after a directory that does not exist; choose another path"))
+    } else {
+        (!is_free(&new.path))
+            .then(|| format!("{path} exists and is not an empty directory; choose another path"))
+    };
+
     match (workload, name, occupied) {
         (Ok(workload), Ok(name), None) => Ok((name, workload)),
         (workload, name, occupied) => {
@@ -80,6 +122,11 @@ fn is_free(path: &Path) -> bool {
     }
 }
 
+/// Whether a path like `missing/../old` could lead to existing files once its directories are created.
+fn climbs_out_of_missing(path: &Path) -> bool {
+    path.ancestors().any(|part| part.ends_with("..") && !part.exists())
+}
+
 fn describe_dependency(origin: &Origin) -> String {
     match origin {
         Origin::Clone(clone) => format!(
@@ -94,12 +141,16 @@ fn describe_dependency(origin: &Origin) -> String {
     }
 }
 
-fn next_steps(path: &Path, name: &str, workload: &WorkloadEntry, program: &str) -> String {
+fn next_steps(files: &Files<'_>, target: &Path) -> String {
+    let Files { directory, name, workload, invocation, .. } = *files;
+
     let test = challenge::of_workload(workload.name).next().map_or_else(
         || format!("test -w {} --node-count 1 --time-limit 10", workload.name),
         |challenge| format!("challenge {challenge}"),
     );
-    let directory = path.display().to_string();
+    let directory = directory.display().to_string();
+    let node = target.join("debug").join(name).display().to_string();
+
     format!(
         "\
 Created the crate `{name}`, a node for the workload `{workload}`. Go there:
@@ -112,13 +163,15 @@ Send it the requests in messages.jsonl, and see the replies:
 
 Test it as Maelstrom does, with processes:
 
-  cargo build && {program} {test} --bin target/debug/{name}
+  cargo build && {program} {test} --bin {node}
 
 Run its tests, which simulate a cluster:
 
   cargo test
 ",
         directory = quoted(&directory),
+        node = quoted(&node),
+        program = invocation.command(),
         workload = workload.name,
     )
 }

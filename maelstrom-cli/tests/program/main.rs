@@ -20,6 +20,7 @@ mod maelstrom_scripts;
 mod manual;
 mod new;
 mod other_programs;
+mod outer_workspace;
 mod real_time;
 mod released;
 mod repeating;

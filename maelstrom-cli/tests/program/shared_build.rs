@@ -4,9 +4,15 @@ use std::{collections::BTreeSet, fs, path::Path, process::Command};
 
 use test_support::sandbox::{self, Outcome, Sandbox};
 
+/// Lets the sandbox's `.cargo/config.toml` decide where and how cargo builds, also with unstable settings.
+fn follow_configuration(command: &mut Command) {
+    command.env("RUSTC_BOOTSTRAP", "1").env_remove("CARGO_TARGET_DIR").env_remove("CARGO_BUILD_BUILD_DIR");
+}
+
 fn cargo(directory: &Path, arguments: &str) -> Outcome {
     let mut cargo = Command::new(env!("CARGO"));
-    cargo.args(arguments.split(' ')).arg("--offline").current_dir(directory).env_remove("CARGO_TARGET_DIR");
+    cargo.args(arguments.split(' ')).arg("--offline").current_dir(directory);
+    follow_configuration(&mut cargo);
 
     let outcome = sandbox::run(cargo.env("CARGO_TERM_COLOR", "never"), "");
     assert_eq!(outcome.status, 0, "{}", outcome.stderr);
@@ -77,6 +83,7 @@ fn new_in_launched_build(sandbox: &Sandbox) -> Command {
     let mut new = Command::new(program);
     new.args(["new", "node"]).current_dir(sandbox.path());
     new.env("WORKBENCH_MANIFEST", sandbox.path().join("launched/Cargo.toml"));
+    follow_configuration(&mut new);
     new
 }
 
@@ -100,13 +107,42 @@ fn the_copy_of_the_build_survives_a_move_and_is_cleaned_alone() {
 }
 
 #[test]
-fn a_crate_whose_copy_failed_compiles_its_libraries() {
+fn the_build_is_reused_and_the_output_is_the_same_wherever_cargo_keeps_libraries() {
+    let mut outputs = BTreeSet::new();
+
+    // The folder shows that cargo has followed the setting.
+    for (setting, folder) in [
+        ("", "node/target/debug/build"),
+        ("unstable.build-dir-new-layout = true", "node/target/debug/build/library"),
+        ("build.build-dir = 'shared'", "shared/debug"),
+        ("build.build-dir = '{workspace-root}/own'", "node/own/debug"),
+    ] {
+        let sandbox = test_support::sandbox!();
+        fs::create_dir(sandbox.path().join(".cargo")).unwrap();
+        fs::write(sandbox.path().join(".cargo/config.toml"), setting).unwrap();
+
+        let created = sandbox::run(&mut new_in_launched_build(&sandbox), "");
+        assert_eq!((created.status, created.stderr.as_str()), (0, ""), "{setting}");
+        assert!(sandbox.path().join(folder).is_dir(), "{setting}");
+        assert!(!sandbox.path().join("node/target/debug/maelstrom-workbench").exists(), "{setting}");
+        outputs.insert(created.stdout);
+
+        write_user(&sandbox, "node");
+        assert!(!compiles_library(&sandbox, "node"), "{setting}");
+    }
+    assert_eq!(outputs.len(), 1, "{outputs:?}");
+}
+
+#[test]
+fn without_the_private_files_of_cargo_a_crate_only_builds_longer() {
     let sandbox = test_support::sandbox!();
     let mut new = new_in_launched_build(&sandbox);
     fs::remove_dir_all(sandbox.path().join("launched/target/debug/build")).unwrap();
+    fs::remove_file(sandbox.path().join("launched/target/debug/.cargo-lock")).unwrap();
 
     let created = sandbox::run(&mut new, "");
-    assert!(created.status == 0 && created.stderr.contains("will compile them again"), "{}", created.stderr);
+    assert_eq!((created.status, created.stderr.as_str()), (0, ""));
+    assert!(created.stdout.contains("cargo workbench challenge"), "{}", created.stdout);
 
     write_user(&sandbox, "node");
     assert!(compiles_library(&sandbox, "node"));

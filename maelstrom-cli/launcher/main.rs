@@ -1,8 +1,10 @@
-//! `cargo workbench [--release] …`: builds the program `maelstrom-workbench` as a new crate would, and runs it.
+//! `cargo workbench [FLAGS OF CARGO] …`: builds the program `maelstrom-workbench` as a new crate would, and runs it.
 //!
 //! Cargo reuses a compiled library only with the same profile and features, and only if its path has the same form: relative
 //! in its own workspace, and absolute elsewhere. So this writes a small workspace into the target directory, which depends on
 //! the clone as a new crate does. `new` then gives each crate a copy of what was compiled there.
+//!
+//! Cargo does not tell a program its own flags, so those for this build follow the alias.
 
 #![cfg_attr(not(unix), allow(dead_code, unused_imports))]
 
@@ -11,10 +13,11 @@ use std::os::unix::process::CommandExt;
 use std::{
     convert::Infallible,
     env,
+    ffi::OsString,
     fs::{self, File},
     io,
     path::{Path, PathBuf},
-    process::{Command, ExitCode},
+    process::{self, Command, ExitCode, Stdio},
 };
 
 const PROFILES: &str =
@@ -37,24 +40,102 @@ fn main() -> ExitCode {
     ExitCode::from(255)
 }
 
-/// Replaces this process by cargo, which replaces itself by the program. So signals and the exit status are the program's.
+/// Replaces this process by the program. So signals and the exit status are the program's.
 #[cfg(unix)]
 fn launch() -> io::Result<Infallible> {
+    let clone = clone_folder();
     let workspace = workspace_folder()?;
-    write_workspace(&workspace)
+    write_workspace(&workspace, &clone)
         .map_err(|error| io::Error::other(format!("{} can't be written ({error})", workspace.display())))?;
 
-    let mut arguments = env::args_os().skip(1).peekable();
-    let release = arguments.next_if(|first| first == "--release");
+    let arguments = Arguments::parse();
     let manifest = workspace.join("Cargo.toml");
+    let path = build(&clone, &manifest, &arguments)?;
 
-    let mut cargo = Command::new(env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
-    cargo.arg("run").args(release).arg("--manifest-path").arg(&manifest);
-    cargo.arg("--").args(arguments);
+    let mut program = Command::new(&path);
+    program.args(arguments.for_program).envs(arguments.variables);
     // For `new` and `demo`, which reuse this build.
-    cargo.env("WORKBENCH_MANIFEST", &manifest);
+    program.env("WORKBENCH_MANIFEST", &manifest);
 
-    Err(io::Error::other(format!("cargo can't be started ({})", cargo.exec())))
+    Err(io::Error::other(format!("{path} can't be started ({})", program.exec())))
+}
+
+/// The command line, whose first flags may be for cargo.
+#[derive(Default)]
+struct Arguments {
+    for_cargo: Vec<OsString>,
+    /// Flags in the form of cargo's variables, which also reach the build of `demo`.
+    variables: Vec<(&'static str, &'static str)>,
+    for_program: Vec<OsString>,
+}
+
+impl Arguments {
+    fn parse() -> Self {
+        let mut parsed = Self::default();
+        let mut words = env::args_os().skip(1);
+
+        while let Some(word) = words.next() {
+            match word.to_str().unwrap_or_default() {
+                "--release" => parsed.for_cargo.push(word),
+                "--quiet" | "-q" => parsed.variables.push(("CARGO_TERM_QUIET", "true")),
+                "--offline" => parsed.variables.push(("CARGO_NET_OFFLINE", "true")),
+                "--config" => parsed.add_config(words.next().unwrap_or_default()),
+                flag if flag.starts_with("--config=") => parsed.add_config(flag["--config=".len()..].into()),
+                _ => {
+                    parsed.for_program.push(word);
+                    parsed.for_program.extend(&mut words);
+                }
+            }
+        }
+        parsed
+    }
+
+    fn add_config(&mut self, value: OsString) {
+        // The value may name a file, and cargo runs in another directory.
+        let value = fs::canonicalize(&value).map_or(value, OsString::from);
+        self.for_cargo.extend(["--config".into(), value]);
+    }
+}
+
+/// Returns the path of the program. If its build fails, this process ends with cargo's status.
+fn build(clone: &Path, manifest: &Path, arguments: &Arguments) -> io::Result<String> {
+    let mut cargo = Command::new(env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
+    cargo.args(["build", "--message-format=json-render-diagnostics", "--manifest-path"]).arg(manifest);
+    cargo.args(&arguments.for_cargo).envs(arguments.variables.iter().copied());
+    // The configuration of the user's crate, such as the `rustflags` for tokio, would start the build anew.
+    cargo.current_dir(clone);
+
+    let output = cargo.stderr(Stdio::inherit()).output();
+    let output = output.map_err(|error| io::Error::other(format!("cargo can't be started ({error})")))?;
+    if !output.status.success() {
+        process::exit(output.status.code().unwrap_or(255));
+    }
+
+    executable(&String::from_utf8_lossy(&output.stdout))
+        .ok_or_else(|| io::Error::other("cargo has not said where it is"))
+}
+
+/// Finds the program in cargo's messages. A JSON library would have to be compiled once more, just for the launcher.
+fn executable(messages: &str) -> Option<String> {
+    let (_, rest) = messages.rsplit_once(r#""executable":""#)?;
+    let mut letters = rest.chars();
+    let mut path = String::new();
+
+    loop {
+        match letters.next()? {
+            '"' => return Some(path),
+            '\\' => path.push(letters.next()?),
+            letter => path.push(letter),
+        }
+    }
+}
+
+fn clone_folder() -> PathBuf {
+    // Cargo sets this when it runs the launcher, so it is also right in a clone that has moved.
+    let package = env::var_os("CARGO_MANIFEST_DIR").unwrap_or_else(|| env!("CARGO_MANIFEST_DIR").into());
+    let clone = Path::new(&package).ancestors().nth(2);
+
+    clone.expect("the launcher lies two folders deep in the clone").to_owned()
 }
 
 /// Returns `target/workbench`. This program is in `target/quick`, wherever the user keeps that.
@@ -65,12 +146,7 @@ fn workspace_folder() -> io::Result<PathBuf> {
     Ok(target.ok_or_else(|| io::Error::other("the launcher is in no target directory"))?.join("workbench"))
 }
 
-fn write_workspace(folder: &Path) -> io::Result<()> {
-    // Cargo sets this when it runs the launcher, so it is also right in a clone that has moved.
-    let package = env::var_os("CARGO_MANIFEST_DIR").unwrap_or_else(|| env!("CARGO_MANIFEST_DIR").into());
-    let clone =
-        Path::new(&package).ancestors().nth(2).expect("the launcher lies two folders deep in the clone");
-
+fn write_workspace(folder: &Path, clone: &Path) -> io::Result<()> {
     fs::create_dir_all(folder.join("demo"))?;
     // Several commands may start at once.
     let turn = File::open(folder)?;

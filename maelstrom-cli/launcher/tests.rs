@@ -5,13 +5,25 @@
 use std::{
     fs,
     os::unix::fs::PermissionsExt,
-    path::PathBuf,
+    path::{Path, PathBuf},
     process::{Command, Output},
 };
 
 use tempfile::TempDir;
 
-/// A target directory with the launcher, and a cargo that prints its arguments.
+/// It prints its directory, variables and arguments to stderr, and fails with the configuration `wrong`.
+const CARGO: &str = r#"#!/bin/sh
+printf '%s|' "$(pwd -P)" "$CARGO_TERM_QUIET,$CARGO_NET_OFFLINE" "$@" >&2
+[ "$6" = wrong ] && exit 101
+printf '{"executable":null}\n{"executable":"%s/a \\"program\\""}\n' "${0%/*}"
+"#;
+
+const PROGRAM: &str = r#"#!/bin/sh
+printf '%s|' "$(pwd -P)" "$WORKBENCH_MANIFEST" "$@"
+exit 7
+"#;
+
+/// A target directory with the launcher, that cargo and that program.
 struct Target(TempDir);
 
 impl Target {
@@ -24,9 +36,10 @@ impl Target {
             assert!(Command::new("cp").arg(from).arg(target.path(to)).status().unwrap().success());
             fs::set_permissions(target.path(to), fs::Permissions::from_mode(0o755)).unwrap();
         };
-        fs::write(target.path("script"), "#!/bin/sh\nprintf '%s|' \"$WORKBENCH_MANIFEST\" \"$@\"\nexit 7")
-            .unwrap();
-        copy(target.path("script"), "cargo");
+        for (name, script) in [("cargo", CARGO), ("a \"program\"", PROGRAM)] {
+            fs::write(target.path("script"), script).unwrap();
+            copy(target.path("script"), name);
+        }
         copy(env!("CARGO_BIN_EXE_workbench-launcher").into(), "debug/launcher");
         target
     }
@@ -39,26 +52,47 @@ impl Target {
         Command::new(self.path("debug/launcher"))
             .args(arguments)
             .env("CARGO", self.path("cargo"))
+            .env_remove("CARGO_TERM_QUIET")
+            .env_remove("CARGO_NET_OFFLINE")
+            .current_dir(self.0.path())
             .output()
             .unwrap()
     }
 }
 
 #[test]
-fn only_a_first_release_is_for_cargo() {
-    let target = Target::new();
-    let manifest = target.path("workbench/Cargo.toml").display().to_string();
+fn cargo_gets_the_first_flags_in_the_clone_and_the_program_the_rest_where_the_user_is() {
+    const MANIFEST: &str = "HERE/workbench/Cargo.toml";
+    const BUILD: &str = "build|--message-format=json-render-diagnostics|--manifest-path";
 
-    for (arguments, expected) in [
-        (&["new", "a b", "--release"][..], "M|run|--manifest-path|M|--|new|a b|--release|"),
-        (&["--release", "demo"], "M|run|--release|--manifest-path|M|--|demo|"),
-        (&[], "M|run|--manifest-path|M|--|"),
+    let target = Target::new();
+    let here = target.0.path().canonicalize().unwrap();
+    let clone = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..").canonicalize().unwrap();
+    let text = |bytes| String::from_utf8(bytes).unwrap().replace(here.to_str().unwrap(), "HERE");
+
+    for (arguments, variables, for_cargo, for_program) in [
+        (&["new", "a b", "--release"][..], ",", "", "new|a b|--release|"),
+        (&["--release", "--offline", "demo"], ",true", "--release|", "demo|"),
+        (&["--quiet", "--config", "a=1", "--help"], "true,", "--config|a=1|", "--help|"),
+        (&["--config=script"], ",", "--config|HERE/script|", ""),
+        (&[], ",", "", ""),
     ] {
         let output = target.launch(arguments);
 
         assert_eq!(output.status.code(), Some(7));
-        assert_eq!(String::from_utf8(output.stdout).unwrap().replace(&manifest, "M"), expected);
+        assert_eq!(
+            text(output.stderr),
+            format!("{}|{variables}|{BUILD}|{MANIFEST}|{for_cargo}", clone.display())
+        );
+        assert_eq!(text(output.stdout), format!("HERE|{MANIFEST}|{for_program}"));
     }
+}
+
+#[test]
+fn a_failed_build_ends_with_the_status_of_cargo() {
+    let output = Target::new().launch(&["--config", "wrong"]);
+
+    assert_eq!((output.status.code(), output.stdout), (Some(101), Vec::new()));
 }
 
 #[test]

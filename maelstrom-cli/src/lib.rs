@@ -260,23 +260,25 @@ fn intended(error: &clap::Error, words: &[String]) -> Option<String> {
     // The program has no options of its own but `--help` and `--version`, so a command is the first word.
     let program = Cli::command();
     let Some(command) = words.first().and_then(|word| program.find_subcommand(word)) else {
-        return option.starts_with('-').then(|| format!("test {option} …"));
+        return has_option(&program, "test", option).then(|| format!("test {option} …"));
     };
 
     // Maelstrom's `demo` takes the options of `test`, and so does `analyze` in its earlier releases.
     match command.get_name() {
-        "demo" if is_option_of_test(&program, option) => Some(format!("test --bin PATH {option} …")),
-        "analyze" if is_option_of_test(&program, option) => Some(format!("check {option} …")),
+        "demo" if has_option(&program, "test", option) => Some(format!("test --bin PATH {option} …")),
+        "analyze" if has_option(&program, "check", option) => Some(format!("check {option} …")),
         "test" => options_for_fault(option),
         _ => None,
     }
 }
 
-fn is_option_of_test(program: &clap::Command, option: &str) -> bool {
-    let Some(name) = option.strip_prefix("--") else { return option == "-w" };
-    let Some(test) = program.find_subcommand("test") else { return false };
+fn has_option(program: &clap::Command, command: &str, option: &str) -> bool {
+    let mut arguments = program.find_subcommand(command).into_iter().flat_map(clap::Command::get_arguments);
 
-    test.get_arguments().any(|argument| argument.get_long() == Some(name))
+    arguments.any(|argument| match option.strip_prefix("--") {
+        Some(name) => argument.get_long() == Some(name),
+        None => argument.get_short().is_some_and(|letter| option == format!("-{letter}")),
+    })
 }
 
 /// Returns the options that inject a fault, given an option that is named after it, such as `--partitions`.

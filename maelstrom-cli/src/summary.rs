@@ -21,6 +21,14 @@ use crate::{
 /// The number of lines with the same label; the results have all.
 const MAX_ROWS: usize = 8;
 
+/// The options for a longer diagnosis that a summary may suggest: its command takes them, and they would change something.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Suggestions {
+    None,
+    Time,
+    TimeAndShrink,
+}
+
 /// Prints what follows the [`figures`]: Maelstrom's closing line, if there is one.
 pub(super) fn print_closing(plan: &Plan, outcome: &Outcome) {
     let closing = match outcome.status {
@@ -63,7 +71,12 @@ fn add_story(lines: &mut Lines, Outcome { run, diagnosis, .. }: &Outcome) {
 }
 
 /// Adds the turning point of an invalid simulation, and what its diagnosis lacks.
-fn add_diagnosis(lines: &mut Lines, plan: &Plan, Outcome { run, status, diagnosis, .. }: &Outcome) {
+fn add_diagnosis(
+    lines: &mut Lines,
+    plan: &Plan,
+    Outcome { run, status, diagnosis, .. }: &Outcome,
+    suggestions: Suggestions,
+) {
     let is_interrupted = matches!(status, Status::Interrupted(_));
     let is_invalid = *status != Status::Failed && run.verdict() == Verdict::Invalid;
 
@@ -82,15 +95,18 @@ fn add_diagnosis(lines: &mut Lines, plan: &Plan, Outcome { run, status, diagnosi
     if is_interrupted {
         lines.row("diagnosis", "it was interrupted");
     } else if diagnosis.is_cut_short {
-        lines.row("diagnosis", "it ran out of time; `--diagnosis-time` gives it more");
+        let advice = if suggestions == Suggestions::None { "" } else { "; `--diagnosis-time` gives it more" };
+        lines.row("diagnosis", &format!("it ran out of time{advice}"));
     }
 
     match (&diagnosis.shrunk, &diagnosis.store_error) {
         (None, _) if !is_interrupted => {
-            lines.row(
-                "shrunk",
-                "no smaller run was found that fails in the same way; `--shrink` searches longer",
-            );
+            // With a time of its own, a diagnosis that is made at all is thorough already.
+            let was_brief = plan.diagnosis_time.is_none() || run.has_hit_slow_limit();
+            let would_help = suggestions == Suggestions::TimeAndShrink && was_brief;
+
+            let advice = if would_help { "; `--shrink` searches longer" } else { "" };
+            lines.row("shrunk", &format!("no smaller run was found that fails in the same way{advice}"));
         }
         (Some(_), Some(error)) => eprintln!("{error}"),
         _ => {}
@@ -119,7 +135,7 @@ fn add_measurements(lines: &mut Lines, plan: &Plan, run: &RunRecord) {
 }
 
 /// Returns the summary, which begins with the verdict.
-pub(super) fn figures(plan: &Plan, outcome: &Outcome) -> String {
+pub(super) fn figures(plan: &Plan, outcome: &Outcome, suggestions: Suggestions) -> String {
     let (run, test) = (&outcome.run, &plan.test);
     let mut lines = Lines::default();
     let host = if test.simulate { "simulated" } else { "processes" };
@@ -133,7 +149,7 @@ pub(super) fn figures(plan: &Plan, outcome: &Outcome) -> String {
         &format!("{caveat} ({nodes}, {host}, seed {})", run.seed),
     );
     add_story(&mut lines, outcome);
-    add_diagnosis(&mut lines, plan, outcome);
+    add_diagnosis(&mut lines, plan, outcome, suggestions);
     lines.rows("warnings", &[warnings::for_summary(), run.all_warnings()].concat());
     if run.verdict() == Verdict::Valid {
         // Otherwise they are among the steps or the reasons.

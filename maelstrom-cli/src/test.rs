@@ -31,7 +31,8 @@ use self::{
 use crate::{
     Failure, Status,
     arguments::{ArgErrors, Plan, Test, options::DEFAULT_WORKLOAD},
-    help, summary,
+    help,
+    summary::{self, Suggestions},
 };
 
 /// The default effort for a diagnosis. Each step of a node is a message to its process and one back.
@@ -133,6 +134,10 @@ fn run_tests(
         eprintln!("--leave-db-running has no effect: nodes always end with the test");
     }
 
+    // `--find` has an effort of its own, which `--shrink` does not change.
+    let is_plain = found.is_none() && !diagnosing.is_requested;
+    let suggestions = if is_plain { Suggestions::TimeAndShrink } else { Suggestions::Time };
+
     for count in 1..=plan.test_count {
         if plan.test_count > 1 {
             println!("test {count} of {}", plan.test_count);
@@ -141,7 +146,7 @@ fn run_tests(
         let outcome = execute_with(&plan, diagnosing, found.take())?;
         let is_invalid = outcome.status == Status::Judged(Verdict::Invalid);
 
-        print!("{}", summary::figures(&plan, &outcome));
+        print!("{}", summary::figures(&plan, &outcome, suggestions));
 
         let mut signal = None;
         if is_invalid && diagnosing.is_requested && !plan.test.simulate {

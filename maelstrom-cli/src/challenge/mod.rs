@@ -18,7 +18,7 @@ use crate::{
     Failure, Status,
     arguments::{Options, Plan, Test},
     style::Style,
-    summary,
+    summary::{self, Suggestions},
     test::{self, BRIEF, Outcome},
 };
 
@@ -94,7 +94,7 @@ fn attempt(challenge: &Challenge, plans: &[Plan]) -> io::Result<(Vec<Assessment>
     let mut tests = challenge.tests().zip(plans);
     for ((_, label), plan) in tests.by_ref() {
         let outcome = test::execute(plan, BRIEF)?;
-        println!("{}", summary::figures(plan, &outcome));
+        println!("{}", summary::figures(plan, &outcome, Suggestions::None));
         let figures = Figures::of(&outcome.run);
         let record = Record {
             challenge: challenge.name.to_owned(),

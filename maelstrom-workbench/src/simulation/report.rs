@@ -351,10 +351,13 @@ assert_eq!(report.bytes().by_type()[0].name, \"gossip\");
         if is_wanted && diagnosis.is_cut_short {
             remarks.push("the diagnosis ran out of time; `.diagnosis_time(…)` gives it more".to_owned());
         } else if is_wanted && could_shrink && diagnosis.shrunk.is_none() {
-            remarks.push(
-                "no smaller run was found that fails in the same way; `.diagnosis_time(…)` searches longer"
-                    .to_owned(),
-            );
+            // With a time of its own, the search was thorough already.
+            let advice = if self.test.diagnosis_time.is_none() {
+                "; `.diagnosis_time(…)` searches longer"
+            } else {
+                ""
+            };
+            remarks.push(format!("no smaller run was found that fails in the same way{advice}"));
         }
         remarks
     }

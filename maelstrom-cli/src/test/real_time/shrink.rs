@@ -45,7 +45,8 @@ pub(in crate::test) fn shrink(plan: &Plan, outcome: &Outcome, diagnosing: Diagno
         (Err(error), _) => format!("ended early: {error}"),
         (_, Some(_)) => "was interrupted".to_owned(),
         (Ok(Ending::Stopped), _) => {
-            format!("reached its time limit of {} s; `--search-time` sets another", limit.as_secs())
+            // It overrides `--search-time`, which the command `shrink` does not take.
+            format!("reached its time limit of {} s; `--diagnosis-time` sets another", limit.as_secs())
         }
         (Ok(Ending::Exhausted), _) => "has nothing left to try".to_owned(),
     };

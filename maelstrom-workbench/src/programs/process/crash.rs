@@ -82,7 +82,7 @@ impl Crash {
         defect: Option<String>,
     ) -> String {
         let mut lines = vec![self.headline(program, trace)];
-        lines.extend(defect.or_else(|| self.hint().map(str::to_owned)));
+        lines.extend(defect);
 
         // The last lines have the whole trace, unless it is long. What the node logged long before it would only hide it.
         let (beginning, further) = trace.lines();
@@ -98,32 +98,6 @@ impl Crash {
         lines.extend(section("last on stdout:", &self.stdout, CONTEXT));
         lines.extend(self.log.iter().map(|log| format!("all of its stderr is in {}", log.display())));
         lines.join("\n")
-    }
-
-    /// Returns the fix for a crash that comes from how Maelstrom runs programs.
-    fn hint(&self) -> Option<&'static str> {
-        const NOT_FOUND: [&str; 5] = [
-            "No such file",
-            "not found",
-            "Cannot find module",
-            "Unable to access jarfile",
-            "could not find `Cargo.toml`",
-        ];
-        let has_logged = |part: &str| self.stderr.iter().any(|line| line.contains(part));
-
-        if self.exit == Exit::Status(127) && has_logged("\\r") {
-            Some("the script has Windows line endings: convert them, for example with `dos2unix`")
-        } else if self.stdout.is_empty() && NOT_FOUND.into_iter().any(has_logged) {
-            Some(
-                "nodes run in the system's temporary directory, as in Maelstrom: name files by absolute paths",
-            )
-        } else if has_logged("No handler for") && has_logged("_ok") {
-            Some(
-                "a reply to a message without `msg_id` has no `in_reply_to`: send it as a call, or handle the reply's type",
-            )
-        } else {
-            None
-        }
     }
 }
 

@@ -13,15 +13,18 @@ pub use crate::{
         answer::Answer,
         availability::needs_all_operations,
         compact::{CompactCollect, CompactSort},
+        evidence::anomaly_of,
         format, model, quantile,
         receiver::{Receiver, check_receiver},
-        result::Cause,
+        result::{Cause, take_warnings},
+        uncompared::{Refusal, UncomparedErrors},
     },
     history::{
         Outline,
         client_names::{client_names, name_client},
         moment::Moment,
         operation::ONE_WAY,
+        requests::{REQUEST_TYPES, SentRequest, sent_requests},
         senders::{sender_of, set_sender},
         version,
     },
@@ -30,5 +33,7 @@ pub use crate::{
         tally::{Asked, Outcome, Outcomes, Tally},
         unobserved::unobserved,
     },
-    text::{MaxLength, prefix, shortened, shortened_with_size, without_line_number, without_position},
+    text::{
+        MaxLength, abridged, prefix, shortened, shortened_with_size, without_line_number, without_position,
+    },
 };

@@ -115,6 +115,8 @@ quirks! {
     ///
     /// Here another partition is chosen, and this is not reported as a difference.
     EmptyPartitions = "empty-partitions",
+    /// Operations are counted instead of requests, so `kafka` passes although `list_committed_offsets` never succeeds.
+    UncountedRequests = "uncounted-requests",
 }
 
 impl fmt::Display for Quirk {

@@ -28,6 +28,8 @@ pub(crate) struct Workload {
     pub(crate) final_read: Option<&'static str>,
     /// The functions that the state may rightly refuse.
     refusable: &'static [&'static str],
+    /// The functions that a client performs without its node.
+    of_clients: &'static [&'static str],
     pub(crate) reads: Reads,
 }
 
@@ -55,7 +57,8 @@ const WORKLOADS: &[Workload] = &[
     Workload::new("g-set", check_g_set, "add").with(&["read"]).ending_with("read"),
     #[cfg(feature = "kafka")]
     Workload::new("kafka", check_kafka, "send")
-        .with(&["poll", "txn", "assign", "subscribe", "crash", "debug-topic-partitions"])
+        .with(&["poll", "txn", "assign", "subscribe"])
+        .with_acts_of_clients(&["crash", "debug-topic-partitions"])
         .ending_with("poll"),
     #[cfg(feature = "lin-kv")]
     Workload::new("lin-kv", check_lin_kv, "write").with(&["read", "cas"]).refusing(&["read", "cas"]),
@@ -163,9 +166,13 @@ impl Workload {
 
     pub(crate) fn has_function(&self, f: &str) -> bool {
         match self.others {
-            Functions::Only(others) => f == self.write || others.contains(&f),
+            Functions::Only(others) => f == self.write || others.contains(&f) || self.is_act_of_client(f),
             Functions::Any => true,
         }
+    }
+
+    pub(crate) fn is_act_of_client(&self, f: &str) -> bool {
+        self.of_clients.contains(&f)
     }
 
     /// Whether the state may rightly refuse a function. The workload's checker judges each refusal.
@@ -181,12 +188,18 @@ impl Workload {
             others: Functions::Only(&[]),
             final_read: None,
             refusable: &[],
+            of_clients: &[],
             reads: Reads::Binding,
         }
     }
 
     const fn with(self, functions: &'static [&'static str]) -> Self {
         Self { others: Functions::Only(functions), ..self }
+    }
+
+    #[cfg(feature = "kafka")]
+    const fn with_acts_of_clients(self, of_clients: &'static [&'static str]) -> Self {
+        Self { of_clients, ..self }
     }
 
     const fn with_any_function(self) -> Self {

@@ -34,6 +34,17 @@ pub fn shortened_with_size(text: &str, max_chars: usize) -> Cow<'_, str> {
     }
 }
 
+/// Returns a text, or both its ends with `…` between them. The cause of an error may come first or last.
+pub fn abridged(text: &str, max_chars: usize) -> Cow<'_, str> {
+    if text.chars().nth(max_chars).is_none() {
+        return text.into();
+    }
+
+    let head = prefix(text, MaxLength::Chars(max_chars / 2));
+    let tail_bytes: usize = text.chars().rev().take(max_chars / 2).map(char::len_utf8).sum();
+    format!("{head}…{}", &text[text.len() - tail_bytes..]).into()
+}
+
 /// Removes ` at line 1 column 7` from the text of an error of `serde_json`, which offers no other way to get the cause alone.
 pub fn without_position(error: &str) -> &str {
     error.rsplit_once(" at line ").map_or(error, |(cause, _)| cause)
@@ -59,6 +70,11 @@ mod tests {
             assert_eq!(Some(prefix(text, MaxLength::Bytes(max))), by_bytes);
             assert_eq!(prefix(text, MaxLength::Chars(max)), prefixes[max.min(5)]);
         }
+    }
+
+    #[test]
+    fn an_abridged_text_keeps_both_ends() {
+        assert_eq!([0, 4, 5].map(|max| abridged("aé€😀b", max)), ["…", "aé…😀b", "aé€😀b"]);
     }
 
     #[test]

@@ -74,8 +74,9 @@ export const isDown = (name, at) => killsOf(name).some(({ start, end }) => start
  * @param {Operation} operation
  * @param {string} [answer] what to say instead of its outcome
  */
-export function describe({ f, value, outcome, result, error }, answer) {
-  if (f === "crash") return "the client is replaced";
+export function describe({ f, value, outcome, result, error, completed }, answer) {
+  // A request of that name ends with a reply or an error.
+  if (f === "crash" && outcome === "info" && completed != null && !error) return "the client is replaced";
   const asked = value === "null" ? f : `${f} ${value}`;
   const why = error ? `: ${plain(error)}` : "";
   const got = { ok: result ?? "ok", fail: `failed${why}`, info: error ? `unknown${why}` : "no reply" }[outcome];

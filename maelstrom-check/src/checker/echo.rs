@@ -50,5 +50,8 @@ fn explain(history: &History, wrong: &[(&Operation, &Operation)]) -> Option<(Str
     let others = format::others(wrong.len() - 1, "request", "went wrong as well");
 
     let evidence = Evidence::of([invocation.index]).about(&invocation.value).titled("wrong echo");
-    Some((format!("{process} sent {sent} at {at} and {outcome}{others}"), evidence))
+    Some((
+        format!("{process} sent {sent} at {at} and {outcome}{others}"),
+        evidence.of_anomaly(completion.kind.name()),
+    ))
 }

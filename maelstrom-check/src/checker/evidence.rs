@@ -1,6 +1,7 @@
 //! The operations and values that prove an explanation.
 
 use serde::{Deserialize, Serialize};
+use smol_str::SmolStr;
 
 use crate::{Value, history::History};
 
@@ -22,6 +23,13 @@ pub struct Evidence {
     pub legal_order: Option<LegalOrder>,
     /// The finding in a few words, if the checker has them: `lost update on key 19`.
     pub headline: Option<String>,
+    /// The kind of the finding, if the checker has several. Unlike the headline, it names no value.
+    pub(crate) anomaly: Option<SmolStr>,
+}
+
+/// Returns the kind of anomaly that an explanation begins with, if its checker tells several apart.
+pub fn anomaly_of(evidence: &Evidence) -> Option<&str> {
+    evidence.anomaly.as_deref()
 }
 
 /// Returns one explanation of all kinds of anomalies that were found. The first gives the headline.
@@ -49,6 +57,11 @@ impl Evidence {
 
     pub(crate) fn titled(mut self, headline: impl Into<String>) -> Self {
         self.headline = Some(headline.into());
+        self
+    }
+
+    pub(crate) fn of_anomaly(mut self, name: &str) -> Self {
+        self.anomaly = Some(name.into());
         self
     }
 

@@ -8,7 +8,7 @@ pub(crate) mod compact;
 mod consistency;
 mod counter;
 mod echo;
-mod evidence;
+pub(crate) mod evidence;
 #[doc(hidden)]
 pub mod format;
 #[cfg(feature = "kafka")]
@@ -52,15 +52,14 @@ pub use linearizability::lin_kv::check_lin_kv;
 pub use linearizability::model;
 #[cfg(feature = "edn")]
 pub(crate) use linearizability::{SingleObject, check_recorded_registers};
-pub(crate) use linearizability::{answer, receiver};
+pub(crate) use linearizability::{answer, receiver, uncompared};
 #[cfg(feature = "edn")]
-pub(crate) use queue::check_queue;
+pub(crate) use queue::{Keywords, check_queue, check_queue_with};
 pub(crate) use result::Cause;
 pub use result::{CheckError, CheckResult, Divergence, Verdict, Warning};
 pub use set_full::check_set_full;
 #[cfg(feature = "edn")]
 pub use setup::Setup;
-pub(crate) use stats::EXEMPT;
 pub use stats::{check_exceptions, check_stats};
 #[cfg(feature = "txn")]
 pub use txn::{check_txn_list_append, check_txn_rw_register};

@@ -166,6 +166,12 @@ impl CheckResult {
         self
     }
 
+    /// Removes what it says of Maelstrom's verdict.
+    #[cfg(feature = "edn")]
+    pub(crate) fn clear_divergences(&mut self) {
+        self.maelstrom_would.clear();
+    }
+
     /// Truncates the explanation, and the texts of its evidence, of errors, warnings and divergences.
     #[cfg(feature = "edn")]
     #[must_use]
@@ -223,6 +229,11 @@ impl CheckResult {
     pub fn maelstrom_would(&self) -> &[Divergence] {
         &self.maelstrom_would
     }
+}
+
+/// Removes the warnings of one quirk from a result, and returns them.
+pub fn take_warnings(result: &mut CheckResult, quirk: Quirk) -> Vec<Warning> {
+    result.warnings.extract_if(.., |warning| warning.quirk == quirk).collect()
 }
 
 /// The reason why a checker can't judge a history.

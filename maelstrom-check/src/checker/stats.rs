@@ -10,7 +10,7 @@ use crate::{
 };
 
 /// Functions that need not succeed.
-pub(crate) const EXEMPT: [&str; 2] = ["crash", "debug-topic-partitions"];
+const EXEMPT: [&str; 2] = ["crash", "debug-topic-partitions"];
 
 /// Counts completions, in all and by function. Invalid if some function never succeeded, but for `crash` and
 /// `debug-topic-partitions`, and unless operations [may fail](Options::may_fail); unknown instead if the run was interrupted.

@@ -47,7 +47,7 @@ pub(super) struct Entries {
     pub(super) may_be_cut_off: bool,
     /// Whether no entry has a process, as in Elle's examples. Then all are of one.
     lacks_processes: bool,
-    edn: edn::Values,
+    pub(super) edn: edn::Values,
     budget: Budget,
 }
 

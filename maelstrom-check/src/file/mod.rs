@@ -33,7 +33,7 @@ use self::{
     layout::Syntax,
 };
 use crate::{
-    checker::{Setup, format, has_unrecorded_polls},
+    checker::{Keywords, Setup, format, has_unrecorded_polls},
     history::{History, ReadError},
 };
 
@@ -127,6 +127,7 @@ pub struct HistoryFile {
     out_of_order: Option<usize>,
     /// Whether the file ends within a number of its last entry.
     may_be_cut_off: bool,
+    keywords: Keywords,
     syntax: Syntax,
     path: Option<PathBuf>,
     run: Run,
@@ -183,6 +184,7 @@ impl HistoryFile {
             has_indices: !entries.lacks_indices,
             out_of_order: entries.out_of_order.filter(|_| has_times),
             may_be_cut_off: entries.may_be_cut_off,
+            keywords: entries.edn.keywords,
             syntax,
             path: None,
             run: Run::default(),

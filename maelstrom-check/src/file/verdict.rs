@@ -11,8 +11,8 @@ use super::{
 use crate::{
     UnknownName, Value,
     checker::{
-        Cause, CheckError, CheckResult, Options, Setup, SingleObject, Verdict, check_bank_with,
-        check_recorded_registers,
+        Cause, CheckError, CheckResult, Keywords, Options, Setup, SingleObject, Verdict, check_bank_with,
+        check_queue_with, check_recorded_registers,
     },
     checker_of,
     history::History,
@@ -55,7 +55,7 @@ impl HistoryFile {
     /// - Only some entries have keys, or the keys are in a field of their own.
     /// - A write completes with another value, or a read with another key.
     /// - All reads return collections where single values are written, or the reverse.
-    /// - A dequeue returns another type than all elements have.
+    /// - A dequeue returns another type than all elements have, such as a keyword among strings.
     /// - The registers of transactions seem to start with a value, or transactions read values but never write.
     ///
     /// # Unfinished operations
@@ -104,14 +104,18 @@ impl HistoryFile {
         // Maelstrom's workloads start with nothing.
         let is_start_known = options.compat || self.run.workload.is_some();
         let setup = self.setup.clone();
+        let keywords = std::mem::take(&mut self.keywords);
         let judge = |history: &mut History| match &reading {
-            Some(reading) => judge(history, reading, &setup, is_start_known),
+            Some(reading) => judge(history, reading, &setup, &keywords, is_start_known),
             // The common checkers look at no values.
             None => checker(history, options),
         };
 
         let result = judge(&mut self.history);
-        let result = self.finish(result);
+        let mut result = self.finish(result);
+        if self.may_lack_parts(workload) {
+            result.clear_divergences();
+        }
 
         // Maelstrom does not look at times.
         let is_decided = result.verdict() != Verdict::Unknown && !options.compat;
@@ -177,6 +181,16 @@ impl HistoryFile {
         result.explain(Some(explanation))
     }
 
+    /// Whether Maelstrom may have judged more than this file has. A text does not say which reads are final, and a log has no
+    /// completion for an operation that has crashed its client.
+    fn may_lack_parts(&self, workload: &str) -> bool {
+        let has_final_reads = Workload::find(workload).is_some_and(|it| it.final_read.is_some());
+        let is_unfinished =
+            || self.history.outline().invocations().any(|(_, completion)| completion.is_none());
+
+        self.syntax == Syntax::Text && (has_final_reads || is_unfinished())
+    }
+
     fn has_final_entries(&self) -> bool {
         self.history.outline().operations().iter().any(|entry| entry.is_final)
     }
@@ -188,7 +202,13 @@ impl HistoryFile {
     }
 }
 
-fn judge(history: &mut History, reading: &Reading, setup: &Setup, is_start_known: bool) -> CheckResult {
+fn judge(
+    history: &mut History,
+    reading: &Reading,
+    setup: &Setup,
+    keywords: &Keywords,
+    is_start_known: bool,
+) -> CheckResult {
     let Reading { workload, shape, assumptions, odd_result, options } = reading;
 
     let check = |history: &mut History| match shape.object {
@@ -201,6 +221,7 @@ fn judge(history: &mut History, reading: &Reading, setup: &Setup, is_start_known
             initial_value::check_collection(history, options, |history| workload.check(history, options))
         }
         Object::Bank => check_bank_with(setup, history),
+        Object::Queue => check_queue_with(keywords, history),
         _ => workload.check(history, options),
     };
     let own = if shape.is_split() { check_each_key(history, check) } else { check(history) };

@@ -9,6 +9,7 @@ pub(crate) mod moment;
 pub(crate) mod operation;
 mod outline;
 mod packed;
+pub(crate) mod requests;
 pub(crate) mod senders;
 pub(crate) mod simple_lines;
 #[doc(hidden)]

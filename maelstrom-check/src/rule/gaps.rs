@@ -1,10 +1,11 @@
 //! The evidence that a history lacks.
 
-use std::fmt;
+use std::{collections::BTreeMap, fmt};
 
 use super::tally::{Outcome, Outcomes, Tally};
 use crate::{
-    checker::{Options, Verdict, format},
+    Quirk,
+    checker::{Options, Verdict, Warning, format},
     history::History,
     registry::Workload,
 };
@@ -12,15 +13,18 @@ use crate::{
 /// The number of requests without a reply from which on silence is no longer bad luck.
 pub const MIN_SILENT_REQUESTS: usize = 5;
 
+/// A type of request nearly always fails if at most one in this many is served.
+const RARELY: usize = 5;
+
 /// Evidence that a history lacks. Operations are given by their indices.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Gap {
     /// There are no operations.
     Empty,
-    /// No operation of a function was served.
+    /// No request of a type, or no operation of a function, was served.
     Unserved {
-        /// The function.
+        /// The type or the function.
         f: String,
         /// The number of its operations that failed.
         failed: usize,
@@ -127,7 +131,7 @@ impl fmt::Display for Gap {
 
 /// Returns the evidence that a history of the workload with this name lacks.
 pub fn gaps(workload: &str, history: &History, options: &Options) -> Vec<Gap> {
-    Tally::from_history(history).gaps(workload, options)
+    Tally::of_workload(Workload::find(workload), history).gaps(workload, options)
 }
 
 impl Tally {
@@ -142,9 +146,17 @@ impl Tally {
 
         let mut gaps = Vec::new();
         for (f, outcomes) in &functions {
-            if !options.may_fail && !outcomes.has_success() {
-                gaps.push(self.without_success(workload, f, outcomes, options));
-            } else if !options.interrupted {
+            let unsuccessful =
+                if options.may_fail { BTreeMap::new() } else { self.unsuccessful_in(f, outcomes) };
+
+            for (name, outcomes) in &unsuccessful {
+                let gap = self.without_success(workload, name, outcomes, options);
+                // Several functions can send one type of request.
+                if !gaps.contains(&gap) {
+                    gaps.push(gap);
+                }
+            }
+            if unsuccessful.is_empty() && !options.interrupted {
                 gaps.extend(self.missing_finals(f));
             }
         }
@@ -166,6 +178,37 @@ impl Tally {
     pub fn silent_nodes(&self) -> impl Iterator<Item = (&str, Outcomes)> {
         let nodes = self.by(|asked| asked.node.as_deref());
         nodes.into_iter().filter(|(_, outcomes)| outcomes.best == Outcome::NoReply)
+    }
+
+    /// Returns a warning for each type of request that has succeeded, but nearly always failed. Faults would explain that.
+    pub(super) fn rarely_served(&self) -> Vec<Warning> {
+        let mut warnings = Vec::new();
+
+        for (name, outcomes) in self.by_request(|_| true) {
+            let Outcomes { count, unserved, .. } = outcomes;
+            let is_rare = unserved >= MIN_SILENT_REQUESTS && (count - unserved) * RARELY <= count;
+
+            if is_rare && outcomes.has_success() {
+                let text = format!(
+                    "{unserved} of {count} `{name}` requests failed or got no reply, though the history has no faults"
+                );
+                warnings.push(Warning::new(Quirk::UncountedRequests, text, 1));
+            }
+        }
+        warnings
+    }
+
+    /// Returns what has never succeeded of a function: types of its requests, or else the function as a whole.
+    fn unsuccessful_in<'t>(&'t self, f: &'t str, operations: &Outcomes) -> BTreeMap<&'t str, Outcomes> {
+        let sent = self.by_request(|asked| asked.f == f);
+
+        let mut unsuccessful = self.by_request(|_| true);
+        unsuccessful.retain(|name, outcomes| sent.contains_key(name) && !outcomes.has_success());
+
+        if unsuccessful.is_empty() && !operations.has_success() {
+            unsuccessful.insert(f, operations.clone());
+        }
+        unsuccessful
     }
 
     fn without_success(

@@ -19,6 +19,7 @@ use crate::{
     COMMON_CHECKERS, Quirk,
     checker::{Cause, CheckResult, Divergence, Evidence, Options, Verdict, Warning, format},
     history::{History, Process},
+    registry::Workload,
 };
 
 /// The checker whose result has the gaps of a run.
@@ -39,11 +40,15 @@ pub fn judge_run(
     for (name, checker) in COMMON_CHECKERS {
         let mut result = checker(history, options);
         if name == STATS && !options.compat {
-            let gaps = gaps_of_run(workload, history, options);
+            let tally = Tally::of_workload(Workload::find(workload), history);
+            let gaps = gaps_of_run(workload, history, &tally, options);
             result = apply(&result, &gaps);
 
             if is_valid && gaps.is_empty() && !options.may_fail {
                 result = result.warn(unobserved::unobserved(workload, history));
+            }
+            if is_valid && is_undisturbed(history, options) {
+                result = result.warn(tally.rarely_served());
             }
         }
         results.push((name.to_owned(), result));
@@ -75,13 +80,17 @@ pub fn divergences(results: &[(String, CheckResult)]) -> Vec<&Divergence> {
         .collect()
 }
 
-fn gaps_of_run(workload: &str, history: &History, options: &Options) -> Vec<Gap> {
-    let tally = Tally::from_history(history);
+/// Whether nothing but the nodes has kept requests from being served.
+fn is_undisturbed(history: &History, options: &Options) -> bool {
+    let has_faults = history.outline().operations().iter().any(|entry| entry.process == Process::Nemesis);
+    !has_faults && !options.interrupted
+}
+
+fn gaps_of_run(workload: &str, history: &History, tally: &Tally, options: &Options) -> Vec<Gap> {
     let mut gaps = tally.gaps(workload, options);
 
     // Any other gap says more precisely what silent nodes did not serve.
-    let has_faults = history.outline().operations().iter().any(|entry| entry.process == Process::Nemesis);
-    if options.interrupted || has_faults || gaps.iter().any(|gap| gap.verdict() != Verdict::Valid) {
+    if !is_undisturbed(history, options) || gaps.iter().any(|gap| gap.verdict() != Verdict::Valid) {
         return gaps;
     }
 
@@ -102,21 +111,37 @@ fn apply(stats: &CheckResult, gaps: &[Gap]) -> CheckResult {
     let mut fields = stats.result().clone();
     fields.extend(witness.map(|index| (WITNESS.to_owned(), index.into())));
 
-    let divergence = (verdict != stats.verdict()).then(|| {
-        let text = stats.explanation().unwrap_or("it does not ask whether there was enough to check");
-        Divergence::new(Quirk::SuccessOfEachKind, stats.verdict(), text)
-    });
-
+    let divergence = (verdict != stats.verdict()).then(|| divergence(stats, gaps));
     let result = CheckResult::new(verdict, fields).diverge(divergence);
     if missing.is_empty() {
         return result.warn(tolerated.into_iter().map(warning));
     }
 
     let example = witness.or_else(|| missing.iter().find_map(|gap| gap.example()));
+    let mut evidence = example.map(Evidence::example).unwrap_or_default();
+    if let Some(Gap::Unserved { f, .. }) = gaps.iter().find(|gap| gap.witness().is_some()) {
+        evidence = evidence.of_anomaly(f);
+    }
+
     result
         .explain(Some(format::list(&missing, "and")))
         .caused_by(witness.map(|_| Cause::WrongReply))
-        .prove(example.map(Evidence::example).unwrap_or_default())
+        .prove(evidence)
+}
+
+/// Returns why Maelstrom's `stats` has another verdict than the gaps.
+fn divergence(stats: &CheckResult, gaps: &[Gap]) -> Divergence {
+    let is_failed_request =
+        |gap: &Gap| matches!(gap, Gap::Unserved { failed: 1.., .. }) || gap.witness().is_some();
+
+    let (quirk, text) = match stats.explanation() {
+        Some(text) => (Quirk::SuccessOfEachKind, text),
+        None if gaps.iter().any(is_failed_request) => {
+            (Quirk::UncountedRequests, "it counts operations, and not the requests that they send")
+        }
+        None => (Quirk::SuccessOfEachKind, "it does not ask whether there was enough to check"),
+    };
+    Divergence::new(quirk, stats.verdict(), text)
 }
 
 fn warning(gap: &Gap) -> Warning {

@@ -1,11 +1,11 @@
 //! The verdict on a recorded history, of which nothing else is known.
 
-use super::{Gap, STATS, Tally, apply, divergences, tally::Outcome, unobserved::unobserved, warning};
+use super::{
+    Gap, STATS, Tally, apply, divergences, is_undisturbed, tally::Outcome, unobserved::unobserved, warning,
+};
 use crate::{
     UnknownName, check,
-    checker::{
-        Cause, CheckError, CheckResult, EXEMPT, Options, Verdict, check_availability, check_stats, format,
-    },
+    checker::{Cause, CheckError, CheckResult, Options, Verdict, check_availability, check_stats, format},
     history::{History, Kind, Operation},
     registry::Workload,
 };
@@ -44,7 +44,7 @@ pub(crate) fn judge_recorded(
         return CheckResult::failed(CheckError::malformed(*index, text));
     }
 
-    let tally = Tally::from_history(history);
+    let tally = Tally::of_workload(Some(workload), history);
     let (tolerated, missing) = match own.verdict() {
         Verdict::Valid => sorted_gaps(workload, history, &tally, options),
         _ => Default::default(),
@@ -53,6 +53,9 @@ pub(crate) fn judge_recorded(
     let mut warnings: Vec<_> = tolerated.iter().map(warning).collect();
     if own.verdict() == Verdict::Valid && tolerated.is_empty() && missing.is_empty() && !options.may_fail {
         warnings.extend(unobserved(name, history));
+    }
+    if own.verdict() == Verdict::Valid && is_undisturbed(history, options) {
+        warnings.extend(tally.rarely_served());
     }
 
     let results = [
@@ -108,9 +111,7 @@ fn sorted_gaps(
     }
 
     all.into_iter().partition(|gap| match gap {
-        Gap::Unserved { f, .. } => {
-            has_success && tally.sum(|asked| asked.is_final && asked.f == f).count == 0
-        }
+        Gap::Unserved { f, .. } => has_success && !tally.has_final(f),
         gap => gap.verdict() == Verdict::Valid,
     })
 }
@@ -140,7 +141,7 @@ fn unfinished(workload: &Workload, history: &History, tally: &Tally) -> Option<G
 
     let open =
         history.outline().invocations().filter(|(_, completion)| completion.is_none()).map(|(it, _)| it);
-    let open: Vec<_> = open.filter(|invocation| !EXEMPT.contains(&invocation.f.as_str())).collect();
+    let open: Vec<_> = open.filter(|invocation| !workload.is_act_of_client(&invocation.f)).collect();
     let needed = open.iter().find_map(|invocation| Some((invocation, Some(lacks(invocation)?))));
     let (first, missing) = needed.or_else(|| Some((open.first()?, None)))?;
 

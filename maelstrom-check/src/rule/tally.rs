@@ -1,4 +1,4 @@
-//! The tally of how operations have ended. Every mode asks it whether a test has shown enough.
+//! The tally of how operations and their requests have ended. Every mode asks it whether a test has shown enough.
 
 use std::collections::BTreeMap;
 
@@ -6,8 +6,9 @@ use smol_str::SmolStr;
 
 use crate::{
     Value,
-    checker::{EXEMPT, model::is_error_about_state},
-    history::{History, Kind, Operation, operation::error_name},
+    checker::model::is_error_about_state,
+    history::{History, Kind, Operation, operation::error_name, requests::sent_requests},
+    registry::Workload,
 };
 
 /// How an operation has ended, from the least evidence to the most.
@@ -46,6 +47,8 @@ pub struct Outcomes {
     pub count: usize,
     /// The number of those that have not happened.
     pub failed: usize,
+    /// The number of those that got no reply, or an error that is not about the state.
+    pub unserved: usize,
     /// The best outcome.
     pub best: Outcome,
     /// An error with that outcome.
@@ -58,7 +61,14 @@ pub struct Outcomes {
 
 /// The outcomes of operations, by function, node and version.
 #[derive(Clone, Debug, Default)]
-pub struct Tally(BTreeMap<Asked, Outcomes>);
+pub struct Tally(BTreeMap<Asked, Counted>);
+
+#[derive(Clone, Debug, Default)]
+struct Counted {
+    operations: Outcomes,
+    /// The requests that they have sent, by type.
+    requests: BTreeMap<SmolStr, Outcomes>,
+}
 
 impl Tally {
     /// Counts the operations of one history.
@@ -68,23 +78,43 @@ impl Tally {
         tally
     }
 
-    /// Adds the operations of a history that have an outcome. One-way messages and crashes of clients have none.
+    /// Like [`from_history`](Self::from_history), for a history that may not say which operations have sent no request. The
+    /// workload is `None` if it is a user's own.
+    pub(super) fn of_workload(workload: Option<&Workload>, history: &History) -> Self {
+        let mut tally = Self::from_history(history);
+        tally.0.retain(|asked, _| workload.is_none_or(|workload| !workload.is_act_of_client(&asked.f)));
+        tally
+    }
+
+    /// Adds the operations of a history that have sent a request. The others say nothing about nodes.
     pub fn add_history(&mut self, history: &History) {
         for (invocation, completion) in history.outline().invocations() {
-            if EXEMPT.contains(&invocation.f.as_str()) || invocation.is_one_way() {
+            let end = completion.unwrap_or(invocation);
+            let mut requests = sent_requests(end).peekable();
+            if requests.peek().is_none() {
                 continue;
             }
 
-            let end = completion.unwrap_or(invocation);
-            let node = asked_node(history, invocation, end);
+            let node = asked_node(history, invocation);
             let asked = Asked { f: invocation.f.clone(), node, version: 0, is_final: invocation.is_final };
-            self.add(asked, &Outcomes::single(end.kind, end.error.as_ref(), end.index));
+            let counted = self.0.entry(asked).or_default();
+            counted.operations.add(&Outcomes::single(end.kind, end.error.as_ref(), end.index));
+
+            for request in requests {
+                let error = end.error.as_ref().filter(|_| request.kind != Kind::Ok);
+                let outcome = Outcomes::single(request.kind, error, end.index);
+                counted.requests.entry(request.name.into()).or_default().add(&outcome);
+            }
         }
     }
 
-    /// Adds operations.
+    /// Adds operations that are one request each.
     pub fn add(&mut self, asked: Asked, outcomes: &Outcomes) {
-        self.0.entry(asked).or_default().add(outcomes);
+        let name = asked.f.clone();
+        let counted = self.0.entry(asked).or_default();
+
+        counted.operations.add(outcomes);
+        counted.requests.entry(name).or_default().add(outcomes);
     }
 
     /// Sums up the operations that `is_counted` accepts.
@@ -100,9 +130,9 @@ impl Tally {
     /// Sums up each group of operations, and leaves out those without a group.
     pub fn by<'t, G: Ord>(&'t self, group: impl Fn(&'t Asked) -> Option<G>) -> BTreeMap<G, Outcomes> {
         let mut groups: BTreeMap<G, Outcomes> = BTreeMap::new();
-        for (asked, outcomes) in &self.0 {
+        for (asked, counted) in &self.0 {
             if let Some(group) = group(asked) {
-                groups.entry(group).or_default().add(outcomes);
+                groups.entry(group).or_default().add(&counted.operations);
             }
         }
         groups
@@ -111,6 +141,24 @@ impl Tally {
     /// Sums up each function.
     pub fn by_function(&self) -> BTreeMap<&str, Outcomes> {
         self.by(|asked| Some(asked.f.as_str()))
+    }
+
+    /// Sums up each type of request that was sent by the operations that `is_counted` accepts.
+    pub fn by_request(&self, is_counted: impl Fn(&Asked) -> bool) -> BTreeMap<&str, Outcomes> {
+        let mut types: BTreeMap<&str, Outcomes> = BTreeMap::new();
+
+        for (_, counted) in self.0.iter().filter(|(asked, _)| is_counted(asked)) {
+            for (name, outcomes) in &counted.requests {
+                types.entry(name).or_default().add(outcomes);
+            }
+        }
+        types
+    }
+
+    /// Whether the final phase has a function or a type of request of this name.
+    pub fn has_final(&self, name: &str) -> bool {
+        let mut finals = self.0.iter().filter(|(asked, _)| asked.is_final);
+        finals.any(|(asked, counted)| asked.f == name || counted.requests.contains_key(name))
     }
 }
 
@@ -131,7 +179,11 @@ impl Outcomes {
         let witness = is_witness.then_some(index);
         let failed = usize::from(kind == Kind::Fail);
 
-        Self { count: 1, failed, best, error: error.cloned(), example: index, witness }
+        // In a file, a `cas` that fails without an error was refused.
+        let is_served = best >= Outcome::Refused || kind == Kind::Fail && error.is_none();
+        let unserved = usize::from(!is_served);
+
+        Self { count: 1, failed, unserved, best, error: error.cloned(), example: index, witness }
     }
 
     /// Whether any succeeded.
@@ -167,15 +219,11 @@ impl Outcomes {
         self.witness = self.witness.into_iter().chain(other.witness).min();
         self.count += other.count;
         self.failed += other.failed;
+        self.unserved += other.unserved;
     }
 }
 
-fn asked_node(history: &History, invocation: &Operation, end: &Operation) -> Option<SmolStr> {
-    // A client of a log goes back to the beginning without asking its node.
-    if end.further.contains_key("seek-to-beginning?") {
-        return None;
-    }
-
+fn asked_node(history: &History, invocation: &Operation) -> Option<SmolStr> {
     // A file need not name nodes. Each has a final operation, whose process then stands for it.
     let node = history.node_of(invocation.process).map(SmolStr::from);
     node.or_else(|| invocation.is_final.then(|| invocation.process.to_string().into()))

@@ -188,3 +188,18 @@ fn other_shapes_are_refused_by_name() {
     "#]]
     .assert_eq(&calls.map(|call| judge(&["enqueue 1 ok 1", call])).concat());
 }
+
+#[test]
+fn a_keyword_is_of_another_type_than_a_string() {
+    let said = [
+        judge(&[r#"enqueue "a" ok "a""#, "dequeue nil ok :nothing"]),
+        judge(&[r#"enqueue "a" ok "a""#, r#"dequeue nil ok "nothing""#]),
+        judge(&["enqueue :a ok :a", "dequeue nil ok :b"]),
+    ];
+    expect![[r#"
+        unknown: line 4: `dequeue` completes with "nothing"; expected what is enqueued, such as the string "a"
+        invalid: "nothing" was delivered to process 0 at line 4, but nobody enqueued it
+        invalid: "b" was delivered to process 0 at line 4, but nobody enqueued it
+    "#]]
+    .assert_eq(&said.concat());
+}

@@ -248,3 +248,25 @@ fn a_refused_cas_stands_in_for_one_that_never_finished() {
     assert_eq!(recorded("lin-kv", &[WRITE, refused, open]).verdict(), Valid);
     assert_eq!(recorded("lin-kv", &[WRITE, open]).verdict(), Unknown);
 }
+
+#[test]
+fn a_request_nearly_always_fails_if_five_do_and_at_most_one_in_five_is_served() {
+    let warned = |successes: usize, failures: usize, faults: &str| {
+        let lines = [
+            vec![faults],
+            vec![WRITE; successes],
+            vec!["0 invoke write [0,1]\n0 info write [0,1]"; failures],
+        ]
+        .concat();
+
+        let of_file = warnings(&recorded("lin-kv", &lines));
+        assert_eq!(of_file, warnings(&run("lin-kv", &lines, "")[1].1));
+        of_file
+    };
+
+    assert_eq!(
+        warned(2, 8, ""),
+        ["8 of 10 `write` requests failed or got no reply, though the history has no faults"]
+    );
+    assert_eq!([warned(2, 7, ""), warned(1, 4, ""), warned(2, 8, "nemesis info kill")].concat(), [""; 0]);
+}

@@ -5,7 +5,7 @@ use maelstrom_check::{
     HistoryFile,
 };
 use maelstrom_workbench::{
-    OperationErrors,
+    Difference, OperationErrors,
     history::{History, Kind, Process},
 };
 
@@ -32,7 +32,9 @@ pub(super) fn explain(history: OpenHistory, target: Option<Target>) -> Result<St
     lines.row("because", result.explanation().unwrap_or_default());
     lines.row("assumed", &one_to_a_line(&assumptions));
     lines.row("warnings", &one_to_a_line(result.warnings()));
-    lines.row("Maelstrom would", &one_to_a_line(result.maelstrom_would()));
+
+    let differences: Vec<_> = result.maelstrom_would().iter().map(Difference::from).collect();
+    lines.row("Maelstrom would", &one_to_a_line(&differences));
 
     print!("{}", operation.unwrap_or(lines.0 + &figures));
     Ok(Status::Judged(verdict))

@@ -2,6 +2,7 @@
 
 use std::{collections::BTreeMap, time::Duration};
 
+use maelstrom_check::__private::abridged;
 use maelstrom_workbench::{
     __private::{
         html::{Delivery, MessageRow, Messages},
@@ -23,6 +24,8 @@ const MAX_LISTED_MESSAGES: usize = 60;
 const MAX_LISTED_OPERATIONS: usize = 8;
 /// The length of a value, in characters.
 const MAX_VALUE: usize = 200;
+/// The length of an error, in characters. Whoever asks for one operation wants to read why it failed.
+const MAX_ERROR: usize = 2_000;
 
 pub(super) fn describe(stored: &Stored, target: Target) -> Result<String, String> {
     let position = find(stored, target)?;
@@ -196,7 +199,7 @@ fn entry(operation: &Operation) -> String {
 /// Like [`entry`], with any words for its time or place.
 pub(super) fn entry_at(operation: &Operation, moment: &str) -> String {
     let error = match &operation.error {
-        Some(error) => format!(" ({})", short(error)),
+        Some(error) => format!(" ({})", abridged(&error.to_string(), MAX_ERROR)),
         None => String::new(),
     };
     let last = if operation.is_final { ", in the final phase" } else { "" };

@@ -113,6 +113,7 @@ impl Replay {
         if result.failure.is_none() {
             result.warnings.extend(space.verdicts.unanswered.warnings());
             result.warnings.extend(space.properties.hollow_warnings(&space.messages));
+            result.warnings.extend(space.clients.histories().uncompared_errors());
         }
 
         let has_choices = space.rules.version() == Version::Released

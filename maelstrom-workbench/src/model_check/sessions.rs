@@ -15,7 +15,7 @@ use crate::{
     harness::{
         operation::{Completion, ReplyReader},
         recorder::Further,
-        workload::{Next, Op, RequestBody, Session},
+        workload::{Next, Op, RequestBody, Session, new_session},
     },
 };
 
@@ -80,7 +80,7 @@ impl Sessions {
     fn replay<'m>(&self, events: impl Iterator<Item = &'m Message>) -> Replayed {
         let workload = self.0.workload();
         let reader = ReplyReader { workload, compat: self.0.test.config.compat };
-        let new_session = || workload.session().expect("the workload has sessions");
+        let new_session = || new_session(workload, reader.compat).expect("the workload has sessions");
         let mut replayed = Replayed { session: new_session(), last: None, request: None };
 
         for event in events {

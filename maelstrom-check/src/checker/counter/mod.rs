@@ -89,7 +89,9 @@ impl<'h> FinalReads<'h> {
     fn check(&self, history: &History) -> CheckResult {
         if let Some((read, sum)) = self.wrong.first() {
             let text = explain(history, read, sum, &self.sums, self.wrong.len() - 1);
-            let evidence = Evidence::of([read.index]).titled("wrong final value of the counter");
+            let evidence = Evidence::of([read.index])
+                .titled("wrong final value of the counter")
+                .of_anomaly("final-read");
             return self.result(Verdict::Invalid).explain(Some(text)).prove(evidence);
         }
         if self.reads.is_empty() || self.sums.is_exact() {
@@ -197,6 +199,6 @@ fn early_reads(start: i128, history: &History) -> Option<(Warning, Evidence)> {
     let text = format!("{process} read {value} at {at}, but the adds begun by then can only make {possible}");
     Some((
         Warning::new(Quirk::UncheckedCounterReads, text, count),
-        Evidence::of([read.index]).titled("impossible value of the counter"),
+        Evidence::of([read.index]).titled("impossible value of the counter").of_anomaly("early-read"),
     ))
 }

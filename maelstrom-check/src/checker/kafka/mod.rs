@@ -96,7 +96,8 @@ fn judge(operations: &Operations<'_>, mut errors: Vec<Errors>, options: &Options
         }
         Some((name, true, (text, evidence))) => {
             let headline = if name == "unseen" { "unseen write".to_owned() } else { name.replace('-', " ") };
-            (Verdict::Invalid, Some(text + &errors::others(&errors, name)), evidence.titled(headline))
+            let evidence = evidence.titled(headline).of_anomaly(name);
+            (Verdict::Invalid, Some(text + &errors::others(&errors, name)), evidence)
         }
         Some((EMPTY_GRAPH, false, (text, evidence))) => (Verdict::Unknown, Some(text), evidence),
         Some((_, false, (text, evidence))) => {

@@ -31,6 +31,11 @@ impl Answer {
         self.borrowed().fits(of_model.borrowed())
     }
 
+    /// Whether the model has answered this, as far as it specifies it.
+    pub fn matches(&self, of_model: &Self) -> bool {
+        self.borrowed().matches(of_model.borrowed())
+    }
+
     /// Returns it without the data of an error.
     ///
     /// # Errors
@@ -51,13 +56,17 @@ impl<'h> Returned<'h> {
             return Some(Self { error: None, data: &completion.value });
         }
 
-        let parts = completion.error.as_ref()?.as_list()?;
-        let returned =
-            Self { error: Some(parts.first()?.as_str()?), data: parts.get(2).unwrap_or(&Value::Null) };
+        let returned = Self::error_of(completion)?;
         let is_comparable =
             if returned.is_result() { completion.kind == Kind::Fail } else { !returned.data.is_null() };
 
         is_comparable.then_some(returned)
+    }
+
+    /// Returns the error with which a node has replied, if it has.
+    pub(super) fn error_of(completion: &'h Operation) -> Option<Self> {
+        let parts = completion.error.as_ref()?.as_list()?;
+        Some(Self { error: Some(parts.first()?.as_str()?), data: parts.get(2).unwrap_or(&Value::Null) })
     }
 
     /// Whether the node has certainly served the request.
@@ -66,16 +75,19 @@ impl<'h> Returned<'h> {
     }
 
     pub(super) fn fits(self, of_model: Returned<'_>) -> bool {
-        let has_same_name = self.error == of_model.error;
-        let has_same_data = self.data == of_model.data;
-        let is_data_unspecified = of_model.error.is_some() && of_model.data.is_null();
-
         if self.is_result() {
-            return has_same_name && (has_same_data || is_data_unspecified);
+            return self.matches(of_model);
         }
 
         // A node may refuse for reasons that no model knows. But what is half of the model's error has to be all of it.
-        of_model.error.is_none() || is_data_unspecified || has_same_name == has_same_data
+        let has_same_name = self.error == of_model.error;
+        let has_same_data = self.data == of_model.data;
+        of_model.error.is_none() || of_model.data.is_null() || has_same_name == has_same_data
+    }
+
+    pub(super) fn matches(self, of_model: Returned<'_>) -> bool {
+        let is_data_unspecified = of_model.error.is_some() && of_model.data.is_null();
+        self.error == of_model.error && (self.data == of_model.data || is_data_unspecified)
     }
 }
 

@@ -27,6 +27,7 @@ mod register_search;
 mod search;
 mod single_object;
 mod specification;
+pub(crate) mod uncompared;
 
 #[cfg(feature = "edn")]
 pub(crate) use self::{lin_kv::check_recorded_registers, single_object::SingleObject};

@@ -13,10 +13,11 @@ use super::{
     objects::{Object, check_objects},
     receiver::{RequestsOnly, Start},
     search::Calls,
+    uncompared::{Refusal, UncomparedErrors},
 };
 use crate::{
-    Value,
-    checker::{CheckError, CheckResult, Options, format},
+    Quirk, Value,
+    checker::{CheckError, CheckResult, Options, Verdict, Warning, format},
     history::{History, Kind, Process, senders::sender_of},
 };
 
@@ -76,8 +77,30 @@ pub(super) fn check(
     independent_by: Option<&str>,
     options: &Options,
 ) -> CheckResult {
+    let result = linearize(history, start, independent_by, options, None);
+    if result.verdict() != Verdict::Valid {
+        return result;
+    }
+
+    let mut errors = UncomparedErrors::of_history(history, start, independent_by);
+    for refusal in errors.shared() {
+        if linearize(history, start, independent_by, options, Some(&refusal)).verdict() == Verdict::Invalid {
+            errors.add_unexplained(refusal);
+        }
+    }
+    result.warn(errors.warnings().into_iter().map(|text| Warning::new(Quirk::UncheckedRefusals, text, 1)))
+}
+
+/// Searches for a legal order. In that, the model has to give the `strict` refusal wherever a node has.
+fn linearize(
+    history: &History,
+    start: Start<'_>,
+    independent_by: Option<&str>,
+    options: &Options,
+    strict: Option<&Refusal>,
+) -> CheckResult {
     let check = |senders: Senders| {
-        let objects = objects(history, independent_by, &ignored_messages(history, start)?, senders)?;
+        let objects = objects(history, independent_by, &ignored_messages(history, start)?, senders, strict)?;
         // Few objects are hard to check, and each needs some thousand replies of the model.
         let total = Budget::default();
         let budget =
@@ -100,7 +123,15 @@ pub(super) struct Exchange<'h> {
     pub(super) sender: Option<&'h str>,
     /// `None` if it is unknown. If it is no result, the exchange only compares it, and has no effect.
     pub(super) returned: Option<Returned<'h>>,
+    /// Whether the model has to return the same even if that is no result.
+    is_strict: bool,
     pub(super) is_one_way: bool,
+}
+
+impl Exchange<'_> {
+    pub(super) fn allows(&self, of_model: Returned<'_>) -> bool {
+        self.returned.is_none_or(|it| if self.is_strict { it.matches(of_model) } else { it.fits(of_model) })
+    }
 }
 
 pub(super) type Exchanges<'h> = Numbers<Exchange<'h>>;
@@ -131,6 +162,7 @@ fn objects<'h>(
     independent_by: Option<&str>,
     ignored: &BTreeSet<&str>,
     senders: Senders,
+    strict: Option<&Refusal>,
 ) -> Result<Vec<Object<'h, Exchanges<'h>>>, CheckError> {
     static ALL: Value = Value::Null;
     let mut objects: BTreeMap<&Value, Object<'h, Exchanges<'h>>> = BTreeMap::new();
@@ -158,12 +190,16 @@ fn objects<'h>(
         });
         let completed = history.other_half(invoked);
         let completion = completed.map(|completed| &history.operations()[completed]);
-        let returned = completion.and_then(Returned::of);
+
+        let error = completion.and_then(Returned::error_of);
+        let is_strict =
+            strict.is_some() && error.and_then(|it| Refusal::of(&invocation.f, it)).as_ref() == strict;
+        let returned = if is_strict { error } else { completion.and_then(Returned::of) };
 
         let request = Request { f: &invocation.f, fields: &invocation.value };
         let sender = senders(history, invocation.process);
         let mut add = |returned, outcome| {
-            let effect = object.data.number(Exchange { request, sender, returned, is_one_way });
+            let effect = object.data.number(Exchange { request, sender, returned, is_strict, is_one_way });
             object.add(effect, outcome, invoked, completed);
         };
 

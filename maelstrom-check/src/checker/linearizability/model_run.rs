@@ -58,11 +58,11 @@ impl Specification for ModelRun<'_, '_> {
             return *known;
         }
         *steps += REPLY_COST;
-        let next = match (self.try_reply(effect, state), self.exchanges.get(effect).returned) {
-            (Ok(reply), Some(returned)) if !returned.fits(reply.borrowed()) => None,
-            (Ok(_), _) if self.is_read_only(effect) => Some(state),
-            (Ok(_), _) => Some(self.machine.borrow_mut().next_state()),
-            (Err(error), _) => {
+        let next = match self.try_reply(effect, state) {
+            Ok(reply) if !self.exchanges.get(effect).allows(reply.borrowed()) => None,
+            Ok(_) if self.is_read_only(effect) => Some(state),
+            Ok(_) => Some(self.machine.borrow_mut().next_state()),
+            Err(error) => {
                 *self.error.borrow_mut() = Some(error);
                 None
             }

@@ -5,6 +5,8 @@
 
 mod operations;
 
+use std::collections::BTreeSet;
+
 use self::operations::{Element, Queue};
 use super::{CheckResult, Evidence, Options, Verdict, evidence::explain_all, format};
 use crate::{
@@ -15,9 +17,18 @@ use crate::{
 /// How many elements of each kind a result lists.
 const MAX_LISTED: usize = 48;
 
+/// The strings of a history that were keywords in its file.
+pub(crate) type Keywords = BTreeSet<String>;
+
 /// The checker of `queue`: no element is lost or unexpected. Duplicates are counted, and allowed.
 pub(crate) fn check_queue(history: &History, _: &Options) -> CheckResult {
-    Queue::of(history).map_or_else(CheckResult::failed, |queue| Findings::of(history, &queue).result())
+    check_queue_with(&Keywords::new(), history)
+}
+
+/// Like [`check_queue`], for a file in which keywords and strings are different types.
+pub(crate) fn check_queue_with(keywords: &Keywords, history: &History) -> CheckResult {
+    Queue::of(history, keywords)
+        .map_or_else(CheckResult::failed, |queue| Findings::of(history, &queue).result())
 }
 
 /// An element, with the completion of the operation that a finding is about.

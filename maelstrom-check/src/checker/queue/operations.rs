@@ -5,6 +5,7 @@ use std::{
     mem, slice,
 };
 
+use super::Keywords;
 use crate::{
     Value,
     checker::{CheckError, format},
@@ -40,7 +41,7 @@ pub(super) struct Element<'h> {
 
 impl<'h> Queue<'h> {
     /// Fails if an operation has another shape.
-    pub(super) fn of(history: &'h History) -> Result<Self, CheckError> {
+    pub(super) fn of(history: &'h History, keywords: &Keywords) -> Result<Self, CheckError> {
         let mut queue = Self::default();
 
         for (invocation, completion) in history.invocations() {
@@ -53,7 +54,7 @@ impl<'h> Queue<'h> {
             }
         }
 
-        queue.odd_result = queue.set_aside_other_types();
+        queue.odd_result = queue.set_aside_other_types(keywords);
         Ok(queue)
     }
 
@@ -114,13 +115,14 @@ impl<'h> Queue<'h> {
 
     /// Takes results of another type than all elements for dequeues of unknown outcome, and returns the error for the first. A
     /// batch, an envelope or `:empty` is no invention of the queue.
-    fn set_aside_other_types(&mut self) -> Option<CheckError> {
+    fn set_aside_other_types(&mut self, keywords: &Keywords) -> Option<CheckError> {
         let enqueued = || self.elements.iter().filter(|(_, it)| it.attempts() > 0).map(|(value, _)| *value);
-        let expected = format!("what is enqueued, such as {}", format::value(enqueued().next()?));
+        let example = enqueued().next()?;
 
-        let types: HashSet<_> = enqueued().map(mem::discriminant).collect();
-        let of_other_type =
-            self.elements.iter().filter(|(value, _)| !types.contains(&mem::discriminant(**value)));
+        let is_keyword = |value: &Value| value.as_str().is_some_and(|text| keywords.contains(text));
+        let type_of = |value: &Value| (mem::discriminant(value), is_keyword(value));
+        let types: HashSet<_> = enqueued().map(type_of).collect();
+        let of_other_type = self.elements.iter().filter(|(value, _)| !types.contains(&type_of(value)));
         let odd: BTreeMap<_, _> =
             of_other_type.flat_map(|(_, it)| &it.deliveries).map(|it| (it.index, *it)).collect();
         let (_, first) = odd.first_key_value()?;
@@ -132,6 +134,13 @@ impl<'h> Queue<'h> {
             self.open_dequeues += most_elements_in(value) * (before - element.deliveries.len());
         }
 
+        // Both are shown in quotes.
+        let kind = match example {
+            _ if is_keyword(example) => "the keyword ",
+            Value::String(_) if !keywords.is_empty() => "the string ",
+            _ => "",
+        };
+        let expected = format!("what is enqueued, such as {kind}{}", format::value(example));
         Some(CheckError::shape(first, &expected))
     }
 }

@@ -160,7 +160,8 @@ fn explain_lost(history: &History, lost: &[(&Element<'_>, u64)]) -> (String, Evi
         unreachable!("a lost element was known and then absent");
     };
     let headline = format!("value {} was lost", format::value(element.value));
-    let evidence = Evidence::of([known.index, absent.index]).about(element.value).titled(headline);
+    let evidence =
+        Evidence::of([known.index, absent.index]).about(element.value).titled(headline).of_anomaly("lost");
     let at = |operation: &Operation, verb: &str| {
         format!("{}{verb} at {}", history.describe_process(operation.process), history.moment(operation))
     };

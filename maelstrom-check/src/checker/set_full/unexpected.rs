@@ -86,7 +86,7 @@ fn finding(history: &History, read: usize, value: &Value, what: &str, count: usi
     let headline = format!("wrong read of value {}", format::value(value));
     (
         Warning::new(Quirk::BlindSetChecker, text, count),
-        Evidence::of([read.index]).about(value).titled(headline),
+        Evidence::of([read.index]).about(value).titled(headline).of_anomaly("unexpected"),
     )
 }
 

@@ -189,7 +189,7 @@ impl Outcome {
         if evidence.headline.is_none() && !self.bad.is_empty() {
             evidence.headline = Some(headline(first, &evidence));
         }
-        (format!("{first}: {text}{others}"), evidence)
+        (format!("{first}: {text}{others}"), evidence.of_anomaly(first.name()))
     }
 }
 

@@ -11,7 +11,12 @@ use std::{
 };
 
 use super::Form;
-use crate::{Value, checker::format, file::entries::FIELDS, history::ReadError};
+use crate::{
+    Value,
+    checker::{Keywords, format},
+    file::entries::FIELDS,
+    history::ReadError,
+};
 
 /// What the values of a file have been so far.
 #[derive(Default)]
@@ -25,6 +30,9 @@ pub(in crate::file) struct Values {
     has_registers: bool,
     /// Whether something was added without a key, so that `[1 #{2}]` is two elements, and not a key with its collection.
     lacks_keys: bool,
+    /// Only those of a queue are kept, since no other checker asks for the type of a value.
+    pub(in crate::file) keywords: Keywords,
+    has_queue: bool,
     /// The line of the present entry.
     line: usize,
 }
@@ -83,6 +91,7 @@ impl Values {
             return Ok(form.into_name().into());
         }
         self.has_registers |= matches!(f, Some("write" | "cas" | "put" | "compare-and-set"));
+        self.has_queue |= matches!(f, Some("enqueue" | "dequeue" | "drain"));
 
         match (f, form) {
             (None | Some("txn" | "send" | "poll"), Form::List(steps)) => each(steps, |step| self.step(step)),
@@ -178,7 +187,12 @@ impl Values {
             Form::String(_) => Kind::String,
             _ => Kind::Other,
         };
-        Ok(self.strings.claim(form.into_name(), kind))
+        let text = self.strings.claim(form.into_name(), kind);
+
+        if self.has_queue && kind == Kind::Keyword {
+            self.keywords.insert(text.clone());
+        }
+        Ok(text)
     }
 
     /// Fails if the text of a form does not tell which others it equals.

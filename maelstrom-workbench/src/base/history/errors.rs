@@ -3,7 +3,7 @@
 use std::{cmp::Reverse, collections::BTreeMap, fmt};
 
 use maelstrom::ErrorCode;
-use maelstrom_check::__private::CompactSort;
+use maelstrom_check::__private::{CompactSort, abridged, sent_requests};
 use serde::{Deserialize, Serialize};
 
 use crate::{
@@ -21,12 +21,12 @@ const MAX_LISTED: usize = 3;
 /// The length of an error's text, in characters.
 const MAX_TEXT: usize = 200;
 
-/// The errors of one function's operations.
+/// The errors of one type of request.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct OperationErrors {
-    /// The function, such as `broadcast`.
+    /// The type, such as `broadcast`.
     pub f: String,
-    /// The number of completed operations, with and without errors.
+    /// The number of requests that have ended, with and without errors.
     pub operations: usize,
     /// The errors, the most frequent one first.
     pub errors: Vec<ErrorCount>,
@@ -53,7 +53,7 @@ pub struct OperationError {
 }
 
 impl OperationErrors {
-    /// Counts the errors of a history, by function.
+    /// Counts the errors of a history, by type of request.
     ///
     /// ```
     /// use maelstrom_workbench::{OperationErrors, history::History};
@@ -70,14 +70,14 @@ impl OperationErrors {
     /// ```
     pub fn of(history: &History) -> Vec<Self> {
         let mut functions: BTreeMap<&str, (usize, BTreeMap<OperationError, ErrorCount>)> = BTreeMap::new();
-        for operation in history.outline().client_operations().map(|(_, operation)| operation) {
-            // Clients of `kafka` crash on purpose.
-            if operation.kind == Kind::Invoke || operation.f == "crash" || operation.is_one_way() {
-                continue;
-            }
-            let (operations, errors) = functions.entry(&operation.f).or_default();
+        let entries = history.outline().client_operations().map(|(_, entry)| entry);
+        let completions = entries.filter(|entry| entry.kind != Kind::Invoke);
+        let requests = completions.flat_map(|end| sent_requests(end).map(move |request| (end, request)));
+
+        for (operation, request) in requests {
+            let (operations, errors) = functions.entry(request.name).or_default();
             *operations += 1;
-            if operation.kind == Kind::Ok {
+            if request.kind == Kind::Ok {
                 continue;
             }
             let error = OperationError::of(operation);
@@ -106,8 +106,8 @@ impl OperationError {
     pub(crate) fn of(completion: &Operation) -> Self {
         let plain = |value: &Value| match value {
             Value::Null => String::new(),
-            Value::String(text) => text.chars().take(MAX_TEXT).collect(),
-            other => other.to_string().chars().take(MAX_TEXT).collect(),
+            Value::String(text) => abridged(text, MAX_TEXT).into_owned(),
+            other => abridged(&other.to_string(), MAX_TEXT).into_owned(),
         };
         let part = |k: usize| match &completion.error {
             Some(Value::List(parts)) => parts.get(k).map(plain).unwrap_or_default(),

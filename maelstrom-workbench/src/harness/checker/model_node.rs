@@ -58,6 +58,9 @@ impl<M: Node<State = M, Config = ()> + Clone + Eq + Hash> Model for M {}
 /// Where the model's error has data, an error about the state has to have the same. Any other error with data has to equal the
 /// model's if it has the same data or the same code, or if both codes are own ones.
 ///
+/// A valid result has a warning if a node gives an error of the model in a state in which the model does not, or with data that
+/// the model's lacks.
+///
 /// The search has a budget, counted in steps, so that verdicts do not depend on the machine. A history that exhausts it is
 /// unknown.
 pub fn check_model<M: Model>(

@@ -122,7 +122,7 @@ pub struct NodeState {
 }
 
 impl RunRecord {
-    /// Returns its warnings of what was not simulated.
+    /// Returns its warnings of what was not simulated or not checked.
     pub(crate) fn gaps(&self) -> impl Iterator<Item = &Warning> {
         self.warnings.iter().filter(|warning| warning.kind == WarningKind::Gap)
     }

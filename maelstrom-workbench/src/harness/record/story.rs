@@ -2,7 +2,7 @@
 
 use std::{cmp::Reverse, collections::BTreeSet, time::Duration};
 
-use maelstrom_check::__private::{CompactSort, client_names};
+use maelstrom_check::__private::{CompactSort, client_names, sent_requests};
 
 use super::{
     Reason, RunRecord,
@@ -178,7 +178,11 @@ impl RunRecord {
                 format!("ok{} after {took}", value_of(completion))
             }
             Kind::Ok => format!("ok after {took}"),
-            kind => format!("{kind} after {took}: {}", self.error_in_brief(completion)),
+            kind => {
+                let request = sent_requests(completion).last().filter(|request| request.name != completion.f);
+                let place = request.map(|request| format!(", in `{}`", request.name)).unwrap_or_default();
+                format!("{kind} after {took}{place}: {}", self.error_in_brief(completion))
+            }
         }
     }
 
@@ -187,7 +191,7 @@ impl RunRecord {
 
         // The reply to a panic has its text, which the conclusion gives.
         let mut failures = self.problems.iter().filter(|problem| problem.failed_node.is_some());
-        if failures.any(|problem| problem.text.contains(&error.text)) {
+        if failures.any(|problem| error.text.split('…').all(|part| problem.text.contains(part))) {
             error.text.clear();
         }
         error.to_string().replace('\n', " ")

@@ -55,10 +55,15 @@ impl RunRecord {
         let tally = self.tally();
         let is_model_idle = has_model && !tally.total().is_served();
 
-        for (f, _) in tally.by_function().into_iter().filter(|(_, outcomes)| !outcomes.has_success()) {
+        let is_of_load = |f: &str| {
             let mut load = self.schedule.steps.iter().map(|step| &step.action);
-            if is_model_idle || load.any(|action| matches!(action, Scheduled::Op { op, .. } if op.f == f)) {
-                self.warnings.push(Warning::remark(format!("no `{f}` succeeded, so its effect is untested")));
+            load.any(|action| matches!(action, Scheduled::Op { op, .. } if op.f == f))
+        };
+
+        for (name, outcomes) in tally.by_request(|asked| is_model_idle || is_of_load(&asked.f)) {
+            if !outcomes.has_success() {
+                self.warnings
+                    .push(Warning::remark(format!("no `{name}` succeeded, so its effect is untested")));
             }
         }
     }

@@ -63,6 +63,7 @@ mod generator;
 mod kafka;
 #[cfg(feature = "lin-kv")]
 mod lin_kv;
+mod recorded_session;
 mod registry;
 mod sending;
 mod session;
@@ -75,6 +76,7 @@ use std::{borrow::Cow, fmt, time::Duration};
 use maelstrom_check::checker::{CheckResult, Options};
 
 pub(crate) use self::{
+    recorded_session::new_session,
     sending::{Sending, plain_request},
     typed::{CheckModel, Typed},
 };

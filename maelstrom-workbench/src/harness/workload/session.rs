@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeMap, fmt};
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use super::Op;
 use crate::{Difference, Value, base::history::Kind};
@@ -52,6 +52,16 @@ impl RequestBody {
 
     pub(crate) fn to_map(&self) -> serde_json::Map<String, serde_json::Value> {
         serde_json::from_str(&self.to_string()).expect("it was written as JSON")
+    }
+
+    /// Returns its `type`, or nothing if it has none.
+    pub(crate) fn message_type(&self) -> String {
+        #[derive(Deserialize)]
+        struct Typed {
+            r#type: String,
+        }
+
+        serde_json::from_str::<Typed>(&self.to_string()).map(|body| body.r#type).unwrap_or_default()
     }
 
     /// The fields as JSON text, without braces.

@@ -1,10 +1,13 @@
 //! The evidence of a whole search: the verdicts on its histories, and which operations were served in any.
 
-use std::{collections::BTreeMap, rc::Rc};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    rc::Rc,
+};
 
 use maelstrom_check::__private::{Asked, Tally, rule::Gap, unobserved};
 
-use super::{Exchange, Histories};
+use super::{Exchange, Histories, repeats::Repeats};
 use crate::{
     base::history::Kind,
     harness::{
@@ -22,6 +25,8 @@ pub(crate) struct Evidence {
     by_events: FastMap<Vec<MessageId>, Judgement>,
     /// The operations of all traces together.
     tally: Tally,
+    repeats: Repeats,
+    uncompared_errors: BTreeSet<String>,
     /// Whether any history with this number of successful operations is valid.
     is_any_valid: BTreeMap<usize, bool>,
     /// Whether a read of any history shows a write. If not, the warning for the last one.
@@ -67,6 +72,9 @@ impl Evidence {
 
     /// Notes which requests were answered in any of these histories.
     pub(in crate::model_check) fn add_exchanges(&mut self, histories: &Histories, messages: &Messages) {
+        self.repeats.add(histories, messages);
+        self.uncompared_errors.extend(histories.uncompared_errors());
+
         for &Exchange { request, reply } in &histories.exchanges {
             let request = messages.get(request);
 
@@ -82,21 +90,24 @@ impl Evidence {
 
     /// Returns why a complete search without a counterexample is not valid, or else warnings about it.
     pub(crate) fn assess(&self, setup: &Setup) -> Result<Vec<String>, Doubt> {
+        let mut warnings: Vec<String> = self.uncompared_errors.iter().cloned().collect();
+
         // Scenarios may expect some of their calls to be refused.
         let has_only_scenarios = matches!(setup.oracle, Oracle::Calls { has_load: false, .. });
         let total = self.tally.total();
         if has_only_scenarios && (total.count == 0 || total.is_served()) {
-            return Ok(Vec::new());
+            return Ok(warnings);
         }
 
         let mut options = setup.test.checks.interrupted(true);
         options.may_fail = false;
 
-        let mut warnings = Vec::new();
         for gap in self.tally.gaps(setup.name(), &options) {
             match gap {
                 Gap::Unserved { f, .. } => {
-                    let error = self.tally.sum(|asked| asked.f == f).describe_error();
+                    let of_requests = self.tally.by_request(|_| true).remove(f.as_str());
+                    let error =
+                        of_requests.unwrap_or_else(|| self.tally.sum(|asked| asked.f == f)).describe_error();
                     return Err(Doubt::NeverServed { f, error });
                 }
                 _ if gap.verdict() == Verdict::Valid => warnings.push(gap.to_string()),
@@ -104,6 +115,7 @@ impl Evidence {
             }
         }
         warnings.extend(self.unobserved.as_ref().map(Warning::to_string));
+        warnings.extend(self.repeats.warnings());
 
         if let Some((node, _)) = self.tally.silent_nodes().next() {
             return Err(Doubt::SilentNode { node: node.to_owned() });

@@ -12,7 +12,10 @@ use super::{
 };
 use crate::{
     harness::reply::ErrorClass,
-    model_check::{ids::MessageId, messages::Messages},
+    model_check::{
+        ids::MessageId,
+        messages::{Messages, Role},
+    },
 };
 
 /// Shared, since most histories have those of the one before.
@@ -55,10 +58,18 @@ impl Linearizations {
     ) {
         let CallResult { class, answer, has_data } = model.outcome(reply, messages);
 
+        if messages.get(reply).role != Role::Timeout {
+            model.note(request, answer, messages);
+
+            if class != ErrorClass::Result && is_first_to_complete(history, request) {
+                model.probe(|model| self.compare_refusal(history, request, answer, model, messages));
+            }
+        }
+
         // The states in which a refusal may have come are known only until another operation completes.
         if class == ErrorClass::Result || has_data && is_first_to_complete(history, request) {
             let open = open_requests(history, model, messages);
-            let fulfilled = self.fulfil(request, answer, &open, model, messages);
+            let fulfilled = self.fulfil(request, answer, Specification::fits, &open, model, messages);
 
             if class == ErrorClass::Result || fulfilled.is_empty() {
                 *self = fulfilled;
@@ -72,11 +83,29 @@ impl Linearizations {
         }
     }
 
+    /// Tells the model of an error that passes, though it gives it in no order.
+    fn compare_refusal(
+        &self,
+        history: &History,
+        request: MessageId,
+        answer: AnswerId,
+        model: &mut Specification,
+        messages: &Messages,
+    ) {
+        let open = open_requests(history, model, messages);
+        let explained = self.fulfil(request, answer, Specification::matches, &open, model, messages);
+
+        if let Some(first) = self.0.first().filter(|_| explained.is_empty()) {
+            model.note_unexplained(first.state, request, answer, messages);
+        }
+    }
+
     /// Lets open operations take effect in every order, up to the one that has returned.
     fn fulfil(
         &self,
         returned: MessageId,
         answer: AnswerId,
+        accepts: fn(&Specification, AnswerId, AnswerId) -> bool,
         open: &[MessageId],
         model: &mut Specification,
         messages: &Messages,
@@ -87,7 +116,7 @@ impl Linearizations {
 
         while let Some(mut current) = stack.pop() {
             if let Some(promised) = current.promised(returned) {
-                if promised.answer.is_some_and(|of_model| model.fits(answer, of_model)) {
+                if promised.answer.is_some_and(|of_model| accepts(model, answer, of_model)) {
                     current.promises.retain(|promise| *promise != promised);
                     fulfilled.push(current);
                 }

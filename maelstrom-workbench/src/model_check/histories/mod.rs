@@ -4,6 +4,7 @@
 
 mod evidence;
 mod linearizations;
+mod repeats;
 mod specification;
 mod summary;
 mod timeouts;
@@ -56,7 +57,7 @@ pub(super) struct Histories {
     exchanges: BTreeSet<Exchange>,
     after_addition: FastMap<(HistoryId, MessageId), HistoryId>,
     after_request: FastMap<(HistoryId, MessageId), HistoryId>,
-    after_reply: FastMap<(HistoryId, MessageId), ClientStep>,
+    after_reply: FastMap<(HistoryId, MessageId), (ClientStep, Exchange)>,
 }
 
 /// The history after clients have run, and the requests that they sent.
@@ -67,7 +68,7 @@ pub(super) struct ClientStep {
 }
 
 /// A request, with a reply that it has in some history.
-#[derive(PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct Exchange {
     request: MessageId,
     reply: Option<MessageId>,
@@ -199,7 +200,7 @@ impl Histories {
         reply: MessageId,
         messages: &mut Messages,
     ) -> Option<ClientStep> {
-        if let Some(known) = self.after_reply.get(&(id, reply)) {
+        if let Some((known, _)) = self.after_reply.get(&(id, reply)) {
             return Some(known.clone());
         }
 
@@ -213,7 +214,8 @@ impl Histories {
         let request = operation.request;
         let from_asked = messages.with_sender(reply, messages.get(request).dest);
         operation.reply = Some(from_asked);
-        self.exchanges.insert(Exchange { request, reply: operation.reply });
+        let exchange = Exchange { request, reply: operation.reply };
+        self.exchanges.insert(exchange);
         self.track_event(&mut next, reply);
 
         // After an error the operation may still take effect, and its request stands for it.
@@ -233,7 +235,7 @@ impl Histories {
             self.continue_session(&mut next, client, request, messages).into_iter().collect()
         };
         let step = ClientStep { history: self.intern(next, linearizations), requests: requests.into() };
-        self.after_reply.insert((id, reply), step.clone());
+        self.after_reply.insert((id, reply), (step.clone(), exchange));
         Some(step)
     }
 
@@ -348,6 +350,14 @@ impl Histories {
 
     pub(super) fn has_skipped_error_data(&self) -> bool {
         matches!(&self.tracking, Tracking::Linearizations(model) if model.has_skipped_error_data)
+    }
+
+    /// Returns warnings about errors of the model that nodes may have got wrong without failing.
+    pub(super) fn uncompared_errors(&self) -> Vec<String> {
+        match &self.tracking {
+            Tracking::Linearizations(model) => model.errors.warnings(),
+            Tracking::Nothing | Tracking::Events(_) => Vec::new(),
+        }
     }
 
     /// Notes why the checker refuses the model, if there is one.

@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeMap, rc::Rc};
 
-use maelstrom_check::__private::Answer;
+use maelstrom_check::__private::{Answer, Refusal, UncomparedErrors};
 
 use crate::{
     Value,
@@ -13,6 +13,9 @@ use crate::{
     },
     model_check::{doubt::Doubt, hashing::FastMap, ids::MessageId, messages::Messages},
 };
+
+/// How often the model gets a request that a node has refused, to see whether it would refuse a little later.
+const REPEATS: usize = 3;
 
 /// The sequential specification to which replies are compared.
 pub(crate) struct Specification {
@@ -26,6 +29,7 @@ pub(crate) struct Specification {
     outcomes: FastMap<MessageId, CallResult>,
     /// Whether the data of some error was not compared with the model's.
     pub(super) has_skipped_error_data: bool,
+    pub(super) errors: UncomparedErrors,
     /// The first request that the model could not handle.
     pub(super) doubt: Option<Doubt>,
 }
@@ -93,6 +97,7 @@ impl Specification {
             answers: Numbers::default(),
             outcomes: FastMap::default(),
             has_skipped_error_data: false,
+            errors: UncomparedErrors::default(),
             doubt: None,
         }
     }
@@ -115,7 +120,9 @@ impl Specification {
         let reply = self.model.reply(before, &message.line);
         let answer = match reply {
             Ok(Some(body)) if !ErrorReply::of(&body).is_some_and(ErrorReply::is_unhandled) => {
-                Some(self.classify(body).answer)
+                let answer = self.classify(body).answer;
+                self.errors.add_of_model(&message.label().kind, &self.answers.get(answer.0));
+                Some(answer)
             }
             Ok(None) if message.msg_id.is_none() => None,
             Ok(reply) => {
@@ -161,6 +168,54 @@ impl Specification {
     /// Whether a client may get this answer where the model gives that.
     pub(super) fn fits(&self, got: AnswerId, of_model: AnswerId) -> bool {
         got == of_model || self.answers.get(got.0).fits(&self.answers.get(of_model.0))
+    }
+
+    /// Whether the model has given this answer, as far as it specifies it.
+    pub(super) fn matches(&self, got: AnswerId, of_model: AnswerId) -> bool {
+        self.answers.get(got.0).matches(&self.answers.get(of_model.0))
+    }
+
+    /// Notes the answer of a node to a request.
+    pub(super) fn note(&mut self, request: MessageId, answer: AnswerId, messages: &Messages) {
+        let answer = self.answers.get(answer.0);
+        if answer.error.is_some() {
+            self.errors.add_of_node(&messages.get(request).label().kind, &answer);
+        }
+    }
+
+    /// Notes an error that a node has given in a state, and the model has not.
+    pub(super) fn note_unexplained(
+        &mut self,
+        mut state: ModelState,
+        request: MessageId,
+        answer: AnswerId,
+        messages: &Messages,
+    ) {
+        let Some(refusal) = Refusal::new(&messages.get(request).label().kind, &self.answers.get(answer.0))
+        else {
+            return;
+        };
+        self.errors.add_unexplained(refusal);
+
+        // A node that refuses too early keeps the model from the state in which it would show that it has this error.
+        self.apply(ModelState::default(), request, messages);
+        for _ in 0..REPEATS {
+            state = self.apply(state, request, messages).to;
+        }
+    }
+
+    /// Asks the model what no verdict needs. That it can't answer is then no doubt.
+    pub(super) fn probe(&mut self, ask: impl FnOnce(&mut Self)) {
+        if self.doubt.is_some() {
+            return;
+        }
+
+        ask(self);
+
+        // The step has to raise the doubt again if a verdict does need it.
+        if self.doubt.take().is_some() {
+            self.steps.clear();
+        }
     }
 
     /// Returns the key of the object that a request is for.

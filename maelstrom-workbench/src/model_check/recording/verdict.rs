@@ -4,7 +4,7 @@
 //! [evidence](crate::model_check::histories::Evidence). Of the rule for verdicts, what concerns
 //! final operations holds for each trace.
 
-use maelstrom_check::__private::{Cause, rule::Gap};
+use maelstrom_check::__private::{Cause, rule::Gap, sent_requests};
 
 use crate::{
     base::history::History,
@@ -66,11 +66,11 @@ fn gap(setup: &Setup, run: &RunRecord, verdict: Verdict) -> Option<String> {
         return None;
     }
 
-    let is_final = |f: &str| history.operations().iter().any(|entry| entry.is_final && entry.f == f);
-    let gaps = run.tally().gaps(setup.name(), &setup.test.checks);
+    let tally = run.tally();
+    let gaps = tally.gaps(setup.name(), &setup.test.checks);
 
     gaps.into_iter().filter(|gap| gap.verdict() == verdict).find_map(|gap| match &gap {
-        Gap::Unserved { f, example, witness, .. } if is_final(f) => {
+        Gap::Unserved { f, example, witness, .. } if tally.has_final(f) => {
             Some(format!("no final `{f}` succeeded: {}", error_of(history, witness.unwrap_or(*example))))
         }
         Gap::NoFinal { example, .. } => Some(format!("{gap}: {}", error_of(history, *example))),
@@ -92,6 +92,7 @@ fn malformed_reply(setup: &Setup, history: &History) -> Option<String> {
     let prefix = setup.prefix.as_ref().map_or(0, |prefix| prefix.run.history.len());
     history.operations()[prefix..].iter().find_map(|entry| {
         let reason = malformed_reason(entry)?;
-        Some(format!("a reply to `{}` is malformed: {reason}", entry.f))
+        let request = sent_requests(entry).last()?;
+        Some(format!("a reply to `{}` is malformed: {reason}", request.name))
     })
 }

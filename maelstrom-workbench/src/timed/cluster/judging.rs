@@ -1,5 +1,7 @@
 //! The check of a run that has ended. It takes the cluster apart, and collects what each part has to report.
 
+use maelstrom_check::{__private::take_warnings, Quirk};
+
 use super::{
     Cluster,
     faults::missed_message_fault,
@@ -11,7 +13,7 @@ use crate::{
     harness::{
         checker::{CheckResult, Options, Verdict},
         properties::PropertyViolation,
-        record::{Problem, ProblemKind, RunRecord, Warning, judge},
+        record::{Problem, ProblemKind, RunRecord, Warning, WarningKind, judge},
     },
 };
 
@@ -44,7 +46,7 @@ impl RunRecord {
 
         let mut checks = checks.interrupted(is_interrupted);
         checks.quick = config.quick_checks;
-        let check_results = judge(workload, &recording.run().history, &checks);
+        let mut check_results = judge(workload, &recording.run().history, &checks);
 
         if was_undisturbed && !checks.compat {
             mistakes.report_silence(&config, &mut recording);
@@ -71,6 +73,9 @@ impl RunRecord {
         let run = recording.run();
         if let Some(scenario) = clients.scenario() {
             warnings.extend(scenario.unrecorded_operations(&run.history).map(Warning::remark));
+        }
+        if !checks.compat {
+            warnings.extend(take_warnings_about_requests(&mut check_results));
         }
         if is_valid {
             warnings.extend(missed_message_fault(&config, run).map(Warning::remark));
@@ -107,4 +112,20 @@ fn collect_warnings(mistakes: &Mistakes, has_failed: bool, recording: &mut Recor
 
     let further = mistakes.invalid_lines.further().map(Warning::remark);
     recording.warnings().cloned().chain(further).collect()
+}
+
+/// Makes warnings of the run of those that checkers have about requests, since only a run's warnings have a kind. An error that
+/// was not compared may hide a failure, so it is reported from whichever run of a search has it.
+fn take_warnings_about_requests(check_results: &mut [(String, CheckResult)]) -> Vec<Warning> {
+    const KINDS: [(Quirk, WarningKind); 2] =
+        [(Quirk::UncountedRequests, WarningKind::Remark), (Quirk::UncheckedRefusals, WarningKind::Gap)];
+
+    let mut warnings = Vec::new();
+    for (_, result) in check_results {
+        for (quirk, kind) in KINDS {
+            let taken = take_warnings(result, quirk);
+            warnings.extend(taken.iter().map(|warning| Warning { text: warning.to_string(), kind }));
+        }
+    }
+    warnings
 }

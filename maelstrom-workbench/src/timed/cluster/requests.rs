@@ -185,7 +185,13 @@ impl Cluster<'_> {
     fn attempt(&mut self, worker: usize, op: Op, call: Option<PatientCall>) {
         self.main_phase.occupy(worker);
 
-        let next = self.clients.worker_mut(worker).invoke(op, call, &mut self.transport, &mut self.recording);
+        let next = self.clients.worker_mut(worker).invoke(
+            op,
+            call,
+            &self.config,
+            &mut self.transport,
+            &mut self.recording,
+        );
         self.perform(worker, next);
     }
 

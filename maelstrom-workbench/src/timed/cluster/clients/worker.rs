@@ -14,7 +14,7 @@ use crate::{
         operation::{Completion, ReplyReader},
         recorder::Further,
         schedule::Schedule,
-        workload::{Next, Op, RequestBody, Session, Workload},
+        workload::{Next, Op, RequestBody, Session, Workload, new_session},
     },
     timed::{
         cluster::{
@@ -64,10 +64,11 @@ impl<'w> Worker<'w> {
         &mut self,
         op: Op,
         call: Option<PatientCall>,
+        config: &RunConfig,
         transport: &mut Transport,
         recording: &mut Recording,
     ) -> NextMove {
-        self.connect(transport, recording);
+        self.connect(config, transport, recording);
         self.call = call;
 
         let next = match &mut self.session {
@@ -90,7 +91,7 @@ impl<'w> Worker<'w> {
         transport: &mut Transport,
         recording: &mut Recording,
     ) -> Outgoing {
-        let client = self.connect(transport, recording);
+        let client = self.connect(config, transport, recording);
         let node = self.node(&recording.run().schedule);
 
         let invocation = recording.recorder().one_way(self.process, op);
@@ -123,7 +124,7 @@ impl<'w> Worker<'w> {
         match (&self.op, &self.session) {
             // An operation without a session is one request, so there is no need to parse it.
             (Some(op), None) => op.f.to_string(),
-            _ => request.to_map().get("type").and_then(|kind| kind.as_str()).unwrap_or_default().to_owned(),
+            _ => request.message_type(),
         }
     }
 
@@ -228,12 +229,17 @@ impl<'w> Worker<'w> {
     }
 
     /// Returns its client, after it has got a new one if it had none.
-    fn connect(&mut self, transport: &mut Transport, recording: &mut Recording) -> Address {
+    fn connect(
+        &mut self,
+        config: &RunConfig,
+        transport: &mut Transport,
+        recording: &mut Recording,
+    ) -> Address {
         let client = self.client.unwrap_or_else(|| {
             let client = transport.open_client();
             *self = Self {
                 client: Some(client),
-                session: self.workload.session(),
+                session: new_session(self.workload, config.compat),
                 ..Self::new(self.process, self.workload)
             };
             client

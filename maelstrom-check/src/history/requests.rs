@@ -1,0 +1,37 @@
+//! The requests that the operations of a history have sent.
+//!
+//! An operation is one request, whose type is its function, unless its last entry says otherwise.
+
+use super::{Kind, Operation};
+use crate::Value;
+
+/// The further field with the types of the requests that an operation has sent so far, in their order.
+pub const REQUEST_TYPES: &str = "request-types";
+
+/// A request that a node was to answer.
+#[derive(Clone, Copy, Debug)]
+pub struct SentRequest<'h> {
+    /// Its type.
+    pub name: &'h str,
+    /// How it has ended. If not with a success, its error is that of the operation.
+    pub kind: Kind,
+}
+
+/// Returns the requests of the operation with this last entry. An error ends an operation, so all but the last have succeeded.
+pub fn sent_requests(end: &Operation) -> impl Iterator<Item = SentRequest<'_>> {
+    let (last, earlier) = match end.further.get(REQUEST_TYPES).and_then(Value::as_list) {
+        Some([earlier @ .., last]) => (last.as_str(), earlier),
+        None if !end.is_one_way() && !is_act_of_client(end) => (Some(end.f.as_str()), &[][..]),
+        _ => (None, &[][..]),
+    };
+
+    let earlier = earlier.iter().filter_map(Value::as_str).map(|name| SentRequest { name, kind: Kind::Ok });
+    earlier.chain(last.map(|name| SentRequest { name, kind: end.kind }))
+}
+
+/// Whether a client of a log has crashed or gone back to the beginning, in a history without [`REQUEST_TYPES`], such as
+/// Maelstrom's. A request called `crash` never ends like that, without a reply and without an error.
+fn is_act_of_client(end: &Operation) -> bool {
+    let has_crashed = end.f == "crash" && end.kind == Kind::Info && end.error.is_none();
+    has_crashed || end.further.contains_key("seek-to-beginning?")
+}

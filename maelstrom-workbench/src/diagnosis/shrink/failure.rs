@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use maelstrom_check::__private::{Cause, rule::has_witness};
+use maelstrom_check::__private::{Cause, anomaly_of, rule::has_witness};
 
 use crate::{
     Value,
@@ -15,49 +15,64 @@ use crate::{
 /// How a run fails. A smaller run has to fail in the same way: else it would show another bug.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Failure {
-    Problems(BTreeSet<ProblemKind>),
-    /// The checker with this name finds these kinds of errors.
-    Checker(String, BTreeSet<String>),
+    /// The verdict names the `first`.
+    Problems { first: ProblemKind, kinds: BTreeSet<ProblemKind> },
+    /// The checker with this name finds these kinds of errors. The verdict names the one that it has `explained`.
+    Checker { name: String, explained: Option<String>, kinds: BTreeSet<String> },
 }
 
 impl Failure {
     /// Returns the failure of a run, if it fails. Problems such as panics come first, then the workload's checker.
     pub(crate) fn of(run: &RunRecord) -> Option<Self> {
-        if !run.problems.is_empty() {
-            return Some(Self::Problems(run.problems.iter().map(|problem| problem.kind.clone()).collect()));
+        if let Some(first) = run.problems.first() {
+            let kinds = run.problems.iter().map(|problem| problem.kind.clone()).collect();
+            return Some(Self::Problems { first: first.kind.clone(), kinds });
         }
 
         let (name, result) = run.check_results.iter().find(|(name, result)| has_witness(name, result))?;
-        Some(Self::Checker(name.clone(), kinds(result)))
+        let explained = anomaly_of(result.evidence()).map(str::to_owned);
+        Some(Self::Checker { name: name.clone(), explained, kinds: kinds(result) })
     }
 
     /// Whether another run fails in the same way.
     pub(crate) fn is_in(&self, run: &RunRecord) -> bool {
         match (self, Self::of(run)) {
-            (Self::Problems(kinds), Some(Self::Problems(others))) => !kinds.is_disjoint(&others),
-            (Self::Checker(name, kinds), Some(Self::Checker(other, others))) => {
+            (Self::Problems { kinds, .. }, Some(Self::Problems { kinds: others, .. })) => {
+                !kinds.is_disjoint(&others)
+            }
+            (Self::Checker { name, kinds, .. }, Some(Self::Checker { name: other, kinds: others, .. })) => {
                 *name == other && (kinds.is_empty() || !kinds.is_disjoint(&others))
             }
             _ => false,
         }
     }
 
-    /// Whether a smaller run fails in the same way, and has no problem that is new: shrinking would have caused that. Each
+    /// Whether a smaller run shows what the verdict names, and has no problem that is new: shrinking would have caused that. Each
     /// liveness property still has to fail, or one would hide another.
     pub(crate) fn is_alone_in(&self, run: &RunRecord) -> bool {
-        let Self::Problems(kinds) = self else { return self.is_in(run) };
-        let mut liveness = kinds.iter().filter(|kind| matches!(kind, ProblemKind::Liveness(_)));
+        match self {
+            Self::Problems { first, kinds } => {
+                let mut liveness = kinds.iter().filter(|kind| matches!(kind, ProblemKind::Liveness(_)));
 
-        self.is_in(run)
-            && run.problems.iter().all(|problem| kinds.contains(&problem.kind))
-            && liveness.all(|kind| run.has_problem(kind))
+                run.has_problem(first)
+                    && run.problems.iter().all(|problem| kinds.contains(&problem.kind))
+                    && liveness.all(|kind| run.has_problem(kind))
+            }
+            Self::Checker { explained: None, .. } => self.is_in(run),
+            Self::Checker { name, explained, .. } => {
+                let Some(Self::Checker { name: other, explained: shown, .. }) = Self::of(run) else {
+                    return false;
+                };
+                *name == other && *explained == shown
+            }
+        }
     }
 
     /// Whether another run fails in the same way, or the same checker gave up its search for a linearization. Most such histories
     /// are invalid, since the search ends at the first order that is legal.
     pub(crate) fn is_likely_in(&self, run: &RunRecord) -> bool {
         let gave_up = |(name, result): &(String, CheckResult)| {
-            matches!(self, Self::Checker(checker, _) if checker == name)
+            matches!(self, Self::Checker { name: checker, .. } if checker == name)
                 && Cause::SearchExhausted.explains(result)
         };
         self.is_in(run) || run.check_results.iter().any(gave_up)

@@ -4,7 +4,8 @@
 //! the parts that a failure does not need: first faults and operations, in halves, quarters and so on down to single ones
 //! ("Simplifying and isolating failure-inducing input", Zeller and Hildebrandt, 2002), then nodes, clients and time. This
 //! repeats until nothing more can be removed. Most failures need only the operations that the checker names, so these are
-//! tried first. Loss, duplication and reordering that a failure needs become faults of single messages, of
+//! tried first. Otherwise a long run is cut off at its anomaly, whatever that costs.
+//! Loss, duplication and reordering that a failure needs become faults of single messages, of
 //! which few are left in the end.
 //!
 //! Only schedules within the [`Scope`] of the failure are tried: one that a right node fails, too, would explain nothing.
@@ -42,6 +43,12 @@ use crate::{
 
 /// With fewer operations, a run is small enough without fixing its latencies.
 const FEW_OPERATIONS: usize = 6;
+
+/// With more operations and faults, a run is long even if the effort allows some reruns of it.
+const LONG_SCHEDULE: usize = 1_000;
+
+/// The time up to the anomaly is divided by each of these, since a checker need not name the first case.
+const PARTS_OF_BEGINNING: [u32; 4] = [64, 16, 4, 1];
 
 /// Limits of the search for a smaller run. They are the same on every machine, unlike a limit of time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -114,9 +121,10 @@ pub(crate) fn shrink(
 
     let named = smaller_schedules::named_operations(original);
     let only_named = Schedule { end: None, ..with_operations(&original.schedule, &named) };
+    let is_long = original.steps > effort.steps || original.schedule.steps.len() > LONG_SCHEDULE;
     let is_enough = match config.shrinks_from.as_deref() {
         Some(thinned) => search.try_schedule(thinned.clone()),
-        None => !named.is_empty() && search.try_schedule(only_named),
+        None => !named.is_empty() && search.try_schedule(only_named) || is_long && search.cut_off(original),
     };
 
     // One more run of this size may exceed the limits.
@@ -189,6 +197,29 @@ impl Search<'_> {
         self.runs += 1;
         self.steps += run.steps;
         Some((run, transcriber))
+    }
+
+    /// Tries ever longer beginnings of a run, up to its anomaly. Their steps do not count: together they are at most a few times
+    /// those of the run itself, and the effort would not be enough to get to a late anomaly.
+    fn cut_off(&mut self, original: &RunRecord) -> bool {
+        let whole = &original.schedule;
+        let anomaly = match original.problems.first() {
+            Some(problem) => Some(problem.time.saturating_sub(original.history_start)),
+            None => smaller_schedules::end_of_named_operations(original),
+        };
+        let end = anomaly.unwrap_or(Duration::MAX).min(whole.length());
+
+        // It may take a later read to tell the order of the operations that the checker names.
+        let with_later_reads = end + end / 4 + Duration::from_millis(100);
+        let ends = PARTS_OF_BEGINNING.map(|parts| end / parts).into_iter().chain([with_later_reads]);
+        let mut beginnings = ends.map(|end| smaller_schedules::ending_at(whole, end));
+
+        let is_cut = beginnings.any(|beginning| {
+            self.steps = 0;
+            beginning != *whole && self.try_schedule(beginning)
+        });
+        self.steps = 0;
+        is_cut
     }
 
     /// Tries the schedule up to the first problem, or the end of the operations that show the failure, and else all of it. What follows can't

@@ -39,6 +39,22 @@ pub(crate) fn operations(schedule: &Schedule) -> Vec<Step> {
 
 /// Returns the scheduled operations that show the failure, according to the checker.
 pub(crate) fn named_operations(run: &RunRecord) -> Vec<Step> {
+    named_invocations(run).map(|(step, _)| step.clone()).collect()
+}
+
+/// Returns the time at which the last of those has ended.
+pub(super) fn end_of_named_operations(run: &RunRecord) -> Option<Duration> {
+    let entries = run.history.outline().operations();
+
+    let ends = named_invocations(run).map(|(step, invoked)| {
+        let completed = run.history.other_half(invoked).unwrap_or(invoked);
+        step.time + Duration::from_nanos(entries[completed].time.saturating_sub(entries[invoked].time))
+    });
+    ends.max()
+}
+
+/// Returns them with the positions of their invocations.
+fn named_invocations(run: &RunRecord) -> impl Iterator<Item = (&Step, usize)> {
     let mut check_results = run.check_results.iter().map(|(_, check_result)| check_result);
     let check_result = check_results.find(|check_result| check_result.verdict() == Verdict::Invalid);
     let mut evidence = check_result.map(|check_result| check_result.evidence().clone()).unwrap_or_default();
@@ -46,8 +62,7 @@ pub(crate) fn named_operations(run: &RunRecord) -> Vec<Step> {
     let named: BTreeSet<usize> =
         positions.flat_map(|position| [Some(position), run.history.other_half(position)]).flatten().collect();
 
-    let steps = run.scheduled_operations().filter(|(_, invocation)| named.contains(invocation));
-    steps.map(|(step, _)| step.clone()).collect()
+    run.scheduled_operations().filter(move |(_, invocation)| named.contains(invocation))
 }
 
 pub(crate) fn with_operations(schedule: &Schedule, operations: &[Step]) -> Schedule {

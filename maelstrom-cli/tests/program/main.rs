@@ -2,6 +2,7 @@
 
 #![allow(clippy::unwrap_used)]
 
+mod advice;
 mod bad_days;
 mod bounds;
 mod busy_machine;

@@ -1,10 +1,13 @@
-//! Laws of single runs, each on generated tests of its own: of `models`, `clients`, `endings`, `names`, and Maelstrom's `habits`.
+//! Laws of single runs, each on generated tests of its own: of `models`, `clients`, `endings`, `names`, `requests`, `shrinking`,
+//! and Maelstrom's `habits`.
 
 mod clients;
 mod endings;
 mod habits;
 mod models;
 mod names;
+mod requests;
+mod shrinking;
 
 use std::{collections::BTreeSet, panic::catch_unwind, sync::Mutex, time::Duration};
 

@@ -25,7 +25,7 @@ fn read_status(node: &str, gateway: &Gateway) -> Option<String> {
     let text = read_regular(&gateway.statuses.join(node), 1).ok()?;
     let status = text.lines().next().filter(|status| !status.is_empty())?;
 
-    Some(harmless_line(status).to_string())
+    Some(harmless_line(status))
 }
 
 fn describe_partition(nodes: &[String], states: &[NodeState]) -> Option<String> {

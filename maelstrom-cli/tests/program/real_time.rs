@@ -226,3 +226,21 @@ fn shrinking_ends_at_its_time_limit_with_the_smallest_run_so_far() {
     assert_eq!(json(&sandbox, "store/latest/shrunk/results.json")["shrunk"]["runs"], 1);
     assert_clean(&sandbox);
 }
+
+#[test]
+fn each_kind_of_crash_is_shown_once_with_its_log() {
+    let sandbox = test_support::sandbox!();
+    let crash = r#"case $line in
+        *'"init"'*) ;;
+        *'"dest":"n0"'*) echo 'KeyError: a' >&2; exit 1 ;;
+        *) echo 'TypeError: b' >&2; exit 1 ;;
+    esac"#;
+    sandbox.ordinary_node("$text", crash);
+
+    // The run ends when all nodes have crashed.
+    sandbox.run("test -w echo --bin node --node-count 3 --rate 100 --time-limit 600");
+
+    let problems = sandbox.results().get("problems").unwrap().to_string();
+    assert_eq!(problems.matches("crashed with exit status 1").count(), 3, "{problems}");
+    assert_eq!(problems.matches("all of its stderr is in").count(), 2, "{problems}");
+}

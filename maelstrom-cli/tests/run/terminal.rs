@@ -39,8 +39,8 @@ fn at_prompt(sandbox: &Sandbox) -> Live {
     live
 }
 
-fn enter(live: &mut Live, line: &str) -> String {
-    live.press(&format!("{line}\n"));
+fn enter(live: &mut Live, command: &str) -> String {
+    live.press(&format!("{command}\n"));
     live.read_until("\n> ")
 }
 

@@ -118,15 +118,10 @@ fn apply(stats: &CheckResult, gaps: &[Gap]) -> CheckResult {
     }
 
     let example = witness.or_else(|| missing.iter().find_map(|gap| gap.example()));
-    let mut evidence = example.map(Evidence::example).unwrap_or_default();
-    if let Some(Gap::Unserved { f, .. }) = gaps.iter().find(|gap| gap.witness().is_some()) {
-        evidence = evidence.of_anomaly(f);
-    }
-
     result
         .explain(Some(format::list(&missing, "and")))
         .caused_by(witness.map(|_| Cause::WrongReply))
-        .prove(evidence)
+        .prove(example.map(Evidence::example).unwrap_or_default())
 }
 
 /// Returns why Maelstrom's `stats` has another verdict than the gaps.

@@ -35,6 +35,16 @@ impl Deadline {
         }
     }
 
+    /// Does a task that a default budget does not pay for. A limit of the user stays as it is.
+    pub(crate) fn exempt<T>(&mut self, task: impl FnOnce() -> T) -> T {
+        let Some(work) = self.work else { return task() };
+
+        let left = work.remaining();
+        let result = task();
+        *self = Self::after_work(left);
+        result
+    }
+
     /// Whether nothing is left. `now` has just been read.
     pub(crate) fn is_past(self, now: AwakeInstant) -> bool {
         now >= self.real_time && self.work.is_none_or(|work| work.remaining().is_zero())
@@ -63,6 +73,14 @@ mod tests {
             assert!(Deadline::set_by_user(HOUR).of_part(parts).is_past(much_later()));
             assert!(!Deadline::by_default(HOUR).of_part(parts).is_past(much_later()));
         }
+    }
+
+    #[test]
+    fn an_exempt_task_leaves_a_default_budget_as_it_was() {
+        let (mut deadline, helper) = (Deadline::by_default(HOUR), Helper::default());
+
+        deadline.exempt(|| helper.charge(2 * HOUR * SLOWDOWN));
+        assert!(!deadline.is_past(much_later()));
     }
 
     #[test]

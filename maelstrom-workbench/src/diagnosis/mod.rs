@@ -113,8 +113,7 @@ impl FirstRun<'_> {
 
         // Shrinking can take minutes. A user who interrupts it still has the whole run.
         if let Some(destination) = destination {
-            progress.enter(Stage::Storing);
-            destination.write_run(self, &mut diagnosis)?;
+            progress.store(|| destination.write_run(self, &mut diagnosis))?;
         }
 
         let Some(effort) = budget.shrinking else { return Ok(diagnosis) };

@@ -2,7 +2,7 @@
 
 use std::{
     env,
-    sync::{Mutex, PoisonError},
+    sync::{Mutex, MutexGuard, PoisonError},
     time::Duration,
 };
 
@@ -32,7 +32,7 @@ const MAX_WAIT: Duration = Duration::from_secs(30);
 /// What a diagnosis is doing, and until when.
 #[derive(Debug, Default)]
 pub(crate) struct Progress {
-    deadline: Option<Deadline>,
+    deadline: Mutex<Option<Deadline>>,
     stage: Mutex<Stage>,
 }
 
@@ -48,17 +48,27 @@ pub(super) enum Stage {
 
 impl Progress {
     pub(super) fn until(deadline: Option<Deadline>) -> Self {
-        Self { deadline, ..Self::default() }
+        Self { deadline: Mutex::new(deadline), ..Self::default() }
     }
 
     /// Whether no further search may begin a run.
     pub(super) fn is_time_up(&self) -> bool {
-        is_past(self.deadline)
+        is_past(*self.deadline())
     }
 
     /// Returns the deadline of a stage that gets one of this many parts of the time that is left.
     pub(super) fn deadline_of_part(&self, parts: u32) -> Option<Deadline> {
-        self.deadline.map(|deadline| deadline.of_part(parts))
+        self.deadline().map(|deadline| deadline.of_part(parts))
+    }
+
+    /// Stores the whole run. That is no search, and for a long run it would leave none of the default time to shrinking.
+    pub(super) fn store<T>(&self, write: impl FnOnce() -> T) -> T {
+        self.enter(Stage::Storing);
+
+        match &mut *self.deadline() {
+            Some(deadline) => deadline.exempt(write),
+            None => write(),
+        }
     }
 
     pub(super) fn enter(&self, stage: Stage) {
@@ -88,6 +98,10 @@ impl Progress {
             },
             work,
         )
+    }
+
+    fn deadline(&self) -> MutexGuard<'_, Option<Deadline>> {
+        self.deadline.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn describe(&self) -> String {

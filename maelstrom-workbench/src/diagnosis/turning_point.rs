@@ -42,6 +42,13 @@ pub(crate) fn turning_point(
     rerun: Rerun<'_>,
 ) -> Option<TurningPoint> {
     let failure = Failure::of(original)?;
+
+    // Even one rerun of a long run would take the time that shrinking needs.
+    let runs = usize::try_from(effort.steps / original.steps.max(1)).unwrap_or(usize::MAX);
+    if runs < MIN_SAMPLES {
+        return None;
+    }
+
     let run = rerun(RunConfig { journal: true, ..config.clone() })?;
     let mut times: Vec<Duration> = run.journal.iter().map(|event| event.time).collect();
     times.extend(
@@ -50,7 +57,6 @@ pub(crate) fn turning_point(
     times.retain(|time| *time >= run.history_start);
     times.compact_sort();
     times.dedup();
-    let runs = usize::try_from(effort.steps / run.steps.max(1)).unwrap_or(usize::MAX);
     let runs = runs.min(effort.runs).min(MAX_RUNS).checked_sub(1)?;
     // For the beginning, each step of the bisection, and both sides of the event, which get twice as many.
     let max_samples = runs / (times.len().checked_ilog2()? as usize + 5);

@@ -4,9 +4,8 @@
 //! the parts that a failure does not need: first faults and operations, in halves, quarters and so on down to single ones
 //! ("Simplifying and isolating failure-inducing input", Zeller and Hildebrandt, 2002), then nodes, clients and time. This
 //! repeats until nothing more can be removed. Most failures need only the operations that the checker names, so these are
-//! tried first. Otherwise a long run is cut off at its anomaly, whatever that costs.
-//! Loss, duplication and reordering that a failure needs become faults of single messages, of
-//! which few are left in the end.
+//! tried first. Otherwise a long run is cut off at its anomaly. Loss, duplication and reordering that a failure needs become
+//! faults of single messages, of which few are left in the end.
 //!
 //! Only schedules within the [`Scope`] of the failure are tried: one that a right node fails, too, would explain nothing.
 //!

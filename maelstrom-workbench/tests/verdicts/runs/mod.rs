@@ -1,5 +1,5 @@
-//! Laws of single runs, each on generated tests of its own: of `models`, `clients`, `endings`, `names`, `requests`, `shrinking`,
-//! and Maelstrom's `habits`.
+//! Laws of single runs, each on generated tests of its own: of `models`, `clients`, `endings`, `names`, and Maelstrom's `habits`.
+//! Those of `requests` and `shrinking` have fixed tests.
 
 mod clients;
 mod endings;

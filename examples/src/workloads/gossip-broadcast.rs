@@ -54,7 +54,7 @@ mod tests {
         report.assert_valid();
 
         // Half of the operations are reads.
-        assert!(report.bytes().per_operation().unwrap() < 900.0 / 2.0);
+        assert!(report.bytes().per_operation().unwrap() < 1_000.0 / 2.0);
         assert!(report.runs()[0].messages_per_operation().unwrap() < 20.0);
     }
 

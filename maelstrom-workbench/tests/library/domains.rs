@@ -100,3 +100,13 @@ fn keys_that_do_not_meet_are_named() {
         missing: `get` and `put` with the same `key`"#]]
     .assert_eq(&row);
 }
+
+#[test]
+fn no_two_positions_share_an_id_in_a_list() {
+    let row = domain(|_| json!(1), |random| (0..=random.below(4)).map(|_| random.below(1 << 40)).collect());
+    let numbers = row.split(|letter: char| !letter.is_ascii_digit());
+    let ids: std::collections::BTreeSet<&str> = numbers.filter(|number| number.len() > 6).collect();
+
+    // Each of the two positions has a list of two ids, and the same with a third.
+    assert_eq!(ids.len(), 6, "{row}");
+}

@@ -3,7 +3,7 @@
 use super::Stream;
 
 /// One call of [`Stream::below`] or [`Stream::fraction`].
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Drawn {
     pub(crate) bound: u64,
     pub(crate) result: u64,

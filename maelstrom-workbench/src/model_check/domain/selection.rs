@@ -77,24 +77,35 @@ impl Selection<'_> {
     /// Returns a first call, and the same with one parameter changed at a time. Two parameters get all four pairs.
     fn few_like(&mut self, example: &Call) -> Vec<Value> {
         let (first, parameters) = self.first_like(example);
-        let mut values = vec![first.op.value.clone()];
-        let mut changes = Vec::new();
+        let mut calls = vec![first.clone()];
+        let mut changed_draws = Vec::new();
 
         for draw in parameters {
-            if changes.len() < MAX_VARIED_PARAMETERS
-                && let Some(other) = self.smallest(&first, draw, &|call| call.op.value != first.op.value)
-                && !values.contains(&other.op.value)
+            if changed_draws.len() < MAX_VARIED_PARAMETERS
+                && let Some(other) = self.second_value(&first, draw)
+                && calls.iter().all(|known| known.op != other.op)
             {
-                values.push(other.op.value.clone());
-                changes.push((draw, other));
+                calls.push(other);
+                changed_draws.push(draw);
             }
         }
 
-        if let [(_, one), (draw, _)] = &changes[..] {
-            let both = self.smallest(one, *draw, &|call| call.op.value != one.op.value);
-            values.extend(both.map(|call| call.op.value));
+        if let [_, second_draw] = changed_draws[..] {
+            calls.extend(self.second_value(&calls[1], second_draw));
         }
-        values
+        calls.into_iter().map(|call| call.op.value).collect()
+    }
+
+    /// Changes one parameter. If that adds ids, as a longer list may, they are new ones.
+    fn second_value(&mut self, call: &Call, draw: usize) -> Option<Call> {
+        let mut other = self.smallest(call, draw, &|other| other.op != call.op)?;
+
+        for later in draw + 1..other.draws.len() {
+            if call.draws.get(later) != other.draws.get(later) && self.is_id(&other, later) {
+                other = self.with_new_id(other, later);
+            }
+        }
+        Some(other)
     }
 
     /// Returns the call of a shape with the smallest results and new ids, and the positions of the draws that are no ids.
@@ -108,8 +119,7 @@ impl Selection<'_> {
             }
 
             if self.is_id(&call, draw) {
-                self.has_ids = true;
-                call = self.with_new_id(&call, draw).unwrap_or(call);
+                call = self.with_new_id(call, draw);
             } else if draw < MAX_VARIED_DRAWS {
                 parameters.push(draw);
                 call = self.smallest(&call, draw, &|_| true).unwrap_or(call);
@@ -134,7 +144,7 @@ impl Selection<'_> {
 
     /// Tells an id from a weight, and from a fraction that is rounded to a few keys.
     fn is_id(&mut self, call: &Call, draw: usize) -> bool {
-        let bound = call.draws[draw].bound;
+        let bound = call.draws.get(draw).map_or(0, |drawn| drawn.bound);
         if bound <= MAX_BOUND_OF_KEYS {
             return false;
         }
@@ -150,11 +160,12 @@ impl Selection<'_> {
         distinct > 1 && 20 * distinct > 19 * values.len()
     }
 
-    fn with_new_id(&mut self, call: &Call, draw: usize) -> Option<Call> {
-        let bound = call.draws[draw].bound;
-        let mut varied = (0..ID_SAMPLES).map(|_| self.load.vary(call, draw, self.ids.below(bound)));
+    fn with_new_id(&mut self, call: Call, draw: usize) -> Call {
+        self.has_ids = true;
 
-        varied.find(|other| other.is_shaped_like(call))
+        let bound = call.draws[draw].bound;
+        let mut varied = (0..ID_SAMPLES).map(|_| self.load.vary(&call, draw, self.ids.below(bound)));
+        varied.find(|other| other.is_shaped_like(&call)).unwrap_or(call)
     }
 }
 

@@ -112,10 +112,10 @@ fn a_final_read_has_to_succeed() {
 }
 
 #[test]
-fn a_search_in_which_nothing_succeeds_is_unknown() {
+fn a_search_says_if_only_recoveries_serve_its_clients() {
     let result = Simulation::<KvNode<Paper>>::new(LinKv).nodes(3).every_order(Bounds::default());
-    assert_eq!(result.verdict(), Verdict::Unknown);
-    assert!(result.to_string().contains("Does it need `timers`"), "{result}");
+    assert_eq!(result.verdict(), Verdict::Valid);
+    assert!(result.to_string().contains("none came before a recovery (bounds `timers`"), "{result}");
 }
 
 #[test]

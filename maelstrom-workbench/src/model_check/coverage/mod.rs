@@ -8,7 +8,8 @@ use std::fmt;
 
 pub(super) use self::domain::EnumeratedOperations;
 use super::{
-    Address, Exploration, StateSpace, domain::Domains, doubt::Doubt, histories::MAX_TIMEOUTS, search::Audit,
+    Address, Exploration, StateSpace, domain::Domains, doubt::Doubt, histories::MAX_TIMEOUTS,
+    messages::Message, search::Audit,
 };
 use crate::{harness::checker::format::count, model_check::trace::WarmUp};
 
@@ -197,6 +198,12 @@ impl Coverage {
     fn add_time(&mut self, space: &StateSpace) {
         if space.has_recoveries() {
             self.sampled.push("one schedule per recovery".to_owned());
+
+            if !space.recovery.has_earlier_reply && space.messages.iter().any(Message::is_call) {
+                self.not_checked.push(
+                    "other orders of any reply, since none came before a recovery (bounds `timers` and `after`)".to_owned(),
+                );
+            }
         }
         if space.servers.has_observed(|node| node.has_continued) {
             self.not_checked

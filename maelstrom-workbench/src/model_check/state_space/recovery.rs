@@ -15,12 +15,15 @@ use crate::{
 };
 
 /// The plan for the ends of traces, and the caches that spare most of them the work.
+#[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 pub(in crate::model_check) struct Recovery {
     final_phase: Option<Rc<FinalPhase>>,
     checks_final_operations: bool,
     has_end_checks: bool,
     /// Whether some trace had a recovery only because a client was still waiting.
     pub(super) has_run_for_client: bool,
+    /// Whether any client has got a reply before the last step of its trace was over.
+    pub(crate) has_earlier_reply: bool,
     /// Only a trace that may be printed has one.
     pub(super) log: Option<RecoveryLog>,
     /// The end of a recovery in which no client takes part, by places on its way.
@@ -47,6 +50,7 @@ impl Recovery {
             checks_final_operations,
             has_end_checks: has_liveness || has_to_fall_silent || checks_final_operations,
             has_run_for_client: false,
+            has_earlier_reply: false,
             log: None,
             shortcuts: FastMap::default(),
             passed_ends: FastSet::default(),

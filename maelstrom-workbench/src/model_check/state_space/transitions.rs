@@ -49,6 +49,12 @@ impl StateSpace {
             }
         }
 
+        if !self.recovery.has_earlier_reply {
+            let mut sent = self.network.last_sent().iter();
+            self.recovery.has_earlier_reply =
+                sent.any(|message| self.messages.get(*message).dest.is_client());
+        }
+
         self.are_clocks_advancing = false;
         applied
     }

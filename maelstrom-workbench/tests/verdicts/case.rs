@@ -168,10 +168,7 @@ impl Case {
             note(coverage::BY_STRATEGY);
         }
 
-        let mut strategies = report.coverage().expect("it is a search").runs_by_strategy();
-        if !strategies
-            .any(|(name, _)| self.wrong.repeat_found(name, run.seed).runs()[0].schedule == run.schedule)
-        {
+        if !self.wrong.has_strategy_for(run) {
             self.disagree(Rule::FailureReplays, "no strategy repeats the run of a search", &run.schedule);
         }
         self.check_failure(run, report.shrink(), &allowance)

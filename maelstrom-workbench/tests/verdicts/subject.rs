@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use maelstrom::Node;
 use maelstrom_workbench::{
-    Exploration, Quirk, Report, Run, ScenarioError, Schedule, Simulation, TestCluster,
-    checker::RequiredAvailability, nemesis::Nemesis, shrink::Shrunk,
+    __private::SingleStrategy, Exploration, Quirk, Report, Run, ScenarioError, Schedule, Simulation,
+    TestCluster, checker::RequiredAvailability, nemesis::Nemesis, shrink::Shrunk,
 };
 
 use crate::{
@@ -26,7 +26,8 @@ pub(crate) trait Subject {
 
     fn simulate(&self, seed: u64) -> Run;
     fn search(&self, runs: u64) -> Report;
-    fn repeat_found(&self, strategy: &str, seed: u64) -> Report;
+    /// Whether the seed of a run and some strategy repeat it.
+    fn has_strategy_for(&self, run: &Run) -> bool;
     fn shrink_seed(&self, seed: u64) -> Option<Shrunk>;
     fn has_turning_point(&self, seed: u64) -> bool;
     fn replay_schedule(&self, schedule: &Schedule) -> Run;
@@ -62,9 +63,11 @@ impl<N: Node> Subject for Simulation<N> {
         using!(self.find(runs))
     }
 
-    fn repeat_found(&self, strategy: &str, seed: u64) -> Report {
-        let simulation = self.clone();
-        using!(simulation.seeds(seed..seed + 1).strategy(strategy).find(1))
+    fn has_strategy_for(&self, run: &Run) -> bool {
+        SingleStrategy::all(self).iter().any(|strategy| {
+            let simulation = self.clone().seeds(run.seed..run.seed + 1);
+            using!(simulation.strategy(strategy.name).find(1)).runs()[0].schedule == run.schedule
+        })
     }
 
     fn shrink_seed(&self, seed: u64) -> Option<Shrunk> {

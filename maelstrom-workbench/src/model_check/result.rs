@@ -8,7 +8,7 @@ use std::{
 
 use super::{Bounds, coverage::Coverage, doubt::Doubt, search::Audit};
 use crate::{
-    base::terminal::harmless,
+    base::terminal::{current_test, harmless, write_to_terminal},
     harness::{
         checker::{Verdict, format::count},
         record::{RunRecord, Warning},
@@ -246,12 +246,21 @@ impl Exploration {
         let text = harmless(&self.to_string()).into_owned();
         let Some(failure) = &self.failure else {
             assert!(self.doubt.is_none(), "{text}");
-            return;
+            return self.show_warnings();
         };
         assert!(!failure.steps.is_empty(), "{text}");
 
         let stored = self.store(failure).unwrap_or_else(|error| format!("the run can't be stored ({error})"));
         panic!("{text}\n  {stored}");
+    }
+
+    /// Writes past the test harness, which hides the output of a test that passes.
+    fn show_warnings(&self) {
+        let test = current_test().map(|name| format!(" of `{name}`")).unwrap_or_default();
+
+        for warning in &self.warnings {
+            write_to_terminal(&format!("warning, in the model check{test}: {warning}"));
+        }
     }
 
     /// Stores a counterexample and its run. Returns the lines that say where they are.

@@ -1,5 +1,7 @@
 //! A trace in which a client still waits gets a recovery, and a counterexample lists what has happened in it.
 
+use std::{env, process::Command};
+
 use maelstrom::{Context, Later, Reply, Result};
 use maelstrom_workbench::{Bounds, Simulation, checker::Verdict};
 use test_support::time::ms;
@@ -86,10 +88,17 @@ fn each_type_of_call_without_a_result_is_a_warning_with_its_trace() {
 
 #[test]
 fn a_scenario_that_passes_its_timeout_on_is_not_valid_in_silence() {
-    let test = gates().scenario(async |cluster| Ok(cluster.client("n0").pass().await?));
-    let result = test.every_order(Bounds::default());
+    const CHILD: &str = "WAITING_CLIENTS_CHILD";
+    if env::var_os(CHILD).is_some() {
+        let test = gates().scenario(async |cluster| Ok(cluster.client("n0").pass().await?));
+        return test.every_order(Bounds::default()).assert_valid();
+    }
 
-    assert!(result.failure.is_some() || result.to_string().contains("the nodes are stuck"), "{result}");
+    let mut command = Command::new(env::current_exe().unwrap());
+    let child = command.arg("a_scenario_that_passes_its_timeout_on").env(CHILD, "1").output().unwrap();
+
+    let shown = String::from_utf8(child.stderr).unwrap();
+    assert!(child.status.success() && shown.contains("the nodes are stuck after this trace"), "{shown}");
 }
 
 #[test]

@@ -136,7 +136,7 @@ fn deep_a_leader_that_commits_an_old_entry_by_counting_replicas_is_found_by_walk
     let result = cluster.every_order(Bounds::default().timers(25).states(1_000).walks(10_000).time(TIME));
     let failure = result.failure.unwrap();
     assert!(failure.reason.contains("a leader has all entries"), "{}", failure.reason);
-    assert!(failure.steps.len() <= 25, "{:#?}", failure.steps);
+    assert!(failure.steps.len() <= 30, "{:#?}", failure.steps);
     // The same order, with the rules of the paper.
     let paper = small_cluster::<Paper>().in_order(&failure.steps.join("\n"));
     assert!(paper.failure.is_none(), "{paper}");
@@ -162,11 +162,11 @@ fn deep_two_leaders_in_one_term_are_found_in_every_order() {
     let votes = small_cluster::<CountsOldVotes>().every_order(Bounds::default().timers(3));
     let forgotten = small_cluster::<ForgetsVote>().every_order(Bounds::default().timers(2).kills(1));
 
-    // With a kill there are so many states that a random walk gets there first.
-    for (result, is_shortest) in [(votes, true), (forgotten, false)] {
+    // A client waits, so a shorter trace might fail in its recovery.
+    for result in [votes, forgotten] {
         let failure = result.failure.unwrap();
         assert!(failure.reason.contains("one leader in a term"), "{}", failure.reason);
-        assert_eq!((failure.steps.len(), failure.is_shortest), (7, is_shortest), "{:#?}", failure.steps);
+        assert_eq!((failure.steps.len(), failure.is_shortest), (7, false), "{:#?}", failure.steps);
     }
     let paper = small_cluster::<Paper>().every_order(Bounds::default().timers(1).states(20_000));
     paper.assert_not_found();

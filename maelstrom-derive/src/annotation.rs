@@ -19,6 +19,8 @@ pub(crate) const ANNOTATIONS: [&str; 7] =
     ["rpc", "message", "every", "event", "init", "shutdown", "fallback"];
 /// It is recognised only in this spelling: attributes of other crates, such as `#[stats]`, were allowed before it.
 pub(crate) const STATUS: &str = "status";
+/// Like [`STATUS`], it is recognised only in this spelling.
+pub(crate) const LOADED: &str = "loaded";
 /// The annotation of parameters.
 pub(crate) const FIELD: &str = "field";
 
@@ -27,7 +29,7 @@ pub(crate) enum Annotation {
     Message(MessageOptions),
     /// `#[every]`, or `#[event]` without an interval.
     Event(Option<Every>),
-    /// `#[init]`, `#[shutdown]`, `#[fallback]` or `#[status]`.
+    /// `#[init]`, `#[loaded]`, `#[shutdown]`, `#[fallback]` or `#[status]`.
     Hook,
 }
 
@@ -76,7 +78,7 @@ pub(crate) fn exact_name(attr: &Attribute) -> Option<&'static str> {
         2 if path.segments[0].ident == "maelstrom" => &path.segments[1].ident,
         _ => return None,
     };
-    ANNOTATIONS.iter().chain([&STATUS, &FIELD]).copied().find(|name| ident == name)
+    ANNOTATIONS.iter().chain([&STATUS, &LOADED, &FIELD]).copied().find(|name| ident == name)
 }
 
 /// Returns the name of an annotation, which may be misspelt.

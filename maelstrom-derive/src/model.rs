@@ -31,13 +31,23 @@ pub(crate) struct Model {
     pub(crate) handlers: Vec<Handler>,
     pub(crate) events: Vec<EventHandler>,
     pub(crate) parts: Vec<Part>,
+    pub(crate) durable: Vec<DurableField>,
     pub(crate) protocols: Vec<ListedProtocol>,
     /// Invalid message handlers, which the client still has methods for.
     pub(crate) stubs: Vec<Stub>,
     pub(crate) init: Option<Init>,
+    pub(crate) loaded: Option<Callee>,
     pub(crate) shutdown: Option<Callee>,
     pub(crate) fallback: Option<Callee>,
     pub(crate) status: Option<Status>,
+}
+
+/// A field in `durable(…)`.
+#[derive(Clone)]
+pub(crate) struct DurableField {
+    pub(crate) field: Ident,
+    /// Its name in the storage.
+    pub(crate) name: LitStr,
 }
 
 /// What the options of a block close to clients.

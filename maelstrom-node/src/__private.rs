@@ -31,7 +31,7 @@ pub use crate::{
         hooks::{
             inspection::{
                 Circumstance, awaits_reply, has_read_sender, may_know_clients, read_circumstance, restore,
-                stored,
+                stored, stored_beside_fields,
             },
             interception::NodeThreads,
             observation::skip_backoffs,
@@ -71,6 +71,10 @@ pub mod declared {
 
 pub mod protocol {
     pub use crate::protocol::generated::*;
+}
+
+pub mod durable {
+    pub use crate::durable::generated::*;
 }
 
 pub mod gossip {

@@ -43,6 +43,9 @@ pub(crate) trait AnyNode: Any {
     /// Returns the node itself, also if its state is an `Rc` of it.
     fn node(&self) -> &dyn Any;
 
+    /// Returns its [`Node::State`].
+    fn any_state(&mut self) -> &mut dyn Any;
+
     /// Returns the node for its tasks, if handlers share it.
     fn shared(&self) -> Option<Weak<dyn Any>>;
 
@@ -121,6 +124,10 @@ impl<N: Node> AnyNode for Typed<N> {
     fn node(&self) -> &dyn Any {
         let node: &N = self.0.borrow();
         node
+    }
+
+    fn any_state(&mut self) -> &mut dyn Any {
+        &mut self.0
     }
 
     fn shared(&self) -> Option<Weak<dyn Any>> {

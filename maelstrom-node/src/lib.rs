@@ -18,6 +18,7 @@ mod context;
 mod deprecated;
 mod description;
 mod driver;
+mod durable;
 pub mod engine;
 mod error;
 mod first_panic;
@@ -49,6 +50,7 @@ pub use description::{Description, describe};
 #[doc(hidden)]
 pub use driver::run_intercepted;
 pub use driver::{run, run_with};
+pub use durable::{Durable, DurableMap};
 pub use error::{Error, ErrorCode, Result};
 pub use gossip::Gossip;
 #[doc = include_str!("../docs/handlers.md")]

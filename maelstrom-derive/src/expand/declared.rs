@@ -4,7 +4,7 @@ use proc_macro2::{Ident, TokenStream};
 use quote::{quote, quote_spanned};
 use syn::{Attribute, LitStr, ext::IdentExt};
 
-use super::{Names, coverage, parts, protocols};
+use super::{Names, coverage, durable, parts, protocols};
 use crate::{
     model::{Callee, Cfg, Field, Handler, Message, Model},
     types::translate,
@@ -28,6 +28,7 @@ pub(super) fn messages(model: &Model, names: &Names) -> TokenStream {
     let handled = model.handlers.iter().map(|handler| handled(handler, model));
     let parts = parts::messages(model, names).chain(protocols::messages(model));
     let handlers = coverage::declared(model);
+    let (durable, loaded) = (durable::fields(model, names), durable::loaded(model, names));
     let is_peers_only = model.peers_only.all.is_some();
 
     let has_fallback = match &model.fallback {
@@ -56,6 +57,8 @@ pub(super) fn messages(model: &Model, names: &Names) -> TokenStream {
             parts: &[#(#parts),*],
             handlers: #handlers,
             embedded: #embedded,
+            durable: &[#(#durable),*],
+            loaded: #loaded,
         }
     })
 }

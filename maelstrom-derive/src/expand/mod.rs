@@ -3,6 +3,7 @@
 mod client;
 mod coverage;
 mod declared;
+mod durable;
 mod events;
 mod fields;
 mod gossip;

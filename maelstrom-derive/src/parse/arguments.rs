@@ -9,16 +9,17 @@ use syn::{
     token::Paren,
 };
 
-use super::gossip;
+use super::{durable, gossip};
 use crate::{
     annotation::{Options, set},
     errors::Errors,
-    model::{Block, ChosenNames, ListedProtocol, Part, PartKind, PeersOnly},
+    model::{Block, ChosenNames, DurableField, ListedProtocol, Part, PartKind, PeersOnly},
     names,
 };
 
 const NODE: Options = Options {
     names: &[
+        "durable",
         "gossip",
         "parts",
         "extends",
@@ -31,7 +32,8 @@ const NODE: Options = Options {
         "async",
         "crate",
     ],
-    syntax: "`gossip(field)` for state that converges, `parts(field: Type)` for nodes that are parts of this one, \
+    syntax: "`durable(field)` for state that survives a restart, \
+             `gossip(field)` for state that converges, `parts(field: Type)` for nodes that are parts of this one, \
              `extends(field: Type)` for a part that keeps its stored data, `derive(Clone)` for traits of the payload enum, \
              `protocols(Trait)` for those that it implements, `handlers(module)` for handlers in other modules, `names(event = Name)` for the names of generated types, \
              `peers_only` or `peers_only(part)` for messages that clients may not send, \
@@ -69,6 +71,7 @@ pub(crate) struct Arguments {
     pub(crate) derives: Vec<Path>,
     /// The fields that gossip, the parts, and then the other blocks of handlers.
     pub(crate) parts: Vec<Part>,
+    pub(crate) durable: Vec<DurableField>,
     pub(crate) protocols: Vec<ListedProtocol>,
 }
 
@@ -89,6 +92,7 @@ pub(crate) fn arguments(block: Block, arguments: TokenStream, errors: &mut Error
     let (mut gossiping, mut names) = (Vec::new(), ChosenNames::default());
     let (mut protocols, mut tokio) = (Vec::new(), None);
     let (mut derives, mut peers_only) = (Vec::new(), PeersOnly::default());
+    let mut durable = Vec::new();
 
     let options = match block {
         Block::Node => NODE,
@@ -98,6 +102,7 @@ pub(crate) fn arguments(block: Block, arguments: TokenStream, errors: &mut Error
     options.parse(arguments, errors, |word, input, errors| {
         match &*word.to_string() {
             name if !options.names.contains(&name) => return Err(options.unknown(word)),
+            "durable" => list(word, input, errors, durable::field, &mut durable)?,
             "gossip" => list(word, input, errors, gossip::field, &mut gossiping)?,
             "parts" => list(word, input, errors, |input, _| part(input), &mut parts)?,
             "extends" => list(word, input, errors, |input, _| extended(input), &mut parts)?,
@@ -121,8 +126,10 @@ pub(crate) fn arguments(block: Block, arguments: TokenStream, errors: &mut Error
         *ty = syn::parse_quote_spanned!(field.span()=> #krate::__private::gossip::Gossiper);
     }
 
-    let parts = gossiping.into_iter().chain(parts).chain(blocks).collect();
-    let arguments = Arguments { block, krate, is_async, tokio, peers_only, names, derives, parts, protocols };
+    let parts: Vec<Part> = gossiping.into_iter().chain(parts).chain(blocks).collect();
+    let durable = durable::checked(durable, &parts, errors);
+    let arguments =
+        Arguments { block, krate, is_async, tokio, peers_only, names, derives, parts, durable, protocols };
     check_closed_parts(&arguments, errors);
     arguments
 }

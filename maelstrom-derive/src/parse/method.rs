@@ -10,7 +10,7 @@ use super::{
     signature::{Parameter, docs, is_unsized},
 };
 use crate::{
-    annotation::{MessageOptions, ReplyOptions},
+    annotation::{LOADED, MessageOptions, ReplyOptions},
     errors::Errors,
     model::{
         Callee, EventField, EventHandler, Every, Handler, Init, Message, Outcome, Part, PartKind, Status,
@@ -241,12 +241,24 @@ impl<'m> MethodParser<'m> {
         Init { callee, is_valid, config }
     }
 
-    pub(super) fn shutdown(&self, errors: &mut Errors) -> Callee {
+    pub(super) fn loaded(&self, errors: &mut Errors) -> Callee {
+        if let Some(token) = &self.method.sig.asyncness {
+            errors.add(token, "`#[loaded]` cannot be `async`: use `ctx.spawn(…)`");
+        }
+        self.plain_hook(LOADED, errors)
+    }
+
+    /// Returns a hook that has neither parameters nor a return value.
+    pub(super) fn plain_hook(&self, name: &str, errors: &mut Errors) -> Callee {
         let (callee, returned, parameters) = self.callee(Expected::Nothing, errors);
         for parameter in &parameters {
-            errors.add(parameter.pat, "`#[shutdown]` has no parameters except the context");
+            errors.add(parameter.pat, format_args!("`#[{name}]` has no parameters except the context"));
         }
-        self.reject_return_value(returned, "`#[shutdown]` must return nothing, or `Result<()>`", errors);
+        self.reject_return_value(
+            returned,
+            &format!("`#[{name}]` must return nothing, or `Result<()>`"),
+            errors,
+        );
         callee
     }
 

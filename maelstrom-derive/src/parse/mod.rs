@@ -6,6 +6,7 @@
 //! an `impl` of it.
 
 mod arguments;
+mod durable;
 mod fields;
 mod gossip;
 mod implementation;
@@ -30,7 +31,7 @@ pub(crate) use self::{
     protocol::protocol,
 };
 use crate::{
-    annotation::{self, Annotation, FIELD, STATUS},
+    annotation::{self, Annotation, FIELD, LOADED, STATUS},
     check,
     errors::Errors,
     model::{Block, EventHandler, Init, Model, RelaxedLints},
@@ -177,9 +178,11 @@ fn empty_model(block: &Impl, arguments: &Arguments, errors: &mut Errors) -> Opti
         handlers: Vec::new(),
         events: Vec::new(),
         parts: Vec::new(),
+        durable: arguments.durable.clone(),
         protocols: Vec::new(),
         stubs: Vec::new(),
         init: None,
+        loaded: None,
         shutdown: None,
         fallback: None,
         status: None,
@@ -323,10 +326,10 @@ fn add_method(
             }
         }
         Annotation::Hook => {
-            let (hook, callee) = if name == "shutdown" {
-                (&mut model.shutdown, parser.shutdown(errors))
-            } else {
-                (&mut model.fallback, parser.fallback(errors))
+            let (hook, callee) = match name {
+                "shutdown" => (&mut model.shutdown, parser.plain_hook(name, errors)),
+                LOADED => (&mut model.loaded, parser.loaded(errors)),
+                _ => (&mut model.fallback, parser.fallback(errors)),
             };
             let first = hook.as_ref().map(|first| &first.method);
             if is_valid(errors) && check::is_only(name, first, &callee.method, errors) {

@@ -4,7 +4,15 @@ use proc_macro2::Ident;
 use syn::{FnArg, Receiver, ReceiverKind, Signature, Token, Type};
 
 use super::method::MethodParser;
-use crate::{annotation::STATUS, errors::Errors, syntax::Impl, types};
+use crate::{
+    annotation::{LOADED, STATUS},
+    errors::Errors,
+    syntax::Impl,
+    types,
+};
+
+/// For these annotations, `async` is reported as an error.
+const NEVER_ASYNC: [&str; 3] = ["fallback", STATUS, LOADED];
 
 /// Returns the `async` handler because of which all handlers share the node. Its `cfg` is ignored, because the receivers of other
 /// handlers cannot depend on it.
@@ -12,8 +20,7 @@ pub(super) fn first_sharing(block: &Impl) -> Option<&Ident> {
     let handlers = || block.methods().filter_map(|method| Some((block.annotation_of(method)?, &method.sig)));
     let mutability = |sig: &Signature| Some(reference(sig.receiver()?, |_| true)?.is_some());
 
-    // For these two, `async` is reported as an error.
-    let may_be_async = handlers().filter(|(name, _)| !["fallback", STATUS].contains(name));
+    let may_be_async = handlers().filter(|(name, _)| !NEVER_ASYNC.contains(name));
     let mut waiting = may_be_async.filter(|(_, sig)| sig.asyncness.is_some());
     if let Some((_, sig)) = waiting.clone().find(|(_, sig)| mutability(sig) == Some(false)) {
         return Some(&sig.ident);
@@ -60,7 +67,7 @@ impl MethodParser<'_> {
     pub(super) fn check_receiver(&self, annotation: &str, errors: &mut Errors) {
         let sig = &self.method.sig;
         let is_status = annotation == STATUS;
-        let waits = self.is_async() && !is_status && annotation != "fallback";
+        let waits = self.is_async() && !NEVER_ASYNC.contains(&annotation);
 
         let expected = match self.first_sharing {
             _ if is_status => "`#[status]` must take `&self`",

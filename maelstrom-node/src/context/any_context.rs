@@ -135,6 +135,11 @@ impl AnyContext {
         &self.shared.runtime
     }
 
+    /// Returns the name under which this node or part stores its data.
+    pub(crate) fn storage_name(&self) -> &str {
+        &self.shared.location.storage
+    }
+
     /// Returns a context with the same sender, and without a request.
     pub(crate) fn detached(&self) -> Self {
         self.with_sender_of(self)

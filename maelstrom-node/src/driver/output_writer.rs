@@ -28,6 +28,9 @@ impl<D: Directory> OutputWriter<D> {
         runtime.take_output(&mut self.output);
         if !self.output.writes.is_empty() {
             match &mut self.storage {
+                Some(storage) if runtime.store.has_discarded() => {
+                    storage.append(&runtime.identity().id, &self.output.writes)?;
+                }
                 Some(storage) => {
                     let node = &runtime.identity().id;
                     storage.store(node, &self.output.writes, &runtime.storage().snapshot())?;

@@ -15,7 +15,7 @@ use smol_str::format_smolstr;
 
 use super::{
     EngineOptions, Output, Runtime, clients::Marks, embedded::Embedding, hooks::interception::Sandbox,
-    links::Links,
+    links::Links, step::Checkpoint,
 };
 use crate::{
     any_node::{AnyEvent, AnyNode, Event, UnstartedNode},
@@ -43,6 +43,8 @@ pub struct AnyEngine {
     pub(super) executor: Executor,
     pub(crate) lines_received: u64,
     pub(super) outcome: Option<Result<()>>,
+    /// Only a node with durable fields has one.
+    pub(super) checkpoint: Option<Checkpoint>,
     /// Only a node that runs tokio has one.
     pub(super) embedding: Option<Box<Embedding>>,
     /// Only a node whose calls to the system are intercepted has one. It is the last field, so that its threads outlive
@@ -83,6 +85,7 @@ impl AnyEngine {
             timers,
             lines_received: 0,
             marks: Marks::of(node.messages),
+            checkpoint: node.messages.has_durable_anywhere().then(Checkpoint::default),
             phase: Phase::AwaitingInit(node),
             state: None,
             storage_owner,
@@ -118,7 +121,7 @@ impl AnyEngine {
         {
             *self.runtime().rng().borrow_mut() = fingerprints.rng_for(line);
         }
-        self.handle_line(number, line, text);
+        self.step(|engine| engine.handle_line(number, line, text));
     }
 
     pub(super) fn handle_line(&mut self, number: u64, line: &[u8], text: Result<&str, Utf8Error>) {
@@ -147,10 +150,12 @@ impl AnyEngine {
         }
         let _logging = Scope::enter(&self.shared.runtime);
         self.runtime().set_now(now);
-        if self.outcome.is_some() {
-            return;
+        if self.outcome.is_none() {
+            self.step(|engine| engine.run_due(now));
         }
+    }
 
+    fn run_due(&mut self, now: Duration) {
         if let Phase::Running = self.phase {
             if self.runtime().uses_injectors.get() {
                 self.handle_injected_events();
@@ -180,8 +185,10 @@ impl AnyEngine {
         }
         let _logging = Scope::enter(&self.shared.runtime);
         self.runtime().set_now(now);
-        self.handle_event(event);
-        self.run_tasks();
+        self.step(|engine| {
+            engine.handle_event(event);
+            engine.run_tasks();
+        });
     }
 
     pub fn set_unix_epoch(&mut self, unix_epoch: Duration) {
@@ -196,6 +203,10 @@ impl AnyEngine {
     }
 
     pub fn take_output(&mut self, output: &mut Output) {
+        // A test may have changed a durable field since the last step.
+        if self.checkpoint.is_some() {
+            self.step(|_| {});
+        }
         self.runtime().take_output(output);
     }
 
@@ -350,6 +361,10 @@ impl AnyEngine {
             self.executor.tasks.clear();
             self.shared.runtime.clear_tasks();
         });
+        // The parts of a node that was still starting have ended with its tasks.
+        if self.state.is_none() {
+            self.runtime().durable.clear();
+        }
         self.shared.close_inbox();
         self.runtime().parts().iter().for_each(|part| part.close_inbox());
         self.outcome = Some(outcome);

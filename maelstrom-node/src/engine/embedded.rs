@@ -155,7 +155,8 @@ impl AnyEngine {
         let previous = self.runtime().handled.replace(line);
 
         // Unwinding must not drop the runtime, since the node outlives this call.
-        let result = catch_unwind(AssertUnwindSafe(|| self.take_turns(&mut embedding, step)));
+        let result =
+            catch_unwind(AssertUnwindSafe(|| self.step(|engine| engine.take_turns(&mut embedding, step))));
         self.embedding = Some(embedding);
         self.runtime().handled.set(previous);
 

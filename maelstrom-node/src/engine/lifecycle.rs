@@ -17,7 +17,7 @@ use crate::{
     any_node::AnyNode,
     error::{Error, Result},
     logging::Scope,
-    part::{self, FoundData},
+    part::{self, FoundData, Started},
     task::{BoxFuture, HandlerTask},
     wire::{RawMessage, write_json},
 };
@@ -46,7 +46,11 @@ impl AnyEngine {
 
             let state = part::init(&ctx, node);
             Box::pin(async move {
-                let state = state.await?;
+                let Started { state, fields } = state.await?;
+                if let Some(fields) = fields {
+                    runtime.durable.add(fields, None);
+                }
+
                 found.warn_of_ownerless(messages, &runtime);
                 timers.start(state.timers())?;
                 Ok(state)
@@ -73,22 +77,25 @@ impl AnyEngine {
             Some(Err(error)) => {
                 ctx.send_error(&error);
                 self.phase = Phase::Stopped;
-                self.stop(Err(error.context("`init` failed")));
+                self.stop(Err(error.clone().context("`init` failed")));
+                self.discard_step(&error);
             }
         }
     }
 
     /// See [`Engine::shutdown`](super::Engine::shutdown).
-    #[expect(clippy::missing_panics_doc, reason = "a running node has a state")]
     pub fn shutdown(&mut self, now: Duration) {
         if self.is_outside_embedded() {
             return self.in_embedded(None, |engine| engine.shutdown(now));
         }
         let _logging = Scope::enter(&self.shared.runtime);
         self.runtime().set_now(now);
-        if self.outcome.is_some() {
-            return;
+        if self.outcome.is_none() {
+            self.step(|engine| engine.end_input(now));
         }
+    }
+
+    fn end_input(&mut self, now: Duration) {
         self.runtime().finish_startup();
         self.runtime().calls.close();
         match std::mem::replace(&mut self.phase, Phase::Stopped) {

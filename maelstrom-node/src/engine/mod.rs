@@ -23,6 +23,7 @@ mod links;
 mod options;
 mod output;
 mod runtime;
+mod step;
 mod tasks;
 mod tokio_advice;
 

@@ -125,6 +125,17 @@ impl Output {
         }));
     }
 
+    /// Removes and returns all messages but the first `kept`.
+    pub(super) fn split_off(&mut self, kept: usize) -> Self {
+        let mut lines = self.lines.split_off(kept);
+        let start = lines.first().map_or(self.bytes.len(), |line| line.range.start);
+
+        for line in &mut lines {
+            line.range = line.range.start - start..line.range.end - start;
+        }
+        Self { lines, bytes: self.bytes.split_off(start), ..Self::default() }
+    }
+
     /// Writes a message to each receiver. For `handled` see [`OutputLine::handled`].
     pub(super) fn write(&mut self, from: &NodeId, to: &[NodeId], body: &[u8], handled: Option<u64>) {
         for dest in to {

@@ -29,6 +29,7 @@ use super::{
 use crate::{
     client::PendingCalls,
     context::Shared,
+    durable::Registry,
     error::Error,
     limits::MAX_WARNINGS_PER_S,
     logging::NodeLog,
@@ -55,6 +56,7 @@ pub(crate) struct Runtime {
     pub(crate) call_timeout: Duration,
     pub(super) startup: ClusterStartup,
     pub(crate) store: Store,
+    pub(crate) durable: Registry,
     pub(crate) waker: Waker,
     log: RefCell<Option<LogSink>>,
     /// The second of the last warning about input, and the number of warnings in it.
@@ -119,6 +121,7 @@ impl Runtime {
             call_timeout: options.call_timeout,
             startup: ClusterStartup::new(options.has_disk),
             store: Store::new(options.stored, options.storage_file),
+            durable: Registry::default(),
             waker: options.waker,
             warnings: Cell::default(),
             log: RefCell::new(options.log),

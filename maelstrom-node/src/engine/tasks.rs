@@ -2,11 +2,21 @@
 
 use futures_util::FutureExt;
 
-use super::any_engine::{AnyEngine, Phase};
+use super::{
+    Runtime,
+    any_engine::{AnyEngine, Phase},
+};
 
 /// After this number of polls in one step, no further round of the executor begins. If tasks are still ready then, the next
 /// [`deadline`](AnyEngine::deadline) is now, so that tasks that always wake themselves or each other do not block input.
 const MAX_POLLS_PER_STEP: usize = 1_000;
+
+impl Runtime {
+    /// Makes this round of the executor the last one of the step.
+    pub(crate) fn use_up_polls(&self) {
+        self.polls.set(MAX_POLLS_PER_STEP);
+    }
+}
 
 impl AnyEngine {
     /// Runs the handlers that take a handle up to their first `.await`, so that no later message or event overtakes them.

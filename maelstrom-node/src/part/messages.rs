@@ -7,6 +7,7 @@ use super::{
 };
 use crate::{
     description::declared::{Docs, Handled},
+    durable::generated::{Listed, LoadedHook},
     engine::embedded::Embedded,
 };
 
@@ -29,6 +30,10 @@ pub struct Messages {
     pub handlers: Option<&'static [&'static str]>,
     /// The async runtime that these methods need.
     pub embedded: Option<&'static Embedded>,
+    /// The durable fields of the node itself.
+    pub durable: &'static [Listed],
+    /// Its `#[loaded]` method.
+    pub loaded: Option<LoadedHook>,
 }
 
 /// The types of messages that a part handles.
@@ -79,6 +84,8 @@ impl Messages {
         parts: &[],
         handlers: None,
         embedded: None,
+        durable: &[],
+        loaded: None,
     };
 
     /// Returns the async runtime that the node itself or one of its parts needs.
@@ -96,6 +103,11 @@ impl Messages {
     /// Returns whether the node itself or one of its parts gets whole messages.
     pub(crate) fn has_fallback_anywhere(&self) -> bool {
         self.has_fallback || self.parts.iter().any(|part| part.messages.has_fallback_anywhere())
+    }
+
+    /// Returns whether the node itself or one of its parts has a durable field.
+    pub(crate) fn has_durable_anywhere(&self) -> bool {
+        !self.durable.is_empty() || self.parts.iter().any(|part| part.messages.has_durable_anywhere())
     }
 
     /// Returns the index of the part that handles messages of this type: one that has a handler, or else a `#[fallback]`,

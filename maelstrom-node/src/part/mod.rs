@@ -7,6 +7,7 @@ mod overrides;
 mod owner;
 mod ownerless;
 mod peers_only;
+mod start;
 mod state;
 pub(crate) mod text;
 mod unlisted;
@@ -28,8 +29,9 @@ pub use self::{
 };
 pub(crate) use self::{
     layout::Location,
-    owner::{Member, init, parts, receive, shutdown, status, timers},
+    owner::{Member, parts, receive, shutdown, status, timers},
     ownerless::FoundData,
+    start::{Started, init},
 };
 use crate::{
     context::{AnyContext, Context, ForTasks},

@@ -1,43 +1,17 @@
 //! What a node does with its parts: it starts them after itself, passes messages to them, and shuts them down.
 
-use std::{
-    any::Any,
-    borrow::Borrow,
-    future::{poll_fn, ready},
-    marker::PhantomData,
-    pin::pin,
-    rc::Rc,
-};
+use std::{any::Any, borrow::Borrow, future::ready, marker::PhantomData, rc::Rc};
 
-use super::{Handlers, NodeState, Part, PartMessages, Running, unlisted::MadeParts};
+use super::{Handlers, NodeState, Part, PartMessages, Running, Started, init};
 use crate::{
-    any_node::{AnyEvent, AnyNode, Event, UnstartedNode, typed_event},
+    any_node::{AnyEvent, Event, UnstartedNode, typed_event},
     context::{AnyContext, Context, Every, WrapEvent},
+    durable::PartState,
     error::Result,
     node::{MaybeFuture, Node},
     task::BoxFuture,
     wire::RawMessage,
 };
-
-/// Makes a node, and then starts its parts, one after another.
-pub(crate) fn init(ctx: &AnyContext, node: UnstartedNode) -> BoxFuture<Result<Box<dyn AnyNode>>> {
-    let UnstartedNode { messages, type_name, init } = node;
-    let mut made = MadeParts::default();
-    let state = made.collect(|| init(ctx));
-    let ctx = ctx.detached();
-
-    Box::pin(async move {
-        let mut state = pin!(state.result());
-        let state = poll_fn(|cx| made.collect(|| state.as_mut().poll(cx))).await?;
-
-        for (part, messages) in state.parts().iter().zip(messages.parts) {
-            part.start(&ctx, messages).await?;
-        }
-
-        made.warn_of_unstarted(type_name, ctx.runtime());
-        Ok(state)
-    })
-}
 
 /// Passes a message to the part that handles it, or to the node itself.
 #[inline]
@@ -105,6 +79,12 @@ fn shut_down_all(own: MaybeFuture<()>, parts: Vec<Box<dyn Member>>) -> BoxFuture
         }
         result
     })
+}
+
+/// The runtime must not keep a part alive.
+fn lent_state<P: Node>(part: &Running<P>) -> PartState {
+    let cell = Rc::downgrade(&part.state);
+    Box::new(move |work| <P::State as NodeState<P>>::access(&*cell.upgrade()?, |state| work(state)))
 }
 
 fn wrapper<Inner: 'static, Outer: Event>(wrap: fn(Inner) -> Outer) -> WrapEvent {
@@ -183,9 +163,14 @@ impl<P: Node> Member for Binding<P> {
 
         Box::pin(async move {
             let config = part.config.take().expect("a part is started once");
-            let state = init(&ctx.any, UnstartedNode::new::<P>(config)).await;
-            let state = state.map_err(|error| error.context(format_args!("starting the part `{name}`")))?;
+            let started = init(&ctx.any, UnstartedNode::new::<P>(config)).await;
+            let Started { state, fields } =
+                started.map_err(|error| error.context(format_args!("starting the part `{name}`")))?;
             let running = Running { state: ctx.keep_state(state.into_state::<P>()), ctx, prefix };
+
+            if let Some(fields) = fields {
+                running.ctx.any.runtime().durable.add(fields, Some(lent_state(&running)));
+            }
             assert!(part.running.set(running).is_ok(), "a part is started once");
             Ok(())
         })

@@ -60,7 +60,7 @@ impl Prefix {
     }
 
     /// Returns the JSON of the key at a place of this map.
-    fn key_text<'p>(&self, place: &'p str) -> &'p str {
+    pub(super) fn key_text<'p>(&self, place: &'p str) -> &'p str {
         &place[self.0.len()..]
     }
 

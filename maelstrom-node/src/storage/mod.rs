@@ -67,6 +67,7 @@
 
 mod directory;
 pub(crate) mod durable_texts;
+mod field_records;
 mod log_entries;
 mod map;
 mod map_index;
@@ -92,6 +93,7 @@ use serde::{Serialize, de::DeserializeOwned};
 use self::map_index::Indexes;
 pub(crate) use self::{
     directory::{Directory, SystemDirectory},
+    field_records::{FieldHome, FieldRecords},
     owner::Owner,
     store::Store,
     write_ahead_log::WriteAheadLog,
@@ -273,7 +275,11 @@ impl<'c> Storage<'c> {
     }
 
     fn read<V: DeserializeOwned>(&self, value: &Json, what: fmt::Arguments<'_>) -> Result<V> {
-        let value = value.read().map_err(|error| self.unreadable(error, what))?;
+        self.note_read(value.read(), what)
+    }
+
+    fn note_read<V>(&self, result: Result<V>, what: fmt::Arguments<'_>) -> Result<V> {
+        let value = result.map_err(|error| self.unreadable(error, what))?;
         self.store.note_read(self.part, what);
         Ok(value)
     }

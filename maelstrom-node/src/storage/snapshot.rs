@@ -136,7 +136,18 @@ impl Snapshot {
 
     /// Returns the places and the values of a typed map.
     pub(super) fn places<'s>(&'s self, prefix: &'s Prefix) -> impl Iterator<Item = (&'s Arc<str>, &'s Json)> {
-        let rest = self.map.range::<str, _>((Bound::Included(prefix.as_str()), Bound::Unbounded));
+        self.places_after(prefix, None)
+    }
+
+    /// Like [`places`](Self::places), without those up to `last`.
+    pub(super) fn places_after<'s>(
+        &'s self,
+        prefix: &'s Prefix,
+        last: Option<&'s str>,
+    ) -> impl Iterator<Item = (&'s Arc<str>, &'s Json)> {
+        let start = last.map_or(Bound::Included(prefix.as_str()), Bound::Excluded);
+        let rest = self.map.range::<str, _>((start, Bound::Unbounded));
+
         rest.take_while(|(place, _)| place.starts_with(prefix.as_str()))
     }
 

@@ -19,6 +19,9 @@ pub(crate) struct Store {
     snapshot: RefCell<Snapshot>,
     writes: RefCell<Batch>,
     writes_len: Cell<usize>,
+    /// The number of records that were written since the start.
+    next_record: Cell<u64>,
+    has_discarded: Cell<bool>,
     /// The parts whose data has not been read yet. Empty once the node has started.
     unread_parts: RefCell<BTreeSet<String>>,
     /// The errors of values that were not read as another type either, by their [places](place).
@@ -53,6 +56,35 @@ impl Store {
         self.writes.take()
     }
 
+    /// Returns the number that the next record will have.
+    #[inline]
+    pub(crate) fn next_record(&self) -> u64 {
+        self.next_record.get()
+    }
+
+    /// Returns the writes from the record with this number on. None of them has been taken yet.
+    pub(crate) fn records_from(&self, first: u64) -> Ref<'_, [Record]> {
+        Ref::map(self.writes.borrow(), |writes| &writes.records()[self.position_of(first)..])
+    }
+
+    /// Keeps these [records](Self::records_from) from the disk. The snapshot still has them.
+    pub(crate) fn discard_from(&self, first: u64) {
+        let position = self.position_of(first);
+
+        self.writes.borrow_mut().0.truncate(position);
+        self.has_discarded.set(true);
+    }
+
+    /// Whether the snapshot may have records that must not become durable.
+    pub(crate) fn has_discarded(&self) -> bool {
+        self.has_discarded.get()
+    }
+
+    fn position_of(&self, record: u64) -> usize {
+        let later = usize::try_from(self.next_record() - record).expect("these records are in memory");
+        self.writes.borrow().records().len() - later
+    }
+
     #[inline]
     pub(crate) fn has_failed_reads(&self) -> bool {
         !self.failed_reads.borrow().is_empty()
@@ -82,11 +114,16 @@ impl Store {
 
         self.writes_len.set(self.writes_len.get() + record.size());
         self.writes.borrow_mut().push(record);
+        self.next_record.set(self.next_record() + 1);
+    }
+
+    pub(crate) fn note_part_read(&self, part: &str) {
+        self.unread_parts.borrow_mut().remove(part);
     }
 
     /// Notes that a value of a part was decoded. `what` is its name in errors.
     pub(super) fn note_read(&self, part: &str, what: fmt::Arguments<'_>) {
-        self.unread_parts.borrow_mut().remove(part);
+        self.note_part_read(part);
 
         // A node that migrates its data tries one type after the other.
         if self.has_failed_reads() {

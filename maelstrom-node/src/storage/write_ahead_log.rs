@@ -112,19 +112,28 @@ impl<D: Directory> WriteAheadLog<D> {
     /// Makes a batch of `node` durable. `snapshot` is all stored data, including the batch. After an error the batch may
     /// be stored or not, and no further one is accepted.
     pub(crate) fn store(&mut self, node: &str, batch: &Batch, snapshot: &Snapshot) -> Result<()> {
+        self.write(node, batch, Some(snapshot))
+    }
+
+    /// Like [`store`](Self::store), but it never rewrites the file.
+    pub(crate) fn append(&mut self, node: &str, batch: &Batch) -> Result<()> {
+        self.write(node, batch, None)
+    }
+
+    fn write(&mut self, node: &str, batch: &Batch, snapshot: Option<&Snapshot>) -> Result<()> {
         // An empty batch would be read as a seal.
         if batch.is_empty() {
             return Ok(());
         }
 
         let mut file = self.take_durable_file(node)?;
-        let is_outdated = self.is_outdated(file.length, snapshot);
+        let replacement = snapshot.filter(|snapshot| self.is_outdated(file.length, snapshot));
 
         // Also before a rewrite, which must not change the data.
         file.append(batch).map_err(|error| self.error("writing", FILE, error))?;
         file.sync().map_err(|error| self.error("syncing", FILE, error))?;
 
-        if is_outdated {
+        if let Some(snapshot) = replacement {
             // Windows may refuse to replace a file that is open.
             drop(file);
             file = self.replace(node, |new| new.append_snapshot(snapshot))?;

@@ -11,7 +11,7 @@ use crate::{
     context::Context,
     engine::{Engine, EngineOptions, Failure, LogLine, Output, any_engine::AnyEngine},
     error::Result,
-    storage::Batch,
+    storage::{Batch, Snapshot},
     wire::{Body, Message, NodeId},
 };
 
@@ -28,6 +28,8 @@ pub(super) struct Host {
     next_msg_id: u64,
     output: Output,
     writes: Batch,
+    /// What a restart finds.
+    disk: Snapshot,
     sent: Vec<Message<Value>>,
     replies: Vec<Message<Value>>,
     logs: Vec<LogLine>,
@@ -56,6 +58,7 @@ impl Host {
             next_msg_id: 1,
             output: Output::default(),
             writes: Batch::default(),
+            disk: Snapshot::default(),
             sent: Vec::new(),
             replies: Vec::new(),
             logs: Vec::new(),
@@ -70,9 +73,7 @@ impl Host {
         let identity = runtime.id().cloned().map(|id| (id, runtime.identity().node_ids.clone()));
         // With the same seed, the node would draw the same ids again.
         self.seed = self.seed.wrapping_add(1);
-        let options = EngineOptions::new(self.seed)
-            .unix_epoch(runtime.unix_time())
-            .stored(runtime.storage().snapshot().clone());
+        let options = EngineOptions::new(self.seed).unix_epoch(runtime.unix_time()).stored(self.disk.clone());
         self.engine = AnyEngine::new(node, options);
         if let Some((id, node_ids)) = identity {
             self.init(&id, node_ids);
@@ -128,7 +129,12 @@ impl Host {
 
     pub(super) fn request(&mut self, payload: impl Serialize) -> Result<Value> {
         let request = self.start_request(CLIENT.into(), payload);
-        self.reply(request).expect("no reply yet: use `start_request` and `reply` for a handler that waits")
+        let reply = self.reply(request);
+
+        if let (None, Some(Err(error))) = (&reply, self.engine.outcome()) {
+            panic!("the node has stopped, so `restart` it: {error}");
+        }
+        reply.expect("no reply yet: use `start_request` and `reply` for a handler that waits")
     }
 
     pub(super) fn start_request(&mut self, from: NodeId, payload: impl Serialize) -> RequestId {
@@ -238,6 +244,13 @@ impl Host {
             let is_reply = message.body.in_reply_to.is_some_and(|id| id < self.next_msg_id);
             if is_reply { self.replies.push(message) } else { self.sent.push(message) }
         }
+
+        self.disk.apply(&self.output.writes);
+        let store = &self.engine.runtime().store;
+        if store.has_discarded() {
+            store.restore(self.disk.clone());
+        }
+
         self.writes.append(&mut self.output.writes);
         self.logs.append(&mut self.output.logs);
         for failure in self.output.failures.drain(..) {

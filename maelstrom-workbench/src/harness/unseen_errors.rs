@@ -16,7 +16,7 @@ use crate::{
 };
 
 /// How the runtime's log lines about such errors begin.
-const BEGINNINGS: [&str; 9] = [
+const BEGINNINGS: [&str; 10] = [
     "failed while handling ",
     "a spawned task failed: ",
     "could not send a request to ",
@@ -24,6 +24,7 @@ const BEGINNINGS: [&str; 9] = [
     "ignored a line that ",
     "refused `",
     "a part never starts: ",
+    "a durable value is not stored: ",
     "stored data has no owner: ",
     "stored data may have no owner: ",
 ];

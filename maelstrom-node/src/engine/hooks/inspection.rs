@@ -2,7 +2,11 @@
 
 use std::cell::Ref;
 
-use crate::{engine::Engine, node::Node, storage::Snapshot};
+use crate::{
+    engine::Engine,
+    node::Node,
+    storage::{Batch, Snapshot},
+};
 
 /// Something that a node can read through its context, and that no request determines.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -33,6 +37,11 @@ pub fn may_know_clients<N: Node>(engine: &Engine<N>) -> bool {
 /// Returns all that the node has stored.
 pub fn stored<N: Node>(engine: &Engine<N>) -> Ref<'_, Snapshot> {
     engine.any.runtime().store.snapshot()
+}
+
+/// Returns what the node has stored, without its durable fields.
+pub fn stored_beside_fields<N: Node>(engine: &Engine<N>) -> Batch {
+    engine.any.runtime().durable.other_data(&stored(engine))
 }
 
 /// Replaces all that the node has stored.

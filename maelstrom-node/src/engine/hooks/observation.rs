@@ -267,7 +267,14 @@ impl AnyEngine {
         self.sandbox.iter().for_each(|sandbox| sandbox.hidden.hash(&mut hasher));
 
         let stored = runtime.store.snapshot();
-        let storage = if stored.is_empty() { 0 } else { hash(&format!("{stored:?}")) };
+        let storage = if stored.is_empty() {
+            0
+        } else if runtime.durable.is_mirrored() {
+            // The hash of the state covers the durable fields, whose equal values can have different texts.
+            hash(&runtime.durable.other_data(&stored).records())
+        } else {
+            hash(&format!("{stored:?}"))
+        };
         Some(RuntimeHashes { storage, pending: hasher.finish() })
     }
 }

@@ -9,10 +9,13 @@ use std::{
 };
 
 use maelstrom::{
-    __private::{Circumstance, has_read_sender, may_know_clients, read_circumstance, restore, stored},
+    __private::{
+        Circumstance, has_read_sender, may_know_clients, read_circumstance, restore, stored,
+        stored_beside_fields,
+    },
     ErrorCode, Node,
     engine::{Engine, EngineOptions, Output},
-    storage::Snapshot,
+    storage::{Batch, Snapshot},
 };
 use maelstrom_check::__private::{Answer, Receiver, check_receiver, sender_of, set_sender};
 
@@ -91,17 +94,26 @@ pub(crate) struct ModelNode<M: Model> {
     flaw: Option<&'static str>,
 }
 
-#[derive(PartialEq, Eq)]
 struct ModelState<M> {
     /// `None` if it has not started.
     node: Option<M>,
     stored: Snapshot,
+    /// What tells states apart in `stored`. The rest follows from the node's durable fields.
+    beside_fields: Batch,
 }
+
+impl<M: PartialEq> PartialEq for ModelState<M> {
+    fn eq(&self, other: &Self) -> bool {
+        self.node == other.node && self.beside_fields == other.beside_fields
+    }
+}
+
+impl<M: Eq> Eq for ModelState<M> {}
 
 impl<M: Hash> Hash for ModelState<M> {
     fn hash<H: Hasher>(&self, hasher: &mut H) {
         self.node.hash(hasher);
-        self.stored.to_batch().records().hash(hasher);
+        self.beside_fields.records().hash(hasher);
     }
 }
 
@@ -143,7 +155,11 @@ impl<M: Model> ModelNode<M> {
 
     /// Returns the state after the last request.
     pub(crate) fn current(&mut self) -> State {
-        let state = ModelState { node: self.engine.state().cloned(), stored: stored(&self.engine).clone() };
+        let state = ModelState {
+            node: self.engine.state().cloned(),
+            stored: stored(&self.engine).clone(),
+            beside_fields: stored_beside_fields(&self.engine),
+        };
         self.states.number(Rc::new(state))
     }
 
@@ -159,6 +175,9 @@ impl<M: Model> ModelNode<M> {
                 Some("sends to a node or a service")
             }
             None if self.engine.state().is_none() => Some("fails or waits in its `#[init]`"),
+            None if self.engine.outcome().is_some() => {
+                Some("has stopped at a durable field that it can't store")
+            }
             None => self.engine.deadline().map(|_| "has a timer, or a task that waits"),
         };
     }
@@ -190,10 +209,10 @@ impl<M: Model> StateMachine for ModelNode<M> {
         let node = state.node.as_ref().and_then(M::debug);
         let node = node.map_or_else(|| "a state without `Debug`".to_owned(), |node| format!("{node:?}"));
 
-        if state.stored.is_empty() {
+        if state.beside_fields.is_empty() {
             node.into()
         } else {
-            format!("{node}, storing {}", state.stored.to_batch()).into()
+            format!("{node}, storing {}", state.beside_fields).into()
         }
     }
 }

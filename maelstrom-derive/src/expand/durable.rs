@@ -1,0 +1,48 @@
+//! The functions through which the runtime reaches a node's durable fields and its `#[loaded]` method.
+
+use proc_macro2::{Ident, Span, TokenStream};
+use quote::{quote, quote_spanned};
+use syn::ext::IdentExt;
+
+use super::{Names, relocated, tried};
+use crate::model::{DurableField, Model};
+
+/// Generates the `Listed` of each field.
+pub(super) fn fields(model: &Model, names: &Names) -> impl Iterator<Item = TokenStream> {
+    model.durable.iter().map(|field| listed(field, model, names))
+}
+
+/// Generates the `LoadedHook`, in an `Option`.
+pub(super) fn loaded(model: &Model, names: &Names) -> TokenStream {
+    let Some(callee) = &model.loaded else { return quote!(::core::option::Option::None) };
+    let Names { state, ctx, .. } = names;
+    let (krate, cfg) = (&model.krate, &callee.cfg);
+    let call = tried(callee, model, names, true, |_, _| TokenStream::new());
+
+    quote! {
+        ::core::option::Option::Some(|#state, #ctx| {
+            let #state = #krate::__private::durable::state::<Self>(#state);
+            let #ctx = #ctx.of::<Self>();
+            #cfg
+            #call;
+            ::core::result::Result::Ok(())
+        })
+    }
+}
+
+fn listed(DurableField { field, name }: &DurableField, model: &Model, names: &Names) -> TokenStream {
+    let (krate, state) = (&model.krate, &names.state);
+    let work = Ident::new("work", Span::mixed_site());
+    let (text, name) = (field.unraw().to_string(), name.value());
+
+    // rustc reports a wrong name or type at the name in the annotation.
+    let module = relocated(quote!(#krate::__private::durable), field.span());
+    let place = quote_spanned!(field.span()=> #module::state::<Self>(#state).#field);
+    let lend = if model.is_shared {
+        quote_spanned!(field.span()=> #module::SharedDurableField::lend(&#place, #work))
+    } else {
+        quote_spanned!(field.span()=> #module::DurableField::lend(&mut #place, #work))
+    };
+
+    quote!(#krate::__private::durable::Listed { field: #text, name: #name, lend: |#state, #work| #lend })
+}

@@ -1,0 +1,50 @@
+//! What the runtime needs of a durable value of any type.
+
+use std::sync::Arc;
+
+use serde::{Serialize, de::DeserializeOwned};
+
+use super::tag::Tag;
+use crate::{
+    error::Result,
+    storage::{FieldRecords, Json},
+};
+
+/// What a durable field can hold. `Sync` rules out cells, and `PartialEq` locks and atomics: no change through a shared reference
+/// could be tracked.
+#[diagnostic::on_unimplemented(
+    message = "`{Self}` cannot be kept in a durable field",
+    label = "this field cannot be stored",
+    note = "add `#[derive(PartialEq, serde::Serialize, serde::Deserialize)]` to your types within it",
+    note = "it must not contain a `Cell`, `RefCell`, `Rc`, lock or atomic, whose changes cannot be tracked, or another durable value"
+)]
+pub trait Storable: Serialize + DeserializeOwned + PartialEq + Sync + 'static {}
+
+#[diagnostic::do_not_recommend]
+impl<T: Serialize + DeserializeOwned + PartialEq + Sync + 'static> Storable for T {}
+
+/// A [`Durable`](super::Durable) or a [`DurableMap`](super::DurableMap).
+pub trait Field {
+    fn tag(&mut self) -> &mut Tag;
+
+    /// Replaces its content by one stored value.
+    fn load(&mut self, value: &Json, records: &FieldRecords<'_>) -> Result<()>;
+
+    /// Makes the next [`save`](Self::save) assume nothing about the storage.
+    fn touch_all(&mut self);
+
+    /// Stores what was touched.
+    fn save(&mut self, records: &FieldRecords<'_>) -> Result<()>;
+
+    fn as_map(&mut self) -> Option<&mut dyn MapField> {
+        None
+    }
+}
+
+/// A field with a record for each entry.
+pub trait MapField {
+    /// Removes its first values, since the storage has the map.
+    fn begin_loading(&mut self);
+
+    fn load_entry(&mut self, place: &Arc<str>, value: &Json, records: &FieldRecords<'_>) -> Result<()>;
+}

@@ -1,0 +1,144 @@
+//! Gives the durable fields of a new node or part their stored values.
+//!
+//! Everything is decoded before the node answers `init`, so unreadable data never shows in the middle of a handler. A host that
+//! has other work meanwhile lets that happen in slices.
+
+use std::{any::Any, future::poll_fn, mem, sync::Arc, task::Poll};
+
+use super::{
+    catalog::Catalog,
+    field::Field,
+    generated::Listed,
+    registry::{Group, Slot},
+};
+use crate::{
+    engine::Runtime,
+    error::{Error, Result},
+    part::Messages,
+    storage::{FieldHome, FieldRecords},
+};
+
+/// The entries that are taken from the storage at a time, unless the host has chosen a number.
+const SLICE_ENTRIES: usize = 1024;
+
+/// The loaded fields of a node or a part, for the [`Registry`](super::Registry).
+pub(crate) struct Loaded(pub(super) Group);
+
+/// Loads the fields, and stores the first values of new ones. `part` names their storage.
+pub(crate) async fn load(
+    runtime: &Runtime,
+    part: &str,
+    node: &Messages,
+    state: &mut dyn Any,
+) -> Result<Loaded> {
+    let catalog = Catalog::read(runtime, part)?;
+    let mut slots = Vec::new();
+
+    for listed in node.durable {
+        let home = FieldHome::new(listed.name, runtime.fingerprints().is_some());
+        let records = home.records(runtime.storage().part(part));
+
+        let loaded = load_field(runtime, listed, state, &records, &catalog).await;
+        loaded
+            .map_err(|error| error.context(format_args!("loading the durable field `{}`", listed.field)))?;
+
+        let value = listed.with(state, |field| Ok(field.tag().adopt()))?;
+        slots.push(Slot { listed, home, value });
+    }
+
+    catalog.update(runtime, part, node)?;
+    runtime.store.note_part_read(part);
+    Ok(Loaded(Group::new(part, slots, runtime)))
+}
+
+async fn load_field(
+    runtime: &Runtime,
+    listed: &Listed,
+    state: &mut dyn Any,
+    records: &FieldRecords<'_>,
+    catalog: &Catalog,
+) -> Result<()> {
+    let name = listed.name;
+    let is_map = listed.with(state, |field| Ok(field.as_map().is_some()))?;
+    let has_entries = records.has_entries();
+
+    match records.value() {
+        Some(_) if has_entries => Err(Error::crash(format_args!(
+            "the storage has both a value and a map with the name {name:?}: move or remove one of them in `#[init]`"
+        ))),
+        None if has_entries && !is_map => Err(Error::crash(format_args!(
+            "{name:?} is stored as a map: make the field a `DurableMap`, or convert the data in `#[init]`"
+        ))),
+        Some(value) => listed.with(state, |field| {
+            records.note_value_read(field.load(&value, records))?;
+
+            // A map that was stored as one value becomes entries.
+            if is_map {
+                records.remove(name);
+                save_all(field, records)?;
+            }
+            Ok(())
+        }),
+        None if is_map && (has_entries || catalog.has(name)) => {
+            load_entries(runtime, listed, state, records).await
+        }
+        None => listed.with(state, |field| save_all(field, records)),
+    }
+}
+
+async fn load_entries(
+    runtime: &Runtime,
+    listed: &Listed,
+    state: &mut dyn Any,
+    records: &FieldRecords<'_>,
+) -> Result<()> {
+    let entries_per_step = runtime.durable.entries_per_step.get();
+    let count = entries_per_step.map_or(SLICE_ENTRIES, usize::from);
+    let mut last: Option<Arc<str>> = None;
+
+    loop {
+        let mut slice = records.entries_after(last.as_deref(), count);
+        listed.with(state, |field| {
+            let map = field.as_map().expect("the field is a map");
+            if last.is_none() {
+                map.begin_loading();
+            }
+
+            for (place, value) in &slice {
+                map.load_entry(place, value, records)
+                    .map_err(|error| records.unreadable_entry(error, place))?;
+            }
+            Ok(())
+        })?;
+
+        if slice.len() < count {
+            return Ok(());
+        }
+        last = slice.pop().map(|(place, _)| place);
+
+        if entries_per_step.is_some() {
+            next_step(runtime).await;
+        }
+    }
+}
+
+fn save_all(field: &mut dyn Field, records: &FieldRecords<'_>) -> Result<()> {
+    field.touch_all();
+    field.save(records)
+}
+
+/// Returns to the host, whose next step is due at once.
+async fn next_step(runtime: &Runtime) {
+    let mut has_waited = false;
+
+    poll_fn(|cx| {
+        if mem::replace(&mut has_waited, true) {
+            return Poll::Ready(());
+        }
+
+        runtime.use_up_polls();
+        cx.waker().wake_by_ref();
+        Poll::Pending
+    })
+    .await;
+}

@@ -1,0 +1,153 @@
+//! The identity of a durable value, which tells whether a field was replaced, and finds the values that no listed field has.
+//!
+//! The macro does not see the fields of a node, and `Durable::new` gets no context. So the thread collects new values.
+
+use std::{
+    any::type_name,
+    cell::{Cell, RefCell},
+    rc::{Rc, Weak},
+};
+
+thread_local! {
+    /// How many of the last `NOTED` belong to the innermost [`Watch`], or `None` without one. A node without durable values
+    /// touches nothing else.
+    static COUNT: Cell<Option<usize>> = const { Cell::new(None) };
+    static NOTED: RefCell<Vec<Noted>> = const { RefCell::new(Vec::new()) };
+}
+
+/// Lives within a durable value. A clone of the value gets a new one.
+#[derive(Debug)]
+pub struct Tag(Rc<Label>);
+
+/// Refers to a value until that is dropped, or [adopted](Tag::adopt) by a field.
+#[derive(Default)]
+pub(crate) struct Noted(Weak<Label>);
+
+/// Collects the values that this thread makes, or changes for the first time.
+pub(crate) struct Watch {
+    outer_count: Option<usize>,
+}
+
+#[derive(Debug)]
+struct Label {
+    type_name: &'static str,
+    status: Cell<Status>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq)]
+enum Status {
+    /// It was made outside of a node, perhaps as a configuration.
+    Unseen,
+    /// A node knows of it, and does not store it.
+    Loose,
+    Stored,
+}
+
+impl Tag {
+    pub(super) fn new<T>() -> Self {
+        let tag = Self::with_status(type_name::<T>(), Status::Unseen);
+
+        tag.note();
+        tag
+    }
+
+    fn with_status(type_name: &'static str, status: Status) -> Self {
+        Self(Rc::new(Label { type_name, status: Cell::new(status) }))
+    }
+
+    /// Notes a change. Returns whether it has to be remembered: a value that enters a field later is stored as a whole.
+    #[inline]
+    pub(super) fn touch(&self) -> bool {
+        let status = self.0.status.get();
+
+        if status == Status::Unseen {
+            self.note();
+        }
+        status == Status::Stored
+    }
+
+    /// Whether this is the value that was noted.
+    #[inline]
+    pub(super) fn is(&self, noted: &Noted) -> bool {
+        Rc::as_ptr(&self.0) == noted.0.as_ptr()
+    }
+
+    /// Makes it the value of a field. It becomes a new tag, so that neither a watch nor its former field refers to it any more.
+    pub(super) fn adopt(&mut self) -> Noted {
+        *self = Self::with_status(self.0.type_name, Status::Stored);
+        Noted(Rc::downgrade(&self.0))
+    }
+
+    fn note(&self) {
+        let Some(count) = COUNT.get() else { return };
+
+        self.0.status.set(Status::Loose);
+        NOTED.with_borrow_mut(|noted| noted.push(Noted(Rc::downgrade(&self.0))));
+        COUNT.set(Some(count + 1));
+    }
+}
+
+impl Noted {
+    /// Notes that the value has left its field, like one that is made now.
+    pub(super) fn release(self) {
+        if let Some(label) = self.0.upgrade() {
+            Tag(label).note();
+        }
+    }
+
+    /// Returns the complaint about a value that still exists, outside of all listed fields.
+    pub(crate) fn complaint(&self) -> Option<String> {
+        let label = self.0.upgrade()?;
+
+        Some(format!(
+            "a durable value is not stored: a `{}` is in no field that `#[maelstrom::node(durable(…))]` lists. Make it a \
+             field of the node or of a part, and list it. For a value that a restart may lose, use `into_inner()`",
+            without_paths(label.type_name)
+        ))
+    }
+}
+
+impl Watch {
+    #[inline]
+    pub(crate) fn begin() -> Self {
+        Self { outer_count: COUNT.replace(Some(0)) }
+    }
+
+    #[inline]
+    pub(crate) fn is_empty(&self) -> bool {
+        COUNT.get() == Some(0)
+    }
+
+    /// Removes and returns what it has collected so far.
+    #[cold]
+    pub(crate) fn take(&self) -> Vec<Noted> {
+        if self.is_empty() {
+            return Vec::new();
+        }
+
+        let count = COUNT.replace(Some(0)).unwrap_or_default();
+        NOTED.with_borrow_mut(|noted| noted.split_off(noted.len() - count))
+    }
+}
+
+impl Drop for Watch {
+    #[inline]
+    fn drop(&mut self) {
+        if !self.is_empty() {
+            self.take();
+        }
+        COUNT.set(self.outer_count);
+    }
+}
+
+/// Returns the name of a type as its user writes it: `Durable<String>`.
+fn without_paths(type_name: &str) -> String {
+    let mut name = String::new();
+
+    for piece in type_name.split("::") {
+        let before_module = name.trim_end_matches(|letter: char| letter.is_alphanumeric() || letter == '_');
+        name.truncate(before_module.len());
+        name.push_str(piece);
+    }
+    name
+}

@@ -1,0 +1,225 @@
+//! The records of one durable field. They are what [`Storage::put`] or a typed map would write under its name.
+
+use std::{
+    any::type_name,
+    cell::{Cell, RefCell},
+    fmt,
+    sync::Arc,
+};
+
+use serde::{Serialize, de::DeserializeOwned};
+
+use super::{
+    Json, Record, Storage,
+    map_index::{Entry, Prefix},
+};
+use crate::{
+    error::{Error, Result},
+    limits::shortened,
+    wire::write_json,
+};
+
+/// The size of the buffer that a field keeps.
+const MAX_KEPT_BYTES: usize = 4 << 10;
+
+/// Where a field is stored within its node or part.
+pub(crate) struct FieldHome {
+    name: Arc<str>,
+    prefix: Prefix,
+    buffer: RefCell<Vec<u8>>,
+    /// Whether the field is known to determine its records. One that another version has written may have further content.
+    mirrors_field: Cell<bool>,
+}
+
+/// Reads and writes the records of a field.
+pub struct FieldRecords<'s> {
+    storage: Storage<'s>,
+    home: &'s FieldHome,
+}
+
+impl FieldHome {
+    /// Finding out whether the records [mirror](Self::mirrors_field) the field takes time at the start, so it is optional.
+    pub(crate) fn new(name: &str, checks_mirroring: bool) -> Self {
+        Self {
+            name: name.into(),
+            prefix: Prefix::of(name),
+            buffer: RefCell::default(),
+            mirrors_field: Cell::new(checks_mirroring),
+        }
+    }
+
+    #[inline]
+    pub(crate) fn records<'s>(&'s self, storage: Storage<'s>) -> FieldRecords<'s> {
+        FieldRecords { storage, home: self }
+    }
+
+    /// Whether a key of the snapshot belongs to the field.
+    pub(crate) fn has_key(&self, key: &str) -> bool {
+        *key == *self.name || key.starts_with(self.prefix.as_str())
+    }
+
+    pub(crate) fn mirrors_field(&self) -> bool {
+        self.mirrors_field.get()
+    }
+}
+
+impl FieldRecords<'_> {
+    /// Returns the single value under the field's name.
+    pub(crate) fn value(&self) -> Option<Json> {
+        self.storage.snapshot().get(&self.home.name).cloned()
+    }
+
+    pub(crate) fn has_entries(&self) -> bool {
+        self.storage.snapshot().places(&self.home.prefix).next().is_some()
+    }
+
+    /// Returns the places and values of up to `count` entries, from the first or after a place.
+    pub(crate) fn entries_after(&self, last: Option<&str>, count: usize) -> Vec<(Arc<str>, Json)> {
+        let snapshot = self.storage.snapshot();
+        let entries = snapshot.places_after(&self.home.prefix, last).take(count);
+
+        entries.map(|(place, value)| (Arc::clone(place), value.clone())).collect()
+    }
+
+    pub(crate) fn key_at<K: DeserializeOwned>(&self, place: &str) -> Result<K> {
+        self.home.prefix.key(place)
+    }
+
+    pub(crate) fn decode<V: Serialize + DeserializeOwned>(&self, stored: &Json) -> Result<V> {
+        let value = stored.read()?;
+
+        if self.home.mirrors_field() && !Json::of(&value).is_ok_and(|json| has_same_bytes(&json, stored)) {
+            self.note_foreign();
+        }
+        Ok(value)
+    }
+
+    /// Notes that a record is not what this version would write.
+    pub(crate) fn note_foreign(&self) {
+        self.home.mirrors_field.set(false);
+    }
+
+    /// Notes whether the single value could be read, and adds its name and the file to an error.
+    pub(crate) fn note_value_read(&self, result: Result<()>) -> Result<()> {
+        self.storage.note_read(result, format_args!("{:?} from the storage", self.home.name))
+    }
+
+    /// Adds the name, the key and the file to the error of an entry.
+    pub(crate) fn unreadable_entry(&self, error: Error, place: &str) -> Error {
+        self.storage.unreadable(error, format_args!("{}", Entry { prefix: &self.home.prefix, place }))
+    }
+
+    pub(crate) fn put_value<V: Serialize + DeserializeOwned + PartialEq>(&self, value: &V) -> Result<()> {
+        self.put(&self.home.name, value)
+    }
+
+    /// Stores an entry, and returns its place.
+    pub(crate) fn put_entry<K, V>(&self, key: &K, value: &V) -> Result<Arc<str>>
+    where
+        K: Serialize + DeserializeOwned + Ord,
+        V: Serialize + DeserializeOwned + PartialEq,
+    {
+        let place = self.place_of(key).map_err(|error| error.context("a key"))?;
+
+        self.put(&place, value).map_err(|error| {
+            error.context(format_args!("at the key {}", shortened(self.home.prefix.key_text(&place))))
+        })?;
+        Ok(place)
+    }
+
+    /// Returns the place of a key, unless a restart would read another key there.
+    pub(crate) fn place_of<K: Serialize + DeserializeOwned + Ord>(&self, key: &K) -> Result<Arc<str>> {
+        let prefix = &self.home.prefix;
+
+        self.with_text(prefix.as_str(), key, |place| {
+            read_back(prefix.key_text(place), |read: &K| read.cmp(key).is_eq())?;
+            Ok(place.into())
+        })
+    }
+
+    pub(crate) fn is_place_of<K: Serialize>(&self, place: &str, key: &K) -> bool {
+        self.with_text(self.home.prefix.as_str(), key, |own| Ok(own == place)).unwrap_or(false)
+    }
+
+    pub(crate) fn remove(&self, key: &str) {
+        self.storage.remove(key);
+    }
+
+    pub(crate) fn remove_entries_except(&self, mut kept: Vec<Arc<str>>) {
+        kept.sort_unstable();
+        let mut kept = kept.iter().peekable();
+
+        let snapshot = self.storage.snapshot();
+        let stored = snapshot.places(&self.home.prefix).map(|(place, _)| place);
+        let others: Vec<_> = stored.filter(|place| kept.next_if_eq(place).is_none()).cloned().collect();
+        drop(snapshot);
+
+        for key in others {
+            self.storage.write(Record::Remove { key });
+        }
+    }
+
+    fn put<V: Serialize + DeserializeOwned + PartialEq>(&self, key: &Arc<str>, value: &V) -> Result<()> {
+        self.with_text("", value, |text| {
+            // Also if the text is the stored one: the change may be in a part of the value that is not written.
+            read_back(text, |read: &V| read == value)?;
+
+            if self.storage.snapshot().get(key).map(Json::as_str) != Some(text) {
+                self.storage.write(Record::Put { key: Arc::clone(key), value: Json::from_text(text) });
+            }
+            Ok(())
+        })
+    }
+
+    /// Passes the JSON of a value to `work`, after a prefix.
+    fn with_text<T>(
+        &self,
+        prefix: &str,
+        value: &impl Serialize,
+        work: impl FnOnce(&str) -> Result<T>,
+    ) -> Result<T> {
+        let mut buffer = self.home.buffer.borrow_mut();
+        buffer.clear();
+        buffer.extend_from_slice(prefix.as_bytes());
+        write_json(&mut buffer, value)?;
+
+        let result = work(str::from_utf8(&buffer).expect("JSON is UTF-8"));
+        if buffer.capacity() > MAX_KEPT_BYTES {
+            *buffer = Vec::new();
+        }
+        result
+    }
+}
+
+impl fmt::Debug for FieldRecords<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_tuple("FieldRecords").field(&self.home.name).finish()
+    }
+}
+
+/// Fails unless a restart would find what was written. One unreadable record would keep the node from starting.
+fn read_back<T: DeserializeOwned>(text: &str, is_original: impl FnOnce(&T) -> bool) -> Result<()> {
+    match serde_json::from_str(text) {
+        Ok(read) if is_original(&read) => Ok(()),
+        result => Err(not_read_back(text, type_name::<T>(), result.err())),
+    }
+}
+
+#[cold]
+fn not_read_back(text: &str, type_name: &str, error: Option<serde_json::Error>) -> Error {
+    let outcome = match error {
+        Some(error) => format!("could not read as a `{type_name}`: {error}"),
+        None => format!("would read as another `{type_name}`: serialize all that it compares"),
+    };
+    Error::crash(format_args!("it is written as {}, which a restart {outcome}", shortened(text)))
+}
+
+/// Whether two texts are equal but for their order, which differs between two equal `HashSet`s.
+fn has_same_bytes(one: &Json, other: &Json) -> bool {
+    let sorted = |json: &Json| {
+        let mut bytes = json.as_str().as_bytes().to_vec();
+        bytes.sort_unstable();
+        bytes
+    };
+    sorted(one) == sorted(other)
+}

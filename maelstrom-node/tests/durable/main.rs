@@ -1,0 +1,9 @@
+//! Tests of durable fields.
+
+#![allow(clippy::unwrap_used)]
+
+mod changes;
+mod generated;
+mod refusals;
+mod start;
+mod support;

@@ -314,6 +314,9 @@ impl<K: Serialize, V: Serialize> Serialize for DurableMap<K, V> {
 
 impl<'de, K: Ord + Deserialize<'de>, V: Deserialize<'de>> Deserialize<'de> for DurableMap<K, V> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        BTreeMap::deserialize(deserializer).map(Self::from)
+        Ok(Self {
+            entries: BTreeMap::deserialize(deserializer)?,
+            changes: Changes::new(Tag::unseen::<Self>()),
+        })
     }
 }

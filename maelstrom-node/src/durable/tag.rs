@@ -36,7 +36,7 @@ struct Label {
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum Status {
-    /// It was made outside of a node, perhaps as a configuration.
+    /// It comes from outside of the node, as a configuration or in a message.
     Unseen,
     /// A node knows of it, and does not store it.
     Loose,
@@ -45,10 +45,15 @@ enum Status {
 
 impl Tag {
     pub(super) fn new<T>() -> Self {
-        let tag = Self::with_status(type_name::<T>(), Status::Unseen);
+        let tag = Self::unseen::<T>();
 
         tag.note();
         tag
+    }
+
+    /// Returns a tag that is noted only at its first change. A caller that gets a field as a reply does not mean to store it.
+    pub(super) fn unseen<T>() -> Self {
+        Self::with_status(type_name::<T>(), Status::Unseen)
     }
 
     fn with_status(type_name: &'static str, status: Status) -> Self {

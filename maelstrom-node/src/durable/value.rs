@@ -140,6 +140,6 @@ impl<T: Serialize> Serialize for Durable<T> {
 
 impl<'de, T: Deserialize<'de>> Deserialize<'de> for Durable<T> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        T::deserialize(deserializer).map(Self::new)
+        Ok(Self { value: T::deserialize(deserializer)?, is_touched: false, tag: Tag::unseen::<Self>() })
     }
 }

@@ -15,7 +15,7 @@ use smol_str::format_smolstr;
 
 use super::{
     EngineOptions, Output, Runtime, clients::Marks, embedded::Embedding, hooks::interception::Sandbox,
-    links::Links, step::Checkpoint,
+    links::Links, step::StepFrame,
 };
 use crate::{
     any_node::{AnyEvent, AnyNode, Event, UnstartedNode},
@@ -43,8 +43,7 @@ pub struct AnyEngine {
     pub(super) executor: Executor,
     pub(crate) lines_received: u64,
     pub(super) outcome: Option<Result<()>>,
-    /// Only a node with durable fields has one.
-    pub(super) checkpoint: Option<Checkpoint>,
+    pub(super) frame: StepFrame,
     /// Only a node that runs tokio has one.
     pub(super) embedding: Option<Box<Embedding>>,
     /// Only a node whose calls to the system are intercepted has one. It is the last field, so that its threads outlive
@@ -85,7 +84,7 @@ impl AnyEngine {
             timers,
             lines_received: 0,
             marks: Marks::of(node.messages),
-            checkpoint: node.messages.has_durable_anywhere().then(Checkpoint::default),
+            frame: StepFrame::of(node.messages),
             phase: Phase::AwaitingInit(node),
             state: None,
             storage_owner,
@@ -204,7 +203,7 @@ impl AnyEngine {
 
     pub fn take_output(&mut self, output: &mut Output) {
         // A test may have changed a durable field since the last step.
-        if self.checkpoint.is_some() {
+        if self.frame.has_fields {
             self.step(|_| {});
         }
         self.runtime().take_output(output);
@@ -269,6 +268,7 @@ impl AnyEngine {
     }
 
     pub(crate) fn state_mut<N: Node>(&mut self) -> Option<&mut N::State> {
+        self.frame.was_lent = true;
         Some(self.state.as_mut()?.state_mut::<N>())
     }
 

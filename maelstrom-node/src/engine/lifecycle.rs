@@ -78,7 +78,11 @@ impl AnyEngine {
                 ctx.send_error(&error);
                 self.phase = Phase::Stopped;
                 self.stop(Err(error.clone().context("`init` failed")));
-                self.discard_step(&error);
+
+                // Its fields are gone, and may have had changes that go with its messages.
+                if self.frame.has_fields {
+                    self.discard_step(&error);
+                }
             }
         }
     }

@@ -15,16 +15,31 @@ use super::{
 use crate::{
     durable::{Noted, Watch},
     error::{Error, Result},
+    part::Messages,
     wire::RawMessage,
 };
 
 const SAVING: &str = "storing the durable fields";
 
+pub(super) struct StepFrame {
+    /// Whether the node or one of its parts lists a durable field.
+    pub(super) has_fields: bool,
+    /// Whether a test has had the node mutably since the last step. It may have taken the value of a field.
+    pub(super) was_lent: bool,
+    checkpoint: Checkpoint,
+}
+
 /// How much output there was when the durable fields were last equal to the storage.
 #[derive(Clone, Copy, Default)]
-pub(super) struct Checkpoint {
+struct Checkpoint {
     lines: usize,
     next_record: u64,
+}
+
+impl StepFrame {
+    pub(super) fn of(node: &Messages) -> Self {
+        Self { has_fields: node.has_durable_anywhere(), was_lent: false, checkpoint: Checkpoint::default() }
+    }
 }
 
 impl AnyEngine {
@@ -41,30 +56,35 @@ impl AnyEngine {
 
         work(self);
 
-        if let Some(checkpoint) = self.checkpoint {
-            self.save_or_stop(checkpoint);
-        }
-        if !watch.is_empty() {
-            self.warn_of_unlisted(&watch.take());
+        if self.frame.has_fields || !watch.is_empty() {
+            self.save_or_stop(&watch);
         }
     }
 
     #[inline]
     fn move_checkpoint(&mut self) {
-        if let Some(checkpoint) = &mut self.checkpoint {
-            let runtime = &self.shared.runtime;
+        let runtime = &self.shared.runtime;
+        let lines = runtime.output.borrow().lines.len();
 
-            checkpoint.lines = runtime.output.borrow().lines.len();
-            checkpoint.next_record = runtime.store.next_record();
-        }
+        self.frame.checkpoint = Checkpoint { lines, next_record: runtime.store.next_record() };
     }
 
     // Out of line, so that the check before it is inlined into each step.
     #[inline(never)]
-    fn save_or_stop(&mut self, checkpoint: Checkpoint) {
-        let Err(error) = self.save(checkpoint) else {
+    fn save_or_stop(&mut self, watch: &Watch) {
+        if self.runtime().store.has_discarded() {
+            return;
+        }
+
+        let error = match catch_unwind(AssertUnwindSafe(|| self.save(watch))) {
             // The step of a node that runs tokio has smaller steps within it.
-            return self.move_checkpoint();
+            Ok(Ok(())) => return self.move_checkpoint(),
+            Ok(Err(error)) => self.runtime().report(Failure {
+                doing: SAVING.to_owned(),
+                text: error.text().to_owned(),
+                panic: None,
+            }),
+            Err(panic) => self.runtime().report_panic(SAVING, panic),
         };
 
         self.phase = Phase::Stopped;
@@ -72,28 +92,36 @@ impl AnyEngine {
         self.discard_step(&error);
     }
 
-    fn save(&mut self, checkpoint: Checkpoint) -> Result<()> {
-        let runtime = &*self.shared.runtime;
+    fn save(&mut self, watch: &Watch) -> Result<()> {
+        let runtime = &self.shared.runtime;
         let state = self.state.as_mut().map(|node| node.any_state());
+        runtime.durable.save(runtime, state, self.frame.checkpoint.next_record)?;
 
-        match catch_unwind(AssertUnwindSafe(|| runtime.durable.save(runtime, state, checkpoint.next_record)))
-        {
-            Ok(Ok(())) => Ok(()),
-            Ok(Err(error)) => Err(runtime.report(Failure {
-                doing: SAVING.to_owned(),
-                text: error.text().to_owned(),
-                panic: None,
-            })),
-            Err(panic) => Err(runtime.report_panic(SAVING, panic)),
+        if !watch.is_empty() {
+            self.refuse_unlisted(&watch.take())?;
         }
+        self.frame.was_lent = false;
+        Ok(())
     }
 
-    /// Drops the records and messages of the last step of a node with durable fields, which has stopped. Its replies become `error`.
+    /// Fails if the node keeps one of these values outside of its listed fields. If a task or a test may have it, that is only logged.
+    #[cold]
+    fn refuse_unlisted(&self, noted: &[Noted]) -> Result<()> {
+        let Some(complaint) = noted.iter().find_map(Noted::complaint) else { return Ok(()) };
+        let has_tasks = !self.executor.tasks.is_empty() || !self.runtime().spawned.borrow().is_empty();
+
+        if !has_tasks && !self.frame.was_lent {
+            return Err(Error::crash(complaint));
+        }
+        self.runtime().warn(complaint);
+        Ok(())
+    }
+
+    /// Drops the records and messages of the last step of a node that has stopped. Its replies become `error`.
     #[cold]
     pub(super) fn discard_step(&mut self, error: &Error) {
-        let Some(checkpoint) = self.checkpoint.take() else { return };
+        let checkpoint = self.frame.checkpoint;
         let runtime = self.runtime();
-        runtime.durable.clear();
 
         // These messages would leave later.
         runtime.send_batches();
@@ -113,13 +141,5 @@ impl AnyEngine {
         }
 
         runtime.store.discard_from(checkpoint.next_record);
-    }
-
-    #[cold]
-    fn warn_of_unlisted(&self, noted: &[Noted]) {
-        // After a failure, no field has adopted its new value.
-        if self.outcome.is_none() {
-            noted.iter().filter_map(Noted::complaint).for_each(|complaint| self.runtime().warn(complaint));
-        }
     }
 }

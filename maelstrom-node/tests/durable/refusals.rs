@@ -66,6 +66,11 @@ impl Careless {
         Ok(())
     }
 
+    #[rpc]
+    async fn wait(ctx: &Context<Self>) {
+        ctx.sleep(Duration::from_secs(1)).await;
+    }
+
     #[message(reliable)]
     fn tell() {}
 }
@@ -88,6 +93,9 @@ fn a_step_that_cannot_be_stored_has_not_happened() {
         ("panic", "boom"),
         ("entry", "`map`: at the key {}"),
         ("key", "`map`: a key: it is written as {}"),
+        ("new", "a durable value is not stored: a `Durable<u64>`"),
+        ("clone", "a durable value is not stored"),
+        ("take", "a durable value is not stored"),
         ("put", "`count`: `ctx.storage()` has written"),
         ("remove", "`map`: `ctx.storage()` has written"),
     ] {
@@ -132,9 +140,10 @@ fn looking_at_a_key_that_is_written_like_another_removes_nothing() {
 }
 
 #[test]
-fn a_value_that_a_handler_keeps_elsewhere_is_logged_once() {
+fn a_value_that_a_task_may_have_is_logged_once() {
     for way in ["new", "clone", "take"] {
         let mut node = TestNode::<Careless>::new("n1", ["n1", "n2"]);
+        node.start_request("c1", json!({"type": "wait"}));
         node.request(change(way)).unwrap();
         node.request(change("fine")).unwrap();
 
@@ -193,11 +202,20 @@ impl Configured {
 }
 
 #[test]
-fn an_unlisted_value_from_outside_is_logged_when_it_changes() {
-    let mut node = TestNode::<Configured>::with_seed(Durable::new(0), 0, "n1", ["n1"]);
-    node.request(json!({"type": "add"})).unwrap();
+fn an_unlisted_value_from_outside_is_refused_when_it_changes() {
+    let mut node = TestNode::<Configured>::with_seed(Durable::new(0), 0, "n1", ["n1"]).allow_failures();
+    let error = node.request(json!({"type": "add"})).unwrap_err();
 
-    assert!(node.logs()[0].starts_with("a durable value is not stored"));
+    assert!(error.text().contains("a durable value is not stored"), "{error}");
+}
+
+#[test]
+fn a_test_may_keep_the_value_of_a_field() {
+    let mut node = TestNode::<Careless>::new("n1", ["n1", "n2"]);
+    let kept = mem::replace(&mut node.state_mut().count, 5.into());
+
+    node.restart();
+    assert_eq!((*kept, *node.state().count), (0, 5));
 }
 
 #[derive(Default)]

@@ -41,7 +41,8 @@ pub mod testing;
 mod wire;
 
 pub use client::{
-    Backoff, Call, CallError, CallTarget, Calls, KeyValue, PeerHandle, Recipients, Replies, Timestamps, reply,
+    Backoff, Call, CallError, CallTarget, Calls, HandlerError, KeyValue, PeerHandle, Recipients, Replies,
+    Timestamps, reply,
 };
 pub use context::{Context, Every, Handle, InjectError, Injector, Later, Reply, Rng, Timer};
 #[doc(hidden)]

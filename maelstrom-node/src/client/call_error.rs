@@ -16,6 +16,7 @@ const DETAIL: &str = "detail";
 /// The error of a call to a handler with `#[rpc(typed_error)]`. `?` converts it into an [`Error`].
 ///
 /// Such a handler may also return it in place of `E`. Then `?` works on calls and on storage, and callers get the same type.
+/// For `?` on your own error, see [`HandlerError`].
 ///
 /// To pass on the error of a call that has a different typed error, write `.map_err(Error::from)?`.
 ///
@@ -52,6 +53,30 @@ pub enum CallError<E> {
     Handler(E),
     /// Any other: a time-out, a panic, or an error reply that has no `E`.
     Other(Error),
+}
+
+/// Lets `?` convert your error into a [`CallError::Handler`], in a handler that can also fail in other ways.
+///
+/// ```
+/// use maelstrom::{CallError, HandlerError};
+///
+/// struct Overdrawn;
+///
+/// impl HandlerError for Overdrawn {}
+///
+/// fn withdraw(balance: u64, amount: u64) -> Result<u64, CallError<Overdrawn>> {
+///     Ok(balance.checked_sub(amount).ok_or(Overdrawn)?)
+/// }
+///
+/// assert!(matches!(withdraw(1, 2), Err(CallError::Handler(Overdrawn))));
+/// ```
+// A conversion from every `E` would conflict with those from `Error` and `io::Error`.
+pub trait HandlerError {}
+
+impl<E: HandlerError> From<E> for CallError<E> {
+    fn from(own: E) -> Self {
+        Self::Handler(own)
+    }
 }
 
 impl<E: DeserializeOwned> From<Error> for CallError<E> {

@@ -14,7 +14,7 @@ mod services;
 pub use self::{
     backoff::Backoff,
     call::Call,
-    call_error::CallError,
+    call_error::{CallError, HandlerError},
     calls::{Calls, Replies},
     patience::Patience,
     peer_handle::{CallTarget, PeerHandle, Recipients},

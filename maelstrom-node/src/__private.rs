@@ -101,6 +101,13 @@ pub mod stray_annotations {
 #[allow(non_camel_case_types, reason = "it is a sentence")]
 pub trait only_one_block_is_the_node__mark_the_others_with_maelstrom_handlers {}
 
+/// Nothing implements it. It is the bound of a method that only gives this advice.
+#[diagnostic::on_unimplemented(
+    message = "`{Self}` does not derive `Clone`",
+    note = "add the option `derive(Clone)` to the annotation that generates it, as in `#[maelstrom::protocol(derive(Clone))]`"
+)]
+pub trait DerivesClone<'never> {}
+
 /// Names a type whose arguments are inferred, which only the path of an expression allows.
 pub trait Inferred {
     const TYPE: PhantomData<Self> = PhantomData;

@@ -2,7 +2,7 @@
 
 use proc_macro2::{Ident, Span, TokenStream};
 use quote::{quote, quote_spanned};
-use syn::{Path, spanned::Spanned};
+use syn::{Generics, Path, parse_quote, spanned::Spanned};
 
 use super::{Names, allow_lints, parts};
 use crate::model::{Block, Model, PartKind};
@@ -32,6 +32,28 @@ pub(super) fn checked_context(ctx: &TokenStream, path: &Path, model: &Model) -> 
         use #krate::__private::Inferred as _;
         #krate::__private::context_as::<Self, #ty>(#ctx, #path::TYPE)
     })
+}
+
+/// Generates a method `clone` of the payload enum that never applies. If there is no other, rustc shows its advice, where it would
+/// only say that the method does not exist.
+pub(super) fn clone_advice(model: &Model, names: &Names, generics: &Generics) -> TokenStream {
+    let (krate, payload, allow_lints) = (&model.krate, &names.payload, allow_lints(model));
+
+    // Without the lifetime, a false bound would be an error in itself.
+    let mut generics = generics.clone();
+    generics
+        .make_where_clause()
+        .predicates
+        .push(parse_quote!(for<'never> Self: #krate::__private::DerivesClone<'never>));
+    let (impl_generics, ty_generics, where_clause) = generics.split_for_impl();
+
+    quote! {
+        #[automatically_derived]
+        #allow_lints
+        impl #impl_generics #payload #ty_generics #where_clause {
+            pub(crate) fn clone(&self) {}
+        }
+    }
 }
 
 /// Generates an impl that conflicts with that of a second `#[maelstrom::node]`.

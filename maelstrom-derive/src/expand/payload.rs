@@ -7,7 +7,7 @@ use proc_macro2::{Ident, Span, TokenStream};
 use quote::{quote, quote_spanned};
 use syn::{Path, parse_quote};
 
-use super::{Names, allow_lints, doc, docs_or, fields, relaxed_lints};
+use super::{Names, allow_lints, doc, docs_or, fields, guards, relaxed_lints};
 use crate::{
     model::{Block, Callee, Cfg, Field, FieldType, Handler, Message, Model, OPTIONAL_FIELD},
     types,
@@ -183,6 +183,7 @@ pub(super) fn expand(model: &Model, names: &Names) -> TokenStream {
     let marker_arm = marker_arm(model);
     let about = doc(&format!("The messages that `{name}` receives or sends."));
     let derives = derives(model);
+    let clone_advice = guards::clone_advice(model, names, &generics);
     let declaration = quote_spanned! {Span::call_site().located_at(model.payload_span)=>
         pub enum #payload #impl_generics #where_clause {
             #(#declarations)*
@@ -195,6 +196,7 @@ pub(super) fn expand(model: &Model, names: &Names) -> TokenStream {
         #allow_lints
         #derives
         #declaration
+        #clone_advice
 
         #[automatically_derived]
         #allow_lints

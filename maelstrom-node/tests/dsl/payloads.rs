@@ -103,3 +103,23 @@ fn a_fallback_gets_the_valid_requests_of_its_protocol() {
         assert_eq!(counter.tare().await.unwrap_err().text(), "tare");
     });
 }
+
+#[test]
+fn a_clone_that_is_written_by_hand_is_called() {
+    #[derive(Default)]
+    struct Own;
+
+    #[maelstrom::node]
+    impl Own {
+        #[rpc]
+        fn ping() {}
+    }
+
+    impl OwnPayload {
+        fn clone(&self) -> u8 {
+            7
+        }
+    }
+
+    assert_eq!(OwnPayload::Ping.clone(), 7);
+}

@@ -21,4 +21,8 @@ pub fn copy(request: &StorePayload) -> StorePayload {
     StorePayload::clone(request)
 }
 
+pub fn twice(request: KvPayload) -> [KvPayload; 2] {
+    [request.clone(), request]
+}
+
 fn main() {}
